@@ -67,9 +67,13 @@ export const SUITES = {
     about: "Runs the longest tests: overload, recovery and recorded releases.",
     tests: "*.slow.ts",
   },
+  rollouts: {
+    about: "Arranges real recordings into random rollouts, and counts the wrong alerts.",
+    file: "libs/findings/test/rollouts/run.ts",
+  },
   gate: {
-    about: "Records real benchmarks, and counts the false alarms and misses of hearth check.",
-    needs: "go, and a machine that does nothing else",
+    about: "Runs real benchmarks on a busy machine, and counts the false alarms and misses of hearth gate.",
+    needs: "go, and Linux",
     file: "test/cli/gate.ts",
   },
   "other-tools": {

@@ -6567,11 +6567,13 @@ components:
       properties:
         label:
           type: string
-          description: The label that holds the version, such as "version" or "service_git_ref".
+          description: The label that holds the version, such as "version" or "service_git_ref". It is empty
+            if only new instances reveal the release. Its two versions are then the same.
         version:
           type: string
         previousVersion:
           type: string
+          description: The version that it was compared with. Versions that ran too briefly are skipped.
         timeMs:
           type: number
           format: double

@@ -22,7 +22,12 @@ import { leafRequestFromWire, leafResponseToWire } from "../../services/query-ba
 import { joinResponses, partOf, worksOf } from "../../services/query-backend/src/worker/split-leaf.ts";
 import type { StoredBlock } from "../../services/query-backend/test/support/query-blocks.ts";
 import { encodeAnalysis } from "../../services/query-frontend/src/merge/analysis-answers.ts";
-import { finishCheck, review } from "../../services/query-frontend/src/merge/findings/findings-answers.ts";
+import {
+  chooseSidesOf,
+  measurePair,
+  scanCells,
+  review,
+} from "../../services/query-frontend/src/merge/findings/findings-answers.ts";
 import {
   largestFunctions,
   overviewOf,
@@ -116,7 +121,9 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
   merger.overview = async (input) => overviewOf(input);
   merger.largest = async (input) => largestFunctions(input);
   merger.review = async (task) => review(task, ResponseLimit.NONE);
-  merger.check = async (task) => finishCheck(task);
+  merger.check = async (task) => measurePair(task);
+  merger.sides = async (task) => chooseSidesOf(task);
+  merger.scan = async (task) => scanCells(task);
   merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
   const frontend = {
     ...test.frontend,

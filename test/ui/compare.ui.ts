@@ -21,10 +21,11 @@ function dominantColor(page: Page): Promise<string> {
 
 browserTest("the slow call is the only cause, and swapping mirrors numbers and colors", async (ui) => {
   const page = await ui.open("compare?service=checkout");
-  expect([paramOf(page, "a"), paramOf(page, "b")]).toEqual(['version="2.13.2"', 'version="2.14.0"']);
-  expect(await verdict(page)).toMatch(
-    /2\.14\.0 needs about \d\d% more CPU for the same work.*side by side/su,
-  );
+  expect([paramOf(page, "a"), paramOf(page, "b")]).toEqual([
+    expect.stringMatching(/^version="2.13.2",region=/u),
+    paramOf(page, "a")!.replace("2.13.2", "2.14.0"),
+  ]);
+  expect(await verdict(page)).toMatch(/2\.14\.0 needs about \d\d% more CPU for the same work/u);
   expect(await causes(page, "Takes")).toEqual([
     expect.stringMatching(/^\+\d\d% \+\d+ to \+\d+% promo.*Matches calls regexp.MustCompile rule\.go:132/u),
   ]);
@@ -144,13 +145,16 @@ browserTest("every pair that is offered works, and each side has its own time", 
   expect(await accessibilityFindings(page)).toEqual([]);
   await saveScreenshot(page, "compare-pairs");
   await choose(page, "2.13.2 with 2.14.0");
-  // The release is judged by its first hour, which then becomes "this period".
+  // The release is judged by the hour after its rollout, which then becomes "this period".
   const endMs = Number(paramOf(page, "bto"));
-  for (const pair of [/1.h before/u, /the day before/u]) {
+  for (const [pair, says] of [
+    [/1.h before/u, "A mixes two releases"],
+    [/the day before/u, "more CPU"],
+  ] as const) {
     await choose(page, "What to compare");
     expect(await page.getByRole("menu").innerText()).not.toContain("week");
     await choose(page, pair);
-    expect(await verdict(page)).toContain("more CPU");
+    expect(await verdict(page)).toContain(says);
   }
   await saveScreenshot(page, "compare-periods");
   await page.getByTitle("Time range of B").click();

@@ -32,8 +32,8 @@ browserTest("the changed service comes first, and its sentence opens the compari
   await choose(page, sentence);
   expect(["service", "a", "b"].map((name) => paramOf(page, name))).toEqual([
     "checkout",
-    'version="2.13.2"',
-    'version="2.14.0"',
+    expect.stringContaining('version="2.13.2"'),
+    expect.stringContaining('version="2.14.0"'),
   ]);
 });
 

@@ -24,8 +24,10 @@ export function withAcceptance<Item extends Found>(
 ): Item {
   const { finding, timeMs } = item;
   if (!finding || !isRegression(finding)) return item;
+  // Accepting `latest` must not accept all later releases of that name.
+  const isNamed = release && release.version !== release.previousVersion;
   const acceptance = acceptances.find(({ version, acceptedMs }) =>
-    release ? version === release.version : version === (finding.version ?? "") && timeMs <= acceptedMs,
+    isNamed ? version === release.version : version === (finding.version ?? "") && timeMs <= acceptedMs,
   );
   return acceptance ? { ...item, finding: { ...finding, acceptance } } : item;
 }

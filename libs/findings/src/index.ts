@@ -39,7 +39,6 @@ export { buildOf } from "./regressions/builds.ts";
 export type { Acceptance, Estimate, Finding, FindingCause } from "./regressions/finding.ts";
 export {
   compareCells,
-  MIN_SIDE_MS,
   NO_SAMPLES,
   tooEarly,
   type ComparedCells,
@@ -51,3 +50,4 @@ export {
   type LastingChangeOptions,
 } from "./regressions/lasting-change.ts";
 export { judgeFixedWork, type FixedWorkVerdict } from "./regressions/fixed-work.ts";
+export { chooseSides, type ChosenSides, type SidesQuestion } from "./sides/choose-sides.ts";

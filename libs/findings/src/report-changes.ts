@@ -57,7 +57,7 @@ export interface ChangeReview {
   readonly due: readonly DueCheck[];
   /** The regressions and the lineage of each reviewed service, which replace its known ones. */
   readonly regressions: readonly (Subject & { readonly records: readonly (Regression | Lineage)[] })[];
-  /** The time of the latest release of any reviewed service, or 0. */
+  /** When a release of any reviewed service last took over more of the work, or 0. */
   readonly latestReleaseMs: number;
 }
 
@@ -131,9 +131,7 @@ export function reportChanges(
     profileTypeId,
     records,
   }));
-  const latestReleaseMs = reviews
-    .flatMap(({ changes }) => changes.releases)
-    .reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0);
+  const latestReleaseMs = reviews.reduce((latest, { latestWaveMs }) => Math.max(latest, latestWaveMs), 0);
   return { report, due, regressions, latestReleaseMs };
 }
 
@@ -182,7 +180,7 @@ function reviewFleet(
     .filter(({ lastMs }) => lastMs >= periodStartMs(options, 2))
     .filter(({ serviceName }) => options.serviceName === "" || serviceName === options.serviceName)
     .map((service) => {
-      const { due, regressions, ...history } = historyOf(
+      const { due, regressions, latestWaveMs, ...history } = historyOf(
         { ...service, betweenReleases },
         trend,
         options,
@@ -199,7 +197,7 @@ function reviewFleet(
         previousPoints: pointsOf(service, 2, options),
         intervalMs: service.intervalMs,
       };
-      return { kind, changes, due, regressions };
+      return { kind, changes, due, regressions, latestWaveMs };
     });
   return { reviews, ratio };
 }
@@ -300,6 +298,7 @@ function historyOf(
     hasRecurringSpikes: totals?.hasRecurringSpikes ?? false,
     versionLabel: reviews.find(({ versionLabel }) => versionLabel)?.versionLabel ?? "",
     due: reviews.flatMap((review) => review.due),
+    latestWaveMs: Math.max(...reviews.map((review) => review.latestWaveMs)),
     regressions: [...reviews.flatMap((review) => review.regressions), ...ofStopped],
   };
 }

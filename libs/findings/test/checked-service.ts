@@ -1,24 +1,47 @@
-import { isGauge, measureUsage } from "@hearth/analysis";
+import {
+  type Cell,
+  isGauge,
+  type LabeledUsage,
+  type LineTree,
+  measureUsage,
+  type TimeGrid,
+} from "@hearth/analysis";
+import { cellStepMs, finalSlots, InstanceSlots } from "@hearth/analysis/cell-layout";
+import { sum } from "@hearth/analysis/statistics";
 
 import {
   type ChangeOptions,
   type ChangeReview,
   type CheckRecord,
+  chooseSides,
   compareCells,
+  type ComparedSelection,
   type DueCheck,
   finishScan,
   listFindings,
   reportChanges,
   type ServiceFinding,
-  type Side,
 } from "../src/index.ts";
+import { conclude, instanceGrid } from "../src/checks/conclude.ts";
+import { mapSides, totalOf } from "../src/regressions/cell-table.ts";
 import { CellBuilder } from "./cell-builder.ts";
 import { CPU, MINUTE_MS } from "./simulated-service.ts";
 
 /** Describes one minute of one pod. `costs` holds the value of each function. */
 export interface PodMinute {
   readonly version?: string;
+  readonly labels?: Readonly<Record<string, string>>;
   readonly costs: Readonly<Record<string, number>>;
+}
+
+/** One minute of one pod, as nodes of a tree. */
+export interface Profile extends Pick<Cell, "labels" | "nodes" | "values"> {
+  readonly timeMs: number;
+}
+
+export interface Fleet {
+  readonly tree: LineTree;
+  readonly profilesAt: (minute: number) => readonly Profile[];
 }
 
 /** Describes a service from minute 0 on. It returns undefined while a pod sends nothing. */
@@ -30,17 +53,38 @@ const POD_COUNT = 4;
 
 const isLasting = ({ type }: CheckRecord): boolean => type === "regression" || type === "lineage";
 
+export function scriptedFleet(script: Script, podCount = POD_COUNT): Fleet {
+  const builder = new CellBuilder();
+  const main = builder.childOf(0, ["main.main", "/app/main.go", 1]);
+  const profileOf = (minute: number, pod: number): Profile | [] => {
+    const { version, labels, costs = {} } = script(minute, pod) ?? {};
+    const nodes = Object.keys(costs).map((name) =>
+      builder.childOf(main, [`main.${name}`, "/app/main.go", 7]),
+    );
+    const all = { pod: `pod-${pod}`, ...(version && { version }), ...labels };
+    return nodes.length > 0
+      ? { labels: all, timeMs: START_MS + minute * MINUTE_MS, nodes, values: Object.values(costs) }
+      : [];
+  };
+  const known: Profile[][] = [];
+  return {
+    tree: builder.tree,
+    profilesAt: (minute) =>
+      (known[minute] ??= Array.from({ length: podCount }, (_, pod) => profileOf(minute, pod)).flat()),
+  };
+}
+
 /** Plays the query frontend for one service: it runs the due checks, and keeps their results. */
 export class CheckedService {
-  script: Script;
+  fleet: Fleet;
   /** The checks that have run, oldest first. */
   readonly log: DueCheck[] = [];
   readonly acceptedVersions = new Set<string>();
   readonly #profileTypeId: string;
   #records: CheckRecord[] = [];
 
-  constructor(script: Script, profileTypeId = CPU) {
-    this.script = script;
+  constructor(source: Script | Fleet, profileTypeId = CPU) {
+    this.fleet = "tree" in source ? source : scriptedFleet(source);
     this.#profileTypeId = profileTypeId;
   }
 
@@ -49,20 +93,11 @@ export class CheckedService {
     const endMs = START_MS + endMinute * MINUTE_MS;
     const stepMs = stepMinutes * MINUTE_MS;
     const grid = { startMs: (Math.ceil(endMs / stepMs) - 360) * stepMs, stepMs, stepCount: 360 };
-    const profiles = this.#profiles({ start: grid.startMs, end: endMs });
-    const usages = Array.from(
-      Map.groupBy(profiles, ({ version }) => version),
-      ([version, own]) => {
-        const series = Array.from(Map.groupBy(own, ({ pod }) => pod).values(), (ofPod) => ({
-          timesMs: ofPod.map(({ timeMs }) => timeMs),
-          totals: ofPod.map(({ costs }) => Object.values(costs).reduce((sum, cost) => sum + cost)),
-        }));
-        return {
-          labels: { service_name: "shop", ...(version && { version }) },
-          ...measureUsage(series, grid, MINUTE_MS),
-        };
-      },
-    );
+    const profiles = this.#profiles({ labelSelector: "", start: grid.startMs, end: endMs });
+    const usages = usagesBy("version", profiles, grid).map(({ labels: { version }, ...usage }) => ({
+      ...usage,
+      labels: { service_name: "shop", ...(version && { version }) },
+    }));
     const defaults = {
       periodSteps: 180,
       matchers: [],
@@ -116,66 +151,85 @@ export class CheckedService {
   }
 
   #run(due: DueCheck): void {
-    const { check, profileTypeId, isRetrospective } = due;
-    const builder = new CellBuilder();
-    const options = { profileTypeId, isGauge: isGauge(profileTypeId) };
-    const cellsOf = (side: Side) => {
-      const stepMs = (options.isGauge ? 1 : 5) * MINUTE_MS;
-      const selected = this.#profiles(side).filter(
-        ({ version = "" }) => version === (side.version ?? version),
-      );
-      const groups = Map.groupBy(selected, ({ timeMs, pod }) => `${Math.floor(timeMs / stepMs)} ${pod}`);
-      return Array.from(groups.values(), (group) =>
-        builder.cell(
-          group.flatMap(({ costs }) =>
-            Object.entries(costs).map(
-              ([name, cost]) =>
-                [
-                  [
-                    ["main.main", "/app/main.go", 1],
-                    [`main.${name}`, "/app/main.go", 7],
-                  ],
-                  cost,
-                ] as const,
-            ),
-          ),
-          {
-            slot: group[0]!.pod,
-            startMs: Math.floor(group[0]!.timeMs / stepMs) * stepMs,
-            profileCount: group.length,
-          },
-        ),
-      );
-    };
-    const { tree } = builder;
-    const record =
-      check.type === "scan"
-        ? finishScan(check, { tree, cells: cellsOf(check.side) }, options)
-        : {
-            ...check,
-            finding: compareCells(
-              { tree, a: cellsOf(check.a), b: cellsOf(check.b), ...options },
-              { ...options, totalChange: 0, version: check.drift?.version },
-            ),
-          };
+    const { check, isRetrospective } = due;
+    const record = this.#resultOf(due);
     const isReplaced = ({ type, key, timeMs }: CheckRecord): boolean =>
       !isRetrospective && type === check.type && key === check.key && timeMs === check.timeMs;
     this.#records = [...this.#records.filter((known) => !isReplaced(known)), record];
     this.log.push(due);
   }
 
-  #profiles({ start, end }: { start: number; end: number }) {
-    const profiles = [];
-    for (
-      let minute = Math.max(0, Math.ceil((start - START_MS) / MINUTE_MS));
-      START_MS + minute * MINUTE_MS < end;
-      minute++
-    ) {
-      for (let pod = 0; pod < POD_COUNT; pod++) {
-        const work = this.script(minute, pod);
-        if (work) profiles.push({ ...work, pod, timeMs: START_MS + minute * MINUTE_MS });
-      }
+  #resultOf({ check, profileTypeId }: DueCheck): CheckRecord {
+    const { tree } = this.fleet;
+    const options = { profileTypeId, isGauge: isGauge(profileTypeId) };
+    if (check.type === "scan") {
+      const cells = cellsOf(this.#profiles(check.side), (options.isGauge ? 1 : 5) * MINUTE_MS);
+      return finishScan(check, { tree, cells }, options);
     }
-    return profiles;
+    const grid = instanceGrid(check);
+    const instances = mapSides(check, (side) => usagesBy("pod", this.#profiles(side), grid));
+    const chosen = chooseSides({ ...check, profileTypeId }, instances, grid);
+    const findings = chosen.pairs.map((pair) => {
+      const stepMs = cellStepMs(
+        Math.max(pair.a.end - pair.a.start, pair.b.end - pair.b.start),
+        options.isGauge,
+      );
+      const profiles = mapSides(pair, (side) => this.#profiles(side));
+      const cells = mapSides(profiles, (own) => cellsOf(own, stepMs));
+      const levels = mapSides(
+        profiles,
+        (own, side) => totalOf(cells[side]) / new Set(own.map(({ timeMs }) => timeMs)).size,
+      );
+      const facts = { totalChange: levels.b / levels.a - 1, version: check.drift?.version };
+      return compareCells({ tree, ...cells, ...options }, { ...options, ...facts });
+    });
+    return conclude(check, chosen, findings);
   }
+
+  #profiles({ labelSelector, start, end }: ComparedSelection): Profile[] {
+    const matchers = [...labelSelector.matchAll(/,(\w+)=~?"([^"]*)"/gu)];
+    const [first = 0, last = 0] = [start, end].map((ms) =>
+      Math.max(0, Math.ceil((ms - START_MS) / MINUTE_MS)),
+    );
+    return Array.from({ length: last - first }, (_, i) => this.fleet.profilesAt(first + i))
+      .flat()
+      .filter(({ labels }) =>
+        matchers.every(([, name, values]) => values!.split("|").includes(labels[name!] ?? "")),
+      );
+  }
+}
+
+function usagesBy(name: string, profiles: readonly Profile[], grid: TimeGrid): LabeledUsage[] {
+  return Array.from(Map.groupBy(profiles, ({ labels }) => labels[name]).values(), (own) => {
+    const series = Array.from(Map.groupBy(own, ({ labels }) => labels["pod"]).values(), (ofPod) => ({
+      timesMs: ofPod.map(({ timeMs }) => timeMs),
+      totals: ofPod.map(({ values }) => sum(values)),
+    }));
+    return { labels: own[0]!.labels, ...measureUsage(series, grid, MINUTE_MS) };
+  });
+}
+
+function cellsOf(profiles: readonly Profile[], stepMs: number): Cell[] {
+  const instances = new InstanceSlots();
+  const provisional = ({ labels }: Profile): number => instances.slotOf(labels["pod"]!);
+  const slots = finalSlots(profiles.map(provisional));
+  const placeOf = (profile: Profile) => ({
+    slot: slots.get(provisional(profile))!,
+    startMs: Math.floor(profile.timeMs / stepMs) * stepMs,
+  });
+  return Array.from(
+    Map.groupBy(profiles, (profile) => JSON.stringify(placeOf(profile))).values(),
+    (group) => {
+      const sums = new Map<number, number>();
+      for (const { nodes, values } of group)
+        for (let i = 0; i < nodes.length; i++) sums.set(nodes[i]!, (sums.get(nodes[i]!) ?? 0) + values[i]!);
+      return {
+        labels: {},
+        ...placeOf(group[0]!),
+        profileCount: group.length,
+        nodes: [...sums.keys()],
+        values: [...sums.values()],
+      };
+    },
+  );
 }

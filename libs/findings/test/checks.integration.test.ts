@@ -3,7 +3,7 @@ import fc from "fast-check";
 
 import { kindOf } from "../src/checked-types.ts";
 import type { ChangeReview, ComparedSelection } from "../src/index.ts";
-import { CheckedService, type PodMinute, type Script, START_MS } from "./checked-service.ts";
+import { CheckedService, type PodMinute, type Script, scriptedFleet, START_MS } from "./checked-service.ts";
 import { HEAP, MINUTE_MS } from "./simulated-service.ts";
 
 const JAVA_HEAP = "memory:live_bytes:bytes:objects:count";
@@ -111,7 +111,8 @@ describe("the sides of a release", () => {
       "Too early to tell: 8 of 10 minutes.",
     ],
     ["the same time for a withdrawn canary", canary(SLOW, 115), 300, "1: 100-115, 2: 100-115"],
-    ["the same time for a slow rollout", rollout(15), 300, "1: 100-145, 2: 100-145"],
+    ["the same time during a slow rollout", rollout(15), 150, "1: 100-145, 2: 100-145"],
+    ["before and after the end of a slow rollout", rollout(15), 300, "1: 85-145, 2: 145-205"],
     ["before and after a quick rollout", rollout(4), 300, "1: 40-100, 2: 112-172"],
     ["from the start of a rollout that has just ended", rollout(2), 112, "1: 40-100, 2: 100-112"],
     [
@@ -155,13 +156,8 @@ describe("events and findings", () => {
         ["main.price by 2"],
       ],
       ["a harmless release", after([100, "2", USUAL]), [], []],
-      [
-        "a harmless release under rising load",
-        after([100, "2", scaled(USUAL, 1.5)]),
-        ["unchanged with 2"],
-        [],
-      ],
-      ["rising load", after([100, "1", scaled(USUAL, 1.5)]), ["unchanged"], []],
+      ["a harmless release under rising load", after([100, "2", scaled(USUAL, 1.5)]), ["uniform with 2"], []],
+      ["rising load", after([100, "1", scaled(USUAL, 1.5)]), ["uniform"], []],
       ["a slow canary", canary(SLOW), ["slower by 2"], ["main.price by 2"]],
       ["a withdrawn canary", canary(SLOW, 140), ["slower by 2 (over)"], ["main.price by 2 until 140"]],
       [
@@ -345,7 +341,7 @@ describe("checks", () => {
   it("refine a release a few times, and scan each profile about twice", () => {
     const service = new CheckedService(SLOW_RELEASE);
     service.follow(10, 300, 10);
-    expect(releaseChecks(service)).toEqual([110, 120, 140, 160]);
+    expect(releaseChecks(service)).toEqual([110, 120, 160]);
     const scanned = service.log.map(({ check }) =>
       check.type === "scan" ? check.side.end - check.side.start : 0,
     );
@@ -369,7 +365,7 @@ describe("checks", () => {
       (pod === 0 ? phases([0, "1", USUAL], [100, "2", USUAL]) : SLOW_RELEASE)(minute, pod);
     const service = new CheckedService((minute, pod) => (pod === 0 ? whole(minute, pod) : undefined));
     expect(eventsOf(service.refresh(200))).toEqual([]);
-    service.script = whole;
+    service.fleet = scriptedFleet(whole);
     expect(eventsOf(service.refresh(200))).toEqual(["slower by 2"]);
   });
 

@@ -9,7 +9,7 @@ import { CellBuilder, type Frame } from "./cell-builder.ts";
 
 export const CPU = "process_cpu";
 
-interface RecordedProgram {
+export interface RecordedProgram {
   readonly frames: readonly Frame[];
   /** A root has the parent -1. */
   readonly nodes: readonly (readonly [parent: number, frame: number])[];
@@ -35,10 +35,14 @@ interface Question extends Sides<string> {
 /** The uploads of a build are spread over this time. */
 const SIDE_MS = 20 * 60_000;
 
+export function readPrograms(fileName: string): Record<string, RecordedProgram> {
+  const json = gunzipSync(readFileSync(new URL(fileName, import.meta.url))).toString();
+  return JSON.parse(json) as Record<string, RecordedProgram>;
+}
+
 /** Reads recordings, and returns a function that compares two of their builds. */
 export function recordedBuilds(fileName: string): (question: Question) => Finding {
-  const json = gunzipSync(readFileSync(new URL(fileName, import.meta.url))).toString();
-  const programs = JSON.parse(json) as Record<string, RecordedProgram>;
+  const programs = readPrograms(fileName);
   return ({ program: name, type = CPU, prefixes, ...names }) => {
     const program = programs[name]!;
     const builds = mapSides(names, (build) => program.builds[build]!);

@@ -52,6 +52,23 @@ export const INSTANCE_LABELS: readonly string[] = [
   "host.name",
 ];
 
+/**
+ * Matches the labels that name a region or a kind of machine. Instances that differ in one of them
+ * are never compared with each other.
+ */
+export const REGION_OR_MACHINE =
+  /(?:^|[._])(?:region|arch|(?:node|instance|machine|host|cpu)[._]?(?:type|model|family))$/iu;
+
+/** Matches the other labels that say where an instance runs. */
+export const PLACE = /(?:^|[._])(?:cluster|zone|dc|datacenter|env|environment)(?:[._]name)?$/iu;
+
+/** Picks the labels that identify an instance. `web-0` may exist once in every cluster. */
+export function identifyingLabels(names: readonly string[]): string[] {
+  return names
+    .filter((name) => INSTANCE_LABELS.includes(name) || REGION_OR_MACHINE.test(name) || PLACE.test(name))
+    .sort();
+}
+
 /** The labels that can name a namespace, in order of preference. */
 export const NAMESPACE_LABELS: readonly string[] = [
   "namespace",

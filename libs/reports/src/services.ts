@@ -92,6 +92,6 @@ function summarize(event: TypedEvent, nowMs: number): Text {
   const when = time.replace(/^./u, (first) => first.toLowerCase());
   if (event.type === "spike") return `${headline} ${when}`;
   if (!isCodeChange(finding)) return `${formatChange(totalChange)} ${when}, ${verdictLabel(finding)}`;
-  const cause = release && !isOver ? text`since ${value(shortVersion(release.version))}` : when;
+  const cause = release?.label && !isOver ? text`since ${value(shortVersion(release.version))}` : when;
   return text`${event.type === "leak" && !finding?.acceptance ? "memory " : ""}${verdictLabel(finding)} ${cause}`;
 }

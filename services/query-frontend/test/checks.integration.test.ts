@@ -7,7 +7,7 @@ import { ResponseLimit, untilAborted } from "@hearth/runtime";
 import { ManualClock, settled } from "@hearth/testing";
 import { describe, expect, it, jest } from "@jest/globals";
 
-import { finishCheck, review } from "../src/merge/findings/findings-answers.ts";
+import { chooseSidesOf, measurePair, review } from "../src/merge/findings/findings-answers.ts";
 import { clientOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 
 const MINUTE_MS = 60_000;
@@ -31,7 +31,8 @@ function setUp(serviceCount: number, bucket = new MemoryObjectStore({ clock: new
   const { merger } = test.frontend;
   merger.warmUpAnalysis = () => {};
   merger.review = async (task) => review(task, ResponseLimit.NONE);
-  const check = jest.spyOn(merger, "check").mockImplementation(async (task) => finishCheck(task));
+  merger.sides = async (task) => chooseSidesOf(task);
+  const check = jest.spyOn(merger, "check").mockImplementation(async (task) => measurePair(task));
   test.backend.answer = ({ queries: [first] = [] }) =>
     first?.query?.case === "usage"
       ? usageReport(first.query.value as UsageQuery, serviceCount)
@@ -43,7 +44,7 @@ function setUp(serviceCount: number, bucket = new MemoryObjectStore({ clock: new
 function hold({ check }: ReturnType<typeof setUp>): () => void {
   const { promise, resolve } = Promise.withResolvers<void>();
   check.mockImplementation(async (task, { signal }) =>
-    untilAborted(promise, signal).then(() => finishCheck(task)),
+    untilAborted(promise, signal).then(() => measurePair(task)),
   );
   return resolve;
 }
@@ -132,9 +133,7 @@ describe("a check that read incomplete data", () => {
       return withPlans(scopes, call, work);
     });
     test.check.mockImplementation(async (task) => {
-      const record = finishCheck(task);
-      const json = record.json.replace(/"verdict":"\w+"/u, '"verdict":"slower"');
-      return fault.lasts ? { ...record, json } : record;
+      return { ...measurePair(task), ...(fault.lasts && { verdict: "slower" }) };
     });
     const list = async () => {
       let warning: string | null = null;
@@ -192,10 +191,7 @@ describe("an acceptance", () => {
   /** Both services got slower. */
   async function slowFleet() {
     const test = setUp(2);
-    test.check.mockImplementation(async (task) => {
-      const record = finishCheck(task);
-      return { ...record, json: record.json.replace(/"verdict":"\w+"/u, '"verdict":"slower"') };
-    });
+    test.check.mockImplementation(async (task) => ({ ...measurePair(task), verdict: "slower" }));
     await test.client.refreshFindings({});
     return test;
   }

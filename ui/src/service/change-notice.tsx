@@ -127,7 +127,7 @@ function Notice({ service, typeId, tone, sides, release, children }: NoticeProps
       >
         <Icon name="compare" />
         <span class="cut">
-          {release
+          {release?.label
             ? `Compare ${shortVersion(release.previousVersion)} with ${shortVersion(release.version)}`
             : "Compare with the time before"}
         </span>

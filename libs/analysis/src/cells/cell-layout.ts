@@ -59,7 +59,7 @@ export function finalSlots(provisional: Iterable<number>): Map<number, number> {
 }
 
 /** FNV-1a, with the high bits mixed into the low ones. All backends must compute the same hash. */
-function hashOf(text: string): number {
+export function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   return SLOT_COUNT + ((hash ^ (hash >>> 16)) >>> 0);

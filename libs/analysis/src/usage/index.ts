@@ -19,3 +19,4 @@ export {
 export { stepFor } from "./chart-step.ts";
 export { isGauge, isRate } from "@hearth/labels/known-types";
 export { isWaiting } from "./waiting.ts";
+export { instanceKey, joinInstances, sampleInstances } from "./instances.ts";

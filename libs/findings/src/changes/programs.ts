@@ -67,7 +67,7 @@ export function matchersOf({ distinct }: Program): string[] {
   );
 }
 
-export function matcher(name: string, operator: "=" | "!=", value: string): string {
+export function matcher(name: string, operator: "=" | "!=" | "=~", value: string): string {
   return `${/^\w+$/u.test(name) ? name : JSON.stringify(name)}${operator}${JSON.stringify(value)}`;
 }
 

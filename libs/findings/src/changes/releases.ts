@@ -1,8 +1,8 @@
 import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage } from "@hearth/analysis";
 import { VERSION_LABELS } from "@hearth/labels/identity";
-import { between, mean } from "@hearth/analysis/statistics";
+import { between, largest, mean } from "@hearth/analysis/statistics";
 
-import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
+import { MIN_ABSENCE_MS, MIN_ESTABLISHED_SHARE, MIN_SIDE_MS, MIN_SILENCE_MS } from "../thresholds.ts";
 import type { Release } from "./change-report.ts";
 
 export interface Versions {
@@ -38,13 +38,6 @@ export interface Rollout {
 /** The longest that a rollout is assumed to take. */
 export const MAX_ROLLOUT_MS = 60 * 60_000;
 
-/**
- * If a version reappears after other versions have run without it for this long, we treat its
- * return as a new release (a rollback).
- */
-const MIN_ABSENCE_MS = 10 * 60_000;
-/** A version has stopped once other versions have sent profiles without it for this long. */
-const MIN_SILENCE_MS = 2 * 60_000;
 const MAX_RELEASES = 50;
 /** Matches versions such as `1.2.0` and `v3`, but not a commit that happens to have no letter. */
 const NUMBERED = /^v?\d{1,6}(?:\.\d{1,6}){0,3}$/u;
@@ -131,16 +124,22 @@ function runsOf(version: string, usage: Usage, service: Usage, grid: TimeGrid): 
   return [...runs, { version, usage, startMs, endMs: Math.ceil(usage.lastMs + usage.intervalMs), isCurrent }];
 }
 
-/** Returns the run of the version that sent the most profiles just before `run` began. */
+/**
+ * Returns the run that a release replaces. If several versions were running, that is the newest
+ * one that was more than a canary, or else the one that sent the most profiles.
+ */
 function predecessorOf(run: Run, runs: readonly Run[], service: Usage, step: number): Run | undefined {
   const earlier = service.counts.findLastIndex((count, i) => i < step && count > 0);
   const countOf = ({ usage }: Run): number => usage.counts[earlier < 0 ? step : earlier]!;
-  return runs
-    .filter(({ version, startMs }) => version !== run.version && startMs < run.startMs)
-    .reduce<Run | undefined>(
-      (best, next) => (best && countOf(best) > countOf(next) ? best : next),
-      undefined,
-    );
+  const older = runs.filter(({ version, startMs }) => version !== run.version && startMs < run.startMs);
+  const main = largest(older.toReversed(), countOf);
+  const isEstablished = ({ usage }: Run): boolean =>
+    usage.counts.some((count, i) => i < step && count > MIN_ESTABLISHED_SHARE * service.counts[i]!);
+  return (
+    older.findLast(
+      (each) => each.startMs > main!.startMs + MIN_SIDE_MS && countOf(each) > 0 && isEstablished(each),
+    ) ?? main
+  );
 }
 
 function rolloutSteps(version: Usage, service: Usage, first: number, { stepMs }: TimeGrid): number {

@@ -1,23 +1,17 @@
+import { lengthOf } from "../sides/time-span.ts";
+import { LATE_SHARE, MINUTE_MS, MIN_SIDE_MS, STAGE_MINUTES } from "../thresholds.ts";
 import type { Check, CheckRecord, Comparison, DueCheck, FinishedComparison, Side, Topic } from "./check.ts";
-import { lengthOf } from "./check.ts";
-import { leastCountIn, levelsIn, MINUTE_MS, type ServiceHistory, usageOf } from "./service-history.ts";
+import { plannedSides } from "./check.ts";
+import { leastCountIn, levelsIn, type ServiceHistory, sideOf, usageOf } from "./service-history.ts";
 
 export interface ComparisonPlan extends Comparison {
-  /** Whether side B has its full length, or cannot grow any more. */
-  readonly isComplete: boolean;
-  /** Times of other changes, which the sides should not span. */
-  readonly breaksMs?: readonly number[];
+  /** For a release, the result of `wavesOf`. */
+  readonly wavesMs?: readonly number[];
 }
 
-/** A comparison is repeated when side B reaches one of these lengths. Only leaks get past 60. */
-const STAGE_MINUTES = [10, 20, 40, 60, 120, 240];
-/** The comparisons that are made besides those of CPU time and the heap are repeated less often. */
-const FEW_STAGE_MINUTES = [10, 20, 60, 240];
 /** A kept check still answers a request that ends this much earlier, since clients round times. */
 export const END_TOLERANCE_MS = 5 * MINUTE_MS;
 const TIME_TOLERANCE_MS = 10 * MINUTE_MS;
-/** A side must gain this share of profiles before its check is repeated. */
-const LATE_SHARE = 0.05;
 
 const PRIORITIES = { release: 0, step: 1, recovery: 1, drift: 1, scan: 4 };
 /** Added to the priority of a check that has a result already. */
@@ -52,13 +46,29 @@ export class CheckBook {
     const known = this.records
       .filter((record) => "finding" in record)
       .filter((record) => this.isSameTopic(record, plan))
-      .sort((x, y) => y.b.end - x.b.end);
-    const usable = known.filter(({ b }) => b.end <= this.history.endMs + END_TOLERANCE_MS);
+      .sort((x, y) => plannedSides(y).b.end - plannedSides(x).b.end);
+    const usable = known.filter(
+      (record) => plannedSides(record).b.end <= this.history.endMs + END_TOLERANCE_MS,
+    );
     const fresh = usable.find((record) => !this.#isOutdated(record, plan));
     if (fresh) return fresh;
-    const { isComplete: _, breaksMs: __, ...check } = plan;
+    const { wavesMs: _, ...check } = plan;
+    const last = plan.type === "recovery" || usable[0]?.isIncomplete ? undefined : usable[0];
+    const earlier = last && {
+      a: last.a,
+      b: last.b,
+      pool: last.pool,
+      isWidespread: last.isWidespread,
+      finding: last.finding,
+    };
     this.request(
-      { ...check, timeMs: known[0]?.timeMs ?? plan.timeMs },
+      {
+        ...check,
+        a: this.#recounted(plan.a),
+        b: this.#recounted(plan.b),
+        timeMs: known[0]?.timeMs ?? plan.timeMs,
+        ...(earlier && { earlier }),
+      },
       { isRetrospective: usable.length < known.length, isRepeat: usable.length > 0 },
     );
     return usable[0];
@@ -88,25 +98,45 @@ export class CheckBook {
     );
   }
 
+  /** A side that comes from an earlier check has the count of that check's plan. */
+  #recounted(side: Side): Side {
+    return { ...side, profileCount: sideOf(this.history, side.version, side).profileCount };
+  }
+
   #isOutdated(known: FinishedComparison, plan: ComparisonPlan): boolean {
     if (known.finding.verdict === "leak" && this.#isReleased(known.b, plan.b.end)) return false;
-    const isSideBySide = ({ a, b }: Comparison): boolean => a.end > b.start;
-    const spans = ({ a, b }: Comparison, timeMs: number): boolean =>
-      [a, b].some(({ start, end }) => start < timeMs && timeMs < end);
-    const gainMs = lengthOf(plan.b) - lengthOf(known.b);
-    const isMain = plan.type !== "drift" && this.history.betweenReleases === "all";
-    const stageOf = (side: Side): number =>
-      (isMain ? STAGE_MINUTES : FEW_STAGE_MINUTES).filter((minutes) => lengthOf(side) >= minutes * MINUTE_MS)
-        .length;
+    const { a, b } = plannedSides(known);
+    const isNewBreak = (timeMs: number): boolean =>
+      !known.breaksMs?.includes(timeMs) &&
+      [known.a, known.b].some(({ start, end }) => start < timeMs && timeMs < end);
     return (
-      stageOf(plan.b) > stageOf(known.b) ||
-      (plan.type === "drift" && plan.b.version !== known.b.version) ||
-      (plan.isComplete && gainMs > Math.max(END_TOLERANCE_MS, this.history.grid.stepMs)) ||
-      (plan.type !== "recovery" && plan.a.profileCount > 1.5 * known.a.profileCount) ||
-      isSideBySide(plan) !== isSideBySide(known) ||
-      (plan.breaksMs ?? []).some((timeMs) => spans(known, timeMs) && !spans(plan, timeMs)) ||
-      this.hasLateProfiles(known.b) ||
-      (plan.type !== "recovery" && this.hasLateProfiles(known.a))
+      this.#hasGrown(known, plan) ||
+      (plan.type === "drift" && (plan.b.version !== b.version || plan.b.start >= b.end)) ||
+      (plan.breaksMs ?? []).some(isNewBreak) ||
+      this.hasLateProfiles(b) ||
+      (plan.type !== "recovery" && this.hasLateProfiles(a)) ||
+      (plan.type !== "recovery" && plan.a.start < a.start - Math.max(lengthOf(a) / 2, this.toleranceMs))
+    );
+  }
+
+  /** Tells whether side B has reached a further stage, or its final length. */
+  #hasGrown(known: FinishedComparison, { b, wavesMs, isComplete }: ComparisonPlan): boolean {
+    const { grid, isGauge } = this.history;
+    const earlier = plannedSides(known).b;
+    const knownEndMs = wavesMs ? earlier.end : b.start + lengthOf(earlier);
+    const gainMs = b.end - knownEndMs;
+    if (known.finding.verdict === "too_early")
+      return gainMs > grid.stepMs || (isComplete === true && !known.isComplete);
+    if (wavesMs && gainMs <= grid.stepMs) return false;
+    if (isComplete && gainMs > Math.max(END_TOLERANCE_MS, grid.stepMs)) return true;
+    // A wave has no further stages once the next wave has reached its first.
+    return (wavesMs ?? [b.start]).some((waveMs, i, all) =>
+      STAGE_MINUTES[isGauge ? "gauge" : "work"]
+        .map((minutes) => waveMs + minutes * MINUTE_MS)
+        .some(
+          (timeMs) =>
+            knownEndMs < timeMs && timeMs <= Math.min(b.end, (all[i + 1] ?? Infinity) + MIN_SIDE_MS),
+        ),
     );
   }
 

@@ -6,6 +6,9 @@
 import type { Drift, Finding } from "../regressions/finding.ts";
 import type { CheckedFinding, ComparedSelection, Release } from "../changes/change-report.ts";
 import type { ProgramMark } from "../changes/programs.ts";
+import { describePool } from "../sides/choose-sides.ts";
+import type { Pool } from "../sides/pools.ts";
+import type { Sides } from "../regressions/cell-table.ts";
 import { asWord, isRegression } from "../verdicts.ts";
 
 /** Identifies a check or a regression among those of one service and profile type. */
@@ -34,8 +37,27 @@ export interface Comparison extends Topic {
   readonly type: "release" | "step" | "recovery" | "drift";
   readonly a: Side;
   readonly b: Side;
+  /** Whether side B has its full length, or cannot grow any more. */
+  readonly isComplete?: boolean;
+  /** The times of other changes, which the sides should not span. */
+  readonly breaksMs?: readonly number[];
+  /** A finished step has one too, if it came with new instances. */
   readonly release?: Release;
+  /** For a step, whether its version ran alone. Otherwise, new instances belong to a rollout. */
+  readonly isSoleVersion?: boolean;
+  /** The versions between those of the sides, which ran too briefly to be judged. */
+  readonly skippedVersions?: readonly string[];
   readonly drift?: Drift;
+  /** The last result, which stands if this comparison cannot tell. */
+  readonly earlier?: Result;
+}
+
+/** A finding, and what was compared for it. */
+export interface Result extends Sides<ComparedSelection> {
+  readonly pool?: Pool | undefined;
+  /** Whether further pools have a regression too. */
+  readonly isWidespread?: boolean | undefined;
+  readonly finding: Finding;
 }
 
 /** Searches one version's profiles for times at which a function changed. */
@@ -62,8 +84,10 @@ export interface Cut {
 
 export type Check = Comparison | Scan;
 
-export interface FinishedComparison extends Comparison {
-  readonly finding: Finding;
+/** Its sides are the ones that were compared, which can be narrower than the planned ones. */
+export interface FinishedComparison extends Comparison, Omit<Result, "a" | "b"> {
+  /** The records of earlier versions lack this, because they compared what they planned. */
+  readonly planned?: Sides<Side>;
   /** Identifies the setting for own code that the comparison used. */
   readonly ownCode?: string;
   /** Identifies the debug information that it used. */
@@ -116,7 +140,14 @@ export interface DueCheck extends Subject {
   readonly priority: number;
 }
 
-export function findingOf({ finding, a, b, drift, program }: FinishedComparison): CheckedFinding {
+export function plannedSides({ a, b, planned }: FinishedComparison): Sides<Side> {
+  return planned ?? { a, b };
+}
+
+export function findingOf(check: FinishedComparison): CheckedFinding {
+  const { a, b, drift, program } = check;
+  const finding = { ...check.finding, summary: [check.finding.summary, ...describeSides(check)].join(" ") };
+  if (finding.verdict === "too_early") return finding;
   const selection = ({ labelSelector, start, end }: Side): ComparedSelection => ({
     labelSelector,
     start,
@@ -133,11 +164,34 @@ export function findingOf({ finding, a, b, drift, program }: FinishedComparison)
   };
 }
 
+/** Says what was compared, if that is not simply a version with the one before it. */
+function describeSides({
+  type,
+  a,
+  pool = {},
+  isWidespread,
+  skippedVersions = [],
+  release,
+}: FinishedComparison): string[] {
+  const sentences = [];
+  if (Object.keys(pool).length > 0)
+    sentences.push(
+      `This compares the instances with ${describePool(pool)}${isWidespread ? ", but others are affected too" : ""}.`,
+    );
+  if (skippedVersions.length > 0) {
+    const skipped = [...new Set([skippedVersions[0]!, skippedVersions.at(-1)!])].map(asWord).join(" to ");
+    sentences.push(
+      `This covers all changes since ${asWord(a.version!)}, because ${skipped} ran too briefly to be judged.`,
+    );
+  }
+  if (type === "step" && release)
+    sentences.push(
+      "The instances were replaced at that time, so it counts as a release. A version label that changes would name it.",
+    );
+  return sentences;
+}
+
 function asDrift(finding: Finding, drift: Drift): Finding {
   const since = `Compared with ${asWord(drift.sinceVersion)}, ${drift.releaseCount} releases earlier`;
   return { ...finding, drift, summary: `${since}, ${finding.summary} No single release stands out.` };
-}
-
-export function lengthOf({ start, end }: Pick<Side, "start" | "end">): number {
-  return end - start;
 }

@@ -8,9 +8,10 @@ import { sum } from "@hearth/analysis/statistics";
 
 import type { Finding } from "../regressions/finding.ts";
 import { isRegression, isUndecided, meaningOf } from "../verdicts.ts";
+import { lengthOf } from "../sides/time-span.ts";
+import { HOUR_MS, MIN_SIDE_MS } from "../thresholds.ts";
 import { type CheckBook, type ComparisonPlan, END_TOLERANCE_MS } from "./check-book.ts";
-import type { FinishedComparison, Lineage, Link } from "./check.ts";
-import { HOUR_MS } from "./service-history.ts";
+import { type FinishedComparison, type Lineage, type Link, plannedSides, type Side } from "./check.ts";
 
 export interface DriftOptions {
   /** Returns the versions whose cost a user has accepted. The latest of them is the baseline. */
@@ -53,7 +54,7 @@ export function reviewDrift(
   const isExplained = (link: Link): boolean =>
     link.isBreak || accepted.has(link.version) || stepsMs.some((timeMs) => timeMs > link.a.start);
   const [first, ...later] = links.slice(links.findLastIndex(isExplained) + 1);
-  const latest = released.at(-1);
+  const latest = released.findLast(({ b }) => lengthOf(b) >= MIN_SIDE_MS);
   const kept = thinned(links, isExplained);
   const lineage = kept[0] && {
     type: "lineage" as const,
@@ -73,7 +74,16 @@ export function reviewDrift(
     key: JSON.stringify(["drift", drift.sinceVersion]),
     timeMs: first.timeMs,
   };
-  return { plan: { ...topic, a: first.a, b: latest.b, drift, isComplete: false }, lineage, acceptedMs };
+  return {
+    plan: { ...topic, a: first.a, b: inAllPools(latest, "b"), drift, isComplete: false },
+    lineage,
+    acceptedMs,
+  };
+}
+
+/** Two releases may have been judged in different pools, so drift chooses its own. */
+function inAllPools(check: FinishedComparison, side: "a" | "b"): Side {
+  return { ...check[side], labelSelector: plannedSides(check)[side].labelSelector };
 }
 
 /** Tells whether a finding reports or excuses a change, or may be hiding one. */
@@ -90,8 +100,15 @@ function linksOf(book: CheckBook, released: readonly FinishedComparison[]): Link
     .filter(({ type, b }) => type === "release" && b.end <= history.endMs + END_TOLERANCE_MS)
     .filter(({ timeMs }) => timeMs < (released[0]?.timeMs ?? Infinity) - toleranceMs);
   const links = [...kept];
-  for (const { a, b, timeMs, finding } of [...earlier, ...released]) {
-    const link = { a, version: b.version!, timeMs, count: 1, isBreak: standsOut(finding) };
+  for (const check of [...earlier, ...released]) {
+    const { b, timeMs, finding } = check;
+    const link = {
+      a: inAllPools(check, "a"),
+      version: b.version!,
+      timeMs,
+      count: 1,
+      isBreak: standsOut(finding),
+    };
     const at = links.findIndex(
       (each) => each.version === link.version && Math.abs(each.timeMs - timeMs) < toleranceMs,
     );

@@ -2,18 +2,19 @@
  * A regression lasts as long as a version that has it is running. Whether a later version still has
  * it, or whether it went away by itself, is decided by a comparison with the time before it began.
  */
-import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
 import type { Finding } from "../regressions/finding.ts";
 import type { Run } from "../changes/releases.ts";
 import { blindSpotOf } from "../blind-spot.ts";
-import { isRegression, isUndecided } from "../verdicts.ts";
+import { lengthOf } from "../sides/time-span.ts";
+import { CLEAR_LEAK_GROWTH, HOUR_MS, MIN_SIDE_MS } from "../thresholds.ts";
+import { persists } from "./conclude.ts";
+import { isRegression } from "../verdicts.ts";
 import type { CheckBook } from "./check-book.ts";
-import { type FinishedComparison, lengthOf, type Side } from "./check.ts";
-import { fullLengthMs, measuredMsOf, sideFrom } from "./plan-comparisons.ts";
-import { HOUR_MS, sideOf } from "./service-history.ts";
+import type { FinishedComparison, Side } from "./check.ts";
+import { fullLengthMs } from "../sides/times.ts";
+import { measuredMsOf, sideFrom } from "./plan-comparisons.ts";
+import { sideOf } from "./service-history.ts";
 
-/** A leak is fixed only after the time in which it would have grown by this share of the heap. */
-const CLEAR_LEAK_GROWTH = 0.4;
 /** A regression without a release is compared with each of this many last full hours. */
 const FOLLOWED_HOURS = 6;
 
@@ -33,9 +34,15 @@ export function endOfRegression(
     // A leaking heap falls at every restart, so a step says nothing about its end.
     .filter(({ finding }) => !isRegression(finding) && regression.finding.verdict !== "leak")
     // A healthy version that runs beside a slow canary says nothing about the canary.
-    .filter(({ b }) => !regression.release || (b.version !== undefined && b.version !== regression.a.version))
+    .filter(
+      ({ b }) =>
+        regression.type !== "release" || (b.version !== undefined && b.version !== regression.a.version),
+    )
     .map(({ timeMs, b }) => ({ timeMs, b }));
-  const recovery = [...later, ...(regression.release ? [] : lastHours(book, regression, replacedMs))]
+  const recovery = [
+    ...later,
+    ...(regression.type === "release" ? [] : lastHours(book, regression, replacedMs)),
+  ]
     .sort((x, y) => x.timeMs - y.timeMs)
     .find(({ timeMs, b }) => isRecovered(book, regression, { name: timeMs, b, isComplete: false }));
   const endMs = recovery?.timeMs ?? replacedMs;
@@ -60,7 +67,9 @@ function replacementTime(
   for (const run of history.runs) {
     if (run === own || run.endMs <= endMs || !inherits(run)) continue;
     if (run.version !== version) {
-      const b = sideFrom(history, run.version, { start: run.startMs, end: run.endMs });
+      // While both versions run, the later one may be idle, or serve other regions.
+      const start = history.isGauge ? run.startMs : Math.max(run.startMs, endMs);
+      const b = sideFrom(history, run.version, { start, end: run.endMs });
       const release = others.find((other) => other.type === "release" && other.b.version === run.version);
       const isComplete = !run.isCurrent || lengthOf(b) >= fullLengthMs(history);
       if (isRecovered(book, regression, { name: run.version, b, isComplete, own: release?.finding }))
@@ -74,9 +83,11 @@ function replacementTime(
 
   /** A version that replaced a healthy one is judged against that one, and blamed by itself. */
   function inherits(run: Run): boolean {
-    if (regression.release && run.version === regression.a.version) return false;
+    if (regression.type === "release" && run.version === regression.a.version) return false;
     const rollout = history.rollouts.find((each) => each.run === run);
-    return rollout ? affected.has(rollout.previous.version) : !regression.release || own === undefined;
+    return rollout
+      ? affected.has(rollout.previous.version)
+      : regression.type !== "release" || own === undefined;
   }
 }
 
@@ -129,13 +140,4 @@ function isRecovered(
 function neededMs({ finding, b }: FinishedComparison): number {
   if (finding.verdict !== "leak") return MIN_SIDE_MS;
   return Math.max(MIN_SIDE_MS, lengthOf(b) * Math.min(1, CLEAR_LEAK_GROWTH / finding.change));
-}
-
-function persists(original: Finding, now: Finding, own: Finding | undefined): boolean {
-  if (isUndecided(now)) return true;
-  if (!isRegression(now) && now.verdict !== "mix") return false;
-  const names = new Set(original.causes.map(({ functionName }) => functionName));
-  if (now.causes.some(({ functionName }) => names.has(functionName))) return true;
-  // The function may have been renamed, unless the newer release has a regression of its own.
-  return now.verdict === original.verdict && now.change >= original.change / 2 && !isRegression(own);
 }

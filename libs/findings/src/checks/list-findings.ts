@@ -1,9 +1,9 @@
 import { withAcceptance } from "../acceptances.ts";
 import type { ServiceFinding } from "../changes/change-report.ts";
 import type { Acceptance } from "../regressions/finding.ts";
+import { MINUTE_MS } from "../thresholds.ts";
 import { findingOf, type Regression, type Subject } from "./check.ts";
 import { mergeByCause } from "./same-cause.ts";
-import { MINUTE_MS } from "./service-history.ts";
 
 /** `lastSeenMs` is up to 15 minutes early, and the monitor renews it about once an hour. */
 const GONE_MS = 100 * MINUTE_MS;

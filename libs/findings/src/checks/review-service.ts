@@ -4,38 +4,36 @@
  * a scan has found. The latest release is also checked for drift.
  */
 import { isWaiting } from "@hearth/analysis";
-import { mean } from "@hearth/analysis/statistics";
+import { largest, mean } from "@hearth/analysis/statistics";
 
-import { MIN_SIDE_MS, type TooEarly, tooEarly } from "../regressions/compare-cells.ts";
+import { type TooEarly, tooEarly } from "../regressions/compare-cells.ts";
 import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
 import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../changes/releases.ts";
-import { isCodeChange, isRegression } from "../verdicts.ts";
+import { type TimeSpan, lengthOf } from "../sides/time-span.ts";
+import { HOUR_MS, MINUTE_MS, MIN_SHARE_SHIFT, MIN_SIDE_MS } from "../thresholds.ts";
+import { wavesOf } from "./waves.ts";
+import { isCodeChange, isRegression, isUndecided } from "../verdicts.ts";
 import type { CheckBook, ComparisonPlan } from "./check-book.ts";
 import {
   type Cut,
   findingOf,
   type FinishedComparison,
-  lengthOf,
   type Lineage,
+  plannedSides,
   type Regression,
 } from "./check.ts";
 import { type DriftOptions, type DriftReview, reviewDrift } from "./drift.ts";
 import { endOfRegression } from "./follow-regression.ts";
 import { planRelease, planStep, type Step } from "./plan-comparisons.ts";
 import { planScans, type ScanIntervals } from "./scans.ts";
-import {
-  countIn,
-  HOUR_MS,
-  levelsIn,
-  MINUTE_MS,
-  type ServiceHistory,
-  type TimeSpan,
-} from "./service-history.ts";
+import { countIn, levelsIn, type ServiceHistory } from "./service-history.ts";
 
 export interface ServiceReview {
   /** The lasting changes, in no particular order. */
   readonly events: readonly ChangeEvent[];
   readonly releases: readonly Release[];
+  /** When a release last took over more of the work, or 0. */
+  readonly latestWaveMs: number;
   /** The regressions and the lineage to keep, which replace the service's known ones. */
   readonly regressions: readonly (Regression | Lineage)[];
 }
@@ -50,8 +48,6 @@ interface Suspect {
   readonly steps: ChangeEvent[];
 }
 
-/** A step belongs to a release if the version's share of the profiles grew by this much. */
-const MIN_SHARE_SHIFT = 0.1;
 /** `lastSeenMs` is rounded to this, so that a regression's record rarely changes. */
 const SEEN_PRECISION_MS = 15 * MINUTE_MS;
 
@@ -68,7 +64,18 @@ export function reviewService(
   const { history } = book;
   const isScanned = history.betweenReleases !== "nothing";
   const cuts = isScanned ? planScans(book, options) : new Map<string, Cut[]>();
-  const released = history.rollouts.map((rollout): Suspect => {
+  const rollouts = [...continuedRollouts(book), ...history.rollouts];
+  const wavesMs = rollouts.flatMap((rollout) => wavesOf(history, rollout));
+  // When a version gains or loses a region, its proportions change. That belongs to the release.
+  const isAtWave = ({ timeMs }: Cut): boolean =>
+    wavesMs.some((waveMs) => Math.abs(timeMs - waveMs) < book.toleranceMs);
+  if (!history.isGauge)
+    for (const [version, own] of cuts)
+      cuts.set(
+        version,
+        own.filter((cut) => !isAtWave(cut)),
+      );
+  const released = rollouts.map((rollout): Suspect => {
     const plan = planRelease(history, rollout, (version) =>
       history.isGauge ? [] : (cuts.get(version) ?? []),
     );
@@ -117,12 +124,37 @@ export function reviewService(
       });
     }
   }
-  const releases = released.map(({ rollout, finding }) => ({
-    ...rollout!.release,
+  const releases = released.map(({ rollout, check, finding }) => ({
+    ...releaseOf(rollout!, check),
     ...(finding && { finding }),
   }));
   const kept = [...regressions, ...retracted(book, suspects, regressions)];
-  return { events, releases, regressions: drift.lineage ? [...kept, drift.lineage] : kept };
+  const latestWaveMs = Math.max(0, ...wavesMs);
+  return { events, releases, latestWaveMs, regressions: drift.lineage ? [...kept, drift.lineage] : kept };
+}
+
+/** Finds the rollouts that began before the grid and have a wave in it, as after a long canary. */
+function continuedRollouts({ history, records }: CheckBook): Rollout[] {
+  const early = history.runs.filter((run) => !history.rollouts.some((rollout) => rollout.run === run));
+  const releases = knownReleases(records).filter(({ timeMs }) => timeMs < history.grid.startMs + MIN_SIDE_MS);
+  return early.flatMap((run) => {
+    const release = largest(
+      releases.filter(({ version }) => version === run.version),
+      ({ timeMs }) => timeMs,
+    );
+    const previous = early.find(({ version }) => version === release?.previousVersion);
+    const rollout = release && previous && { release, run, previous, settledMs: run.startMs };
+    return rollout && wavesOf(history, rollout).length > 1 ? rollout : [];
+  });
+}
+
+function knownReleases(records: CheckBook["records"]): Release[] {
+  return records.flatMap((record) => (record.type === "release" && record.release) || []);
+}
+
+/** The previous version is the one that was compared, so that a rollback to it helps. */
+function releaseOf({ release }: Rollout, check: FinishedComparison | undefined): Release {
+  return { ...release, previousVersion: check?.a.version ?? release.previousVersion };
 }
 
 function driftOf(
@@ -159,9 +191,12 @@ function judge(book: CheckBook, plan: ComparisonPlan | TooEarly): Pick<Suspect, 
   return { check, finding: check && findingOf(check) };
 }
 
-function explains(history: ServiceHistory, { run }: Rollout, step: ChangeEvent): boolean {
+function explains(history: ServiceHistory, rollout: Rollout, step: ChangeEvent): boolean {
+  const { run } = rollout;
   if (run.startMs >= step.after.endMs || run.endMs <= step.after.startMs) return false;
-  const arrives = Math.abs(run.startMs - step.timeMs) <= 2 * history.grid.stepMs;
+  const arrives = wavesOf(history, rollout).some(
+    (waveMs) => Math.abs(waveMs - step.timeMs) <= 2 * history.grid.stepMs,
+  );
   return arrives || shareShift(history, run, step) >= MIN_SHARE_SHIFT;
 }
 
@@ -233,7 +268,7 @@ function steadyVersion(history: ServiceHistory, step: ChangeEvent): string | und
 
 /** Tells whether a release returns to a version that is older than the one that it replaces. */
 function isRollback({ history, records }: CheckBook, { run, previous }: Rollout): boolean {
-  const releases = records.flatMap((record) => ("finding" in record && record.release) || []);
+  const releases = knownReleases(records);
   const firstSeenMs = (version: string): number =>
     Math.min(
       history.runs.find((each) => each.version === version)?.startMs ?? Infinity,
@@ -282,7 +317,7 @@ function earlierRegressions(
 ): Regression[] {
   const { history } = book;
   return knownRegressions(book)
-    .filter((known) => !checks.some((check) => book.isSameTopic(check, known)))
+    .filter((known) => !checks.some((check) => book.isSameTopic(check, known) && overrules(check, known)))
     .flatMap((known) => {
       if (
         known.check.b.end > history.endMs ||
@@ -293,13 +328,21 @@ function earlierRegressions(
         known.timeMs > history.grid.startMs + MAX_ROLLOUT_MS && known.check.a.end > history.usage.firstMs;
       const isSuspect = suspects.some(({ timeMs }) => Math.abs(timeMs - known.timeMs) < book.toleranceMs);
       // Profiles that arrived late have shown that there was no release at this time.
-      if (known.check.release && isInView && !isSuspect) return [];
+      if (known.check.type === "release" && isInView && !isSuspect) return [];
       // The check is missing if the setting for own code has changed.
       const { finding: _, ...plan } = known.check;
-      const check = isSuspect ? known.check : (book.compare({ ...plan, isComplete: true }) ?? known.check);
+      const again = isSuspect
+        ? undefined
+        : book.compare({ ...plan, ...plannedSides(known.check), isComplete: true });
+      const check = again && overrules(again, known) ? again : known.check;
       if (isRegression(check.finding)) return follow(book, check, checks);
       return { ...known, endMs: known.endMs || history.endMs };
     });
+}
+
+/** "Cannot tell" never ends a regression, unless that was found in incomplete data. */
+function overrules({ finding }: FinishedComparison, { check }: Regression): boolean {
+  return !isUndecided(finding) || check.isIncomplete === true;
 }
 
 /** Ends the regressions that a later check has not confirmed, so that their alerts resolve. */
@@ -326,13 +369,14 @@ function regressionEvent(
   const before = steps[0]?.before ?? periodOf(history, earlier);
   const after = steps.at(-1)?.after ?? periodOf(history, b);
   const coincidingRelease = steps[0]?.coincidingRelease;
+  const release = rollout ? releaseOf(rollout, check) : check.release;
   return {
     type: finding.verdict === "leak" ? "leak" : "step",
     timeMs,
     totalChange: before.level > 0 && after.level > 0 ? after.level / before.level - 1 : 0,
     before,
     after,
-    ...(rollout ? { release: rollout.release } : coincidingRelease && { coincidingRelease }),
+    ...(release ? { release } : coincidingRelease && { coincidingRelease }),
     isOver: endMs > 0,
     finding: findingOf(check),
   };

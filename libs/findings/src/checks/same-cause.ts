@@ -8,8 +8,8 @@ import type { CheckedFinding, Release } from "../changes/change-report.ts";
 import { CHECKED_KINDS, CPU_TIME, GOROUTINES, HEAP, isWaiting, kindOf, LOCKS } from "../checked-types.ts";
 import type { FindingCause } from "../regressions/finding.ts";
 import { inBackticks } from "../verdicts.ts";
+import { HOUR_MS, MAX_SIDE_EFFECT } from "../thresholds.ts";
 import type { Subject } from "./check.ts";
-import { HOUR_MS } from "./service-history.ts";
 
 export interface ShownRegression extends Subject {
   readonly timeMs: number;
@@ -18,8 +18,6 @@ export interface ShownRegression extends Subject {
   readonly isOver: boolean;
 }
 
-/** A larger rise of CPU time remains the finding, so that it raises its alert. */
-const MAX_SIDE_EFFECT = 0.1;
 const GO_LOCK = /^sync\.\(\*(?:RW)?Mutex\)\.R?Lock$/u;
 
 /**

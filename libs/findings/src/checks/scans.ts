@@ -5,14 +5,15 @@
  */
 import type { CellProfile } from "@hearth/analysis";
 
-import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
 import { findLastingChange, type LastingChangeOptions } from "../regressions/lasting-change.ts";
 import type { Run } from "../changes/releases.ts";
 import { isRegression } from "../verdicts.ts";
+import { lengthOf } from "../sides/time-span.ts";
+import { HOUR_MS, MINUTE_MS, MIN_GOROUTINE_GROWTH, MIN_SIDE_MS } from "../thresholds.ts";
 import { type CheckBook, END_TOLERANCE_MS } from "./check-book.ts";
-import { type Cut, lengthOf, type Scan } from "./check.ts";
-import { fullLengthMs } from "./plan-comparisons.ts";
-import { HOUR_MS, levelsIn, MINUTE_MS, sideOf } from "./service-history.ts";
+import type { Cut, Scan } from "./check.ts";
+import { fullLengthMs } from "../sides/times.ts";
+import { levelsIn, sideOf } from "./service-history.ts";
 
 /** A scan needs two 5-minute buckets on each side of a cut, and the bucket of the cut. */
 const MIN_SCAN_MS = 25 * MINUTE_MS;
@@ -25,8 +26,6 @@ const LEAK_OPENING_MS = 5 * MINUTE_MS;
 const KEPT_MS = 24 * HOUR_MS;
 const MAX_SCANNED_RUNS = 8;
 const MAX_CUTS = 16;
-/** Goroutines come and go with the load, so they are scanned only after growing by this factor. */
-const MIN_GROWTH = 1.5;
 /** Cuts that are closer than this are the same change. */
 const MIN_CUT_DISTANCE_MS = 15 * MINUTE_MS;
 
@@ -43,7 +42,8 @@ export function planScans(book: CheckBook, intervals: ScanIntervals): Map<string
   const { scanIntervalMs, versionedScanIntervalMs = 0 } = intervals;
   const intervalMs = Math.max(
     (isGauge ? GAUGE_FACTOR : 1) * scanIntervalMs,
-    label === "" ? 0 : versionedScanIntervalMs,
+    // A version without a digit, such as `latest`, stays the same from release to release.
+    runs.some(({ version }) => /\d/u.test(version)) ? versionedScanIntervalMs : 0,
   );
   const keyOf = (version: string): string => JSON.stringify(["scan", label, version]);
   const scans = book.records.filter((record) => record.type === "scan");
@@ -153,7 +153,9 @@ function planScan(
 
 /** Tells whether even the lowest of the latest levels is well above the lowest of all. */
 function hasGrown(levels: readonly number[]): boolean {
-  return Math.min(...levels.slice(-Math.ceil(levels.length / 4))) >= MIN_GROWTH * Math.min(...levels);
+  return (
+    Math.min(...levels.slice(-Math.ceil(levels.length / 4))) >= MIN_GOROUTINE_GROWTH * Math.min(...levels)
+  );
 }
 
 /** Sorts cuts by time. Of two cuts for the same change, the one that came first is kept. */

@@ -4,10 +4,8 @@ import { between, present } from "@hearth/analysis/statistics";
 import { matcher, type ProgramMark } from "../changes/programs.ts";
 import type { Run, Versions } from "../changes/releases.ts";
 import type { CheckedKind } from "../checked-types.ts";
+import { type TimeSpan, sumOver } from "../sides/time-span.ts";
 import type { Side, Subject } from "./check.ts";
-
-export const MINUTE_MS = 60_000;
-export const HOUR_MS = 60 * MINUTE_MS;
 
 /** Describes one program of a service in one profile type, using only its totals. */
 export interface ServiceHistory extends Subject, Versions {
@@ -22,11 +20,6 @@ export interface ServiceHistory extends Subject, Versions {
   /** The matchers that narrow down the service's series, such as `region="eu"`. */
   readonly matchers: readonly string[];
   readonly program?: ProgramMark | undefined;
-}
-
-export interface TimeSpan {
-  readonly start: number;
-  readonly end: number;
 }
 
 /** Selects the profiles of one version, or those of all versions. */
@@ -85,14 +78,4 @@ export function recordedMs({ grid }: ServiceHistory, usages: readonly Usage[], s
     usages.every(({ counts }) => counts[step]! > 0) ? grid.stepMs : 0,
   );
   return Math.round(inGrid + Math.max(0, Math.min(span.end, grid.startMs) - span.start));
-}
-
-/** Sums a value of each step, in proportion to the step's part that lies within the span. */
-function sumOver(grid: TimeGrid, { start, end }: TimeSpan, valueOf: (step: number) => number): number {
-  const from = Math.max(0, (start - grid.startMs) / grid.stepMs);
-  const to = Math.min(grid.stepCount, (end - grid.startMs) / grid.stepMs);
-  let sum = 0;
-  for (let step = Math.floor(from); step < to; step++)
-    sum += valueOf(step) * Math.max(0, Math.min(to, step + 1) - Math.max(from, step));
-  return sum;
 }

@@ -17,6 +17,7 @@ import {
   oldestAndNewest,
   selfByFunctionNode,
 } from "@hearth/analysis";
+import { MIN_ATTRIBUTED_SHARE } from "../thresholds.ts";
 
 export interface Attribution {
   readonly lines: LineTree;
@@ -46,12 +47,6 @@ export interface Part {
 
 /** The unit of the runtime, and also its only part. It doesn't grow in step with the load. */
 export const RUNTIME = 0;
-
-/**
- * If own code and libraries have less than this share of the total, as in a profile of the kernel,
- * each stack counts toward its last function instead.
- */
-const MIN_ATTRIBUTED_SHARE = 0.05;
 
 /**
  * Decides once, for all cells, what the own code is and what each stack counts toward.

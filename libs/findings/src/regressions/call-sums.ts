@@ -5,14 +5,12 @@
 import { nodeTotals } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
+import { MIN_INHERITED_SHARE } from "../thresholds.ts";
 import { type Attribution, type CallNames, isShipped } from "./attribution.ts";
 import { mapSides, type Sides } from "./cell-table.ts";
 
 /** The caller is own code or a library. Frames of the standard library between two are skipped. */
 export interface Call extends CallNames, Sides<number> {}
-
-/** A new function only took over if this share of it is in callees that lost another caller. */
-const MIN_INHERITED_SHARE = 0.15;
 
 const HELPER = /[.:](?:forEach\w{0,20}|each|map|flatMap|filter|reduce|some|every|apply|call|invoke)$/u;
 

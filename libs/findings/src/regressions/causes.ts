@@ -26,8 +26,15 @@ export class Causes {
       ...this.#locateCall(unit, call),
       ...estimateOf(testShare(rows, column, referenceFor(tests.unchanged, unit.column))),
     }));
-    if (inner.length > 0) return inner;
-    return [{ ...(group ? this.#locateCall(unit, group) : this.#locateUnit(unit)), ...estimateOf(unit) }];
+    const causes =
+      inner.length > 0
+        ? inner
+        : [{ ...(group ? this.#locateCall(unit, group) : this.#locateUnit(unit)), ...estimateOf(unit) }];
+    const deepest = this.#deepest(unit);
+    const isNamed = causes.some(({ functionName, callee }) =>
+      [functionName, callee].includes(deepest?.functionName ?? functionName),
+    );
+    return isNamed ? causes : causes.toSpliced(1, 0, deepest!);
   }
 
   /** Names a unit without looking into it. */
@@ -38,6 +45,34 @@ export class Causes {
       return { ...this.#lineAbove(unit, group.callee, group.callee), callee: "", ...estimateOf(unit) };
     const scaled = { a: self.a, b: self.b.map((value) => value / tests.unchanged.load) };
     return { ...locateChange(attribution, scaled, unit.column.unit), ...estimateOf(unit) };
+  }
+
+  /**
+   * Returns the deepest function outside the standard library that holds half of a unit's gain. It
+   * is often the true cause, but it may also just be called more, so it never comes first.
+   */
+  #deepest(unit: TestedUnit): FindingCause | undefined {
+    if (unit.change <= 0) return undefined;
+    const { attribution, byFunctionNode, tests } = this.#measurement;
+    const { load } = tests.unchanged;
+    const unitOf = unitsByFunctionNode(attribution);
+    const sums = new CallSums(
+      attribution,
+      masked(byFunctionNode, (node) => unitOf[node] === unit.column.unit),
+    );
+    const shareOf = (name: number): number => gainOf(sums.of(name), load) / gainOf(sums.total, load);
+    const holders = sums.names.filter((name) => isShipped(attribution, name) && shareOf(name) >= 1 / 2);
+    const name = largest(holders, (each) => sums.pathTo(each, load).length);
+    if (name === undefined) return undefined;
+    const share = Math.min(1, shareOf(name));
+    return {
+      ...this.#lineAbove(unit, name, name),
+      callee: "",
+      ...findLibrary(this.#measurement, [name]),
+      change: share * unit.change,
+      changeLow: share * unit.changeLow,
+      changeHigh: share * unit.changeHigh,
+    };
   }
 
   #locateUnit(unit: TestedUnit): Location {

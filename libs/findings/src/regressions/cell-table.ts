@@ -24,6 +24,10 @@ export interface SideLayout {
   readonly total: number;
   /** The value of one sample, or 0 if it is unknown. */
   readonly sampleValue: number;
+  /**
+   * If known, the profiles in the fullest time bucket, which are in proportion to the instances.
+   */
+  readonly profilesPerBucket?: number;
 }
 
 /** A side's cells, grouped into rows. Cells that differ only in their labels share a row. */
@@ -44,13 +48,20 @@ export function mapSides<From, To>(
 export function rowsOf(cells: readonly Cell[]): SideRows {
   const sorted = cells.toSorted((x, y) => x.startMs - y.startMs || x.slot - y.slot);
   const rows = [...Map.groupBy(sorted, ({ slot, startMs }) => `${startMs} ${slot}`).values()];
+  const buckets = [...Map.groupBy(rows, ([cell]) => cell!.startMs).values()];
   return {
     rows,
+    profilesPerBucket: Math.max(0, ...buckets.map((bucket) => sum(bucket.map(profileCountOf)))),
     slots: rows.map(([cell]) => cell!.slot),
     startsMs: rows.map(([cell]) => cell!.startMs),
     total: totalOf(cells),
     sampleValue: Math.max(sampleValueOf(cells), cells[0]?.quantum ?? 0),
   };
+}
+
+/** Cells of one row hold parts of the same profiles. */
+export function profileCountOf(row: readonly Cell[]): number {
+  return Math.max(1, ...row.map(({ profileCount }) => profileCount));
 }
 
 export function totalOf(cells: readonly Cell[]): number {

@@ -6,12 +6,13 @@
 import { largest, sum } from "@hearth/analysis/statistics";
 import { usualName } from "@hearth/labels/known-types";
 
+import { MIN_CHANGE } from "../thresholds.ts";
 import { RUNTIME } from "./attribution.ts";
 import { mapSides, NO_COLUMN, sumColumns } from "./cell-table.ts";
 import { estimateOf, type FindingCause } from "./finding.ts";
 import type { Measurement } from "./measure.ts";
+import { fixedCostLoad } from "./real-step.ts";
 import { testShare } from "./share-test.ts";
-import { MIN_CHANGE } from "./unit-tests.ts";
 
 /** The outermost frames of the collectors of Go, the JVM, V8, .NET, Python and Ruby. */
 const COLLECTOR = new RegExp(
@@ -29,7 +30,7 @@ const COLLECTOR = new RegExp(
 /** Returns the collector as a cause, if it clearly works harder for the same work. */
 export function testCollector(measurement: Measurement, profileTypeId: string): FindingCause | undefined {
   if (usualName(profileTypeId) !== "process_cpu") return undefined;
-  const { attribution, rows, self, tests, steadyLoad, isSideBySide } = measurement;
+  const { attribution, rows, self, tests } = measurement;
   const { lines, functions, parts, partOf } = attribution;
   const isRoot = functions.names.map((name) => COLLECTOR.test(name));
   if (!isRoot.includes(true)) return undefined;
@@ -47,7 +48,7 @@ export function testCollector(measurement: Measurement, profileTypeId: string): 
   // A collector may have a fixed cost, so its share rises when the load falls. It must have grown
   // beyond that.
   const load = sum(code!.b) / sum(code!.a);
-  const factor = isSideBySide ? 1 : Math.max(1, steadyLoad / load);
+  const factor = Math.max(1, fixedCostLoad(measurement) / load);
   const steady = mapSides(code!, (values, side) => (side === "b" ? values.map((x) => x * factor) : values));
   const test = testShare(rows, collector!, code!);
   if (testShare(rows, collector!, steady).z < tests.minZ || test.change < MIN_CHANGE) return undefined;

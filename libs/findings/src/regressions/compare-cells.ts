@@ -2,6 +2,7 @@ import type { Cell, LineTree } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { blindSpotOf } from "../blind-spot.ts";
+import { MIN_CHANGE, MIN_SIDE_MS } from "../thresholds.ts";
 import { attribute } from "./attribution.ts";
 import { mapSides, type Sides, totalOf } from "./cell-table.ts";
 import { commitsUrlOf, runtimeChangeOf } from "./builds.ts";
@@ -14,7 +15,7 @@ import { measure, type Measurement } from "./measure.ts";
 import { findNameProblem } from "./name-problems.ts";
 import { testShare } from "./share-test.ts";
 import { type Details, type Subject, summarize } from "./summary.ts";
-import { MIN_CHANGE, type TestedUnit, testTogether, type UnitTests } from "./unit-tests.ts";
+import { type TestedUnit, testTogether, type UnitTests } from "./unit-tests.ts";
 import { doubtWaits, isLockTime, judgeLocks } from "./waits.ts";
 
 /** Cells are grouped by the endpoint labels, and both sides have the same time buckets. */
@@ -34,9 +35,6 @@ export interface TooEarly {
   /** Whether that side is a release's predecessor, which has stopped running. */
   readonly hasPredecessorEnded?: boolean;
 }
-
-/** A release is judged only once each side has this much data. */
-export const MIN_SIDE_MS = 10 * 60_000;
 
 const MAX_CAUSES = 5;
 
@@ -92,7 +90,11 @@ export function findingOf(measurement: Measurement, sides: ComparedCells, option
     ...(commitsUrl && { commitsUrl }),
     ...outcome,
   };
-  return { ...finding, summary: summarize(finding, { ...options, isGauge: sides.isGauge }, details) };
+  const isPython = sides.tree.files.some((file) => file.endsWith(".py"));
+  return {
+    ...finding,
+    summary: summarize(finding, { ...options, isGauge: sides.isGauge }, { ...details, isPython }),
+  };
 }
 
 type Outcome = Partial<Finding> & Pick<Finding, "verdict"> & { readonly details: Details };

@@ -6,6 +6,7 @@
 import type { Cell } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
+import { MIN_DOMINANT_SHARE, MIN_ENDPOINT_SHARE, MIN_WITNESS_SHARE } from "../thresholds.ts";
 import type { Attribution } from "./attribution.ts";
 import {
   addColumns,
@@ -27,15 +28,6 @@ export interface EvenMix {
   /** The share of side B whose endpoint is known. */
   readonly labeledShare: number;
 }
-
-/** An endpoint is compared by itself if it has this share of a side. The others are pooled. */
-const MIN_ENDPOINT_SHARE = 0.02;
-
-/** A unit dominates its endpoint if it has this share of it on either side. */
-const MIN_DOMINANT_SHARE = 2 / 3;
-
-/** Code can vouch for the traffic of its endpoint if it has this share of side A. */
-const MIN_WITNESS_SHARE = 0.005;
 
 /**
  * Evens out the traffic mix. Endpoints that exist on only one side are left out, since there is

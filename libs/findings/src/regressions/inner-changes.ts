@@ -5,26 +5,24 @@
  */
 import { largest } from "@hearth/analysis/statistics";
 
+import {
+  ENOUGH_OF_CHANGE,
+  MIN_CHANGE,
+  MIN_OF_CHANGE,
+  MIN_SHARE_OF_CHANGE,
+  MIN_STANDOUT_Z,
+  NOISE_FLOOR,
+} from "../thresholds.ts";
 import { type Attribution, unitsByFunctionNode } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
 import { addColumns, type Column, NO_COLUMN, type SideRows, type Sides, sumColumns } from "./cell-table.ts";
-import { angleChange, MIN_PICKED_Z, NOISE_FLOOR, testShare } from "./share-test.ts";
-import { type InnerChange, MIN_CHANGE, referenceFor, type TestedUnit, type UnitTests } from "./unit-tests.ts";
+import { angleChange, MIN_PICKED_Z, testShare } from "./share-test.ts";
+import { type InnerChange, referenceFor, type TestedUnit, type UnitTests } from "./unit-tests.ts";
 
 /** Looking inside a unit takes several passes over the cells, so only this many get one. */
 const MAX_OPENED_UNITS = 5;
 
 const MAX_CHANGES = 3;
-
-/** A function is considered if it has this share of its unit's change. */
-const MIN_SHARE_OF_CHANGE = 1 / 10;
-
-/** Together, the functions must have the first of these shares. The second ends the search. */
-const MIN_OF_CHANGE = 1 / 3;
-const ENOUGH_OF_CHANGE = 2 / 3;
-
-/** A function stands out if its share of its surroundings rose by this many standard errors. */
-const MIN_STANDOUT_Z = 3;
 
 /**
  * Looks inside the units that moved most. A unit has clearly changed if the functions that stand

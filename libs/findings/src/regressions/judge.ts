@@ -1,11 +1,19 @@
 import { largest } from "@hearth/analysis/statistics";
 
 import type { Verdict } from "../verdicts.ts";
+import {
+  MAX_GROWTH_PER_FALL,
+  MAX_STEADY_GROWTH,
+  MIN_CHANGE,
+  MIN_FULL_TRAFFIC,
+  MIN_UNIFORM_CHANGE,
+} from "../thresholds.ts";
 import { addColumns, ratioOf } from "./cell-table.ts";
 import type { Measurement } from "./measure.ts";
-import { findOffsets, neighborsOf } from "./moved-cost.ts";
+import { followsTrend, hasOtherCode, isFixedCost, isWarmUp } from "./real-step.ts";
+import { findOffsets, findRenamed, neighborsOf } from "./moved-cost.ts";
 import { TrafficMix } from "./traffic-mix.ts";
-import { type Direction, MIN_CHANGE, movedUnits, type TestedUnit, totalChangeOf } from "./unit-tests.ts";
+import { type Direction, movedUnits, type TestedUnit, totalChangeOf } from "./unit-tests.ts";
 
 export interface Judgment {
   readonly verdict: Exclude<Verdict, "leak" | "too_early">;
@@ -19,7 +27,7 @@ export interface Judgment {
   readonly source?: TestedUnit | undefined;
   /** Whether more or fewer requests of one kind would look the same. */
   readonly mayBeTraffic?: boolean;
-  /** For "unclear", the reason, unless it is that too much has changed. */
+  /** For "unclear" and "mix", the reason, unless it is the usual one. */
   readonly doubt?: Doubt;
 }
 
@@ -27,16 +35,11 @@ export type Doubt =
   /** The unit lost share, but the rest may have become slower instead. */
   | { readonly type: "slower_rest"; readonly unit: TestedUnit }
   /** The unit waits longer, but no more than load can explain. */
-  | { readonly type: "loaded_wait"; readonly unit: TestedUnit };
-
-/** The unchanged code counts as steady if the logarithm of its growth is below this. */
-const MAX_STEADY_GROWTH = 0.15;
-
-/** It may also grow by this share of a unit's fall, as it does in a server that is always busy. */
-const MAX_GROWTH_PER_FALL = 1 / 4;
-
-/** If no function changed, a total that moved by at least this much is worth explaining. */
-const MIN_UNIFORM_CHANGE = 0.12;
+  | { readonly type: "loaded_wait"; readonly unit: TestedUnit }
+  /** The unit lost share in a canary, which may not get the requests that need it. */
+  | { readonly type: "other_requests"; readonly unit: TestedUnit }
+  /** The unit gained share, but that is no real step in cost. */
+  | { readonly type: "fixed_cost" | "trend" | "warm_up"; readonly unit: TestedUnit };
 
 /** Each check of a path takes a pass over the tree, so only the leading causes get one. */
 const MAX_CHECKED_PATHS = 8;
@@ -44,23 +47,55 @@ const MAX_CHECKED_PATHS = 8;
 /** Decides what the tests mean. */
 export function judge(measurement: Measurement, totalChange: number): Judgment {
   const { tests, busierEndpoint, isSideBySide } = measurement;
-  const rise = explainRise(measurement);
+  const rise = withRealSteps(measurement, explainRise(measurement));
   // A busier path is often most of the profile, and it says more than "cannot tell" would.
   if (rise?.verdict === "mix") return rise;
   const counted = tests.units.filter(({ column }) => !tests.unchanged.units.has(column));
   if (!tests.isLoadKnown) return { verdict: "unclear", causes: [], counted };
-  if (rise?.verdict === "slower") return rise;
-  const fall = explain(measurement, movedUnits(tests, -1), -1);
+  if (rise && rise.verdict !== "moved") return rise;
+  const fallen = movedUnits(tests, -1).filter((unit) => !followsTrend(measurement, unit));
+  const fall = explain(measurement, fallen, -1);
   if (fall?.verdict === "faster") {
+    const unit = fall.causes[0]!;
+    if (mayLackRequests(measurement, unit))
+      return { verdict: "unclear", causes: [], counted, doubt: { type: "other_requests", unit } };
     if (isRealFall(measurement, fall.causes))
       return { ...fall, mayBeTraffic: areWholeHandlers(measurement, fall.causes) };
-    return { verdict: "unclear", causes: [], counted, doubt: { type: "slower_rest", unit: fall.causes[0]! } };
+    return { verdict: "unclear", causes: [], counted, doubt: { type: "slower_rest", unit } };
   }
   if (rise) return rise;
   if (busierEndpoint) return { verdict: "mix", causes: [], counted, busierName: busierEndpoint };
   // Totals of sides that ran together mostly reflect how many instances each had.
   const isUniform = !isSideBySide && Math.abs(totalChange) >= MIN_UNIFORM_CHANGE;
   return { verdict: isUniform ? "uniform" : "unchanged", causes: [], counted };
+}
+
+/**
+ * A canary may get only some kinds of request. The code for the others then shrinks, or vanishes.
+ */
+function mayLackRequests(measurement: Measurement, unit: TestedUnit): boolean {
+  const { isSideBySide, instanceLoad, steadyLoad } = measurement;
+  const isCanary = instanceLoad < MIN_FULL_TRAFFIC * steadyLoad;
+  if (ratioOf(unit.column) === 0) return isCanary || isSideBySide;
+  return isCanary && !(hasOtherCode(measurement, unit) && unit.changeHigh <= -MIN_CHANGE);
+}
+
+/** Keeps only the causes of "slower" that are real steps in cost. */
+function withRealSteps(measurement: Measurement, rise: Judgment | undefined): Judgment | undefined {
+  if (rise?.verdict !== "slower") return rise;
+  const { causes, counted } = rise;
+  const doubts = causes.map((unit): Doubt | undefined => {
+    if (isFixedCost(measurement, unit)) return { type: "fixed_cost", unit };
+    if (followsTrend(measurement, unit)) return { type: "trend", unit };
+    return isWarmUp(measurement, unit) ? { type: "warm_up", unit } : undefined;
+  });
+  const real = causes.filter((_, i) => !doubts[i]);
+  if (real.length === causes.length) return rise;
+  if (real.length > 0) return explain(measurement, real, 1);
+  const doubt = doubts[0]!;
+  return doubt.type === "warm_up"
+    ? { verdict: "unclear", causes: [], counted, doubt }
+    : { verdict: "mix", causes, counted, doubt };
 }
 
 /**
@@ -104,12 +139,17 @@ function explainRise(measurement: Measurement): Judgment | undefined {
 }
 
 function explain(
-  { attribution, tests }: Measurement,
-  causes: readonly TestedUnit[],
+  measurement: Measurement,
+  moved: readonly TestedUnit[],
   direction: Direction,
 ): Judgment | undefined {
-  if (causes.length === 0) return undefined;
-  const offsets = findOffsets(attribution, tests, causes, direction);
+  if (moved.length === 0) return undefined;
+  const { attribution, tests } = measurement;
+  const renamed = findRenamed(measurement);
+  // If nothing else has changed, the new names are the news.
+  if (moved.every((unit) => renamed.has(unit))) renamed.clear();
+  const causes = moved.filter((unit) => !renamed.has(unit));
+  const offsets = findOffsets(attribution, tests, causes, direction).filter((unit) => !renamed.has(unit));
   const gross = direction * totalChangeOf(causes);
   const net = gross + direction * totalChangeOf(offsets);
   if (net < gross / 2 || net < MIN_CHANGE) {

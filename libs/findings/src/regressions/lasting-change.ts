@@ -2,6 +2,7 @@ import type { Cell, CellProfile } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { meaningOf } from "../verdicts.ts";
+import { MIN_LEAK_MS } from "../thresholds.ts";
 import { attribute, type Attribution } from "./attribution.ts";
 import { type Column, mapSides, type SideLayout, type Sides, totalOf } from "./cell-table.ts";
 import { compareCells, type FindingOptions, leakVerdict, NOTHING_MEASURED } from "./compare-cells.ts";
@@ -28,9 +29,6 @@ export interface LastingChangeOptions extends Omit<FindingOptions, "version" | "
 
 /** Each side keeps at least this many time buckets. */
 const MIN_SIDE_BUCKETS = 2;
-
-/** Without a release to date it, growth must last this long. A cache may take a while to fill. */
-const MIN_LEAK_MS = 20 * 60_000;
 
 /**
  * Finds the clearest lasting change in the cells, or a leak if they are of a gauge. A rise comes

@@ -6,20 +6,12 @@
 import { type Cell, sumCells, sumFunctions, selfByFunctionNode } from "@hearth/analysis";
 import { largest, mean, median, sum } from "@hearth/analysis/statistics";
 
+import { MIN_LEAK_BUCKETS, MIN_LEAK_GROWTH, MIN_LEAK_STEP, MIN_PEAK_GROWTH } from "../thresholds.ts";
 import { type Attribution, RUNTIME } from "./attribution.ts";
-import { mapSides, rowsOf, type SideRows, type Sides, totalOf } from "./cell-table.ts";
+import { mapSides, profileCountOf, rowsOf, type SideRows, type Sides, totalOf } from "./cell-table.ts";
 import type { FindingCause } from "./finding.ts";
 import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import { locateChange } from "./locate-change.ts";
-
-/** A leak grows by at least this fraction of the old median heap. */
-const MIN_GROWTH = 0.2;
-
-/** From each quarter of an instance's life to the next, a leak gains this share of its growth. */
-const MIN_STEP = 0.1;
-
-/** With fewer time buckets, a quarter has no floor to speak of. */
-const MIN_BUCKETS = 8;
 
 export interface Leak {
   readonly cause: FindingCause;
@@ -46,10 +38,15 @@ export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>
   if (!(oldHeap > 0)) return undefined;
   // Callees count, because inlining moves a leak from one function to another as it runs.
   const { totalByName } = sumFunctions(index, selfByFunctionNode(functions, self.b));
-  const names = chooseColumns(totalByName, (MIN_GROWTH / 8) * oldHeap);
+  const names = chooseColumns(totalByName, (MIN_LEAK_GROWTH / 8) * oldHeap);
   const columns = mapSides(rows, (side) => sumInclusive(attribution, side, names));
   const leaks = names.flatMap((name, i) => {
-    const growths = mapSides(rows, (side, key) => growthsOf(side, columns[key][i]!, oldHeap));
+    const lives = mapSides(rows, (side, key) => livesOf(side, columns[key][i]!, oldHeap));
+    const old = oldLevels(lives.a);
+    const growths = {
+      a: lives.a.filter(isLongEnough).map((life) => floorGrowth(life, 0)),
+      b: lives.b.filter(isLongEnough).map((life) => growthOf(life, old)),
+    };
     return leakingShare(growths.b) > 0.5 && leakingShare(growths.a) < 0.5
       ? { name, growths: growths.b.filter((x) => x > 0) }
       : [];
@@ -72,33 +69,81 @@ export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>
   return { cause, oldHeap };
 }
 
-/** Cells of one row hold parts of the same profiles. */
-function profileCountOf(row: readonly Cell[]): number {
-  return Math.max(1, ...row.map(({ profileCount }) => profileCount));
-}
-
 function heapsOf({ rows }: SideRows): number[] {
   return rows.map((row) => totalOf(row) / profileCountOf(row));
 }
 
 /**
- * Returns the steady growth of each instance slot as a fraction of `oldHeap`, or 0 if it has none.
- * Instances start at different times, so each is judged over its own life.
+ * A function's live memory in each time bucket of one instance slot, as a fraction of the old heap.
  */
-function growthsOf({ rows, slots }: SideRows, column: Float64Array, oldHeap: number): number[] {
-  const lives = [...Map.groupBy(slots.keys(), (row) => slots[row]).values()];
-  return lives
-    .filter((life) => life.length >= MIN_BUCKETS)
-    .map((life) => {
-      const values = life.map((row) => column[row]! / profileCountOf(rows[row]!) / oldHeap);
-      const quarters = [...Map.groupBy(values, (_, age) => Math.floor((4 * age) / life.length)).values()];
-      const floors = quarters.map((quarter) => Math.min(...quarter));
-      const growth = floors[3]! - floors[0]!;
-      const isSteady = floors.slice(1).every((floor, i) => floor - floors[i]! >= MIN_STEP * growth);
-      // The floors of a jumpy heap can rise by chance, but not far above its usual level.
-      const isClear = floors[3]! - mean(quarters[0]!) >= growth / 2;
-      return growth >= MIN_GROWTH && isSteady && isClear ? growth : 0;
-    });
+type Life = readonly number[];
+
+/** Instances start at different times, so each is judged over its own life. */
+function livesOf({ rows, slots }: SideRows, column: Float64Array, oldHeap: number): Life[] {
+  return Array.from(Map.groupBy(slots.keys(), (row) => slots[row]).values(), (life) =>
+    life.map((row) => column[row]! / profileCountOf(rows[row]!) / oldHeap),
+  );
+}
+
+function isLongEnough(life: Life): boolean {
+  return life.length >= MIN_LEAK_BUCKETS;
+}
+
+/**
+ * Returns the levels that the old instances had reached. A young heap may grow up to them, as it
+ * does while a cache fills. A few minutes cannot show how high the peaks were.
+ */
+function oldLevels(lives: readonly Life[]): { floor: number; peak: number } {
+  return {
+    floor: Math.max(0, ...lives.map((life) => Math.min(...quartersOf(life).at(-1)!))),
+    peak: lives.some(isLongEnough) ? Math.max(...lives.flat()) : Infinity,
+  };
+}
+
+/** Returns how much one life has leaked, or 0. */
+function growthOf(life: Life, old: ReturnType<typeof oldLevels>): number {
+  return floorGrowth(life, old.floor) || restartedGrowth(life, old.peak) || peakGrowth(life, old.peak);
+}
+
+function floorGrowth(life: Life, oldLevel: number): number {
+  const quarters = quartersOf(life);
+  const floors = quarters.map((quarter) => Math.min(...quarter));
+  const growth = steadyGrowth(floors);
+  // The floors of a jumpy heap can rise by chance, but not far above its usual level.
+  const isClear = floors[3]! - mean(quarters[0]!) >= growth / 2;
+  return isClear && Math.min(growth, floors[3]! - oldLevel) >= MIN_LEAK_GROWTH ? growth : 0;
+}
+
+/**
+ * A leak that gets its process restarted climbs again and again, and falls by over half between.
+ */
+function restartedGrowth(life: Life, oldPeak: number): number {
+  const climbs: number[][] = [[]];
+  for (const [age, value] of life.entries()) {
+    if (value < Math.max(0, ...climbs.at(-1)!) / 2) climbs.push([]);
+    // The bucket of a restart is a mixture of both processes.
+    if (!(value < life[age - 1]! && life[age + 1]! < value)) climbs.at(-1)!.push(value);
+  }
+  const leaking = climbs.filter(isLongEnough).filter((climb) => floorGrowth(climb, oldPeak) > 0);
+  return leaking.flat().length > life.length / 2
+    ? median(leaking.map((climb) => floorGrowth(climb, oldPeak)))
+    : 0;
+}
+
+/** A buffer that is emptied whenever it is full, and then doubled, has a flat floor. */
+function peakGrowth(life: Life, oldPeak: number): number {
+  const peaks = quartersOf(life).map((quarter) => Math.max(...quarter));
+  const growth = steadyGrowth(peaks);
+  return Math.min(growth, peaks[3]! - oldPeak) >= MIN_PEAK_GROWTH ? growth : 0;
+}
+
+function quartersOf(life: Life): number[][] {
+  return [...Map.groupBy(life, (_, age) => Math.floor((4 * age) / life.length)).values()];
+}
+
+function steadyGrowth(levels: readonly number[]): number {
+  const growth = levels.at(-1)! - levels[0]!;
+  return levels.slice(1).every((level, i) => level - levels[i]! >= MIN_LEAK_STEP * growth) ? growth : 0;
 }
 
 function leakingShare(growths: readonly number[]): number {

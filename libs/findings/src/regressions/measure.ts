@@ -1,7 +1,9 @@
 import { type Cell, selfByFunctionNode, sumCells } from "@hearth/analysis";
+import { sum } from "@hearth/analysis/statistics";
 
+import { MIN_COMMON_BUCKETS } from "../thresholds.ts";
 import type { Attribution } from "./attribution.ts";
-import { mapSides, type SideRows, type Sides } from "./cell-table.ts";
+import { mapSides, profileCountOf, type SideRows, type Sides } from "./cell-table.ts";
 import { evenOutMix } from "./endpoints.ts";
 import { openUnits } from "./inner-changes.ts";
 import { regroup } from "./regroup.ts";
@@ -21,15 +23,14 @@ export interface Measurement {
   readonly tests: UnitTests;
   /** The load that B would have if it had done as much work per second as A. */
   readonly steadyLoad: number;
+  /** The same, if each of its instances had done as much per second as one of A. */
+  readonly instanceLoad: number;
   readonly isSideBySide: boolean;
   /** Whether most samples were compared within their endpoint. */
   readonly isByEndpoint: boolean;
   /** Set if functions grew as a share of the service, which this endpoint's traffic may explain. */
   readonly busierEndpoint?: string;
 }
-
-/** The sides ran side by side if each spent this share of its time buckets with the other. */
-const MIN_COMMON_BUCKETS = 0.8;
 
 /**
  * Tests the code of two sides. Neither may be empty.
@@ -53,6 +54,7 @@ export function measure(
   const regrouped = regroup(attribution, byFunctionNode, even.layout, steadyLoad);
   const final = regrouped === attribution ? even : unitTableOf(regrouped, mix?.cells ?? cells);
   const tests = final === table ? plain : testUnits(final, steadyLoad);
+  const profiles = mapSides(table.layout, ({ rows }) => sum(rows.map(profileCountOf)));
   return {
     attribution: regrouped,
     cells: mix?.cells ?? cells,
@@ -61,6 +63,7 @@ export function measure(
     byFunctionNode,
     tests: openUnits(regrouped, byFunctionNode, final.layout, tests),
     steadyLoad,
+    instanceLoad: profiles.b / profiles.a,
     isSideBySide: isSideBySide(bucketsMs),
     isByEndpoint: mix !== undefined && mix.labeledShare >= 0.5,
     ...(mix && movedUnits(plain, 1).length > 0 && { busierEndpoint: mix.busiestEndpoint }),

@@ -5,6 +5,7 @@
 import { isUnnamed, parseFunctionName } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
+import { MIN_MINIFIED_SHARE, MIN_RESPELLED_SHARE, MIN_UNNAMED_SHARE } from "../thresholds.ts";
 import { isShipped, RUNTIME } from "./attribution.ts";
 import { CallSums } from "./call-sums.ts";
 import { mapSides } from "./cell-table.ts";
@@ -16,12 +17,6 @@ export interface NameProblem {
   /** For "unnamed", the binary. Otherwise, an example. */
   readonly name: string;
 }
-
-/** This share of a side's code has to lack names, or to have minified ones. */
-const MIN_UNNAMED_SHARE = 0.5;
-const MIN_MINIFIED_SHARE = 1 / 3;
-/** This share of the frames has to be spelled differently. */
-const MIN_RESPELLED_SHARE = 0.15;
 
 /** Returns the reason why a verdict cannot be trusted, if there is one. */
 export function findNameProblem(

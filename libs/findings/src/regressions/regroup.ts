@@ -8,6 +8,7 @@
  */
 import { largest } from "@hearth/analysis/statistics";
 
+import { MAX_COMPARABLE_SHARE, MAX_UNCHANGED_Z, MIN_HELD_SHARE, NOISE_FLOOR } from "../thresholds.ts";
 import {
   type Attribution,
   type CallNames,
@@ -18,20 +19,13 @@ import {
 } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
 import type { Layout, Sides } from "./cell-table.ts";
-import { angleChange, NOISE_FLOOR } from "./share-test.ts";
-import { MAX_UNCHANGED_Z } from "./unchanged-code.ts";
+import { angleChange } from "./share-test.ts";
 
 /** Each round takes a few passes over the tree, and sets aside one unit or group. */
 const MAX_ROUNDS = 12;
 
 /** Only this many of the functions that moved most are examined in each round. */
 const MAX_CANDIDATES = 50;
-
-/** An own function stays the unit if it has this share of a function's gain. */
-const MIN_HELD_SHARE = 2 / 3;
-
-/** Code that is more than this share of both sides cannot be compared with the rest. */
-const MAX_COMPARABLE_SHARE = 0.5;
 
 interface Move {
   /** A unit, or a function. */

@@ -1,6 +1,7 @@
 import { type CallPair, type FunctionSums, sumFunctions, selfByFunctionNode } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 
+import { MIN_CHANGE, MIN_TESTED_SHARE, NOISE_FLOOR } from "../thresholds.ts";
 import { RUNTIME } from "./attribution.ts";
 import {
   type Column,
@@ -13,9 +14,7 @@ import {
 } from "./cell-table.ts";
 import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import type { Measurement } from "./measure.ts";
-import { NOISE_FLOOR, testShare } from "./share-test.ts";
-import { MIN_TESTED_SHARE } from "./unit-table.ts";
-import { MIN_CHANGE } from "./unit-tests.ts";
+import { testShare } from "./share-test.ts";
 
 /** A row's change for the same work, as a fraction of A's total, with its 95% interval. */
 export interface RowChange {

@@ -6,6 +6,7 @@
  */
 import { sum } from "@hearth/analysis/statistics";
 
+import { NOISE_FLOOR } from "../thresholds.ts";
 import { type Column, type Layout, mapSides, type SideLayout, type Sides } from "./cell-table.ts";
 import type { Estimate } from "./finding.ts";
 
@@ -15,12 +16,6 @@ export interface ShareTest extends Estimate {
   /** Returns the change that would have had the given `z`. */
   readonly changeAt: (z: number) => number;
 }
-
-/**
- * The noise, as an angle, between runs of identical code. JIT decisions, memory layout and the
- * machine cause it, so more samples don't reduce it. It measured 0.045 to 0.093 in four languages.
- */
-export const NOISE_FLOOR = 0.07;
 
 /**
  * The smallest `z` for a function that was picked from all those of a profile. A few hundred are
@@ -47,7 +42,9 @@ export function testShare(layout: Layout, code: Column, reference: Column, floor
   if (referenceA <= 1e-9 * layout.a.total || referenceB <= 1e-9 * layout.b.total) return NO_EVIDENCE;
   const a = shareOf(layout.a, code.a, reference.a);
   const b = shareOf(layout.b, code.b, reference.b);
-  const error = Math.sqrt(a.variance + b.variance + floor ** 2);
+  // One canary has no scatter among instances, but may be as unusual as any of the old ones.
+  const fewer = b.slotCount < a.slotCount ? layout.a.profilesPerBucket! / layout.b.profilesPerBucket! : 0;
+  const error = Math.sqrt(a.variance + Math.max(b.variance, fewer * a.slotVariance || 0) + floor ** 2);
   const changeAt = (z: number): number =>
     ((oddsOf(a.angle + z * error) - oddsOf(a.angle)) * referenceA) / layout.a.total;
   const z = (b.angle - a.angle) / error;
@@ -77,7 +74,7 @@ function shareOf(
   { slots, sampleValue }: SideLayout,
   code: Float64Array,
   reference: Float64Array,
-): { angle: number; variance: number } {
+): { angle: number; variance: number; slotVariance: number; slotCount: number } {
   const total = sum(code) + sum(reference);
   const share = Math.min(Math.max(sum(code) / total, 0), 1);
   const byRow = code.map((value, row) => value - share * (value + reference[row]!));
@@ -85,10 +82,12 @@ function shareOf(
   for (const [row, slot] of slots.entries()) bySlot.set(slot, (bySlot.get(slot) ?? 0) + byRow[row]!);
   // The cells of an instance share its accidents, so they may understate the noise. But instances
   // are often too few to show it. The larger estimate is the safer one.
-  const scatter = Math.max(scatterOf(byRow), scatterOf([...bySlot.values()]));
-  const measured = share > 0 && share < 1 ? scatter / (total ** 2 * share * (1 - share)) : 0;
+  const [rowVariance = 0, slotVariance = 0] = [byRow, [...bySlot.values()]].map((residuals) =>
+    share > 0 && share < 1 ? scatterOf(residuals) / (total ** 2 * share * (1 - share)) : 0,
+  );
   // A single cell has no scatter, but it still has the error of its few samples.
-  return { angle: angleOf(share), variance: Math.max(measured, sampleValue / total) };
+  const variance = Math.max(rowVariance, slotVariance, sampleValue / total);
+  return { angle: angleOf(share), variance, slotVariance, slotCount: bySlot.size };
 }
 
 function scatterOf(residuals: ArrayLike<number>): number {
@@ -97,7 +96,7 @@ function scatterOf(residuals: ArrayLike<number>): number {
   return residuals.length > 1 ? (squares * residuals.length) / (residuals.length - 1) : 0;
 }
 
-function angleOf(share: number): number {
+export function angleOf(share: number): number {
   return 2 * Math.asin(Math.sqrt(share));
 }
 

@@ -27,6 +27,7 @@ export interface Details {
   /** For a leak, what an instance held before it, in the profile's unit. */
   readonly oldHeap?: number | undefined;
   readonly mayBeTraffic?: boolean | undefined;
+  readonly isPython?: boolean;
   readonly doubt?: { readonly type: Doubt["type"] | NameProblem["type"]; readonly name: string } | undefined;
 }
 
@@ -64,6 +65,7 @@ function describeVerdict(finding: Facts, subject: Subject, details: Details): st
     return `${describeCost(finding, subject)} ${placeOf(causes[0]!, finding.change)}${traffic}`;
   }
   if (verdict === "mix") {
+    if (details.doubt) return describeDoubt(details);
     return (
       `Everything under ${inBackticks(relatedName)} grew together. ` +
       "Either it ran more often, or it had more to do each time."
@@ -83,9 +85,13 @@ function describeVerdict(finding: Facts, subject: Subject, details: Details): st
   }
   // `tooEarly` has its own sentence. Any other new verdict fails to compile here.
   verdict satisfies "unchanged" | "too_early";
+  const gil =
+    details.isPython && resource === "CPU"
+      ? " Python's SDK misses most native code unless `gil_only` is off."
+      : "";
   return (
     `No function clearly changed. Noise can hide changes of up to ${percent(finding.smallestVisibleChange)} of the total ` +
-    `in a small function, and ${percent(finding.smallestVisibleChangeInLargest)} in the largest.`
+    `in a small function, and ${percent(finding.smallestVisibleChangeInLargest)} in the largest.${gil}`
   );
 }
 
@@ -132,6 +138,10 @@ function describeDoubt({ doubt }: Details): string {
   const name = inBackticks(doubt.name);
   return {
     slower_rest: `${name} has a smaller share. Either it got faster, or the other code got slower.`,
+    other_requests: `${name} has a smaller share, but so far the new version may just get other requests.`,
+    warm_up: `${name} cost more at first, and then less again. That looks like a warm-up.`,
+    fixed_cost: `${name} has a larger share because the other work has fallen. Its cost per second has not clearly risen.`,
+    trend: `${name} has been gaining share steadily, without a clear step. That looks like a shift in traffic.`,
     loaded_wait: `more time is spent in ${name}, but more load could explain that much.`,
     unnamed:
       `most of the code has no function names. Upload the debug files of ${doubt.name ? name : "the program"} ` +

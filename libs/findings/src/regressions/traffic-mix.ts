@@ -5,17 +5,12 @@
  */
 import { largest, sum } from "@hearth/analysis/statistics";
 
+import { MIN_CHANGE, MIN_TRUNK_SHARE, MIN_WHOLE_SHARE } from "../thresholds.ts";
 import { RUNTIME, unitsByFunctionNode } from "./attribution.ts";
 import { CallSums, gainOf, masked } from "./call-sums.ts";
 import { mapSides, type Sides } from "./cell-table.ts";
 import type { Measurement } from "./measure.ts";
-import { MIN_CHANGE, type TestedUnit } from "./unit-tests.ts";
-
-/** A function with this share of the program, such as a middleware, serves all kinds of request. */
-const MIN_TRUNK_SHARE = 0.5;
-
-/** A caller with this share in one callee is little more than that callee. */
-const MIN_WHOLE_SHARE = 0.75;
+import type { TestedUnit } from "./unit-tests.ts";
 
 export class TrafficMix {
   readonly #measurement: Measurement;

@@ -1,5 +1,6 @@
 import { largest, sum } from "@hearth/analysis/statistics";
 
+import { MAX_UNCHANGED_Z } from "../thresholds.ts";
 import { addColumns, type Column, ratioOf, subtractColumn } from "./cell-table.ts";
 import { testShare } from "./share-test.ts";
 import type { UnitColumn, UnitTable } from "./unit-table.ts";
@@ -11,11 +12,6 @@ export interface UnchangedCode extends Column {
   /** The work that B did, divided by the work that A did. */
   readonly load: number;
 }
-
-/**
- * A unit is left out of the unchanged code if its share moved by more standard errors than this.
- */
-export const MAX_UNCHANGED_Z = 2.5;
 
 /**
  * Starts with the units that exist on both sides, and removes the one that moved most until the

@@ -1,6 +1,7 @@
 import type { Cell } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 
+import { MIN_TESTED_SHARE } from "../thresholds.ts";
 import { type Attribution, RUNTIME, sumParts, sumUnits } from "./attribution.ts";
 import {
   type Column,
@@ -32,9 +33,6 @@ export interface UnitColumn extends Column {
 export interface PartColumn extends Column {
   readonly part: number;
 }
-
-/** Code is tested if it has this share of a side. Below it, no change would reach significance. */
-export const MIN_TESTED_SHARE = 0.01;
 
 /**
  * Builds the table of two sides.

@@ -1,10 +1,11 @@
 import { sum } from "@hearth/analysis/statistics";
 
+import { MIN_CHANGE, MIN_TESTED_SHARE, MIN_UNCHANGED_SHARE } from "../thresholds.ts";
 import type { CallNames } from "./attribution.ts";
 import { addColumns, type Column, largerShare, type Layout, subtractColumn } from "./cell-table.ts";
 import { MIN_PICKED_Z, type ShareTest, significantZ, testShare } from "./share-test.ts";
 import { findUnchangedCode, type UnchangedCode } from "./unchanged-code.ts";
-import { MIN_TESTED_SHARE, type UnitColumn, type UnitTable } from "./unit-table.ts";
+import type { UnitColumn, UnitTable } from "./unit-table.ts";
 
 export interface UnitTests {
   readonly layout: Layout;
@@ -34,11 +35,6 @@ export interface InnerChange extends CallNames {
 }
 
 export type Direction = 1 | -1;
-
-/** A change must be at least this fraction of the old total to be reported. */
-export const MIN_CHANGE = 0.03;
-
-const MIN_UNCHANGED_SHARE = 1 / 3;
 
 /**
  * Tests every unit and part against the unchanged code.

@@ -6,21 +6,12 @@
 import { isWaiting } from "@hearth/analysis";
 import { mean, median, sum } from "@hearth/analysis/statistics";
 
+import { LOCK_NOISE_FLOOR, MIN_LOCK_FACTOR, MIN_LOCK_LEVEL, MIN_WALL_FACTOR } from "../thresholds.ts";
 import { addColumns, type Column, ratioOf } from "./cell-table.ts";
 import type { Estimate } from "./finding.ts";
 import type { Judgment } from "./judge.ts";
 import type { Measurement } from "./measure.ts";
 import type { TestedUnit } from "./unit-tests.ts";
-
-/** Wall time must have grown by this factor, and waiting for a lock by the next one. */
-const MIN_WALL_FACTOR = 3;
-const MIN_LOCK_FACTOR = 8;
-
-/** Less waiting than this, in nanoseconds per second, holds nobody up. */
-const MIN_LOCK_LEVEL = 1e6;
-
-/** The noise between identical runs, in logarithms. This is an assumption, not a measurement. */
-const LOCK_NOISE_FLOOR = 0.2;
 
 export function isLockTime(profileTypeId: string): boolean {
   return /^(?:mutex|block):[^:]*:nanoseconds:/u.test(profileTypeId);

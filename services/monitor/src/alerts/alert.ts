@@ -41,6 +41,8 @@ export function alertFor(tenant: string, found: ServiceFinding, settings: Settin
       service_name: serviceName,
       profile_type: profileTypeId,
       version: release?.version,
+      // As a label, it lets Alertmanager group one upgrade in many services.
+      library: cause?.library?.name,
     }),
     annotations: withoutEmpty({
       summary: `${serviceName}: ${finding.summary} ${describeAcceptance(finding)}`.trimEnd(),
@@ -52,7 +54,7 @@ export function alertFor(tenant: string, found: ServiceFinding, settings: Settin
       // The Java SDK reports lines, but no files.
       location: cause?.file && (cause.line > 0 ? `${cause.file}:${cause.line}` : cause.file),
       line: cause?.line ? String(cause.line) : "",
-      library: cause?.library?.name,
+
       commits_url: finding.commitsUrl,
     }),
     startsAt: new Date(timeMs).toISOString(),

@@ -174,6 +174,7 @@ export interface UsageQuery {
   readonly talliedType: string;
   /** Whether to measure `unsummedIntervalMs`. The query must select a single gauge. */
   readonly measuresHolds?: boolean;
+  readonly byInstance?: boolean;
   /** If set, only the selected samples are measured, in the profiles that have any. */
   readonly selector?: SampleSelector;
   /** If set, the report has nothing but `recordings`. */

@@ -196,7 +196,7 @@ function rulesFromWire(json: string): PairRules {
 }
 
 function usageQueryFromWire(wire: WireUsageQuery): LeafQuery {
-  const { startMs, stepMs, stepCount, groupBy, talliedType, measuresHolds, asRecordings } = wire;
+  const { startMs, stepMs, stepCount, groupBy, talliedType, measuresHolds, asRecordings, byInstance } = wire;
   if (!(stepMs > 0)) throw new InvalidArgumentError(`step_ms must be positive: got ${stepMs}`);
   const selector = selectorFromWire(wire.selector);
   return {
@@ -206,6 +206,7 @@ function usageQueryFromWire(wire: WireUsageQuery): LeafQuery {
     talliedType,
     measuresHolds,
     asRecordings,
+    byInstance,
     selector,
   };
 }

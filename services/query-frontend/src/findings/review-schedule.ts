@@ -23,7 +23,7 @@ export interface ReviewNote {
    * time of its last one, so that profiles that arrive with a long delay are news too.
    */
   readonly versions: string;
-  /** The time of the service's latest release, or 0. */
+  /** When the service's latest release last took over more of the work, or 0. */
   readonly releaseMs: number;
   /** The time at which a check that read incomplete data is due again, if there was one. */
   readonly repeatMs?: number;
@@ -49,7 +49,7 @@ const MAX_LIST_LENGTH = 2000;
  * A release is reviewed when it reaches these ages, at which its comparison is repeated. They allow
  * for the delay of uploads, and the first verdict gets several tries.
  */
-const RELEASE_AGES_MS = [10, 12, 15, 22, 42, 62, 122, 242].map((minutes) => minutes * MINUTE_MS);
+const RELEASE_AGES_MS = [5, 10, 12, 15, 22, 42, 62, 122, 242].map((minutes) => minutes * MINUTE_MS);
 
 /** Returns the services to review now. Those with news come first, and then the longest overdue. */
 export function planReviews(

@@ -1,6 +1,14 @@
 import { cellStepMs } from "@hearth/analysis/cell-layout";
 import { isGauge } from "@hearth/analysis/usage";
-import type { DueCheck, FinishedComparison, Side } from "@hearth/findings";
+import type {
+  ComparedSelection,
+  DueCheck,
+  Finding,
+  FinishedComparison,
+  PlannedComparison,
+  Scan,
+} from "@hearth/findings";
+import { conclude, instanceGrid } from "@hearth/findings/conclude";
 import { ALLOCATION_TYPES, blamesCollector, withAllocator } from "@hearth/findings/allocator";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 
@@ -8,7 +16,8 @@ import { fetchComparison } from "../queries/cells/comparison-query.ts";
 import type { SampleSelection } from "../queries/analysis-request.ts";
 import { fetchCells, fetchCellUsage, sampleOf } from "../queries/cells/cells-query.ts";
 import { fetchLabelValues } from "../queries/labels/label-queries.ts";
-import type { CheckTask, EncodedRecord } from "../merge/findings/findings-task.ts";
+import { encodeRecord } from "../merge/findings/encode-record.ts";
+import type { EncodedRecord } from "../merge/findings/findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import { labelMatchers, PROFILE_TYPE_LABEL, profileSelection } from "../request/selectors.ts";
@@ -16,55 +25,98 @@ import { describeSymbols } from "./used-symbols.ts";
 
 const SCAN_STEP_MS = 5 * 60_000;
 
+interface Reader {
+  readonly frontend: QueryFrontend;
+  readonly profileTypeId: string;
+  readonly prefixes: readonly string[];
+  readonly call: MergeCall;
+}
+
 /**
  * Fetches the profiles of a check, and judges them in the analysis thread. A check reads a few
  * hours of one service, so the limit on the length of queries does not apply.
  */
 export async function runCheck(
   frontend: QueryFrontend,
-  { serviceName, profileTypeId, check }: DueCheck,
-  setting: Pick<CheckTask, "prefixes" | "ownCode">,
+  due: DueCheck,
+  { prefixes, ownCode }: { readonly prefixes: readonly string[]; readonly ownCode: string },
   call: MergeCall,
 ): Promise<EncodedRecord> {
-  const { maxQueryLookbackMs } = frontend.limitsFor(call.tenants);
-  const oldestMs = maxQueryLookbackMs > 0 ? frontend.clock.nowMs() - maxQueryLookbackMs : -Infinity;
-  const selectionOf = ({ labelSelector, start, end }: Side, typeId = profileTypeId): SampleSelection => ({
-    matchers: profileSelection(typeId, labelSelector).matchers,
-    range: end > oldestMs ? { startMs: Math.max(start, oldestMs), endMs: end - 1 } : undefined,
-  });
+  const { profileTypeId, check } = due;
   const usedIndexes = new Map<string, string>();
-  const fetching = { ...call, usedIndexes };
-  const task = () => ({
-    serviceName,
-    profileTypeId,
-    ...setting,
-    symbols: describeSymbols(usedIndexes),
-    isIncomplete: call.warnings.header !== undefined || undefined,
-  });
-  if (check.type === "scan") {
-    const { side } = check;
-    const stepMs = isGauge(profileTypeId) ? cellStepMs(side.end - side.start, true) : SCAN_STEP_MS;
-    const [selection, buckets] = [selectionOf(side), { stepMs, maxStepMs: stepMs }];
-    const { sample } = sampleOf(await fetchCellUsage(frontend, selection, fetching), buckets);
-    const [cells] = await fetchCells(frontend, [{ ...selection, sample }], buckets, fetching);
-    return frontend.merger.check({ ...task(), check, cells: cells! }, call);
-  }
-  const compare = async (typeId: string) => {
-    const query = { profileTypeId: typeId, a: selectionOf(check.a, typeId), b: selectionOf(check.b, typeId) };
-    const inputs = await fetchComparison(frontend, query, fetching);
-    const record = await frontend.merger.check({ ...task(), profileTypeId: typeId, check, inputs }, call);
-    return { record, finished: JSON.parse(record.json) as FinishedComparison };
-  };
-  const { record, finished } = await compare(profileTypeId);
-  const { range } = selectionOf(check.b);
-  if (!range || check.type === "recovery" || !blamesCollector(finished.finding)) return record;
+  const reader = { frontend, profileTypeId, prefixes, call: { ...call, usedIndexes } };
+  const result = check.type === "scan" ? await runScan(reader, check) : await runComparison(reader, check);
+  const symbols = describeSymbols(usedIndexes);
+  const isIncomplete = call.warnings.header !== undefined || undefined;
+  const record = result.type === "scan" ? result : { ...result, ownCode, symbols };
+  return { ...encodeRecord(due, { ...record, isIncomplete }), symbols };
+}
+
+async function runScan(reader: Reader, scan: Scan): Promise<Scan> {
+  const { frontend, profileTypeId, prefixes, call } = reader;
+  const { side } = scan;
+  const stepMs = isGauge(profileTypeId) ? cellStepMs(side.end - side.start, true) : SCAN_STEP_MS;
+  const [selection, buckets] = [selectionOf(reader, side), { stepMs, maxStepMs: stepMs }];
+  const { sample } = sampleOf(await fetchCellUsage(frontend, selection, call), buckets);
+  const [cells] = await fetchCells(frontend, [{ ...selection, sample }], buckets, call);
+  return frontend.merger.scan({ scan, cells: cells!, profileTypeId, prefixes }, call);
+}
+
+/** Takes the three steps of docs/internals/finding-method.md. */
+async function runComparison(reader: Reader, plan: PlannedComparison): Promise<FinishedComparison> {
+  const { frontend, profileTypeId, call } = reader;
+  const fetchInstances = (side: ComparedSelection) =>
+    fetchCellUsage(frontend, selectionOf(reader, side), call, { grid: instanceGrid(plan), byInstance: true });
+  const [a, b] = await Promise.all([fetchInstances(plan.a), fetchInstances(plan.b)]);
+  const chosen = await frontend.merger.sides({ question: { ...plan, profileTypeId }, a, b }, call);
+
+  const version = plan.type === "release" || plan.type === "drift" ? plan.b.version : undefined;
+  const findings = [];
+  for (const pair of chosen.pairs) findings.push(await measure(reader, pair, version));
+
+  const finished = conclude(plan, chosen, findings);
+  return { ...finished, finding: await explainCollector(reader, finished) };
+}
+
+async function measure(
+  reader: Reader,
+  { a, b }: Record<"a" | "b", ComparedSelection>,
+  version?: string,
+): Promise<Finding> {
+  const { frontend, profileTypeId, prefixes, call } = reader;
+  const query = { profileTypeId, a: selectionOf(reader, a), b: selectionOf(reader, b) };
+  return frontend.merger.check(
+    { inputs: await fetchComparison(frontend, query, call), prefixes, version },
+    call,
+  );
+}
+
+/** If the garbage collector is a cause, the allocations of the same sides may tell why. */
+async function explainCollector(reader: Reader, check: FinishedComparison): Promise<Finding> {
+  const { finding } = check;
+  const { range } = selectionOf(reader, check.b);
+  if (!range || check.type === "recovery" || finding.allocator || !blamesCollector(finding)) return finding;
   const matchers = [
     ...labelMatchers([check.b.labelSelector], "parsing label selector"),
     { name: PROFILE_TYPE_LABEL, type: MatchType.REGEX, value: ALLOCATION_TYPES },
   ];
-  const typeIds = await fetchLabelValues(frontend, { name: PROFILE_TYPE_LABEL, range, matchers }, call);
-  const [allocationType] = typeIds.sort();
-  if (allocationType === undefined) return record;
-  const finding = withAllocator(finished.finding, (await compare(allocationType)).finished.finding);
-  return { ...record, json: JSON.stringify({ ...finished, finding, isIncomplete: task().isIncomplete }) };
+  const typeIds = await fetchLabelValues(
+    reader.frontend,
+    { name: PROFILE_TYPE_LABEL, range, matchers },
+    reader.call,
+  );
+  const [profileTypeId] = typeIds.sort();
+  return profileTypeId ? withAllocator(finding, await measure({ ...reader, profileTypeId }, check)) : finding;
+}
+
+function selectionOf(
+  { frontend, profileTypeId, call }: Reader,
+  { labelSelector, start, end }: ComparedSelection,
+): SampleSelection {
+  const { maxQueryLookbackMs } = frontend.limitsFor(call.tenants);
+  const oldestMs = maxQueryLookbackMs > 0 ? frontend.clock.nowMs() - maxQueryLookbackMs : -Infinity;
+  return {
+    matchers: profileSelection(profileTypeId, labelSelector).matchers,
+    range: end > oldestMs ? { startMs: Math.max(start, oldestMs), endMs: end - 1 } : undefined,
+  };
 }

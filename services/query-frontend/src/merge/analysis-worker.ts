@@ -6,7 +6,7 @@ import { decodeRecordings } from "./usage/decode-usage.ts";
 import { findOverlaps } from "./overlaps/find-overlaps.ts";
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import { finishCheck, hashVersions, review } from "./findings/findings-answers.ts";
+import { chooseSidesOf, hashVersions, measurePair, review, scanCells } from "./findings/findings-answers.ts";
 import type { ReviewTask } from "./findings/findings-task.ts";
 
 interface AnalysisCall {
@@ -34,7 +34,11 @@ export const overlaps = workerTask(({ ebpf, preferred }: Record<"ebpf" | "prefer
   findOverlaps({ ebpf: ebpf.flatMap(decodeRecordings), preferred: preferred.flatMap(decodeRecordings) }),
 );
 
-export const check = workerTask(finishCheck);
+export const sides = workerTask(chooseSidesOf);
+
+export const check = workerTask(measurePair);
+
+export const scan = workerTask(scanCells);
 
 export const overview = workerTask(overviewOf);
 

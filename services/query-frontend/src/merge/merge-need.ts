@@ -21,7 +21,7 @@ export function mergeNeed(task: Task, inputBytes: number): MemoryNeed {
 function memoryPerByte({ name, input }: Task): number {
   if (name === "analyze") return input.task.type === "comparison" ? 5 : 15;
   if (name === "merge" && (input.name === "flameGraph" || input.name === "strings")) return 5;
-  return name === "settleRound" || name === "reviewChanges" || name === "check" ? 5 : 12;
+  return ["settleRound", "reviewChanges", "check", "scan"].includes(name) ? 5 : 12;
 }
 
 /** The answers of these tasks are mostly arrays of numbers. */

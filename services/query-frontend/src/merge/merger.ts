@@ -20,7 +20,8 @@ import type { largestFunctions, Overview, overviewOf } from "./functions/functio
 import type { Overlap } from "./overlaps/find-overlaps.ts";
 import { analysisParts, type AnalysisTask, functionParts } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
-import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings/findings-task.ts";
+import type { ChosenSides, Finding, Scan } from "@hearth/findings";
+import type { MeasureTask, ScanTask, SidesTask, Review, ReviewTask } from "./findings/findings-task.ts";
 import type { EncodedLabelSets } from "./labels/label-sets-answer.ts";
 import { mergeNeed } from "./merge-need.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
@@ -209,11 +210,27 @@ export class Merger implements AsyncDisposable {
     );
   }
 
-  /** Judges the profiles that a check for regressions has fetched. */
-  check(task: CheckTask, call: MergeCall): Promise<EncodedRecord> {
-    const parts = "cells" in task ? task.cells : [...task.inputs.a.cells, ...task.inputs.b.cells];
+  /** Picks the instances and times that a check for regressions can compare. */
+  sides(task: SidesTask, call: MergeCall): Promise<ChosenSides> {
+    const parts = [...task.a.reports, ...task.b.reports];
+    return this.#analyze(parts, call, (signal, share) =>
+      this.#analysisPool.run("sides", task, ownBuffers(parts), signal, share),
+    );
+  }
+
+  /** Judges the profiles of one such pair. */
+  check(task: MeasureTask, call: MergeCall): Promise<Finding> {
+    const parts = [...task.inputs.a.cells, ...task.inputs.b.cells];
     return this.#analyze(parts, call, (signal, share) =>
       this.#analysisPool.run("check", task, ownBuffers(parts), signal, share),
+    );
+  }
+
+  /** Finds the times at which one version's proportions changed. */
+  scan(task: ScanTask, call: MergeCall): Promise<Scan> {
+    const parts = task.cells;
+    return this.#analyze(parts, call, (signal, share) =>
+      this.#analysisPool.run("scan", task, ownBuffers(parts), signal, share),
     );
   }
 

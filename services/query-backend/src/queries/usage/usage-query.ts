@@ -18,6 +18,7 @@ import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
 import { rowReader } from "../time-series/row-reader.ts";
 import { runsAccumulator } from "./runs-query.ts";
+import { InstanceGroups } from "./instance-groups.ts";
 import { MinuteUsage } from "./minute-usage.ts";
 
 export function usageAccumulator(query: UsageQuery, tables: SharedTables): Accumulator {
@@ -76,6 +77,7 @@ export class UsageSum {
   readonly #shared = new SharedProfiles();
   readonly #holds = new Holds();
   readonly #minutes: MinuteUsage;
+  readonly #instances: InstanceGroups | undefined;
   readonly #tallies = new Map<string, LabelTally>();
   #talliesSize = 0;
   #valueCount = 0;
@@ -83,6 +85,7 @@ export class UsageSum {
   constructor(query: UsageQuery) {
     this.#query = query;
     this.#minutes = new MinuteUsage(query);
+    this.#instances = query.byInstance ? new InstanceGroups() : undefined;
   }
 
   add(dataset: ObservedDataset, selected: Uint32Array): void {
@@ -116,7 +119,7 @@ export class UsageSum {
   report(): UsageReport {
     const { grid, groupBy } = this.#query;
     const all = [...this.#series.values()];
-    const byGroup = groupSeries(all, groupBy);
+    const byGroup = this.#instances?.group(all) ?? groupSeries(all, groupBy);
     checkGroupCount(byGroup.size, this.#query);
     const holdsMs = this.#holds.byRow();
     const groups = Array.from(byGroup, ([key, series]) => {
@@ -155,6 +158,7 @@ export class UsageSum {
     const types = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL);
     const table = this.#labelSets;
     const groupOf = table.numberer(index, this.#query.groupBy);
+    const instanceOf = this.#instances?.labeler(index);
     const scopeOf = table.numberer(index, [PROFILE_TYPE_LABEL, "service_name"]);
     const allOf = table.numberer(
       index,
@@ -169,7 +173,7 @@ export class UsageSum {
       if (!this.#groupLabels.has(group)) this.#groupLabels.set(group, table.labelsOf(group));
       const series = {
         number: this.#series.size,
-        labels: this.#groupLabels.get(group)!,
+        labels: instanceOf?.(position) ?? this.#groupLabels.get(group)!,
         durationMs: meanDurationMs(rows, row),
         scope: scopeOf(position),
         tallied: isTallied(types?.values[types.valueOf[position]! - 1]) ? allOf(position) : undefined,

@@ -1,9 +1,13 @@
 import { createHash } from "node:crypto";
-import { isGauge } from "@hearth/analysis";
+import { isGauge, joinInstances } from "@hearth/analysis/usage";
 import {
   type ChangeReport,
   type CheckRecord,
+  chooseSides,
+  type ChosenSides,
   compareStatistics,
+  type Finding,
+  type Scan,
   NO_SAMPLES,
   finishScan,
   markAccepted,
@@ -18,8 +22,9 @@ import { SERVICE_NAME_LABEL } from "../../request/selectors.ts";
 import { encodeResult } from "../../encode-result.ts";
 import { decodeCells } from "../cells/decode-cells.ts";
 import { decodeComparison } from "../cells/decode-comparison.ts";
-import { decodeUsage } from "../usage/decode-usage.ts";
-import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings-task.ts";
+import { decodeUsage, type UsageParts } from "../usage/decode-usage.ts";
+import { encodeRecord, topicId } from "./encode-record.ts";
+import type { MeasureTask, Review, ReviewTask, ScanTask, SidesTask } from "./findings-task.ts";
 import type { EncodedLabelSets } from "../labels/label-sets-answer.ts";
 import { reportedLabelSets } from "../labels/label-sets.ts";
 
@@ -95,19 +100,21 @@ export function hashVersions(reports: EncodedLabelSets): Map<string, string> {
   );
 }
 
-export function finishCheck(task: CheckTask): EncodedRecord {
-  const { profileTypeId, prefixes, ownCode, symbols, isIncomplete } = task;
-  if ("cells" in task) {
-    const options = { profileTypeId, prefixes, isGauge: isGauge(profileTypeId) };
-    return {
-      ...encodeRecord(task, finishScan({ ...task.check, isIncomplete }, decodeCells(task.cells), options)),
-      symbols,
-    };
-  }
-  // This is the code of `CompareProfiles`, so a finding's selections reproduce its numbers.
-  const options = { profileTypeId, prefixes, version: (task.check.release ?? task.check.drift)?.version };
-  const { finding = NO_SAMPLES } = compareStatistics(decodeComparison(task.inputs), options).overall;
-  return encodeRecord(task, { ...task.check, finding, ownCode, symbols, isIncomplete });
+export function chooseSidesOf({ question, a, b }: SidesTask): ChosenSides {
+  const instancesOf = (usage: UsageParts) => joinInstances(decodeUsage(usage).groups, usage.grid);
+  return chooseSides(question, { a: instancesOf(a), b: instancesOf(b) }, a.grid);
+}
+
+/** This is the code of `CompareProfiles`, so a finding's selections reproduce its numbers. */
+export function measurePair({ inputs, ...options }: MeasureTask): Finding {
+  const { profileTypeId } = inputs;
+  return (
+    compareStatistics(decodeComparison(inputs), { ...options, profileTypeId }).overall.finding ?? NO_SAMPLES
+  );
+}
+
+export function scanCells({ scan, cells, ...options }: ScanTask): Scan {
+  return finishScan(scan, decodeCells(cells), { ...options, isGauge: isGauge(options.profileTypeId) });
 }
 
 /** A regression is stored for longer than its check, so it supplies the check once that is gone. */
@@ -118,31 +125,4 @@ function withTheirChecks(known: ReviewTask["known"], ownCode: string): CheckReco
     record.type === "regression" && !known[i]!.isOutdated && !record.check.isIncomplete ? record.check : [],
   );
   return [...records, ...checks.filter((check) => check.ownCode === ownCode && !kept.has(topicId(check)))];
-}
-
-function encodeRecord({ serviceName, profileTypeId }: Subject, record: CheckRecord): EncodedRecord {
-  const isRegression = record.type === "regression";
-  const id = `${isRegression ? "regression " : ""}${topicId(record)}`;
-  const symbols = isRegression ? record.check.symbols : "finding" in record ? record.symbols : undefined;
-  return {
-    serviceName,
-    profileTypeId,
-    id,
-    // A lineage cannot be computed again either, so it is kept as a regression is.
-    isRegression: isRegression || record.type === "lineage",
-    symbols,
-    ...extentOf(record),
-    json: JSON.stringify(record),
-  };
-}
-
-function topicId({ key, timeMs, program }: CheckRecord): string {
-  return `${key} ${timeMs}${program ? ` ${JSON.stringify(program.labels)}` : ""}`;
-}
-
-function extentOf(record: CheckRecord): { startMs: number; endMs: number } {
-  if (record.type === "scan") return { startMs: record.coveredFromMs, endMs: record.side.end };
-  if (record.type === "lineage") return { startMs: record.links[0]!.a.start, endMs: record.timeMs };
-  const { a, b } = record.type === "regression" ? record.check : record;
-  return { startMs: a.start, endMs: b.end };
 }

@@ -1,4 +1,4 @@
-import type { Acceptance, ChangeOptions, DueCheck, PlannedComparison, Scan, Subject } from "@hearth/findings";
+import type { Acceptance, ChangeOptions, DueCheck, Scan, SidesQuestion, Subject } from "@hearth/findings";
 import type { Encoding } from "@hearth/runtime";
 import type { FindingEntry } from "@hearth/tenant-store";
 
@@ -49,13 +49,23 @@ export interface Review {
   readonly regressions: readonly (Subject & { readonly records: readonly EncodedRecord[] })[];
 }
 
-/** The profiles that a check has fetched. */
-export type CheckTask = Subject & {
+/** A planned comparison, and the usage of each side by instance. */
+export interface SidesTask {
+  readonly question: SidesQuestion;
+  readonly a: UsageParts;
+  readonly b: UsageParts;
+}
+
+export interface MeasureTask {
+  readonly inputs: ComparisonInputs;
   readonly prefixes: readonly string[];
-  readonly ownCode: string;
-  readonly symbols: string | undefined;
-  readonly isIncomplete?: true | undefined;
-} & (
-    | { readonly check: PlannedComparison; readonly inputs: ComparisonInputs }
-    | { readonly check: Scan; readonly cells: EncodedCells }
-  );
+  /** The version that the finding's summary names. */
+  readonly version: string | undefined;
+}
+
+export interface ScanTask {
+  readonly scan: Scan;
+  readonly cells: EncodedCells;
+  readonly profileTypeId: string;
+  readonly prefixes: readonly string[];
+}

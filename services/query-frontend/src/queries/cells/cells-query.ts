@@ -55,7 +55,7 @@ export function fetchCellUsage(
   frontend: QueryFrontend,
   { range, matchers, selector }: SampleSelection,
   call: MergeCall,
-  layout: Pick<UsageQuery, "grid" | "groupBy" | "countsValues"> = {},
+  layout: Pick<UsageQuery, "grid" | "groupBy" | "countsValues" | "byInstance"> = {},
 ): Promise<UsageParts> {
   const query = { range, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
   return fetchUsage(frontend, { ...query, ...layout }, call);

@@ -20,6 +20,7 @@ export interface UsageQuery {
   readonly talliedType?: string;
   /** See `UsageQuery` in `query.proto`. */
   readonly measuresHolds?: boolean;
+  readonly byInstance?: boolean;
   /** Only single rows tell how many values there are. */
   readonly countsValues?: boolean;
   /** If set, only the selected samples are measured, in the profiles that have any. */
@@ -27,6 +28,8 @@ export interface UsageQuery {
 }
 
 const DEFAULT_STEP_COUNT = 720;
+/** Each report has all steps of hundreds of instances, which can take 4 MB. */
+const MAX_INSTANCE_LEAVES = 3;
 
 /** Like {@link queriedRange}, but excludes the end, so that adjacent periods share no profile. */
 export function halfOpenRange(
@@ -55,6 +58,7 @@ export async function fetchUsage(
     talliedType = "",
     selector,
     measuresHolds = false,
+    byInstance = false,
   } = query;
   if (!range) return { reports: [], grid };
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
@@ -66,9 +70,13 @@ export async function fetchUsage(
       matchers,
       sections: sectionsFor(selector),
       keepsRows: measuresHolds,
+      ...(byInstance && { maxLeaves: MAX_INSTANCE_LEAVES }),
       tolerance: toleranceOf(query, grid),
     },
-    { case: "usage", value: { ...grid, groupBy: [...groupBy], talliedType, selector, measuresHolds } },
+    {
+      case: "usage",
+      value: { ...grid, groupBy: [...groupBy], talliedType, selector, measuresHolds, byInstance },
+    },
     call,
   );
   return { reports: reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : [])), grid };
@@ -84,10 +92,11 @@ function gridOver({ startMs, endMs }: QueryRange = { startMs: 0, endMs: 0 }): Ti
 }
 
 function toleranceOf(
-  { selector, countsValues, talliedType, grid: given }: UsageQuery,
+  { selector, byInstance, countsValues, talliedType, grid: given }: UsageQuery,
   { stepMs }: TimeGrid,
 ): Tolerance | undefined {
-  if (countsValues || selectsIds(selector) || sectionsFor(selector) === SAMPLE_SECTIONS) return undefined;
+  if (countsValues || byInstance || selectsIds(selector) || sectionsFor(selector) === SAMPLE_SECTIONS)
+    return undefined;
   // The default steps serve to find pauses. Sums of hours hide short ones, and are a last resort.
   if (!given && stepMs < HOUR_MS) return { reads: "totals", minutes: !talliedType, hours: true };
   return { reads: "totals", minutes: !talliedType, hours: stepMs >= HOUR_MS, exactShare: 1 / 16 };

@@ -383,7 +383,8 @@ export const LibrarySchema: GenMessage<Library> = /*@__PURE__*/
  */
 export type Release = Message<"hearth.v1.Release"> & {
   /**
-   * The label that holds the version, such as "version" or "service_git_ref".
+   * The label that holds the version, such as "version" or "service_git_ref". It is empty if only
+   * new instances reveal the release. Its two versions are then the same.
    *
    * @generated from field: string label = 1;
    */
@@ -395,6 +396,8 @@ export type Release = Message<"hearth.v1.Release"> & {
   version: string;
 
   /**
+   * The version that it was compared with. Versions that ran too briefly are skipped.
+   *
    * @generated from field: string previous_version = 3;
    */
   previousVersion: string;

@@ -1,0 +1,104 @@
+/*
+ * A comparison has three steps: `chooseSides` picks comparable pairs, `compareStatistics` measures
+ * each, and `conclude` joins their findings with what was known before. This module is small, so
+ * that the query frontend's main thread can load it without the statistics.
+ */
+import type { TimeGrid } from "@hearth/analysis";
+import { largest } from "@hearth/analysis/statistics";
+
+import type { Finding } from "../regressions/finding.ts";
+import type { ChosenSides } from "../sides/choose-sides.ts";
+import { inBackticks, isRegression, isUndecided } from "../verdicts.ts";
+import { lengthOf } from "../sides/time-span.ts";
+import { MINUTE_MS, MIN_EARLY_CHANGE, MIN_LONE_CHANGE, MIN_SIDE_MS } from "../thresholds.ts";
+import type { Comparison, FinishedComparison, Result } from "./check.ts";
+
+const MAX_STEPS = 480;
+
+/** Returns the grid on which `chooseSides` needs the instances. Only a release needs steps. */
+export function instanceGrid({ type, a, b }: Comparison): TimeGrid {
+  const startMs = Math.floor(Math.min(a.start, b.start) / MINUTE_MS) * MINUTE_MS;
+  const lengthMs = Math.max(a.end, b.end) - startMs;
+  const stepMs = MINUTE_MS * Math.ceil(lengthMs / MINUTE_MS / (type === "release" ? MAX_STEPS : 1));
+  return { startMs, stepMs, stepCount: Math.ceil(lengthMs / stepMs) };
+}
+
+/** @param findings - one for each of the chosen pairs. */
+export function conclude(
+  comparison: Comparison,
+  chosen: ChosenSides,
+  findings: readonly Finding[],
+): FinishedComparison {
+  const { earlier, ...plan } = comparison;
+  const results = chosen.pairs.map(({ a, b, pool }, i): Result => {
+    const result = { a, b, pool, finding: findings[i]! };
+    const doubt = doubtAbout(plan, result, findings);
+    return doubt ? { ...result, finding: { ...chosen.otherwise, ...doubt } } : result;
+  });
+  const regressions = results.filter(({ finding }) => isRegression(finding));
+  const result =
+    largest(regressions, ({ finding }) => finding.changeLow) ??
+    (earlier && stillStands(earlier, results) ? earlier : undefined) ??
+    results.find(({ finding }) => !isUndecided(finding)) ??
+    results[0];
+  const { version } = plan.b;
+  const isRelease =
+    plan.isSoleVersion &&
+    chosen.isReplacement &&
+    version !== undefined &&
+    isRegression(result?.finding) &&
+    result!.finding.changeLow >= MIN_LONE_CHANGE;
+  return {
+    ...plan,
+    planned: { a: plan.a, b: plan.b },
+    a: { ...plan.a, ...result?.a },
+    b: { ...plan.b, ...result?.b },
+    pool: result?.pool,
+    isWidespread: regressions.length > 1 || result?.isWidespread,
+    finding: result?.finding ?? chosen.otherwise,
+    ...(isRelease && { release: { label: "", version, previousVersion: version, timeMs: plan.timeMs } }),
+  };
+}
+
+/**
+ * Tells whether a later finding leaves room for an earlier regression, as "cannot tell" does.
+ *
+ * @param own - the verdict on the later version's own release, if it is another version.
+ */
+export function persists(original: Finding, now: Finding, own?: Finding): boolean {
+  const names = new Set(original.causes.map(({ functionName }) => functionName));
+  const hasSameCause = ({ causes }: Finding): boolean =>
+    causes.some(({ functionName }) => names.has(functionName));
+  // After a move to other machines, only the fix's own release can still be measured.
+  if (isUndecided(now)) return !(own?.verdict === "faster" && hasSameCause(own));
+  if (!isRegression(now) && now.verdict !== "mix") return false;
+  if (hasSameCause(now)) return true;
+  // The function may have been renamed, unless the newer release has a regression of its own.
+  return now.verdict === original.verdict && now.change >= original.change / 2 && !isRegression(own);
+}
+
+/** A regression stands until its own pool is found healthy. Another region proves nothing. */
+function stillStands(earlier: Result, results: readonly Result[]): boolean {
+  if (!isRegression(earlier.finding)) return results.length === 0 && !isUndecided(earlier.finding);
+  return results
+    .filter(({ pool = {} }) =>
+      Object.entries(pool).every(([name, value]) => (earlier.pool?.[name] ?? value) === value),
+    )
+    .every(({ finding }) => persists(earlier.finding, finding));
+}
+
+/** A small regression needs more than a few minutes, and more than one of several pools. */
+function doubtAbout(
+  { type, isComplete }: Comparison,
+  { b, pool = {}, finding }: Result,
+  all: readonly Finding[],
+): Pick<Finding, "verdict" | "summary"> | undefined {
+  if (finding.verdict !== "slower") return undefined;
+  const seen = `${inBackticks(finding.causes[0]?.functionName ?? "")} seems to cost a little more`;
+  if (type === "release" && !isComplete && lengthOf(b) < MIN_SIDE_MS && finding.change < MIN_EARLY_CHANGE)
+    return { verdict: "too_early", summary: `Too early to tell: ${seen}, which may be a warm-up.` };
+  const isLone = Object.keys(pool).length > 0 && all.filter(isRegression).length === 1;
+  return isLone && finding.changeLow < MIN_LONE_CHANGE
+    ? { verdict: "unclear", summary: `Cannot tell: ${seen}, but so far only in one group of instances.` }
+    : undefined;
+}

@@ -1,0 +1,108 @@
+/*
+ * A share can rise although no code got slower. The other traffic may have fallen, the mix may be
+ * shifting with the time of day, or new processes may be warming up. These tests ask whether a rise
+ * is a real step in cost.
+ */
+import { sum } from "@hearth/analysis/statistics";
+
+import { MAX_TREND_MS, MIN_LASTING, MIN_OF_TREND, MIN_SIDE_MS, MIN_TREND_Z } from "../thresholds.ts";
+import { gainOf } from "./call-sums.ts";
+import { type Column, mapSides, ratioOf, type Sides } from "./cell-table.ts";
+import type { Measurement } from "./measure.ts";
+import { angleOf } from "./share-test.ts";
+import { referenceFor, type TestedUnit } from "./unit-tests.ts";
+
+/** A unit's share in one time bucket. A bucket with more samples has more weight. */
+interface Point {
+  readonly timeMs: number;
+  readonly angle: number;
+  readonly weight: number;
+}
+
+/**
+ * Returns the largest ratio of B to A that a fixed cost can have. A timer costs the same in each
+ * instance. A steady client costs the same in the whole service, however many instances share it.
+ */
+export function fixedCostLoad({ instanceLoad, steadyLoad, isSideBySide }: Measurement): number {
+  return isSideBySide ? instanceLoad : Math.max(instanceLoad, steadyLoad);
+}
+
+/**
+ * Tells whether a unit only stands out because the rest has fallen. A quiet process does the same
+ * work less efficiently, so if the total fell to a quarter, the unit must have doubled per second.
+ */
+export function isFixedCost(measurement: Measurement, unit: TestedUnit): boolean {
+  const { rows } = measurement;
+  const fixed = fixedCostLoad(measurement);
+  const fall = (fixed * rows.a.total) / rows.b.total;
+  const mainParts = unit.column.parts.filter((part) => holdsGain(measurement, unit, [part]));
+  return (
+    fall > 1 &&
+    !hasOtherCode(measurement, unit) &&
+    [unit.column, ...mainParts].every((part) => ratioOf(part) < fixed * Math.sqrt(fall))
+  );
+}
+
+/** Tells whether a share moved steadily within the sides, so that no clear step remains between. */
+export function followsTrend(measurement: Measurement, unit: TestedUnit): boolean {
+  if (sum(unit.column.a) === 0) return false;
+  const points = pointsOf(measurement, unit);
+  const centers = mapSides(points, centerOf);
+  const offsets = (["a", "b"] as const).flatMap((side) =>
+    points[side].map(({ timeMs, angle, weight }) => ({
+      x: timeMs - centers[side].timeMs,
+      y: angle - centers[side].angle,
+      weight,
+    })),
+  );
+  // This is a weighted least-squares fit of two parallel lines, which have three parameters.
+  const spread = sum(offsets.map(({ x, weight }) => weight * x * x));
+  const slope = sum(offsets.map(({ x, y, weight }) => weight * x * y)) / spread;
+  const scatter =
+    sum(offsets.map(({ x, y, weight }) => weight * (y - slope * x) ** 2)) / (offsets.length - 3);
+  const distanceMs = centers.b.timeMs - centers.a.timeMs;
+  const explained = (slope * distanceMs) / (centers.b.angle - centers.a.angle);
+  return (
+    Math.abs(distanceMs) <= MAX_TREND_MS &&
+    Math.abs(slope) >= MIN_TREND_Z * Math.sqrt(scatter / spread) &&
+    explained >= MIN_OF_TREND &&
+    (1 - explained) * unit.decidingZ < measurement.tests.minZ
+  );
+}
+
+/** Tells whether a rise fades within a side B of a few minutes. */
+export function isWarmUp(measurement: Measurement, unit: TestedUnit): boolean {
+  const { a, b } = pointsOf(measurement, unit);
+  if (b.length < 4 || b.at(-1)!.timeMs - b[0]!.timeMs > MIN_SIDE_MS) return false;
+  const riseOf = (points: readonly Point[]): number => centerOf(points).angle - centerOf(a).angle;
+  return riseOf(b.slice(b.length / 2)) < MIN_LASTING * riseOf(b.slice(0, b.length / 2));
+}
+
+/** Traffic can neither add a function, nor change the proportions inside one. */
+export function hasOtherCode(measurement: Measurement, unit: TestedUnit): boolean {
+  const inner = unit.inner.map(({ column }) => column);
+  return sum(unit.column.a) === 0 || holdsGain(measurement, unit, inner);
+}
+
+/** Tells whether some parts of a unit have at least half of its change. */
+function holdsGain({ tests }: Measurement, unit: TestedUnit, parts: readonly Column[]): boolean {
+  const gain = (column: Column): number => gainOf(mapSides(column, sum), tests.unchanged.load);
+  return sum(parts.map(gain)) / gain(unit.column) >= 1 / 2;
+}
+
+function pointsOf({ rows, tests }: Measurement, { column }: TestedUnit): Sides<Point[]> {
+  const reference = referenceFor(tests.unchanged, column);
+  return mapSides(rows, ({ startsMs }, side) =>
+    [...Map.groupBy(startsMs.keys(), (row) => startsMs[row]!)].flatMap(([timeMs, bucket]) => {
+      const own = sum(bucket.map((row) => column[side][row]!));
+      const weight = own + Math.max(0, sum(bucket.map((row) => reference[side][row]!)));
+      return weight > 0 ? { timeMs, angle: angleOf(own / weight), weight } : [];
+    }),
+  );
+}
+
+function centerOf(points: readonly Point[]): Omit<Point, "weight"> {
+  const meanOf = (key: keyof Point): number =>
+    sum(points.map((point) => point.weight * point[key])) / sum(points.map(({ weight }) => weight));
+  return { timeMs: meanOf("timeMs"), angle: meanOf("angle") };
+}

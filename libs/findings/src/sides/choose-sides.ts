@@ -1,0 +1,146 @@
+/*
+ * The first step of a comparison. A plan names two versions and the longest times that they may be
+ * read for. From the totals of their instances, this step picks the parts that can be compared.
+ */
+import { isGauge, type LabeledUsage, mergeUsage, type TimeGrid } from "@hearth/analysis";
+import { SLOT_COUNT } from "@hearth/analysis/cell-layout";
+import { median, sum } from "@hearth/analysis/statistics";
+import { instanceKey } from "@hearth/analysis/usage";
+import { INSTANCE_LABELS } from "@hearth/labels/identity";
+
+import type { ComparedSelection } from "../changes/change-report.ts";
+import { matcher } from "../changes/programs.ts";
+import { mapSides, type Sides } from "../regressions/cell-table.ts";
+import { NOTHING_MEASURED, type TooEarly, tooEarly } from "../regressions/compare-cells.ts";
+import type { Finding } from "../regressions/finding.ts";
+import { asWord, isRegression } from "../verdicts.ts";
+import { MAX_POOLS, REPLACEMENT } from "../thresholds.ts";
+import { type TimeSpan, lengthOf, sumOver } from "./time-span.ts";
+import { type Pool, unevenLabel } from "./pools.ts";
+import { type Bounds, chooseTimes, type Recorded } from "./times.ts";
+
+type Instances = Sides<readonly LabeledUsage[]>;
+
+export interface SidesQuestion extends Sides<ComparedSelection>, Pick<Bounds, "breaksMs"> {
+  /** The times are chosen only for a release. Other comparisons keep those of their plan. */
+  readonly type: string;
+  readonly profileTypeId: string;
+  /** The pool of an earlier regression stays apart, or the healthy ones would dilute it. */
+  readonly earlier?: { readonly pool?: Pool | undefined; readonly finding: Finding };
+}
+
+export interface Pair extends Sides<ComparedSelection> {
+  readonly pool: Pool;
+}
+
+export interface ChosenSides {
+  /** The pool in which side B does the most work comes first. */
+  readonly pairs: readonly Pair[];
+  /** Says why, if there are no pairs. */
+  readonly otherwise: Finding;
+  /** Whether the instances of side A made way for new ones between the sides. */
+  readonly isReplacement: boolean;
+}
+
+type Outcome = (Pair & { readonly work: number }) | TooEarly | { readonly obstacle: string };
+
+/** @param instances - those of each side, on a grid that covers both. */
+export function chooseSides(question: SidesQuestion, instances: Instances, grid: TimeGrid): ChosenSides {
+  const context = { ...question, grid, isGauge: isGauge(question.profileTypeId) };
+  const outcomes = instances.a.length > 0 && instances.b.length > 0 ? pairUp(context, instances, {}) : [];
+  const early = outcomes.find((outcome) => "measuredMs" in outcome);
+  const obstacle = outcomes.find((outcome) => "obstacle" in outcome)?.obstacle ?? "one side has no samples";
+  return {
+    pairs: outcomes
+      .filter((outcome) => "work" in outcome)
+      .sort((x, y) => y.work - x.work)
+      .slice(0, MAX_POOLS),
+    otherwise: early
+      ? tooEarly(early)
+      : { ...NOTHING_MEASURED, verdict: "unclear", summary: `Cannot tell: ${obstacle}.` },
+    isReplacement: !context.isGauge && isReplacement(question, instances),
+  };
+}
+
+/** Compares a pool as a whole if its sides are alike, and otherwise divides it further. */
+function pairUp(context: SidesQuestion & Recorded, instances: Instances, pool: Pool): Outcome[] {
+  const { grid, earlier } = context;
+  const usages = mapSides(instances, (own) => mergeUsage(own, grid));
+  const times = context.type === "release" ? chooseTimes(context, usages, context) : context;
+  const spans = times && "a" in times ? times : context;
+  const workOf = ({ sums, counts }: Pick<LabeledUsage, "sums" | "counts">, side: "a" | "b"): number =>
+    sumOver(grid, spans[side], (step) => (context.isGauge ? counts : sums)[step]!);
+  const keptApart = isRegression(earlier?.finding) ? Object.keys(earlier?.pool ?? {}) : [];
+  const name = keptApart.find((each) => !Object.hasOwn(pool, each)) ?? unevenLabel(instances, workOf);
+  if (name !== undefined) {
+    const groups = mapSides(instances, (own) => Map.groupBy(own, ({ labels }) => labels[name] ?? ""));
+    return [...groups.b].flatMap(([value, b]) => {
+      const a = groups.a.get(value);
+      if (a) return pairUp(context, { a, b }, { ...pool, [name]: value });
+      return {
+        obstacle: `nothing is comparable yet, because no older instance has ${describePool({ [name]: value })}`,
+      };
+    });
+  }
+  if (!times)
+    return [
+      { obstacle: "nothing is comparable yet, because the instances of one version have far less to do" },
+    ];
+  if ("measuredMs" in times) return [times];
+  const matchers = Object.entries(pool).map(([label, value]) => matcher(label, "=", value));
+  const a = narrowed(context.a, times.a, matchers);
+  const b = narrowed(context.b, times.b, [
+    ...matchers,
+    ...(context.isGauge ? longestLives(instances.b, times.b) : []),
+  ]);
+  return [{ a, b, pool, work: workOf(usages.b, "b") }];
+}
+
+/** Returns a phrase such as "region eu and arch arm64". */
+export function describePool(pool: Pool): string {
+  return Object.entries(pool)
+    .map(([name, value]) => (value ? `${asWord(name)} ${asWord(value)}` : `no ${asWord(name)}`))
+    .join(" and ");
+}
+
+function narrowed(
+  { labelSelector }: ComparedSelection,
+  { start, end }: TimeSpan,
+  matchers: readonly string[],
+): ComparedSelection {
+  const added = matchers.filter((each) => !labelSelector.includes(`,${each}`));
+  return { labelSelector: `${[labelSelector.slice(0, -1), ...added].join()}}`, start, end };
+}
+
+/**
+ * A leak may end its instances again and again. Their many short lives would share the slots of the
+ * cells, and blur into a flat line. The matcher selects as many as there are slots.
+ */
+function longestLives(instances: readonly LabeledUsage[], span: TimeSpan): string[] {
+  const lifeOf = ({ firstMs, lastMs }: LabeledUsage): number =>
+    Math.min(lastMs, span.end) - Math.max(firstMs, span.start);
+  const name = INSTANCE_LABELS.find((each) => instances.every(({ labels }) => labels[each]));
+  if (!name || instances.length <= SLOT_COUNT || median(instances.map(lifeOf)) > lengthOf(span) / 2)
+    return [];
+  const patterns = instances
+    .toSorted((x, y) => lifeOf(y) - lifeOf(x))
+    .slice(0, SLOT_COUNT)
+    .map(({ labels }) => labels[name]!.replaceAll(/[$()*+.?[\\\]^{|}]/gu, "\\$&"));
+  return [matcher(name, "=~", patterns.join("|"))];
+}
+
+/** Instances that come and go all the time don't count, since most are far from the change. */
+function isReplacement({ a, b }: Sides<TimeSpan>, instances: Instances): boolean {
+  const { share, withinMs } = REPLACEMENT;
+  const names = (own: readonly LabeledUsage[]) => new Set(own.map(({ labels }) => instanceKey(labels)));
+  const atStart = names(instances.a.filter(({ firstMs }) => firstMs < (a.start + a.end) / 2));
+  const atEnd = names(instances.b.filter(({ lastMs, intervalMs }) => lastMs + 2 * intervalMs > b.end));
+  const left = instances.a.filter(
+    ({ labels, lastMs }) => lastMs > a.end - withinMs && !atEnd.has(instanceKey(labels)),
+  );
+  const came = instances.b.filter(
+    ({ labels, firstMs }) => firstMs < b.start + withinMs && !atStart.has(instanceKey(labels)),
+  );
+  const totalOf = (own: readonly LabeledUsage[]): number => sum(own.map(({ total }) => total));
+  return totalOf(left) > share * totalOf(instances.a) && totalOf(came) > share * totalOf(instances.b);
+}

@@ -1,0 +1,78 @@
+/*
+ * A pool is a group of instances with the same kind of traffic and machine, such as a region. Sides
+ * may cover several pools, but only in the same proportions. If side A has half of its work in
+ * region `eu`, and side B all of it, their difference says nothing about the code.
+ */
+import type { LabeledUsage } from "@hearth/analysis";
+import { sum } from "@hearth/analysis/statistics";
+import {
+  BUILD_LABELS,
+  INSTANCE_LABELS,
+  PLACE,
+  REGION_OR_MACHINE,
+  VERSION_LABELS,
+} from "@hearth/labels/identity";
+
+import { mapSides, type Sides } from "../regressions/cell-table.ts";
+import { FEW_VALUES, MAX_IMBALANCE, MIN_BUSY_RATIO } from "../thresholds.ts";
+
+/** The label values that select a pool. With none, it is the whole service. */
+export type Pool = Readonly<Record<string, string>>;
+
+const NEVER_POOLS = new Set([...INSTANCE_LABELS, ...VERSION_LABELS, ...Object.values(BUILD_LABELS).flat()]);
+
+/**
+ * Returns a label over whose values the two sides are spread differently. Of several, it picks the
+ * one with the fewest values, because regions leave larger pools than their zones would.
+ *
+ * @param workOf - returns how much an instance counts on its side.
+ */
+export function unevenLabel(
+  instances: Sides<readonly LabeledUsage[]>,
+  workOf: (instance: LabeledUsage, side: "a" | "b") => number,
+): string | undefined {
+  const weights = mapSides(instances, (own, side) => own.map((instance) => workOf(instance, side)));
+  const names = new Set(instances.a.flatMap(({ labels }) => Object.keys(labels)));
+  const uneven = [...names].sort().flatMap((name) => {
+    const shares = mapSides(instances, (own, side) => sharesByValue(name, own, weights[side]));
+    const common = sum(Array.from(shares.a, ([value, share]) => Math.min(share, shares.b.get(value) ?? 0)));
+    const isUneven = 1 - common > MAX_IMBALANCE && marksPools(name, shares, instances.a);
+    return isUneven ? { name, count: shares.a.size } : [];
+  });
+  return uneven.sort((x, y) => x.count - y.count)[0]?.name;
+}
+
+/**
+ * Any label can mark pools if both sides have served under one of its few values. That rules out
+ * addresses, labels such as `pod_template_hash`, and the colors of a blue-green deployment.
+ */
+function marksPools(
+  name: string,
+  { a, b }: Sides<ReadonlyMap<string, number>>,
+  older: readonly LabeledUsage[],
+): boolean {
+  if (REGION_OR_MACHINE.test(name)) return [...b.keys()].some(Boolean);
+  const hasFewValues = PLACE.test(name) || a.size <= Math.max(FEW_VALUES, older.length / 2);
+  const peers = older.filter(({ labels }) => labels[name] && b.has(labels[name]));
+  return (
+    !NEVER_POOLS.has(name) && hasFewValues && workPerProfile(peers) >= MIN_BUSY_RATIO * workPerProfile(older)
+  );
+}
+
+function workPerProfile(instances: readonly LabeledUsage[]): number {
+  return sum(instances.map(({ total }) => total)) / sum(instances.map(({ profileCount }) => profileCount));
+}
+
+function sharesByValue(
+  name: string,
+  instances: readonly LabeledUsage[],
+  weights: readonly number[],
+): Map<string, number> {
+  const total = sum(weights);
+  const shares = new Map<string, number>();
+  for (const [i, { labels }] of instances.entries()) {
+    const value = labels[name] ?? "";
+    shares.set(value, (shares.get(value) ?? 0) + weights[i]! / total);
+  }
+  return shares;
+}

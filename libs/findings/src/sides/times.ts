@@ -1,0 +1,138 @@
+/*
+ * Chooses the times at which a release is compared with its predecessor. Only the time in which a
+ * version really serves counts. In a blue-green deployment, both run for hours, but one is idle.
+ */
+import type { TimeGrid, Usage } from "@hearth/analysis";
+import { median } from "@hearth/analysis/statistics";
+
+import { CPU_TIME, kindOf } from "../checked-types.ts";
+import { mapSides, type Sides } from "../regressions/cell-table.ts";
+import type { TooEarly } from "../regressions/compare-cells.ts";
+import {
+  EARLY_BASELINE_MS,
+  EARLY_SIDE,
+  GAUGE_SIDE_MS,
+  MAX_GAP_MS,
+  MAX_INSTANT_MS,
+  MIN_BUSY_RATIO,
+  MIN_SIDE_MS,
+  SIDE_MS,
+} from "../thresholds.ts";
+import { type TimeSpan, lengthOf, sumOver } from "./time-span.ts";
+
+export interface Recorded {
+  readonly profileTypeId: string;
+  readonly isGauge: boolean;
+  readonly grid: TimeGrid;
+}
+
+export interface Bounds extends Sides<TimeSpan> {
+  /** The times of other changes, which a side should not span. */
+  readonly breaksMs?: readonly number[] | undefined;
+}
+
+/** Returns undefined if the versions were never about as busy as each other. */
+export function chooseTimes(
+  recorded: Recorded,
+  usages: Sides<Usage>,
+  bounds: Bounds,
+): Sides<TimeSpan> | TooEarly | undefined {
+  const { a: older, b: newer } = servingSpans(recorded, usages, bounds);
+  if (!older || !newer) return undefined;
+  const around = (end: number, start: number) =>
+    beforeAndAfter(recorded, {
+      a: { ...older, end: Math.min(older.end, end) },
+      b: { ...newer, start },
+      breaksMs: bounds.breaksMs,
+    });
+  const overlapMs = older.end - newer.start;
+  const candidates = [around(newer.start, newer.start)];
+  // A young heap says little when it is set against an old one at the same time.
+  if (!recorded.isGauge && overlapMs > MAX_INSTANT_MS) {
+    const end = Math.min(older.end, newer.end);
+    const together = { start: Math.max(older.start, newer.start, end - SIDE_MS), end };
+    // Once the release has taken over, it gets all kinds of request, which a canary may not.
+    const afterRollout = around(overlapMs < MAX_GAP_MS ? newer.start : older.end, older.end);
+    candidates.unshift(afterRollout, { a: together, b: together });
+  }
+  const isEnough = (usage: Usage, span: TimeSpan): boolean =>
+    lengthOf(span) >= MIN_SIDE_MS || hasManySamples(recorded, usage, span);
+  return (
+    candidates.find(({ a, b }) => isEnough(usages.a, a) && isEnough(usages.b, b)) ?? {
+      measuredMs: Math.max(...candidates.map(({ a, b }) => Math.min(lengthOf(a), lengthOf(b)))),
+    }
+  );
+}
+
+/** Tells whether a side can be judged before it has the usual length. */
+export function hasManySamples({ profileTypeId, grid }: Recorded, usage: Usage, span: TimeSpan): boolean {
+  return (
+    kindOf(profileTypeId) === CPU_TIME &&
+    lengthOf(span) >= EARLY_SIDE.lengthMs &&
+    sumOver(grid, span, (step) => usage.sums[step]!) >= EARLY_SIDE.cpuNanos &&
+    sumOver(grid, span, (step) => usage.counts[step]!) * usage.intervalMs >= EARLY_SIDE.instanceMs
+  );
+}
+
+export function fullLengthMs({ isGauge }: Recorded): number {
+  return isGauge ? GAUGE_SIDE_MS : SIDE_MS;
+}
+
+/** Shortens two spans to the end of A and the start of B, which lie next to the change. */
+export function beforeAndAfter(recorded: Recorded, { a, b, breaksMs = [] }: Bounds): Sides<TimeSpan> {
+  const end = Math.min(
+    b.end,
+    b.start + fullLengthMs(recorded),
+    ...breaksMs.filter((timeMs) => timeMs >= b.start + MIN_SIDE_MS),
+  );
+  // Side A is at least as long as B, so that the same slow growth shows on both.
+  const lengthMs = end - b.start < MIN_SIDE_MS ? EARLY_BASELINE_MS : Math.max(SIDE_MS, end - b.start);
+  const start = Math.max(
+    a.start,
+    a.end - lengthMs,
+    ...breaksMs.filter((timeMs) => timeMs <= a.end - MIN_SIDE_MS),
+  );
+  return { a: { start, end: a.end }, b: { start: b.start, end } };
+}
+
+/**
+ * A version is idle while its instances have far less work than those of the other. The old one
+ * must also have less than it used to, because the new one may just be several times as slow.
+ */
+function servingSpans(
+  { grid, isGauge }: Recorded,
+  usages: Sides<Usage>,
+  bounds: Bounds,
+): Sides<TimeSpan | undefined> {
+  const levels = mapSides(usages, ({ sums, counts, intervalMs }) =>
+    sums.map((value, step) => value / counts[step]! / intervalMs),
+  );
+  const usual = median(levels.a.filter((_, step) => usages.b.counts[step] === 0)) || Infinity;
+  const others = { a: levels.b.map((level) => Math.min(level, usual)), b: levels.a };
+  return mapSides(usages, ({ firstMs, lastMs, intervalMs }, side) => {
+    const votes = levels[side].map((level, step) => {
+      if (Number.isNaN(level)) return 0;
+      return !isGauge && level < MIN_BUSY_RATIO * others[side][step]! ? -1 : 1;
+    });
+    const steps = bestStretch(votes);
+    if (!steps) return undefined;
+    const timeOf = (step: number): number => grid.startMs + step * grid.stepMs;
+    const start = Math.max(timeOf(steps.start), firstMs);
+    return {
+      start: start < bounds[side].start + intervalMs ? bounds[side].start : Math.floor(start),
+      end: Math.ceil(Math.min(timeOf(steps.end), lastMs + intervalMs, bounds[side].end)),
+    };
+  });
+}
+
+/** Returns the stretch with the largest sum, so that a quiet minute does not end a busy hour. */
+function bestStretch(votes: readonly number[]): { start: number; end: number } | undefined {
+  let best: { start: number; end: number; total: number } | undefined;
+  let [start, total] = [0, 0];
+  for (const [step, vote] of votes.entries()) {
+    if (total <= 0) [start, total] = [step, 0];
+    total += vote;
+    if (total > (best?.total ?? 0)) best = { start, end: step + 1, total };
+  }
+  return best;
+}

@@ -1,0 +1,239 @@
+/*
+ * The numbers that decide a verdict, in the order of the method's three steps. Limits that only
+ * bound the work stay beside their code. docs/internals/finding-method.md shows them in use.
+ */
+
+export const MINUTE_MS = 60_000;
+export const HOUR_MS = 60 * MINUTE_MS;
+
+// Step 1: choose comparable sides.
+
+/** A side of this length is enough for a verdict. By then, most programs have warmed up. */
+export const MIN_SIDE_MS = 10 * MINUTE_MS;
+
+/**
+ * A shorter side is enough if it has all of this. Ten CPU-seconds are 1,000 samples, whose error is
+ * less than half of the noise floor. Eight instances reach their 30 minutes together in four.
+ */
+export const EARLY_SIDE = { lengthMs: 4 * MINUTE_MS, cpuNanos: 10e9, instanceMs: 30 * MINUTE_MS };
+
+/** Side A of an early verdict is this short, so that cells have one minute and show a warm-up. */
+export const EARLY_BASELINE_MS = 20 * MINUTE_MS;
+
+/** A longer side would add more changes of traffic than precision. */
+export const SIDE_MS = HOUR_MS;
+
+/** A slow leak takes hours to show. */
+export const GAUGE_SIDE_MS = 4 * HOUR_MS;
+
+/** A rollout that took no longer than this is treated as instant. */
+export const MAX_INSTANT_MS = 2 * MINUTE_MS;
+
+/** A rollout up to this length is left out between the sides. In a longer gap, traffic changes. */
+export const MAX_GAP_MS = 30 * MINUTE_MS;
+
+/** An instance with less than this share of another's work mostly shows its fixed costs. */
+export const MIN_BUSY_RATIO = 1 / 4;
+
+/**
+ * Sides are divided by a label if this share of their work is under other values of it. Even if two
+ * regions differ by 30%, a smaller shift moves the result by less than `MIN_CHANGE`.
+ */
+export const MAX_IMBALANCE = 0.1;
+
+/** A label of unknown meaning may have this many values, or else one for every two instances. */
+export const FEW_VALUES = 3;
+
+/** Each pool costs a read of samples, and is one more chance of a false alarm. */
+export const MAX_POOLS = 4;
+
+/** A version that never sent this share of the profiles was a canary, and is no baseline. */
+export const MIN_ESTABLISHED_SHARE = 0.4;
+
+// Step 2: measure.
+
+/**
+ * The noise, as an angle, between runs of identical code. JIT decisions, memory layout and the
+ * machine cause it, so more samples don't reduce it. It measured 0.045 to 0.093 in four languages.
+ */
+export const NOISE_FLOOR = 0.07;
+
+/** Code is tested if it has this share of a side. Below it, no change would reach significance. */
+export const MIN_TESTED_SHARE = 0.01;
+
+/** A change must be this fraction of the old total. Nobody would roll back for less. */
+export const MIN_CHANGE = 0.03;
+
+/** With less unchanged code than this, the load cannot be told from the change. */
+export const MIN_UNCHANGED_SHARE = 1 / 3;
+
+/** A unit leaves the unchanged code at this `z`, which noise reaches once in 80 tests. */
+export const MAX_UNCHANGED_Z = 2.5;
+
+/**
+ * If own code and libraries have less than this share of the total, as in a profile of the kernel,
+ * each stack counts toward its last function instead.
+ */
+export const MIN_ATTRIBUTED_SHARE = 0.05;
+
+/** An own function stays the unit if it has this share of a function's gain. */
+export const MIN_HELD_SHARE = 2 / 3;
+
+/** Code that is more than this share of both sides cannot be compared with the rest. */
+export const MAX_COMPARABLE_SHARE = 0.5;
+
+/** Sides ran side by side if they share this part of their time. Their edges rarely agree. */
+export const MIN_COMMON_BUCKETS = 0.8;
+
+/** Inside a unit, a function with less than this share of the change is not worth naming. */
+export const MIN_SHARE_OF_CHANGE = 1 / 10;
+
+/** Unless the named functions have this share of the change, the unit says more than they do. */
+export const MIN_OF_CHANGE = 1 / 3;
+
+/** Once they have this share, the rest is mostly noise, and the search ends. */
+export const ENOUGH_OF_CHANGE = 2 / 3;
+
+/** A function stands out from its surroundings at this `z`. It is picked from only a few. */
+export const MIN_STANDOUT_Z = 3;
+
+/** A new function only took over if this share of it is in callees that lost another caller. */
+export const MIN_INHERITED_SHARE = 0.15;
+
+/** Inlining moves cost between neighbors, so their opposite moves offset from this low `z` on. */
+export const MIN_NEIGHBOR_Z = 2;
+
+/**
+ * A function that exists on only one side was often extracted from its caller, or inlined into it.
+ * The caller may be large, so that its share hardly moves.
+ */
+export const MIN_REFACTORED_NEIGHBOR_Z = 1;
+
+/** Unchanged code is steady if it grew less, in logarithms. Machines vary about that much. */
+export const MAX_STEADY_GROWTH = 0.15;
+
+/** It may also grow by this share of a unit's fall, as it does in a server that is always busy. */
+export const MAX_GROWTH_PER_FALL = 1 / 4;
+
+/** If no function changed, a total that moved by at least this much is worth explaining. */
+export const MIN_UNIFORM_CHANGE = 0.12;
+
+/** Endpoints below this share have too few samples for a load of their own, and are joined. */
+export const MIN_ENDPOINT_SHARE = 0.02;
+
+/** A unit with this share of its endpoint would decide that endpoint's load by itself. */
+export const MIN_DOMINANT_SHARE = 2 / 3;
+
+/** Code with this share of side A has enough samples to show the traffic of its endpoint. */
+export const MIN_WITNESS_SHARE = 0.005;
+
+/** A function with this share of the program, such as a middleware, serves all kinds of request. */
+export const MIN_TRUNK_SHARE = 0.5;
+
+/** A caller with this share in one callee is little more than that callee. */
+export const MIN_WHOLE_SHARE = 0.75;
+
+/** If this share of a side has no names, too little can be matched with the other side. */
+export const MIN_UNNAMED_SHARE = 0.5;
+
+/** The same holds for minified names. Fewer suffice, because they also match by accident. */
+export const MIN_MINIFIED_SHARE = 1 / 3;
+
+/** If this share of the frames is spelled differently, the runtime has changed their names. */
+export const MIN_RESPELLED_SHARE = 0.15;
+
+/** Wall time must grow by this factor, because queues grow faster than the load. */
+export const MIN_WALL_FACTOR = 3;
+
+/** Lock waits must grow by this factor. Twice the load already makes them four times as long. */
+export const MIN_LOCK_FACTOR = 8;
+
+/** Less waiting than this, in nanoseconds per second, holds nobody up. */
+export const MIN_LOCK_LEVEL = 1e6;
+
+/** The noise between identical runs, in logarithms. This is an assumption, not a measurement. */
+export const LOCK_NOISE_FLOOR = 0.2;
+
+/** A leak grows by this fraction of the old heap. The floor of a sampled heap varies less. */
+export const MIN_LEAK_GROWTH = 0.2;
+
+/** A leak gains this share of its growth in each quarter of its life. A full cache doesn't. */
+export const MIN_LEAK_STEP = 0.1;
+
+/** With fewer time buckets, a quarter of a life has no floor to speak of. */
+export const MIN_LEAK_BUCKETS = 8;
+
+/** Without a release to date it, growth must last this long. A cache may take a while to fill. */
+export const MIN_LEAK_MS = 20 * MINUTE_MS;
+
+/** Peaks include garbage, which can double a heap. So they must grow by the whole old heap. */
+export const MIN_PEAK_GROWTH = 1;
+
+/** A share follows a trend if its slope within the sides is this many standard errors. */
+export const MIN_TREND_Z = 2;
+
+/** The trend must also explain this part of the change, or a weak one would hide a real step. */
+export const MIN_OF_TREND = 1 / 3;
+
+/** Daily traffic follows a straight line for about this long. */
+export const MAX_TREND_MS = 4 * HOUR_MS;
+
+/**
+ * In an early verdict, a rise is a warm-up unless the later half of side B keeps this much of it.
+ */
+export const MIN_LASTING = 1 / 2;
+
+/**
+ * A version with less than this share of the other's instances may be getting only some requests.
+ */
+export const MIN_FULL_TRAFFIC = 0.8;
+
+// Step 3: follow the release.
+
+/** A new wave of a rollout begins once its share of the work has doubled, or gained this much. */
+export const WAVE_GAIN = 0.15;
+
+/** Smaller shares double by chance. */
+export const MIN_WAVE_SHARE = 0.02;
+
+/**
+ * A comparison is repeated at these ages. A leak needs more tries, because it takes time to grow.
+ */
+export const STAGE_MINUTES = { work: [10, 20, 60], gauge: [10, 20, 40, 60, 120, 240] };
+
+/** A smaller regression waits for `MIN_SIDE_MS`, because it is not urgent and may be a warm-up. */
+export const MIN_EARLY_CHANGE = 0.15;
+
+/**
+ * Every pool, and every restart, is one more chance for noise to look like a regression. So one
+ * that shows in a single pool, or only with new instances, must be this large even at its lower
+ * bound.
+ */
+export const MIN_LONE_CHANGE = 2 * MIN_CHANGE;
+
+/** A step is a release if instances with this share of the work were replaced so close to it. */
+export const REPLACEMENT = { share: 2 / 3, withinMs: 20 * MINUTE_MS };
+
+/**
+ * If a version reappears after other versions have run without it for this long, we treat its
+ * return as a new release (a rollback).
+ */
+export const MIN_ABSENCE_MS = 10 * MINUTE_MS;
+
+/** A version has stopped once other versions have sent profiles without it for this long. */
+export const MIN_SILENCE_MS = 2 * MINUTE_MS;
+
+/** A step belongs to a release if the version's share of the profiles grew by this much. */
+export const MIN_SHARE_SHIFT = 0.1;
+
+/** A check is repeated once this share of profiles has arrived late. Fewer change no verdict. */
+export const LATE_SHARE = 0.05;
+
+/** A leak is fixed only after the time in which it would have grown by this share of the heap. */
+export const CLEAR_LEAK_GROWTH = 0.4;
+
+/** Goroutines come and go with the load, so they are scanned only after growing by this factor. */
+export const MIN_GOROUTINE_GROWTH = 1.5;
+
+/** A larger rise of CPU time remains the finding, so that it raises its alert. */
+export const MAX_SIDE_EFFECT = 0.1;

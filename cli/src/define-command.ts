@@ -115,5 +115,9 @@ export function limitOption(fallback: number): Option {
 /** The server's flags have one dash, so people write ours that way too. */
 function withTwoDashes(argv: readonly string[], { options }: Parser): string[] {
   const known = new Set(["--help", ...options.map(({ long }) => long)]);
-  return argv.map((argument) => (known.has(`-${argument.split("=")[0]}`) ? `-${argument}` : argument));
+  // The flags after `--` belong to another program.
+  const end = argv.includes("--") ? argv.indexOf("--") : Infinity;
+  return argv.map((argument, i) =>
+    i < end && known.has(`-${argument.split("=")[0]}`) ? `-${argument}` : argument,
+  );
 }

@@ -24,11 +24,7 @@ jobs:
       - run: npm install --global "$TARBALL"
         env:
           TARBALL: ${{ vars.HEARTH_TARBALL }}
-      # The sides take turns on one machine, so that a slow minute affects both.
-      - name: Record
-        run: |
-          for _ in 1 2 3 4 5; do
-            hearth exec -o runs/base/ -- go test -C base -run '^$' -bench . ./parser
-            hearth exec -o runs/new/ -- go test -C new -run '^$' -bench . ./parser
-          done
-      - run: hearth check runs/base/ runs/new/ --max-increase 10% --markdown "$GITHUB_STEP_SUMMARY"
+      # Both builds run at once on one core, so that a busy runner slows them down alike.
+      - run: >-
+          hearth gate base new --max-increase 10% --markdown "$GITHUB_STEP_SUMMARY"
+          -- go test -bench . ./parser

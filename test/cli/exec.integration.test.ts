@@ -1,6 +1,6 @@
 /** `hearth exec` with programs that do their work in other processes and threads. */
-import { execFile } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { execFile, spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 
@@ -38,7 +38,7 @@ it(
     const frames = nodes.map(({ callFrame }) => callFrame);
     const names = frames.map(({ functionName }) => functionName);
     expect(names).toEqual(
-      expect.arrayContaining(["exits", "killsItself", "isKilled", "isTerminated", "isLeftBehind"]),
+      expect.arrayContaining(["exits", "killsItself", "isKilled", "isStuck", "isTerminated", "isLeftBehind"]),
     );
     expect(names).not.toContain("(idle)");
     expect(frames).toContainEqual(
@@ -58,6 +58,26 @@ it(
       exitCode: 4,
       stdout: expect.stringMatching(numbers),
     });
+  },
+  TIMEOUT_MS,
+);
+
+it.each([
+  { name: "fails three times the work", sizes: [500, 1500], flags: [], status: 1 },
+  { name: "passes less work, in turns", sizes: [600, 400], flags: ["--in-turns"], status: 0 },
+  { name: "cannot tell if a build fails", sizes: [100, undefined], flags: [], status: 4 },
+])(
+  "gate $name",
+  ({ sizes, flags, status }) => {
+    const builds = sizes.map((size) => {
+      const path = mkdtempSync(join(folder.path, "build-"));
+      if (size) writeFileSync(join(path, "size"), String(size));
+      return path;
+    });
+    const args = ["gate", ...builds, "--runs=1", ...flags, "--", process.execPath, FAMILY, "readsSize"];
+    expect(
+      spawnSync(HEARTH[0]!, [...HEARTH.slice(1), ...args], { env: cleanEnvironment(), encoding: "utf8" }),
+    ).toMatchObject({ status });
   },
   TIMEOUT_MS,
 );

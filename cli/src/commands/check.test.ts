@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { describeCoverage } from "@hearth/reports";
+import { describeCoverage, withCpuTime } from "@hearth/reports";
 import { afterAll, describe, expect, it } from "@jest/globals";
 import { runInProcess } from "../../test/run-in-process.ts";
 
@@ -106,6 +106,15 @@ describe("check", () => {
       want: 2,
     },
     { name: "equal Go benchmarks", files: { ...GO, "b.txt": results(10, 900) }, want: 0 },
+    {
+      name: "Go benchmarks that had a third of a processor",
+      files: {
+        ...GO,
+        "a.txt": withCpuTime(results(10, 900), { cpuNanos: 3e9, clockNanos: 3.2e9 }),
+        "b.txt": withCpuTime(results(30, 2700), { cpuNanos: 1e9, clockNanos: 3.2e9 }),
+      },
+      want: 0,
+    },
     { name: "one slower Go benchmark", files: { ...GO, "b.txt": results(20, 900) }, want: 1 },
     {
       name: "a slower sub-benchmark",

@@ -16,14 +16,20 @@ import { cannotWrite } from "../output/save-file.ts";
 import { openSides, sideArguments, sideOptions, type SideFlags } from "../sources/sides.ts";
 import { rethrowAsUsage, SOURCE_NOTE, sourceOptions, Sources } from "../sources/sources.ts";
 
-interface Flags extends SideFlags {
+export interface VerdictFlags {
   readonly maxIncrease: number;
   readonly minShare: number;
   readonly noise?: number;
-  readonly aWork?: string;
-  readonly bWork?: string;
   readonly markdown?: string;
 }
+
+interface Flags extends SideFlags, VerdictFlags {
+  readonly aWork?: string;
+  readonly bWork?: string;
+}
+
+export const EXIT_NOTE =
+  "Exit codes: 0 passed, 1 regression, 2 invalid arguments, 3 failure, 4 too little data to tell.";
 
 const EXIT_CODES = { passed: EXIT.success, regression: EXIT.finding, inconclusive: EXIT.tooLittleData };
 
@@ -32,22 +38,12 @@ export const run = defineCommand<Flags>({
     "Fails if B costs more than A for the same work. It tests the total, which shows code that is uniformly slower, and the share of each function, which does not depend on the machine's speed. Missing data never passes, and estimates are never used.",
   arguments: sideArguments(),
   options: [
-    new Option("--max-increase <percent>", "the largest increase that passes")
-      .argParser(fraction)
-      .default(0.1, "10%"),
-    new Option("--markdown <file>", "append a summary to this file, such as $GITHUB_STEP_SUMMARY"),
+    ...verdictOptions(`${100 * TIME_NOISE}% for time`),
     new Option(
       "--a-work <count|file>",
       "the operations in each run of A, or a file with its output of go test -bench",
     ),
     new Option("--b-work <count|file>", "the same for B"),
-    new Option(
-      "--noise <percent>",
-      `how much identical runs usually differ (default: ${100 * TIME_NOISE}% for time)`,
-    ).argParser(fraction),
-    new Option("--min-share <percent>", "list only calls that add at least this much")
-      .argParser(fraction)
-      .default(0.01, "1%"),
     ...sideOptions(),
     ...sourceOptions(),
   ],
@@ -63,24 +59,45 @@ export const run = defineCommand<Flags>({
   notes: [
     SOURCE_NOTE,
     "Each file is one run, and all runs must do the same work unless you state it. Go benchmarks run for a fixed time instead, so they are compared per iteration. That needs the output of go test, in a .txt file beside the profile. More runs reveal smaller changes.",
-    "Exit codes: 0 passed, 1 regression, 2 invalid arguments, 3 failure, 4 too little data to tell.",
+    EXIT_NOTE,
   ],
-  async run(names, flags, context) {
-    const report = await check(names, flags, context).catch((error: unknown) =>
-      error instanceof NoDataError ? inconclusive(error.message) : rethrowAsUsage(error),
-    );
-    await context.terminal.show(report);
-    if (flags.markdown !== undefined) {
-      const path = context.pathOf(flags.markdown);
-      await appendFile(path, markdown(`Performance: ${names.join(" → ")}`, report)).catch(
-        (error: unknown) => {
-          throw cannotWrite(path, error);
-        },
-      );
-    }
-    return EXIT_CODES[report.data.verdict];
-  },
+  run: (names, flags, context) => showVerdict(check(names, flags, context), { ...flags, names }, context),
 });
+
+export function verdictOptions(defaultNoise: string): Option[] {
+  return [
+    new Option("--max-increase <percent>", "the largest increase that passes")
+      .argParser(fraction)
+      .default(0.1, "10%"),
+    new Option("--markdown <file>", "append a summary to this file, such as $GITHUB_STEP_SUMMARY"),
+    new Option(
+      "--noise <percent>",
+      `how much identical runs usually differ (default: ${defaultNoise})`,
+    ).argParser(fraction),
+    new Option("--min-share <percent>", "list only calls that add at least this much")
+      .argParser(fraction)
+      .default(0.01, "1%"),
+  ];
+}
+
+/** Prints the result of a check, and returns the exit code. */
+export async function showVerdict(
+  checking: Promise<CheckReport>,
+  { names, ...flags }: VerdictFlags & { readonly names: readonly string[] },
+  context: Context,
+): Promise<number> {
+  const report = await checking.catch((error: unknown) =>
+    error instanceof NoDataError ? inconclusive(error.message) : rethrowAsUsage(error),
+  );
+  await context.terminal.show(report);
+  if (flags.markdown !== undefined) {
+    const path = context.pathOf(flags.markdown);
+    await appendFile(path, markdown(`Performance: ${names.join(" → ")}`, report)).catch((error: unknown) => {
+      throw cannotWrite(path, error);
+    });
+  }
+  return EXIT_CODES[report.data.verdict];
+}
 
 async function check(names: readonly string[], flags: Flags, context: Context): Promise<CheckReport> {
   const { aWork, bWork, maxIncrease, minShare, noise } = flags;

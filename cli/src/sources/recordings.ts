@@ -36,6 +36,8 @@ export interface Recording {
   readonly benchmarkOutput?: string | undefined;
   /** Without `profiledNanos`, the CPU time in the files is used. */
   readonly coverage?: Omit<Coverage, "profiledNanos"> & Partial<Coverage>;
+  /** The CPU time of the whole run, if its profile may count time on the clock. */
+  readonly cpuNanos?: number;
   readonly warnings?: readonly string[];
 }
 
@@ -72,13 +74,21 @@ export class Recordings {
         : { api: connect(flags, "write", context), target: uploadTarget(service, label) };
   }
 
+  get files(): LocalFile[] {
+    return this.#sources.flatMap((source) => source.files);
+  }
+
   /** @throws {NoDataError} if the recording has no samples. */
   async add(recording: Recording): Promise<void> {
     const { file, benchmarkOutput = "", warnings = [] } = recording;
     const parsed = await parseFile(file.name, file);
-    const source = new FileSource("", [parsed], this.#flags.type);
-    this.#sources.push(source);
     const coverage = coverageOf(recording, parsed);
+    const source = new FileSource(
+      "",
+      [{ ...parsed, coverage, benchmarkOutput: recording.benchmarkOutput }],
+      this.#flags.type,
+    );
+    this.#sources.push(source);
     for (const warning of [...warnings, coverageProblem(coverage)])
       if (warning) this.#context.terminal.warn(warning);
     const notes = benchmarkOutput + (coverage ? `${describeCoverage(coverage)}\n` : "");
@@ -94,7 +104,7 @@ export class Recordings {
   async show(name: string): Promise<void> {
     const { limit, type, service } = this.#flags;
     const { terminal } = this.#context;
-    const files = this.#sources.flatMap((source) => source.files);
+    const { files } = this;
     for (const warning of new Set(files.flatMap(({ content }) => content.warnings))) terminal.warn(warning);
     const report = await reportTop(new FileSource(name, files, type), {
       list: "calls",
@@ -141,9 +151,15 @@ export class Recordings {
   }
 }
 
-function coverageOf({ coverage }: Recording, { content }: LocalFile): Coverage | undefined {
+function coverageOf(
+  { coverage, cpuNanos = Infinity }: Recording,
+  { content }: LocalFile,
+): Coverage | undefined {
   if (!coverage) return undefined;
   const cpu = content.profiles.find(({ type }) => type === "cpu");
-  const { profiledNanos = cpu ? totalOf(cpu) : 0, runNanos, lostCount } = coverage;
+  const { runNanos, lostCount } = coverage;
+  // `runNanos` leaves out a guess for the profiler's start, which may be too high for a short run.
+  const maxNanos = Math.max(runNanos, cpuNanos / 2);
+  const { profiledNanos = Math.min(cpu ? totalOf(cpu) : 0, maxNanos) } = coverage;
   return { profiledNanos, runNanos: Math.max(profiledNanos, runNanos), lostCount };
 }

@@ -41,6 +41,8 @@ export type CheckReport = Report<{ readonly verdict: CheckVerdict }>;
 
 /** The standard deviation of the time that identical runs take on a shared machine. */
 export const TIME_NOISE = 0.12;
+/** Two runs that share a core meet the same disturbances. They measured about 1%. */
+const PAIRED_NOISE = 0.02;
 /** Allocations hardly depend on the machine. */
 const COUNT_NOISE = 0.02;
 /** A check that would not notice twice the cost cannot vouch for anything. */
@@ -92,9 +94,12 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
   const [a, b] = [sides.a.source, sides.b.source];
   const typeId = commonType({ a, b });
   const found = await findWorkloads(sides);
-  const noise = options.noise ?? (isTimed(a) ? TIME_NOISE : COUNT_NOISE);
+  const { isPaired = false } = sides.a;
+  const noise = options.noise ?? (isPaired ? PAIRED_NOISE : isTimed(a) ? TIME_NOISE : COUNT_NOISE);
   const judged = found.workloads
-    .map((workload) => judge(workload, typeId, { ...options, noise, testCount: found.workloads.length }))
+    .map((workload) =>
+      judge(workload, typeId, { ...options, noise, isPaired, testCount: found.workloads.length }),
+    )
     .sort((x, y) => Number(y.verdict === "slower") - Number(x.verdict === "slower") || y.change - x.change);
   const gaps = [...new Set([...found.gaps, ...a.gaps, ...b.gaps, ...coverageGaps(sides, options)])];
   const invisible = Math.max(MAX_INVISIBLE_CHANGE, options.maxIncrease);
@@ -123,7 +128,7 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
     blocks: [
       verdictBlock(
         verdict,
-        verdict === "inconclusive" ? gaps.join(" ") : explain(worst!, a, options.maxIncrease),
+        verdict === "inconclusive" ? gaps.join(" ") : explain(worst!, sides.a, options.maxIncrease),
       ),
       ...(verdict === "regression" ? gaps.map((gap) => paragraph(gap, "quiet")) : []),
       ...(worst?.workload.costs ? [resultTable(judged, a)] : []),
@@ -166,7 +171,7 @@ function changedCalls({ comparison, basis }: Judged, minShare: number) {
     .sort((x, y) => y.change - x.change);
 }
 
-function explain(worst: Judged, source: Source, maxIncrease: number): Text {
+function explain(worst: Judged, { source, isPaired }: CheckedSide, maxIncrease: number): Text {
   const { verdict, change, workload, comparison, smallestVisibleChange } = worst;
   const subject = workload.name === "" ? "The same work" : value(workload.name);
   const resource = typeNoun(source.type);
@@ -176,9 +181,10 @@ function explain(worst: Judged, source: Source, maxIncrease: number): Text {
     const finding = comparison?.finding;
     const cause =
       finding?.verdict === "slower" && finding.change > change / 2 ? finding.causes[0] : undefined;
-    const busy = isTimed(source)
-      ? " A busier machine has the same effect, so if in doubt, record the sides in turns."
-      : "";
+    const busy =
+      isTimed(source) && !isPaired
+        ? " A busier machine has the same effect, so if in doubt, run both builds at once with the command gate."
+        : "";
     const even = finding?.verdict === "uniform" ? ` It is spread evenly across the code.${busy}` : "";
     return text`${subject} needs ${amount}; ${limit}.${cause ? text` The clearest part is in ${code(cause.functionName)}.` : even}`;
   }

@@ -29,3 +29,4 @@ export type { Sides, Source } from "./sources/source.ts";
 export { TYPE_NAMES } from "./sources/type-names.ts";
 export { reportStatus } from "./status.ts";
 export { reportTop } from "./top.ts";
+export { CPU_METRIC, parseBenchmarks, withCpuTime } from "./runs/go-benchmarks.ts";

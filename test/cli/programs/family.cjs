@@ -3,6 +3,7 @@
 const assert = require("node:assert");
 const { fork, spawnSync } = require("node:child_process");
 const events = require("node:events");
+const { readFileSync } = require("node:fs");
 const { runInThisContext } = require("node:vm");
 const { parentPort, Worker, workerData } = require("node:worker_threads");
 
@@ -22,10 +23,12 @@ const roles = {
   async parent() {
     assert.equal(run("exits").status, 3);
     assert.equal(run("killsItself").signal, "SIGTERM");
-    const child = fork(__filename, ["isKilled"]);
-    await events.once(child, "message");
-    child.kill();
-    assert.deepEqual(await events.once(child, "exit"), [null, "SIGTERM"]);
+    for (const role of ["isKilled", "isStuck"]) {
+      const child = fork(__filename, [role]);
+      await events.once(child, "message");
+      child.kill();
+      assert.deepEqual(await events.once(child, "exit"), [null, "SIGTERM"]);
+    }
     for (const [role, end] of Object.entries({ isTerminated: "terminate", isLeftBehind: "unref" })) {
       const worker = new Worker(__filename, { workerData: role });
       await events.once(worker, "message");
@@ -55,6 +58,14 @@ const roles = {
     work();
     stay();
     process.send("ready");
+  },
+  isStuck() {
+    work(400);
+    process.send("ready");
+    for (;;) work();
+  },
+  readsSize() {
+    work(Number(readFileSync("size", "utf8")));
   },
   isTerminated() {
     work();

@@ -1,3 +1,4 @@
+import { median, sum } from "@hearth/analysis/statistics";
 import { RECORDER_FILE, type CpuNode, type CpuProfile } from "./node-recorder.ts";
 
 interface JoinedNode extends Pick<CpuNode, "id" | "callFrame"> {
@@ -22,6 +23,9 @@ const WAITS: readonly Wait[] = [
   { name: "", file: "/tsx/dist/preflight.cjs", cores: 1 },
 ];
 
+/** A sample that lasted this many times as long as usual was interrupted. */
+const MAX_SAMPLE_FACTOR = 2;
+
 const ROOT_ID = 1;
 const COMPILING: Wait = { name: "", file: "", cores: 1 };
 
@@ -42,8 +46,15 @@ export class JoinedProfile {
     return this.#samples.length === 0;
   }
 
-  /** Adds a thread. Returns how long it worked, and how much CPU time its waiting may have cost. */
-  add({ nodes, samples, timeDeltas, startTime }: CpuProfile): { busyMicros: number; overheadMicros: number } {
+  /**
+   * Adds a thread. Returns how long it worked, and how much CPU time its waiting may have cost.
+   *
+   * @param cpuMicros - the thread's CPU time, which its samples are not allowed to exceed.
+   */
+  add(
+    { nodes, samples, timeDeltas, startTime }: CpuProfile,
+    cpuMicros = Infinity,
+  ): { busyMicros: number; overheadMicros: number } {
     this.#startTime ??= startTime;
     const parents = new Map<number, JoinedNode | Wait>();
     const places = new Map<number, JoinedNode | Wait>();
@@ -54,6 +65,7 @@ export class JoinedProfile {
       for (const child of node.children ?? []) parents.set(child, place);
     }
     const times = { busyMicros: 0, overheadMicros: 0 };
+    const lengths: number[] = [];
     let balanceMicros = 0;
     for (const [index, sample] of samples.entries()) {
       // A sample lasts until the next one. If that came out of order, we make up for it later.
@@ -62,9 +74,12 @@ export class JoinedProfile {
       if (place && !("id" in place)) times.overheadMicros += place.cores * micros;
       else if (place && place.id !== ROOT_ID) {
         this.#samples.push(place.id);
-        this.#timeDeltas.push(micros);
-        times.busyMicros += micros;
+        lengths.push(micros);
       }
+    }
+    for (const micros of asCpuTime(lengths, cpuMicros)) {
+      this.#timeDeltas.push(micros);
+      times.busyMicros += micros;
     }
     this.#totalMicros += times.busyMicros;
     return times;
@@ -104,6 +119,21 @@ export class JoinedProfile {
     }
     return node;
   }
+}
+
+/**
+ * V8 times its samples by the clock, so they include the time in which other programs ran. We first
+ * shorten the interrupted samples, or one pause would make a random function look expensive.
+ */
+function asCpuTime(lengths: readonly number[], cpuMicros: number): readonly number[] {
+  if (sum(lengths) <= cpuMicros) return lengths;
+  const maxMicros = MAX_SAMPLE_FACTOR * median(lengths.filter(Boolean));
+  const usualMicros = sum(lengths.map((micros) => Math.min(micros, maxMicros)));
+  const scale = Math.min(1, cpuMicros / usualMicros);
+  const excessScale = Math.max(0, cpuMicros - usualMicros) / (sum(lengths) - usualMicros || 1);
+  return lengths.map((micros) =>
+    Math.round(scale * Math.min(micros, maxMicros) + excessScale * Math.max(0, micros - maxMicros)),
+  );
 }
 
 /** Node.js runs module hooks in a thread of their own, and esbuild has one too. */

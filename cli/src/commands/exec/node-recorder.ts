@@ -39,9 +39,50 @@ export interface ThreadRecord {
   readonly mapUrls: Readonly<Record<string, string>>;
   /** The CPU time of the whole process, and its part during the profile. Workers have neither. */
   readonly cpuMicros?: { readonly total: number; readonly recorded: number };
+  /** The CPU time of this thread alone during the profile, if the system tells. */
+  readonly threadMicros?: number;
 }
 
 export const RECORDER_FILE = "hearth-recorder.cjs";
+
+/*
+ * To save its profile, a process must catch the signals that would end it. But a handler runs only
+ * when the event loop turns, so an endless loop would ignore them. This second thread receives them
+ * too, interrupts a main thread that does not react, and then lets the signal take its course.
+ * Node.js has no public way to receive signals in a thread. If this one fails, only the handler
+ * acts.
+ */
+const SIGNAL_WATCH = String.raw`
+const { parentPort, workerData: { names, state, SEEN, RELEASED, timeoutMs } } = require("worker_threads");
+const { Signal } = require("internal/test/binding").internalBinding("signal_wrap");
+const REACTION_MS = 200;
+let count = 0;
+const handles = names.map((name, index) => {
+  const handle = new Signal();
+  handle.onsignal = () => setTimeout(enforce, REACTION_MS, name, index, ++count);
+  handle.start(require("os").constants.signals[name]);
+  return handle;
+});
+count = state[SEEN];
+
+function enforce(name, index, number) {
+  if (state[SEEN] >= number || state[index] > 0) return;
+  // Native code cannot be interrupted.
+  setTimeout(() => state[RELEASED] || process.kill(process.pid, "SIGKILL"), timeoutMs);
+  const session = new (require("inspector").Session)();
+  session.connectToMainThread();
+  session.post("Runtime.evaluate", { expression: "process[Symbol.for('hearth.release')]()" }, () => {
+    session.disconnect();
+    process.kill(process.pid, name);
+  });
+}
+
+parentPort.on("message", () => {
+  for (const handle of handles) handle.stop();
+  Atomics.store(state, RELEASED, 1);
+  Atomics.notify(state, RELEASED);
+});
+`;
 
 export const RECORDER = String.raw`"use strict";
 const fs = require("fs");
@@ -53,7 +94,16 @@ const { pid } = process;
 const { isMainThread, threadId } = threads;
 const marker = __dirname + "/" + pid + "-" + threadId + ".running";
 const cpuMicros = () => process.cpuUsage().user + process.cpuUsage().system;
-let session, startMicros, isSaved;
+// The words before these two count the program's own handlers of each signal.
+const [SEEN, RELEASED] = [SIGNALS.length, SIGNALS.length + 1];
+const state = new Int32Array(new SharedArrayBuffer(4 * (RELEASED + 1)));
+let session, startMicros, threadStartMicros, isSaved, watch;
+
+function threadMicros() {
+  const usage = process.threadCpuUsage?.();
+  if (usage) return usage.user + usage.system;
+  return attempt(() => parseInt(fs.readFileSync("/proc/thread-self/schedstat", "latin1")) / 1000);
+}
 
 // The program must go on whatever happens here. The command notices that a profile is missing.
 function attempt(action) {
@@ -75,6 +125,7 @@ function save() {
   const record = { pid, mapUrls: {} };
   const recorded = session ? cpuMicros() - startMicros : 0;
   if (session) {
+    record.threadMicros = threadMicros() - threadStartMicros || undefined;
     record.profile = post("Profiler.stop").profile;
     const used = new Set(record.profile.nodes.map((node) => node.callFrame.scriptId));
     session.on("Debugger.scriptParsed", ({ params }) => {
@@ -123,9 +174,29 @@ function isHandled(signal) {
   return process.rawListeners(signal).some((each) => each !== onSignal);
 }
 
+function watchSignals() {
+  process.on("newListener", (name, listener) => listener !== onSignal && state[SIGNALS.indexOf(name)]++);
+  process.on("removeListener", (name, listener) => listener !== onSignal && state[SIGNALS.indexOf(name)]--);
+  process[Symbol.for("hearth.release")] = release;
+  const workerData = { names: SIGNALS, state, SEEN, RELEASED, timeoutMs: SAVE_TIMEOUT_MS };
+  const execArgv = ["--expose-internals", "--no-warnings"];
+  watch = new threads.Worker(${JSON.stringify(SIGNAL_WATCH)}, { eval: true, env: {}, execArgv, workerData });
+  watch.on("error", () => (watch = undefined)).unref();
+}
+
+// Saves the profile, and gives the signals their default action again.
+function release() {
+  watch?.postMessage("release");
+  attempt(save);
+  for (const each of SIGNALS) process.off(each, onSignal);
+  if (watch) Atomics.wait(state, RELEASED, 0, SAVE_TIMEOUT_MS);
+}
+
 function saveAtEnd() {
   const { emit } = process;
   process.emit = function (name, ...args) {
+    if (name === "worker" && args[0] === watch) return false;
+    if (SIGNALS.includes(name)) state[SEEN]++;
     // Libraries end the process only if theirs is the only handler, so ours steps aside for them.
     const stepsAside = isMainThread && SIGNALS.includes(name) && isHandled(name);
     if (stepsAside) process.off(name, onSignal);
@@ -138,11 +209,12 @@ function saveAtEnd() {
   };
   if (!isMainThread) return;
   for (const signal of SIGNALS) process.on(signal, onSignal);
+  attempt(watchSignals);
   before(process, "reallyExit", save);
-  before(process, "kill", (target, signal = "SIGTERM") => {
+  before(process, "kill", (target, given = "SIGTERM") => {
+    const signal = { 1: "SIGHUP", 2: "SIGINT", 9: "SIGKILL", 15: "SIGTERM" }[given] ?? given;
     if (target !== pid || !(signal === "SIGKILL" || (SIGNALS.includes(signal) && !isHandled(signal)))) return;
-    attempt(save);
-    for (const each of SIGNALS) process.off(each, onSignal);
+    release();
   });
 }
 
@@ -170,5 +242,6 @@ attempt(() => {
   post("Profiler.enable");
   post("Profiler.start");
   startMicros = cpuMicros();
+  threadStartMicros = threadMicros();
 });
 `;

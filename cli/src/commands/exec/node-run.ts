@@ -28,21 +28,24 @@ export async function collectNodeRun(run: EndedRun): Promise<Partial<Recording>>
   const [joined, maps] = [new JoinedProfile(), new SourceMaps()];
   const processes = new Map<number, Record<"total" | "recorded" | "busy" | "overhead", number>>();
   for (const name of names.filter((each) => each.endsWith(".json"))) {
-    const { pid, profile, mapUrls, cpuMicros } = JSON.parse(
+    const { pid, profile, mapUrls, cpuMicros, threadMicros } = JSON.parse(
       await readFile(join(folder, name), "utf8"),
     ) as ThreadRecord;
     const micros = processes.get(pid) ?? { total: 0, recorded: 0, busy: 0, overhead: 0 };
     processes.set(pid, Object.assign(micros, cpuMicros));
     if (!profile) continue;
     const nodes = profile.nodes.map((node) => maps.apply(node, mapUrls[node.callFrame.scriptId]));
-    const { busyMicros, overheadMicros } = joined.add({ ...profile, nodes });
+    const { busyMicros, overheadMicros } = joined.add(
+      { ...profile, nodes },
+      threadMicros ?? cpuMicros?.recorded,
+    );
     micros.busy += busyMicros;
     micros.overhead += overheadMicros;
   }
   // Launchers, the start of Node.js and the profiler itself are not the program's work.
   let [profiledNanos, runNanos, knownNanos] = [0, 0, 0];
   for (const { total, recorded, busy, overhead } of processes.values()) {
-    // Samples measure time on the clock, which is more than CPU time on a busy machine.
+    // If the system has no CPU times of threads, those of workers are still time on the clock.
     const profiled = Math.min(busy, recorded);
     profiledNanos += 1000 * profiled;
     runNanos += 1000 * Math.max(profiled, recorded - overhead);

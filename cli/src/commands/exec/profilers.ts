@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { usageError } from "../../define-command.ts";
 import type { Recording } from "../../sources/recordings.ts";
+import { timedCommand, type Pairing } from "./timer.ts";
 import { RECORDER, RECORDER_FILE } from "./node-recorder.ts";
 import { collectNodeRun, type EndedRun } from "./node-run.ts";
 
@@ -15,6 +16,8 @@ export interface ProfiledCommand {
   readonly helpers?: Readonly<Record<string, string>>;
   /** Whether standard output may have the results of benchmarks. */
   readonly printsResults?: boolean;
+  /** Whether the command runs `timedCommand` by itself. */
+  readonly isTimed?: boolean;
   readonly collect: (run: EndedRun) => Promise<Partial<Recording>>;
 }
 
@@ -23,9 +26,6 @@ const OTHER_RUNTIMES = /^(?:python[\d.]*|ruby|php|dotnet|go|cargo|mvnw?|gradlew?
 
 /** The JVM needs about this much CPU time to start JFR, which has no samples of that. */
 const JFR_START_NANOS = 1.5e9;
-
-/** Measures the test alone, because `go test` also runs the compiler. */
-const TIMES_SCRIPT = '"$@"; code=$?; times > "$0.out"; exit $code\n';
 
 /**
  * Adds the flags or variables with which a command profiles itself into `folder`.
@@ -36,6 +36,7 @@ export function withProfiler(
   [program = "", ...args]: readonly string[],
   folder: string,
   { env, platform }: Pick<NodeJS.Process, "env" | "platform">,
+  pairing?: Pairing,
 ): ProfiledCommand {
   const name = basename(program).replace(/\.exe$/iu, "");
   if (name === "java") {
@@ -47,21 +48,23 @@ export function withProfiler(
       "-XX:+UnlockDiagnosticVMOptions",
       "-XX:+DebugNonSafepoints",
     ];
-    const collect = ({ cpuNanos }: EndedRun) => collectFile(path, cpuNanos && cpuNanos - JFR_START_NANOS);
+    const collect = ({ cpuNanos }: EndedRun) => collectFile(path, cpuNanos, JFR_START_NANOS);
     return { program, args: [...flags, ...args], collect };
   }
   if (name === "go" && args[0] === "test") {
-    const [path, script] = [join(folder, "recording.pprof"), join(folder, "times.sh")];
+    const path = join(folder, "recording.pprof");
     // Go wants `-C` first. With a profile, it also leaves the test's binary behind.
     const start = args[1] === "-C" ? 3 : args[1]?.startsWith("-C=") ? 2 : 1;
     const flags = [`-cpuprofile=${path}`, `-o=${join(folder, "test")}`];
-    if (platform !== "win32") flags.push(`-exec=/bin/sh "${script}"`);
+    // Only the test is timed, because `go test` also runs the compiler.
+    const timer = timedCommand(folder, pairing).map((word) => `"${word}"`);
+    if (platform !== "win32") flags.push(`-exec=${timer.join(" ")}`);
     return {
       program,
       args: args.toSpliced(start, 0, ...flags),
-      helpers: { [basename(script)]: TIMES_SCRIPT },
+      isTimed: true,
       printsResults: true,
-      collect: async () => collectFile(path, await readTimes(`${script}.out`)),
+      collect: ({ cpuNanos }) => collectFile(path, cpuNanos),
     };
   }
   if (OTHER_RUNTIMES.test(name)) {
@@ -79,24 +82,14 @@ export function withProfiler(
   };
 }
 
-async function collectFile(path: string, runNanos: number | undefined): Promise<Partial<Recording>> {
+async function collectFile(
+  path: string,
+  cpuNanos: number | undefined,
+  startNanos = 0,
+): Promise<Partial<Recording>> {
   const content = await readFile(path).catch(() => Buffer.alloc(0));
   return {
     ...(content.length > 0 && { file: new File([content], basename(path)) }),
-    ...(runNanos !== undefined && { coverage: { runNanos, lostCount: 0 } }),
+    ...(cpuNanos !== undefined && { cpuNanos, coverage: { runNanos: cpuNanos - startNanos, lostCount: 0 } }),
   };
-}
-
-/** Adds up the output of the shell's `times`, which has four durations such as `0m1.250s`. */
-async function readTimes(path: string): Promise<number | undefined> {
-  const text = await readFile(path, "utf8").catch(() => undefined);
-  const durations = text
-    ?.trim()
-    .replaceAll(",", ".")
-    .split(/\s/u)
-    .map((each) => each.split("m"));
-  return durations?.reduce(
-    (sum, [minutes, seconds = ""]) => sum + 60e9 * Number(minutes) + 1e9 * Number.parseFloat(seconds),
-    0,
-  );
 }

@@ -27,6 +27,8 @@ export interface FixedWorkOptions {
   readonly noise: number;
   /** The number of benchmarks that are judged together. Each is a chance for a false alarm. */
   readonly testCount: number;
+  /** Whether the runs of the same number shared a core. Their totals then decide alone. */
+  readonly isPaired?: boolean;
 }
 
 export interface FixedWorkVerdict extends Estimate {
@@ -50,6 +52,7 @@ const DRIFT_SHARE = 0.4;
 export function judgeFixedWork(work: FixedWork, options: FixedWorkOptions): FixedWorkVerdict {
   const { finding } = work;
   const total = testTotal(work, options);
+  if (options.isPaired && work.costs) return total;
   const hasRisen = finding?.verdict === "slower" || finding?.verdict === "mix";
   if (!hasRisen || finding.change <= options.maxIncrease || total.verdict === "slower") return total;
   const byFunctions = { ...total, basis: "functions" as const, ...estimateOf(finding) };
@@ -62,15 +65,18 @@ export function judgeFixedWork(work: FixedWork, options: FixedWorkOptions): Fixe
 
 function testTotal(
   { costs, samplingVariance }: FixedWork,
-  { maxIncrease, noise, testCount }: FixedWorkOptions,
+  { maxIncrease, noise, testCount, isPaired }: FixedWorkOptions,
 ): FixedWorkVerdict {
   if (!costs) {
     const none = { change: 0, changeLow: 0, changeHigh: 0 };
     return { ...none, verdict: "unchanged", basis: "functions", smallestVisibleChange: Infinity };
   }
   const { a, b } = mapSides(costs, (side) => side.map(Math.log));
-  const squares = sum([a, b].flatMap((side) => side.map((value) => (value - mean(side)) ** 2)));
-  const variance = (PRIOR_RUNS * noise ** 2 + squares) / (PRIOR_RUNS + a.length + b.length - 2);
+  // The speed of the machine differs from pair to pair, but cancels out within each.
+  const groups =
+    isPaired && a.length === b.length ? [b.map((value, i) => (value - a[i]!) / Math.SQRT2)] : [a, b];
+  const squares = sum(groups.flatMap((group) => group.map((value) => (value - mean(group)) ** 2)));
+  const variance = (PRIOR_RUNS * noise ** 2 + squares) / (PRIOR_RUNS + groups.flat().length - groups.length);
   const drift = DRIFT_SHARE * noise;
   const error = Math.sqrt(variance * (1 / a.length + 1 / b.length) + drift ** 2 + samplingVariance);
   const [shift, margin] = [mean(b) - mean(a), significantZ(testCount) * error];

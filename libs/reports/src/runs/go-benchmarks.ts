@@ -34,6 +34,34 @@ export function parseBenchmarks(output: string, metric: string): BenchmarkResult
   return results;
 }
 
+/** `hearth exec` adds this metric to each result, because `ns/op` is time on the clock. */
+export const CPU_METRIC = "cpu-ns/op";
+
+/** At the end of a test, Go's profiler sleeps for up to about this long. */
+const PROFILER_STOP_NANOS = 0.2e9;
+
+const RESULT = /\b(\d{1,12})\s{1,40}([\d.]{1,24}) ns\/op/gu;
+
+/**
+ * Adds the CPU time to the results of benchmarks. If a test took 4 s on the clock and 2 s of CPU
+ * time, then 100 ns/op are 50 cpu-ns/op.
+ */
+export function withCpuTime(
+  output: string,
+  times: { cpuNanos: number; clockNanos: number } | undefined,
+): string {
+  if (!times?.cpuNanos) return output;
+  const timedNanos = [...output.matchAll(RESULT)].reduce(
+    (sum, [, count, nanos]) => sum + Number(count) * Number(nanos),
+    0,
+  );
+  const cores = times.cpuNanos / Math.max(timedNanos, times.clockNanos - PROFILER_STOP_NANOS);
+  return output.replaceAll(
+    RESULT,
+    (result, _, nanos) => `${result}\t${Number((cores * Number(nanos)).toPrecision(5))} ${CPU_METRIC}`,
+  );
+}
+
 export function hasFailed(output: string): boolean {
   return /^(?:FAIL|--- FAIL|panic:)/mu.test(output);
 }

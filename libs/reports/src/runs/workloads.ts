@@ -1,10 +1,17 @@
 import type { Run } from "@hearth/analysis";
 import { plural } from "@hearth/wording/numbers";
 
-import { totalOf } from "../sources/file-source.ts";
+import { FileSource, totalOf } from "../sources/file-source.ts";
 import { quote } from "../sources/no-data.ts";
 import type { Sides, Source } from "../sources/source.ts";
-import { hasFailed, isBenchmarkRun, metricOf, parseBenchmarks, stacksOfBenchmark } from "./go-benchmarks.ts";
+import {
+  CPU_METRIC,
+  hasFailed,
+  isBenchmarkRun,
+  metricOf,
+  parseBenchmarks,
+  stacksOfBenchmark,
+} from "./go-benchmarks.ts";
 import { keepStacks } from "./keep-stacks.ts";
 
 export interface CheckedSide {
@@ -13,6 +20,8 @@ export interface CheckedSide {
   readonly operations?: number | undefined;
   /** Replaces the source's own output of `go test -bench`. */
   readonly benchmarkOutputs?: readonly string[];
+  /** Whether each run shared one core with the other side's run of the same number. */
+  readonly isPaired?: boolean;
 }
 
 /** One piece of work that both sides have done. */
@@ -35,6 +44,8 @@ export interface Workloads {
 
 /** With fewer samples on a side, even a large change in one function would not show. */
 const MIN_SAMPLES = 30;
+/** The file beside a profile has hundredths of a second. */
+const ROUNDING_NANOS = 5e6;
 
 /** Works out what the two sides can be compared by. */
 export async function findWorkloads(sides: Sides<CheckedSide>): Promise<Workloads> {
@@ -65,7 +76,7 @@ function wholeProgram(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): W
     return { workloads: [{ name: "", runs, costs: undefined, samplingVariance: 0 }], gaps: [gap] };
   }
   const costsOf = (key: "a" | "b"): number[] =>
-    runs[key].map((run) => totalOf(run) / (sides[key].operations ?? 1));
+    runs[key].map((run, i) => costOf(sides[key], run, i) / (sides[key].operations ?? 1));
   // A timer misses the total by at most one sample. Allocations are sampled at random instead.
   const varianceOf = (count: number): number => (isTimed(sides.a.source) ? 1 / count ** 2 : 1 / count);
   const samplingVariance = varianceOf(sampleCount(runs.a)) + varianceOf(sampleCount(runs.b));
@@ -75,13 +86,23 @@ function wholeProgram(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): W
   };
 }
 
+/** Samples may count time on the clock, so the kernel's CPU time decides, if it was measured. */
+function costOf({ source, isPaired }: CheckedSide, run: Run, index: number): number {
+  const isCpuTime = source instanceof FileSource && /:cpu:nanoseconds:/u.test(source.type.id);
+  const coverage = source instanceof FileSource ? source.files[index]?.coverage : undefined;
+  // On one core, a program and its collector's threads divide their work differently in each run.
+  if (coverage && isPaired) return coverage.runNanos;
+  return Math.min(totalOf(run), coverage && isCpuTime ? coverage.profiledNanos + ROUNDING_NANOS : Infinity);
+}
+
 function benchmarks(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): Workloads {
   const metric = metricOf(sides.a.source.type.id);
+  const hasCpuTime = [sides.a, sides.b].flatMap(outputsOf).every((output) => output.includes(CPU_METRIC));
   const gaps: string[] = [];
   const [a, b] = [sides.a, sides.b].map((side) => {
     const { source } = side;
     const output = outputsOf(side).join("\n");
-    const results = parseBenchmarks(output, metric);
+    const results = parseBenchmarks(output, metric === "ns/op" && hasCpuTime ? CPU_METRIC : metric);
     const hint = metric === "ns/op" ? "" : "; add -benchmem";
     if (hasFailed(output)) gaps.push(`The benchmarks of ${quote(source.name)} failed.`);
     else if (results.size === 0)

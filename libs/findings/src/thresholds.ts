@@ -169,8 +169,11 @@ export const MIN_LEAK_MS = 20 * MINUTE_MS;
 /** Peaks include garbage, which can double a heap. So they must grow by the whole old heap. */
 export const MIN_PEAK_GROWTH = 1;
 
-/** A share follows a trend if its slope within the sides is this many standard errors. */
-export const MIN_TREND_Z = 2;
+/**
+ * A share follows a trend if its slope within the sides is this many standard errors. A change
+ * inside the function speaks against that, so a slope by chance must not excuse it.
+ */
+export const MIN_TREND_Z = { sameCode: 2, otherCode: 4 };
 
 /** The trend must also explain this part of the change, or a weak one would hide a real step. */
 export const MIN_OF_TREND = 1 / 3;

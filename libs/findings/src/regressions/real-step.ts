@@ -64,7 +64,8 @@ export function followsTrend(measurement: Measurement, unit: TestedUnit): boolea
   const explained = (slope * distanceMs) / (centers.b.angle - centers.a.angle);
   return (
     Math.abs(distanceMs) <= MAX_TREND_MS &&
-    Math.abs(slope) >= MIN_TREND_Z * Math.sqrt(scatter / spread) &&
+    Math.abs(slope) >=
+      MIN_TREND_Z[hasOtherCode(measurement, unit) ? "otherCode" : "sameCode"] * Math.sqrt(scatter / spread) &&
     explained >= MIN_OF_TREND &&
     (1 - explained) * unit.decidingZ < measurement.tests.minZ
   );

@@ -11,8 +11,11 @@ import { LINES } from "./commands.ts";
 import { BEFORE_FIRST_RELEASE, filesOf, frozenVersions, ROOT } from "./frozen-release.ts";
 import { currentNames } from "./names.ts";
 
-/** `exec` prints as `record` does, `open` runs until it is stopped, and two print no result. */
-const NOT_FROZEN = ["open", "exec", "mcp", "complete"];
+/**
+ * `gate` prints as `check` does, and `exec` as `record`. `open` runs until it is stopped, and two
+ * print no result.
+ */
+const NOT_FROZEN = ["open", "gate", "exec", "mcp", "complete"];
 
 it("every release in the changelog has been frozen with npm run generate -- release", () => {
   const released = readFileSync(join(ROOT, "CHANGELOG.md"), "utf8").matchAll(/^## (\d\S*)(.*)$/gmu);

@@ -42,7 +42,7 @@ describe("planReviews", () => {
 
   it("reviews a release in the next refresh, and whenever its comparison has grown", () => {
     const minutes = reviewMinutes("shop", { minutes: 600, maxAgeMs: 2 ** 50, releaseMinute: 99 });
-    expect(minutes).toEqual([0, 100, 110, 115, 125, 145, 165, 225, 345]);
+    expect(minutes).toEqual([0, 100, 105, 110, 115, 125, 145, 165, 225, 345]);
   });
 
   it("gives a service with a regression twice as many turns", () => {

@@ -5494,6 +5494,10 @@ components:
           type: string
           description: If the service's name covers several programs, this says which one is meant, for
             example "namespace staging".
+        mayBeTraffic:
+          type: boolean
+          description: Set if a handler changed as a whole, so that more or fewer requests for it would look
+            the same.
     hearth.v1.FunctionHistory:
       type: object
       properties:

@@ -226,6 +226,9 @@ export const MIN_ABSENCE_MS = 10 * MINUTE_MS;
 /** A version has stopped once other versions have sent profiles without it for this long. */
 export const MIN_SILENCE_MS = 2 * MINUTE_MS;
 
+/** A version is on standby with this share of its work. A region at night usually keeps more. */
+export const MAX_STANDBY_WORK = 0.1;
+
 /** A step belongs to a release if the version's share of the profiles grew by this much. */
 export const MIN_SHARE_SHIFT = 0.1;
 

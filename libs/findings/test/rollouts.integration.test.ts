@@ -156,6 +156,11 @@ describe("a harmless release", () => {
       { script: canary({ labels: { arch: "arm64" }, costs: OTHER_MIX }, onNodes("arch")) },
       /no older instance has arch arm64/u,
     ],
+    [
+      "in a cluster of its own",
+      { script: canary({ labels: { cluster: "b" }, costs: OTHER_MIX }, onNodes("cluster")) },
+      /no older instance has cluster b/u,
+    ],
     ["in a blue-green deployment", { script: blueGreen(USUAL) }, /^No function/u],
     [
       "while the other traffic falls",
@@ -288,6 +293,44 @@ describe("a regression", () => {
         minutes: [100],
       },
       ["1>2"],
+    ],
+    [
+      "shows in a region that skips a version",
+      {
+        script: (minute, pod) => {
+          const version = pod < 2 ? Math.min(3, 1 + Math.floor(minute / 60)) : minute < 180 ? 1 : 3;
+          return {
+            version: `${version}`,
+            labels: { region: pod < 2 ? "eu" : "us" },
+            costs: pod >= 2 && version === 3 ? SLOW : USUAL,
+          };
+        },
+        minutes: [135, 200],
+      },
+      ["", "1>3"],
+    ],
+    [
+      "shows on one region's new instances of the same version",
+      {
+        script: (minute, pod) => {
+          const own = latest(SLOW, true)(pod < 2 ? minute : 0, pod)!;
+          return { ...own, labels: { ...own.labels, region: pod < 2 ? "eu" : "us" } };
+        },
+        minutes: [100],
+      },
+      ["latest>latest"],
+    ],
+    [
+      "ends with a fix, although its version stays on standby",
+      {
+        script: (minute, pod) => {
+          const isGreen = minute >= 80 && minute < 150;
+          if (pod < 2) return { version: minute < 130 ? "1" : "3", costs: under(isGreen ? 0.01 : 1, USUAL) };
+          return minute >= RELEASE ? { version: "2", costs: under(isGreen ? 1 : 0.01, SLOW) } : undefined;
+        },
+        minutes: [100, 145, 175, 600],
+      },
+      ["1>2", "1>2", "", ""],
     ],
     [
       "shows in a cluster with one pod",

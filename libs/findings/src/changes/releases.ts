@@ -70,16 +70,17 @@ export function findVersions(
     .slice(-MAX_RELEASES)
     .flatMap((run) => {
       const step = Math.floor((run.startMs - grid.startMs) / grid.stepMs);
-      const previous = predecessorOf(run, runs, service, step);
-      if (!previous) return [];
+      const first = predecessorOf(run, runs, service, step);
+      if (!first) return [];
+      const previous = service.isGauge ? first : lastReplaced(run, first, runs, service);
       const release = { label, version: run.version, previousVersion: previous.version, timeMs: run.startMs };
       const settledMs = run.startMs + rolloutSteps(run.usage, service, step, grid) * grid.stepMs;
       return { release, run, previous, settledMs };
     });
   // A service that is older than the grid was judged when it began. Heaps need a time before.
   const isNew = service.firstMs > grid.startMs + grid.stepMs + 2 * service.intervalMs && !service.isGauge;
-  const first = isNew ? runs.filter((run) => !isLater(run)) : [];
-  return { label, runs, rollouts: [...rolloutsUnderWay(first, label), ...rollouts] };
+  const initial = isNew ? runs.filter((run) => !isLater(run)) : [];
+  return { label, runs, rollouts: [...rolloutsUnderWay(initial, label), ...rollouts] };
 }
 
 /** Orders versions that have run side by side from the start, if their numbers allow that. */
@@ -140,6 +141,24 @@ function predecessorOf(run: Run, runs: readonly Run[], service: Usage, step: num
       (each) => each.startMs > main!.startMs + MIN_SIDE_MS && countOf(each) > 0 && isEstablished(each),
     ) ?? main
   );
+}
+
+/**
+ * A region may skip a version. If 3 replaces 2 in Europe, and an hour later 1 in America, it is
+ * compared with 1 from then on. A forgotten instance of an old version doesn't count.
+ */
+function lastReplaced(run: Run, first: Run, runs: readonly Run[], service: Usage): Run {
+  const untilMs = Math.min(run.endMs, runs.find(({ startMs }) => startMs > run.startMs)?.startMs ?? Infinity);
+  const step = first.usage.counts.findLastIndex(Boolean);
+  const replacedLater = runs.filter(
+    ({ startMs, endMs, isCurrent, usage }) =>
+      !isCurrent &&
+      startMs < first.startMs &&
+      endMs > first.endMs + MIN_SIDE_MS &&
+      endMs < untilMs &&
+      usage.counts[step]! >= MIN_ESTABLISHED_SHARE * service.counts[step]!,
+  );
+  return largest(replacedLater, ({ endMs }) => endMs) ?? first;
 }
 
 function rolloutSteps(version: Usage, service: Usage, first: number, { stepMs }: TimeGrid): number {

@@ -43,7 +43,6 @@ export function conclude(
     results[0];
   const { version } = plan.b;
   const isRelease =
-    plan.isSoleVersion &&
     chosen.isReplacement &&
     version !== undefined &&
     isRegression(result?.finding) &&
@@ -87,18 +86,21 @@ function stillStands(earlier: Result, results: readonly Result[]): boolean {
     .every(({ finding }) => persists(earlier.finding, finding));
 }
 
-/** A small regression needs more than a few minutes, and more than one of several pools. */
+/**
+ * A small regression needs more than a few minutes, and more than one of several pools. A handler
+ * that grew as a whole also needs a second pool, since one pool's traffic or machines may change.
+ */
 function doubtAbout(
   { type, isComplete }: Comparison,
   { b, pool = {}, finding }: Result,
   all: readonly Finding[],
 ): Pick<Finding, "verdict" | "summary"> | undefined {
   if (finding.verdict !== "slower") return undefined;
-  const seen = `${inBackticks(finding.causes[0]?.functionName ?? "")} seems to cost a little more`;
+  const seen = `${inBackticks(finding.causes[0]?.functionName ?? "")} seems to cost more`;
   if (type === "release" && !isComplete && lengthOf(b) < MIN_SIDE_MS && finding.change < MIN_EARLY_CHANGE)
     return { verdict: "too_early", summary: `Too early to tell: ${seen}, which may be a warm-up.` };
   const isLone = Object.keys(pool).length > 0 && all.filter(isRegression).length === 1;
-  return isLone && finding.changeLow < MIN_LONE_CHANGE
+  return isLone && (finding.changeLow < MIN_LONE_CHANGE || finding.mayBeTraffic)
     ? { verdict: "unclear", summary: `Cannot tell: ${seen}, but so far only in one group of instances.` }
     : undefined;
 }

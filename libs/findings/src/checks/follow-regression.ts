@@ -5,15 +5,15 @@
 import type { Finding } from "../regressions/finding.ts";
 import type { Run } from "../changes/releases.ts";
 import { blindSpotOf } from "../blind-spot.ts";
-import { lengthOf } from "../sides/time-span.ts";
-import { CLEAR_LEAK_GROWTH, HOUR_MS, MIN_SIDE_MS } from "../thresholds.ts";
+import { lengthOf, sumOver } from "../sides/time-span.ts";
+import { CLEAR_LEAK_GROWTH, HOUR_MS, MAX_STANDBY_WORK, MIN_SIDE_MS } from "../thresholds.ts";
 import { persists } from "./conclude.ts";
 import { isRegression } from "../verdicts.ts";
 import type { CheckBook } from "./check-book.ts";
 import type { FinishedComparison, Side } from "./check.ts";
 import { fullLengthMs } from "../sides/times.ts";
 import { measuredMsOf, sideFrom } from "./plan-comparisons.ts";
-import { sideOf } from "./service-history.ts";
+import { type ServiceHistory, sideOf } from "./service-history.ts";
 
 /** A regression without a release is compared with each of this many last full hours. */
 const FOLLOWED_HOURS = 6;
@@ -61,9 +61,10 @@ function replacementTime(
     (run) =>
       run.version === version && run.startMs < Math.max(regression.b.end, history.grid.startMs + HOUR_MS),
   );
-  if (own?.isCurrent) return Infinity;
+  const standbyMs = own && standbySince(history, own, regression.b);
+  if (own?.isCurrent && standbyMs === undefined) return Infinity;
   const affected = new Set([version]);
-  let endMs = own?.endMs ?? Math.max(regression.b.end, history.grid.startMs);
+  let endMs = standbyMs ?? own?.endMs ?? Math.max(regression.b.end, history.grid.startMs);
   for (const run of history.runs) {
     if (run === own || run.endMs <= endMs || !inherits(run)) continue;
     if (run.version !== version) {
@@ -89,6 +90,23 @@ function replacementTime(
       ? affected.has(rollout.previous.version)
       : regression.type !== "release" || own === undefined;
   }
+}
+
+/**
+ * A blue-green deployment keeps the replaced version running. Returns since when a version's
+ * instances have had next to no work, both compared with `busy` and with the other versions.
+ */
+function standbySince({ grid, usage, isGauge }: ServiceHistory, run: Run, busy: Side): number | undefined {
+  if (isGauge || !run.isCurrent) return undefined;
+  const { sums, counts } = run.usage;
+  const usual =
+    sumOver(grid, busy, (step) => sums[step]!) / sumOver(grid, busy, (step) => counts[step]!) || Infinity;
+  const lastBusy = sums.findLastIndex((value, step) => {
+    const others = (usage.sums[step]! - value) / (usage.counts[step]! - counts[step]!) || 0;
+    return value / counts[step]! >= MAX_STANDBY_WORK * Math.min(usual, others);
+  });
+  const sinceMs = grid.startMs + (lastBusy + 1) * grid.stepMs;
+  return lastBusy >= 0 && run.endMs - sinceMs >= MIN_SIDE_MS ? sinceMs : undefined;
 }
 
 function lastHours(

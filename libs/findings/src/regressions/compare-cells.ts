@@ -173,8 +173,8 @@ function describeJudgment(
       .flatMap((unit) => (isCodeChange ? named.of(unit) : named.whole(unit)))
       .slice(0, MAX_CAUSES),
     relatedName: busierName ?? (source ? named.whole(source).functionName : ""),
+    ...(mayBeTraffic && { mayBeTraffic }),
     details: {
-      mayBeTraffic,
       doubt: doubt && { type: doubt.type, name: named.whole(doubt.unit).functionName },
     },
   };

@@ -18,6 +18,7 @@ export interface Finding extends Estimate {
   readonly smallestVisibleChangeInLargest: number;
   readonly isSideBySide: boolean;
   readonly isSampled?: boolean;
+  readonly mayBeTraffic?: boolean;
   readonly commitsUrl?: string;
   readonly otherProfileTypeIds?: readonly string[];
   readonly drift?: Drift;

@@ -26,7 +26,6 @@ export interface Subject {
 export interface Details {
   /** For a leak, what an instance held before it, in the profile's unit. */
   readonly oldHeap?: number | undefined;
-  readonly mayBeTraffic?: boolean | undefined;
   readonly isPython?: boolean;
   readonly doubt?: { readonly type: Doubt["type"] | NameProblem["type"]; readonly name: string } | undefined;
 }
@@ -59,7 +58,7 @@ function describeVerdict(finding: Facts, subject: Subject, details: Details): st
   }
   if (verdict === "slower" || verdict === "faster") {
     const requests = verdict === "slower" ? "More" : "Fewer";
-    const traffic = details.mayBeTraffic
+    const traffic = finding.mayBeTraffic
       ? ` ${requests} requests for that function would look the same.`
       : "";
     return `${describeCost(finding, subject)} ${placeOf(causes[0]!, finding.change)}${traffic}`;
@@ -78,9 +77,13 @@ function describeVerdict(finding: Facts, subject: Subject, details: Details): st
   if (verdict === "unclear") return `Cannot tell: ${describeDoubt(details)}`;
   if (verdict === "uniform") {
     const [traffic, speed] = subject.totalChange > 0 ? ["more", "slower"] : ["less", "faster"];
+    const caveat =
+      Math.abs(subject.totalChange) < finding.smallestVisibleChangeInLargest
+        ? " Noise could also hide a change of that size in one large function."
+        : "";
     return (
       `${resource[0]!.toUpperCase()}${resource.slice(1)} ${moved(subject.totalChange)}, evenly across the ` +
-      `code. That can be ${traffic} traffic, ${speed} machines, or code that is ${speed} everywhere.`
+      `code. That can be ${traffic} traffic, ${speed} machines, or code that is ${speed} everywhere.${caveat}`
     );
   }
   // `tooEarly` has its own sentence. Any other new verdict fails to compile here.

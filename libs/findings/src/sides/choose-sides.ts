@@ -4,7 +4,7 @@
  */
 import { isGauge, type LabeledUsage, mergeUsage, type TimeGrid } from "@hearth/analysis";
 import { SLOT_COUNT } from "@hearth/analysis/cell-layout";
-import { median, sum } from "@hearth/analysis/statistics";
+import { largest, median, sum } from "@hearth/analysis/statistics";
 import { instanceKey } from "@hearth/analysis/usage";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 
@@ -16,7 +16,7 @@ import type { Finding } from "../regressions/finding.ts";
 import { asWord, isRegression } from "../verdicts.ts";
 import { MAX_POOLS, REPLACEMENT } from "../thresholds.ts";
 import { type TimeSpan, lengthOf, sumOver } from "./time-span.ts";
-import { type Pool, unevenLabel } from "./pools.ts";
+import { type Pool, placesOf, unevenLabel } from "./pools.ts";
 import { type Bounds, chooseTimes, type Recorded } from "./times.ts";
 
 type Instances = Sides<readonly LabeledUsage[]>;
@@ -25,6 +25,8 @@ export interface SidesQuestion extends Sides<ComparedSelection>, Pick<Bounds, "b
   /** The times are chosen only for a release. Other comparisons keep those of their plan. */
   readonly type: string;
   readonly profileTypeId: string;
+  /** For a step, whether no other version ran near it. New instances can then be a release. */
+  readonly isSoleVersion?: boolean | undefined;
   /** The pool of an earlier regression stays apart, or the healthy ones would dilute it. */
   readonly earlier?: { readonly pool?: Pool | undefined; readonly finding: Finding };
 }
@@ -47,7 +49,9 @@ type Outcome = (Pair & { readonly work: number }) | TooEarly | { readonly obstac
 /** @param instances - those of each side, on a grid that covers both. */
 export function chooseSides(question: SidesQuestion, instances: Instances, grid: TimeGrid): ChosenSides {
   const context = { ...question, grid, isGauge: isGauge(question.profileTypeId) };
-  const outcomes = instances.a.length > 0 && instances.b.length > 0 ? pairUp(context, instances, {}) : [];
+  const replaced = question.isSoleVersion && !context.isGauge ? replacedPool(question, instances) : undefined;
+  const hasSamples = instances.a.length > 0 && instances.b.length > 0;
+  const outcomes = hasSamples ? pairUp(context, within(replaced ?? {}, instances), replaced ?? {}) : [];
   const early = outcomes.find((outcome) => "measuredMs" in outcome);
   const obstacle = outcomes.find((outcome) => "obstacle" in outcome)?.obstacle ?? "one side has no samples";
   return {
@@ -58,7 +62,7 @@ export function chooseSides(question: SidesQuestion, instances: Instances, grid:
     otherwise: early
       ? tooEarly(early)
       : { ...NOTHING_MEASURED, verdict: "unclear", summary: `Cannot tell: ${obstacle}.` },
-    isReplacement: !context.isGauge && isReplacement(question, instances),
+    isReplacement: replaced !== undefined,
   };
 }
 
@@ -71,7 +75,9 @@ function pairUp(context: SidesQuestion & Recorded, instances: Instances, pool: P
   const workOf = ({ sums, counts }: Pick<LabeledUsage, "sums" | "counts">, side: "a" | "b"): number =>
     sumOver(grid, spans[side], (step) => (context.isGauge ? counts : sums)[step]!);
   const keptApart = isRegression(earlier?.finding) ? Object.keys(earlier?.pool ?? {}) : [];
-  const name = keptApart.find((each) => !Object.hasOwn(pool, each)) ?? unevenLabel(instances, workOf);
+  const name =
+    keptApart.find((each) => !Object.hasOwn(pool, each)) ??
+    unevenLabel(instances, workOf, spans.a.end > spans.b.start);
   if (name !== undefined) {
     const groups = mapSides(instances, (own) => Map.groupBy(own, ({ labels }) => labels[name] ?? ""));
     return [...groups.b].flatMap(([value, b]) => {
@@ -127,6 +133,23 @@ function longestLives(instances: readonly LabeledUsage[], span: TimeSpan): strin
     .slice(0, SLOT_COUNT)
     .map(({ labels }) => labels[name]!.replaceAll(/[$()*+.?[\\\]^{|}]/gu, "\\$&"));
   return [matcher(name, "=~", patterns.join("|"))];
+}
+
+/** Returns the whole service if its instances were replaced, or else the largest such place. */
+function replacedPool(spans: Sides<TimeSpan>, instances: Instances): Pool | undefined {
+  if (isReplacement(spans, instances)) return {};
+  const pools = placesOf(instances.b);
+  return largest(
+    pools.filter((pool) => isReplacement(spans, within(pool, instances))),
+    (pool) => within(pool, instances).b.length,
+  );
+}
+
+function within(pool: Pool, instances: Instances): Instances {
+  const entries = Object.entries(pool);
+  return mapSides(instances, (own) =>
+    own.filter(({ labels }) => entries.every(([name, value]) => labels[name] === value)),
+  );
 }
 
 /** Instances that come and go all the time don't count, since most are far from the change. */

@@ -26,18 +26,23 @@ const NEVER_POOLS = new Set([...INSTANCE_LABELS, ...VERSION_LABELS, ...Object.va
  * one with the fewest values, because regions leave larger pools than their zones would.
  *
  * @param workOf - returns how much an instance counts on its side.
+ * @param isSideBySide - whether both sides served at the same time.
  */
 export function unevenLabel(
   instances: Sides<readonly LabeledUsage[]>,
   workOf: (instance: LabeledUsage, side: "a" | "b") => number,
+  isSideBySide: boolean,
 ): string | undefined {
   const weights = mapSides(instances, (own, side) => own.map((instance) => workOf(instance, side)));
   const names = new Set(instances.a.flatMap(({ labels }) => Object.keys(labels)));
   const uneven = [...names].sort().flatMap((name) => {
     const shares = mapSides(instances, (own, side) => sharesByValue(name, own, weights[side]));
     const common = sum(Array.from(shares.a, ([value, share]) => Math.min(share, shares.b.get(value) ?? 0)));
-    const isUneven = 1 - common > MAX_IMBALANCE && marksPools(name, shares, instances.a);
-    return isUneven ? { name, count: shares.a.size } : [];
+    // A cluster that replaces another inherits its traffic. One that serves beside it has its own.
+    const alwaysDivides = REGION_OR_MACHINE.test(name) || (isSideBySide && PLACE.test(name));
+    const divides = (): boolean =>
+      alwaysDivides ? [...shares.b.keys()].some(Boolean) : marksPools(name, shares, instances.a);
+    return 1 - common > MAX_IMBALANCE && divides() ? { name, count: shares.a.size } : [];
   });
   return uneven.sort((x, y) => x.count - y.count)[0]?.name;
 }
@@ -51,12 +56,23 @@ function marksPools(
   { a, b }: Sides<ReadonlyMap<string, number>>,
   older: readonly LabeledUsage[],
 ): boolean {
-  if (REGION_OR_MACHINE.test(name)) return [...b.keys()].some(Boolean);
   const hasFewValues = PLACE.test(name) || a.size <= Math.max(FEW_VALUES, older.length / 2);
   const peers = older.filter(({ labels }) => labels[name] && b.has(labels[name]));
   return (
     !NEVER_POOLS.has(name) && hasFewValues && workPerProfile(peers) >= MIN_BUSY_RATIO * workPerProfile(older)
   );
+}
+
+/** Lists each region, cluster and other place that has instances. */
+export function placesOf(instances: readonly LabeledUsage[]): Pool[] {
+  const names = new Set(instances.flatMap(({ labels }) => Object.keys(labels)));
+  return [...names]
+    .sort()
+    .filter((name) => REGION_OR_MACHINE.test(name) || PLACE.test(name))
+    .flatMap((name) => {
+      const values = new Set(instances.flatMap(({ labels }) => labels[name] ?? []));
+      return Array.from(values, (value) => ({ [name]: value }));
+    });
 }
 
 function workPerProfile(instances: readonly LabeledUsage[]): number {

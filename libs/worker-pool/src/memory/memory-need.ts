@@ -24,6 +24,6 @@ export const THRESHOLDS = {
   reserve: 0.85,
   /** Here, the guard ends the largest thread, but spares tasks that keep to their reservations. */
   end: 0.87,
-  /** Here, it spares nothing. A busy main thread can miss 30 MB of growth before it acts. */
-  endAny: 0.89,
+  /** Here, it spares nothing. A busy main thread can miss 35 MB of growth before it acts. */
+  endAny: 0.88,
 } as const;

@@ -26,6 +26,12 @@ const MAX_IDLE_HEAP_BYTES = 96 * 2 ** 20;
  */
 const REST_FACTOR = 7;
 
+/** The main thread stops its work for a collection only if its heap is no larger than this. */
+const MAX_PAUSED_HEAP_BYTES = 48 * 2 ** 20;
+/** V8's memory saver mode costs CPU time, so it ends this long after the last shortage. */
+const SAVE_MS = 60_000;
+
+let saveUntilMs: number | undefined;
 let restUntilMs = -Infinity;
 
 let bytesAfterCollection = 0;
@@ -44,13 +50,21 @@ export function tendWorkerMemory(): void {
   void collectWhenIdle(systemClock);
 }
 
-/** Asks all threads, including this one, to collect their garbage. */
+/**
+ * Asks all threads, including the main thread that calls this, to collect their garbage.
+ *
+ * While the main thread collects, it neither answers requests nor guards the memory, and the other
+ * threads keep growing. For a heap of 100 MB on a busy machine, that took over a second. So a large
+ * heap is left to V8, which in its memory saver mode shrinks it in short steps.
+ */
 export function collectEverywhere(): void {
   const channel = new BroadcastChannel(CHANNEL);
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- it is not a window
   channel.postMessage(null);
   channel.close();
-  collectOnRequest();
+  if (getHeapStatistics().used_heap_size <= MAX_PAUSED_HEAP_BYTES) return collectOnRequest();
+  if (saveUntilMs === undefined) setFlagsFromString("--memory-saver-mode");
+  saveUntilMs = systemClock.monotonicMs() + SAVE_MS;
 }
 
 /** Collects this thread's garbage whenever it has become idle, until `stop` is aborted. */
@@ -58,6 +72,7 @@ export async function collectWhenIdle(clock: Clock, stop?: AbortSignal): Promise
   for (;;) {
     const before = performance.eventLoopUtilization();
     await clock.sleep(IDLE_MS, stop);
+    stopSavingIfDue();
     const isIdle = performance.eventLoopUtilization(before).utilization < IDLE_UTILIZATION;
     if (!isIdle || getHeapStatistics().used_heap_size > MAX_IDLE_HEAP_BYTES) continue;
     if (collectIfGrown(IDLE_GROWTH_BYTES)) await clock.sleep(REST_MS, stop);
@@ -101,6 +116,12 @@ export function collectBuffers(): void {
 /** Notes that memory has become garbage which may have been in use at the last collection. */
 export function noteGarbage(bytes: number): void {
   bytesAfterCollection -= bytes;
+}
+
+function stopSavingIfDue(): void {
+  if (saveUntilMs === undefined || systemClock.monotonicMs() < saveUntilMs) return;
+  setFlagsFromString("--no-memory-saver-mode");
+  saveUntilMs = undefined;
 }
 
 function collectOnRequest(): void {

@@ -39,6 +39,9 @@ describe("judgeFlag", () => {
 
   it.each([
     { flag: "server.grpc-tls-client-auth", value: "/cert.pem", want: "refused" },
+    { flag: "server.cluster-validation.grpc.enabled", value: "true", want: "refused" },
+    { flag: "server.http-listen-network", value: "tcp4", want: "refused" },
+    { flag: "server.http-listen-network", value: "tcp", want: "ignored" },
     { flag: "server.grpc-tls-client-auth", value: "", want: "ignored" },
     { flag: "metastore.grpc-client-config.tls-enabled", value: "true", want: "refused" },
     { flag: "metastore.grpc-client-config.tls-enabled", value: undefined, want: "refused" },
@@ -69,6 +72,9 @@ describe("judgeYamlPath", () => {
     { path: "server.http_tls_config.cert", value: "", want: "ignored" },
     { path: "server.http_tls_config.cert", value: "PEM", want: "refused" },
     { path: "storage.gcs.http", value: { tls_handshake_timeout: "5s" }, want: "ignored" },
+    { path: "server.cluster_validation", value: { http: { enabled: false } }, want: "ignored" },
+    { path: "server.cluster_validation.http.enabled", value: true, want: "refused" },
+    { path: "server.grpc_listen_network", value: "tcp6", want: "refused" },
     { path: "memberlists", value: {}, want: undefined },
     { path: "server.nonsense", value: 1, want: undefined },
   ])("$path: $value is $want", ({ path, value, want }) => {

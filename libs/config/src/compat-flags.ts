@@ -57,8 +57,8 @@ const IGNORED: readonly CompatRule[] = [
     reason: "because connections are handled differently",
     flags: [
       "server.{grpc.*,grpc-max-send-msg-size-bytes,throughput.*,cluster-validation.*,log-*,trace-*}",
-      "server.{http,grpc}-{listen-network,conn-limit}",
-      "server.{grpc-listen-address,grpc-collect-max-streams-by-conn,create-new-traces,http-read-header-timeout}",
+      "server.{http,grpc}-conn-limit",
+      "server.{grpc-collect-max-streams-by-conn,create-new-traces,http-read-header-timeout}",
       "server.http-log-closed-connections-without-response-enabled",
       "server.report-grpc-codes-in-instrumentation-label-enabled",
       "*.grpc-client-config.*",
@@ -67,7 +67,7 @@ const IGNORED: readonly CompatRule[] = [
       "write-path.compression",
     ],
     yaml: [
-      "server.{grpc_server_*,grpc_collect_*,grpc_listen_*,http_listen_network,http_listen_conn_limit}",
+      "server.{grpc_server_*,grpc_collect_*,grpc_listen_conn_limit,http_listen_conn_limit}",
       "server.{cluster_validation,create_new_traces,log_source_*,log_request_*,trace_request_*}",
       "server.{http_server_read_header_timeout,http_log_closed_connections_without_response_enabled}",
       "server.report_grpc_codes_in_instrumentation_label_enabled",
@@ -199,6 +199,16 @@ const REFUSED: readonly CompatRule[] = [
     yaml: ["server.http_tls_config.{cert,key,client_ca}"],
   },
   {
+    reason: "callers are not checked by a cluster label; use -auth.secret-file or mutual TLS",
+    flags: ["server.cluster-validation.{grpc,http}.enabled"],
+    yaml: ["server.cluster_validation.{grpc,http}.enabled"],
+  },
+  {
+    reason: "the listen address decides the network; use 0.0.0.0 to listen only on IPv4",
+    flags: ["server.{http,grpc}-listen-network"],
+    yaml: ["server.{http,grpc}_listen_network"],
+  },
+  {
     reason: "the PROXY protocol is not available",
     flags: ["server.proxy-protocol-enabled"],
     yaml: ["server.proxy_protocol_enabled"],
@@ -261,7 +271,8 @@ function judge(
 
 function isOff(value: unknown): boolean {
   if (typeof value === "object" && value !== null) return Object.values(value).every(isOff);
-  return ["", "false", "disabled", "null", "undefined"].includes(String(value));
+  // "tcp" is the listen network that excludes nothing.
+  return ["", "false", "disabled", "tcp", "null", "undefined"].includes(String(value));
 }
 
 function compile(rules: readonly CompatRule[], names: "flags" | "yaml"): CompiledRules {

@@ -1,7 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
-import { defaultsOf } from "@hearth/config";
+import { defaultsOf, loadSettings } from "@hearth/config";
+import { noopLogger } from "@hearth/telemetry";
 
-import { requireProtectedPorts } from "./listeners.ts";
+import { internalListener, requireProtectedPorts } from "./listeners.ts";
 import { mutualTlsSettings, requireKnownPeers } from "./mutual-tls-settings.ts";
 import { schemas } from "./settings.ts";
 
@@ -18,6 +19,22 @@ function check(given: Partial<typeof OFF>): void {
 }
 
 describe("a process with an internal port", () => {
+  it.each([
+    [["-server.http-listen-address=10.0.0.1"], "10.0.0.1"],
+    [["-server.http-listen-address=10.0.0.1", "-server.grpc-listen-address=127.0.0.1"], "127.0.0.1"],
+  ])("opens it with %j on %s", (argv, host) => {
+    const outcome = loadSettings(schemas, {
+      argv,
+      env: {},
+      readFile: () => "",
+      versionText: "",
+      modulesText: "",
+    });
+    if (outcome.type !== "run") throw new Error("expected settings");
+    const context = { ...outcome, logger: noopLogger, internalTls: undefined, metastoreHasPeers: false };
+    expect(internalListener(context).host).toBe(host);
+  });
+
   it.each([
     { file: "", metastoreHasPeers: true },
     { secretFile: "secret", metastoreHasPeers: true },

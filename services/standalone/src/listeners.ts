@@ -89,6 +89,10 @@ export function internalListener(
     ...publicListener(context.settings),
     ...(tls && { tls: serverTls(tls) }),
     isInternal: true,
+    ...(server.grpcListenAddress !== "" && {
+      host: server.grpcListenAddress,
+      addressFlag: "-server.grpc-listen-address",
+    }),
     port: server.grpcListenPort,
     portFlag: "-server.grpc-listen-port",
     pathPrefix: "",

@@ -19,6 +19,11 @@ export const serverSettings = defineSettings("Server", {
     common: true,
     doc: "Port for clients: HTTP/1.1 and HTTP/2, Connect, gRPC, gRPC-Web and REST. 0: any free port.",
   }),
+  grpcListenAddress: setting.string({
+    flag: "server.grpc-listen-address",
+    default: "",
+    doc: "Address to listen on for calls between parts. Empty: the same as -server.http-listen-address. The metastore's Raft port has -metastore.raft.bind-address.",
+  }),
   grpcListenPort: setting.int({
     flag: "server.grpc-listen-port",
     default: 9095,

@@ -17,10 +17,10 @@ export const segmentWriterSettings = defineSettings(
     }),
     uploadsPerHour: setting.int({
       flag: "segment-writer.uploads-per-hour",
-      default: 14_400,
+      default: 7200,
       min: 0,
       common: true,
-      doc: "A writer flushes segments early, which shortens the wait of pushes, as long as it stores fewer segments per hour than this. Each segment is one PUT request. 0: never flush early, which halves the requests of a busy writer and doubles the wait.",
+      doc: "A writer flushes segments early, which shortens the wait of pushes, as long as it stores fewer segments per hour than this. Each segment is one PUT request. With the filesystem backend, where requests are free, the default is 14400. 0: never flush early.",
     }),
     lingerMs: setting.durationMs({
       flag: "segment-writer.linger",

@@ -31,6 +31,14 @@ it("keeps the default sizes without a limit, and derives the threads from the pr
   expect([...threads.values()]).toEqual([16, 16, 15, 15, 8]);
 });
 
+it.each([
+  [[], 14_400],
+  [["-storage.backend=s3", "-storage.s3.bucket-name=b"], 7200],
+  [["-segment-writer.uploads-per-hour=7200"], 7200],
+])("with %j, lets a writer store %i segments per hour", (argv, count) => {
+  expect(budgetOf(Infinity, 2, ...argv).settings.segmentWriter.uploadsPerHour).toBe(count);
+});
+
 it("fits all budgets and threads into the limit, with settings that are valid", () => {
   const services = fc.subarray([...TARGETS, "metastore"], { minLength: 1 });
   const property = fc.property(

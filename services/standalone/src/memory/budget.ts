@@ -117,6 +117,9 @@ const MIN_JOB_BYTES = 96 * MIB;
 /** A compaction thread needs more than others, or the blocks of busy services would stay small. */
 const MEMORY_PER_JOB_BYTES = 288 * MIB;
 
+/** Nobody pays for requests to a directory, so pushes wait only half as long there. */
+const LOCAL_UPLOADS_PER_HOUR = 14_400;
+
 /** Queries size their tables for this fraction, for all query threads together. */
 const WORKING_FRACTION = 1 / 3;
 
@@ -188,6 +191,9 @@ export function planBudget(
     const most = Math.floor((factor * dataBytes) / MEMORY_PER_TARGET_BYTES);
     counts.push(["scrape.max-targets", Math.min(most, given.scrape.maxTargets)]);
   }
+
+  if (given.storage.backend === "filesystem" && !givenFlags.has("segment-writer.uploads-per-hour"))
+    counts.push(["segment-writer.uploads-per-hour", LOCAL_UPLOADS_PER_HOUR]);
 
   const isTight = limits.memoryBytes < TIGHT_BYTES;
   const threadHeap = {

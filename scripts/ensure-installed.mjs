@@ -29,7 +29,24 @@ if (!isInstalled()) {
 }
 
 function isInstalled() {
-  return existsSync(stamp) && readFileSync(stamp, "utf8") === digest;
+  return existsSync(stamp) ? readFileSync(stamp, "utf8") === digest : wasInstalledByHand();
+}
+
+/**
+ * Somebody's own `npm ci` leaves no stamp, but npm lists what it has installed as its last step.
+ * Optional packages may be missing there, because most are for other platforms.
+ */
+function wasInstalledByHand() {
+  const list = join(root, "node_modules", ".package-lock.json");
+  if (!existsSync(list)) return false;
+  const installed = packagesIn(list);
+  return Object.entries(packagesIn(join(root, "package-lock.json"))).every(([path, { version, optional }]) =>
+    path in installed ? installed[path].version === version : optional || path === "",
+  );
+}
+
+function packagesIn(file) {
+  return JSON.parse(readFileSync(file, "utf8")).packages;
 }
 
 /** Runs `npm ci`, and returns its exit code. */

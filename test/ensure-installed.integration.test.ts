@@ -1,7 +1,7 @@
 /** Runs `scripts/ensure-installed.mjs` in a clone whose `npm` finishes when the test says so. */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 
@@ -45,6 +45,20 @@ it("installs the packages once for each content of the lock file", async () => {
   writeFileSync(join(root, "package-lock.json"), "second");
   await install();
   expect(installs()).toBe(2);
+});
+
+it.each([
+  { has: "all packages", installed: { a: { version: "2" } }, installsAgain: false },
+  { has: "an old package", installed: { a: { version: "1" } }, installsAgain: true },
+  { has: "too few packages", installed: {}, installsAgain: true },
+])("checks somebody's own installation that has $has", async ({ installed, installsAgain }) => {
+  const packages = { "": {}, a: { version: "2" }, b: { version: "1", optional: true } };
+  writeFileSync(join(root, "package-lock.json"), JSON.stringify({ packages }));
+  mkdirSync(join(root, "node_modules"));
+  writeFileSync(join(root, "node_modules", ".package-lock.json"), JSON.stringify({ packages: installed }));
+  writeFileSync(join(root, "npm"), "#!/bin/sh\nexit 7\n");
+
+  expect(await start().exitCode).toBe(installsAgain ? 7 : 0);
 });
 
 it("lets a second command wait for the installation of the first", async () => {

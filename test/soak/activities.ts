@@ -15,6 +15,7 @@ import { ALLOC_SPACE } from "../scraping/allocator.ts";
 import { AgingLoad } from "./aging-load.ts";
 import type { Caller } from "./caller.ts";
 import { type Day, MINUTE_MS, type Span } from "./day.ts";
+import { LAST_WAVE_HOUR, pushFleet, SLOW_SERVICE } from "./fleet.ts";
 import { type Program, RELEASE_HOUR, runReleases } from "./programs.ts";
 import { RETENTION_HOURS, type Tenant } from "./settings.ts";
 import type { Site } from "./site.ts";
@@ -45,7 +46,9 @@ export const ACTIVITIES: Readonly<Record<string, Activity>> = {
   "The rollup of a finished day": rollupOfDay,
   "Five-minute sums of a finished day": sumsOfDay,
   "Real SDKs": realSdks,
-  "A slow release": slowRelease,
+  "A slow release in Java": slowJavaRelease,
+  "Rollouts in a fleet": fleetRollouts,
+  "Long ranges": longRanges,
   Scraping: scraping,
   "Debug files": debugFiles,
   Deletions: deletions,
@@ -138,21 +141,72 @@ async function realSdks({ site, day, callers: { apps }, programs, signal }: Worl
   return `${programs.length} programs pushed two versions each.`;
 }
 
-/** Only the monitor can find it, because listing the findings starts no check. */
-async function slowRelease({ day, callers: { apps } }: World): Promise<string> {
-  const releaseMs = day.timeOf(RELEASE_HOUR);
+async function slowJavaRelease({ day, callers: { apps } }: World): Promise<string> {
+  const minutes = await minutesUntilFound(apps, "shop-java", day, RELEASE_HOUR);
+  return `The background checks found it after ${minutes} minutes.`;
+}
+
+async function fleetRollouts({ day, callers: { fleet } }: World): Promise<string> {
+  const [count, minutes] = await Promise.all([
+    pushFleet(fleet, day),
+    minutesUntilFound(fleet, SLOW_SERVICE, day, LAST_WAVE_HOUR),
+    day.every(MINUTE_MS, async () => {
+      const blamed = await blamedReleases(fleet);
+      assert.deepEqual(
+        blamed.filter(({ serviceName }) => serviceName !== SLOW_SERVICE),
+        [],
+      );
+    }),
+  ]);
+  return `In ${count} profiles, only the slow release was blamed, within ${minutes} minutes of its last wave.`;
+}
+
+/** The archive's week has a rollup that keeps being replaced, and the fleet's has fresh segments. */
+async function longRanges({ day, callers: { fleet, archive } }: World): Promise<string> {
+  const panels = ["region", "history", "slot", "analyze"];
+  let count = 0;
+  await day.every(2 * REFRESH_MS, async (round) => {
+    const end = systemClock.nowMs();
+    const week = { start: end - 7 * DAY_MS, end };
+    const answers = await Promise.all([
+      archive.call(...callsAbout(week.start, end)[panels[round % panels.length]!]!),
+      fleet.call(`${QUERIER}/SelectMergeStacktraces`, {
+        ...week,
+        profileTypeID: CPU,
+        labelSelector: '{region="eu"}',
+      }),
+      fleet.call(`${ANALYSIS}/ListTopFunctions`, week),
+      fleet.call(`${ANALYSIS}/ListChanges`, { ...week, includePoints: true, skipChecks: true }),
+    ]);
+    count += answers.length;
+  });
+  return `${count} queries about a week were answered.`;
+}
+
+async function minutesUntilFound(
+  caller: Caller,
+  service: string,
+  day: Day,
+  releaseHour: number,
+): Promise<number> {
+  const releaseMs = day.timeOf(releaseHour);
   await day.until(releaseMs);
   while (systemClock.nowMs() < releaseMs + FOUND_WITHIN_MS) {
-    const { findings = [] } = await apps.json<{ findings?: ServiceFinding[] }>(
-      `${ANALYSIS}/ListFindings`,
-      {},
-    );
-    const found = findings.find(({ finding, release }) => release && finding.verdict === "slower");
-    const minutes = Math.ceil((systemClock.nowMs() - releaseMs) / MINUTE_MS);
-    if (found) return `The background checks found that of ${found.serviceName} after ${minutes} minutes.`;
+    const blamed = await blamedReleases(caller);
+    if (blamed.some(({ serviceName, finding }) => serviceName === service && finding.verdict === "slower"))
+      return Math.ceil((systemClock.nowMs() - releaseMs) / MINUTE_MS);
     await day.until(systemClock.nowMs() + REFRESH_MS);
   }
-  throw new Error(`The background checks found none. These are the verdicts:\n${await verdictsOf(apps)}`);
+  throw new Error(`${service} was not found. These are the verdicts:\n${await verdictsOf(caller)}`);
+}
+
+/** Only the monitor can have found these, because listing the findings starts no check. */
+async function blamedReleases(caller: Caller): Promise<ServiceFinding[]> {
+  const { findings = [] } = await caller.json<{ findings?: ServiceFinding[] }>(
+    `${ANALYSIS}/ListFindings`,
+    {},
+  );
+  return findings.filter(({ release }) => release);
 }
 
 async function verdictsOf(caller: Caller): Promise<string> {

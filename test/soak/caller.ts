@@ -1,3 +1,4 @@
+import { ESTIMATE_WARNING_START } from "@hearth/analysis/estimate";
 import { systemClock } from "@hearth/runtime";
 
 import { Client, CPU, QUERIER, selectorOf } from "../hostile/client.ts";
@@ -9,6 +10,12 @@ const TIMEOUT_MS = 35_000;
 const RETRY_PAUSE_MS = 1_000;
 /** This is longer than any fault. */
 const GIVE_UP_MS = 120_000;
+
+/** An estimate is a complete answer, and frames lack names while a debug file is being indexed. */
+const HARMLESS_WARNINGS = new RegExp(
+  `^some native frames show addresses|^${ESTIMATE_WARNING_START}[^;]*$`,
+  "u",
+);
 
 /** A tenant's client, which retries as agents do, and remembers each failed attempt. */
 export class Caller {
@@ -30,8 +37,7 @@ export class Caller {
     const giveUpMs = systemClock.nowMs() + GIVE_UP_MS;
     for (;;) {
       const { status, text, warning } = await this.#client.call(path, body);
-      // Frames without names are normal while a debug file is being indexed.
-      const isComplete = warning === undefined || warning.startsWith("some native frames show addresses");
+      const isComplete = warning === undefined || HARMLESS_WARNINGS.test(warning);
       if (status === 200 && isComplete) return text;
       const message = `${path.split("?")[0]} got ${status}: ${warning ?? text.slice(0, 300)}`;
       const isInvalid = typeof status === "number" && status >= 400 && status < 500 && status !== 429;

@@ -10,8 +10,8 @@ import { MINUTE_MS } from "./day.ts";
 /** In the short hours of the day. It is a quarter of the run, so most of the run is steady. */
 export const RETENTION_HOURS = 6;
 
-/** Each tenant has a token of the same name. Only the first three have a retention period. */
-export const TENANTS = ["shop", "apps", "hearth", "archive", "trends", LEDGER_TENANT] as const;
+/** Each tenant has a token of the same name. Only the first four have a retention period. */
+export const TENANTS = ["shop", "apps", "fleet", "hearth", "archive", "trends", LEDGER_TENANT] as const;
 export type Tenant = (typeof TENANTS)[number];
 
 export interface Surroundings {
@@ -39,6 +39,7 @@ export function writeSettings(dir: string, { hourMs, prometheusUrl, scraped }: S
     shop: retention,
     // A finding needs ten minutes of each version.
     apps: { retention_period: hours(RETENTION_HOURS, 30 * MINUTE_MS) },
+    fleet: { retention_period: hours(RETENTION_HOURS, 30 * MINUTE_MS) },
     hearth: retention,
     trends: { compaction_downsample_5m_after: "12h" },
   };

@@ -18,7 +18,7 @@ function symbolsWith(binary: string): Symbols {
   };
 }
 
-function ownerOfDeflate(tree: Omit<LineTree, "line">, prefixes: string[] = []): string | undefined {
+function originOfDeflate(tree: Omit<LineTree, "line">, prefixes: string[] = []): string | undefined {
   const self = Array.from(tree.parent, (_, node) => Math.min(node, 1));
   const { functions } = analyzeProfile(identifyWeightedTree({ ...tree, self }), { prefixes });
   return functions.find(({ name }) => name === "deflate")?.owner;
@@ -35,7 +35,7 @@ function textsOf({ strings, name, file }: Frames): Pick<LineTree, "names" | "fil
   return { names: texts(name), files: texts(file) };
 }
 
-describe("the owner of a native function", () => {
+describe("the origin of a native function", () => {
   it.each([
     ["libz.so.1", "library"],
     ["libc.so.6", "runtime"],
@@ -53,10 +53,10 @@ describe("the owner of a native function", () => {
     calls.merge(symbols);
     const { frames, parent, frame } = calls.view();
     const trees = [lineTreeOf(symbols), { ...textsOf(frames), parent, name: frame }];
-    expect(trees.map((tree) => ownerOfDeflate(tree))).toEqual([owner, owner]);
+    expect(trees.map((tree) => originOfDeflate(tree))).toEqual([owner, owner]);
   });
 
   it("follows a prefix that names its binary", () => {
-    expect(ownerOfDeflate(lineTreeOf(symbolsWith("libshop.so.1")), ["+libshop.so"])).toBe("own");
+    expect(originOfDeflate(lineTreeOf(symbolsWith("libshop.so.1")), ["+libshop.so"])).toBe("own");
   });
 });

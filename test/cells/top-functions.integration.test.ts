@@ -23,7 +23,7 @@ function fileOf(name: string, service: string): string {
   return service === "money" ? "/src/money/add.go" : "/go/pkg/mod/github.com/acme/money@v1.2.3/add.go";
 }
 
-function ownerOf(name: string, service: string): string {
+function originOf(name: string, service: string): string {
   if (name === SHARED) return service === "money" ? "own" : "library";
   return name.startsWith("main") ? "own" : "standard";
 }
@@ -59,7 +59,7 @@ const anyProfiles = fc.array(anyStack, { minLength: 1, maxLength: 5 }).chain((st
 type Profiles = typeof anyProfiles extends fc.Arbitrary<infer T> ? T : never;
 
 const MEASURES: Record<string, (stack: string[], service: string) => string[]> = {
-  own: (stack, service) => [stack.findLast((name) => ownerOf(name, service) === "own")!],
+  own: (stack, service) => [stack.findLast((name) => originOf(name, service) === "own")!],
   self: (stack) => stack.slice(-1),
   total: (stack) => [...new Set(stack)],
 };
@@ -112,7 +112,7 @@ describe("ListTopFunctions", () => {
               services.reduce((sum, one) => sum + one.amount, 0),
               12,
             );
-            expect(owner).toBe(ownerOf(name, services[0]!.serviceName));
+            expect(owner).toBe(originOf(name, services[0]!.serviceName));
           }
         }
       },

@@ -4,7 +4,7 @@ import { functionIdentity, parseFunctionName, sourceFileOf } from "@hearth/analy
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import { seededRandom, systemClock, type Random } from "@hearth/runtime";
 
-import { findOwners } from "../../libs/analysis/src/names/own-code.ts";
+import { findOrigins } from "../../libs/analysis/src/names/own-code.ts";
 import { normalizeClassName } from "../../libs/formats/src/parsers/jfr/class-names.ts";
 import { profileToDot } from "../../libs/formats/src/output/dot/dot-text.ts";
 import { shortFunctionName } from "../../libs/formats/src/output/dot/short-name.ts";
@@ -39,7 +39,7 @@ const PARSERS: Record<string, (name: string, file: string) => string | undefined
     const markCount = name.split("$$Lambda").length - 1;
     return grown([identity, sourceFileOf(name, file)], name.length + file.length + markCount);
   },
-  findOwners(name, file) {
+  findOrigins(name, file) {
     const tree = {
       names: ["total", name],
       files: ["", file],
@@ -47,7 +47,7 @@ const PARSERS: Record<string, (name: string, file: string) => string | undefined
       name: Int32Array.of(0, 1),
       self: Float64Array.of(0, 1),
     };
-    return grown(findOwners(tree, ["/app/"]).ownCode.inferredPrefixes, name.length + file.length);
+    return grown(findOrigins(tree, ["/app/"]).ownCode.inferredPrefixes, name.length + file.length);
   },
   shortFunctionName: (name) => grown([shortFunctionName(name)], name.length),
   normalizeClassName: (name) => grown([normalizeClassName(name)], name.length),

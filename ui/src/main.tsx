@@ -3,7 +3,7 @@ import "./styles/tokens.css";
 import "./styles/base.css";
 import "./controls/controls.css";
 // Most views need these modules. As separate scripts, they would cost more bytes and requests.
-import "./flame/owner-swatch.tsx";
+import "./flame/origin-swatch.tsx";
 import "./own-code/own-code-prefixes.ts";
 import "./selection/selection.ts";
 

@@ -36,8 +36,8 @@ export {
   type FunctionTotals,
   ownValues,
   type PairRules,
-  PartOwners,
-  selfByOwner,
+  OriginCache,
+  selfByOrigin,
   totalsOf,
   TotalsSum,
 } from "./functions/function-totals.ts";
@@ -67,7 +67,7 @@ export {
   selfByFunctionNode,
   type FunctionTree,
 } from "./names/identify-functions.ts";
-export type { Owner } from "./names/known-code.ts";
+export type { Origin } from "./names/known-code.ts";
 export type { OwnCode } from "./names/own-code.ts";
 export { stepFor } from "./usage/chart-step.ts";
 export { coverageOf, levelsOf } from "./usage/coverage.ts";

@@ -25,7 +25,7 @@ function treeOf(stacks: Stacks): WeightedCallTree {
   });
 }
 
-function ownersOf(stack: string, prefixes: readonly string[] = []): string | undefined {
+function originsOf(stack: string, prefixes: readonly string[] = []): string | undefined {
   return analyzeProfile(treeOf({ [stack]: 1 }), { prefixes })
     .graph?.owners.slice(2)
     .join(" ");
@@ -42,13 +42,13 @@ function working(stack: string, value: number, count: number): Stacks {
   );
 }
 
-describe("the owners of Go packages", () => {
+describe("the origins of Go packages", () => {
   const CACHE = "/go/pkg/mod/github.com";
 
   it("follow from a package's own files, and not from those that were inlined into it", () => {
     const inlined = `${CACHE}/rare/lib@v1.0.0/do.go`;
     const stack = `main.main@@/app/main.go;main.run@@${inlined};a.io/shop.Buy@@/app/buy.go;a.io/shop.Pay@@${inlined}`;
-    expect(ownersOf(`${stack};github.com/rare/lib.Do@@${inlined}`)).toBe("own own own own library");
+    expect(originsOf(`${stack};github.com/rare/lib.Do@@${inlined}`)).toBe("own own own own library");
   });
 
   it("are the same for all versions of an installed program", () => {
@@ -57,7 +57,7 @@ describe("the owners of Go packages", () => {
       `github.com/acme/shop/v5/cart.Buy@@${CACHE}/acme/shop/v5@v5.0.0/cart/buy.go`,
       `github.com/acme/shopping.Do@@${CACHE}/acme/shopping@v1.0.0/do.go`,
     ];
-    expect(ownersOf(stack.join(";"))).toBe("own own library");
+    expect(originsOf(stack.join(";"))).toBe("own own library");
   });
 
   it.each([
@@ -66,11 +66,11 @@ describe("the owners of Go packages", () => {
     ["gopkg.in/yaml.v2.", "gopkg.in/yaml%2ev3.Marshal", "own"],
     ["github.com/acme/shop/api/v2.", "github.com/acme/shop/api/v3.List", "library"],
   ])("with the prefix %s make %s %s code", (prefix, name, owner) => {
-    expect(ownersOf(`a.io/b.Run;${name}`, ["a.io/", prefix])).toBe(`own ${owner}`);
+    expect(originsOf(`a.io/b.Run;${name}`, ["a.io/", prefix])).toBe(`own ${owner}`);
   });
 });
 
-describe("the owners in a single stack", () => {
+describe("the origins in a single stack", () => {
   const GO =
     "net/http.serve;github.com/gin-gonic/gin.Next;github.com/acme/shop.Buy;github.com/rare/lib.Do;runtime.memmove";
   const NODE = "node:events:emit:1;/app/node_modules/koa/a.js:next:1;/app/shop.js:buy:1;:parse:0";
@@ -116,7 +116,7 @@ describe("the owners in a single stack", () => {
     ["node!0xbb;V8::EntryFrame;burn;unknown!0x21", [], "runtime runtime own runtime"],
     ["node-exporter!0x3e;libz.so.1!0x44;linux-vdso.1.so!0x9", [], "own library runtime"],
   ])("of %s with the prefixes %j", (stack, prefixes, owners) => {
-    expect(ownersOf(stack, prefixes)).toBe(owners);
+    expect(originsOf(stack, prefixes)).toBe(owners);
   });
 });
 
@@ -145,8 +145,8 @@ describe("files", () => {
       "rare::serve@@/root/.cargo/registry/src/rare-1.0/a.rs;shop::buy@@src/a.rs;till::pay@@till/a.rs",
       "library own own",
     ],
-  ])("decide the owners of %s", (stack, owners) => {
-    expect(ownersOf(stack)).toBe(owners);
+  ])("decide the origins of %s", (stack, owners) => {
+    expect(originsOf(stack)).toBe(owners);
   });
 
   it("yield folders as the guess", () => {
@@ -195,7 +195,7 @@ describe("prefixes", () => {
     ["com/acme/A.f;org/rare/B.g", ["-com.acme."], "library own"],
     ["com/acme/A.f;com/acme/gen/B.g", ["-com.acme.gen."], "own library"],
   ])("turn %s with %j into %s", (stack, prefixes, owners) => {
-    expect(ownersOf(stack, prefixes)).toBe(owners);
+    expect(originsOf(stack, prefixes)).toBe(owners);
   });
 
   it.each([
@@ -204,14 +204,14 @@ describe("prefixes", () => {
     "a.io/x.F@@a.io/x@v1.0.0/a.go;main.f@@main.go",
     "com/acme/A.f;org/rare/B.g",
     "Shop.Web!A.F;Rare.Db!B.G",
-  ])("that are offered for a function in %s flip its owner", (stack) => {
-    const ownerOf = (name: string, prefix: string): string | undefined =>
+  ])("that are offered for a function in %s flip its origin", (stack) => {
+    const originOf = (name: string, prefix: string): string | undefined =>
       analyzeProfile(treeOf({ [stack]: 1 }), { prefixes: [prefix] }).functions.find(
         (row) => row.name === name,
       )?.owner;
     for (const { name, owner } of analyzeProfile(treeOf({ [stack]: 1 })).functions) {
       const [sign, flipped] = owner === "own" ? ["-", "library"] : ["+", "own"];
-      const owners = codePrefixesOf(parseFunctionName(name)).map((prefix) => ownerOf(name, sign + prefix));
+      const owners = codePrefixesOf(parseFunctionName(name)).map((prefix) => originOf(name, sign + prefix));
       expect(new Set(owners)).toEqual(new Set([flipped]));
     }
   });

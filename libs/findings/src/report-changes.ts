@@ -66,7 +66,7 @@ export type KnownChecks = (subject: Subject) => readonly CheckRecord[];
 
 interface Service extends Usage, Subject {
   readonly isGauge: boolean;
-  readonly parts: readonly LabeledUsage[];
+  readonly usages: readonly LabeledUsage[];
   readonly levels: readonly number[];
   readonly level: number;
   readonly activeMs: number;
@@ -163,7 +163,7 @@ function reviewFleet(
   known: KnownChecks,
 ) {
   const byName = Map.groupBy(usages, ({ labels }) => labels["service_name"] ?? "");
-  const fleet = Array.from(byName, ([name, parts]) => serviceOf(name, parts, options));
+  const fleet = Array.from(byName, ([name, own]) => serviceOf(name, own, options));
   const betweenReleases = kind?.betweenReleases ?? "all";
   const trend =
     betweenReleases === "all"
@@ -219,20 +219,20 @@ function serviceOf(serviceName: string, all: readonly LabeledUsage[], options: C
   const recentMs = Math.max(...all.map(({ lastMs }) => lastMs)) - RECENT_MS;
   const [profileTypeId] = all
     .filter(({ lastMs }) => lastMs >= recentMs)
-    .map((part) => typeOf(part, options))
+    .map((usage) => typeOf(usage, options))
     .sort(compareText) as [string];
-  const parts = all.filter((part) => typeOf(part, options) === profileTypeId);
+  const usages = all.filter((usage) => typeOf(usage, options) === profileTypeId);
   const subject = { serviceName, profileTypeId, isGauge: isGaugeType(profileTypeId) };
-  return { ...subject, ...measure(parts, subject, options) };
+  return { ...subject, ...measure(usages, subject, options) };
 }
 
 function measure(
-  parts: readonly LabeledUsage[],
+  usages: readonly LabeledUsage[],
   { isGauge }: Pick<Service, "isGauge">,
   options: ChangeOptions,
 ): Omit<Service, keyof Subject | "isGauge"> {
   const { grid, periodSteps } = options;
-  const usage = mergeUsage(parts, grid);
+  const usage = mergeUsage(usages, grid);
   const levels = levelsOf(usage, grid, isGauge);
   // A service that has just started has no complete step yet, so its level is computed from the
   // total of its profiles instead.
@@ -245,7 +245,7 @@ function measure(
   const periodMs = periodSteps * grid.stepMs;
   const total = sum(during(usage.sums, 1, options));
   const activeMs = isGauge ? periodMs : Math.min(periodMs, Math.round((1000 * total) / level) || 0);
-  return { ...usage, parts, levels, level, activeMs, previousLevel };
+  return { ...usage, usages, levels, level, activeMs, previousLevel };
 }
 
 function periodChanges(
@@ -266,9 +266,9 @@ function historyOf(
   options: ChangeOptions,
   records: readonly CheckRecord[],
 ) {
-  const programs = programsOf(service.parts);
+  const programs = programsOf(service.usages);
   const reviews = programs.map((program) => {
-    const own = programs.length > 1 ? { ...service, ...measure(program.parts, service, options) } : service;
+    const own = programs.length > 1 ? { ...service, ...measure(program.usages, service, options) } : service;
     const known = records.filter((record) => isAbout(program, record));
     return reviewProgram({ ...own, program }, trend, options, known);
   });
@@ -311,7 +311,7 @@ function reviewProgram(
 ) {
   const { grid, endMs } = options;
   const { serviceName, profileTypeId, levels, isGauge, betweenReleases, program } = service;
-  const versions = findVersions(service.parts, service, grid);
+  const versions = findVersions(service.usages, service, grid);
   const totals = trend && movesOfTotals(timelineOf(service, trend, grid), versions.rollouts, options);
   const book = new CheckBook(
     {

@@ -1,4 +1,4 @@
-import type { CallPair, Owner } from "@hearth/analysis";
+import type { CallPair, Origin } from "@hearth/analysis";
 import type { Comparison, Estimate, FindingCause } from "@hearth/findings";
 
 import { isSamplingNoise } from "./estimates.ts";
@@ -27,7 +27,7 @@ export function changedCalls(comparison: Comparison): ChangedCall[] {
   const causes = (finding?.causes ?? []).map((cause) => ({
     ...cause,
     caller: cause.functionName,
-    owner: functions.find(({ name }) => name === cause.functionName)?.owner ?? ownerOf(cause),
+    owner: functions.find(({ name }) => name === cause.functionName)?.owner ?? originOf(cause),
     isSignificant: true,
     note: "",
     location: locationOf(cause),
@@ -56,7 +56,7 @@ export function changedCalls(comparison: Comparison): ChangedCall[] {
 }
 
 /** The list of functions may be too short to have the cause. */
-function ownerOf({ isCollector, library, reachedFrom }: FindingCause): Owner {
+function originOf({ isCollector, library, reachedFrom }: FindingCause): Origin {
   if (isCollector) return "runtime";
   return library && reachedFrom ? "library" : "own";
 }

@@ -51,7 +51,7 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
           return (
             <>
               <span class={isNoise ? "call-name noise" : "call-name"}>
-                <FunctionName {...row} />
+                <FunctionName name={row.name} origin={row.owner} />
                 {isSameWork && (
                   <small class="interval quiet">
                     likely {formatBound(row.sameWorkChangeLow)} to {formatBound(row.sameWorkChangeHigh)}{" "}

@@ -2,7 +2,7 @@
  * Colors are chosen in OKLCH, where equal lightness gives equal contrast with text. They are
  * converted to sRGB here, because bars are written as pixels and many SVG viewers lack `oklch()`.
  */
-import type { Owner } from "@hearth/analysis";
+import type { Origin } from "@hearth/analysis";
 
 import { hashText } from "./hash.ts";
 
@@ -55,12 +55,12 @@ export const DARK: Palette = {
  * Returns a warm color for own code, a cool color for libraries, and gray for the rest. A hash of
  * the package name picks the shade.
  */
-export function ownerFill(owner: Owner, packageName: string, { isDark }: Palette): Rgb {
+export function originFill(origin: Origin, packageName: string, { isDark }: Palette): Rgb {
   const hash = hashText(packageName);
   const step = ((hash >>> 8) % 3) * 0.018;
-  if (owner === "own") return oklch(isDark ? 0.485 - step : 0.845 + step, 0.088, OWN_HUES[hash % 4]!);
-  if (owner === "library") return oklch(isDark ? 0.43 - step : 0.865 + step, 0.05, LIBRARY_HUES[hash % 6]!);
-  if (owner === "standard") return oklch(isDark ? 0.41 - step : 0.898 + step / 2, 0.013, 220);
+  if (origin === "own") return oklch(isDark ? 0.485 - step : 0.845 + step, 0.088, OWN_HUES[hash % 4]!);
+  if (origin === "library") return oklch(isDark ? 0.43 - step : 0.865 + step, 0.05, LIBRARY_HUES[hash % 6]!);
+  if (origin === "standard") return oklch(isDark ? 0.41 - step : 0.898 + step / 2, 0.013, 220);
   return oklch(isDark ? 0.295 : 0.855, 0.005, 220);
 }
 

@@ -176,7 +176,7 @@ function FrameMenu(props: FlameControlsProps & { target: BarAtPoint; onClose: ()
       </MenuItem>
       <MenuItem onSelect={() => props.onFind(name)}>Find everywhere</MenuItem>
       {props.MoreItems && <props.MoreItems name={name} />}
-      <OwnCodeItems name={name} owner={scene.layout.tree.owners[scene.layout.tree.name[frame]!]!} />
+      <OwnCodeItems name={name} origin={scene.layout.tree.owners[scene.layout.tree.name[frame]!]!} />
     </Menu>
   );
 }

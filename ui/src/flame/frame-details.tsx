@@ -4,7 +4,7 @@ import { type Format, formatChange, formatShare } from "@hearth/wording/numbers"
 import type { VNode } from "preact";
 
 import { nameOf, ROOT } from "./frame-tree.ts";
-import { OWNER_NAMES, OwnerSwatch } from "./owner-swatch.tsx";
+import { ORIGIN_NAMES, OriginSwatch } from "./origin-swatch.tsx";
 import { isOtherBar, type Scene } from "./scene.ts";
 
 const MAX_LISTED_FRAMES = 12;
@@ -30,15 +30,15 @@ export function FrameDetails(props: FrameDetailsProps): VNode {
   }
   const chain = [...tree.name.subarray(first[bar], last[bar]! + 1)];
   const { file, package: packageName } = scene.styles.describe(chain.at(-1)!);
-  const owner = tree.owners[chain.at(-1)!]!;
+  const origin = tree.owners[chain.at(-1)!]!;
   return (
     <div class="frame-details">
       {chain.slice(0, MAX_LISTED_FRAMES).map((name) => (
         <b>{scene.styles.describe(name).short}</b>
       ))}
       <p>
-        <OwnerSwatch owner={owner} packageName={packageName} />{" "}
-        {[file || packageName, OWNER_NAMES[owner].long].filter(Boolean).join(" · ")}
+        <OriginSwatch origin={origin} packageName={packageName} />{" "}
+        {[file || packageName, ORIGIN_NAMES[origin].long].filter(Boolean).join(" · ")}
       </p>
       <Numbers {...props} />
       {chain.length > 1 && <p class="quiet">Click to unfold {chain.length} frames</p>}

@@ -1,6 +1,6 @@
 import { type FunctionName, type Graph, parseFunctionName } from "@hearth/analysis";
 
-import { ownerFill, type Palette, type Rgb } from "./colors.ts";
+import { originFill, type Palette, type Rgb } from "./colors.ts";
 
 /**
  * Caches the parsed name and the color of each function in a graph. Both are computed on first use,
@@ -26,7 +26,7 @@ export class FunctionStyles {
   }
 
   fill(nameIndex: number): Rgb {
-    return (this.#fills[nameIndex] ||= ownerFill(
+    return (this.#fills[nameIndex] ||= originFill(
       this.#graph.owners[nameIndex]!,
       this.describe(nameIndex).package,
       this.#palette,

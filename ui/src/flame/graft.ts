@@ -1,4 +1,4 @@
-import { type Graph, OTHER_NAME, type Owner } from "@hearth/analysis";
+import { type Graph, OTHER_NAME, type Origin } from "@hearth/analysis";
 
 import { framesAlong, frameTree, type FrameTree, isOther, ROOT } from "./frame-tree.ts";
 
@@ -35,7 +35,7 @@ export function graft(tree: FrameTree, path: readonly string[], detail: FrameTre
 
 class GrowingGraph implements Graph {
   readonly names: string[];
-  readonly owners: Owner[];
+  readonly owners: Origin[];
   readonly name: number[] = [];
   readonly parent: number[] = [];
   readonly self: number[] = [];

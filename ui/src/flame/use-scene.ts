@@ -6,7 +6,7 @@ import { useStore } from "../browser/store.ts";
 import { type FrameTree, nameOf } from "./frame-tree.ts";
 import { FunctionStyles } from "./function-styles.ts";
 import { layOut } from "./layout.ts";
-import { usePalette } from "./owner-swatch.tsx";
+import { usePalette } from "./origin-swatch.tsx";
 import { pointedInList } from "./pointed-function.ts";
 import type { Scene } from "./scene.ts";
 import { visibleScenes } from "./visible-scenes.ts";

@@ -1,4 +1,4 @@
-import { parseFunctionName, type Owner } from "@hearth/analysis";
+import { parseFunctionName, type Origin } from "@hearth/analysis";
 import type { ServiceAmount } from "@hearth/proto/hearth/v1";
 import type { Json } from "@hearth/wording/json";
 import { formatShare } from "@hearth/wording/numbers";
@@ -7,7 +7,7 @@ import { shortServiceName } from "@hearth/wording/names";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
-import { OwnerSwatch } from "../flame/owner-swatch.tsx";
+import { OriginSwatch } from "../flame/origin-swatch.tsx";
 import { amountFormat, formatMoney } from "./amounts.ts";
 import type { Ranking } from "./combine-rankings.ts";
 
@@ -42,7 +42,7 @@ export function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
               <tr key={name}>
                 <td>
                   <a class="cut" title={name} href={linkToFunction(name, services[0])}>
-                    <OwnerSwatch owner={owner as Owner} packageName={parsed.package} />
+                    <OriginSwatch origin={owner as Origin} packageName={parsed.package} />
                     <b>{parsed.short}</b>{" "}
                     <span class="quiet hide-phone">
                       {name.endsWith("!0x…")

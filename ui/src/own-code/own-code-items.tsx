@@ -1,4 +1,4 @@
-import { codePrefixesOf, type Owner, parseFunctionName } from "@hearth/analysis";
+import { codePrefixesOf, type Origin, parseFunctionName } from "@hearth/analysis";
 import type { VNode } from "preact";
 
 import { may } from "../api/config.ts";
@@ -6,10 +6,10 @@ import { MenuItem } from "../controls/menu.tsx";
 import { showToast } from "../controls/toast.tsx";
 import { markCode } from "./own-code-prefixes.ts";
 
-/** Menu items that correct the owner of a function's package or file, or of all code around it. */
-export function OwnCodeItems({ name, owner }: { readonly name: string; readonly owner: Owner }): VNode[] {
-  if (owner === "standard" || owner === "runtime" || !may("edit")) return [];
-  const isOwn = owner === "library";
+/** Menu items that correct the origin of a function's package or file, or of all code around it. */
+export function OwnCodeItems({ name, origin }: { readonly name: string; readonly origin: Origin }): VNode[] {
+  if (origin === "standard" || origin === "runtime" || !may("edit")) return [];
+  const isOwn = origin === "library";
   const mark = (prefix: string): void =>
     void markCode(prefix, isOwn).then(
       () => showToast(`${prefix} is ${isOwn ? "now" : "no longer"} your code, for everyone in this tenant`),

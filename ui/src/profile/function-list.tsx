@@ -1,4 +1,4 @@
-import type { Owner, ProfileAnalysis } from "@hearth/analysis";
+import type { Origin, ProfileAnalysis } from "@hearth/analysis";
 import { type Format, formatShare } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
@@ -72,7 +72,7 @@ function Calls({ analysis, listed, format }: FunctionListProps): VNode {
       rowHeightPx={42}
       functionOf={(call) => call.callee || call.caller}
       onSelect={(call) => selectFunction(subjectOf(call))}
-      menuOf={(call) => <RowItems analysis={analysis} name={call.caller} owner={call.owner} />}
+      menuOf={(call) => <RowItems analysis={analysis} name={call.caller} origin={call.owner} />}
     >
       {(call) => (
         <>
@@ -99,11 +99,11 @@ function Functions({
       rowHeightPx={useMediaQuery("(pointer: coarse)") ? 36 : 24}
       functionOf={(row) => row.name}
       onSelect={(row) => selectFunction(row.name)}
-      menuOf={(row) => <RowItems analysis={analysis} {...row} />}
+      menuOf={(row) => <RowItems analysis={analysis} name={row.name} origin={row.owner} />}
     >
       {(row) => (
         <>
-          <FunctionName {...row} />
+          <FunctionName name={row.name} origin={row.owner} />
           <Amount label="self" value={row.self} largest={functions[0]!.self} total={total} format={format} />
           <Amount label="total" value={row.total} largest={total} total={total} format={format} />
         </>
@@ -115,13 +115,13 @@ function Functions({
 function RowItems({
   analysis,
   name,
-  owner,
-}: Pick<FunctionListProps, "analysis"> & { name: string; owner: Owner }): VNode {
+  origin,
+}: Pick<FunctionListProps, "analysis"> & { name: string; origin: Origin }): VNode {
   return (
     <>
       <MenuItem onSelect={() => copyText(name, "Copied the function name")}>Copy name</MenuItem>
       {analysis.source.selection && <FunctionMenuItems name={name} />}
-      <OwnCodeItems name={name} owner={owner} />
+      <OwnCodeItems name={name} origin={origin} />
     </>
   );
 }

@@ -1,13 +1,13 @@
-import { type CallPair, type Owner, parseFunctionName } from "@hearth/analysis";
+import { type CallPair, type Origin, parseFunctionName } from "@hearth/analysis";
 import type { VNode } from "preact";
 
-import { OwnerSwatch } from "../flame/owner-swatch.tsx";
+import { OriginSwatch } from "../flame/origin-swatch.tsx";
 
-export function FunctionName({ name, owner }: { name: string; owner: Owner }): VNode {
+export function FunctionName({ name, origin }: { name: string; origin: Origin }): VNode {
   const parsed = parseFunctionName(name);
   return (
     <span class="function-name cut" title={name}>
-      <OwnerSwatch owner={owner} packageName={parsed.package} />
+      <OriginSwatch origin={origin} packageName={parsed.package} />
       {parsed.short}{" "}
     </span>
   );
@@ -19,7 +19,7 @@ export function CallName({ note, ...pair }: CallPair & { readonly note?: string 
   const call = callee ? `calls ${parseFunctionName(callee).short}` : "in the function itself";
   return (
     <span class="call-name">
-      <FunctionName name={subjectOf(pair)} owner={owner} />
+      <FunctionName name={subjectOf(pair)} origin={owner} />
       <small class="quiet cut" title={callee}>
         {caller ? call : "runs outside your code"}
         {note && ` · ${note}`}{" "}

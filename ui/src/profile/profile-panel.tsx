@@ -11,7 +11,7 @@ import { SearchField } from "../controls/search-field.tsx";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { FunctionList } from "./function-list.tsx";
 import { GraphPane } from "./graph-pane.tsx";
-import { OwnerLegend } from "./owner-legend.tsx";
+import { OriginLegend } from "./origin-legend.tsx";
 import type { Source } from "./source.ts";
 import { RemoveStackFilters } from "./stack-filter-controls.tsx";
 import { type Analysis, useAnalysis, useSearch } from "./use-analysis.ts";
@@ -100,7 +100,7 @@ function Profile(props: ProfileProps): VNode {
         {search.data?.matched === 0 && search.data.estimate ? (
           <Missed estimate={search.data.estimate} />
         ) : (
-          <OwnerLegend {...analysis} />
+          <OriginLegend {...analysis} />
         )}
         <div class="seg hide-phone">
           {PANES.map(({ value, label, icon }) => (

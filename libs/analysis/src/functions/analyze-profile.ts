@@ -1,6 +1,6 @@
 import type { Estimate } from "../estimate.ts";
 import type { WeightedCallTree } from "../weighted-call-tree.ts";
-import type { Owner } from "../names/known-code.ts";
+import type { Origin } from "../names/known-code.ts";
 import type { OwnCode } from "../names/own-code.ts";
 import { buildGraphs } from "./build-graphs.ts";
 import { indexFunctions, searchIn, sumFunctions } from "./function-index.ts";
@@ -8,7 +8,7 @@ import {
   type CallPairTotal,
   type FunctionTotal,
   type FunctionTotals,
-  selfByOwner,
+  selfByOrigin,
   totalsOf,
 } from "./function-totals.ts";
 import type { Graphs } from "./graph.ts";
@@ -22,7 +22,7 @@ export interface ProfileAnalysis extends Graphs {
   readonly functionCount: number;
   readonly calls: readonly CallPairTotal[];
   readonly callCount: number;
-  readonly selfByOwner: Readonly<Record<Owner, number>>;
+  readonly selfByOwner: Readonly<Record<Origin, number>>;
   readonly matched: number;
   readonly ownCode: OwnCode;
   /** The server adds this unless its answer is exact. */
@@ -53,7 +53,7 @@ export function analyzeTotals(
   return {
     total: totals.total,
     matched: totals.matched,
-    selfByOwner: selfByOwner(totals),
+    selfByOwner: selfByOrigin(totals),
     functions: topRows(
       functions,
       options.maxRows,

@@ -4,7 +4,7 @@
  * as the callers of `malloc` can be far larger than the call tree.
  */
 import { compareText } from "../compare-text.ts";
-import type { Owner } from "../names/known-code.ts";
+import type { Origin } from "../names/known-code.ts";
 import { type CallNodes, childLinks, nodeTotals } from "../weighted-call-tree.ts";
 import type { FunctionIndex, FunctionSums } from "./function-index.ts";
 import type { FunctionTotals } from "./function-totals.ts";
@@ -18,7 +18,7 @@ interface Sides {
   readonly b?: Sides["a"] | undefined;
 }
 
-interface GraphNodes extends Pick<FunctionIndex, "links" | "owners"> {
+interface GraphNodes extends Pick<FunctionIndex, "links" | "origins"> {
   readonly tree: CallNodes;
 }
 
@@ -87,13 +87,13 @@ export function graphOfTop(
   sides: readonly { readonly totals: FunctionTotals; readonly self: Float64Array }[],
   maxNodes: number | undefined,
 ): Graph {
-  const ownerOf = new Map(
+  const originOf = new Map(
     sides.flatMap(({ totals }) => totals.functions.map(({ name, owner }) => [name, owner] as const)),
   );
   const nodes = {
     tree,
     links: childLinks(tree.parent),
-    owners: tree.names.map((name) => ownerOf.get(name) ?? "runtime"),
+    origins: tree.names.map((name) => originOf.get(name) ?? "runtime"),
   };
   const [a, b] = sides.map(({ totals, self }) => ({
     total: totals.total,
@@ -192,7 +192,7 @@ export const FOLDED_NAME = -2;
 
 function layOut(index: GraphNodes, roots: Frame[], isComparison: boolean): Graph {
   const names = ["total", "other"];
-  const owners: Owner[] = ["runtime", "runtime"];
+  const owners: Origin[] = ["runtime", "runtime"];
   const nameIndexes = new Map([
     [ROOT, ROOT_NAME],
     [FOLDED_NAME, OTHER_NAME],
@@ -208,7 +208,7 @@ function layOut(index: GraphNodes, roots: Frame[], isComparison: boolean): Graph
     const [{ name, a, b, children = [] }, parent] = next;
     if (!nameIndexes.has(name)) {
       nameIndexes.set(name, names.push(index.tree.names[name]!) - 1);
-      owners.push(index.owners[name]!);
+      owners.push(index.origins[name]!);
     }
     const node = columns.parent.push(parent) - 1;
     const below = combined(FOLDED_NAME, children);

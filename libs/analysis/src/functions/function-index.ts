@@ -8,8 +8,8 @@ import {
   outermostCalls,
 } from "../weighted-call-tree.ts";
 import { parseFunctionName } from "../names/function-name.ts";
-import type { Owner } from "../names/known-code.ts";
-import { findOwners, type Ownership } from "../names/own-code.ts";
+import type { Origin } from "../names/known-code.ts";
+import { findOrigins, type CodeOrigins } from "../names/own-code.ts";
 import type { AnalysisOptions } from "./options.ts";
 import { ownCallers } from "./own-callers.ts";
 
@@ -19,17 +19,17 @@ export interface CallPair {
   readonly caller: string;
   /** Empty if the value was measured in the caller itself. */
   readonly callee: string;
-  /** The owner of the caller, or of the callee if there is no caller. */
-  readonly owner: Owner;
+  /** The origin of the caller, or of the callee if there is no caller. */
+  readonly owner: Origin;
 }
 
 /**
  * Maps the nodes of a tree to functions and call pairs. In a comparison, both sides use the same
  * index.
  */
-export interface FunctionIndex extends Ownership, NodeIndex {}
+export interface FunctionIndex extends CodeOrigins, NodeIndex {}
 
-export interface NodeIndex extends CallPairs, Pick<Ownership, "owners"> {
+export interface NodeIndex extends CallPairs, Pick<CodeOrigins, "origins"> {
   readonly tree: WeightedCallTree;
   readonly links: ChildLinks;
   readonly isOutermost: Uint8Array;
@@ -45,8 +45,8 @@ export interface CallPairs {
   readonly usesLeaves: boolean;
 }
 
-/** The owners of a tree's names. If `usesLeaves` is missing, the tree's values decide it. */
-export interface KnownOwners extends Pick<Ownership, "owners" | "parsedNames"> {
+/** The origins of a tree's names. If `usesLeaves` is missing, the tree's values decide it. */
+export interface KnownOrigins extends Pick<CodeOrigins, "origins" | "parsedNames"> {
   readonly usesLeaves?: boolean;
 }
 
@@ -88,17 +88,17 @@ export function indexFunctions(
   options: AnalysisOptions,
   parse = parseFunctionName,
 ): FunctionIndex {
-  const ownership = findOwners(tree, options.prefixes ?? [], parse);
-  return { ...ownership, ...indexNodes(tree, ownership, options.search) };
+  const found = findOrigins(tree, options.prefixes ?? [], parse);
+  return { ...found, ...indexNodes(tree, found, options.search) };
 }
 
-/** Like {@link indexFunctions}, if the owners are known. */
-export function indexNodes(tree: WeightedCallTree, known: KnownOwners, search = ""): NodeIndex {
+/** Like {@link indexFunctions}, if the origins are known. */
+export function indexNodes(tree: WeightedCallTree, known: KnownOrigins, search = ""): NodeIndex {
   const links = childLinks(tree.parent);
   const matches = searchIn(tree.names, search);
   return {
     ...callPairs(tree, known),
-    owners: known.owners,
+    origins: known.origins,
     tree,
     links,
     isOutermost: outermostCalls(tree, links),
@@ -132,19 +132,19 @@ export function sumFunctions(index: NodeIndex, selfByNode: ArrayLike<number>): F
   return { total: totalByNode[0]!, matched, totalByNode, selfByName, totalByName, byPair };
 }
 
-export function callPairs(tree: WeightedCallTree, known: KnownOwners): CallPairs {
+export function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPairs {
   const { names, parent, name } = tree;
-  const { owners } = known;
+  const { origins } = known;
   const callers = ownCallers(tree, known);
   const pairs: CallPair[] = [];
   const indexes = new PairInterner(names.length);
   const pair = (caller: number, callee: number): number => {
     const index = indexes.intern(caller - NO_NAME, callee - NO_NAME);
     if (index < pairs.length) return index;
-    const owner = caller === NO_NAME ? owners[callee]! : "own";
-    return pairs.push({ caller: names[caller] ?? "", callee: names[callee] ?? "", owner }) - 1;
+    const origin = caller === NO_NAME ? origins[callee]! : "own";
+    return pairs.push({ caller: names[caller] ?? "", callee: names[callee] ?? "", owner: origin }) - 1;
   };
-  const isOwn = owners.map((owner) => owner === "own");
+  const isOwn = origins.map((origin) => origin === "own");
   const isStart = names.map((text) => THREAD_STARTS.has(text));
   const usesLeaves = known.usesLeaves ?? hasLittleOwnCode(tree, isOwn);
   const pairOf = new Uint32Array(parent.length);

@@ -1,10 +1,10 @@
 import { PairInterner } from "@hearth/symbols";
 
 import { type FunctionName, parseFunctionName } from "../names/function-name.ts";
-import type { Owner } from "../names/known-code.ts";
-import { type OwnCodeGuess, ownersByGuess } from "../names/own-code.ts";
+import type { Origin } from "../names/known-code.ts";
+import { type OwnCodeGuess, originsByGuess } from "../names/own-code.ts";
 import type { CallNodes } from "../weighted-call-tree.ts";
-import type { CallPair, FunctionSums, KnownOwners, NodeIndex } from "./function-index.ts";
+import type { CallPair, FunctionSums, KnownOrigins, NodeIndex } from "./function-index.ts";
 
 /** A profile's values by function and by call pair. Those of the parts of a profile add up. */
 export interface FunctionTotals {
@@ -18,7 +18,7 @@ export interface FunctionTotals {
 
 export interface FunctionTotal {
   readonly name: string;
-  readonly owner: Owner;
+  readonly owner: Origin;
   readonly self: number;
   /** The value of all stacks that contain the function. A recursive stack counts once. */
   readonly total: number;
@@ -34,9 +34,9 @@ export interface PairRules {
   readonly usesLeaves: boolean;
 }
 
-export function totalsOf({ tree, owners, pairs }: NodeIndex, sums: FunctionSums): FunctionTotals {
+export function totalsOf({ tree, origins, pairs }: NodeIndex, sums: FunctionSums): FunctionTotals {
   const functions = tree.names
-    .map((name, i) => ({ name, owner: owners[i]!, self: sums.selfByName[i]!, total: sums.totalByName[i]! }))
+    .map((name, i) => ({ name, owner: origins[i]!, self: sums.selfByName[i]!, total: sums.totalByName[i]! }))
     .filter(({ total }) => total > 0);
   const calls = pairs
     .map(({ caller, callee, owner }, i) => ({ caller, callee, owner, value: sums.byPair[i]! }))
@@ -44,7 +44,7 @@ export function totalsOf({ tree, owners, pairs }: NodeIndex, sums: FunctionSums)
   return { total: sums.total, matched: sums.matched, functions, calls };
 }
 
-export function selfByOwner({ functions }: FunctionTotals): Record<Owner, number> {
+export function selfByOrigin({ functions }: FunctionTotals): Record<Origin, number> {
   const sums = { own: 0, library: 0, standard: 0, runtime: 0 };
   for (const { owner, self } of functions) sums[owner] += self;
   return sums;
@@ -98,26 +98,26 @@ export class TotalsSum implements FunctionTotals {
   }
 }
 
-/** Finds the owners in the parts of a profile, and examines each function only once. */
-export class PartOwners {
+/** Finds the origins in a profile that is read as several trees, examining each function once. */
+export class OriginCache {
   readonly #rules: PairRules;
-  readonly #known = new Map<string, { readonly owner: Owner; readonly parsed: FunctionName }>();
+  readonly #known = new Map<string, { readonly origin: Origin; readonly parsed: FunctionName }>();
 
   constructor(rules: PairRules) {
     this.#rules = rules;
   }
 
   /** @param parse - lets a caller with many profiles remember the names that it has parsed. */
-  of(part: CallNodes, parse = parseFunctionName): KnownOwners {
+  of(tree: CallNodes, parse = parseFunctionName): KnownOrigins {
     const { guess, usesLeaves } = this.#rules;
-    const unknown = [...part.names.keys()].filter((i) => !this.#known.has(part.names[i]!));
+    const unknown = [...tree.names.keys()].filter((i) => !this.#known.has(tree.names[i]!));
     if (unknown.length > 0) {
-      for (const [i, found] of ownersByGuess(part, unknown, guess, parse).entries())
-        this.#known.set(part.names[unknown[i]!]!, found);
+      for (const [i, found] of originsByGuess(tree, unknown, guess, parse).entries())
+        this.#known.set(tree.names[unknown[i]!]!, found);
     }
-    const all = part.names.map((name) => this.#known.get(name)!);
+    const all = tree.names.map((name) => this.#known.get(name)!);
     return {
-      owners: all.map(({ owner }) => owner),
+      origins: all.map(({ origin }) => origin),
       parsedNames: all.map(({ parsed }) => parsed),
       usesLeaves,
     };

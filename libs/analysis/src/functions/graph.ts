@@ -1,11 +1,11 @@
-import type { Owner } from "../names/known-code.ts";
+import type { Origin } from "../names/known-code.ts";
 
 /** A call tree for display: in depth-first order, with siblings sorted by name. */
 export interface Graph {
   /** The function names. Indexes {@link ROOT_NAME} and {@link OTHER_NAME} are reserved. */
   readonly names: readonly string[];
-  /** The owner of each name. */
-  readonly owners: readonly Owner[];
+  /** The origin of each name. */
+  readonly owners: readonly Origin[];
   readonly parent: readonly number[];
   readonly name: readonly number[];
   /** In a comparison, `self` holds side A. */

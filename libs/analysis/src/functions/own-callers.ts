@@ -1,5 +1,5 @@
 import type { FunctionName } from "../names/function-name.ts";
-import type { Ownership } from "../names/own-code.ts";
+import type { CodeOrigins } from "../names/own-code.ts";
 import type { CallNodes } from "../weighted-call-tree.ts";
 
 /** The search for an anonymous function's container ends after this many own functions. */
@@ -13,13 +13,13 @@ const MAX_HOPS = 16;
  */
 export function ownCallers(
   { names, parent, name }: CallNodes,
-  { owners, parsedNames }: Pick<Ownership, "owners" | "parsedNames">,
+  { origins, parsedNames }: Pick<CodeOrigins, "origins" | "parsedNames">,
 ): Uint32Array {
   const containerOf = parsedNames.map((parsed, i) =>
-    owners[i] === "own" ? container(names[i]!, parsed) : undefined,
+    origins[i] === "own" ? container(names[i]!, parsed) : undefined,
   );
-  const isOwn = Uint8Array.from(owners, (owner) => Number(owner === "own"));
-  const libraryOf = numberLibraries({ owners, parsedNames });
+  const isOwn = Uint8Array.from(origins, (origin) => Number(origin === "own"));
+  const libraryOf = numberLibraries({ origins, parsedNames });
   const callers = new Uint32Array(parent.length);
   // The nearest named own frame, and the library that called the stack's first own frame.
   const named = new Uint32Array(parent.length);
@@ -54,10 +54,10 @@ export function ownCallers(
 }
 
 /** Numbers the packages of library functions, from 1. Other functions get a 0. */
-function numberLibraries({ owners, parsedNames }: Pick<Ownership, "owners" | "parsedNames">): Uint32Array {
+function numberLibraries({ origins, parsedNames }: Pick<CodeOrigins, "origins" | "parsedNames">): Uint32Array {
   const numbers = new Map<string, number>();
   return Uint32Array.from(parsedNames, ({ package: library }, i) => {
-    if (owners[i] !== "library") return 0;
+    if (origins[i] !== "library") return 0;
     if (!numbers.has(library)) numbers.set(library, numbers.size + 1);
     return numbers.get(library)!;
   });

@@ -1,7 +1,7 @@
 import { isGauge } from "@hearth/labels/known-types";
 
 import { compareText } from "../compare-text.ts";
-import type { Owner } from "../names/known-code.ts";
+import type { Origin } from "../names/known-code.ts";
 import type { LabeledUsage } from "../usage/usage.ts";
 import { type FunctionTotals, ownValues } from "./function-totals.ts";
 import type { ServiceTotals } from "./totals-codec.ts";
@@ -18,7 +18,7 @@ export interface TopFunctions {
 
 export interface TopFunction {
   readonly name: string;
-  readonly owner: Owner;
+  readonly owner: Origin;
   readonly amount: number;
   readonly monthlyCost?: number;
   readonly services: readonly ServiceAmount[];
@@ -59,7 +59,7 @@ interface MeasuredService extends Omit<ServiceAmount, "amount"> {
 /** A function's amounts in the services that have been added so far. */
 interface Row {
   readonly name: string;
-  owner: Owner;
+  owner: Origin;
   amount: number;
   serviceCount: number;
   /** The largest first. */
@@ -149,8 +149,8 @@ function* largestTypes(byType: readonly TypeTotals[]): Generator<MeasuredService
   yield* largest.values();
 }
 
-/** A function has the owner that it has in the service that spends the most in it. */
-function addService(rows: Map<string, Row>, name: string, owner: Owner, service: ServiceAmount): void {
+/** A function has the origin that it has in the service that spends the most in it. */
+function addService(rows: Map<string, Row>, name: string, owner: Origin, service: ServiceAmount): void {
   let row = rows.get(name);
   if (!row) rows.set(name, (row = { name, owner, amount: 0, serviceCount: 0, services: [] }));
   row.amount += service.amount;

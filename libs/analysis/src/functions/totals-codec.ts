@@ -2,12 +2,12 @@
  * Query backends send the totals of services as JSON, in which each name occurs once and each row
  * is a short list of numbers.
  */
-import type { Owner } from "../names/known-code.ts";
+import type { Origin } from "../names/known-code.ts";
 import type { FunctionTotals } from "./function-totals.ts";
 
 export type ServiceTotals = readonly [service: string, totals: FunctionTotals];
 
-/** Names and owners are indexes into `texts`. */
+/** Names and origins are indexes into `texts`. */
 interface Encoded {
   readonly texts: readonly string[];
   readonly services: readonly {
@@ -37,14 +37,14 @@ export function* decodeTotals(bytes: Uint8Array): Generator<ServiceTotals> {
   for (const { service, ...sums } of services) {
     const functions = sums.functions.map(([name, owner, self, total]) => ({
       name: texts[name]!,
-      owner: texts[owner] as Owner,
+      owner: texts[owner] as Origin,
       self,
       total,
     }));
     const calls = sums.calls.map(([caller, callee, owner, value]) => ({
       caller: texts[caller]!,
       callee: texts[callee]!,
-      owner: texts[owner] as Owner,
+      owner: texts[owner] as Origin,
       value,
     }));
     yield [service, { ...sums, functions, calls }];

@@ -7,8 +7,11 @@ import { RUNTIME_LIBRARY } from "@hearth/symbols";
 import type { FunctionName } from "./function-name.ts";
 import { installedPackageOf, stablePath } from "./source-path.ts";
 
-/** Tells whose code a function is. The kernel counts as "runtime". */
-export type Owner = "own" | "library" | "standard" | "runtime";
+/**
+ * Tells whose code a function is. The kernel counts as "runtime". The API calls this the "owner",
+ * so the types that mirror its messages have fields of that name.
+ */
+export type Origin = "own" | "library" | "standard" | "runtime";
 
 /** Builds a pattern that matches any of the space-separated alternatives as a leading word. */
 function startsWithAny(alternatives: string): RegExp {
@@ -69,23 +72,23 @@ const RUNTIME_ADDRESS = /^(?:python|pypy|node|ruby|perl|php(?:-fpm)?|java|dotnet
 const GLIBC_FILE =
   /\/glibc-[^/]*\/|^\.\/(?:csu|dirent|elf|io|libio|locale|malloc|math|misc|nptl|nss|posix|resolv|signal|socket|stdio-common|stdlib|string|time|wcsmbs)\/\.\.?\//u;
 
-/** Returns the owner of a function, or undefined if its name and its stored file do not tell. */
-export function knownOwner(name: FunctionName, file: string): Owner | undefined {
+/** Returns the origin of a function, or undefined if its name and its stored file do not tell. */
+export function knownOrigin(name: FunctionName, file: string): Origin | undefined {
   const pkg = name.package;
-  if (name.syntax === "script") return scriptOwner(stablePath(name.file));
-  if (name.file !== "") return sharedLibraryOwner(name.file);
+  if (name.syntax === "script") return scriptOrigin(stablePath(name.file));
+  if (name.file !== "") return sharedLibraryOrigin(name.file);
   switch (name.syntax) {
     case "go":
-      return goOwner(pkg, file);
+      return goOrigin(pkg, file);
     case "java":
       return JAVA_STANDARD.test(pkg) ? "standard" : undefined;
     case "dotnet":
       return DOTNET_STANDARD.test(pkg) ? "standard" : undefined;
     case "scoped":
       if (SCOPED_RUNTIME.test(pkg)) return "runtime";
-      return SCOPED_STANDARD.test(pkg) ? "standard" : nativeFileOwner(file);
+      return SCOPED_STANDARD.test(pkg) ? "standard" : nativeFileOrigin(file);
     default:
-      return plainOwner(name.short) ?? nativeFileOwner(file);
+      return plainOrigin(name.short) ?? nativeFileOrigin(file);
   }
 }
 
@@ -97,7 +100,7 @@ export function isPopularLibrary({ syntax, package: pkg, file }: FunctionName): 
   return (syntax === "go" ? GO_LIBRARY : JAVA_LIBRARY).test(pkg) || PYTHON_LIBRARY.test(pkg);
 }
 
-function goOwner(path: string, file: string): Owner | undefined {
+function goOrigin(path: string, file: string): Origin | undefined {
   const hasHost = /^[^/]*\./u.test(path);
   // async-profiler reports the JVM's launcher as `java.main`.
   if (GO_RUNTIME.test(path) || path === "java") return "runtime";
@@ -110,7 +113,7 @@ function goOwner(path: string, file: string): Owner | undefined {
   return PYTHON_LIBRARY.test(path) ? "library" : "own";
 }
 
-function scriptOwner(path: string): Owner {
+function scriptOrigin(path: string): Origin {
   if (path === "") return "runtime";
   if (installedPackageOf(path) !== undefined || path.startsWith("wasm:")) return "library";
   if (/^node:|^<|^internal\/.*\.js$|^lib\/(?:python3|ruby)\//u.test(path)) return "standard";
@@ -122,7 +125,7 @@ function scriptOwner(path: string): Owner {
   return path.endsWith(".py") && PYTHON_STANDARD.test(path) ? "standard" : "own";
 }
 
-function nativeFileOwner(file: string): Owner | undefined {
+function nativeFileOrigin(file: string): Origin | undefined {
   if (GLIBC_FILE.test(file)) return "runtime";
   if (/^\/rustc\/|\/include\/c\+\+\/|\/libstdc\+\+-v3\//u.test(file)) return "standard";
   if (/cargo\/(?:registry|git)\/|(?:^|\/)(?:vendor|third_party|external)\/|^\/usr\/include\//u.test(file))
@@ -130,12 +133,12 @@ function nativeFileOwner(file: string): Owner | undefined {
   return file.endsWith(".rs") ? "own" : undefined;
 }
 
-/** Returns the owner of a shared library that is not own code, or of the kernel. */
-export function sharedLibraryOwner(file: string): Owner {
+/** Returns the origin of a shared library that is not own code, or of the kernel. */
+export function sharedLibraryOrigin(file: string): Origin {
   return file === "vmlinux" || RUNTIME_LIBRARY.test(file) ? "runtime" : "library";
 }
 
-function plainOwner(name: string): Owner | undefined {
+function plainOrigin(name: string): Origin | undefined {
   if (PYTHON_STANDARD_FUNCTION.test(name) || name.includes("[c function]")) return "standard";
   const isMarker = /^(?:$|\[|\((?!anonymous))|\.so\b/u.test(name);
   return isMarker || NATIVE_RUNTIME.test(name) || RUNTIME_ADDRESS.test(name) ? "runtime" : undefined;

@@ -10,7 +10,7 @@ import { findApplication } from "./application.ts";
 import { codePrefixesOf, commonPrefixes, type Mark, markOf } from "./code-prefixes.ts";
 import { type FunctionName, parseFunctionName } from "./function-name.ts";
 import { withoutMajorVersions } from "./go-modules.ts";
-import { isPopularLibrary, knownOwner, type Owner, sharedLibraryOwner } from "./known-code.ts";
+import { isPopularLibrary, knownOrigin, type Origin, sharedLibraryOrigin } from "./known-code.ts";
 import { fileRank, installedPackageOf, stablePath } from "./source-path.ts";
 
 /** The JSON form of `hearth.v1.OwnCode`, which documents the fields. */
@@ -20,9 +20,9 @@ export interface OwnCode {
   readonly rule: "prefixes" | "files" | "position";
 }
 
-export interface Ownership {
-  /** The owner of each of the tree's names. */
-  readonly owners: readonly Owner[];
+export interface CodeOrigins {
+  /** The origin of each of the tree's names. */
+  readonly origins: readonly Origin[];
   /** The parts of each of the tree's names. Names without a value are parsed as empty. */
   readonly parsedNames: readonly FunctionName[];
   readonly ownCode: OwnCode;
@@ -30,7 +30,7 @@ export interface Ownership {
 }
 
 /**
- * All that a profile as a whole tells about its own code, as JSON data. With it, the owner of each
+ * All that a profile as a whole tells about its own code, as JSON data. With it, the origin of each
  * function follows from its name and file.
  */
 export interface OwnCodeGuess {
@@ -49,7 +49,7 @@ interface Program {
   readonly hasShortPaths: boolean;
   /** After `go install`, the main module has a version in its path, like its dependencies. */
   readonly mainModule: string;
-  readonly goPackages: readonly (readonly [string, Owner])[];
+  readonly goPackages: readonly (readonly [string, Origin])[];
 }
 
 /** A function without a value is treated as if it had neither a name nor a file. */
@@ -64,8 +64,8 @@ interface Source {
 }
 
 interface Described extends Source {
-  /** The owner, if the function's name or file tells it. */
-  readonly known: Owner | undefined;
+  /** The origin, if the function's name or file tells it. */
+  readonly known: Origin | undefined;
   readonly mark: Mark | undefined;
 }
 
@@ -77,11 +77,11 @@ const FULL_PYTHON_PATH = /^(?!\w[\w-]*\/|[\w-]+\.py$|<).*\.py$|-packages\//u;
  * it matches a function, so one team's prefixes do not affect the services of another team. A
  * prefix that starts with `+` or `-` adds to the guess or takes from it.
  */
-export function findOwners(
+export function findOrigins(
   tree: WeightedCallTree,
   prefixes: readonly string[],
   parse = parseFunctionName,
-): Ownership {
+): CodeOrigins {
   const totals = nodeTotals(tree.parent, tree.self);
   const used = new Uint8Array(tree.names.length);
   for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
@@ -96,7 +96,7 @@ export function findOwners(
       isUsed && guess.rule !== "prefixes" && guessed[i] === "own" && mark !== "foreign",
   );
   return {
-    owners: functions.map((each, i) => markedOwner(each, guessed[i]!)),
+    origins: functions.map((each, i) => markedOrigin(each, guessed[i]!)),
     parsedNames: functions.map(({ name }) => name),
     ownCode: {
       prefixes,
@@ -110,21 +110,21 @@ export function findOwners(
 /**
  * Applies a guess that was made from another part of the same profile.
  *
- * @param wanted - the indexes of the names whose owners are returned.
+ * @param wanted - the indexes of the names whose origins are returned.
  */
-export function ownersByGuess(
+export function originsByGuess(
   tree: CallNodes,
   wanted: readonly number[],
   guess: OwnCodeGuess,
   parse = parseFunctionName,
-): { owner: Owner; parsed: FunctionName }[] {
+): { origin: Origin; parsed: FunctionName }[] {
   const sourceAt = sourcesIn(tree, parse);
   const sources = wanted.map((i) => sourceAt(i, true));
   const { program } = guess;
-  const goPackages = [...goPackageOwners(sources, program.mainModule), ...program.goPackages];
-  const guessedOwner = guesserOf(guess);
+  const goPackages = [...goPackageOrigins(sources, program.mainModule), ...program.goPackages];
+  const guessedOrigin = guesserOf(guess);
   return describe(sources, { ...guess, program: { ...program, goPackages } }).map((each) => ({
-    owner: markedOwner(each, guessedOwner(each)),
+    origin: markedOrigin(each, guessedOrigin(each)),
     parsed: each.name,
   }));
 }
@@ -148,7 +148,7 @@ function chooseRule(
   return { rule: "files", organizations: [...frameworks] };
 }
 
-function guesserOf({ rule, program, ...guess }: OwnCodeGuess): (described: Described) => Owner {
+function guesserOf({ rule, program, ...guess }: OwnCodeGuess): (described: Described) => Origin {
   // A profile can have as many organizations as functions.
   const organizations = new Set(guess.organizations);
   return (described) => {
@@ -165,13 +165,13 @@ function guesserOf({ rule, program, ...guess }: OwnCodeGuess): (described: Descr
   };
 }
 
-function markedOwner({ mark }: Described, guessed: Owner): Owner {
+function markedOrigin({ mark }: Described, guessed: Origin): Origin {
   if (mark === undefined) return guessed;
   return mark === "foreign" ? foreign(guessed) : "own";
 }
 
-function foreign(owner: Owner | undefined): Owner {
-  return owner === undefined || owner === "own" ? "library" : owner;
+function foreign(origin: Origin | undefined): Origin {
+  return origin === undefined || origin === "own" ? "library" : origin;
 }
 
 /** Returns the folder of a Python function that may be a library's, or else an empty string. */
@@ -236,7 +236,7 @@ function programOf(sources: readonly Source[]): Program {
     isGo: sources.some(({ name }) => name.package === "runtime" || name.package === "main"),
     hasShortPaths: !sources.some(({ name }) => FULL_PYTHON_PATH.test(name.file)),
     mainModule,
-    goPackages: [...goPackageOwners(sources, mainModule)],
+    goPackages: [...goPackageOrigins(sources, mainModule)],
   };
 }
 
@@ -246,17 +246,17 @@ function describe(
 ): Described[] {
   const { isManaged, isJava, isGo } = program;
   const goPackages = new Map(program.goPackages);
-  const ownerOf = ({ text, name, file, binary, isInKernel }: Source): Owner | undefined => {
+  const originOf = ({ text, name, file, binary, isInKernel }: Source): Origin | undefined => {
     if (text.endsWith("_[k]")) return "runtime";
     // The JVM's profiler puts the binary before a native function: `vdso.clock_gettime`.
     if (isJava && !revealsLanguage(name) && !isGo) return "runtime";
-    const known = (name.syntax === "go" ? goPackages.get(name.package) : undefined) ?? knownOwner(name, file);
+    const known = (name.syntax === "go" ? goPackages.get(name.package) : undefined) ?? knownOrigin(name, file);
     if (
       binary !== "" &&
       (known ?? "own") === "own" &&
       (isNative(name) || (!revealsLanguage(name) && !isGoSource({ name, file })))
     )
-      return sharedLibraryOwner(binary);
+      return sharedLibraryOrigin(binary);
     if (known !== undefined || !isNative(name)) return known;
     if (isInKernel) return "runtime";
     // A Java class in the default package has a plain name, such as `Main.run`.
@@ -269,17 +269,17 @@ function describe(
   const marks = markOf(prefixes);
   return sources.map((source) => ({
     ...source,
-    known: ownerOf(source),
+    known: originOf(source),
     mark: source.isUsed ? marks(source) : undefined,
   }));
 }
 
 /** Decides for whole packages, because some functions of a package have no real file. */
-function goPackageOwners(sources: readonly Source[], mainModule: string): Map<string, Owner> {
+function goPackageOrigins(sources: readonly Source[], mainModule: string): Map<string, Origin> {
   return new Map(
     Array.from(goPackageSources(sources).values(), ({ name, file }) => {
       const isOwn = mainModule !== "" && moduleFolderOf(file) === mainModule;
-      return [name.package, isOwn ? "own" : (knownOwner(name, file) ?? "library")];
+      return [name.package, isOwn ? "own" : (knownOrigin(name, file) ?? "library")];
     }),
   );
 }

@@ -22,7 +22,7 @@ export interface ProgramMark {
 }
 
 export interface Program {
-  readonly parts: readonly LabeledUsage[];
+  readonly usages: readonly LabeledUsage[];
   /** Absent if no label says anything about the program. */
   readonly mark: ProgramMark | undefined;
   /** The values of the labels that tell it from the service's other programs. */
@@ -33,21 +33,21 @@ export interface Program {
  * Divides the usages of one service. A label that has only one value divides nothing, so that the
  * release that introduces it is still compared with its predecessor.
  */
-export function programsOf(parts: readonly LabeledUsage[]): Program[] {
+export function programsOf(usages: readonly LabeledUsage[]): Program[] {
   const dividing = PROGRAM_LABELS.filter((name) => {
-    const values = new Set(parts.map((part) => valueOf(part, name)));
+    const values = new Set(usages.map((usage) => valueOf(usage, name)));
     if (name !== EBPF.name) values.delete("");
     return values.size > 1;
   });
-  const groups = Map.groupBy(parts, (part) => JSON.stringify(dividing.map((name) => valueOf(part, name))));
+  const groups = Map.groupBy(usages, (usage) => JSON.stringify(dividing.map((name) => valueOf(usage, name))));
   return Array.from(groups.values(), (own) => {
     const distinct = Object.fromEntries(dividing.map((name) => [name, valueOf(own[0]!, name)]));
     const known = PROGRAM_LABELS.flatMap((name) => {
-      const value = own.map((part) => valueOf(part, name)).find(Boolean);
+      const value = own.map((usage) => valueOf(usage, name)).find(Boolean);
       return value ? [[name, value] as const] : [];
     });
     const mark = { labels: Object.fromEntries(known), name: nameOf(distinct) };
-    return { parts: own, distinct, mark: known.length > 0 || mark.name ? mark : undefined };
+    return { usages: own, distinct, mark: known.length > 0 || mark.name ? mark : undefined };
   });
 }
 

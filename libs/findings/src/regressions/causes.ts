@@ -85,7 +85,7 @@ export class Causes {
     // A new function is only the end of a new path. The release has also changed where that begins.
     const all = new CallSums(attribution, byFunctionNode);
     const start = all.oldCallerOn(all.pathTo(name, tests.unchanged.load));
-    const isOwn = start !== 0 && attribution.index.owners[start] === "own";
+    const isOwn = start !== 0 && attribution.index.origins[start] === "own";
     return { ...location, ...library, ...(isOwn && { reachedFrom: this.#lineAbove(unit, name, start) }) };
   }
 
@@ -95,7 +95,7 @@ export class Causes {
    */
   #locateCall(unit: TestedUnit, { caller, callee }: CallNames): Location {
     const { attribution, byFunctionNode, tests } = this.#measurement;
-    const { owners } = attribution.index;
+    const { origins } = attribution.index;
     const unitOf = unitsByFunctionNode(attribution);
     const inside = masked(byFunctionNode, (node) => unitOf[node] === unit.column.unit);
     const sums = new CallSums(attribution, oriented(inside, unit.change));
@@ -110,13 +110,13 @@ export class Causes {
       : [caller, callee];
     const ownCaller = sums
       .pathTo(name, load)
-      .find((call) => call.caller !== 0 && owners[call.caller] === "own");
+      .find((call) => call.caller !== 0 && origins[call.caller] === "own");
     return {
       ...this.#lineAbove(unit, called || name, name),
       callee: attribution.functions.names[called]!,
       ...findLibrary(this.#measurement, [name, called]),
       ...(ownCaller &&
-        owners[name] !== "own" && { reachedFrom: this.#lineAbove(unit, called || name, ownCaller.caller) }),
+        origins[name] !== "own" && { reachedFrom: this.#lineAbove(unit, called || name, ownCaller.caller) }),
     };
   }
 
@@ -126,11 +126,11 @@ export class Causes {
    */
   #lineAbove({ column }: TestedUnit, callee: number, caller: number): SourceLine {
     const { attribution, self } = this.#measurement;
-    const { lines, functions, parts, partOf } = attribution;
+    const { lines, functions, subunits, subunitOf } = attribution;
     const nameAt = (node: number): number => functions.name[functions.nodeOf[node]!]!;
     const totals = nodeTotals(
       lines.parent,
-      self.b.map((value, node) => (parts[partOf[node]!]!.unit === column.unit ? value : 0)),
+      self.b.map((value, node) => (subunits[subunitOf[node]!]!.unit === column.unit ? value : 0)),
     );
     const frameOf = new Uint32Array(totals.length);
     const byLine = new Map<string, { frame: number; value: number }>();

@@ -5,7 +5,7 @@ import {
   type LineTree,
   sumCells,
   selfByFunctionNode,
-  type Owner,
+  type Origin,
   type OwnCode,
   buildGraphs,
   type CallPair,
@@ -19,7 +19,7 @@ import {
   topRows,
   type FunctionTotals,
   searchIn,
-  selfByOwner,
+  selfByOrigin,
   totalsOf,
   TotalsSum,
 } from "@hearth/analysis";
@@ -98,12 +98,12 @@ export interface ComparedSide extends Coverage {
   readonly total: number;
   readonly level: number;
   readonly matched: number;
-  readonly selfByOwner: Readonly<Record<Owner, number>>;
+  readonly selfByOwner: Readonly<Record<Origin, number>>;
 }
 
 export interface ComparedFunction extends RowChange {
   readonly name: string;
-  readonly owner: Owner;
+  readonly owner: Origin;
   readonly selfA: number;
   readonly selfB: number;
   readonly totalA: number;
@@ -136,7 +136,7 @@ export function compareProfiles(
   return {
     ...mapSides(both, (side, key) => ({
       ...sideOf(side, sides[key], sides.isGauge),
-      selfByOwner: selfByOwner(side),
+      selfByOwner: selfByOrigin(side),
     })),
     ...overall,
     ...listsOf(both, testRows(), options),

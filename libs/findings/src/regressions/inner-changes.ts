@@ -136,7 +136,7 @@ function steepestChange(search: Search, sums: CallSums, minGain: number): InnerC
 /** Like {@link entryOf}, but for all paths, since a library may have several ways in. */
 function entriesOf({ attribution, isInside }: Search, callee: number): Set<number> {
   const { parent, name } = attribution.functions;
-  const isOwn = (node: number): boolean => node !== 0 && attribution.index.owners[name[node]!] === "own";
+  const isOwn = (node: number): boolean => node !== 0 && attribution.index.origins[name[node]!] === "own";
   const entryAt = new Uint32Array(parent.length);
   const entries = new Set<number>();
   for (let node = 1; node < parent.length; node++) {
@@ -151,8 +151,8 @@ function entriesOf({ attribution, isInside }: Search, callee: number): Set<numbe
  * surroundings. For any other function it returns the root, 0.
  */
 function entryOf({ index }: Attribution, sums: CallSums, name: number, load: number): number {
-  if (index.owners[name] === "own") return 0;
+  if (index.origins[name] === "own") return 0;
   return (
-    sums.pathTo(name, load).find(({ caller }) => caller !== 0 && index.owners[caller] === "own")?.callee ?? 0
+    sums.pathTo(name, load).find(({ caller }) => caller !== 0 && index.origins[caller] === "own")?.callee ?? 0
   );
 }

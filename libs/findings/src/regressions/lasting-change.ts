@@ -101,7 +101,7 @@ function cutTable(
     units: units.map((unit) => ({
       ...unit,
       ...cut(unit),
-      parts: unit.parts.map((part) => ({ ...part, ...cut(part) })),
+      subunits: unit.subunits.map((subunit) => ({ ...subunit, ...cut(subunit) })),
     })),
     rest: cut(rest),
   };

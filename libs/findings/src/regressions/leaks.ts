@@ -152,16 +152,16 @@ function leakingShare(growths: readonly number[]): number {
 
 /** Returns the unit whose mean value grew most in the stacks that contain a function. */
 function grownUnitBelow(
-  { lines, functions, parts, partOf, unitCount }: Attribution,
+  { lines, functions, subunits, subunitOf, unitCount }: Attribution,
   self: Sides<Float64Array>,
   name: number,
 ): number {
-  const isBelow = new Uint8Array(partOf.length);
+  const isBelow = new Uint8Array(subunitOf.length);
   const growths = new Float64Array(unitCount);
   for (let node = 1; node < isBelow.length; node++) {
     if (isBelow[lines.parent[node]!] === 0 && functions.name[functions.nodeOf[node]!] !== name) continue;
     isBelow[node] = 1;
-    growths[parts[partOf[node]!]!.unit]! += self.b[node]! - self.a[node]!;
+    growths[subunits[subunitOf[node]!]!.unit]! += self.b[node]! - self.a[node]!;
   }
   return largest(growths.keys(), (unit) => growths[unit]!)!;
 }

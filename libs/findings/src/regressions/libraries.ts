@@ -29,7 +29,7 @@ export function findLibrary(
   names: readonly number[],
 ): Pick<FindingCause, "library"> {
   const { lines, functions, index } = attribution;
-  const found = names.find((name) => name > 0 && index.owners[name] === "library");
+  const found = names.find((name) => name > 0 && index.origins[name] === "library");
   if (found === undefined) return {};
   const { name } = libraryOf(functions.names[found]!, functions.files[found]!);
   if (name === "") return {};

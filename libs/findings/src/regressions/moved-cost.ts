@@ -60,7 +60,7 @@ function distanceOf(
   const { functions, index } = attribution;
   const differences = new Float64Array(functions.names.length);
   for (const [node, unit] of unitsByFunctionNode(attribution).entries()) {
-    const name = index.owners[functions.name[node]!] === "own" ? 0 : functions.name[node]!;
+    const name = index.origins[functions.name[node]!] === "own" ? 0 : functions.name[node]!;
     if (unit === a.column.unit) differences[name]! += byFunctionNode.a[node]!;
     if (unit === b.column.unit) differences[name]! -= byFunctionNode.b[node]! / tests.unchanged.load;
   }
@@ -73,14 +73,14 @@ function isOneSided({ column }: TestedUnit): boolean {
 
 /** Returns the units that call one of `units`, or are called by one, with no other unit between. */
 export function neighborsOf(
-  { lines, parts, partOf }: Attribution,
+  { lines, subunits, subunitOf }: Attribution,
   units: readonly TestedUnit[],
 ): Set<number> {
   const given = new Set(units.map(({ column }) => column.unit));
   const neighbors = new Set<number>();
-  for (let node = 1; given.size > 0 && node < partOf.length; node++) {
-    const callee = parts[partOf[node]!]!.unit;
-    const caller = parts[partOf[lines.parent[node]!]!]!.unit;
+  for (let node = 1; given.size > 0 && node < subunitOf.length; node++) {
+    const callee = subunits[subunitOf[node]!]!.unit;
+    const caller = subunits[subunitOf[lines.parent[node]!]!]!.unit;
     if (given.has(callee)) neighbors.add(caller);
     if (given.has(caller)) neighbors.add(callee);
   }

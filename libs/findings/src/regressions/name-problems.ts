@@ -70,7 +70,7 @@ function findUnnamed(
   { attribution, self }: Measurement,
   verdict: Judgment["verdict"],
 ): NameProblem | undefined {
-  const { functions, parts, partOf } = attribution;
+  const { functions, subunits, subunitOf } = attribution;
   const lacksName = functions.names.map(
     (name) => isUnnamed(name) || /^\[?(?:0x[\da-f]+|unknown)\]?$/u.test(name),
   );
@@ -79,7 +79,7 @@ function findUnnamed(
   const { a, b } = mapSides(self, (values) => {
     let [unnamed, all] = [0, 0];
     for (const [node, value] of values.entries()) {
-      const { unit, name } = parts[partOf[node]!]!;
+      const { unit, name } = subunits[subunitOf[node]!]!;
       if (unit !== RUNTIME) all += value;
       if (!lacksName[name]) continue;
       unnamed += value;

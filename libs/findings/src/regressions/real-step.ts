@@ -35,11 +35,11 @@ export function isFixedCost(measurement: Measurement, unit: TestedUnit): boolean
   const { rows } = measurement;
   const fixed = fixedCostLoad(measurement);
   const fall = (fixed * rows.a.total) / rows.b.total;
-  const mainParts = unit.column.parts.filter((part) => holdsGain(measurement, unit, [part]));
+  const mainSubunits = unit.column.subunits.filter((subunit) => holdsGain(measurement, unit, [subunit]));
   return (
     fall > 1 &&
     !hasOtherCode(measurement, unit) &&
-    [unit.column, ...mainParts].every((part) => ratioOf(part) < fixed * Math.sqrt(fall))
+    [unit.column, ...mainSubunits].every((column) => ratioOf(column) < fixed * Math.sqrt(fall))
   );
 }
 
@@ -85,10 +85,10 @@ export function hasOtherCode(measurement: Measurement, unit: TestedUnit): boolea
   return sum(unit.column.a) === 0 || holdsGain(measurement, unit, inner);
 }
 
-/** Tells whether some parts of a unit have at least half of its change. */
-function holdsGain({ tests }: Measurement, unit: TestedUnit, parts: readonly Column[]): boolean {
+/** Tells whether some columns within a unit have at least half of its change. */
+function holdsGain({ tests }: Measurement, unit: TestedUnit, columns: readonly Column[]): boolean {
   const gain = (column: Column): number => gainOf(mapSides(column, sum), tests.unchanged.load);
-  return sum(parts.map(gain)) / gain(unit.column) >= 1 / 2;
+  return sum(columns.map(gain)) / gain(unit.column) >= 1 / 2;
 }
 
 function pointsOf({ rows, tests }: Measurement, { column }: TestedUnit): Sides<Point[]> {

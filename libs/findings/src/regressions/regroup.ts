@@ -13,7 +13,7 @@ import {
   type Attribution,
   type CallNames,
   isShipped,
-  type Part,
+  type Subunit,
   RUNTIME,
   unitsByFunctionNode,
 } from "./attribution.ts";
@@ -78,7 +78,7 @@ export function regroup(
     const isHeld =
       holder !== undefined &&
       byUnit[holder]!.a <= MAX_COMPARABLE_SHARE * sums.total.a &&
-      (attribution.index.owners[found.id] !== "own" ||
+      (attribution.index.origins[found.id] !== "own" ||
         moveOf(holder, byUnit[holder]!).some(({ score }) => score >= MIN_HELD_SHARE * found.score));
     if (isHeld) {
       kept = masked(kept, (node) => unitOf[node] !== holder);
@@ -148,31 +148,31 @@ function firstRealMove(
 
 /** Returns the own function that has most of a move, if there is one. */
 function holderOf(
-  { parts, index }: Attribution,
+  { subunits, index }: Attribution,
   byUnit: readonly Sides<number>[],
   { direction, load }: RealMove,
 ): number | undefined {
   const gains = byUnit.map((values) => gainOf(oriented(values, direction), load));
   const unit = largest(gains.keys(), (each) => gains[each]!)!;
-  const isOwn = index.owners[parts.find((part) => part.unit === unit)!.name] === "own";
+  const isOwn = index.origins[subunits.find((subunit) => subunit.unit === unit)!.name] === "own";
   const gain = gains.reduce((total, each) => total + each, 0);
   return isOwn && gains[unit]! >= MIN_HELD_SHARE * gain ? unit : undefined;
 }
 
-/** A stack keeps its call pair as its part, but now within its group. */
+/** A stack keeps its call pair as its subunit, but now within its group. */
 function withGroups(
   attribution: Attribution,
   groups: Attribution["groups"],
   groupOf: Uint32Array,
 ): Attribution {
-  const parts: Part[] = [...attribution.parts];
+  const subunits: Subunit[] = [...attribution.subunits];
   const moved = new Map<number, number>();
-  const partOf = attribution.partOf.map((part, node) => {
+  const subunitOf = attribution.subunitOf.map((subunit, node) => {
     const unit = groupOf[attribution.functions.nodeOf[node]!]!;
-    if (unit === 0) return part;
-    const key = unit * attribution.parts.length + part;
-    if (!moved.has(key)) moved.set(key, parts.push({ ...parts[part]!, unit }) - 1);
+    if (unit === 0) return subunit;
+    const key = unit * attribution.subunits.length + subunit;
+    if (!moved.has(key)) moved.set(key, subunits.push({ ...subunits[subunit]!, unit }) - 1);
     return moved.get(key)!;
   });
-  return { ...attribution, parts, partOf, groups, unitCount: attribution.unitCount + groups.size };
+  return { ...attribution, subunits, subunitOf, groups, unitCount: attribution.unitCount + groups.size };
 }

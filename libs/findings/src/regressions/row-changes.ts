@@ -76,10 +76,10 @@ export function rowChangesOf(
   isGauge: boolean,
 ): RowChanges {
   const { attribution, self, tests } = measurement;
-  const { functions, index, parts, partOf } = attribution;
+  const { functions, index, subunits, subunitOf } = attribution;
   const sumsWhere = (isCounted: (unit: number) => boolean) =>
     mapSides(self, (values) => {
-      const counted = values.map((value, node) => (isCounted(parts[partOf[node]!]!.unit) ? value : 0));
+      const counted = values.map((value, node) => (isCounted(subunits[subunitOf[node]!]!.unit) ? value : 0));
       const { total, totalByName, byPair } = sumFunctions(index, selfByFunctionNode(functions, counted));
       return { total, totalByName, byPair };
     });
@@ -178,11 +178,11 @@ function plainMargin(share: number, { a, b }: Layout): number {
 
 /** Flags the nodes of the line tree that belong to the unchanged code. */
 function unchangedNodes({ attribution, tests }: Measurement): Uint8Array {
-  const { parts, partOf } = attribution;
+  const { subunits, subunitOf } = attribution;
   const kept = new Set(Array.from(tests.unchanged.units, ({ unit }) => unit));
   const tested = new Set(tests.units.map(({ column }) => column.unit));
-  const isUnchanged = parts.map(({ unit }) => unit !== RUNTIME && (kept.has(unit) || !tested.has(unit)));
-  return new Uint8Array(partOf.length).map((_, node) => Number(isUnchanged[partOf[node]!]));
+  const isUnchanged = subunits.map(({ unit }) => unit !== RUNTIME && (kept.has(unit) || !tested.has(unit)));
+  return new Uint8Array(subunitOf.length).map((_, node) => Number(isUnchanged[subunitOf[node]!]));
 }
 
 function inclusiveColumns(

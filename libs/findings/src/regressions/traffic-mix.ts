@@ -22,7 +22,7 @@ export class TrafficMix {
   constructor(measurement: Measurement) {
     const { attribution, byFunctionNode } = measurement;
     const { parent, name } = attribution.functions;
-    const isOwn = (node: number): boolean => node !== 0 && attribution.index.owners[name[node]!] === "own";
+    const isOwn = (node: number): boolean => node !== 0 && attribution.index.origins[name[node]!] === "own";
     this.#measurement = measurement;
     this.#unitOf = unitsByFunctionNode(attribution);
     this.#all = new CallSums(
@@ -47,7 +47,7 @@ export class TrafficMix {
 
   /** Tells whether a unit is a handler in which nothing stands out. */
   isWholeHandler({ column, inner, z, decidingZ }: TestedUnit): boolean {
-    const { name } = this.#measurement.attribution.parts.find(({ unit }) => unit === column.unit)!;
+    const { name } = this.#measurement.attribution.subunits.find(({ unit }) => unit === column.unit)!;
     const isEven = inner.length === 0 && decidingZ <= 1.1 * Math.abs(z);
     return isEven && sum(column.a) > 0 && sum(column.b) > 0 && !column.isGroup && this.#calledBack.has(name);
   }
@@ -72,7 +72,7 @@ export class TrafficMix {
     const growthOf = ({ a, b }: Sides<number>): number => Math.log(b / load / a);
     const paths = ofUnit.names.flatMap((name) => {
       const [unit, all] = [ofUnit.of(name), this.#all.of(name)];
-      if (attribution.index.owners[name] !== "own") return [];
+      if (attribution.index.origins[name] !== "own") return [];
       if (gainOf(unit, load) < gainOf(ofUnit.total, load) / 2) return [];
       const other = mapSides(all, (value, side) => value - unit[side]);
       const grewTogether =
@@ -93,9 +93,9 @@ export class TrafficMix {
   /** A handler is called back by foreign code, or is the first place where the program branches. */
   #isHandler(name: number): boolean {
     const { attribution, tests } = this.#measurement;
-    const { owners } = attribution.index;
+    const { origins } = attribution.index;
     const isTrunk = (caller: number): boolean => this.#all.of(caller).a > MIN_TRUNK_SHARE * this.#all.total.a;
-    const isBesideOwn = (caller: number): boolean => owners[name] === "own" && owners[caller] !== "own";
+    const isBesideOwn = (caller: number): boolean => origins[name] === "own" && origins[caller] !== "own";
     return (
       this.#calledBack.has(name) ||
       this.#all

@@ -2,7 +2,7 @@ import type { Cell } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 
 import { MIN_TESTED_SHARE } from "../thresholds.ts";
-import { type Attribution, RUNTIME, sumParts, sumUnits } from "./attribution.ts";
+import { type Attribution, RUNTIME, sumSubunits, sumUnits } from "./attribution.ts";
 import {
   type Column,
   type Layout,
@@ -14,7 +14,7 @@ import {
   sumColumns,
 } from "./cell-table.ts";
 
-/** The units and parts that are large enough to be tested, without the runtime. */
+/** The units and subunits that are large enough to be tested, without the runtime. */
 export interface UnitTable {
   readonly layout: Layout;
   readonly units: readonly UnitColumn[];
@@ -26,12 +26,12 @@ export interface UnitColumn extends Column {
   readonly unit: number;
   /** Whether the unit was formed because it had changed. */
   readonly isGroup: boolean;
-  /** Empty if the unit has only one part, since testing that part would repeat the unit's test. */
-  readonly parts: readonly PartColumn[];
+  /** Empty if the unit has only one subunit, since testing that subunit would repeat the unit's test. */
+  readonly subunits: readonly SubunitColumn[];
 }
 
-export interface PartColumn extends Column {
-  readonly part: number;
+export interface SubunitColumn extends Column {
+  readonly subunit: number;
 }
 
 /**
@@ -45,39 +45,39 @@ export function unitTableOf(
   cells: Sides<readonly Cell[]>,
   periods: readonly (readonly Cell[])[] = [cells.a, cells.b],
 ): UnitTable & { readonly layout: Sides<SideRows> } {
-  const { parts, partOf } = attribution;
-  const large = { units: new Set<number>(), parts: new Set<number>() };
+  const { subunits, subunitOf } = attribution;
+  const large = { units: new Set<number>(), subunits: new Set<number>() };
   for (const period of periods) {
-    const byPart = sumParts(attribution, period);
-    const minValue = MIN_TESTED_SHARE * sum(byPart);
+    const bySubunit = sumSubunits(attribution, period);
+    const minValue = MIN_TESTED_SHARE * sum(bySubunit);
     const isLarge = (value: number, i: number): boolean => i !== RUNTIME && value > 0 && value >= minValue;
-    for (const [i, value] of byPart.entries()) if (isLarge(value, i)) large.parts.add(i);
-    for (const [i, value] of sumUnits(attribution, byPart).entries())
+    for (const [i, value] of bySubunit.entries()) if (isLarge(value, i)) large.subunits.add(i);
+    for (const [i, value] of sumUnits(attribution, bySubunit).entries())
       if (isLarge(value, i)) large.units.add(i);
   }
   const layout = mapSides(cells, rowsOf);
-  const columnsOf = (columnOfPart: readonly number[], count: number): Column[] =>
+  const columnsOf = (columnOfSubunit: readonly number[], count: number): Column[] =>
     sumColumns(
       layout,
-      partOf.map((part) => columnOfPart[part]!),
+      subunitOf.map((subunit) => columnOfSubunit[subunit]!),
       count,
     );
-  const [unitIds, partIds] = [[...large.units], [...large.parts]];
-  const [unitPositions, partPositions] = [positionsOf(unitIds), positionsOf(partIds)];
+  const [unitIds, subunitIds] = [[...large.units], [...large.subunits]];
+  const [unitPositions, subunitPositions] = [positionsOf(unitIds), positionsOf(subunitIds)];
   const unitColumns = columnsOf(
-    parts.map(({ unit }) => (unit === RUNTIME ? NO_COLUMN : (unitPositions.get(unit) ?? unitIds.length))),
+    subunits.map(({ unit }) => (unit === RUNTIME ? NO_COLUMN : (unitPositions.get(unit) ?? unitIds.length))),
     unitIds.length + 1,
   );
-  const partColumns = columnsOf(
-    parts.map((_, part) => partPositions.get(part) ?? NO_COLUMN),
-    partIds.length,
-  ).map((column, i) => ({ ...column, part: partIds[i]! }));
-  const byUnit = Map.groupBy(partColumns, ({ part }) => parts[part]!.unit);
+  const subunitColumns = columnsOf(
+    subunits.map((_, subunit) => subunitPositions.get(subunit) ?? NO_COLUMN),
+    subunitIds.length,
+  ).map((column, i) => ({ ...column, subunit: subunitIds[i]! }));
+  const byUnit = Map.groupBy(subunitColumns, ({ subunit }) => subunits[subunit]!.unit);
   const units = unitIds.map((unit, i) => {
     const whole = unitColumns[i]!;
     const isWhole = ({ a, b }: Column): boolean => sum(a) === sum(whole.a) && sum(b) === sum(whole.b);
-    const own = (byUnit.get(unit) ?? []).filter((part) => !isWhole(part));
-    return { ...whole, unit, isGroup: attribution.groups.has(unit), parts: own };
+    const own = (byUnit.get(unit) ?? []).filter((subunit) => !isWhole(subunit));
+    return { ...whole, unit, isGroup: attribution.groups.has(unit), subunits: own };
   });
   return { layout, units, rest: unitColumns.at(-1)! };
 }

@@ -23,7 +23,7 @@ export interface TestedUnit extends ShareTest {
   readonly column: UnitColumn;
   /** 1 if the unit clearly costs more, -1 if it clearly costs less, and otherwise 0. */
   readonly direction: Direction | 0;
-  /** The `z` that decided the direction. It may be that of one of the unit's parts. */
+  /** The `z` that decided the direction. It may be that of one of the unit's subunits. */
   readonly decidingZ: number;
   /** The functions that stand out inside the unit, the steepest one first. */
   readonly inner: readonly InnerChange[];
@@ -37,7 +37,7 @@ export interface InnerChange extends CallNames {
 export type Direction = 1 | -1;
 
 /**
- * Tests every unit and part against the unchanged code.
+ * Tests every unit and subunit against the unchanged code.
  *
  * @param attempts - the number of comparisons among which the caller will pick the best. More
  *   attempts give noise more chances, so they raise `minZ`.
@@ -48,7 +48,7 @@ export function testUnits(table: UnitTable, expectedLoad: number, attempts = 1):
   const isTested = (column: Column): boolean => largerShare(layout, column) >= MIN_TESTED_SHARE;
   const columns = table.units.filter(isTested);
   const minZ = significantZ(
-    attempts * columns.flatMap((unit) => [unit, ...unit.parts.filter(isTested)]).length,
+    attempts * columns.flatMap((unit) => [unit, ...unit.subunits.filter(isTested)]).length,
   );
   const units = columns.map((column): TestedUnit => {
     const isClear = ({ z, change }: ShareTest): boolean =>
@@ -57,11 +57,11 @@ export function testUnits(table: UnitTable, expectedLoad: number, attempts = 1):
     const test = testShare(layout, column, reference);
     // A new call stands out in its call pair long before it does in a large function. The function
     // must have followed, or else the cost only moved between its callees.
-    const parts = column.parts
+    const subunits = column.subunits
       .filter(isTested)
-      .map((part) => testShare(layout, part, reference))
+      .map((subunit) => testShare(layout, subunit, reference))
       .filter(({ change }) => test.change / change >= 0.5 && Math.abs(test.change) >= MIN_CHANGE);
-    const decidingZ = Math.max(0, ...[test, ...parts].filter(isClear).map(({ z }) => Math.abs(z)));
+    const decidingZ = Math.max(0, ...[test, ...subunits].filter(isClear).map(({ z }) => Math.abs(z)));
     const direction = decidingZ === 0 ? 0 : test.change > 0 ? 1 : -1;
     return { ...test, column, direction, decidingZ, inner: [] };
   });

@@ -21,7 +21,7 @@ export function isLockTime(profileTypeId: string): boolean {
 export function doubtWaits({ steadyLoad }: Measurement, judgment: Judgment, profileTypeId: string): Judgment {
   if (judgment.verdict !== "slower" || !isWaiting(profileTypeId)) return judgment;
   const isSteep = ({ column, inner }: TestedUnit): boolean =>
-    [column, ...column.parts, ...inner.map((each) => each.column)].some(
+    [column, ...column.subunits, ...inner.map((each) => each.column)].some(
       (part) =>
         ratioOf(part) >= MIN_WALL_FACTOR * steadyLoad &&
         gainOf(part, steadyLoad) >= gainOf(column, steadyLoad) / 2,

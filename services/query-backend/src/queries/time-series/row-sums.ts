@@ -1,5 +1,5 @@
 import { grown } from "@hearth/columns";
-import { callPairs, type PairRules, PartOwners } from "@hearth/analysis";
+import { callPairs, type PairRules, OriginCache } from "@hearth/analysis";
 import type { CallTree } from "../../leaf/call-table.ts";
 import type { Reducer } from "../../leaf/sum/dataset-results.ts";
 import { FunctionMarks } from "../../leaf/select/function-marks.ts";
@@ -95,11 +95,11 @@ export class RowReducer implements Reducer<RowSums[]> {
 /** Marks a stack trace with 1 plus the index of the function that it counts toward, or with 0. */
 function ownFunctionMarker(functions: readonly string[], rules: PairRules, tables: SharedTables): Marker {
   const markOf = new Map(functions.map((name, i) => [name, i + 1]));
-  const [owners, subtrees] = [new PartOwners(rules), new Subtrees()];
+  const [origins, subtrees] = [new OriginCache(rules), new Subtrees()];
   const Column = functions.length < 2 ** 8 - 1 ? Uint8Array : Int32Array;
   const marksOf = (calls: CallTree, nodes: Uint32Array): Marks => {
     const tree = tables.identities().functionsOf(calls);
-    const { pairs, pairOf } = callPairs({ ...tree, self: [] }, owners.of(tree));
+    const { pairs, pairOf } = callPairs({ ...tree, self: [] }, origins.of(tree));
     const byPair = Int32Array.from(pairs, ({ caller, callee }) => markOf.get(caller || callee) ?? 0);
     const marks = new Column(nodes.length);
     for (let i = 0; i < marks.length; i++) {

@@ -2,7 +2,7 @@ import {
   encodeTotals,
   indexFunctions,
   indexNodes,
-  PartOwners,
+  OriginCache,
   sumFunctions,
   totalsOf,
   TotalsSum,
@@ -17,7 +17,7 @@ import type { FunctionPart } from "./tree-views.ts";
 export class ServiceTotals {
   readonly #query: TotalsQuery;
   readonly #parse = rememberingParser();
-  readonly #services = new Map<string, { readonly owners: PartOwners; readonly sum: TotalsSum }>();
+  readonly #services = new Map<string, { readonly origins: OriginCache; readonly sum: TotalsSum }>();
 
   constructor(query: TotalsQuery) {
     this.#query = query;
@@ -30,10 +30,10 @@ export class ServiceTotals {
     if (!this.#services.has(service)) {
       const { guess, usesLeaves } =
         rules.get(service) ?? (index = indexFunctions(tree, { prefixes, search }, this.#parse));
-      this.#services.set(service, { owners: new PartOwners({ guess, usesLeaves }), sum: new TotalsSum() });
+      this.#services.set(service, { origins: new OriginCache({ guess, usesLeaves }), sum: new TotalsSum() });
     }
-    const { owners, sum } = this.#services.get(service)!;
-    index ??= indexNodes(tree, owners.of(tree, this.#parse), search);
+    const { origins, sum } = this.#services.get(service)!;
+    index ??= indexNodes(tree, origins.of(tree, this.#parse), search);
     sum.add(totalsOf(index, sumFunctions(index, tree.self)));
   }
 

@@ -1,4 +1,4 @@
-import type { Owner, ProfileAnalysis } from "@hearth/analysis";
+import type { Origin, ProfileAnalysis } from "@hearth/analysis";
 import { summarizePrefixes } from "@hearth/wording/names";
 import { formatShare } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
@@ -7,16 +7,16 @@ import { useState } from "preact/hooks";
 import { may } from "../api/config.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { ROOT, truncatedWeight } from "../flame/frame-tree.ts";
-import { OWNER_NAMES, OwnerSwatch } from "../flame/owner-swatch.tsx";
+import { ORIGIN_NAMES, OriginSwatch } from "../flame/origin-swatch.tsx";
 import type { Analysis } from "./use-analysis.ts";
 
 const OwnCodeDialog = onDemand(async () => (await import("../own-code/own-code-dialog.tsx")).OwnCodeDialog);
 
-/** Explains the graph's colors, with each owner's share of the self values. */
-export function OwnerLegend({ result, tree }: Analysis<ProfileAnalysis>): VNode {
+/** Explains the graph's colors, with each origin's share of the self values. */
+export function OriginLegend({ result, tree }: Analysis<ProfileAnalysis>): VNode {
   const [isEditing, setEditing] = useState(false);
-  const owners = (Object.keys(OWNER_NAMES) as Owner[]).filter(
-    (owner) => owner === "own" || result.selfByOwner[owner] > 0,
+  const origins = (Object.keys(ORIGIN_NAMES) as Origin[]).filter(
+    (origin) => origin === "own" || result.selfByOwner[origin] > 0,
   );
   const guess = summarizePrefixes(result.ownCode.inferredPrefixes);
   const truncated = truncatedWeight(tree, ROOT);
@@ -35,13 +35,13 @@ export function OwnerLegend({ result, tree }: Analysis<ProfileAnalysis>): VNode 
         >
           Self
         </span>
-        {owners.map((owner) => (
-          <span key={owner}>
-            <OwnerSwatch owner={owner} />
-            <span class="hide-medium">{OWNER_NAMES[owner].long}</span>
-            <span class="owner-short">{OWNER_NAMES[owner].short}</span>{" "}
-            <b>{formatShare(result.selfByOwner[owner] / result.total)}</b>
-            {owner === "own" && guess !== "" && <span class="own-guess quiet cut hide-medium">{guess}</span>}
+        {origins.map((origin) => (
+          <span key={origin}>
+            <OriginSwatch origin={origin} />
+            <span class="hide-medium">{ORIGIN_NAMES[origin].long}</span>
+            <span class="owner-short">{ORIGIN_NAMES[origin].short}</span>{" "}
+            <b>{formatShare(result.selfByOwner[origin] / result.total)}</b>
+            {origin === "own" && guess !== "" && <span class="own-guess quiet cut hide-medium">{guess}</span>}
           </span>
         ))}
         {truncated > 0 && (

@@ -1,0 +1,20 @@
+import type { Origin } from "@hearth/analysis";
+import type { VNode } from "preact";
+
+import { useTheme } from "../browser/theme.ts";
+import { DARK, hexColor, LIGHT, originFill, type Palette } from "./colors.ts";
+
+export const ORIGIN_NAMES: Readonly<Record<Origin, { long: string; short: string }>> = {
+  own: { long: "Your code", short: "Yours" },
+  library: { long: "Libraries", short: "Libraries" },
+  standard: { long: "Standard library", short: "Standard" },
+  runtime: { long: "Runtime and kernel", short: "Runtime" },
+};
+
+export function usePalette(): Palette {
+  return useTheme() === "dark" ? DARK : LIGHT;
+}
+
+export function OriginSwatch({ origin, packageName = "" }: { origin: Origin; packageName?: string }): VNode {
+  return <i class="swatch" style={{ background: hexColor(originFill(origin, packageName, usePalette())) }} />;
+}

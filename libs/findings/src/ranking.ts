@@ -7,7 +7,7 @@ const MIN_NOTABLE_SHARE = 0.01;
 
 /**
  * Returns what a service has used in the whole period. Services are ranked by this, because a
- * process that lived for seconds can have the highest level.
+ * process that lived for seconds can have the highest usage level.
  */
 export function totalOf({ level, activeMs }: Pick<Ranked, "level" | "activeMs">): number {
   return (level * activeMs) / 1000;
@@ -25,7 +25,7 @@ export function spanOf(fleet: readonly Pick<Ranked, "activeMs">[]): number {
   return fleet.reduce((longest, { activeMs }) => Math.max(longest, activeMs), 0);
 }
 
-/** Returns the level of some services together, averaged over `spanMs`. */
+/** Returns the usage level of some services together, averaged over `spanMs`. */
 export function meanLevel(services: readonly Pick<Ranked, "level" | "activeMs">[], spanMs: number): number {
   return services.reduce((sum, each) => sum + (1000 * totalOf(each)) / spanMs, 0) || 0;
 }

@@ -234,8 +234,8 @@ function measure(
   const { grid, periodSteps } = options;
   const usage = mergeUsage(usages, grid);
   const levels = levelsOf(usage, grid, isGauge);
-  // A service that has just started has no complete step yet, so its level is computed from the
-  // total of its profiles instead.
+  // A service that has just started has no complete step yet, so its usage level is computed from
+  // the total of its profiles instead.
   const isActive = usage.lastMs + usage.intervalMs > periodStartMs(options, 1);
   const level =
     mean(during(levels, 1, options)) ||

@@ -1,6 +1,10 @@
 /*
  * The numbers that decide a verdict, in the order of the method's three steps. Limits that only
  * bound the work stay beside their code. docs/internals/finding-method.md shows them in use.
+ *
+ * Side A is the older of the two selections that are compared, and side B the newer. A unit is a
+ * piece of code that is tested, usually an own function with the library code that it calls. Its
+ * gain is what it costs more for the same work, and `z` is a change in standard errors.
  */
 
 export const MINUTE_MS = 60_000;
@@ -36,12 +40,15 @@ export const MAX_GAP_MS = 30 * MINUTE_MS;
 export const MIN_BUSY_RATIO = 1 / 4;
 
 /**
- * Sides are divided by a label if this share of their work is under other values of it. Even if two
- * regions differ by 30%, a smaller shift moves the result by less than `MIN_CHANGE`.
+ * Sides are divided by a label if more than this share of the work has shifted between its values.
+ * Even if two regions differ by 30%, a smaller shift moves the result by less than `MIN_CHANGE`.
  */
 export const MAX_IMBALANCE = 0.1;
 
-/** A label of unknown meaning may have this many values, or else one for every two instances. */
+/**
+ * A label of unknown meaning can mark pools if it has at most this many values, or at most one for
+ * every two instances. With more, it probably names single instances.
+ */
 export const FEW_VALUES = 3;
 
 /** Each pool costs a read of samples, and is one more chance of a false alarm. */
@@ -76,31 +83,39 @@ export const MAX_UNCHANGED_Z = 2.5;
  */
 export const MIN_ATTRIBUTED_SHARE = 0.05;
 
-/** An own function stays the unit if it has this share of a function's gain. */
+/** A group is not needed if one own function already has this share of its gain. */
 export const MIN_HELD_SHARE = 2 / 3;
 
 /** Code that is more than this share of both sides cannot be compared with the rest. */
 export const MAX_COMPARABLE_SHARE = 0.5;
 
-/** Sides ran side by side if they share this part of their time. Their edges rarely agree. */
+/** Sides ran side by side if this share of their time buckets is common. Edges rarely agree. */
 export const MIN_COMMON_BUCKETS = 0.8;
 
 /** Inside a unit, a function with less than this share of the change is not worth naming. */
 export const MIN_SHARE_OF_CHANGE = 1 / 10;
 
-/** Unless the named functions have this share of the change, the unit says more than they do. */
+/**
+ * The functions found inside a unit are named instead of it if they have this share of its gain.
+ */
 export const MIN_OF_CHANGE = 1 / 3;
 
-/** Once they have this share, the rest is mostly noise, and the search ends. */
+/** The search inside a unit ends once this share of the gain is found. The rest is mostly noise. */
 export const ENOUGH_OF_CHANGE = 2 / 3;
 
 /** A function stands out from its surroundings at this `z`. It is picked from only a few. */
 export const MIN_STANDOUT_Z = 3;
 
-/** A new function only took over if this share of it is in callees that lost another caller. */
+/**
+ * A new function counts as renamed or extracted if this share of its cost is in callees that
+ * another function has stopped calling.
+ */
 export const MIN_INHERITED_SHARE = 0.15;
 
-/** Inlining moves cost between neighbors, so their opposite moves offset from this low `z` on. */
+/**
+ * Inlining moves cost between a caller and its callee. So the loss of such a neighbor is subtracted
+ * from a unit's gain from this `z` on, although it is not significant by itself.
+ */
 export const MIN_NEIGHBOR_Z = 2;
 
 /**
@@ -109,10 +124,16 @@ export const MIN_NEIGHBOR_Z = 2;
  */
 export const MIN_REFACTORED_NEIGHBOR_Z = 1;
 
-/** Unchanged code is steady if it grew less, in logarithms. Machines vary about that much. */
+/**
+ * A unit that lost share got faster if the unchanged code grew by at most this much, as a natural
+ * logarithm (about 16%). Machines vary that much. Beyond it, the rest may have become slower.
+ */
 export const MAX_STEADY_GROWTH = 0.15;
 
-/** It may also grow by this share of a unit's fall, as it does in a server that is always busy. */
+/**
+ * The unchanged code may also grow by this share of the unit's fall, both as logarithms, because a
+ * server that is always busy spends the saved time on more requests.
+ */
 export const MAX_GROWTH_PER_FALL = 1 / 4;
 
 /** If no function changed, a total that moved by at least this much is worth explaining. */
@@ -196,7 +217,7 @@ export const MIN_FULL_TRAFFIC = 0.8;
 /** A new wave of a rollout begins once its share of the work has doubled, or gained this much. */
 export const WAVE_GAIN = 0.15;
 
-/** Smaller shares double by chance. */
+/** A wave needs at least this share of the work, because smaller shares double by chance. */
 export const MIN_WAVE_SHARE = 0.02;
 
 /**
@@ -241,5 +262,8 @@ export const CLEAR_LEAK_GROWTH = 0.4;
 /** Goroutines come and go with the load, so they are scanned only after growing by this factor. */
 export const MIN_GOROUTINE_GROWTH = 1.5;
 
-/** A larger rise of CPU time remains the finding, so that it raises its alert. */
+/**
+ * A rise of CPU time below this may be reported as the side effect of a wait. A larger one remains
+ * the finding, so that it raises its alert.
+ */
 export const MAX_SIDE_EFFECT = 0.1;

@@ -26,7 +26,7 @@ export interface ServiceChanges {
   /** The most important event comes first. */
   readonly events: readonly ChangeEvent[];
   readonly releases: readonly Release[];
-  /** The level over time. A point without profiles has the value `NO_PROFILES`. */
+  /** The usage level over time. A point without profiles has the value `NO_PROFILES`. */
   readonly points: readonly number[];
   readonly previousPoints: readonly number[];
   readonly intervalMs: number;

@@ -1,7 +1,7 @@
 /*
- * A lasting change is a transition between two steady levels. Every jump (see `jumps.ts`) and every
- * rollout of a release is a candidate. We judge a candidate by comparing the hour before it with
- * the hour after it.
+ * A lasting change is a transition between two steady usage levels. Every jump (see `jumps.ts`) and
+ * every rollout of a release is a candidate. We judge a candidate by comparing the hour before it
+ * with the hour after it.
  */
 import { between, deviation, mean, median } from "@hearth/analysis/statistics";
 
@@ -191,8 +191,8 @@ function isUndone(event: ChangeEvent, later: readonly ChangeEvent[]): boolean {
 }
 
 /**
- * Tells whether `event` restores the level from before `previous`, as the recovery from an outage
- * does. Such an event is not a regression.
+ * Tells whether `event` restores the usage level from before `previous`, as the recovery from an
+ * outage does. Such an event is not a regression.
  */
 function isReturn(event: ChangeEvent, previous: ChangeEvent | undefined): boolean {
   return previous !== undefined && isUndone(previous, [event]) && isUndone(event, [previous]);

@@ -18,7 +18,9 @@ const MIN_DEVIATIONS = 5;
  */
 const RECURRING_COUNT = 3;
 
-/** Finds the short periods in which the level was far above the level both before and after. */
+/**
+ * Finds the short periods in which the usage level was far above the level both before and after.
+ */
 export function findSpikes(line: Timeline): Spike[] {
   const { values } = line;
   const reach = pointsIn(line, MAX_MINUTES, 3);
@@ -99,7 +101,7 @@ function countRises(line: Timeline, height: number, minLength: number): number {
   return count;
 }
 
-/** Trims the points in which the level was still rising or already falling. */
+/** Trims the points in which the usage level was still rising or already falling. */
 function plateauOf({ values }: Timeline, { start, end, height }: Spike): Span {
   const inside = values.slice(start, end);
   const threshold = mean(inside) - height / 5;

@@ -10,19 +10,19 @@ export interface Span {
 }
 
 /**
- * A service's level over time, with one point for each step of the grid in which the service was
- * active. Steps in gaps and around restarts have no point.
+ * A service's usage level over time, with one point for each step of the grid in which the service
+ * was active. Steps in gaps and around restarts have no point.
  */
 export interface Timeline {
   readonly grid: TimeGrid;
   /** The step of the grid that each point belongs to. */
   readonly steps: readonly number[];
   /**
-   * The logarithm of each point's level, after division by the fleet trend. On this scale, a rise
-   * and the fall that undoes it have the same size.
+   * The logarithm of each point's usage level, after division by the fleet trend. On this scale, a
+   * rise and the fall that undoes it have the same size.
    */
   readonly values: readonly number[];
-  /** The measured level in every step of the grid, or NaN. */
+  /** The measured usage level in every step of the grid, or NaN. */
   readonly levels: readonly number[];
   /** The number of points that one profile covers, at least 1. */
   readonly pointsPerProfile: number;
@@ -64,8 +64,8 @@ export function pointsIn(line: Timeline, minutes: number, minProfiles: number): 
 }
 
 /**
- * Returns the time range and the mean level of a span. The level is not divided by the fleet trend,
- * so it matches what a user sees when comparing profiles from the same period.
+ * Returns the time range and the mean usage level of a span. The level is not divided by the fleet
+ * trend, so it matches what a user sees when comparing profiles from the same period.
  */
 export function measure(line: Timeline, { start, end }: Span): MeasuredPeriod {
   return {

@@ -1,3 +1,8 @@
+/*
+ * Every request plans its checks anew, but reading samples is expensive. So a kept result is used
+ * until it is out of date, for example because profiles arrived late, or because side B has reached
+ * a further *stage*: one of the ages in `STAGE_MINUTES`.
+ */
 import { lengthOf } from "../sides/time-span.ts";
 import { LATE_SHARE, MINUTE_MS, MIN_SIDE_MS, STAGE_MINUTES } from "../thresholds.ts";
 import type { Check, CheckRecord, Comparison, DueCheck, FinishedComparison, Side, Topic } from "./check.ts";

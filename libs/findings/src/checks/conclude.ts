@@ -87,8 +87,9 @@ function stillStands(earlier: Result, results: readonly Result[]): boolean {
 }
 
 /**
- * A small regression needs more than a few minutes, and more than one of several pools. A handler
- * that grew as a whole also needs a second pool, since one pool's traffic or machines may change.
+ * Returns a weaker verdict if "slower" rests on too little. In the first minutes, a small rise may
+ * be a warm-up. If only one pool is slower, a small rise may be noise, and a handler that grew as a
+ * whole may reflect that pool's traffic or machines.
  */
 function doubtAbout(
   { type, isComplete }: Comparison,

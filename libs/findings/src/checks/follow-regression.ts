@@ -82,7 +82,10 @@ function replacementTime(
   }
   return Math.min(endMs, history.endMs);
 
-  /** A version that replaced a healthy one is judged against that one, and blamed by itself. */
+  /**
+   * Tells whether a run may have inherited the regression. A version that replaced a healthy one
+   * has not: it is compared with that one, and gets a finding of its own.
+   */
   function inherits(run: Run): boolean {
     if (regression.type === "release" && run.version === regression.a.version) return false;
     const rollout = history.rollouts.find((each) => each.run === run);
@@ -150,7 +153,8 @@ function isRecovered(
     isComplete,
   });
   if (result === undefined || lengthOf(result.b) < minMs) return false;
-  // Such a heap never gets a better verdict, but the growth that we reported has stopped.
+  // A heap that the profiler sees only partly, such as Java's, is never called "unchanged". There,
+  // "unclear" means that the growth that we reported has stopped.
   if (result.finding.verdict === "unclear" && blindSpotOf(book.history.profileTypeId)) return true;
   return !persists(regression.finding, result.finding, own);
 }

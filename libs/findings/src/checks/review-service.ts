@@ -152,7 +152,10 @@ function knownReleases(records: CheckBook["records"]): Release[] {
   return records.flatMap((record) => (record.type === "release" && record.release) || []);
 }
 
-/** The previous version is the one that was compared, so that a rollback to it helps. */
+/**
+ * Names the compared version as the previous one. A version that was skipped in between may have
+ * the regression too, so a rollback to it might not help.
+ */
 function releaseOf({ release }: Rollout, check: FinishedComparison | undefined): Release {
   return { ...release, previousVersion: check?.a.version ?? release.previousVersion };
 }

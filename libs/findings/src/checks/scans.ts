@@ -151,7 +151,7 @@ function planScan(
     request(Math.max(start, last.side.end - overlapMs), last.coveredFromMs, last.cuts);
 }
 
-/** Tells whether even the lowest of the latest levels is well above the lowest of all. */
+/** Tells whether even the lowest of the latest usage levels is well above the lowest of all. */
 function hasGrown(levels: readonly number[]): boolean {
   return (
     Math.min(...levels.slice(-Math.ceil(levels.length / 4))) >= MIN_GOROUTINE_GROWTH * Math.min(...levels)

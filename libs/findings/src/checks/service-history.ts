@@ -10,7 +10,7 @@ import type { Side, Subject } from "./check.ts";
 /** Describes one program of a service in one profile type, using only its totals. */
 export interface ServiceHistory extends Subject, Versions {
   readonly usage: Usage;
-  /** The level in each step of the grid, or NaN. */
+  /** The usage level in each step of the grid, or NaN. */
   readonly levels: readonly number[];
   readonly grid: TimeGrid;
   /** The end of the request's time range. No check may look further. */
@@ -52,7 +52,7 @@ export function earliestMs({ grid }: ServiceHistory, { startMs, usage }: Run): n
   return startMs < grid.startMs + grid.stepMs + 2 * usage.intervalMs ? 0 : startMs;
 }
 
-/** Returns the known levels within a span, which covers at least one step. */
+/** Returns the known usage levels within a span, which covers at least one step. */
 export function levelsIn({ grid, levels }: ServiceHistory, { start, end }: TimeSpan): number[] {
   const stepAt = (timeMs: number): number => Math.round((timeMs - grid.startMs) / grid.stepMs);
   return present(between(levels, stepAt(start), Math.max(stepAt(end), stepAt(start) + 1)));

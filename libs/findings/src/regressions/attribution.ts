@@ -1,8 +1,11 @@
 /*
- * Each stack counts toward one *unit*, and toward one *subunit* of that unit. The unit is the deepest
- * own function, and its subunits are the call pairs. A stack without own code counts toward its
- * deepest library, whose subunits are functions. The remaining stacks, such as those of the garbage
- * collector, count toward the runtime. `regroup.ts` adds units for changes that these would hide.
+ * A slow function makes all its callers look slow too. To blame only one place, we count each stack
+ * toward exactly one *unit*, and toward one *subunit* of that unit.
+ *
+ * The unit is the deepest own function, and its subunits are the call pairs. A stack without own
+ * code counts toward its deepest library, whose subunits are functions. The remaining stacks, such
+ * as those of the garbage collector, count toward the runtime. `regroup.ts` adds units for changes
+ * that these would hide.
  */
 import {
   type Cell,

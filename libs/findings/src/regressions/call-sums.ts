@@ -17,7 +17,10 @@ const HELPER = /[.:](?:forEach\w{0,20}|each|map|flatMap|filter|reduce|some|every
 /** The search for a caller ends after this many steps, since recursion could make it endless. */
 const MAX_HOPS = 200;
 
-/** The values of some stacks. To look at a fall, pass the sides in reverse: B is the larger one. */
+/**
+ * Sums a set of stacks by function and by call. Its methods look for gains from A to B, so to
+ * examine a fall, swap the sides with {@link oriented}.
+ */
 export class CallSums {
   readonly total: Sides<number>;
   /** The functions that have a value, callers before their callees. */

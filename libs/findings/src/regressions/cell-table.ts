@@ -59,7 +59,7 @@ export function rowsOf(cells: readonly Cell[]): SideRows {
   };
 }
 
-/** Cells of one row hold parts of the same profiles. */
+/** The cells of a row divide the same profiles by endpoint, so their counts must not be added. */
 export function profileCountOf(row: readonly Cell[]): number {
   return Math.max(1, ...row.map(({ profileCount }) => profileCount));
 }
@@ -68,7 +68,10 @@ export function totalOf(cells: readonly Cell[]): number {
   return sum(cells.map(({ values }) => sum(values)));
 }
 
-/** Stored profiles don't say how many samples they have, but many rare stacks have exactly one. */
+/**
+ * Estimates the value of one sample, or returns 0. Stored profiles don't say how many samples they
+ * have, but many rare stacks have exactly one. So we take the smallest value, if it is frequent.
+ */
 function sampleValueOf(cells: readonly Cell[]): number {
   if (cells[0]?.sampleValue) return cells[0].sampleValue;
   let smallest = Infinity;

@@ -25,8 +25,9 @@ const MAX_OPENED_UNITS = 5;
 const MAX_CHANGES = 3;
 
 /**
- * Looks inside the units that moved most. A unit has clearly changed if the functions that stand
- * out in it have, and the unit has followed them. Otherwise, cost only moved within the unit.
+ * Looks inside the units that moved most. A unit that was not significant as a whole becomes so if
+ * the functions that stand out in it are, and it changed at least half as much as they did.
+ * Otherwise, cost only moved within the unit.
  */
 export function openUnits(
   attribution: Attribution,
@@ -66,7 +67,7 @@ interface Search {
   /** Flags the nodes that are still to be searched. */
   readonly isInside: Uint8Array;
   readonly direction: number;
-  /** The load, from the smaller side of the unit to its larger one. */
+  /** The load. For a fall it is inverted, because the search then swaps the sides. */
   readonly load: number;
 }
 
@@ -147,8 +148,9 @@ function entriesOf({ attribution, isInside }: Search, callee: number): Set<numbe
 }
 
 /**
- * Returns the function through which own code calls a foreign one. That is the foreign function's
- * surroundings. For any other function it returns the root, 0.
+ * Returns the *entry* of a function outside the own code: the function that own code called to get
+ * there. A function must stand out within its entry, or else the library was just called more
+ * often. Own functions, and those that no own code reaches, get the root, 0.
  */
 function entryOf({ index }: Attribution, sums: CallSums, name: number, load: number): number {
   if (index.origins[name] === "own") return 0;

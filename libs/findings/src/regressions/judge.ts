@@ -1,3 +1,9 @@
+/*
+ * A unit that clearly gained share has not necessarily become slower. Before we blame the code, we
+ * try the harmless explanations: more requests of one kind (`traffic-mix.ts`), cost that came from
+ * another function (`moved-cost.ts`), and a fixed cost, trend or warm-up (`real-step.ts`). Falls
+ * are considered only afterwards, and have to pass tests of their own.
+ */
 import { largest } from "@hearth/analysis/statistics";
 
 import type { Verdict } from "../verdicts.ts";
@@ -113,7 +119,10 @@ function isRealFall({ tests, steadyLoad, isSideBySide }: Measurement, units: rea
   return growth <= Math.max(MAX_STEADY_GROWTH, MAX_GROWTH_PER_FALL * fall);
 }
 
-/** Sides that ran together got the same traffic, and labels have already evened it out. */
+/**
+ * Tells whether other requests are ruled out as a cause. Either the sides ran at the same time, or
+ * side B has been rescaled to the endpoints' traffic in A.
+ */
 function hasSameMix({ isSideBySide, isByEndpoint }: Measurement): boolean {
   return isSideBySide || isByEndpoint;
 }
@@ -146,7 +155,7 @@ function explain(
   if (moved.length === 0) return undefined;
   const { attribution, tests } = measurement;
   const renamed = findRenamed(measurement);
-  // If nothing else has changed, the new names are the news.
+  // Renamed units are set aside. But if only they moved, we keep them, to report "moved".
   if (moved.every((unit) => renamed.has(unit))) renamed.clear();
   const causes = moved.filter((unit) => !renamed.has(unit));
   const offsets = findOffsets(attribution, tests, causes, direction).filter((unit) => !renamed.has(unit));

@@ -90,8 +90,9 @@ function isLongEnough(life: Life): boolean {
 }
 
 /**
- * Returns the levels that the old instances had reached. A young heap may grow up to them, as it
- * does while a cache fills. A few minutes cannot show how high the peaks were.
+ * Returns the floor and the peak that the old instances had reached. A young heap may grow up to
+ * them, as it does while a cache fills. If the old lives are too short to show their peaks, the
+ * peak is infinite, which turns off the tests that need it.
  */
 function oldLevels(lives: readonly Life[]): { floor: number; peak: number } {
   return {
@@ -115,7 +116,8 @@ function floorGrowth(life: Life, oldLevel: number): number {
 }
 
 /**
- * A leak that gets its process restarted climbs again and again, and falls by over half between.
+ * Measures a leak that gets its process restarted, so that its floor never rises for long. We cut
+ * the life wherever the memory falls by more than half, and test each climb by itself.
  */
 function restartedGrowth(life: Life, oldPeak: number): number {
   const climbs: number[][] = [[]];

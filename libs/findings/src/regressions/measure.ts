@@ -1,3 +1,11 @@
+/*
+ * Gathers the evidence for a verdict. It evens out the traffic of the endpoints, forms groups,
+ * tests each unit against the unchanged code, and looks inside those that moved most. `judge.ts`
+ * then decides what the numbers mean.
+ *
+ * A *load* is a ratio of sums over whole sides, B divided by A, so it includes their lengths. With
+ * equal traffic, ten minutes of B against an hour of A have a load of 1/6.
+ */
 import { type Cell, selfByFunctionNode, sumCells } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 
@@ -23,7 +31,7 @@ export interface Measurement {
   readonly tests: UnitTests;
   /** The load that B would have if it had done as much work per second as A. */
   readonly steadyLoad: number;
-  /** The same, if each of its instances had done as much per second as one of A. */
+  /** The load that B would have if each instance had done as much per second as one of A. */
   readonly instanceLoad: number;
   readonly isSideBySide: boolean;
   /** Whether most samples were compared within their endpoint. */
@@ -35,7 +43,7 @@ export interface Measurement {
 /**
  * Tests the code of two sides. Neither may be empty.
  *
- * @param totalChange - the change of the level from A to B, including any change in load.
+ * @param totalChange - the change of the usage level from A to B, including any change in load.
  * @param bucketsMs - the time buckets in which each side has profiles.
  */
 export function measure(

@@ -79,7 +79,7 @@ export function isWarmUp(measurement: Measurement, unit: TestedUnit): boolean {
   return riseOf(b.slice(b.length / 2)) < MIN_LASTING * riseOf(b.slice(0, b.length / 2));
 }
 
-/** Traffic can neither add a function, nor change the proportions inside one. */
+/** Tells whether a unit is new or has changed inside. More requests can cause neither. */
 export function hasOtherCode(measurement: Measurement, unit: TestedUnit): boolean {
   const inner = unit.inner.map(({ column }) => column);
   return sum(unit.column.a) === 0 || holdsGain(measurement, unit, inner);

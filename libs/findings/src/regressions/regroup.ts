@@ -100,7 +100,8 @@ function moveFinder(total: Sides<number>, rows: Layout, expectedLoad: number) {
     const z = angleChange(values, total) / error;
     if (Math.abs(z) <= MAX_UNCHANGED_Z) return [];
     if (Math.min(values.a / total.a, values.b / total.b) > MAX_COMPARABLE_SHARE) return [];
-    // The rest has moved exactly as far. We prefer the one whose own rate has changed more.
+    // If this code gained share, the rest lost as much, so `z` cannot tell which of them changed.
+    // We prefer the one whose cost per second has changed more.
     const surprise = (a: number, b: number): number => Math.abs(Math.log(b / a / expectedLoad));
     const isSteadier = surprise(values.a, values.b) < surprise(total.a - values.a, total.b - values.b);
     return [{ id, direction: Math.sign(z), score: Math.abs(z) * (isSteadier ? 0.9 : 1) }];
@@ -118,7 +119,7 @@ function sumByUnit(self: Sides<Float64Array>, unitOf: Uint32Array, unitCount: nu
 
 interface RealMove extends Move {
   readonly call: CallNames;
-  /** The load of the rest, from the smaller side of the function to its larger one. */
+  /** The load, measured by all other code. For a fall it is inverted, as the sides are swapped. */
   readonly load: number;
 }
 

@@ -43,7 +43,7 @@ const NO_CHANGE: RowChange = {
 /** The changes of a comparison with an empty side. */
 export const NO_ROW_CHANGES: RowChanges = { ofFunction: () => NO_CHANGE, ofPair: () => NO_CHANGE };
 
-/** One row on both sides, in three layers. */
+/** The value of a listed function or call pair, and how much of it is in two kinds of unit. */
 interface Layers<Value> {
   readonly all: Sides<Value>;
   /** The part that is in a unit that clearly changed. */

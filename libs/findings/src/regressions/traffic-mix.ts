@@ -52,7 +52,10 @@ export class TrafficMix {
     return isEven && sum(column.a) > 0 && sum(column.b) > 0 && !column.isGroup && this.#calledBack.has(name);
   }
 
-  /** Returns the handler that is little more than a function, unless that function is new. */
+  /**
+   * Returns the handler that spends most of its time in the given function, so that more requests
+   * could explain the function's growth. They cannot explain a new function.
+   */
   #handlerAround(name: number): number | undefined {
     const { a, b } = this.#all.of(name);
     if (a === 0) return undefined;

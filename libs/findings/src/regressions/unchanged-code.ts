@@ -1,3 +1,8 @@
+/*
+ * Profiles don't count requests, so we measure the load by the code that a release left alone. One
+ * slower unit lowers the shares of all others, so that they seem to have changed too. That is why
+ * units are removed one at a time, and the rest is tested again after each.
+ */
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { MAX_UNCHANGED_Z } from "../thresholds.ts";

@@ -26,7 +26,7 @@ export interface UnitColumn extends Column {
   readonly unit: number;
   /** Whether the unit was formed because it had changed. */
   readonly isGroup: boolean;
-  /** Empty if the unit has only one subunit, since testing that subunit would repeat the unit's test. */
+  /** Empty if the unit has only one subunit, since its test would repeat that of the unit. */
   readonly subunits: readonly SubunitColumn[];
 }
 

@@ -55,8 +55,8 @@ export function testUnits(table: UnitTable, expectedLoad: number, attempts = 1):
       Math.abs(z) >= Math.max(minZ, column.isGroup ? MIN_PICKED_Z : 0) && Math.abs(change) >= MIN_CHANGE;
     const reference = referenceFor(unchanged, column);
     const test = testShare(layout, column, reference);
-    // A new call stands out in its call pair long before it does in a large function. The function
-    // must have followed, or else the cost only moved between its callees.
+    // A new call stands out in its call pair long before it does in a large function. The unit must
+    // have changed at least half as much, or else the cost only moved between its callees.
     const subunits = column.subunits
       .filter(isTested)
       .map((subunit) => testShare(layout, subunit, reference))

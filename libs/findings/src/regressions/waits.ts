@@ -39,7 +39,8 @@ export interface LockJudgment {
 }
 
 /**
- * Finds new contention: it has at least doubled all waiting, and lasts for most of side B.
+ * Finds the units that wait `MIN_LOCK_FACTOR` times as long as before, and not just in one burst.
+ * They count only if together they have doubled the service's waiting, and added `MIN_LOCK_LEVEL`.
  *
  * @param level - the waiting of side A, in nanoseconds per second.
  */

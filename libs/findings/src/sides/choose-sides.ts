@@ -1,6 +1,7 @@
 /*
- * The first step of a comparison. A plan names two versions and the longest times that they may be
- * read for. From the totals of their instances, this step picks the parts that can be compared.
+ * The first step of a comparison. A difference says something about the code only if both sides did
+ * the same kind of work. A plan names two versions and the longest times that they may be read for.
+ * From the totals of their instances, this step picks comparable times and instances.
  */
 import { isGauge, type LabeledUsage, mergeUsage, type TimeGrid } from "@hearth/analysis";
 import { SLOT_COUNT } from "@hearth/analysis/cell-layout";
@@ -152,7 +153,10 @@ function within(pool: Pool, instances: Instances): Instances {
   );
 }
 
-/** Instances that come and go all the time don't count, since most are far from the change. */
+/**
+ * Tells whether most of the work moved to new instances near the change. Instances that come and go
+ * all the time don't count, since most of them start and stop far from it.
+ */
 function isReplacement({ a, b }: Sides<TimeSpan>, instances: Instances): boolean {
   const { share, withinMs } = REPLACEMENT;
   const names = (own: readonly LabeledUsage[]) => new Set(own.map(({ labels }) => instanceKey(labels)));

@@ -1,6 +1,6 @@
 import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
-import { systemClock, Turns } from "@hearth/runtime";
+import { systemClock, TimeSlicer } from "@hearth/runtime";
 
 import { executeLeaf, type LeafAnswer, type LeafDeps } from "../services/query-backend/src/execute-leaf.ts";
 import type { LeafQuery, LeafRequest } from "../services/query-backend/src/leaf/leaf-request.ts";
@@ -55,7 +55,7 @@ export function depsOf(blocks: readonly StoredBlock[], cacheBytes: number): Leaf
     faults: new KnownFaults(systemClock),
     tables: new SharedTables(),
     readAhead: 4,
-    turns: new Turns(systemClock),
+    slicer: new TimeSlicer(systemClock),
     openBlock: ({ id }) => ({
       read: (offset, length) => Promise.resolve(objects.get(id)!.slice(offset, offset + length)),
     }),

@@ -54,11 +54,11 @@ export async function fetchStoredSections(
   signal: AbortSignal,
 ): Promise<readonly StoredSection[]> {
   const sections = kinds.map((kind) => sectionOf(dataset, kind, options.block));
-  return fetchParts(sections, options.reader, signal);
+  return fetchStored(sections, options.reader, signal);
 }
 
 /** Fetches sections or pages as they are stored, and returns them in the given order. */
-export async function fetchParts(
+export async function fetchStored(
   parts: readonly Section[],
   reader: RangeReader,
   signal: AbortSignal,

@@ -12,11 +12,11 @@ export interface PartSink {
 }
 
 export class MemoryPartSink implements PartSink {
-  readonly #parts: Uint8Array[] = [];
+  readonly #chunks: Uint8Array[] = [];
   #sizeBytes = 0;
 
   write(bytes: Uint8Array): void {
-    this.#parts.push(bytes);
+    this.#chunks.push(bytes);
     this.#sizeBytes += bytes.length;
   }
 
@@ -24,9 +24,9 @@ export class MemoryPartSink implements PartSink {
   build(): Uint8Array<ArrayBuffer> {
     const whole = new Uint8Array(this.#sizeBytes);
     let at = 0;
-    for (const part of this.#parts) {
-      whole.set(part, at);
-      at += part.length;
+    for (const chunk of this.#chunks) {
+      whole.set(chunk, at);
+      at += chunk.length;
     }
     return whole;
   }

@@ -21,5 +21,5 @@ export { Sleeper } from "./sleeper.ts";
 export { TaskGroup } from "./task-group.ts";
 export { withTimeLimit } from "./time-limit.ts";
 export { TokenBucket, TokenBuckets, type TokenRate } from "./token-bucket.ts";
-export { atOnce, nextRound, noteAccepted, type Stepwise, Turns } from "./turns.ts";
+export { atOnce, nextRound, noteAccepted, type Stepwise, TimeSlicer } from "./time-slicer.ts";
 export { UlidFactory, isUlid, ulidFrom, ulidTimeMs } from "./ulid.ts";

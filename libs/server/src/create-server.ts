@@ -123,7 +123,10 @@ export interface ServerDeps {
   readonly connections?: OpenConnections | undefined;
 }
 
-/** Node accepts one connection per turn, and its default of 511 would overflow in a burst. */
+/**
+ * Node accepts one connection per iteration of the event loop, and its default of 511 would
+ * overflow in a burst.
+ */
 const BACKLOG = 4096;
 
 export const defaultLimits: ConnectionLimits = {

@@ -7,7 +7,7 @@ import { connect as connectSocket } from "node:net";
 import { describe, expect, it } from "@jest/globals";
 
 import { defaultLimits } from "../src/index.ts";
-import { STARTS_PER_TURN } from "../src/limits/request-turns.ts";
+import { STARTS_PER_ITERATION } from "../src/limits/request-turns.ts";
 import { startServer } from "./support/start-server.ts";
 
 const CHECK = "/grpc.health.v1.Health/Check";
@@ -43,7 +43,7 @@ describe("a hostile client", () => {
 
   it("cannot leave requests in flight by resetting them while they wait for their turn", async () => {
     await using server = await startServer();
-    const ids = Array.from({ length: 4 * STARTS_PER_TURN }, (_, i) => 2 * i + 1);
+    const ids = Array.from({ length: 4 * STARTS_PER_ITERATION }, (_, i) => 2 * i + 1);
     const socket = connectSocket(server.port, "127.0.0.1").on("error", () => undefined);
     socket.write(
       Buffer.concat([

@@ -35,7 +35,7 @@ const REQUESTS = [
 
 /**
  * Returns a handler that echoes the request's path and body. It responds asynchronously, in a later
- * turn of the event loop.
+ * iteration of the event loop.
  */
 function echo(begin: () => void, end: () => void): Handler {
   return (request, response) => {

@@ -43,7 +43,7 @@ describe("a child logger", () => {
 });
 
 describe("the logger of a process", () => {
-  it("writes the lines of one event loop turn together", async () => {
+  it("writes the lines of one event loop iteration together", async () => {
     const { logger, writes } = recordingLogger("info");
     logger.info("one");
     logger.child("raft").warn("two", { n: 2 });

@@ -124,7 +124,7 @@ const DEFAULT_MAX_TENANTS = 500;
  * The number of characters of output that we render before yielding to the event loop. This
  * corresponds to a few milliseconds of work.
  */
-const CHARACTERS_PER_TURN = 64 * 1024;
+const CHARACTERS_PER_ITERATION = 64 * 1024;
 
 /**
  * Holds all metrics of a process. Create a single registry per process, and pass it to every
@@ -227,7 +227,7 @@ export class MetricRegistry {
       const part = await this.#registry.getSingleMetricAsString(name);
       parts.push(part);
       characters += part.length;
-      if (characters < CHARACTERS_PER_TURN) continue;
+      if (characters < CHARACTERS_PER_ITERATION) continue;
       characters = 0;
       await scheduler.yield();
     }

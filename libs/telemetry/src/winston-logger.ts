@@ -6,8 +6,8 @@ import { levelledLogger, type LogEvent, type Logger, type LogLevel } from "./log
 import { activeTraceId } from "./spans.ts";
 
 /**
- * The maximum number of lines to buffer. A full buffer is flushed without waiting for the next turn
- * of the event loop.
+ * The maximum number of lines to buffer. A full buffer is flushed without waiting for the next
+ * iteration of the event loop.
  */
 const BATCH_LINES = 64;
 /** Key under which winston expects the formatted line. */
@@ -27,9 +27,9 @@ export interface RootLogger extends Logger {
 /**
  * Creates the root logger of a process, backed by winston.
  *
- * Lines are buffered and flushed once per turn of the event loop, or sooner if 64 lines accumulate.
- * Logging at the `error` level flushes immediately, so that the error is not lost if the process
- * dies.
+ * Lines are buffered and flushed once per iteration of the event loop, or sooner if 64 lines
+ * accumulate. Logging at the `error` level flushes immediately, so that the error is not lost if
+ * the process dies.
  */
 export function createLogger(
   settings: { readonly level: LogLevel; readonly format: LogFormat },

@@ -125,10 +125,10 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   const state = (): MetastoreState => stateMachine.state;
   const shared = { log, stateMachine, clock, commandVersion, metrics };
   const reader = new StateReader(shared);
-  const expectOwner = (signal: AbortSignal): Promise<void> | undefined => ownership.expect(signal);
+  const expectBucketOwner = (signal: AbortSignal): Promise<void> | undefined => ownership.expect(signal);
   const onDeletionsDone = (numbers: readonly number[]): void => deletions.noteDone(numbers);
   const groupClock = new GroupClock({ ...node, askTime: (peer, signal) => askTime(node, peer, signal) });
-  const proposer = new CommandProposer({ ...shared, groupClock, expectOwner, onDeletionsDone }, settings);
+  const proposer = new CommandProposer({ ...shared, groupClock, expectBucketOwner, onDeletionsDone }, settings);
   const cutoffs = new Cutoffs({ ...node, proposer }, settings);
   const ownership = new BucketOwnership(
     { ...node, proposer, reader, state, isLeader, expectLeader },

@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import { CanceledError } from "@hearth/errors";
 import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
-import { ResponseLimit, systemClock, Turns } from "@hearth/runtime";
+import { ResponseLimit, systemClock, TimeSlicer } from "@hearth/runtime";
 import type { LabelMatcher } from "@hearth/labels";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import fc from "fast-check";
@@ -61,7 +61,7 @@ function store(blocks: readonly (readonly RowSketch[])[]): { metas: BlockMeta[];
     faults: new KnownFaults(systemClock),
     tables: new SharedTables(),
     readAhead: 2,
-    turns: new Turns(systemClock),
+    slicer: new TimeSlicer(systemClock),
     openBlock: ({ id }) => ({
       read: (offset, length) => Promise.resolve(objects.get(id)!.slice(offset, offset + length)),
     }),
@@ -419,7 +419,7 @@ describe("executeLeaf", () => {
     const { metas, deps } = store(blocks);
     const stop = new AbortController();
     let nowMs = 0;
-    const turns = new Turns({ monotonicMs: () => (nowMs += 20) });
+    const slicer = new TimeSlicer({ monotonicMs: () => (nowMs += 20) });
     cancel(() => stop.abort(new CanceledError("enough")));
     const request = {
       tenants: ["acme"],
@@ -431,7 +431,7 @@ describe("executeLeaf", () => {
       deletions: new Map(),
       omit: "nothing" as const,
     };
-    await expect(executeLeaf(request, { ...deps, turns }, stop.signal)).rejects.toThrow("enough");
+    await expect(executeLeaf(request, { ...deps, slicer }, stop.signal)).rejects.toThrow("enough");
   });
 });
 

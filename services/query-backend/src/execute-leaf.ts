@@ -1,6 +1,6 @@
 import { isLog, type RangeReader } from "@hearth/block";
 import { DataLossError, InvalidArgumentError } from "@hearth/errors";
-import { mapAhead, throwIfAborted, type Turns } from "@hearth/runtime";
+import { mapAhead, throwIfAborted, type TimeSlicer } from "@hearth/runtime";
 import { accumulatorOf } from "./queries/accumulators.ts";
 import { readRows } from "./leaf/sum/dataset-reads.ts";
 import { DatasetResults } from "./leaf/sum/dataset-results.ts";
@@ -41,7 +41,7 @@ export interface LeafDeps {
    * Lets the leaf yield to other work on this thread. A leaf may contain thousands of small
    * datasets, so if it never yielded, other leaves and cancellation messages would be kept waiting.
    */
-  readonly turns: Pick<Turns, "pass">;
+  readonly slicer: Pick<TimeSlicer, "pass">;
   /** Called between datasets. It throws if the leaf has to stop for lack of memory. */
   readonly checkMemory?: () => void;
 }
@@ -83,7 +83,7 @@ async function attempt(
   faultyCopies: Set<string>,
   signal: AbortSignal,
 ): Promise<LeafAnswer> {
-  const { tables, turns } = deps;
+  const { tables, slicer } = deps;
   const leafTables = { tables, calls: tables.calls(), symbols: tables.symbols() };
   const accumulators = request.queries.map((query) =>
     accumulatorOf(query, leafTables, request.blocks.length),
@@ -124,7 +124,7 @@ async function attempt(
     return { source, add: () => read && sums.addRows(position, read, signal).catch(omit) };
   });
   for await (const { source, add } of steps) {
-    await turns.pass();
+    await slicer.pass();
     throwIfAborted(signal);
     await add();
     source.release();

@@ -1,6 +1,6 @@
 import type { RowColumns, SamplePage } from "@hearth/profile";
 import { openSection } from "../codec/section-codec.ts";
-import { fetchParts, type RangeReader } from "../dataset-reader.ts";
+import { fetchStored, type RangeReader } from "../dataset-reader.ts";
 import { type Copy, decodePicks } from "./copies-section.ts";
 import { pickCountOf, pickEvenly, type Picks, seedOf, shareOut, sumOf } from "./picks.ts";
 
@@ -14,7 +14,7 @@ export async function fetchPicks(
   { rows, reader, block }: { rows: RowColumns; reader: RangeReader; block: string },
   signal: AbortSignal,
 ): Promise<Picks> {
-  const parts = await fetchParts(
+  const parts = await fetchStored(
     copy.types.map(({ picks }) => picks),
     reader,
     signal,

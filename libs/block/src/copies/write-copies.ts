@@ -132,7 +132,7 @@ class PicksSection {
   readonly writer = new SectionWriter();
   #latest: { readonly raw: Uint8Array; readonly place: Section } | undefined;
 
-  /** Compresses and appends a part, unless it equals the one before. */
+  /** Compresses and appends a chunk, unless it equals the one before. */
   add(raw: Uint8Array): Section {
     if (this.#latest && Buffer.compare(this.#latest.raw, raw) === 0) return this.#latest.place;
     const { bytes, codec } = compressSection(raw, "normal");

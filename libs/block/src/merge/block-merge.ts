@@ -12,12 +12,12 @@ import type { PartSink } from "../part-sink.ts";
 import { readSamplePages, type PageSource } from "../read-sample-pages.ts";
 import { decodeLogBatches } from "../sections/log-sections.ts";
 import { PAGE_VALUES } from "../sections/samples-writer.ts";
-import { DatasetMerge, type MergePart } from "./dataset-merge.ts";
+import { DatasetMerge, type MergeChunk } from "./dataset-merge.ts";
 import { deletedRows } from "./deleted-rows.ts";
 import { faultOf, FaultySourcesError, type SourceFault } from "./faulty-sources-error.ts";
 import { mergedBlockId } from "./merged-block-id.ts";
-import type { MergePlan, PlannedDataset, PlannedOutput, PlannedPart } from "./plan-merge.ts";
-import { PartReads } from "./read-parts.ts";
+import type { MergePlan, PlannedDataset, PlannedOutput, SourceDataset } from "./plan-merge.ts";
+import { SourceDatasetReads } from "./source-dataset-reads.ts";
 import { SourceReader } from "./source-reader.ts";
 
 /** Default for {@link MergeInput.maxReads}. */
@@ -145,7 +145,7 @@ export class BlockMerge<Sink extends PartSink> {
   readonly #pageValues: number;
   readonly #signal: AbortSignal;
   readonly #readers: ReadonlyMap<string, SourceReader>;
-  readonly #reads: PartReads;
+  readonly #reads: SourceDatasetReads;
   /**
    * The missing or damaged sources found so far, by block ID. After the first fault we stop
    * merging, but we still check the remaining sources so that all faults are reported together.
@@ -175,8 +175,8 @@ export class BlockMerge<Sink extends PartSink> {
     this.#readers = new Map(
       sources.map(({ meta, reader }) => [meta.id, new SourceReader(meta, reader, heldBytes)]),
     );
-    const parts = plan.outputs.flatMap(({ datasets }) => datasets.flatMap((dataset) => dataset.parts));
-    this.#reads = new PartReads(parts, this.#readers, { maxReads, signal });
+    const planned = plan.outputs.flatMap(({ datasets }) => datasets.flatMap((dataset) => dataset.sourceDatasets));
+    this.#reads = new SourceDatasetReads(planned, this.#readers, { maxReads, signal });
   }
 
   async run(): Promise<MergeResult<Sink>> {
@@ -202,14 +202,14 @@ export class BlockMerge<Sink extends PartSink> {
     let output: WrittenOutput<Sink> | undefined;
     for (const dataset of datasets) {
       const memory = this.#memoryFor(dataset);
-      const valueCount = sum(dataset.parts.map((part) => part.dataset.sampleCount));
+      const valueCount = sum(dataset.sourceDatasets.map((planned) => planned.dataset.sampleCount));
       const open = (): OpenDataset => {
         output ??= this.#openOutput(tenant);
         return output.writer.openDataset({ tenant, service: dataset.service }, valueCount, memory);
       };
       const deps = { open, memory, scratch: this.#scratch, pageValues: this.#pageValues };
       const merge = new DatasetMerge(this.#plan, deps);
-      for (const part of dataset.parts) await this.#addPart(merge, part, memory).catch(ignoreBlamed);
+      for (const planned of dataset.sourceDatasets) await this.#addSource(merge, planned, memory).catch(ignoreBlamed);
       if (!this.#isFaulty && merge.keptRows > 0) await this.#finishDataset(merge).catch(ignoreBlamed);
     }
     return this.#isFaulty ? undefined : output;
@@ -235,12 +235,12 @@ export class BlockMerge<Sink extends PartSink> {
     return { meta: writer.finish(id, origin), sink };
   }
 
-  async #addPart(merge: DatasetMerge, planned: PlannedPart, memory: Memory): Promise<void> {
-    const parts = await this.#load(planned, memory);
-    if (!parts || this.#isFaulty) return;
-    for (const part of parts) {
-      const deleted = deletedRows(part, planned.dataset, this.#deletions);
-      await merge.add(part, deleted);
+  async #addSource(merge: DatasetMerge, planned: SourceDataset, memory: Memory): Promise<void> {
+    const chunks = await this.#load(planned, memory);
+    if (!chunks || this.#isFaulty) return;
+    for (const chunk of chunks) {
+      const deleted = deletedRows(chunk, planned.dataset, this.#deletions);
+      await merge.add(chunk, deleted);
       this.#noteDeleted(planned.dataset.tenant, deleted?.count ?? 0);
     }
     if (this.#log) releaseBytes(this.#log);
@@ -266,14 +266,14 @@ export class BlockMerge<Sink extends PartSink> {
    *
    * @returns the decoded rows, or undefined if the source block is missing or damaged.
    */
-  async #load(part: PlannedPart, memory: Memory): Promise<MergePart[] | undefined> {
-    const { block, dataset } = part;
+  async #load(planned: SourceDataset, memory: Memory): Promise<MergeChunk[] | undefined> {
+    const { block, dataset } = planned;
     throwIfAborted(this.#signal);
     const read = await this.#reads.next();
     if (this.#faults.has(block)) return undefined;
     try {
       if (read.type === "failed") throw read.error;
-      return this.#decode(part, openSections(read.sections, block), memory);
+      return this.#decode(planned, openSections(read.sections, block), memory);
     } catch (error) {
       if (!(error instanceof DataLossError)) return this.#blame(block, error);
     }
@@ -281,23 +281,23 @@ export class BlockMerge<Sink extends PartSink> {
       // Retry the read before reporting the block as damaged. A damaged block is quarantined until
       // an operator releases it, which would be too drastic for a single bad read.
       const sections = await this.#readers.get(block)!.fetchAgain(dataset, this.#signal);
-      return this.#decode(part, openSections(sections, block), memory);
+      return this.#decode(planned, openSections(sections, block), memory);
     } catch (error) {
       return this.#blame(block, error);
     }
   }
 
   #decode(
-    { block, dataset }: PlannedPart,
+    { block, dataset }: SourceDataset,
     sections: ReadonlyMap<SectionKind, Uint8Array>,
     memory: Memory,
-  ): MergePart[] {
+  ): MergeChunk[] {
     if (isLog(dataset)) {
       const batches = sections.get("batches")!;
       // An uncompressed section shares its buffer with whatever the reader has returned.
       const isOwn = sectionOf(dataset, "batches", block).codec !== "none";
       this.#log = isOwn && this.#plan.level < SETTLED_LEVEL ? batches : undefined;
-      return logParts(batches, dataset, memory);
+      return logChunks(batches, dataset, memory);
     }
     this.#sourceArena.reset();
     const { series, stored, symbols } = decodeDataset(dataset, sections, this.#sourceArena);
@@ -328,9 +328,9 @@ export class BlockMerge<Sink extends PartSink> {
     this.#faults.set(block, fault);
   }
 
-  #memoryFor({ parts }: PlannedDataset): Memory {
+  #memoryFor({ sourceDatasets }: PlannedDataset): Memory {
     this.#arena.reset();
-    const sizeBytes = parts.reduce((sum, { dataset }) => sum + dataset.sizeBytes, 0);
+    const sizeBytes = sourceDatasets.reduce((sum, { dataset }) => sum + dataset.sizeBytes, 0);
     return sizeBytes <= ARENA_BYTES ? this.#arena : heap;
   }
 
@@ -357,7 +357,7 @@ export class BlockMerge<Sink extends PartSink> {
   }
 }
 
-function logParts(batches: Uint8Array, dataset: DatasetMeta, memory: Memory): MergePart[] {
+function logChunks(batches: Uint8Array, dataset: DatasetMeta, memory: Memory): MergeChunk[] {
   return decodeLogBatches(batches, dataset).map(({ series, rows: view, samples, symbols }) => {
     // The merge keeps the rows, and a view would keep the whole log alive.
     const rows = copyOfRows(view, memory);

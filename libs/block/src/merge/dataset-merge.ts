@@ -1,7 +1,7 @@
 /**
- * Merges the parts of one dataset. It holds their rows and the merged symbols, but their samples
- * only pass through, a page at a time. The parts follow each other in the output, so it makes no
- * difference how many of them overlap in time.
+ * Merges chunks (see {@link MergeChunk}) into one dataset. It holds their rows and the merged
+ * symbols, but their samples only pass through, a page at a time. The chunks follow each other in
+ * the output, so it makes no difference how many of them overlap in time.
  */
 import { type Arena, copied, type Memory } from "@hearth/columns";
 import {
@@ -18,9 +18,9 @@ import { depthFirst, renumbered } from "../depth-first.ts";
 import { ConservationLedger } from "./conservation.ts";
 import type { MergePlan } from "./plan-merge.ts";
 
-/** A batch of a log, or any other source dataset. */
-export interface MergePart extends ProfileRows {
-  /** These only need to be valid while the part is being added. */
+/** Rows that share their symbols: one batch of a log, or the whole of any other source dataset. */
+export interface MergeChunk extends ProfileRows {
+  /** These only need to be valid while the chunk is being added. */
   readonly symbols: Symbols;
   /** Yields the samples of rows, which are given in ascending order. */
   readonly pages: (selected: Uint32Array) => AsyncIterable<SamplePage> | Iterable<SamplePage>;
@@ -33,17 +33,17 @@ export interface DatasetMergeDeps {
   readonly open: () => OpenDataset;
   /** Holds what lives as long as the merge. */
   readonly memory: Memory;
-  /** The merge resets this arena for each part and page. */
+  /** The merge resets this arena for each chunk and page. */
   readonly scratch: Arena;
   readonly pageValues: number;
 }
 
-/** A part whose rows and symbols have been merged. */
-interface AddedPart extends Pick<MergePart, "series" | "pages"> {
+/** A chunk whose rows and symbols have been merged. */
+interface AddedChunk extends Pick<MergeChunk, "series" | "pages"> {
   readonly kept: Uint32Array;
-  /** For each kept row of the part, its number among the kept rows of all parts. */
+  /** For each kept row of the chunk, its number among the kept rows of all chunks. */
   readonly keys: Uint32Array;
-  /** For each stack trace of the part, its number in the output. */
+  /** For each stack trace of the chunk, its number in the output. */
   readonly numbers: Uint32Array;
 }
 
@@ -57,8 +57,8 @@ export class DatasetMerge {
   readonly #deps: DatasetMergeDeps;
   readonly #rows: RowMerger;
   readonly #ledger = new ConservationLedger();
-  /** The parts whose samples wait until the stack traces have their final numbers. */
-  readonly #waiting: AddedPart[] = [];
+  /** The chunks whose samples wait until the stack traces have their final numbers. */
+  readonly #waiting: AddedChunk[] = [];
   /** This is dropped as soon as possible, since its hash tables are large. */
   #symbols: SymbolsBuilder | undefined;
   #output: OpenDataset | undefined;
@@ -74,31 +74,31 @@ export class DatasetMerge {
     return this.#rows.rowCount;
   }
 
-  /** Adds a part, without its deleted and repeated rows, and the symbols that only those use. */
-  async add(part: MergePart, deleted: ExcludedRows | undefined): Promise<void> {
-    const { series, rows, pages } = part;
+  /** Adds a chunk, without its deleted and repeated rows, and the symbols that only those use. */
+  async add(chunk: MergeChunk, deleted: ExcludedRows | undefined): Promise<void> {
+    const { series, rows, pages } = chunk;
     const { memory, scratch, open } = this.#deps;
     const firstKey = this.keptRows;
-    const kept = this.#rows.add(part, deleted?.isExcluded);
+    const kept = this.#rows.add(chunk, deleted?.isExcluded);
     this.repeatedRows += rows.count - kept.length - (deleted?.count ?? 0);
-    this.#ledger.add(part, kept, deleted?.count ?? 0);
+    this.#ledger.add(chunk, kept, deleted?.count ?? 0);
     const keys = memory.uint32(rows.count);
     for (let i = 0; i < kept.length; i++) keys[kept[i]!] = firstKey + i;
     scratch.reset();
-    const used = kept.length === rows.count ? part.used : await usedStacktraces(part, kept, scratch);
-    const numbers = this.#symbols!.merge(part.symbols, used);
+    const used = kept.length === rows.count ? chunk.used : await usedStacktraces(chunk, kept, scratch);
+    const numbers = this.#symbols!.merge(chunk.symbols, used);
     if (this.#plan.level >= SETTLED_LEVEL) {
       this.#waiting.push({ series, pages, kept, keys, numbers: copied(numbers, memory) });
     } else if (kept.length > 0) {
       // Copy the samples at once, so that a log need not be held or read again. The numbers must
       // outlive `scratch` only if there can be a second page.
-      const added = { series, pages, kept, keys, numbers: part.used ? numbers : numbers.slice() };
+      const added = { series, pages, kept, keys, numbers: chunk.used ? numbers : numbers.slice() };
       await this.#copy(added, (this.#output ??= open()));
     }
   }
 
   /**
-   * Completes the output, and checks it against the parts. At least one row must have been kept.
+   * Completes the output, and checks it against the chunks. At least one row must have been kept.
    *
    * @returns the number of rows that were written.
    */
@@ -109,7 +109,7 @@ export class DatasetMerge {
     const output = this.#output ?? this.#deps.open();
     const resolutionMs = this.#plan.tier?.resolutionMs ?? 0;
     if (resolutionMs === 0) {
-      for (const part of this.#waiting.splice(0)) await this.#copy(part, output);
+      for (const chunk of this.#waiting.splice(0)) await this.#copy(chunk, output);
       this.#ledger.check(output.finish({ ...merged, symbols }, merged.rowOrder.order), this.repeatedRows);
       return merged.rows.count;
     }
@@ -135,8 +135,8 @@ export class DatasetMerge {
     return symbols;
   }
 
-  #copy(part: AddedPart, output: OpenDataset): Promise<void> {
-    return this.#read(part, part.kept, (page) => output.add(page, part.series, part.keys));
+  #copy(chunk: AddedChunk, output: OpenDataset): Promise<void> {
+    return this.#read(chunk, chunk.kept, (page) => output.add(page, chunk.series, chunk.keys));
   }
 
   /** Adds the samples of the merged rows in `batch` to `sums`. */
@@ -150,11 +150,11 @@ export class DatasetMerge {
     }
   }
 
-  /** Hands the pages of a part to `use`, with the output's numbers for their stack traces. */
-  async #read(part: AddedPart, selected: Uint32Array, use: (page: SamplePage) => void): Promise<void> {
+  /** Hands the pages of a chunk to `use`, with the output's numbers for their stack traces. */
+  async #read(chunk: AddedChunk, selected: Uint32Array, use: (page: SamplePage) => void): Promise<void> {
     const { scratch } = this.#deps;
-    for await (const page of part.pages(selected)) {
-      const stacktrace = renumbered(page.samples.stacktrace, part.numbers, scratch);
+    for await (const page of chunk.pages(selected)) {
+      const stacktrace = renumbered(page.samples.stacktrace, chunk.numbers, scratch);
       use({ ...page, samples: { ...page.samples, stacktrace } });
       scratch.reset();
     }
@@ -162,9 +162,9 @@ export class DatasetMerge {
 }
 
 /** Lists the stack traces of the kept rows. Each is at its own index, with the root in between. */
-async function usedStacktraces(part: MergePart, kept: Uint32Array, memory: Memory): Promise<Uint32Array> {
-  const used = memory.uint32(part.symbols.stacktraces.parent.length);
-  for await (const page of part.pages(kept)) markStacktraces(page, used);
+async function usedStacktraces(chunk: MergeChunk, kept: Uint32Array, memory: Memory): Promise<Uint32Array> {
+  const used = memory.uint32(chunk.symbols.stacktraces.parent.length);
+  for await (const page of chunk.pages(kept)) markStacktraces(page, used);
   return used;
 }
 

@@ -33,10 +33,10 @@ export interface PlannedOutput {
 export interface PlannedDataset {
   readonly service: string;
   /** The source datasets that are merged into this dataset, sorted by block ID. */
-  readonly parts: readonly PlannedPart[];
+  readonly sourceDatasets: readonly SourceDataset[];
 }
 
-export interface PlannedPart {
+export interface SourceDataset {
   /** The ID of the source block that contains the dataset. */
   readonly block: string;
   readonly dataset: DatasetMeta;
@@ -58,14 +58,14 @@ export function planMerge(blocks: readonly BlockMeta[], isRewrite = false, outpu
   const { shard, level } = sorted[0]!;
   if (isRewrite) checkRewrite(sorted, outputLevel);
   else checkLevels(sorted, outputLevel);
-  const parts = sorted.flatMap(({ id, datasets }) =>
+  const sourceDatasets = sorted.flatMap(({ id, datasets }) =>
     datasets.filter(({ profileCount }) => profileCount > 0).map((dataset) => ({ block: id, dataset })),
   );
-  const outputs = grouped(parts, ({ dataset }) => dataset.tenant).map(([tenant, ofTenant]) => ({
+  const outputs = grouped(sourceDatasets, ({ dataset }) => dataset.tenant).map(([tenant, ofTenant]) => ({
     tenant,
     datasets: grouped(ofTenant, ({ dataset }) => dataset.service).map(([service, ofService]) => ({
       service,
-      parts: ofService,
+      sourceDatasets: ofService,
     })),
   }));
   const sources = sorted.map(({ id }) => id);

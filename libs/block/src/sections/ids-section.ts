@@ -9,7 +9,7 @@ import type { SampleColumns, Series } from "@hearth/profile";
 import type { Section } from "../block-meta.ts";
 import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 import type { EncodedSection } from "../codec/section-codec.ts";
-import { fetchParts, type RangeReader } from "../dataset-reader.ts";
+import { fetchStored, type RangeReader } from "../dataset-reader.ts";
 import type { StoredRows } from "./profiles-section.ts";
 
 /** Every page with spans is listed under this ID, which no span can have. */
@@ -78,7 +78,7 @@ export async function fetchPagesWithIds(
     offset: section.offset + piece * PIECE_BYTES,
     sizeBytes,
   }));
-  const fetched = await fetchParts(pieces, reader, signal);
+  const fetched = await fetchStored(pieces, reader, signal);
   return [...new Set(fetched.flatMap(({ stored }, i) => pagesInPiece(stored, ...wanted[i]!)))].sort(
     (a, b) => a - b,
   );

@@ -59,7 +59,9 @@ export function decodeSymbols(bytes: Uint8Array, names: StringColumn, memory: Me
   return symbols;
 }
 
-/** Returns what the metadata of a dataset records about the symbols of its parts. */
+/**
+ * Returns what the metadata of a dataset records about its symbols. A log has one set per batch.
+ */
 export function symbolCounts(
   parts: readonly { readonly symbols: Symbols }[],
 ): Pick<DatasetMeta, "stacktraceCount" | "symbolBytes"> {

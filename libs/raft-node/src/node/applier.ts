@@ -12,8 +12,8 @@ export type ProposalResult<Result> =
 export interface ApplierDeps<Result> {
   readonly stateMachine: StateMachine<Result>;
   readonly nowMs: () => number;
-  /** Schedules the `turn` callback to run after other pending work. */
-  readonly defer: (turn: () => void) => void;
+  /** Schedules `callback` to run after other pending work. */
+  readonly defer: (callback: () => void) => void;
   /** Returns entries `[from, to)` if they are in memory. */
   readonly cachedEntries: (from: number, to: number) => readonly LogEntry[] | undefined;
   /**
@@ -70,7 +70,7 @@ export class Applier<Result> {
   #applied: LogPosition;
   /** The highest index that may be applied. All entries up to it are both committed and on disk. */
   #target: number;
-  #isTurnDue = false;
+  #isApplyScheduled = false;
   #isLoading = false;
   #isPaused = false;
   #hasStopped = false;
@@ -147,7 +147,7 @@ export class Applier<Result> {
   }
 
   #apply(): void {
-    if (this.#isTurnDue || this.#isLoading || this.#isPaused || this.#hasStopped) return;
+    if (this.#isApplyScheduled || this.#isLoading || this.#isPaused || this.#hasStopped) return;
     const startMs = this.#deps.nowMs();
     while (this.#applied.index < this.#target) {
       const from = this.#applied.index + 1;
@@ -160,7 +160,7 @@ export class Applier<Result> {
       }
       if (!this.#applyAll(entries)) return;
       if (this.#deps.nowMs() - startMs >= SLICE_MS) {
-        this.#takeTurn();
+        this.#scheduleApply();
         return;
       }
     }
@@ -180,10 +180,10 @@ export class Applier<Result> {
     });
   }
 
-  #takeTurn(): void {
-    this.#isTurnDue = true;
+  #scheduleApply(): void {
+    this.#isApplyScheduled = true;
     this.#deps.defer(() => {
-      this.#isTurnDue = false;
+      this.#isApplyScheduled = false;
       this.#apply();
     });
   }

@@ -30,8 +30,8 @@ export interface RaftNodeDeps<Result> {
   readonly stateMachine: StateMachine<Result>;
   /** Returns the current time from a monotonic clock. */
   readonly nowMs: () => number;
-  /** Schedules the `turn` callback to run after other pending work. */
-  readonly defer: (turn: () => void) => void;
+  /** Schedules `callback` to run after other pending work. */
+  readonly defer: (callback: () => void) => void;
   readonly events: RaftNodeEvents;
   /**
    * Limits on how many entries, and how many bytes, are kept in the log after a snapshot. By
@@ -132,7 +132,7 @@ export class RaftNode<Result> {
         stateMachine: deps.stateMachine,
         checkpointEntries: deps.checkpointEntries ?? CHECKPOINT_ENTRIES,
         nowMs: deps.nowMs,
-        defer: (turn) => deps.defer(() => this.#input(turn)),
+        defer: (callback) => deps.defer(() => this.#input(callback)),
         cachedEntries: (first, end) => this.#core.cachedEntries(first, end),
         loadEntries: (first, end, done) =>
           deps.disk.loadEntries(first, end, (entries) => this.#input(() => done(entries))),
@@ -185,7 +185,7 @@ export class RaftNode<Result> {
   /**
    * Prepares a linearizable read. Calls `done` once the local state includes every write that any
    * node acknowledged before this call. The caller should then read the state in the same event
-   * loop turn.
+   * loop iteration.
    */
   read(done: (result: ReadResult) => void): void {
     this.#input(() => {

@@ -308,7 +308,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
         network,
         stateMachine,
         nowMs: () => clock.monotonicMs(),
-        defer: (turn) => void setImmediate(turn),
+        defer: (callback) => void setImmediate(callback),
         events: this.#events(),
         trailingEntries: this.#settings.trailingEntries,
         trailingBytes: this.#settings.trailingBytes,

@@ -18,7 +18,7 @@ export interface ReplicatedLog<Result> {
   /**
    * Waits until the local state machine has applied every command that any node acknowledged before
    * this call. Reading the state is then linearizable, provided that the read happens in the same
-   * turn of the event loop.
+   * iteration of the event loop.
    *
    * @returns the last applied index.
    * @throws {UnavailableError} if this node cannot confirm that its state is current.

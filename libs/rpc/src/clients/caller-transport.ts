@@ -1,7 +1,7 @@
 import { createClient, type Transport } from "@connectrpc/connect";
 import { UnimplementedError } from "@hearth/errors";
 import { GatewayService } from "@hearth/proto/hearth/gateway/v1";
-import { systemClock, Turns } from "@hearth/runtime";
+import { systemClock, TimeSlicer } from "@hearth/runtime";
 import type { Caller } from "@hearth/tenancy";
 
 import { errorOf } from "../connect-answer.ts";
@@ -48,7 +48,7 @@ export function callerTransport(
         method,
         header: responseHeader,
         trailer: new Headers(),
-        message: await new Turns(systemClock).finish(steps, signal ?? new AbortController().signal),
+        message: await new TimeSlicer(systemClock).finish(steps, signal ?? new AbortController().signal),
       };
     },
     stream: (method) =>

@@ -15,7 +15,7 @@ const NOTHING = Buffer.alloc(0);
  * bodies count toward this budget. Node reads up to 2 MiB at once, and parsing all of it would take
  * seconds if a client sent its body in one-byte chunks.
  */
-const TURN_BYTES = 16 * 1024;
+const BYTES_PER_ITERATION = 16 * 1024;
 
 type Parse = (bytes: Buffer) => void;
 
@@ -67,8 +67,8 @@ class Pipeline {
    */
   #tail: Buffer = NOTHING;
   #hasMore = false;
-  #turnBytesLeft = TURN_BYTES;
-  #isWaitingForTurn = false;
+  #iterationBytesLeft = BYTES_PER_ITERATION;
+  #isWaitingForIteration = false;
 
   constructor(socket: Socket, parse: Parse, count: (bytes: number) => void) {
     this.#socket = socket;
@@ -84,8 +84,8 @@ class Pipeline {
     const socket = this.#socket;
     let rest = bytes;
     while (rest.length > 0 && this.#current?.complete !== true && !socket.isPaused() && !socket.destroyed) {
-      if (this.#turnBytesLeft <= 0) {
-        this.#waitForTurn();
+      if (this.#iterationBytesLeft <= 0) {
+        this.#waitForIteration();
         break;
       }
       const part = rest.subarray(0, this.#partLength(rest));
@@ -112,12 +112,12 @@ class Pipeline {
     });
   }
 
-  #waitForTurn(): void {
-    if (this.#isWaitingForTurn) return;
-    this.#isWaitingForTurn = true;
+  #waitForIteration(): void {
+    if (this.#isWaitingForIteration) return;
+    this.#isWaitingForIteration = true;
     void nextRound().then(() => {
-      this.#isWaitingForTurn = false;
-      this.#turnBytesLeft = TURN_BYTES;
+      this.#isWaitingForIteration = false;
+      this.#iterationBytesLeft = BYTES_PER_ITERATION;
       this.#socket.resume();
     });
   }
@@ -134,10 +134,10 @@ class Pipeline {
       this.#bodyBytesLeft -= length;
       return length;
     }
-    const allowed = bytes.subarray(0, this.#turnBytesLeft);
+    const allowed = bytes.subarray(0, this.#iterationBytesLeft);
     const end = endOfBlankLine(this.#tail, allowed);
     this.#tail = end === undefined ? lastBytes(this.#tail, allowed) : NOTHING;
-    this.#turnBytesLeft -= end ?? allowed.length;
+    this.#iterationBytesLeft -= end ?? allowed.length;
     return end ?? allowed.length;
   }
 }

@@ -4,7 +4,7 @@ import { Socket } from "node:net";
 import { expect, it } from "@jest/globals";
 
 import { admission } from "./admission.ts";
-import { STARTS_PER_TURN } from "./request-turns.ts";
+import { STARTS_PER_ITERATION } from "./request-turns.ts";
 
 it.each([
   { url: "/ready", httpVersionMajor: 1, startsAtOnce: true },
@@ -19,6 +19,6 @@ it.each([
     admit(request, new ServerResponse(request), "", () => (hasBegun = true));
     return hasBegun;
   };
-  for (let i = 0; i < STARTS_PER_TURN; i++) send({ url: "/", httpVersionMajor: 1 });
+  for (let i = 0; i < STARTS_PER_ITERATION; i++) send({ url: "/", httpVersionMajor: 1 });
   expect(send(head)).toBe(startsAtOnce);
 });

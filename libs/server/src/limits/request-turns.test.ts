@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { describe, expect, it } from "@jest/globals";
 
-import { STARTS_PER_TURN, RequestTurns } from "./request-turns.ts";
+import { STARTS_PER_ITERATION, RequestTurns } from "./request-turns.ts";
 
 interface Sent {
   readonly address?: string;
@@ -13,10 +13,10 @@ interface Sent {
 }
 
 /**
- * Submits all requests at once, and returns them grouped by the event loop turn in which they were
- * started.
+ * Submits all requests at once, and returns them grouped by the event loop iteration in which they
+ * were started.
  */
-async function startedByTurn(all: readonly Sent[]): Promise<Sent[][]> {
+async function startedByIteration(all: readonly Sent[]): Promise<Sent[][]> {
   const turns = new RequestTurns();
   const started: Sent[][] = [[]];
   for (const sent of all) {
@@ -34,9 +34,9 @@ async function startedByTurn(all: readonly Sent[]): Promise<Sent[][]> {
 
 describe("concurrent requests", () => {
   it("start in small groups, in order of arrival", async () => {
-    const all = Array.from({ length: STARTS_PER_TURN * 2 + 1 }, (_, index) => ({ url: `/?${index}` }));
-    const turns = await startedByTurn(all);
-    expect(turns.map(({ length }) => length)).toEqual([STARTS_PER_TURN, STARTS_PER_TURN, 1]);
+    const all = Array.from({ length: STARTS_PER_ITERATION * 2 + 1 }, (_, index) => ({ url: `/?${index}` }));
+    const turns = await startedByIteration(all);
+    expect(turns.map(({ length }) => length)).toEqual([STARTS_PER_ITERATION, STARTS_PER_ITERATION, 1]);
     expect(turns.flat()).toEqual(all);
   });
 
@@ -45,25 +45,25 @@ describe("concurrent requests", () => {
     { of: "another tenant", other: { address: "a", tenant: "b", url: "/a" } },
     { of: "another path", other: { address: "a", tenant: "a", url: "/b" } },
   ])("do not delay a request from $of", async ({ other }) => {
-    const flood = Array.from({ length: STARTS_PER_TURN * 10 }, () => ({
+    const flood = Array.from({ length: STARTS_PER_ITERATION * 10 }, () => ({
       address: "a",
       tenant: "a",
       url: "/a",
     }));
-    const turns = await startedByTurn([...flood, other]);
+    const turns = await startedByIteration([...flood, other]);
     expect(turns[1]).toContain(other);
   });
 
   it("do not delay another tenant by coming from many addresses", async () => {
-    const flood = Array.from({ length: STARTS_PER_TURN * 10 }, (_, index) => ({ address: `a${index}` }));
+    const flood = Array.from({ length: STARTS_PER_ITERATION * 10 }, (_, index) => ({ address: `a${index}` }));
     const other = { tenant: "b" };
-    expect((await startedByTurn([...flood, other]))[1]).toContain(other);
+    expect((await startedByIteration([...flood, other]))[1]).toContain(other);
   });
 
   it("do not start if their client has disconnected", async () => {
-    const gone = Array.from({ length: STARTS_PER_TURN * 3 }, () => ({ isGone: true }));
+    const gone = Array.from({ length: STARTS_PER_ITERATION * 3 }, () => ({ isGone: true }));
     const last = { url: "/last" };
-    const turns = await startedByTurn([...gone, last]);
-    expect(turns.flat()).toEqual([...gone.slice(0, STARTS_PER_TURN), last]);
+    const turns = await startedByIteration([...gone, last]);
+    expect(turns.flat()).toEqual([...gone.slice(0, STARTS_PER_ITERATION), last]);
   });
 });

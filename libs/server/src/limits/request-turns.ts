@@ -3,10 +3,10 @@ import type { Http2ServerResponse } from "node:http2";
 import { FairQueue, nextRound } from "@hearth/runtime";
 
 /**
- * The maximum number of requests to start in one turn of the event loop. Starting a request takes
- * about 0.2 ms, so this keeps a turn down to a few milliseconds.
+ * The maximum number of requests to start in one iteration of the event loop. Starting a request
+ * takes about 0.2 ms, so this keeps an iteration down to a few milliseconds.
  */
-export const STARTS_PER_TURN = 20;
+export const STARTS_PER_ITERATION = 20;
 
 interface WaitingRequest {
   /** The client address and the path. */
@@ -25,19 +25,19 @@ export class RequestTurns {
   /** The waiting requests of each tenant. The first tenant in the map is served next. */
   readonly #waiting = new Map<string, FairQueue<WaitingRequest>>();
   /**
-   * The number of requests started in the current turn of the event loop. Whenever this count is
-   * above 0, a call to `#nextTurn` is already scheduled.
+   * The number of requests started in the current iteration of the event loop. Whenever this count
+   * is above 0, a call to `#nextIteration` is already scheduled.
    */
   #startedCount = 0;
 
   /**
-   * Starts a request by calling `begin`. If this turn of the event loop has already started the
-   * maximum number of requests, the call is queued for a later turn.
+   * Starts a request by calling `begin`. If this iteration of the event loop has already started
+   * the maximum number of requests, the call is queued for a later iteration.
    *
    * @param share - the result of `shareOf` for the caller's tenants.
    */
   add(request: IncomingMessage, response: ServerResponse, share: string, begin: () => void): void {
-    if (this.#startedCount < STARTS_PER_TURN) return this.#begin(begin);
+    if (this.#startedCount < STARTS_PER_ITERATION) return this.#begin(begin);
     if (isClosed(response)) return;
     const queue = this.#waiting.get(share) ?? new FairQueue();
     const waiting = { owner: queueOf(request), response, begin };
@@ -48,16 +48,16 @@ export class RequestTurns {
   }
 
   #begin(begin: () => void): void {
-    if (this.#startedCount === 0) void nextRound().then(() => this.#nextTurn());
+    if (this.#startedCount === 0) void nextRound().then(() => this.#nextIteration());
     this.#startedCount++;
     begin();
   }
 
-  #nextTurn(): void {
+  #nextIteration(): void {
     this.#startedCount = 0;
     // A tenant that is set again moves to the end, where this loop meets it again.
     for (const [share, queue] of this.#waiting) {
-      if (this.#startedCount >= STARTS_PER_TURN) return;
+      if (this.#startedCount >= STARTS_PER_ITERATION) return;
       const next = queue.take();
       this.#waiting.delete(share);
       if (!queue.isEmpty) this.#waiting.set(share, queue);

@@ -194,8 +194,8 @@ function takeOrLeave(
   change: { start: Job[]; stop: JobClaim[]; settled: Change["settled"][number][] },
 ): void {
   const known = jobs.get(job.claim.job);
-  // Ignore the offer unless its token is newer than the token that we already hold. Any other offer
-  // is stale or a duplicate.
+  // Ignore the offer unless its fencing token is newer than the one that we already hold. Any other
+  // offer is stale or a duplicate.
   if (known !== undefined && job.claim.token <= known.claim.token) return;
   if (known !== undefined) revoke(jobs, known.claim, change);
   // If the previous run of this job is still stopping, ignore the assignment. The metastore will

@@ -4,7 +4,8 @@ import type { BlockLocation } from "@hearth/object-store";
 
 /**
  * Identifies one assignment of a job to a worker. The metastore issues both the job number and the
- * token, and increases the token each time it assigns the job.
+ * fencing token, which it increases each time it assigns the job. That lets it refuse the report of
+ * a worker that has lost the job without noticing.
  */
 export interface JobClaim {
   readonly job: number;

@@ -1,4 +1,4 @@
-import { ownersOf } from "@hearth/block/owners";
+import { servicesByTenant } from "@hearth/block/services-by-tenant";
 import { formatDuration } from "@hearth/config";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 import type {
@@ -195,7 +195,7 @@ function quarantineCells(
     number(level),
     text(reason),
     number(spanText(nowMs - Number(sinceMs))),
-    text(meta ? ownersText(ownersOf(meta)) : ""),
+    text(meta ? ownersText(servicesByTenant(meta)) : ""),
     number(meta ? timeText(Number(meta.minTimeMs)) : ""),
     number(meta ? timeText(Number(meta.maxTimeMs)) : ""),
     number(meta ? bytesText(Number(meta.sizeBytes)) : ""),

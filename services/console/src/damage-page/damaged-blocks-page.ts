@@ -1,4 +1,4 @@
-import { ownersOf } from "@hearth/block/owners";
+import { servicesByTenant } from "@hearth/block/services-by-tenant";
 import { blockObjectKey } from "@hearth/object-store";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 
@@ -43,7 +43,7 @@ export function damageReport({ meta, isMissing, reason, firstMetMs, lastMetMs }:
     problem: isMissing ? "missing" : "damaged",
     reason,
     sizeBytes: Number(meta.sizeBytes),
-    holds: ownersOf(meta),
+    holds: servicesByTenant(meta),
     fromMs: Number(meta.minTimeMs),
     untilMs: Number(meta.maxTimeMs),
     firstMetMs,

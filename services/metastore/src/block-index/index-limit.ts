@@ -5,7 +5,7 @@
  *
  * Nodes may have different limits, so a limit must never change the result of a command.
  */
-import { atOnce, type Clock, Turns } from "@hearth/runtime";
+import { atOnce, type Clock, TimeSlicer } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { BlockIndex } from "./block-index.ts";
 
@@ -57,7 +57,7 @@ export class IndexLimit {
     stop: AbortSignal,
   ): Promise<void> {
     for (;;) {
-      await new Turns(clock).finish(index().vacuum(), stop);
+      await new TimeSlicer(clock).finish(index().vacuum(), stop);
       this.#measure(index());
       if (this.refusal) logger.error("new profiles are refused", { problem: this.refusal });
       await clock.sleep(VACUUM_INTERVAL_MS, stop);

@@ -88,7 +88,7 @@ export class Compaction {
   readonly counts = new JobCounts();
   readonly rollups = new RollupTable();
   readonly oldSummaries: OldSummaries;
-  /** The most recently issued job number or lease token. Both are drawn from this one counter. */
+  /** The most recently issued job number or fencing token. Both are drawn from this one counter. */
   lastNumber = 0;
   readonly #hash = new ElementHash();
 
@@ -328,7 +328,7 @@ export class Compaction {
     this.counts.note("assigned", levelOf(job));
     this.counts.note(job.token === 0 ? "added" : "reassigned", levelOf(job));
     const held = { ...job, token: ++this.lastNumber, worker, leaseEndsMs: endsMs };
-    if (isRollupJob(job)) this.rollups.lastToken = held.token;
+    if (isRollupJob(job)) this.rollups.lastFencingToken = held.token;
     const deletionsUpTo = this.#deletions.table.lastNumber;
     this.jobs.set(held.type === "compaction" ? { ...held, deletionsUpTo } : held);
   }

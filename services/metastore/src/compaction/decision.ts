@@ -9,7 +9,7 @@ import type { BlockPlace } from "../block-index/block-place.ts";
 
 export type Decision =
   | ({ readonly type: "add-job" } & NewJob)
-  /** Gives a free job to a worker under a new token, or extends the lease of its holder. */
+  /** Gives a free job to a worker under a new fencing token, or extends the lease of its holder. */
   | { readonly type: "lease-job"; readonly claim: JobClaim; readonly lease: Lease }
   /** Takes a job back from its worker. */
   | {

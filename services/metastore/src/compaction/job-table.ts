@@ -3,7 +3,7 @@ import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/sta
 
 interface Assignment {
   readonly number: number;
-  /** Token of the current lease. A worker that presents an older token has lost the job. */
+  /** Fencing token of the current lease. A worker that presents an older one has lost the job. */
   readonly token: number;
   /** The worker that holds the lease; empty while the job is unassigned. */
   readonly worker: string;

@@ -14,8 +14,8 @@ export type RollupEntry = RollupPeriod &
  * depend on it.
  */
 export class RollupTable {
-  /** The token of the rollup job that was assigned last. */
-  lastToken = 0;
+  /** The fencing token of the rollup job that was assigned last. */
+  lastFencingToken = 0;
   /** The latest end comes first, so that fresh data is compared with only one entry. */
   readonly #byTenant = new Map<string, readonly RollupEntry[]>();
 

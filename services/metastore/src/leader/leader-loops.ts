@@ -1,5 +1,5 @@
 import type { ObjectStore } from "@hearth/object-store";
-import { type Clock, type Random, type TaskGroup, Turns } from "@hearth/runtime";
+import { type Clock, type Random, type TaskGroup, TimeSlicer } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { MetastoreSettings } from "../config.ts";
 import type { MetastoreMetrics } from "../metrics/metrics.ts";
@@ -96,7 +96,7 @@ async function planRollupsUntil(
         minBytes,
         expiryMsOf,
       });
-      const decisions = await new Turns(clock).finish(planning, stop);
+      const decisions = await new TimeSlicer(clock).finish(planning, stop);
       tookMs = decisions.length > 0 ? 0 : clock.monotonicMs() - beganMs;
       if (decisions.length === 0 || !(await mayCleanUp(stop))) continue;
       // Applying a decision visits all datasets of its period, so each gets its own command.

@@ -10,7 +10,11 @@ import { splitJob } from "./failed-jobs.ts";
 
 /** Bounds the number of jobs while the bucket refuses all removals. */
 const MAX_SET_ASIDE_REMOVALS = 100;
-/** Jobs that come last get a turn after this many job numbers and tokens, or about 20 jobs. */
+/**
+ * Rollups and jobs that were set aside go first once `lastNumber` has grown by this much. A job
+ * normally draws twice from that counter, for its number and its fencing token, so this is about 20
+ * jobs.
+ */
 const NUMBERS_PER_TURN = 40;
 
 /** Chooses the next jobs for a worker that has polled. It changes nothing. */
@@ -59,7 +63,7 @@ export class JobScheduler {
     const periods = waiting.filter(isRollupJob).sort((a, b) => b.period.endMs - a.period.endMs);
     const merged = new Set<string>();
     if (!hadTurn) yield* this.#existing(overdue.splice(0, 1));
-    if (lastNumber - rollups.lastToken >= NUMBERS_PER_TURN) yield* this.#existing(periods);
+    if (lastNumber - rollups.lastFencingToken >= NUMBERS_PER_TURN) yield* this.#existing(periods);
     yield* this.#existing(waiting.filter((job) => !isTierJob(job) && !isRollupJob(job)));
     yield* this.#merges(merged);
     yield* this.#rewrites(merged);

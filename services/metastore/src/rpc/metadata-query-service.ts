@@ -12,7 +12,7 @@ import {
   type LabelSet,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { type Stepwise, OwnerSemaphore, allowance, type Clock, Turns } from "@hearth/runtime";
+import { type Stepwise, OwnerSemaphore, allowance, type Clock, TimeSlicer } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import {
   type LabelPredicate,
@@ -41,7 +41,7 @@ const CACHE_BYTES = 16 * 2 ** 20;
 const LARGE_BYTES = 2 ** 20;
 
 /** How long a query runs before it lets commands and other queries have their turn. */
-const TURN_MS = 5;
+const SLICE_MS = 5;
 
 /**
  * Implements `MetadataQueryService`, which finds the blocks or label sets that may match a query.
@@ -78,7 +78,7 @@ export function metadataQueryService(deps: {
         }),
         newBlocksWait: deps.newBlocksWait(),
       }));
-      const own = new Turns(deps.clock, { turnMs: TURN_MS, giveWay });
+      const own = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, giveWay });
       const blocks = await own.finish(matching, signal);
       deps.segmentReads.note(blocks);
       // A caller in this process gets cached messages, which nobody has to encode or decode.
@@ -102,7 +102,7 @@ export function metadataQueryService(deps: {
         listing: queryLabels(index, deletions.scopes, query),
         newBlocksWait: deps.newBlocksWait(),
       }));
-      const own = new Turns(deps.clock, { turnMs: TURN_MS, giveWay });
+      const own = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, giveWay });
       const { labelSets, mayBeDeleted } = await own.finish(listing, signal);
       return create(QueryMetadataLabelsResponseSchema, {
         labelSets: await own.finish(encodeLabelSets(labelSets), signal),

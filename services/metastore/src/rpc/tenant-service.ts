@@ -8,7 +8,7 @@ import {
   TenantService,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { type Clock, Turns } from "@hearth/runtime";
+import { type Clock, TimeSlicer } from "@hearth/runtime";
 import type { DeletionRegistry } from "../leader/proposals/deletion-registry.ts";
 import { visibleStats } from "../deletions/visible-data.ts";
 import type { Reader } from "../state-reader.ts";
@@ -48,7 +48,7 @@ export function tenantService(deps: TenantServiceDeps): ServiceRegistration {
       const quotaBytes = Number(request.quotaBytes) || defaultIndexQuotaBytes();
       const question = { ...request, quotaBytes, nowMs: deps.clock.nowMs() };
       const counting = await deps.usageReader.read(signal, ({ index }) => indexUsage(index, question));
-      const { usedBytes, states } = await new Turns(deps.clock).finish(counting, signal);
+      const { usedBytes, states } = await new TimeSlicer(deps.clock).finish(counting, signal);
       return {
         usedBytes: BigInt(usedBytes),
         quotaBytes: request.quotaBytes || BigInt(quotaBytes),

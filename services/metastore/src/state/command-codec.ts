@@ -13,7 +13,7 @@ import {
 import { orphanNotesFromWire, type OrphanNotes } from "../compaction/orphans/orphan-notes.ts";
 import type { DeletionRequest } from "../deletions/deletion.ts";
 import { requestFromWire, requestToWire } from "../deletions/request-codec.ts";
-import { OWNER_ID, type OwnerClaim } from "./owner-claim.ts";
+import { OWNER_ID, type BucketOwnerClaim } from "./owner-claim.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import { checkPackedBlock, type CheckedBlock } from "../block-index/check-wire-block.ts";
 import type { Decision } from "../compaction/decision.ts";
@@ -54,7 +54,7 @@ type CommandBody =
   | { readonly type: "record-decisions"; readonly decisions: readonly Decision[] }
   | { readonly type: "note-orphans"; readonly notes: OrphanNotes }
   | { readonly type: "request-deletion"; readonly request: DeletionRequest }
-  | { readonly type: "claim-bucket"; readonly claim: OwnerClaim };
+  | { readonly type: "claim-bucket"; readonly claim: BucketOwnerClaim };
 
 export type DecodedCommand =
   | (CommandBody & { readonly stampNanos: bigint; readonly wallMs: number })
@@ -106,7 +106,7 @@ export function encodeRequestDeletion(request: DeletionRequest, envelope: Comman
 }
 
 /** Encodes a command that records this metastore's owner ID, which it uses to claim the bucket. */
-export function encodeClaimBucket(claim: OwnerClaim, envelope: CommandEnvelope): Uint8Array {
+export function encodeClaimBucket(claim: BucketOwnerClaim, envelope: CommandEnvelope): Uint8Array {
   return encodeCommand({ case: "claimBucket", value: create(ClaimBucketCommandSchema, claim) }, envelope);
 }
 

@@ -1,5 +1,5 @@
 import type { OrphansNoted } from "../compaction/orphans/orphan-notes.ts";
-import type { OwnerClaim } from "./owner-claim.ts";
+import type { BucketOwnerClaim } from "./owner-claim.ts";
 import type { RequestOutcome } from "../deletions/deletions.ts";
 import type { DecisionsRecorded } from "../compaction/decision.ts";
 
@@ -9,7 +9,7 @@ export type CommandResult =
   | ({ readonly type: "decisions-recorded" } & DecisionsRecorded)
   | ({ readonly type: "orphans-noted" } & OrphansNoted)
   /** A claim on the bucket was processed. `claim` is the ownership claim that is now in force. */
-  | { readonly type: "bucket-claimed"; readonly claim: OwnerClaim }
+  | { readonly type: "bucket-claimed"; readonly claim: BucketOwnerClaim }
   | Exclude<RequestOutcome, { type: "rejected" }>
   /** The command is invalid; nothing was changed. */
   | { readonly type: "rejected"; readonly reason: string }

@@ -1,7 +1,7 @@
 import { assertNever } from "@hearth/errors";
 import { Compaction, type CompactionCapture, LOOK_AGAIN } from "../compaction/compaction.ts";
 import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
-import { applyClaim, hashClaim, INHERITED_CLAIM, isClaim, NO_CLAIM, type OwnerClaim } from "./owner-claim.ts";
+import { applyClaim, hashClaim, INHERITED_CLAIM, isClaim, NO_CLAIM, type BucketOwnerClaim } from "./owner-claim.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import { decodeCommand, type DecodedCommand } from "./command-codec.ts";
@@ -21,7 +21,7 @@ export interface StateCapture {
   readonly partitions: readonly (readonly [number: number, partition: PartitionCapture])[];
   readonly compaction: CompactionCapture;
   readonly deletions: DeletionsCapture;
-  readonly ownerClaim: OwnerClaim;
+  readonly ownerClaim: BucketOwnerClaim;
 }
 
 export interface StateParts {
@@ -35,7 +35,7 @@ export interface StateParts {
   readonly lastStampNanos: bigint;
   readonly wallMs: number;
   /** This metastore's claim to the bucket. Defaults to {@link NO_CLAIM}. */
-  readonly ownerClaim?: OwnerClaim;
+  readonly ownerClaim?: BucketOwnerClaim;
 }
 
 type AddBlocks = Extract<DecodedCommand, { type: "add-blocks" }>;
@@ -57,7 +57,7 @@ export class MetastoreState {
   #lastStampNanos: bigint;
   /** The leader's wall clock at the last command. */
   #wallMs: number;
-  #ownerClaim: OwnerClaim;
+  #ownerClaim: BucketOwnerClaim;
 
   constructor(from: StateParts = emptyParts()) {
     this.index = from.index;
@@ -69,7 +69,7 @@ export class MetastoreState {
   }
 
   /** This metastore's claim to own the bucket. The claim contains the metastore's owner ID. */
-  get ownerClaim(): OwnerClaim {
+  get ownerClaim(): BucketOwnerClaim {
     return this.#ownerClaim;
   }
 

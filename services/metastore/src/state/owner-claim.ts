@@ -7,50 +7,50 @@ import { ELEMENT, type ElementHash } from "../encoding/state-digest.ts";
  * writing it to the bucket. If the leader crashes between the two steps, its successor will use the
  * same ID.
  */
-export interface OwnerClaim {
+export interface BucketOwnerClaim {
   /**
    * The owner ID, in the format of {@link OWNER_ID}. It is empty until the first leader has chosen
    * an ID.
    */
   readonly ownerId: string;
-  /** Whether the bucket still has to be taken over from another owner. */
+  /** Whether the bucket still has to be taken over from another bucket owner. */
   readonly takesOver: boolean;
 }
 
 export const OWNER_ID = /^[0-9a-f]{32}$/u;
 
-export const NO_CLAIM: OwnerClaim = { ownerId: "", takesOver: false };
+export const NO_CLAIM: BucketOwnerClaim = { ownerId: "", takesOver: false };
 
 /**
  * The initial ownership claim for a metastore that starts from a copy of another metastore's state.
  * The old metastore may still be running, so the new metastore must choose its own ID and take over
  * the bucket.
  */
-export const INHERITED_CLAIM: OwnerClaim = { ownerId: "", takesOver: true };
+export const INHERITED_CLAIM: BucketOwnerClaim = { ownerId: "", takesOver: true };
 
 /**
  * Returns the ownership claim that is in force after applying `next`. Two successive leaders may
  * each propose a different owner ID, so we keep the first ID and ignore later claims that would
  * change it.
  */
-export function applyClaim(before: OwnerClaim, next: OwnerClaim): OwnerClaim {
+export function applyClaim(before: BucketOwnerClaim, next: BucketOwnerClaim): BucketOwnerClaim {
   return before.ownerId === "" || before.ownerId === next.ownerId ? next : before;
 }
 
 /** Returns whether the claim is non-empty. An empty claim is omitted from snapshots and digests. */
-export function isClaim({ ownerId, takesOver }: OwnerClaim): boolean {
+export function isClaim({ ownerId, takesOver }: BucketOwnerClaim): boolean {
   return ownerId !== "" || takesOver;
 }
 
-export function hashClaim(hash: ElementHash, { ownerId, takesOver }: OwnerClaim): ElementHash {
+export function hashClaim(hash: ElementHash, { ownerId, takesOver }: BucketOwnerClaim): ElementHash {
   return hash.begin(ELEMENT.ownerClaim).text(ownerId).word(Number(takesOver)).end();
 }
 
-export function encodeClaim({ ownerId, takesOver }: OwnerClaim, out: ByteWriter): void {
+export function encodeClaim({ ownerId, takesOver }: BucketOwnerClaim, out: ByteWriter): void {
   out.string(ownerId);
   out.integer(Number(takesOver));
 }
 
-export function decodeClaim(bytes: ByteReader): OwnerClaim {
+export function decodeClaim(bytes: ByteReader): BucketOwnerClaim {
   return { ownerId: bytes.string(), takesOver: bytes.integer() === 1 };
 }

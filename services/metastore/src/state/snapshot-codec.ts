@@ -14,7 +14,7 @@ import { decodeCandidate, encodeCandidate } from "../compaction/orphans/orphan-c
 import type { WatchCapture } from "../compaction/orphans/orphan-watch.ts";
 import { decodeDeletion, encodeDeletion } from "../deletions/deletion-codec.ts";
 import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
-import { decodeClaim, encodeClaim, isClaim, type OwnerClaim } from "./owner-claim.ts";
+import { decodeClaim, encodeClaim, isClaim, type BucketOwnerClaim } from "./owner-claim.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import { MetastoreState, type StateCapture } from "./metastore-state.ts";
@@ -49,7 +49,7 @@ const FRAME = {
   lastIngest: 7,
   rows: 8,
   end: 9,
-  /** Holds the last number that was allocated as a job number or a lease token. */
+  /** Holds the last number that was allocated as a job number or a fencing token. */
   compaction: 10,
   jobs: 11,
   blockNotes: 12,
@@ -96,7 +96,7 @@ export class StateDecoder {
   readonly #compaction = new Compaction(this.#index, this.#deletions);
   #lastStampNanos: bigint | undefined;
   #wallMs = 0;
-  #ownerClaim: OwnerClaim | undefined;
+  #ownerClaim: BucketOwnerClaim | undefined;
   #partition: Partition | undefined;
   readonly #names = nameDecoder(this.#index.names);
   /** The names of the current partition, if the snapshot has {@link TABLES_FORMAT}. */

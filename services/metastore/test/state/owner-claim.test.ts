@@ -2,14 +2,14 @@ import { describe, expect, it } from "@jest/globals";
 import { encodeClaimBucket, STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
-import { INHERITED_CLAIM, NO_CLAIM, type OwnerClaim } from "../../src/state/owner-claim.ts";
+import { INHERITED_CLAIM, NO_CLAIM, type BucketOwnerClaim } from "../../src/state/owner-claim.ts";
 import { slowDigest } from "../support/slow-digest.ts";
 
-const first: OwnerClaim = { ownerId: "1".repeat(32), takesOver: false };
-const second: OwnerClaim = { ownerId: "2".repeat(32), takesOver: false };
+const first: BucketOwnerClaim = { ownerId: "1".repeat(32), takesOver: false };
+const second: BucketOwnerClaim = { ownerId: "2".repeat(32), takesOver: false };
 const envelope = { version: STATE_VERSION, stampNanos: 1n };
 
-function stateAfter(...claims: readonly OwnerClaim[]): MetastoreState {
+function stateAfter(...claims: readonly BucketOwnerClaim[]): MetastoreState {
   const state = new MetastoreState();
   for (const claim of claims) state.apply(encodeClaimBucket(claim, envelope));
   return state;
@@ -22,7 +22,7 @@ function restored(state: MetastoreState): MetastoreState {
 }
 
 describe("the claim of a metastore to its bucket", () => {
-  it.each<{ name: string; claims: readonly OwnerClaim[]; want: OwnerClaim }>([
+  it.each<{ name: string; claims: readonly BucketOwnerClaim[]; want: BucketOwnerClaim }>([
     { name: "is empty at first", claims: [], want: NO_CLAIM },
     { name: "keeps the first ID", claims: [first, second], want: first },
     {

@@ -47,7 +47,7 @@ const limits = memoryLimitsOf(settings.workingBytes);
 const caches = new ThreadCaches(budget, settings.slot, new SharedTables(limits));
 /** V8 would let the arrays of several large datasets pile up. */
 const collectGarbage = bufferCollector(settings.workingBytes);
-const deps: Omit<LeafDeps, "turns" | "openBlock"> = {
+const deps: Omit<LeafDeps, "slicer" | "openBlock"> = {
   cache: caches.sections,
   faults: new KnownFaults(systemClock),
   tables: caches.tables,
@@ -95,8 +95,8 @@ async function answerLeaf(
   const key = responseKeyOf(wire, packed.numbers);
   const known = key && caches.sections.find(key);
   if (known) return known;
-  const turns = { pass: () => slices.pass(owner) };
-  await turns.pass();
+  const slicer = { pass: () => slices.pass(owner) };
+  await slicer.pass();
   beginWork(owner);
   const leaf = leafRequestFromWire({ ...wire, blocks: [] });
   const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
@@ -113,7 +113,7 @@ async function answerLeaf(
     ...(!isSmall && { checkMemory }),
 
     namer,
-    turns,
+    slicer,
   };
   const answer = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
   reportProgress();

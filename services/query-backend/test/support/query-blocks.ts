@@ -9,7 +9,7 @@ import {
   type SectionKind,
 } from "@hearth/block";
 import { encodeProfileColumns, ProfileMerger } from "@hearth/profile";
-import { systemClock, Turns } from "@hearth/runtime";
+import { systemClock, TimeSlicer } from "@hearth/runtime";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import { executeLeaf, type LeafAnswer, type LeafDeps } from "../../src/execute-leaf.ts";
 import type { LeafQuery, LeafRequest, SampleSelector } from "../../src/leaf/leaf-request.ts";
@@ -128,7 +128,7 @@ export async function runQueries(
     ...naming,
     readAhead: 2,
     // A pause waits for the pending reads, so with a real clock, round trips would depend on speed.
-    turns: new Turns({ monotonicMs: () => 0 }),
+    slicer: new TimeSlicer({ monotonicMs: () => 0 }),
     openBlock: ({ id, datasets }) => ({
       read: async (offset, length) => {
         requestCount++;

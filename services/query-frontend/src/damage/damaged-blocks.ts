@@ -1,4 +1,4 @@
-import { ownersOf } from "@hearth/block/owners";
+import { servicesByTenant } from "@hearth/block/services-by-tenant";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
@@ -107,7 +107,7 @@ export class DamagedBlocks {
         blockLevel: meta.level,
         shard: meta.shard,
         sizeBytes: Number(meta.sizeBytes),
-        holds: ownersOf(meta)
+        holds: servicesByTenant(meta)
           .slice(0, 20)
           .map(({ tenant, services }) => `${tenant}: ${services.slice(0, 20).join(", ")}`)
           .join("; "),

@@ -1,5 +1,5 @@
 import { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "@hearth/labels";
-import { type Clock, Turns } from "@hearth/runtime";
+import { type Clock, TimeSlicer } from "@hearth/runtime";
 
 /**
  * Concatenates lists of label names or values. The merge step removes duplicates later, so we only
@@ -9,11 +9,11 @@ import { type Clock, Turns } from "@hearth/runtime";
  */
 export async function joinLabelLists(lists: readonly (readonly string[])[], clock: Clock): Promise<string[]> {
   if (fitsWithDuplicates(lists)) return lists.flat();
-  const turns = new Turns(clock);
+  const slicer = new TimeSlicer(clock);
   const distinct = new Set<string>();
   let size = 0;
   for (const list of lists) {
-    await turns.pass();
+    await slicer.pass();
     for (const text of list) {
       if (distinct.has(text)) continue;
       checkLabelListSize((size += labelListEntrySize(text)));

@@ -1,4 +1,4 @@
-import { ownersOf } from "@hearth/block/owners";
+import { servicesByTenant } from "@hearth/block/services-by-tenant";
 import { DataLossError } from "@hearth/errors";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { InvokeResponse } from "@hearth/proto/hearth/query/v1";
@@ -69,7 +69,7 @@ export function omittedServices(
   if (query.case !== "labelValues" || query.value.name !== SERVICE_NAME_LABEL) return undefined;
   if (omitted.some(({ hasDeletions }) => hasDeletions)) return undefined;
   if (matchers.some(({ name }) => !SELECTED_BY.has(name ?? ""))) return undefined;
-  return omitted.flatMap(({ meta }) => ownersOf(meta).flatMap(({ services }) => services));
+  return omitted.flatMap(({ meta }) => servicesByTenant(meta).flatMap(({ services }) => services));
 }
 
 /**
@@ -84,7 +84,7 @@ const MAX_NAMES = 3;
  */
 export function omissionWarning(blocks: readonly OmittedBlock[]): string {
   const named = blocks.slice(0, MAX_NAMES).map(({ meta, isMissing }) => {
-    const services = ownersOf(meta).flatMap(({ services }) => services);
+    const services = servicesByTenant(meta).flatMap(({ services }) => services);
     return `${meta.id} (${isMissing ? "missing" : "damaged"}, services: ${shortened(services)})`;
   });
   const rest = blocks.length > MAX_NAMES ? ` and ${blocks.length - MAX_NAMES} more` : "";

@@ -16,7 +16,7 @@ import {
   sizeOf,
   type Clock,
   type Stepwise,
-  Turns,
+  TimeSlicer,
 } from "@hearth/runtime";
 import { type Logger, withSpan } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
@@ -143,7 +143,7 @@ export class QueryAttempt {
   async planExact(scope: QueryScope): Promise<ReadPlan & { hasEbpf: boolean }> {
     const { blocks, hasEbpf } = await this.#findBlocks(scope);
     return {
-      ...(await this.#inTurns(layOutExact(blocks, scope, this.#settings))),
+      ...(await this.#inTimeSlices(layOutExact(blocks, scope, this.#settings))),
       scope,
       reason: "",
       hasEbpf,
@@ -185,7 +185,7 @@ export class QueryAttempt {
     const cache = labelCache.get(query, scope.matchers);
     const { known, unknown } = cache.lookUp((await this.#findBlocks(scope)).blocks);
     if (unknown.length === 0) return joinLabelLists([cache.union(known, [])], this.#deps.clock);
-    const plan = await this.#inTurns(planBlocks(unknown, this.#settings));
+    const plan = await this.#inTimeSlices(planBlocks(unknown, this.#settings));
     const responses = await this.#read(query, { ...plan, scope, reason: "" });
     const uncached: string[][] = [];
     const fresh = responses.flatMap(({ reports, omissions }, leaf) => {
@@ -211,7 +211,7 @@ export class QueryAttempt {
       bounds: this.#settings,
       budgetMs: timeBudgetMs,
       findBlocks: this.#preferredFinder(scope),
-      inTurns: (steps) => this.#inTurns(steps),
+      inTimeSlices: (steps) => this.#inTimeSlices(steps),
       survey: async (draft) => {
         const responses = await this.#read({ case: "survey", value: {} }, draft, note);
         return responses.flatMap(({ reports, usage, omissions }, leaf) => {
@@ -270,14 +270,14 @@ export class QueryAttempt {
       reportIncomplete(UNREGISTERED_WARNING, this.#deps.limitsFor(tenants), warnings);
     for (const [tenant, ms] of Object.entries(response.tenantsDeletedMs))
       this.#tenantsDeletedMs.set(tenant, ms);
-    const found = await this.#inTurns(plannedBlocks(response, sections));
+    const found = await this.#inTimeSlices(plannedBlocks(response, sections));
     this.#countFetched(tenants, "metastore", sum(found.map(({ metaSizeBytes }) => metaSizeBytes)));
     return { blocks: found.filter((block) => isInScope(block, scope)), hasEbpf: response.hasEbpf };
   }
 
   /** A query for a whole tenant can have too many blocks to handle without a pause. */
-  #inTurns<Result>(steps: Stepwise<Result>): Promise<Result> {
-    return new Turns(this.#deps.clock).finish(steps, this.signal);
+  #inTimeSlices<Result>(steps: Stepwise<Result>): Promise<Result> {
+    return new TimeSlicer(this.#deps.clock).finish(steps, this.signal);
   }
 
   /** The blocks that it finds hide repeated eBPF profiles, if the caller prefers other sources. */
@@ -299,7 +299,7 @@ export class QueryAttempt {
             read,
           }));
         known.set(tenant, overlaps);
-        blocks = await this.#inTurns(hideOverlaps(blocks, { tenant, overlaps }, sources));
+        blocks = await this.#inTimeSlices(hideOverlaps(blocks, { tenant, overlaps }, sources));
       }
       return blocks;
     };

@@ -29,7 +29,7 @@ export interface PlannerDeps {
   /** With a window, the result has rollups in place of the blocks that they repeat. */
   readonly findBlocks: (scope: QueryScope, window?: TimeSpan) => Promise<readonly PlannedBlock[]>;
   readonly survey: (plan: ReadPlan) => Promise<LeafSurvey[]>;
-  readonly inTurns: <Result>(steps: Stepwise<Result>) => Promise<Result>;
+  readonly inTimeSlices: <Result>(steps: Stepwise<Result>) => Promise<Result>;
 }
 
 /** A survey only decodes rows, which costs this share of adding them up. */
@@ -44,13 +44,13 @@ async function planFrom(
   scope: QueryScope,
   deps: PlannerDeps,
 ): Promise<ReadPlan> {
-  const { bounds, budgetMs, inTurns } = deps;
+  const { bounds, budgetMs, inTimeSlices } = deps;
   const { tolerance } = scope;
   const hasRollups = blocks.some(({ meta }) => isDerived(meta));
   const exact = async (reason: string, own = scope): Promise<ReadPlan> => {
     const all = hasRollups ? await deps.findBlocks(own) : blocks;
     return {
-      ...(await inTurns(layOutExact(all, own, bounds))),
+      ...(await inTimeSlices(layOutExact(all, own, bounds))),
       scope: own,
       reason: `Exact, because ${reason}.`,
     };
@@ -58,7 +58,7 @@ async function planFrom(
   if (!tolerance) return exact("the caller or the kind of query demands it");
 
   const { reads, minutes = false, hours } = tolerance;
-  const allMs = await inTurns(costOf(blocks, scope, reads));
+  const allMs = await inTimeSlices(costOf(blocks, scope, reads));
   const limitMs = (tolerance.exactShare ?? 1) * budgetMs;
   const weighed = (costMs: number): string =>
     `all ${reads} take about ${Math.ceil(costMs)} ms to read, and the budget is ${Math.ceil(limitMs)} ms`;
@@ -66,7 +66,7 @@ async function planFrom(
   if (!hasRollups && !blocks.some((block) => isDownsampled(block, tolerance)))
     return exact("these blocks have no suitable downsampled data");
 
-  const layout = { ...(await inTurns(layOutDownsampled(blocks, scope, bounds))), scope };
+  const layout = { ...(await inTimeSlices(layOutDownsampled(blocks, scope, bounds))), scope };
   const planOf = (maxQuantum: number, reason = ""): ReadPlan => ({
     ...layout,
     downsampling: { maxQuantum, minutes, hours },
@@ -86,7 +86,7 @@ async function planFrom(
   if (
     hasRollups &&
     !isAccurate &&
-    SURVEY_SHARE * (await inTurns(costOf(blocks, narrow, "totals"))) <= budgetMs
+    SURVEY_SHARE * (await inTimeSlices(costOf(blocks, narrow, "totals"))) <= budgetMs
   ) {
     const finer = await planFrom(await deps.findBlocks(narrow), narrow, deps);
     if (finer.downsampling ? finer.downsampling.maxQuantum < maxQuantum : exactMs <= MAX_OVERDRAFT * budgetMs)

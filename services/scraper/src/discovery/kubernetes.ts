@@ -6,7 +6,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { shorten, UnavailableError } from "@hearth/errors";
-import { backoffMs, deadline, throwIfAborted, Turns, type Clock, type Random } from "@hearth/runtime";
+import { backoffMs, deadline, throwIfAborted, TimeSlicer, type Clock, type Random } from "@hearth/runtime";
 
 import type { Get, Response } from "../http/http-get.ts";
 import type { HttpConfig, KubernetesConfig } from "../jobs/job-schema.ts";
@@ -167,13 +167,13 @@ class PodWatch {
   }
 
   async *#itemsOf({ body }: Response, items: JsonItems): AsyncGenerator<JsonItem> {
-    const turns = new Turns(this.#deps.clock);
+    const slicer = new TimeSlicer(this.#deps.clock);
     for await (const chunk of body) {
       for (const item of items.add(chunk)) {
         yield item;
-        await turns.pass();
+        await slicer.pass();
       }
-      await turns.pass();
+      await slicer.pass();
     }
   }
 

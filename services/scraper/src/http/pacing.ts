@@ -5,7 +5,7 @@
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import { FairQueue, nextRound, Turns, type Clock } from "@hearth/runtime";
+import { FairQueue, nextRound, TimeSlicer, type Clock } from "@hearth/runtime";
 
 import { ScrapeError } from "../problem.ts";
 
@@ -75,10 +75,10 @@ async function parseWaiting(clock: Pick<Clock, "monotonicMs">): Promise<void> {
   isParsing = true;
   // Otherwise, each socket that becomes readable in this round would get a turn of its own.
   await nextRound();
-  const turns = new Turns(clock);
+  const slicer = new TimeSlicer(clock);
   for (let next = queue.take(); next; next = queue.take()) {
     next.parseSlice();
-    await turns.pass();
+    await slicer.pass();
   }
   isParsing = false;
 }

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { TaskGroup, Turns } from "@hearth/runtime";
+import { TaskGroup, TimeSlicer } from "@hearth/runtime";
 
 import type { Discovery, Sink } from "../discovery/discovery.ts";
 import { dnsDiscovery, type DnsResolver } from "../discovery/dns.ts";
@@ -74,10 +74,10 @@ export class Job implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#discoveries.stop();
-    const turns = new Turns(this.#deps.clock);
+    const slicer = new TimeSlicer(this.#deps.clock);
     for (const running of this.#running.values()) {
       this.#remove(running);
-      await turns.pass();
+      await slicer.pass();
     }
     await this.#loops.stop();
   }
@@ -131,7 +131,7 @@ export class Job implements AsyncDisposable {
     source: Source,
     candidates: Iterable<Candidate>,
   ): Promise<void> {
-    const turns = new Turns(this.#deps.clock);
+    const slicer = new TimeSlicer(this.#deps.clock);
     const old = sources.get(name);
     // These targets don't fit yet, but may get the places of old ones.
     const successors = new Map<string, readonly [Target, Owner]>();
@@ -143,16 +143,16 @@ export class Job implements AsyncDisposable {
         if (successors.size < (old?.targets.size ?? 0)) successors.set(target.key, [target, owner]);
         else this.#markCut(source, owner);
       }
-      await turns.pass();
+      await slicer.pass();
     }
     for (const running of old?.targets ?? []) {
       running.sources.delete(old!);
       if (running.sources.size === 0) this.#remove(running);
-      await turns.pass();
+      await slicer.pass();
     }
     for (const [target, owner] of successors.values()) {
       if (!this.#acquire(source, target, owner)) this.#markCut(source, owner);
-      await turns.pass();
+      await slicer.pass();
     }
     if (old) this.#cut.delete(old);
     if (source.targets.size > 0 || this.#cut.has(source)) sources.set(name, source);

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { Busboy, type BusboyInstance } from "@fastify/busboy";
 import { DomainError, RejectedError, shorten } from "@hearth/errors";
-import { type Clock, joinBytes, Turns } from "@hearth/runtime";
+import { type Clock, joinBytes, TimeSlicer } from "@hearth/runtime";
 import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
 
 /** The form parts that `/ingest` uses. */
@@ -40,7 +40,7 @@ export async function parseForm(
   contentType: string,
   clock: Pick<Clock, "monotonicMs">,
 ): Promise<IngestForm> {
-  const source = Readable.from(slicesOf(body, new Turns(clock)));
+  const source = Readable.from(slicesOf(body, new TimeSlicer(clock)));
   try {
     const limits = { parts: MAX_PARTS, headerPairs: 64 };
     // The body is already in memory, so we turn off backpressure, which can stall the parser.
@@ -65,9 +65,9 @@ export async function parseForm(
   }
 }
 
-async function* slicesOf(body: Uint8Array, turns: Turns): AsyncIterable<Uint8Array> {
+async function* slicesOf(body: Uint8Array, slicer: TimeSlicer): AsyncIterable<Uint8Array> {
   for (let at = 0; at < body.length; at += SLICE_BYTES) {
-    await turns.pass();
+    await slicer.pass();
     yield body.subarray(at, at + SLICE_BYTES);
   }
 }
@@ -99,8 +99,8 @@ function collectFiles(source: Readable, parser: BusboyInstance): Promise<Map<str
       isFinished = true;
       resolve(files);
     });
-    // The parser does no I/O. If it has not finished by the next turn of the event loop, it never
-    // will.
+    // The parser does no I/O. If it has not finished by the next iteration of the event loop, it
+    // never will.
     source.once("end", () =>
       setImmediate(() => {
         if (!isFinished) reject(new Error("a part is incomplete"));

@@ -15,8 +15,8 @@ import type { MetastoreState } from "../../state/metastore-state.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 import type { StateReader } from "../../state-reader.ts";
 import { bucketContent } from "./bucket-content.ts";
-import type { OwnerClaim } from "../../state/owner-claim.ts";
-import { encodeOwner, readOwner, type FoundOwner } from "./owner-record.ts";
+import type { BucketOwnerClaim } from "../../state/owner-claim.ts";
+import { encodeBucketOwner, readBucketOwner, type FoundBucketOwner } from "./owner-record.ts";
 import {
   isSignedWith,
   livingOwnerProblem,
@@ -40,17 +40,19 @@ export interface BucketOwnershipDeps {
   readonly metrics: Pick<MetastoreMetrics, "bucketOwned">;
   readonly logger: Logger;
   /**
-   * Whether this process was started in order to take over the bucket. If so, finding another owner
-   * is expected and is not logged as an error.
+   * Whether this process was started in order to take over the bucket. If so, finding another
+   * bucket owner is expected and is not logged as an error.
    */
   readonly takesOverBucket?: boolean;
 }
 
 type Verdict =
   | { readonly type: "owner" }
-  /** The owner is not known yet, because the bucket or the Raft group has not responded. */
+  /** The bucket owner is not known yet, because the bucket or the Raft group has not responded. */
   | { readonly type: "unknown"; readonly reason: string }
-  /** This metastore wants to take the bucket over, and is waiting for the owner to answer. */
+  /**
+   * This metastore wants to take the bucket over, and is waiting for the bucket owner to answer.
+   */
   | { readonly type: "asking"; readonly reason: string }
   /** The bucket belongs to another metastore, or its owner cannot be determined. */
   | { readonly type: "foreign"; readonly reason: string; readonly isLost: boolean };
@@ -62,7 +64,7 @@ const LOOK_LIMIT = { ms: 10_000, what: "reading the owner of the bucket" };
  */
 const CLAIM_LIMIT = { ms: 2_000, what: "asking the leader for the owner of the bucket" };
 /**
- * How often the owner re-reads the owner record. This determines how quickly it notices that
+ * How often the bucket owner re-reads the owner record. This determines how quickly it notices that
  * another metastore has taken over the bucket.
  */
 export const LOOK_AGAIN_MS = 3_000;
@@ -82,7 +84,7 @@ const MAX_LOOKS = 4;
 /**
  * Determines whether this metastore owns the bucket, and claims the bucket if it has no owner. If
  * two metastores shared a bucket, each would remove the other's blocks as orphans. To prevent that,
- * only the owner may register blocks, answer queries or remove objects.
+ * only the bucket owner may register blocks, answer queries or remove objects.
  *
  * The bucket holds one owner record per storage prefix. The record is created with a conditional
  * put, so if several metastores start at the same time, only one wins and the rest read the
@@ -91,7 +93,7 @@ const MAX_LOOKS = 4;
 export class BucketOwnership {
   readonly #deps: BucketOwnershipDeps;
   readonly #rollCall: RollCall;
-  readonly #turn = new Semaphore(1);
+  readonly #lock = new Semaphore(1);
   #verdict: Verdict = { type: "unknown", reason: "the owner record has not been read yet" };
 
   constructor(deps: BucketOwnershipDeps, settings: { readonly takeoverWaitMs: number }) {
@@ -142,7 +144,7 @@ export class BucketOwnership {
    * @returns undefined if ownership is already established, or otherwise a promise that the caller
    *   must await before proceeding.
    * @throws {FailedPreconditionError} if the bucket belongs to another metastore.
-   * @throws {UnavailableError} if the owner is not known yet.
+   * @throws {UnavailableError} if the bucket owner is not known yet.
    */
   expect(signal: AbortSignal): Promise<void> | undefined {
     return this.#verdict.type === "owner" ? undefined : this.#expectSlowly(signal);
@@ -152,18 +154,20 @@ export class BucketOwnership {
    * Re-reads the owner record to confirm that this metastore still owns the bucket. Call this
    * before every sweep or cleanup.
    *
-   * @returns false if this metastore is not the owner, or if the record cannot be read.
+   * @returns false if this metastore is not the bucket owner, or if the record cannot be read.
    */
   async confirm(signal: AbortSignal): Promise<boolean> {
     return (await this.#look(signal)) && this.#verdict.type === "owner";
   }
 
   /**
-   * Makes this metastore the owner of the bucket, unless the previous owner is still running.
-   * Finding that out takes some seconds. If the call is canceled, the next one continues the wait.
+   * Makes this metastore the owner of the bucket, unless the previous bucket owner is still
+   * running. Finding that out takes some seconds. If the call is canceled, the next one continues
+   * the wait.
    *
-   * @returns true if a takeover was needed, or false if this metastore was already the owner.
-   * @throws {FailedPreconditionError} if the previous owner is running.
+   * @returns true if a takeover was needed, or false if this metastore was already the bucket
+   *   owner.
+   * @throws {FailedPreconditionError} if the previous bucket owner is running.
    * @throws {UnavailableError} if the takeover may have failed. The caller should retry.
    */
   async takeOver(signal: AbortSignal): Promise<boolean> {
@@ -175,7 +179,7 @@ export class BucketOwnership {
       throw new UnavailableError(this.problem ?? "the bucket does not respond");
     this.#deps.expectLeader();
     // Ask before the claim is committed. Otherwise, a refused takeover would stay pending, and
-    // would succeed the next time that the owner restarts.
+    // would succeed the next time that the bucket owner restarts.
     await this.#expectSilentOwner(signal);
     await this.#claim({ takesOver: true }, signal);
     if (!(await this.confirm(signal)))
@@ -206,19 +210,19 @@ export class BucketOwnership {
   async #expectSilentOwner(signal: AbortSignal): Promise<void> {
     const { clock, objectStore, state } = this.#deps;
     const ask = async (): Promise<Verdict | undefined> => {
-      const found = await readOwner(objectStore, signal);
+      const found = await readBucketOwner(objectStore, signal);
       return isSignedWith(found, state().ownerClaim) ? undefined : this.#askOwner(found, signal);
     };
     for (;;) {
-      const verdict = await this.#turn.run(ask, signal);
+      const verdict = await this.#lock.run(ask, signal);
       if (verdict === undefined) return;
       if (verdict.type === "foreign") throw new FailedPreconditionError(verdict.reason);
       await clock.sleep(RETRY_MS, signal);
     }
   }
 
-  /** Returns the verdict that forbids replacing the owner, or undefined if the owner is gone. */
-  async #askOwner(found: FoundOwner, signal: AbortSignal): Promise<Verdict | undefined> {
+  /** Returns the verdict that forbids replacing the bucket owner, or undefined if it is gone. */
+  async #askOwner(found: FoundBucketOwner, signal: AbortSignal): Promise<Verdict | undefined> {
     if (found.type !== "signed") return undefined;
     const answer = await this.#rollCall.poll(signal);
     if (answer === "silent") return undefined;
@@ -240,11 +244,11 @@ export class BucketOwnership {
    * Checks who owns the bucket and updates `#verdict`. If the check fails, the last known verdict
    * stays in effect.
    *
-   * @returns whether the owner could be determined.
+   * @returns whether the bucket owner could be determined.
    */
   async #look(signal: AbortSignal): Promise<boolean> {
     try {
-      const verdict = await this.#turn.run(
+      const verdict = await this.#lock.run(
         () => withTimeLimit(LOOK_LIMIT, this.#deps.clock, (limited) => this.#judge(limited), signal),
         signal,
       );
@@ -261,7 +265,7 @@ export class BucketOwnership {
   async #judge(signal: AbortSignal): Promise<Verdict> {
     const { clock, objectStore, reader, state } = this.#deps;
     for (let looks = 0; looks < MAX_LOOKS; looks++) {
-      const found = await readOwner(objectStore, signal);
+      const found = await readBucketOwner(objectStore, signal);
       const { ownerClaim } = state();
       if (isSignedWith(found, ownerClaim) && !ownerClaim.takesOver) return { type: "owner" };
       // This node may not have applied the latest ownership claim yet, so fetch the claim again
@@ -280,7 +284,7 @@ export class BucketOwnership {
    * Executes an ownership plan and returns the resulting verdict. If the claim or the owner record
    * was updated, returns undefined, and the caller must check ownership again.
    */
-  async #carryOut(plan: OwnershipPlan, found: FoundOwner, signal: AbortSignal): Promise<Verdict | undefined> {
+  async #carryOut(plan: OwnershipPlan, found: FoundBucketOwner, signal: AbortSignal): Promise<Verdict | undefined> {
     if (plan.type === "keep") return { type: "owner" };
     if (plan.type === "refuse") return { type: "foreign", reason: plan.reason, isLost: plan.isLost === true };
     if (!this.#deps.isLeader()) {
@@ -309,7 +313,7 @@ export class BucketOwnership {
     // is not mounted, and writing the record would then create a new directory in the wrong place.
     await objectStore.checkAccess(signal);
     const since = new Date(clock.nowMs()).toISOString();
-    const bytes = encodeOwner({ ownerId, since, host: hostname() });
+    const bytes = encodeBucketOwner({ ownerId, since, host: hostname() });
     try {
       await objectStore.put(METASTORE_OWNER_KEY, bytes, replaces ? {} : { ifNoneMatch: "*" }, signal);
       logger.info("this metastore now owns the bucket", { ownerId, replaces });
@@ -318,7 +322,7 @@ export class BucketOwnership {
     }
   }
 
-  async #claim({ takesOver }: Pick<OwnerClaim, "takesOver">, signal: AbortSignal): Promise<OwnerClaim> {
+  async #claim({ takesOver }: Pick<BucketOwnerClaim, "takesOver">, signal: AbortSignal): Promise<BucketOwnerClaim> {
     const { proposer, random, state } = this.#deps;
     const ownerId =
       state().ownerClaim.ownerId || Buffer.from(random.fill(new Uint8Array(16))).toString("hex");

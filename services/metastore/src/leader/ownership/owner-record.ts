@@ -3,9 +3,9 @@ import { OWNER_ID } from "../../state/owner-claim.ts";
 
 /**
  * A record that identifies which metastore owns a bucket. It is stored in the bucket itself.
- * Ownership depends only on `ownerId`; the other fields help operators track down the owner.
+ * Ownership depends only on `ownerId`; the other fields help operators track down the bucket owner.
  */
-export interface OwnerRecord {
+export interface BucketOwnerRecord {
   readonly ownerId: string;
   /** The time at which the record was written, in ISO 8601 format. */
   readonly since: string;
@@ -13,11 +13,11 @@ export interface OwnerRecord {
   readonly host: string;
 }
 
-export type FoundOwner =
+export type FoundBucketOwner =
   | { readonly type: "absent" }
   /** The record exists, but it is corrupt or was not written by a metastore. */
   | { readonly type: "damaged" }
-  | { readonly type: "signed"; readonly record: OwnerRecord };
+  | { readonly type: "signed"; readonly record: BucketOwnerRecord };
 
 /**
  * Strings from an owner record are truncated to this length for display. The strings that a
@@ -25,11 +25,11 @@ export type FoundOwner =
  */
 const MAX_TEXT = 100;
 
-export function encodeOwner(record: OwnerRecord): Uint8Array {
+export function encodeBucketOwner(record: BucketOwnerRecord): Uint8Array {
   return Buffer.from(`${JSON.stringify(record)}\n`);
 }
 
-export function decodeOwner(bytes: Uint8Array): FoundOwner {
+export function decodeBucketOwner(bytes: Uint8Array): FoundBucketOwner {
   let value: unknown;
   try {
     value = JSON.parse(Buffer.from(bytes).toString("utf8"));
@@ -46,12 +46,12 @@ export function decodeOwner(bytes: Uint8Array): FoundOwner {
  *
  * @throws if the bucket returns a transient error.
  */
-export async function readOwner(
+export async function readBucketOwner(
   objectStore: Pick<ObjectStore, "get">,
   signal: AbortSignal,
-): Promise<FoundOwner> {
+): Promise<FoundBucketOwner> {
   try {
-    return decodeOwner(await objectStore.get(METASTORE_OWNER_KEY, signal));
+    return decodeBucketOwner(await objectStore.get(METASTORE_OWNER_KEY, signal));
   } catch (error) {
     if (error instanceof ObjectNotFoundError) return { type: "absent" };
     throw error;

@@ -1,7 +1,7 @@
 import { commandForThisServer } from "@hearth/config";
 import { METASTORE_OWNER_KEY } from "@hearth/object-store";
-import type { OwnerClaim } from "../../state/owner-claim.ts";
-import type { FoundOwner, OwnerRecord } from "./owner-record.ts";
+import type { BucketOwnerClaim } from "../../state/owner-claim.ts";
+import type { FoundBucketOwner, BucketOwnerRecord } from "./owner-record.ts";
 
 /** How the blocks in a bucket relate to those in the index. */
 export type BucketContent =
@@ -39,8 +39,8 @@ export type OwnershipPlan =
  *   no takeover is in progress.
  */
 export async function planOwnership(
-  claim: OwnerClaim,
-  found: FoundOwner,
+  claim: BucketOwnerClaim,
+  found: FoundBucketOwner,
   content: () => Promise<BucketContent>,
 ): Promise<OwnershipPlan> {
   if (isSignedWith(found, claim)) return { type: claim.takesOver ? "settle" : "keep" };
@@ -57,12 +57,12 @@ export async function planOwnership(
   );
 }
 
-export function isSignedWith(found: FoundOwner, { ownerId }: OwnerClaim): boolean {
+export function isSignedWith(found: FoundBucketOwner, { ownerId }: BucketOwnerClaim): boolean {
   return found.type === "signed" && found.record.ownerId === ownerId;
 }
 
 /** Explains why the bucket is not taken from an owner that has answered a roll call. */
-export function livingOwnerProblem(record: OwnerRecord): string {
+export function livingOwnerProblem(record: BucketOwnerRecord): string {
   return (
     "the bucket belongs to a metastore that is still running, so it was not taken over: " +
     `run maintenance commands beside that one, or stop it first: ${factsOf(record)}`
@@ -88,7 +88,7 @@ function refuse(problem: string, facts: string): OwnershipPlan {
   return { type: "refuse", reason: `${problem}: ${WAYS_OUT} ${facts}` };
 }
 
-function factsOf({ ownerId, since, host }: OwnerRecord): string {
+function factsOf({ ownerId, since, host }: BucketOwnerRecord): string {
   return `owner=${ownerId} since=${since} host=${host}`;
 }
 

@@ -1,7 +1,8 @@
 /**
  * Finds out whether the owner of a bucket is still running, wherever it runs. A metastore that
- * wants the bucket stores a small object, and the owner's leader answers by removing it. Unlike a
- * heartbeat, this needs no agreement between clocks, and an idle owner writes nothing.
+ * wants the bucket stores a small object, and the bucket owner's leader answers by removing it.
+ * Unlike a heartbeat, this needs no agreement between clocks, and an idle bucket owner writes
+ * nothing.
  */
 import { METASTORE_ROLL_CALL_KEY, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 import type { Clock, Random } from "@hearth/runtime";
@@ -23,7 +24,7 @@ export class RollCall {
   /** The call that is waiting in the bucket. The times are monotonic. */
   #open: { readonly text: string; readonly sinceMs: number; seenMs: number } | undefined;
 
-  /** @param waitMs - how long the owner has to answer, or 0 if it is not to be asked. */
+  /** @param waitMs - how long the bucket owner has to answer, or 0 if it is not to be asked. */
   constructor(deps: RollCallDeps, waitMs: number) {
     this.#deps = deps;
     this.#waitMs = waitMs;
@@ -54,13 +55,16 @@ export class RollCall {
     return "waiting";
   }
 
-  /** Forgets the current call. After a takeover, the new owner removes the object itself. */
+  /** Forgets the current call. After a takeover, the new bucket owner removes the object itself. */
   end(): void {
     this.#open = undefined;
   }
 }
 
-/** Tells a metastore that is asking for the bucket, if there is one, that the owner is running. */
+/**
+ * Tells a metastore that is asking for the bucket, if there is one, that the bucket owner is
+ * running.
+ */
 export async function answerRollCall(
   objectStore: Pick<ObjectStore, "delete" | "head">,
   signal: AbortSignal,

@@ -25,7 +25,7 @@ export interface CommandProposerDeps {
    * Checks that this metastore owns the bucket; see `BucketOwnership.expect`. If the callback is
    * omitted, commands are proposed without an ownership check.
    */
-  readonly expectOwner?: (signal: AbortSignal) => Promise<void> | undefined;
+  readonly expectBucketOwner?: (signal: AbortSignal) => Promise<void> | undefined;
 }
 
 type EncodeCommand = (envelope: CommandEnvelope) => Uint8Array;
@@ -71,7 +71,7 @@ export class CommandProposer {
    * @throws {UnavailableError} if the command may not have been applied.
    */
   async propose(encode: EncodeCommand, signal: AbortSignal): Promise<AppliedCommand> {
-    const permission = this.#deps.expectOwner?.(signal);
+    const permission = this.#deps.expectBucketOwner?.(signal);
     if (permission) await permission;
     return this.proposeClaim(encode, signal);
   }

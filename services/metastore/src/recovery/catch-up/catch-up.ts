@@ -160,7 +160,7 @@ export class CatchUp {
   async #tryRound(stop: AbortSignal): Promise<void> {
     const { clock, group, logger, ownership } = this.#deps;
     if (ownership.isForeign) {
-      // If we get the bucket back, the other owner will have changed it.
+      // If we get the bucket back, the other bucket owner will have changed it.
       this.#hasDeletions = false;
       this.#hasBlocks = false;
       this.#completeTerm = undefined;

@@ -2,7 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import { TenantTurns } from "./tenant-turns.ts";
 
-it("starts one call per turn of the event loop, alternating between tenants", async () => {
+it("starts one call per iteration of the event loop, alternating between tenants", async () => {
   const turns = new TenantTurns();
   const started: string[] = [];
   const calls = ["a", "a", "a", "b", "a", "b"].map((tenant) =>

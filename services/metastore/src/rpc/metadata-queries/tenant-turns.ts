@@ -1,8 +1,8 @@
 import { FairQueue } from "@hearth/runtime";
 
 /**
- * Starts or resumes at most one expensive call per turn of the event loop, so that other work can
- * run in between. Tenants take turns.
+ * Starts or resumes at most one expensive call per iteration of the event loop, so that other work
+ * can run in between. Tenants take turns.
  */
 export class TenantTurns {
   readonly #waiting = new FairQueue<{ readonly owner: string; readonly begin: () => void }>();

@@ -1,23 +1,23 @@
 import { describe, expect, it } from "@jest/globals";
-import { INHERITED_CLAIM, NO_CLAIM, type OwnerClaim } from "../../../src/state/owner-claim.ts";
-import { decodeOwner, encodeOwner, type FoundOwner } from "../../../src/leader/ownership/owner-record.ts";
+import { INHERITED_CLAIM, NO_CLAIM, type BucketOwnerClaim } from "../../../src/state/owner-claim.ts";
+import { decodeBucketOwner, encodeBucketOwner, type FoundBucketOwner } from "../../../src/leader/ownership/owner-record.ts";
 import { planOwnership, type BucketContent } from "../../../src/leader/ownership/plan-ownership.ts";
 
 const OURS = "0".repeat(32);
 const THEIRS = "f".repeat(32);
-const claim: OwnerClaim = { ownerId: OURS, takesOver: false };
-const takingOver: OwnerClaim = { ownerId: OURS, takesOver: true };
-const absent: FoundOwner = { type: "absent" };
-const damaged: FoundOwner = { type: "damaged" };
+const claim: BucketOwnerClaim = { ownerId: OURS, takesOver: false };
+const takingOver: BucketOwnerClaim = { ownerId: OURS, takesOver: true };
+const absent: FoundBucketOwner = { type: "absent" };
+const damaged: FoundBucketOwner = { type: "damaged" };
 
-function signedBy(ownerId: string): FoundOwner {
+function signedBy(ownerId: string): FoundBucketOwner {
   return { type: "signed", record: { ownerId, since: "2026-01-01T00:00:00.000Z", host: "meta-0" } };
 }
 
 interface Row {
   readonly name: string;
-  readonly claim: OwnerClaim;
-  readonly found: FoundOwner;
+  readonly claim: BucketOwnerClaim;
+  readonly found: FoundBucketOwner;
   readonly content?: BucketContent;
   readonly want: object;
 }
@@ -130,13 +130,13 @@ describe("the owner of a bucket", () => {
 describe("the owner record", () => {
   it("survives a round trip", () => {
     const record = { ownerId: OURS, since: "2026-01-01T00:00:00.000Z", host: "meta-0" };
-    expect(decodeOwner(encodeOwner(record))).toEqual({ type: "signed", record });
+    expect(decodeBucketOwner(encodeBucketOwner(record))).toEqual({ type: "signed", record });
   });
 
   it.each(["", "{", "null", "[]", "{}", '{"ownerId":7}', `{"ownerId":"${OURS}0"}`, "\u0000\u0001"])(
     "is damaged if it contains %j",
     (text) => {
-      expect(decodeOwner(Buffer.from(text))).toEqual({ type: "damaged" });
+      expect(decodeBucketOwner(Buffer.from(text))).toEqual({ type: "damaged" });
     },
   );
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import type { RangeReader } from "@hearth/block";
 import { DataLossError, NotFoundError, storageFailure, UnavailableError } from "@hearth/errors";
-import { Turns } from "@hearth/runtime";
+import { TimeSlicer } from "@hearth/runtime";
 import { ManualClock, type RowSketch } from "@hearth/testing";
 import { ALL, mergedTo, PPROF, segment, type StoredBlock, TREE } from "../../../test/support/query-blocks.ts";
 import { contentOf } from "../../../test/support/read-reports.ts";
@@ -70,7 +70,7 @@ class Backend {
       tables: new SharedTables(),
       faults: this.#faults,
       readAhead: 2,
-      turns: new Turns(this.clock),
+      slicer: new TimeSlicer(this.clock),
       openBlock,
     };
     const scope = { tenants: ["acme"], startMs: 0, endMs: 1e13, matchers: [], deletions: new Map() };

@@ -3,7 +3,7 @@ import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
 import { compileDeletion, type CompiledDeletion, type DataDeletion } from "@hearth/block/deletions";
 import { exactToBigInt } from "@hearth/columns";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
-import { systemClock, Turns } from "@hearth/runtime";
+import { systemClock, TimeSlicer } from "@hearth/runtime";
 import { stringAt } from "@hearth/symbols";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import { decodeTree } from "@hearth/tree";
@@ -98,7 +98,7 @@ async function runQueries(
     faults: new KnownFaults(systemClock),
     tables: new SharedTables(),
     readAhead: 2,
-    turns: new Turns(systemClock),
+    slicer: new TimeSlicer(systemClock),
     openBlock: () => ({ read: async (offset, length) => bytes.slice(offset, offset + length) }),
   };
   const request = { tenants: ["acme"], startMs, endMs: START + 9, matchers: [], queries, blocks: [meta] };

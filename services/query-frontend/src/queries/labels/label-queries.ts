@@ -1,7 +1,7 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import type { LabelSet } from "@hearth/proto/hearth/metastore/v1";
 import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
-import { type Clock, Turns } from "@hearth/runtime";
+import { type Clock, TimeSlicer } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 
 import type { EncodedLabelSets } from "../../merge/labels/label-sets-answer.ts";
@@ -89,12 +89,12 @@ const SETS_PER_PART = 1000;
  * thread.
  */
 async function encodedInParts(sets: readonly LabelSet[], clock: Clock): Promise<EncodedLabelSets> {
-  const turns = new Turns(clock);
+  const slicer = new TimeSlicer(clock);
   const parts: Uint8Array[] = [];
   for (let at = 0; at < sets.length; at += SETS_PER_PART) {
     const labelSets = sets.slice(at, at + SETS_PER_PART);
     parts.push(toBinary(SeriesReportSchema, create(SeriesReportSchema, { labelSets })));
-    await turns.pass();
+    await slicer.pass();
   }
   return parts;
 }

@@ -1,4 +1,4 @@
-import { type Clock, Turns } from "@hearth/runtime";
+import { type Clock, TimeSlicer } from "@hearth/runtime";
 
 import type { QueryCall } from "../../query-frontend.ts";
 
@@ -18,12 +18,12 @@ export async function treeAnswer(
   clock: Clock,
 ): Promise<{ readonly tree?: Uint8Array }> {
   if (answerForm.type !== "json" || tree.length === 0) return { tree };
-  const turns = new Turns(clock);
+  const slicer = new TimeSlicer(clock);
   const bytes = Buffer.from(tree.buffer, tree.byteOffset, tree.length);
   const json = Buffer.allocUnsafe('{"tree":""}'.length + 4 * Math.ceil(tree.length / 3));
   let end = json.write('{"tree":"');
   for (let at = 0; at < bytes.length; at += BASE64_SLICE_BYTES) {
-    await turns.pass();
+    await slicer.pass();
     end += json.write(bytes.toString("base64", at, at + BASE64_SLICE_BYTES), end, "latin1");
   }
   json.write('"}', end);

@@ -1,29 +1,29 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { MAX_SKIPPED_ROUNDS, nextRound, noteAccepted, type Stepwise, Turns } from "./turns.ts";
+import { MAX_SKIPPED_ROUNDS, nextRound, noteAccepted, type Stepwise, TimeSlicer } from "./time-slicer.ts";
 
 /**
  * Runs a computation made up of 20 parts, each of which takes `partMs`.
  *
  * @returns the number of each part that was followed by a yield to the event loop.
  */
-async function partsWithTurn(partMs: number): Promise<number[]> {
+async function partsWithYield(partMs: number): Promise<number[]> {
   let nowMs = 0;
-  let turnCount = 0;
-  const turns = new Turns({ monotonicMs: () => nowMs });
+  let yieldCount = 0;
+  const slicer = new TimeSlicer({ monotonicMs: () => nowMs });
   const found: number[] = [];
   for (let part = 1; part <= 20; part++) {
     nowMs += partMs;
-    const before = turnCount;
-    const other = setImmediate(() => turnCount++);
-    await turns.pass();
+    const before = yieldCount;
+    const other = setImmediate(() => yieldCount++);
+    await slicer.pass();
     clearImmediate(other);
-    if (turnCount > before) found.push(part);
+    if (yieldCount > before) found.push(part);
   }
   return found;
 }
 
-describe("Turns.finish", () => {
+describe("TimeSlicer.finish", () => {
   /** Runs seven steps of 4 ms each, and records them together with the pauses. */
   function run(onPause: () => void, signal: AbortSignal) {
     const events: string[] = [];
@@ -39,11 +39,11 @@ describe("Turns.finish", () => {
       events.push("pause");
       onPause();
     };
-    const turns = new Turns({ monotonicMs: () => nowMs }, { turnMs: 10, giveWay });
-    return { events, result: turns.finish(steps(), signal) };
+    const slicer = new TimeSlicer({ monotonicMs: () => nowMs }, { sliceMs: 10, giveWay });
+    return { events, result: slicer.finish(steps(), signal) };
   }
 
-  it("pauses whenever a turn is over, and returns the result", async () => {
+  it("pauses whenever a time slice is over, and returns the result", async () => {
     const { events, result } = run(() => {}, new AbortController().signal);
     expect(await result).toBe("result");
     expect(events.join(" ")).toBe("step step step pause step step step pause step");
@@ -57,13 +57,13 @@ describe("Turns.finish", () => {
   });
 });
 
-describe("Turns", () => {
+describe("TimeSlicer", () => {
   it.each([
     { partMs: 4, parts: [3, 6, 9, 12, 15, 18] },
     { partMs: 1, parts: [10, 20] },
     { partMs: 0, parts: [] },
   ])("yields after 10 ms: parts of $partMs ms", async ({ partMs, parts }) => {
-    expect(await partsWithTurn(partMs)).toEqual(parts);
+    expect(await partsWithYield(partMs)).toEqual(parts);
   });
 });
 

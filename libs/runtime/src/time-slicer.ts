@@ -1,11 +1,11 @@
 import type { Clock } from "./clock.ts";
 
 /** Default time that a computation may run before it yields. */
-const TURN_MS = 10;
+const SLICE_MS = 10;
 
 /**
  * A computation that can be interrupted wherever it yields. A step costs far less than an `await`,
- * and the computation needs no clock. Run it with {@link Turns.finish} or {@link atOnce}.
+ * and the computation needs no clock. Run it with {@link TimeSlicer.finish} or {@link atOnce}.
  */
 export type Stepwise<Result> = Generator<void, Result, void>;
 
@@ -14,9 +14,9 @@ export type Stepwise<Result> = Generator<void, Result, void>;
  * enough, because awaiting an already resolved promise does not return to the event loop. I/O,
  * timers and other computations would be blocked until the computation finished.
  */
-export class Turns {
+export class TimeSlicer {
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #turnMs: number;
+  readonly #sliceMs: number;
   readonly #giveWay: () => Promise<void>;
   /** The monotonic time at which the computation started or last resumed. */
   #startMs: number;
@@ -25,15 +25,15 @@ export class Turns {
   /**
    * Starts the computation's first time slice.
    *
-   * @param options - `turnMs` is how long the computation may run before it yields. `giveWay` is
+   * @param options - `sliceMs` is how long the computation may run before it yields. `giveWay` is
    *   called to yield, and resolves when the computation may continue.
    */
   constructor(
     clock: Pick<Clock, "monotonicMs">,
-    { turnMs, giveWay } = { turnMs: TURN_MS, giveWay: nextRound },
+    { sliceMs, giveWay } = { sliceMs: SLICE_MS, giveWay: nextRound },
   ) {
     this.#clock = clock;
-    this.#turnMs = turnMs;
+    this.#sliceMs = sliceMs;
     this.#giveWay = giveWay;
     this.#startMs = clock.monotonicMs();
   }
@@ -60,7 +60,7 @@ export class Turns {
   }
 
   get #isOver(): boolean {
-    return this.#clock.monotonicMs() - this.#startMs >= this.#turnMs;
+    return this.#clock.monotonicMs() - this.#startMs >= this.#sliceMs;
   }
 
   async #letOthers(): Promise<void> {

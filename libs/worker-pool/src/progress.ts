@@ -1,6 +1,10 @@
 /*
  * A thread that is stuck cannot send messages. So each thread notes its progress in memory that it
- * shares with the main thread, where the watchdog reads it.
+ * shares with the main thread, where the watchdog reads it. A step is the work between two such
+ * notes.
+ *
+ * The same memory says when the thread may be terminated. Doing so while it loads code, or during a
+ * protected call such as one of zlib, would abort the whole process.
  */
 
 const STEPS_WORD = 0;

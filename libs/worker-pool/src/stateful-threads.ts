@@ -63,7 +63,7 @@ const PATIENCE = 4;
  * canceled without affecting other calls.
  *
  * Threads start lazily, on their first call. If a thread is lost, we cannot tell which of its calls
- * was the cause. So those that may have been run again one at a time, in a thread of their own, and
+ * was the cause. So the suspects run again one at a time, in a thread of their own, and
  * only one that fails alone is refused. Calls wait only for memory, so the caller must limit their
  * number.
  */
@@ -127,7 +127,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
         // Any call may have filled the memory, and so may the cache. But only the work that was
         // running can have stalled or crashed.
         const lackedMemory = failureClassOf(loss) === "too_large" && !(loss.cause instanceof StalledError);
-        // Its successor must not start while the thread still has its memory.
+        // Wait until the lost thread has freed its memory, or the retry would run short too.
         if (lackedMemory) await untilAborted(loss.exited, signal);
         if (lackedMemory || (loss.wasRunning && loss.wasShared)) return await this.#retryAlone(request, call);
         if (loss.wasRunning) throw loss.forCaller(messages.died);

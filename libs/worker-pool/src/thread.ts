@@ -66,7 +66,10 @@ export class ThreadLostError extends Error {
   }
 }
 
-/** Each time that work has received this much input, its steps may take the limit once more. */
+/**
+ * Large inputs take longer, so a step gets the watchdog's limit once more per this much input. With
+ * a limit of 5 s and a `patience` of 1, a step with 8 MiB of input may take 15 s.
+ */
 const PATIENCE_BYTES = 4 * 2 ** 20;
 
 const LOAD_POLL_MS = 10;

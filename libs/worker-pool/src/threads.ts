@@ -70,7 +70,10 @@ export class Threads implements TaskThreads, AsyncDisposable {
   readonly #threads = new Set<Thread>();
   /** The threads without a task, and when each got idle. */
   readonly #idle = new Map<Thread, number>();
-  /** A task that is far from getting a thread should not hold memory yet. */
+  /**
+   * Limits how many of an owner's large tasks may reserve memory at once. Without it, tasks at the
+   * back of the queue would hold memory long before they get a thread.
+   */
   readonly #largeTasks: OwnerSemaphore;
   #isSweeping = false;
   #isClosed = false;
@@ -101,8 +104,8 @@ export class Threads implements TaskThreads, AsyncDisposable {
   }
 
   /**
-   * A large task first waits for its memory. An urgent one does not, because many callers hold
-   * memory until it is done.
+   * A large task first waits for its memory. An urgent one, such as building a segment, does not:
+   * many callers hold memory until it is done, so delaying it would make a shortage worse.
    */
   call(call: ThreadCall): Promise<unknown> {
     const { memory } = this.#settings;

@@ -5,8 +5,8 @@ import type { RunningThread } from "./running-threads.ts";
 
 export const CHECK_MS = 250;
 /**
- * Work that waits forever uses no CPU time. Once its caller has left, it gets this many times the
- * limit to notice.
+ * Work that waits forever uses no CPU time. So once its caller has given up, we go by elapsed time
+ * too, and end the thread after this many times the limit.
  */
 const ABANDONED_PATIENCE = 2;
 

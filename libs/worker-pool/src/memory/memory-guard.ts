@@ -16,7 +16,7 @@ const RELAXED_CHECK_MS = 100;
 /** Most threads exit and free their memory within this time. */
 const EXIT_MS = 75;
 export const COLLECT_INTERVAL_MS = 1_000;
-/** Ending a smaller thread hardly helps, since its successor needs nearly as much. */
+/** Ending a smaller thread hardly helps, since the thread that replaces it needs nearly as much. */
 const MIN_ENDED_BYTES = 32 * 2 ** 20;
 
 /** `shed` stands for a collection of garbage. */
@@ -83,11 +83,12 @@ export class MemoryGuard {
   }
 }
 
+/** Whether a thread is too small to be worth ending, or its tasks keep to their reservations. */
 function isModest({ isBusy, sizeBytes, growthBytes, reservedBytes }: GuardedThread["memory"]): boolean {
   return sizeBytes < MIN_ENDED_BYTES || (isBusy && growthBytes <= reservedBytes + SMALL_TASK_BYTES);
 }
 
-/** Divides the memory that a process uses into the parts that its ledger needs to know. */
+/** Divides the memory that a process uses into the amounts that its ledger needs to know. */
 export function useOf(
   usedBytes: number,
   threads: readonly Pick<RunningThread, "memory">[],

@@ -1,11 +1,17 @@
 /*
- * The ledger divides the memory limit into five parts:
+ * The ledger divides the memory limit into five amounts:
  *
  *     limit = margin + base + reserved + cache + free
  *
  * The base is measured. It is all that the process uses apart from its running tasks and the query
  * cache: code, idle threads, the index, buffers and garbage. Tasks reserve what is free, and what
- * the cache has. This file only decides. docs/internals/memory.md has an example with numbers.
+ * the cache has.
+ *
+ * Tasks wait in one queue per lane. A lane may have a share, which is memory that is kept for it.
+ * Its room is its unused share plus all that is promised to nobody. A lane that has reserved more
+ * than its share is borrowing. One that has waiting tasks although it is not borrowing is starved.
+ *
+ * docs/internals/memory.md has examples with numbers.
  */
 import { InvalidArgumentError, invariant, MemoryLimitError } from "@hearth/errors";
 import { type Clock, Debts, Ledger } from "@hearth/runtime";
@@ -33,7 +39,10 @@ export const COLLECTION_WAIT_MS = 3_000;
 export const BACKGROUND_WAIT_MS = 10_000;
 /** A query consists of many tasks, so each waits only this long before it borrows idle shares. */
 const QUERY_WAIT_MS = 200;
-/** The first task of a lane leaves the rest of the room to others. It can ask for more later. */
+/**
+ * A lane's first task gets at most this fraction of the room, unless its minimum is more, so that
+ * other lanes can still start theirs. It may outgrow that later (see `askForMemory`).
+ */
 const MAX_ROOM_FRACTION = 2 / 3;
 
 export interface MemoryLedgerSettings {
@@ -88,7 +97,7 @@ export class MemoryLedger {
     this.#deps = deps;
   }
 
-  /** The parts of the limit, in bytes. `free` is negative while the margin is being used. */
+  /** How the limit is divided, in bytes. `free` is negative while the margin is being used. */
   get parts(): Record<"margin" | "base" | "reserved" | "cache" | "free", number> {
     const { baseBytes: base, cacheBytes: cache } = this.#use;
     const margin = this.#settings.limitBytes - this.#usableBytes;
@@ -174,7 +183,10 @@ export class MemoryLedger {
     return true;
   }
 
-  /** Lets a task pass one that waits for more than the lane's share. Returns false if none fits. */
+  /**
+   * Starts a task that fits into the lane's unused share, ahead of a larger one that has to wait.
+   * Returns false if there is none.
+   */
   #serveFromShare(queue: Queue): boolean {
     const { lane, claims, debts } = queue;
     const claim = nextOf(
@@ -187,7 +199,7 @@ export class MemoryLedger {
     return true;
   }
 
-  /** Returns the bytes with which a task starts now, if it does. */
+  /** Returns the bytes to reserve if the task can start now, or else what to do with it. */
   #decide({ bytes, minBytes }: Claim["need"], { lane, sinceMs }: Queue): number | "wait" | "refuse" {
     if (bytes <= this.#unusedShare(lane)) return bytes;
     const roomBytes = this.#usableBytes - this.#use.baseBytes - this.promisedBytes + this.#unusedShare(lane);
@@ -235,7 +247,7 @@ export class MemoryLedger {
     return Math.floor(this.#settings.limitBytes * THRESHOLDS.reserve);
   }
 
-  /** This includes the cache, which gives way to work. */
+  /** The memory that is not reserved yet. It includes the cache's, which shrinks for tasks. */
   get #availableBytes(): number {
     return this.#usableBytes - this.#use.baseBytes - this.#reserved.total;
   }
@@ -253,7 +265,7 @@ export class MemoryLedger {
   }
 }
 
-/** Returns the oldest claim of the owner that has had the least. */
+/** Returns the oldest claim of the owner that has been charged the least. */
 function nextOf(claims: readonly Claim[], debts: Debts): Claim | undefined {
   const owner = debts.next(claims.map((claim) => claim.owner));
   return claims.find((claim) => claim.owner === owner);

@@ -98,8 +98,8 @@ export function noJobs(limits: WorkerLimits): HeldJobs {
 /**
  * Decides what to send in the next poll.
  *
- * @param isResting - true while the worker is backing off after a storage failure, or is short of
- *   memory. In that case, the poll does not ask for new jobs.
+ * @param isResting - true while the worker is backing off after a transient failure. In that case,
+ *   the poll does not ask for new jobs.
  */
 export function planPoll(held: HeldJobs, isResting: boolean): Poll {
   const jobs = [...held.jobs.values()];

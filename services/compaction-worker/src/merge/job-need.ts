@@ -2,7 +2,10 @@ import { MergeMemory } from "@hearth/block";
 import type { MemoryNeed } from "@hearth/worker-pool";
 import type { CompactionJob } from "../jobs/job.ts";
 
-/** `MergeMemory` allows for full buffers, but small sources fill only about this much of them. */
+/**
+ * `MergeMemory` assumes that a merge fills its buffers. Small sources fill only `minBytes`, plus a
+ * multiple of their stored size: 1 MiB of segments fills about 10 + 12 = 22 MiB.
+ */
 const BUFFERS = { minBytes: 10 * 2 ** 20, perSegmentByte: 12, perBlockByte: 40 };
 const SERIES_BYTES = 2_400;
 
@@ -23,7 +26,8 @@ export function jobNeed({ sources }: CompactionJob, jobMemoryBytes: number): Mem
     .flatMap(({ level, datasets }) => (level === 0 ? datasets : []))
     .reduce((most, each) => Math.max(most, each.seriesCount), 0);
   const bytes = Math.min(bound.bytes - unusedBytes + SERIES_BYTES * seriesCount, jobMemoryBytes || Infinity);
-  // Unlike a query, a job has no filter that could make it much smaller than it seems.
+  // Unlike a query, a job has no filter that could make it much smaller than predicted. So it needs
+  // half of its prediction to start, instead of the usual third.
   return {
     kind: "compaction",
     bytes,

@@ -62,7 +62,7 @@ export async function runObjectRemoval(
   return failure("transient", `cannot remove objects: first_problem=${first}`);
 }
 
-/** Names the objects that must stay, so that the metastore can part the others from them. */
+/** Names the objects that must stay, so that the metastore can move the others to a new job. */
 export function keptForMissing(job: ObjectRemovalJob, missing: readonly BlockLocation[]): JobOutcome {
   const reason =
     "a block that may have replaced these objects is missing or truncated, so they are kept: " +

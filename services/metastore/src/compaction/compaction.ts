@@ -134,7 +134,7 @@ export class Compaction {
     return undefined;
   }
 
-  /** Removes the rollups that may have rows of a new deletion, since none can be hidden in them. */
+  /** Removes the rollups that a new deletion may affect, since queries cannot filter their rows. */
   noteDeletion(number: number, now: Now): void {
     const touched = [...this.#deletions.touched.all()].filter(({ deletions }) => deletions.includes(number));
     for (const id of touched.map(({ place }) => place.id).sort()) this.#dropRollupsOf(id, now);
@@ -438,7 +438,7 @@ export class Compaction {
   #dropRollupsOf(id: string, now: Now): void {
     const { partition, row } = this.#index.locate(id)!;
     const block = partition.place(row);
-    // A segment has dropped them when it was registered, and none is built while it is there.
+    // Registering a segment drops its rollups, and none is built until it has been merged.
     if (block.level === 0 || isDerived(block)) return;
     partition.forEachDataset(row, (_, numbers) => {
       const { minTimeMs, maxTimeMs } = partition.datasetTimes(row, numbers);

@@ -4,8 +4,9 @@ import type { BlockPlace } from "../block-index/block-place.ts";
 import { MAX_LEVEL } from "./compaction-settings.ts";
 
 /**
- * Tracks the blocks of level 7 until the leader has removed them. In state version 11 they left
- * with any block of their day, and a log of that version must keep its meaning.
+ * Tracks summaries, the blocks of level 7 that earlier builds wrote, until the leader has removed
+ * them. In state version 11, a summary left the index as soon as any block of its day did.
+ * Replaying a log of that version must still have that result.
  */
 export class OldSummaries {
   /** Maps the ID of each summary to `<day>/<shard>/<tenant>`. */

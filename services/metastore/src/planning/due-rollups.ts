@@ -1,6 +1,6 @@
 /**
- * Plans a rollup for the longest period that is over and has none. This follows from the index
- * alone, so new, changed and restored data are all treated alike.
+ * Plans a rollup for the longest period that is over and has none. The plan depends only on the
+ * index, so new, changed and restored data are all treated alike.
  */
 import { DAY_MS, dayOf, HOUR_MS, isDerived, ROLLUPS, type RollupPeriod, rollupPeriodOf } from "@hearth/block";
 import { type Stepwise, ulidTimeMs } from "@hearth/runtime";

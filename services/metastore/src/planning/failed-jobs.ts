@@ -58,8 +58,9 @@ export function splitJob(job: Job, parts: readonly Pick<NewJob, "blocks" | "leas
 
 /**
  * Takes back a job whose failure is not the fault of its data. It waits for a pause that doubles
- * each time. A merge that is too large is halved instead, and a job that failed for some of its
- * blocks is parted from them, but not at its first failure, because the cause may pass quickly.
+ * each time. From its second failure on, it is split instead, if possible: a merge that is too
+ * large into halves, and any other job into the blocks that failed and the rest. The first failure
+ * splits nothing, because its cause may pass quickly.
  */
 function setAside(job: Job, { failureClass, reason, faults }: Failure, { logMs }: Now): Decision[] {
   const count = job.setback?.count ?? 0;

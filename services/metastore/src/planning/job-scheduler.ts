@@ -74,7 +74,7 @@ export class JobScheduler {
   }
 
   /**
-   * The worker gets the part of a merge that fits into its memory. The rest becomes another job.
+   * The worker gets as many of a job's blocks as fit into its memory. The rest become another job.
    */
   *#existing(jobs: readonly Job[]): Generator<Decision[]> {
     const lease = this.#lease;

@@ -19,7 +19,7 @@ import type { MemoryLimits } from "../../services/query-backend/src/leaf/stacks/
 import { SectionCache } from "../../services/query-backend/src/leaf/fetch/section-cache.ts";
 import { SharedTables } from "../../services/query-backend/src/leaf/stacks/shared-tables.ts";
 import { leafRequestFromWire, leafResponseToWire } from "../../services/query-backend/src/rpc/leaf-codec.ts";
-import { joinResponses, partOf, worksOf } from "../../services/query-backend/src/worker/split-leaf.ts";
+import { joinResponses, threadShareOf, worksOf } from "../../services/query-backend/src/worker/split-leaf.ts";
 import type { StoredBlock } from "../../services/query-backend/test/support/query-blocks.ts";
 import { encodeAnalysis } from "../../services/query-frontend/src/merge/analysis-answers.ts";
 import {
@@ -108,7 +108,7 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
     const leaf = create(InvokeRequestSchema, request);
     test.backend.requests.push(leaf);
     if (!cluster.splitsLeaves) return execute(leaf, signal);
-    const parts = worksOf(leaf).map((work) => partOf(leaf, [work]));
+    const parts = worksOf(leaf).map((work) => threadShareOf(leaf, [work]));
     return joinResponses(
       await Promise.all(
         parts.map(async (part) => ({ ...part, response: await execute(part.request, signal) })),

@@ -6,7 +6,7 @@ export { GrowableSums } from "./growable-sums.ts";
 export { isAtLeast, kthLargest, type ExactValue } from "./kth-largest.ts";
 export { encodePyroscopeTree, MAX_NAME_BYTES, repeatedNameBytes } from "./pyroscope-tree.ts";
 export { type Round, settle, type Settlement } from "./sketch/settle.ts";
-export { SKETCH_MARGIN, SketchBuilder, type SketchPart } from "./sketch/sketch-builder.ts";
+export { SKETCH_MARGIN, SketchBuilder, type SketchInput } from "./sketch/sketch-builder.ts";
 export { type EncodedSketch, encodeSketch, type Pins, roughValues } from "./sketch/sketch.ts";
 export { NOT_IN_TREE, TreeBuilder, type TreeNodes } from "./tree-builder.ts";
 export { decodeTree, encodeTree } from "./tree-codec.ts";

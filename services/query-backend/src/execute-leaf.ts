@@ -4,7 +4,7 @@ import { mapAhead, throwIfAborted, type TimeSlicer } from "@hearth/runtime";
 import { accumulatorOf } from "./queries/accumulators.ts";
 import { readRows } from "./leaf/sum/dataset-reads.ts";
 import { DatasetResults } from "./leaf/sum/dataset-results.ts";
-import { DatasetSource, partKey } from "./leaf/fetch/dataset-source.ts";
+import { DatasetSource, itemKey } from "./leaf/fetch/dataset-source.ts";
 import { DatasetStacks } from "./leaf/stacks/dataset-stacks.ts";
 import type { FrameNamer } from "./leaf/fetch/frame-naming.ts";
 import { type KnownFaults, isFault } from "./leaf/fetch/known-faults.ts";
@@ -150,7 +150,7 @@ function openBlocks(
   const readers = request.blocks.map((block, position) => {
     const wanted = (): Run[] =>
       wantedRuns(block, { ...request, needs }, (dataset, { kind }) =>
-        cache.has(partKey(block, dataset, kind)),
+        cache.has(itemKey(block, dataset, kind)),
       );
     const reader = new RunReader(openBlock(block), wanted, budget);
     for (const [dataset, { tenant }] of block.datasets.entries()) {
@@ -187,7 +187,7 @@ function segmentPrefetcher(
       const block = blocks[next]!;
       const [first] = block.datasets;
       // If a log has been read before, the cache probably has all that this query needs of it.
-      if (first && isLog(first) && !cache.has(partKey(block, first, "rows"))) readers[next]!.prefetch(signal);
+      if (first && isLog(first) && !cache.has(itemKey(block, first, "rows"))) readers[next]!.prefetch(signal);
     }
   };
 }

@@ -13,7 +13,7 @@ import { SketchBuilder, type SketchOptions } from "./sketch-builder.ts";
 import { encodeSketch, type Pins } from "./sketch.ts";
 
 type Stack = readonly [frames: readonly string[], value: bigint];
-/** The stacks of each part of each leaf. */
+/** The stacks of each partial tree of each leaf. */
 type Side = readonly (readonly (readonly Stack[])[])[];
 
 function treeOf(stacks: readonly Stack[]): Tree {
@@ -109,7 +109,7 @@ describe("rounds of sketches", () => {
     );
   });
 
-  it("find a node that is the lightest in every part, with small reports", () => {
+  it("find a node that is the lightest in every partial tree, with small reports", () => {
     const part = (n: number): Stack[] => [
       ...times(400, (i): Stack => [[`f${n}.${i}`], 5n]),
       [["steady"], 1n],
@@ -135,7 +135,7 @@ describe("rounds of sketches", () => {
     expect(Object.keys(selfByPath(builder.build().tree))).toEqual(["", ";f10", ";f14", ";…"]);
   });
 
-  it("take one round for parts that differ only in their light nodes", () => {
+  it("take one round for partial trees that differ only in their light nodes", () => {
     const part = (n: number) => times(200, (i): Stack => [[`f${i}`, `g${n}`], 10_000n / BigInt(i + 1)]);
     const side = times(2, (leaf) => times(8, (i) => part(8 * leaf + i)));
     expect(inRounds([side], { maxNodes: 10, reportNodes: 100, heldNodes: 1000 }).rounds).toBe(1);
@@ -151,7 +151,7 @@ describe("rounds of sketches", () => {
   });
 });
 
-describe("a part that is reported as it is", () => {
+describe("a partial tree that is reported as it is", () => {
   const options = { maxNodes: 2, reportNodes: 5, heldNodes: 100 };
   const part = treeOf([
     [["a", "b"], 1n],
@@ -165,7 +165,7 @@ describe("a part that is reported as it is", () => {
     expect(encodeSketch(whole!)).toEqual(encodeSketch(builder.build()));
   });
 
-  it("must be the only part, fit a report, and have no equal siblings", () => {
+  it("must be the only partial tree, fit a report, and have no equal siblings", () => {
     const used = new SketchBuilder(options);
     used.add(part);
     expect(used.asSketch(part)).toBeUndefined();

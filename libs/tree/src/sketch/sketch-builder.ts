@@ -9,7 +9,7 @@ import { SketchNodes } from "./sketch-nodes.ts";
 import { type Bounds, decodePins, type Pins, roughValues, type Sketch } from "./sketch.ts";
 
 /** A call tree to add to a sketch. Unlike in a `Tree`, names may repeat, also among siblings. */
-export interface SketchPart extends TreeNodes {
+export interface SketchInput extends TreeNodes {
   readonly self: ExactColumn;
 }
 
@@ -18,19 +18,19 @@ export interface SketchOptions {
   readonly maxNodes: number;
   /** The number of nodes to report, besides pinned ones and ties. A smaller tree stays whole. */
   readonly reportNodes: number;
-  /** The number of nodes to hold between parts, besides pinned ones. */
+  /** The number of nodes to hold between partial trees, besides pinned ones. */
   readonly heldNodes: number;
   readonly pins?: Pins | undefined;
 }
 
 /**
- * The first round keeps this many times the nodes of the answer. That is enough for parts that
+ * The first round keeps this many times the nodes of the answer. That is enough for partial trees that
  * resemble each other, such as the blocks of one service, to need no second round.
  */
 export const SKETCH_MARGIN = 4;
 
-/** Another round would read all samples again, so it pays to keep more of each part. */
-const PART_MARGIN = 5;
+/** Another round would read all samples again, so it pays to keep more of each partial tree. */
+const INPUT_MARGIN = 5;
 /**
  * This many times the nodes of the answer keep all their children, if there is room. That proves
  * the absence of a child that is heavy in other sketches, such as a function of another release.
@@ -65,11 +65,11 @@ export class SketchBuilder {
     return this.#sum.nodes.count;
   }
 
-  add(part: SketchPart): void {
+  add(partial: SketchInput): void {
     const { maxNodes, heldNodes, pins } = this.#options;
-    const totals = treeTotals(part.parent, part.self);
-    if (pins) this.#addSlices(part, totals, pins.width);
-    else this.#addHeavy(part, totals);
+    const totals = treeTotals(partial.parent, partial.self);
+    if (pins) this.#addSlices(partial, totals, pins.width);
+    else this.#addHeavy(partial, totals);
     if (maxNodes === 0 || this.nodeCount <= this.#cleared.length + heldNodes) return;
     const count = Math.ceil(heldNodes / 2);
     const heaviest = this.#heaviest({ count, room: count / 2, keepsTies: false });
@@ -89,23 +89,23 @@ export class SketchBuilder {
   }
 
   /**
-   * Returns what adding a last part would build, if that is the part itself. Most queries have one
-   * small part, and copying it would make them a quarter slower.
+   * Returns what adding a last partial tree would build, if that is the partial tree itself. Most queries have one
+   * small partial tree, and copying it would make them a quarter slower.
    *
-   * @param part - must have distinct names, of which the first is empty, and no total of 0.
+   * @param partial - must have distinct names, of which the first is empty, and no total of 0.
    */
-  asSketch(part: SketchPart): Sketch | undefined {
+  asSketch(partial: SketchInput): Sketch | undefined {
     const { reportNodes, heldNodes, pins } = this.#options;
     const isAlone = !pins && this.nodeCount === 1 && !this.#sum.hasBounds;
-    const isWhole = isAlone && part.parent.length <= Math.min(reportNodes, heldNodes);
-    return isWhole && !hasEqualSiblings(part) ? { tree: part, bounds: undefined } : undefined;
+    const isWhole = isAlone && partial.parent.length <= Math.min(reportNodes, heldNodes);
+    return isWhole && !hasEqualSiblings(partial) ? { tree: partial, bounds: undefined } : undefined;
   }
 
   /** Adds the children of the heavy nodes. What lies below a light node is hidden in that node. */
-  #addHeavy(part: SketchPart, totals: ExactColumn): void {
-    const { parent, name, self } = part;
+  #addHeavy(partial: SketchInput, totals: ExactColumn): void {
+    const { parent, name, self } = partial;
     const sum = this.#sum;
-    const nameOf = sum.namesFrom(part.names);
+    const nameOf = sum.namesFrom(partial.names);
     const rough = roughValues(totals);
     const roughSelf = roughValues(self);
     const heavy = this.#heavyTotal(rough);
@@ -130,10 +130,10 @@ export class SketchBuilder {
     if (hidden.length > 0) sum.bound(boundsOf(sum.nodes, hidden));
   }
 
-  /** Returns the total from which a node of a part is heavy. All are if the part fits. */
+  /** Returns the total from which a node of a partial tree is heavy. All are if the partial tree fits. */
   #heavyTotal(totals: Float64Array): number {
     const { maxNodes, reportNodes, heldNodes } = this.#options;
-    const wide = PART_MARGIN * maxNodes;
+    const wide = INPUT_MARGIN * maxNodes;
     const room = Math.min(reportNodes, heldNodes);
     if (maxNodes === 0 || (!this.#sum.hasBounds && this.nodeCount + totals.length <= room)) return 0;
     const count = Math.min(wide, Math.floor(heldNodes / 4));
@@ -141,7 +141,7 @@ export class SketchBuilder {
   }
 
   /** Adds the pinned nodes, and all that lies below those of their children that are examined. */
-  #addSlices({ names, parent, name, self }: SketchPart, totals: ExactColumn, width: number): void {
+  #addSlices({ names, parent, name, self }: SketchInput, totals: ExactColumn, width: number): void {
     const sum = this.#sum;
     const cleared = this.#cleared;
     const [nameOf, hashOf] = [sum.namesFrom(names), this.#hasher(names)];

@@ -14,7 +14,7 @@ const CUT_FINENESS = 3;
 /** Samples that are thinned while reading are not balanced at all, but cost little to keep. */
 const THINNED_FINENESS = 16;
 
-interface SelectedPart {
+interface DatasetSelection {
   readonly meta: DatasetMeta;
   readonly isRollup: boolean;
   readonly rows: RowColumns;
@@ -35,7 +35,7 @@ export class CopyChoice {
   /** @param copies - the finest first. */
   constructor(
     copies: readonly Copy[],
-    { meta, isRollup, rows, selected }: SelectedPart,
+    { meta, isRollup, rows, selected }: DatasetSelection,
     { startMs, endMs, downsampling }: LeafRequest,
   ) {
     for (const row of selected) {

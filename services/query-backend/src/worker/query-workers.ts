@@ -23,7 +23,7 @@ import { BlockSender } from "./block-exchange.ts";
 import { CacheBudget } from "./cache-budget.ts";
 import { leafNeed } from "./leaf-need.ts";
 import type { LeafCall, PoolCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
-import { joinResponses, type LeafWork, partOf, readsStacks, worksOf } from "./split-leaf.ts";
+import { joinResponses, type LeafWork, threadShareOf, readsStacks, worksOf } from "./split-leaf.ts";
 import { METADATA_SHARE } from "./thread-caches.ts";
 import { type Assignment, ThreadLoads } from "./thread-loads.ts";
 
@@ -114,7 +114,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
     if (assignments.length === 1) return this.#read(leaf, assignments[0]!, signal);
     using stop = childController(signal);
     const reads = assignments.map(async (assignment) => {
-      const part = partOf(leaf, assignment.works);
+      const part = threadShareOf(leaf, assignment.works);
       return { ...part, response: await this.#read(part.request, assignment, stop.signal) };
     });
     try {

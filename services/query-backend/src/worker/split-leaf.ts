@@ -26,10 +26,10 @@ export interface LeafWork extends Work {
   readonly groups: readonly number[];
 }
 
-/** A request for a part of a leaf. */
-export interface LeafPart {
+/** A request for a share of a leaf. */
+export interface ThreadShare {
   readonly request: InvokeRequest;
-  /** For each block of the part, the positions that it and its datasets have in the leaf. */
+  /** For each block of the share, the positions that it and its datasets have in the leaf. */
   readonly origins: readonly { readonly block: number; readonly datasets: readonly number[] }[];
 }
 
@@ -49,11 +49,11 @@ export function worksOf({ blocks, queries }: InvokeRequest): LeafWork[] {
   return [{ groups: [...byGroup.keys()], data: [...byGroup.values()].flat() }];
 }
 
-/** Returns the part of a leaf that consists of `works`. */
-export function partOf(leaf: InvokeRequest, works: readonly LeafWork[]): LeafPart {
+/** Returns the share of a leaf that consists of `works`. */
+export function threadShareOf(leaf: InvokeRequest, works: readonly LeafWork[]): ThreadShare {
   const groups = new Set(works.flatMap((work) => work.groups));
   const blocks: BlockMeta[] = [];
-  const origins: LeafPart["origins"][number][] = [];
+  const origins: ThreadShare["origins"][number][] = [];
   for (const [position, block] of leaf.blocks.entries()) {
     const datasets = groupsOf(block).ofDataset.flatMap((group, dataset) =>
       groups.has(group) ? [dataset] : [],
@@ -73,24 +73,24 @@ export function partOf(leaf: InvokeRequest, works: readonly LeafWork[]): LeafPar
   return { request: { ...leaf, blocks, blockDeletions }, origins };
 }
 
-/** Joins the responses to the parts of a leaf. Each report is kept, for the frontend to merge. */
+/** Joins the responses to the shares of a leaf. Each report is kept, for the frontend to merge. */
 export function joinResponses(
-  parts: readonly (LeafPart & { readonly response: InvokeResponse })[],
+  shares: readonly (ThreadShare & { readonly response: InvokeResponse })[],
 ): InvokeResponse {
-  const usages = parts.flatMap(({ response }) => response.usage ?? []);
+  const usages = shares.flatMap(({ response }) => response.usage ?? []);
   const sumOf = (field: "fetchedBytes" | "profileCount" | "sampleCount"): bigint =>
     usages.reduce((sum, usage) => sum + usage[field], 0n);
   const datasets: Record<string, number> = {};
   for (const [kind, count] of usages.flatMap((usage) => Object.entries(usage.datasets)))
     datasets[kind] = (datasets[kind] ?? 0) + count;
-  const omissions = parts.flatMap(({ origins, response }) =>
+  const omissions = shares.flatMap(({ origins, response }) =>
     response.omissions.map((omission) => {
       const origin = origins[omission.block]!;
       return { ...omission, block: origin.block, dataset: origin.datasets[omission.dataset]! };
     }),
   );
   return create(InvokeResponseSchema, {
-    reports: parts.flatMap(({ response }) => response.reports),
+    reports: shares.flatMap(({ response }) => response.reports),
     usage: {
       fetchedBytes: sumOf("fetchedBytes"),
       profileCount: sumOf("profileCount"),
@@ -100,9 +100,9 @@ export function joinResponses(
       datasets,
     },
     omissions: omissions.sort((a, b) => a.block - b.block || a.dataset - b.dataset),
-    unusableRollups: Object.assign({}, ...parts.map(({ response }) => response.unusableRollups)),
-    warnings: parts.flatMap(({ response }) => response.warnings),
-    naming: joinNamingUsage(parts.map(({ response }) => response.naming)),
+    unusableRollups: Object.assign({}, ...shares.map(({ response }) => response.unusableRollups)),
+    warnings: shares.flatMap(({ response }) => response.warnings),
+    naming: joinNamingUsage(shares.map(({ response }) => response.naming)),
   });
 }
 

@@ -9,7 +9,7 @@ import { RecentMap } from "@hearth/runtime";
 /** Starting a thread and running cold code take about as long as decoding this much. */
 const START_COST_BYTES = 32 * 2 ** 20;
 /** The cost of one more partial result, which has to be encoded and merged. */
-const PART_COST_BYTES = 2 * 2 ** 20;
+const REPORT_COST_BYTES = 2 * 2 ** 20;
 /** The share of the cost that is left if a thread has the data in its cache. */
 const CACHED_SHARE = 1 / 16;
 /** If all threads have had work for this long without a break, another one is worth starting. */
@@ -60,23 +60,23 @@ export class ThreadLoads {
 
   /** Divides the works of one request among threads. A slot without a thread asks for a new one. */
   assign<W extends Work>(works: readonly W[]): Assignment<W>[] {
-    const parts = new Map<Thread, { works: W[]; costBytes: number }>();
+    const shares = new Map<Thread, { works: W[]; costBytes: number }>();
     for (const work of works) {
-      const { thread, costBytes } = this.#choose(work, (one) => parts.size === 0 || parts.has(one));
-      let part = parts.get(thread);
-      if (!part) {
-        parts.set(thread, (part = { works: [], costBytes: 0 }));
+      const { thread, costBytes } = this.#choose(work, (one) => shares.size === 0 || shares.has(one));
+      let share = shares.get(thread);
+      if (!share) {
+        shares.set(thread, (share = { works: [], costBytes: 0 }));
         if (thread.callCount++ === 0) thread.sinceMs = this.#nowMs();
       }
-      part.works.push(work);
-      part.costBytes += costBytes;
+      share.works.push(work);
+      share.costBytes += costBytes;
       thread.loadBytes += costBytes;
       this.#noteReader(work, thread);
     }
-    return Array.from(parts, ([thread, part]) => ({
+    return Array.from(shares, ([thread, share]) => ({
       slot: thread.slot,
-      works: part.works,
-      [Symbol.dispose]: () => this.#finish(thread, part.costBytes),
+      works: share.works,
+      [Symbol.dispose]: () => this.#finish(thread, share.costBytes),
     }));
   }
 
@@ -98,13 +98,13 @@ export class ThreadLoads {
     if (this.#threads.get(slot)?.callCount === 0) this.#threads.delete(slot);
   }
 
-  #choose(work: Work, hasPart: (thread: Thread) => boolean): { thread: Thread; costBytes: number } {
+  #choose(work: Work, hasShare: (thread: Thread) => boolean): { thread: Thread; costBytes: number } {
     const coldBytes = work.data.reduce((sum, { costBytes }) => sum + costBytes, 0);
     const cachedBytes = this.#cachedBytes(work);
     let best: { thread: Thread; costBytes: number; endBytes: number } | undefined;
     for (const thread of this.#threads.values()) {
       const costBytes = coldBytes - (cachedBytes.get(thread) ?? 0) * (1 - CACHED_SHARE);
-      const endBytes = thread.loadBytes + costBytes + (hasPart(thread) ? 0 : PART_COST_BYTES);
+      const endBytes = thread.loadBytes + costBytes + (hasShare(thread) ? 0 : REPORT_COST_BYTES);
       if (!best || endBytes < best.endBytes) best = { thread, costBytes, endBytes };
     }
     const mayStart = this.#threads.size < this.#maxThreads;

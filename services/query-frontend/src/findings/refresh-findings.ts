@@ -8,7 +8,7 @@ import { type CheckingFrontend, CHECKS_PER_TENANT } from "./check-runner.ts";
 import { CheckSession } from "./check-session.ts";
 import { fetchLastSeen, planReviews, withRunningVersions } from "./review-schedule.ts";
 import { narrowToService, planReview, type ReviewPlan } from "./review-task.ts";
-import type { UsageParts } from "../merge/usage/decode-usage.ts";
+import type { UsageReports } from "../merge/usage/decode-usage.ts";
 import type { Review } from "../merge/findings/findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 
@@ -120,7 +120,7 @@ async function openSession(frontend: CheckingFrontend, call: QueryCall): Promise
 async function runChecks(
   session: CheckSession,
   { options }: ReviewPlan,
-  usage: UsageParts,
+  usage: UsageReports,
   timeMs: number,
 ): Promise<Review> {
   const task = { usage, options: { ...options, ...SCAN_INTERVALS }, format: undefined };

@@ -92,7 +92,7 @@ export async function fetchLastSeen(
     }
   }
   if (!hasEbpf) return lastSeenMs;
-  const overlaps = await fetchOverlaps({ ...scope, range: lastPart(range, RUNNING_MS) }, call, {
+  const overlaps = await fetchOverlaps({ ...scope, range: tailOf(range, RUNNING_MS) }, call, {
     merger: frontend.merger,
     read: (own, query) => frontend.executor.run(own, query, { ...call, sources: undefined }),
   });
@@ -114,7 +114,7 @@ export async function withRunningVersions(
 ): Promise<ScheduledService[]> {
   const labelNames = [SERVICE_NAME_LABEL, ...PROGRAM_LABELS, ...VERSION_LABELS];
   const versionsIn = async (lengthMs: number, more: readonly Matcher[]): Promise<Map<string, string>> => {
-    const query = { range: lastPart(range, lengthMs), matchers: [...matchers, ...more], labelNames };
+    const query = { range: tailOf(range, lengthMs), matchers: [...matchers, ...more], labelNames };
     return frontend.merger.versions(await fetchSeries(frontend, query, call), call);
   };
   const running = await versionsIn(NEWEST_MS, []);
@@ -135,6 +135,6 @@ export async function withRunningVersions(
   }));
 }
 
-function lastPart({ startMs, endMs }: QueryRange, lengthMs: number): QueryRange {
+function tailOf({ startMs, endMs }: QueryRange, lengthMs: number): QueryRange {
   return { startMs: Math.max(startMs, endMs - lengthMs), endMs };
 }

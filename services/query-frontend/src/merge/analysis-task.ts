@@ -5,7 +5,7 @@ import type { Estimate } from "@hearth/analysis/estimate";
 import type { KnownRegression } from "./findings/findings-task.ts";
 import type { ComparisonInputs } from "./cells/decode-comparison.ts";
 import type { FunctionData } from "./functions/function-data.ts";
-import type { UsageParts } from "./usage/decode-usage.ts";
+import type { UsageReports } from "./usage/decode-usage.ts";
 
 /** The computation that turns the backends' reports into a `hearth.v1.AnalysisService` response. */
 export type AnalysisTask = AnalysisInputs & { readonly estimate?: Estimate | undefined };
@@ -29,11 +29,11 @@ type AnalysisInputs =
     }
   | { readonly type: "profile-list"; readonly reports: readonly Uint8Array[]; readonly maxProfiles: number }
   /** Each report is a list of `LineSums`, as JSON. */
-  | { readonly type: "line-costs"; readonly reports: readonly Uint8Array[]; readonly usage: UsageParts }
+  | { readonly type: "line-costs"; readonly reports: readonly Uint8Array[]; readonly usage: UsageReports }
   | {
       readonly type: "top-functions";
       readonly byType: ReadonlyMap<string, FunctionData>;
-      readonly usage: UsageParts;
+      readonly usage: UsageReports;
       readonly prefixes: readonly string[];
       readonly omitsEbpf: boolean;
       readonly options: TopFunctionsOptions;
@@ -41,27 +41,27 @@ type AnalysisInputs =
   | {
       readonly type: "label-totals";
       readonly profileTypeId: string;
-      readonly usage: UsageParts;
+      readonly usage: UsageReports;
       readonly maxValues: number;
       readonly omitsEbpf: boolean;
     }
   | { readonly type: "findings"; readonly regressions: readonly KnownRegression[]; readonly nowMs: number };
 
 /** Returns the encoded inputs of a task. */
-export function analysisParts(task: AnalysisTask): readonly Uint8Array[] {
+export function analysisBuffers(task: AnalysisTask): readonly Uint8Array[] {
   if (task.type === "findings") return [];
   if (task.type === "comparison")
     return [
       ...[task.a, task.b].flatMap(({ cells, usage }) => [...cells, ...usage.reports]),
-      ...(task.whole ? functionParts(task.whole) : []),
+      ...(task.whole ? functionBuffers(task.whole) : []),
     ];
-  if (task.type === "profile") return functionParts(task.data);
+  if (task.type === "profile") return functionBuffers(task.data);
   if (task.type === "top-functions")
-    return [...[...task.byType.values()].flatMap(functionParts), ...task.usage.reports];
+    return [...[...task.byType.values()].flatMap(functionBuffers), ...task.usage.reports];
   if ("reports" in task) return task.reports;
   return task.usage.reports;
 }
 
-export function functionParts(data: FunctionData): readonly Uint8Array[] {
+export function functionBuffers(data: FunctionData): readonly Uint8Array[] {
   return "frames" in data ? data.frames : [data.totals, ...Object.values(data.graphs)].flat(2);
 }

@@ -15,7 +15,7 @@ import { encodeBinariesAnswer } from "./pprof/binaries-answer.ts";
 import { encodeGroupTotalsAnswer } from "./time-series/group-totals-answer.ts";
 import { encodeHeatmapAnswer } from "./time-series/heatmap-answer.ts";
 import { encodeLabelSetsAnswer } from "./labels/label-sets-answer.ts";
-import { mergePprof, type PprofParts } from "./pprof/merge-pprof.ts";
+import { mergePprof, type PprofInput } from "./pprof/merge-pprof.ts";
 import { encodeRender, encodeRenderDiff } from "./trees/render-answers.ts";
 import { encodeSeriesAnswer } from "./time-series/series-answer.ts";
 import { encodeStringsAnswer } from "./labels/strings-answer.ts";
@@ -27,15 +27,15 @@ import { namesCost, stacksCost } from "./expansion.ts";
  */
 interface MergeTask<Input> {
   readonly encode: (input: Input, limit: ResponseLimit) => EncodedAnswer;
-  /** Returns the encoded parts of the input, which are moved to the thread instead of copied. */
-  readonly parts: (input: Input) => readonly Uint8Array[];
+  /** Returns the encoded buffers of the input, which are moved to the thread instead of copied. */
+  readonly buffers: (input: Input) => readonly Uint8Array[];
   /**
    * Estimates the work, so that expensive tasks stay off the main thread. The unit is the cost of
-   * merging one byte of a flame graph. The default is `sizeBytes`, the total size of the parts.
+   * merging one byte of a flame graph. The default is `sizeBytes`, the total size of the buffers.
    */
   readonly cost?: (sizeBytes: number, input: Input) => number;
-  /** Estimates further work that only the content of the parts reveals. It decodes them. */
-  readonly expansion?: (parts: readonly Uint8Array[]) => number;
+  /** Estimates further work that only the content of the buffers reveals. It decodes them. */
+  readonly expansion?: (buffers: readonly Uint8Array[]) => number;
 }
 
 interface TreesInput {
@@ -59,58 +59,58 @@ const TASKS = {
   flameGraph: task({
     encode: ({ trees, maxNodes, format }: TreesInput & { readonly format: Encoding }, limit) =>
       drawFlameGraph(trees, maxNodes, format, limit),
-    parts: ({ trees }) => trees,
+    buffers: ({ trees }) => trees,
   }),
   tree: task({
     encode: ({ trees, maxNodes }: TreesInput) => encodeMergedTree(trees, maxNodes),
-    parts: ({ trees }) => trees,
+    buffers: ({ trees }) => trees,
     expansion: namesCost,
   }),
   diff: task({
     encode: ({ left, right, maxNodes, format }: DiffInput, limit) =>
       drawDiff(left, right, maxNodes, format, limit),
-    parts: ({ left, right }) => [...left, ...right],
+    buffers: ({ left, right }) => [...left, ...right],
   }),
   stacktracesJson: task({
     encode: stacktracesJson,
-    parts: (response) => [response],
+    buffers: (response) => [response],
     cost: (sizeBytes) => 16 * sizeBytes,
   }),
-  pprof: task({ encode: mergePprof, parts: ({ columns }) => columns, expansion: stacksCost }),
+  pprof: task({ encode: mergePprof, buffers: ({ columns }) => columns, expansion: stacksCost }),
   // Drawing a graph is quadratic in its nodes, so even a small profile may take long.
-  dot: task({ encode: drawDot, parts: ({ columns }) => columns, cost: () => Infinity }),
-  binaries: task({ encode: encodeBinariesAnswer, parts: ({ columns }) => columns, expansion: stacksCost }),
+  dot: task({ encode: drawDot, buffers: ({ columns }) => columns, cost: () => Infinity }),
+  binaries: task({ encode: encodeBinariesAnswer, buffers: ({ columns }) => columns, expansion: stacksCost }),
   timeSeries: task({
     encode: encodeSeriesAnswer,
-    parts: ({ reports }) => reports,
+    buffers: ({ reports }) => reports,
     cost: (sizeBytes) => 8 * sizeBytes,
   }),
   groupTotals: task({
     encode: encodeGroupTotalsAnswer,
-    parts: ({ reports }) => reports,
+    buffers: ({ reports }) => reports,
     cost: (sizeBytes) => 100 * sizeBytes,
   }),
   heatmap: task({
     encode: encodeHeatmapAnswer,
-    parts: ({ reports }) => reports,
+    buffers: ({ reports }) => reports,
     cost: (sizeBytes) => 100 * sizeBytes,
   }),
   labelSets: task({
     encode: encodeLabelSetsAnswer,
-    parts: ({ reports }) => reports,
+    buffers: ({ reports }) => reports,
     cost: (sizeBytes) => 8 * sizeBytes,
   }),
   strings: task({
     encode: encodeStringsAnswer,
-    parts: () => [],
+    buffers: () => [],
     cost: (_, { strings }) => strings.reduce((sum, text) => sum + STRING_COST + text.length / 4, 0),
   }),
   render: task({
     encode: encodeRender,
-    parts: ({ trees, reports }) => [...trees, ...reports],
+    buffers: ({ trees, reports }) => [...trees, ...reports],
     cost: (sizeBytes, { options }) => (options.groupBy.length > 0 ? 100 : 1) * sizeBytes,
   }),
-  renderDiff: task({ encode: encodeRenderDiff, parts: ({ left, right }) => [...left, ...right] }),
+  renderDiff: task({ encode: encodeRenderDiff, buffers: ({ left, right }) => [...left, ...right] }),
 };
 
 export type MergeTaskName = keyof typeof TASKS;
@@ -135,7 +135,7 @@ export function runMergeTask<Name extends MergeTaskName>(
 }
 
 /**
- * Returns the encoded parts of a task's input, and the task's estimated cost.
+ * Returns the encoded buffers of a task's input, and the task's estimated cost.
  *
  * @param maxDecodedBytes - larger inputs are judged by their size alone.
  */
@@ -143,15 +143,15 @@ export function measureMergeTask<Name extends MergeTaskName>(
   name: Name,
   input: MergeInput<Name>,
   maxDecodedBytes = 0,
-): { readonly parts: readonly Uint8Array[]; readonly cost: number } {
-  const { parts: partsOf, cost, expansion } = TASKS_BY_NAME[name];
-  const parts = partsOf(input);
-  const sizeBytes = parts.reduce((sum, part) => sum + part.length, 0);
-  const further = expansion && sizeBytes <= maxDecodedBytes ? expansion(parts) : 0;
-  return { parts, cost: (cost?.(sizeBytes, input) ?? sizeBytes) + further };
+): { readonly buffers: readonly Uint8Array[]; readonly cost: number } {
+  const { buffers: buffersOf, cost, expansion } = TASKS_BY_NAME[name];
+  const buffers = buffersOf(input);
+  const sizeBytes = buffers.reduce((sum, buffer) => sum + buffer.length, 0);
+  const further = expansion && sizeBytes <= maxDecodedBytes ? expansion(buffers) : 0;
+  return { buffers, cost: (cost?.(sizeBytes, input) ?? sizeBytes) + further };
 }
 
-/** Lets the compiler infer the input of `parts` and `cost` from `encode`. */
+/** Lets the compiler infer the input of `buffers` and `cost` from `encode`. */
 function task<Input>(definition: MergeTask<Input>): MergeTask<Input> {
   return definition;
 }
@@ -164,10 +164,10 @@ function stacktracesJson(response: Uint8Array, limit: ResponseLimit): EncodedAns
 
 /** Draws the merged profiles as a Graphviz graph, which is empty if there are no samples. */
 function drawDot(
-  { maxGraphNodes, ...parts }: PprofParts & { readonly maxGraphNodes: number },
+  { maxGraphNodes, ...input }: PprofInput & { readonly maxGraphNodes: number },
   limit: ResponseLimit,
 ): EncodedAnswer {
-  const { bytes, ...remarks } = mergePprof({ ...parts, format: "binary" }, limit);
+  const { bytes, ...remarks } = mergePprof({ ...input, format: "binary" }, limit);
   const graph = profileToDot(fromBinary(ProfileSchema, bytes), maxGraphNodes, limit.check);
   return { bytes: new TextEncoder().encode(graph), ...remarks };
 }

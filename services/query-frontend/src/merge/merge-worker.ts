@@ -13,7 +13,7 @@ interface MergeRequest {
 /** Runs a merge task on a worker thread and transfers the result back without copying it. */
 export const merge = workerTask(({ name, input, maxBytes }: MergeRequest) => {
   const merged = runMergeTask(name, input, new ResponseLimit(maxBytes));
-  for (const part of measureMergeTask(name, input).parts) releaseBytes(part);
+  for (const bytes of measureMergeTask(name, input).buffers) releaseBytes(bytes);
   return transferring(merged, [merged.bytes.buffer]);
 });
 

@@ -18,7 +18,7 @@ import { queryError } from "../query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { largestFunctions, Overview, overviewOf } from "./functions/function-data.ts";
 import type { Overlap } from "./overlaps/find-overlaps.ts";
-import { analysisParts, type AnalysisTask, functionParts } from "./analysis-task.ts";
+import { analysisBuffers, type AnalysisTask, functionBuffers } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
 import type { ChosenSides, Finding, Scan } from "@hearth/findings";
 import type { MeasureTask, ScanTask, SidesTask, Review, ReviewTask } from "./findings/findings-task.ts";
@@ -127,11 +127,11 @@ export class Merger implements AsyncDisposable {
     input: MergeInput<Name>,
     call: MergeCall,
   ): Promise<Uint8Array<ArrayBuffer>> {
-    const { parts, cost } = measureMergeTask(name, input, this.#settings.workerMergeBytes);
+    const { buffers, cost } = measureMergeTask(name, input, this.#settings.workerMergeBytes);
     const isLarge = cost > this.#settings.workerMergeBytes;
     const startMs = this.#deps.clock.monotonicMs();
     const { bytes, isCut, warning } = isLarge
-      ? await this.#runInThread({ name, input }, { parts, cost }, call)
+      ? await this.#runInThread({ name, input }, { buffers, cost }, call)
       : await this.#runHere(name, input, call);
     const seconds = (this.#deps.clock.monotonicMs() - startMs) / 1000;
     this.#deps.metrics.mergeSeconds.observe({ place: isLarge ? "worker" : "main" }, seconds);
@@ -152,27 +152,27 @@ export class Merger implements AsyncDisposable {
 
   /** Builds a response of `hearth.v1.AnalysisService`, always on a worker thread. */
   analysis(task: AnalysisTask, format: Encoding, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
-    const parts = analysisParts(task);
+    const buffers = analysisBuffers(task);
     const input = { task, format, maxBytes: this.#settings.maxResponseBytes };
-    return this.#analyze(parts, call, (signal, share) =>
-      this.#analysisPool.run("analyze", input, ownBuffers(parts), signal, share),
+    return this.#analyze(buffers, call, (signal, share) =>
+      this.#analysisPool.run("analyze", input, ownBuffers(buffers), signal, share),
     );
   }
 
   /** Finds out whether a round of sketches determines the answer. */
   settle(round: Round, call: MergeCall): Promise<Settlement> {
-    const parts = round.sides.flat().flatMap(({ tree, bounds }) => [tree, bounds]);
-    const pool = sizeOf(parts) <= SHORT_MERGE_BYTES ? this.#shortPool : this.#pool;
-    return this.#analyze(parts, call, (signal, share) =>
-      pool.run("settleRound", round, ownBuffers(parts), signal, share),
+    const buffers = round.sides.flat().flatMap(({ tree, bounds }) => [tree, bounds]);
+    const pool = sizeOf(buffers) <= SHORT_MERGE_BYTES ? this.#shortPool : this.#pool;
+    return this.#analyze(buffers, call, (signal, share) =>
+      pool.run("settleRound", round, ownBuffers(buffers), signal, share),
     );
   }
 
   /** Guesses the own code of a profile from its heavy nodes. */
   overview(input: Parameters<typeof overviewOf>[0], call: MergeCall): Promise<Overview> {
-    const parts = input.frames.flat();
-    return this.#analyze(parts, call, (signal, share) =>
-      this.#analysisPool.run("overview", input, ownBuffers(parts), signal, share),
+    const buffers = input.frames.flat();
+    return this.#analyze(buffers, call, (signal, share) =>
+      this.#analysisPool.run("overview", input, ownBuffers(buffers), signal, share),
     );
   }
 
@@ -181,9 +181,9 @@ export class Merger implements AsyncDisposable {
     input: Parameters<typeof largestFunctions>[0],
     call: MergeCall,
   ): Promise<ReturnType<typeof largestFunctions>> {
-    const parts = functionParts(input.data);
-    return this.#analyze(parts, call, (signal, share) =>
-      this.#analysisPool.run("largest", input, ownBuffers(parts), signal, share),
+    const buffers = functionBuffers(input.data);
+    return this.#analyze(buffers, call, (signal, share) =>
+      this.#analysisPool.run("largest", input, ownBuffers(buffers), signal, share),
     );
   }
 
@@ -204,33 +204,33 @@ export class Merger implements AsyncDisposable {
 
   /** Matches the programs that an eBPF profiler has recorded with those of other sources. */
   overlaps(reports: Record<"ebpf" | "preferred", Uint8Array[]>, call: MergeCall): Promise<Overlap[]> {
-    const parts = [...reports.ebpf, ...reports.preferred];
-    return this.#analyze(parts, call, (signal, share) =>
-      this.#analysisPool.run("overlaps", reports, ownBuffers(parts), signal, share),
+    const buffers = [...reports.ebpf, ...reports.preferred];
+    return this.#analyze(buffers, call, (signal, share) =>
+      this.#analysisPool.run("overlaps", reports, ownBuffers(buffers), signal, share),
     );
   }
 
   /** Picks the instances and times that a check for regressions can compare. */
   sides(task: SidesTask, call: MergeCall): Promise<ChosenSides> {
-    const parts = [...task.a.reports, ...task.b.reports];
-    return this.#analyze(parts, call, (signal, share) =>
-      this.#analysisPool.run("sides", task, ownBuffers(parts), signal, share),
+    const buffers = [...task.a.reports, ...task.b.reports];
+    return this.#analyze(buffers, call, (signal, share) =>
+      this.#analysisPool.run("sides", task, ownBuffers(buffers), signal, share),
     );
   }
 
   /** Judges the profiles of one such pair. */
   check(task: MeasureTask, call: MergeCall): Promise<Finding> {
-    const parts = [...task.inputs.a.cells, ...task.inputs.b.cells];
-    return this.#analyze(parts, call, (signal, share) =>
-      this.#analysisPool.run("check", task, ownBuffers(parts), signal, share),
+    const buffers = [...task.inputs.a.cells, ...task.inputs.b.cells];
+    return this.#analyze(buffers, call, (signal, share) =>
+      this.#analysisPool.run("check", task, ownBuffers(buffers), signal, share),
     );
   }
 
   /** Finds the times at which one version's proportions changed. */
   scan(task: ScanTask, call: MergeCall): Promise<Scan> {
-    const parts = task.cells;
-    return this.#analyze(parts, call, (signal, share) =>
-      this.#analysisPool.run("scan", task, ownBuffers(parts), signal, share),
+    const buffers = task.cells;
+    return this.#analyze(buffers, call, (signal, share) =>
+      this.#analysisPool.run("scan", task, ownBuffers(buffers), signal, share),
     );
   }
 
@@ -242,12 +242,12 @@ export class Merger implements AsyncDisposable {
   }
 
   async #analyze<Result>(
-    parts: readonly Uint8Array[],
+    buffers: readonly Uint8Array[],
     call: MergeCall,
     run: (signal: AbortSignal, share: ReturnType<typeof shareOf>) => Promise<Result>,
   ): Promise<Result> {
     const { clock, metrics, partialResults } = this.#deps;
-    const sizeBytes = sizeOf(parts);
+    const sizeBytes = sizeOf(buffers);
     using _ = partialResults.hold(shareOf(call.tenants), sizeBytes);
     // The UI cancels calls while the user types. Stopping a task means replacing its thread, so it
     // is cheaper to let a small task finish.
@@ -293,15 +293,15 @@ export class Merger implements AsyncDisposable {
    */
   async #runInThread(
     task: { readonly name: MergeTaskName; readonly input: MergeInput<MergeTaskName> },
-    { parts, cost }: ReturnType<typeof measureMergeTask>,
+    { buffers, cost }: ReturnType<typeof measureMergeTask>,
     { signal, tenants }: MergeCall,
   ): Promise<EncodedAnswer> {
     using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, signal);
-    using _ = this.#deps.partialResults.hold(shareOf(tenants), sizeOf(parts));
+    using _ = this.#deps.partialResults.hold(shareOf(tenants), sizeOf(buffers));
     try {
       const input = { ...task, maxBytes: this.#settings.maxResponseBytes };
       const pool = cost <= SHORT_MERGE_BYTES ? this.#shortPool : this.#pool;
-      return await pool.run("merge", input, ownBuffers(parts), limit.signal, shareOf(tenants));
+      return await pool.run("merge", input, ownBuffers(buffers), limit.signal, shareOf(tenants));
     } catch (error) {
       throw queryError(error, limit.signal);
     }
@@ -313,7 +313,7 @@ export class Merger implements AsyncDisposable {
  * an array covering more than half of a buffer is that buffer's only user. A smaller array may
  * share its buffer with unrelated data, so it has to be copied.
  */
-function ownBuffers(parts: readonly Uint8Array[]): ArrayBuffer[] {
-  const own = parts.filter((part) => part.length * 2 > part.buffer.byteLength);
+function ownBuffers(buffers: readonly Uint8Array[]): ArrayBuffer[] {
+  const own = buffers.filter((bytes) => bytes.length * 2 > bytes.buffer.byteLength);
   return [...new Set(own.map(({ buffer }) => buffer as ArrayBuffer))];
 }

@@ -69,12 +69,12 @@ export function* layOutDownsampled(
 
   const own = boundsOf(scope, bounds);
   const leaves: PlannedLeaf[] = (yield* planBlocks(rollups, own)).leaves.map((leaf) => clipped(leaf, window));
-  for (const { refinement, ...part } of partsOf(window, scope)) {
-    const inPart = blocks.filter(
-      ({ minTimeMs, maxTimeMs }) => minTimeMs < part.endMs && maxTimeMs >= part.startMs,
+  for (const { refinement, ...span } of spansOf(window, scope)) {
+    const inSpan = blocks.filter(
+      ({ minTimeMs, maxTimeMs }) => minTimeMs < span.endMs && maxTimeMs >= span.startMs,
     );
-    for (const leaf of (yield* planQuery(inPart, own)).leaves)
-      leaves.push({ ...clipped(leaf, part), refinement });
+    for (const leaf of (yield* planQuery(inSpan, own)).leaves)
+      leaves.push({ ...clipped(leaf, span), refinement });
   }
   const rolledUp = rollups
     .map(({ meta, minTimeMs }) => rollupPeriodOf(meta.level, minTimeMs)!)
@@ -91,7 +91,7 @@ export function* layOutDownsampled(
 }
 
 /** A step that the range cuts has less data but needs as many picks, so it is read by itself. */
-function partsOf(window: TimeSpan, { tolerance }: QueryScope): (TimeSpan & { refinement: number })[] {
+function spansOf(window: TimeSpan, { tolerance }: QueryScope): (TimeSpan & { refinement: number })[] {
   const steps = tolerance?.steps;
   if (!steps) return [{ startMs: -Infinity, endMs: Infinity, refinement: 0 }];
   const refinementOf = (lengthMs: number): number =>

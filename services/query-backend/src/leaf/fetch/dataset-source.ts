@@ -55,7 +55,7 @@ const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set([
 ]);
 
 /**
- * Provides access to one dataset in a block. Each part of the dataset is decoded on demand and then
+ * Provides access to one dataset in a block. Each item of the dataset is decoded on demand and then
  * cached. A log looks like any other dataset: its rows are sorted, and each occurs only once.
  */
 export class DatasetSource {
@@ -75,7 +75,7 @@ export class DatasetSource {
   readonly #faults: KnownFaults;
   /** The batches of a log, from which both its samples and its stack traces are taken. */
   #batches: readonly ProfileColumns[] | undefined;
-  /** These are kept until `release`, because several parts may be derived from them. */
+  /** These are kept until `release`, because several items may be derived from them. */
   #symbols: readonly Symbols[] | undefined;
   readonly #namer: FrameNamer | undefined;
   #naming: FrameNaming | undefined;
@@ -153,7 +153,7 @@ export class DatasetSource {
     try {
       for (const ids of lists) {
         const read = (reader: RangeReader) => fetchPagesWithIds(section, ids, reader, signal);
-        const pages = await this.#readTwice(partKey(this.#block, this.meta, "ids"), read);
+        const pages = await this.#readTwice(itemKey(this.#block, this.meta, "ids"), read);
         this.#wantedPages = pages.filter((page) => this.#wantedPages?.includes(page) ?? true);
       }
     } catch (error) {
@@ -164,7 +164,7 @@ export class DatasetSource {
 
   async series(signal: AbortSignal): Promise<SeriesIndex> {
     if (isLog(this.meta)) return (await this.#logRows(signal)).index;
-    return this.#part(
+    return this.#item(
       "series",
       ["series"],
       (sections) => decodeSeriesSection(sections.get("series")!),
@@ -178,7 +178,7 @@ export class DatasetSource {
 
   sums(kind: SummedKind, signal: AbortSignal): Promise<SummedRows> {
     const place = { kind, minTimeMs: this.meta.minTimeMs };
-    return this.#part(kind, [kind], (sections) => decodeSummedRows(sections.get(kind)!, place), signal);
+    return this.#item(kind, [kind], (sections) => decodeSummedRows(sections.get(kind)!, place), signal);
   }
 
   /** See `profileMarks`. */
@@ -189,7 +189,7 @@ export class DatasetSource {
 
   async copies(signal: AbortSignal): Promise<readonly Copy[]> {
     if (!hasSection(this.meta, "copies")) return [];
-    return this.#part(
+    return this.#item(
       "copies",
       ["copies"],
       (sections) => decodeCopies(sections.get("copies")!, this.meta, this.blockId),
@@ -204,7 +204,7 @@ export class DatasetSource {
     signal: AbortSignal,
   ): Promise<SamplePage> {
     const read = (reader: RangeReader) => fetchPicks(copy, { rows, reader, block: this.blockId }, signal);
-    return pageOfPicks(await this.#readTwice(partKey(this.#block, this.meta, "picks"), read), rows, selected);
+    return pageOfPicks(await this.#readTwice(itemKey(this.#block, this.meta, "picks"), read), rows, selected);
   }
 
   async #logRows(signal: AbortSignal): Promise<{ index: SeriesIndex; rows: RowColumns }> {
@@ -212,12 +212,12 @@ export class DatasetSource {
       const { series, rows } = joinRows(decodeLogRows(sections.get("rows")!, this.meta));
       return { index: buildSeriesIndex(series), rows };
     };
-    return this.#part("rows", ["rows"], decode, signal);
+    return this.#item("rows", ["rows"], decode, signal);
   }
 
   async #storedRows(signal: AbortSignal): Promise<StoredRows> {
     const counts = { series: this.meta.seriesCount, samples: this.meta.sampleCount };
-    return this.#part(
+    return this.#item(
       "profiles",
       ["profiles"],
       (sections) => decodeProfiles(sections.get("profiles")!, counts),
@@ -262,7 +262,7 @@ export class DatasetSource {
   async #samples(stacktraces: number, signal: AbortSignal): Promise<SampleColumns> {
     if (isLog(this.meta)) return this.#fromBatches("batches", joinSamples, signal);
     const stored = await this.#storedRows(signal);
-    return this.#part(
+    return this.#item(
       "samples",
       ["samples"],
       (sections) => decodeSamples(sections.get("samples")!, { stored, stacktraceCount: stacktraces }),
@@ -275,17 +275,17 @@ export class DatasetSource {
     return this.#namedIfPossible((naming) => this.#namedSymbols(naming, signal), signal);
   }
 
-  /** Returns a part that is derived from the {@link symbols}, and caches it. */
-  fromSymbols<T>(part: string, take: (all: readonly Symbols[]) => T, signal: AbortSignal): Promise<T> {
+  /** Returns an item that is derived from the {@link symbols}, and caches it. */
+  fromSymbols<T>(item: string, take: (all: readonly Symbols[]) => T, signal: AbortSignal): Promise<T> {
     return this.#namedIfPossible((naming) => {
       const load = async (stop: AbortSignal): Promise<T> => take(await this.#namedSymbols(naming, stop));
-      return this.remember(`${part}/${this.#symbolsKey}/${naming?.key ?? ""}`, load, signal, true);
+      return this.remember(`${item}/${this.#symbolsKey}/${naming?.key ?? ""}`, load, signal, true);
     }, signal);
   }
 
   /** Returns a cached value that belongs to this dataset, and loads it first if necessary. */
   remember<T>(
-    part: string,
+    item: string,
     load: (signal: AbortSignal) => Promise<T>,
     signal: AbortSignal,
     isBulk = false,
@@ -294,7 +294,7 @@ export class DatasetSource {
       const value = await load(stop);
       return { value, sizeBytes: estimateSizeBytes(value), isBulk, level: this.#block.level };
     };
-    return this.#cache.get(partKey(this.#block, this.meta, part), measured, signal);
+    return this.#cache.get(itemKey(this.#block, this.meta, item), measured, signal);
   }
 
   /** If native frames cannot be named, they keep their addresses. */
@@ -328,7 +328,7 @@ export class DatasetSource {
     const read = async (reader: RangeReader) =>
       decode(await fetchSections(meta, kinds, { reader, block: this.blockId }, signal));
     return (this.#symbols ??= await this.#readTwice(
-      partKey(this.#block, meta, `symbols/${this.#symbolsKey}`),
+      itemKey(this.#block, meta, `symbols/${this.#symbolsKey}`),
       read,
     ));
   }
@@ -339,26 +339,26 @@ export class DatasetSource {
   }
 
   async #fromBatches<T>(
-    part: string,
+    item: string,
     take: (batches: readonly ProfileColumns[]) => T,
     signal: AbortSignal,
   ): Promise<T> {
     const known = this.#batches;
-    if (known) return this.#part(part, [], () => take(known), signal);
+    if (known) return this.#item(item, [], () => take(known), signal);
     const decode = (sections: Sections): T =>
       take((this.#batches = decodeLogBatches(sections.get("batches")!, this.meta)));
-    return this.#part(part, ["batches"], decode, signal);
+    return this.#item(item, ["batches"], decode, signal);
   }
 
-  async #part<T>(
-    part: string,
+  async #item<T>(
+    item: string,
     kinds: readonly SectionKind[],
     decode: Decoder<T>,
     signal: AbortSignal,
   ): Promise<T> {
-    const key = partKey(this.#block, this.meta, part);
+    const key = itemKey(this.#block, this.meta, item);
     const isBulk = !kinds.some((kind) => SMALL_SECTIONS.has(kind));
-    return this.remember(part, (stop) => this.#read(key, kinds, decode, stop), signal, isBulk);
+    return this.remember(item, (stop) => this.#read(key, kinds, decode, stop), signal, isBulk);
   }
 
   #read<T>(key: string, kinds: readonly SectionKind[], decode: Decoder<T>, signal: AbortSignal): Promise<T> {
@@ -368,7 +368,7 @@ export class DatasetSource {
   }
 
   /**
-   * Reads one part of the dataset. If the data appears to be damaged, we fetch it once more
+   * Reads one item of the dataset. If the data appears to be damaged, we fetch it once more
    * directly from object storage, in case our copy is corrupt but the stored object is intact.
    */
   async #readTwice<T>(key: string, read: (reader: RangeReader) => Promise<T>): Promise<T> {
@@ -389,13 +389,13 @@ export class DatasetSource {
 }
 
 /**
- * Returns the cache key for one part of a dataset.
+ * Returns the cache key for one item of a dataset.
  *
- * @param part - the name of the part. A part that consists of a single section is named after the
+ * @param item - the name of the item. An item that consists of a single section is named after the
  *   section's kind.
  */
-export function partKey({ id }: Pick<BlockMeta, "id">, { offset }: DatasetMeta, part: string): string {
-  return `${id}/${offset}/${part}`;
+export function itemKey({ id }: Pick<BlockMeta, "id">, { offset }: DatasetMeta, item: string): string {
+  return `${id}/${offset}/${item}`;
 }
 
 type Sections = ReadonlyMap<SectionKind, Uint8Array>;
@@ -432,5 +432,5 @@ export function estimateSizeBytes(value: unknown): number {
   if (ArrayBuffer.isView(value)) return value.byteLength + 64;
   if (typeof value === "string") return value.length * 2 + 16;
   if (typeof value !== "object" || value === null) return 8;
-  return Object.values(value).reduce<number>((sum, part) => sum + estimateSizeBytes(part), 64);
+  return Object.values(value).reduce<number>((sum, item) => sum + estimateSizeBytes(item), 64);
 }

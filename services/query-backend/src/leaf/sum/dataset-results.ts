@@ -9,7 +9,7 @@
  */
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { type DatasetSource, estimateSizeBytes, partKey } from "../fetch/dataset-source.ts";
+import { type DatasetSource, estimateSizeBytes, itemKey } from "../fetch/dataset-source.ts";
 import type { LeafRequest } from "../leaf-request.ts";
 import type { SectionCache } from "../fetch/section-cache.ts";
 import type { Selection } from "../selection.ts";
@@ -77,7 +77,7 @@ export class DatasetResults {
     const block = blocks[blockPosition]!;
     // Each refresh cuts the datasets at the edges anew. Such a result replaces the one before it.
     const cuts = [meta.minTimeMs < startMs, meta.maxTimeMs >= endMs].join();
-    const key = partKey(
+    const key = itemKey(
       block,
       meta,
       `result/${this.#queryKey}/${crc32(series)}/${cuts}/${namingKey}/${draw?.quantum}/${draw?.copy?.types[0]?.picks.offset}`,

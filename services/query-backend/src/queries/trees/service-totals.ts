@@ -11,9 +11,9 @@ import {
 } from "@hearth/analysis";
 import { roughValues } from "@hearth/tree";
 import type { TotalsQuery } from "../../leaf/leaf-request.ts";
-import type { FunctionPart } from "./tree-views.ts";
+import type { PartialFunctionTree } from "./tree-views.ts";
 
-/** Sums parts by service, function and call pair. See `TotalsQuery` in `query.proto`. */
+/** Sums partial trees by service, function and call pair. See `TotalsQuery` in `query.proto`. */
 export class ServiceTotals {
   readonly #query: TotalsQuery;
   readonly #parse = rememberingParser();
@@ -23,9 +23,9 @@ export class ServiceTotals {
     this.#query = query;
   }
 
-  add(part: FunctionPart, service: string): void {
+  add(partial: PartialFunctionTree, service: string): void {
     const { rules, prefixes, search } = this.#query;
-    const tree = { ...part, self: roughValues(part.self) };
+    const tree = { ...partial, self: roughValues(partial.self) };
     let index: NodeIndex | undefined;
     if (!this.#services.has(service)) {
       const { guess, usesLeaves } =

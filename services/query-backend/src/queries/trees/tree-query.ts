@@ -1,41 +1,41 @@
 import { assertNever, InvalidArgumentError } from "@hearth/errors";
-import { encodeSketch, SketchBuilder, type SketchPart } from "@hearth/tree";
+import { encodeSketch, SketchBuilder, type SketchInput } from "@hearth/tree";
 import type { TreeQuery } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import { ServiceTotals } from "./service-totals.ts";
-import { sumsByNode, type TreePart, TreeParts } from "./tree-parts.ts";
+import { sumsByNode, type PartialTree, PartialTrees } from "./partial-trees.ts";
 import {
   calleeView,
   callerViews,
   frameView,
-  type FunctionPart,
+  type PartialFunctionTree,
   functionView,
   namedView,
   nameView,
 } from "./tree-views.ts";
 import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
-/** Reduces the parts of a leaf to a sketch. See `TreeQuery` in `query.proto`. */
+/** Reduces the partial trees of a leaf to a sketch. See `TreeQuery` in `query.proto`. */
 export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables): Accumulator {
   const { view = "names", maxNodes = 0, reportNodes = 0, pins, byService = false } = query;
   const { limits } = tables;
   const heldNodes = Math.max(limits.heldNodes, 2 * maxNodes);
   const sketch = new SketchBuilder({ maxNodes, reportNodes: reportNodes || heldNodes, heldNodes, pins });
   const totals = query.totals && new ServiceTotals(query.totals);
-  const take = (part: TreePart, service: string): void => {
-    let known: FunctionPart | undefined;
-    const functions = (): FunctionPart => {
+  const take = (partial: PartialTree, service: string): void => {
+    let known: PartialFunctionTree | undefined;
+    const functions = (): PartialFunctionTree => {
       if (known) return known;
-      const tree = tables.identities().functionsOf(part);
-      return (known = { ...tree, self: sumsByNode(part.self, tree.nodeOf, tree.parent.length) });
+      const tree = tables.identities().functionsOf(partial);
+      return (known = { ...tree, self: sumsByNode(partial.self, tree.nodeOf, tree.parent.length) });
     };
     totals?.add(functions(), service);
-    for (const tree of viewsOf(query, { part, service, functions }, heldNodes)) sketch.add(tree);
+    for (const tree of viewsOf(query, { partial, service, functions }, heldNodes)) sketch.add(tree);
     if (maxNodes === 0 && sketch.nodeCount > limits.maxNodes) throw tooManyNodes(limits.maxNodes);
   };
   const filter = new SampleFilter(query.selector, tables);
-  const parts = new TreeParts({
+  const partials = new PartialTrees({
     filter,
     shared: calls,
     byService,
@@ -49,12 +49,12 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
       calls: true,
       buildsOwnCalls: !filter.needs.calls,
     },
-    reducer: parts,
+    reducer: partials,
     report() {
-      const last = view === "names" && !totals && !byService ? parts.takeSmall("") : undefined;
+      const last = view === "names" && !totals && !byService ? partials.takeSmall("") : undefined;
       const whole = last && sketch.asSketch(nameView(last));
       if (last && !whole) take(last, "");
-      parts.flush();
+      partials.flush();
       const encoded = encodeSketch(whole ?? sketch.build());
       return { type: "tree", ...encoded, totals: totals?.encode() ?? new Uint8Array(0) };
     },
@@ -63,16 +63,16 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
 
 function viewsOf(
   { view = "names", path = [] }: TreeQuery,
-  { part, service, functions }: { part: TreePart; service: string; functions: () => FunctionPart },
+  { partial, service, functions }: { partial: PartialTree; service: string; functions: () => PartialFunctionTree },
   pieceNodes: number,
-): Iterable<SketchPart> {
+): Iterable<SketchInput> {
   switch (view) {
     case "names":
-      return [nameView(part)];
+      return [nameView(partial)];
     case "named":
-      return [namedView(part)];
+      return [namedView(partial)];
     case "frames":
-      return [frameView(part, service)];
+      return [frameView(partial, service)];
     case "functions":
       return [functionView(functions(), path)];
     case "callees":

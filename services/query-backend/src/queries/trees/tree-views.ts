@@ -1,48 +1,48 @@
-/* Each function here turns a part into the trees of one `TreeView` in `query.proto`. */
+/* Each function here turns a partial tree into the trees of one `TreeView` in `query.proto`. */
 import type { FunctionTree } from "@hearth/analysis";
 import type { ExactColumn } from "@hearth/columns";
 import { PrefixTree, type StringColumn } from "@hearth/symbols";
-import { frameKeys, GrowableSums, type SketchPart, treeTotals } from "@hearth/tree";
-import { sumsByNode, type TreePart } from "./tree-parts.ts";
+import { frameKeys, GrowableSums, type SketchInput, treeTotals } from "@hearth/tree";
+import { sumsByNode, type PartialTree } from "./partial-trees.ts";
 
-/** A part by the identities of its functions. */
-export interface FunctionPart extends FunctionTree {
+/** A partial tree by the identities of its functions. */
+export interface PartialFunctionTree extends FunctionTree {
   readonly self: ExactColumn;
 }
 
-export function nameView({ frames, frame, ...rest }: TreePart): SketchPart {
+export function nameView({ frames, frame, ...rest }: PartialTree): SketchInput {
   const name = new Uint32Array(frame.length);
   for (let node = 1; node < name.length; node++) name[node] = frames.name[frame[node]!]!;
   return { ...rest, names: frames.strings, name };
 }
 
 /** The values and the callees of an address go to its caller. */
-export function namedView(part: TreePart): SketchPart {
-  const { frames, frame, self } = part;
+export function namedView(partial: PartialTree): SketchInput {
+  const { frames, frame, self } = partial;
   const parent = new Uint32Array(frame.length);
   const nodeOf = new Uint32Array(frame.length);
   for (let node = 1; node < frame.length; node++) {
-    parent[node] = nodeOf[part.parent[node]!]!;
+    parent[node] = nodeOf[partial.parent[node]!]!;
     nodeOf[node] = frames.isAddress[frame[node]!] ? parent[node]! : node;
   }
-  return { ...nameView(part), parent, self: sumsByNode(self, nodeOf, nodeOf.length) };
+  return { ...nameView(partial), parent, self: sumsByNode(self, nodeOf, nodeOf.length) };
 }
 
 /** The service becomes the only child of the root, so all other nodes move up by one. */
-export function frameView({ frames, frame, self, ...part }: TreePart, service: string): SketchPart {
+export function frameView({ frames, frame, self, ...partial }: PartialTree, service: string): SketchInput {
   const [parent, name] = [new Uint32Array(frame.length + 1), new Uint32Array(frame.length + 1)];
-  for (let node = 1; node < frame.length; node++) parent[node + 1] = part.parent[node]! + 1;
+  for (let node = 1; node < frame.length; node++) parent[node + 1] = partial.parent[node]! + 1;
   name.set(frame, 1);
   name[1] = frames.name.length;
   return { names: frameKeys(frames, service), parent, name, self: shifted(self) };
 }
 
 /** Keeps the stacks that start with `focus`. */
-export function functionView(part: FunctionPart, focus: readonly string[]): SketchPart {
-  const { parent, name } = part;
-  const names = columnOf(part.names);
-  if (focus.length === 0) return { ...part, names };
-  const path = focus.map((text) => part.names.indexOf(text));
+export function functionView(partial: PartialFunctionTree, focus: readonly string[]): SketchInput {
+  const { parent, name } = partial;
+  const names = columnOf(partial.names);
+  if (focus.length === 0) return { ...partial, names };
+  const path = focus.map((text) => partial.names.indexOf(text));
   const matched = new Int32Array(parent.length);
   const nodeOf = new Uint32Array(parent.length);
   for (let node = 1; node < parent.length; node++) {
@@ -50,11 +50,11 @@ export function functionView(part: FunctionPart, focus: readonly string[]): Sket
     matched[node] = above === path.length || above < 0 ? above : path[above] === name[node] ? above + 1 : -1;
     if (matched[node] === path.length) nodeOf[node] = node;
   }
-  return { names, parent, name, self: sumsByNode(part.self, nodeOf, nodeOf.length) };
+  return { names, parent, name, self: sumsByNode(partial.self, nodeOf, nodeOf.length) };
 }
 
 /** Keeps of each stack the outermost call of a function, and what follows it. */
-export function calleeView({ names, parent, name, self }: FunctionPart, functionName: string): SketchPart {
+export function calleeView({ names, parent, name, self }: PartialFunctionTree, functionName: string): SketchInput {
   const wanted = names.indexOf(functionName);
   const nodes = new PrefixTree();
   const nodeOf = new Uint32Array(parent.length);
@@ -62,21 +62,21 @@ export function calleeView({ names, parent, name, self }: FunctionPart, function
     const above = nodeOf[parent[node]!]!;
     if (above !== 0 || name[node] === wanted) nodeOf[node] = nodes.child(above, name[node]!);
   }
-  return partOf(columnOf(names), nodes, sumsByNode(self, nodeOf, nodes.count));
+  return treeOf(columnOf(names), nodes, sumsByNode(self, nodeOf, nodes.count));
 }
 
 /**
  * Reverses each stack up to the outermost call of a function. The result can be far larger than the
- * part, so it comes in pieces of about `maxNodes`.
+ * partial tree, so it comes in pieces of about `maxNodes`.
  */
 export function* callerViews(
-  part: FunctionPart,
+  partial: PartialFunctionTree,
   functionName: string,
   maxNodes: number,
-): Generator<SketchPart> {
-  const { parent, name } = part;
-  const [names, wanted] = [columnOf(part.names), part.names.indexOf(functionName)];
-  const totals = treeTotals(parent, part.self);
+): Generator<SketchInput> {
+  const { parent, name } = partial;
+  const [names, wanted] = [columnOf(partial.names), partial.names.indexOf(functionName)];
+  const totals = treeTotals(parent, partial.self);
   const isWithin = new Uint8Array(parent.length);
   let [nodes, sums] = [new PrefixTree(), new GrowableSums()];
   for (let node = 1; node < parent.length; node++) {
@@ -87,13 +87,13 @@ export function* callerViews(
     for (let at = node; at !== 0; at = parent[at]!) reversed = nodes.child(reversed, name[at]!);
     sums.addFrom(reversed, totals, node);
     if (nodes.count < maxNodes) continue;
-    yield partOf(names, nodes, sums.view(nodes.count));
+    yield treeOf(names, nodes, sums.view(nodes.count));
     [nodes, sums] = [new PrefixTree(), new GrowableSums()];
   }
-  yield partOf(names, nodes, sums.view(nodes.count));
+  yield treeOf(names, nodes, sums.view(nodes.count));
 }
 
-function partOf(names: StringColumn, { parent, frame, count }: PrefixTree, self: ExactColumn): SketchPart {
+function treeOf(names: StringColumn, { parent, frame, count }: PrefixTree, self: ExactColumn): SketchInput {
   return { names, parent: parent.subarray(0, count), name: frame.subarray(0, count), self };
 }
 

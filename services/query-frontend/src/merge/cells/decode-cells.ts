@@ -6,8 +6,8 @@ import { decodeProfileColumns, type ProfileColumns, profilesInRow } from "@heart
 /** The `columns` of the backends' `CellsReport` messages for one selection. */
 export type EncodedCells = readonly Uint8Array[];
 
-/** One backend's part of a cell. */
-interface CellPart extends Cell {
+/** One backend's share of a cell. */
+interface PartialCell extends Cell {
   /** Stands for the labels. */
   readonly group: string;
   readonly nodes: Uint32Array;
@@ -24,12 +24,12 @@ export function decodeCells(reports: EncodedCells): CellProfile {
 export function decodeCellsOfSides(encoded: readonly EncodedCells[]): { tree: LineTree; sides: Cell[][] } {
   const builder = new LineTreeBuilder();
   const sides = encoded.map((reports) =>
-    joinParts(reports.flatMap((report) => partsOf(decodeProfileColumns(report), builder))),
+    joinPartialCells(reports.flatMap((report) => partialCellsOf(decodeProfileColumns(report), builder))),
   );
   return { tree: builder.build(), sides };
 }
 
-function partsOf({ series, rows, samples, symbols }: ProfileColumns, builder: LineTreeBuilder): CellPart[] {
+function partialCellsOf({ series, rows, samples, symbols }: ProfileColumns, builder: LineTreeBuilder): PartialCell[] {
   const nodeOf = builder.merge(symbols);
   const {
     stacktrace,
@@ -57,10 +57,10 @@ function partsOf({ series, rows, samples, symbols }: ProfileColumns, builder: Li
   }));
 }
 
-function joinParts(parts: readonly CellPart[]): Cell[] {
-  const slots = finalSlots(parts.map(({ slot }) => slot));
-  const sorted = parts
-    .map((part) => ({ ...part, slot: slots.get(part.slot)! }))
+function joinPartialCells(partials: readonly PartialCell[]): Cell[] {
+  const slots = finalSlots(partials.map(({ slot }) => slot));
+  const sorted = partials
+    .map((partial) => ({ ...partial, slot: slots.get(partial.slot)! }))
     .sort((a, b) =>
       a.group < b.group ? -1 : a.group > b.group ? 1 : a.startMs - b.startMs || a.slot - b.slot,
     );
@@ -68,10 +68,10 @@ function joinParts(parts: readonly CellPart[]): Cell[] {
   return Array.from(byCell.values(), joinCell);
 }
 
-function joinCell(parts: readonly CellPart[]): Cell {
-  const { group: _, ...first } = parts[0]!;
-  if (parts.length === 1) return first;
-  const length = parts.reduce((sum, { nodes }) => sum + nodes.length, 0);
+function joinCell(partials: readonly PartialCell[]): Cell {
+  const { group: _, ...first } = partials[0]!;
+  if (partials.length === 1) return first;
+  const length = partials.reduce((sum, { nodes }) => sum + nodes.length, 0);
   const cell = {
     ...first,
     profileCount: 0,
@@ -79,7 +79,7 @@ function joinCell(parts: readonly CellPart[]): Cell {
     values: new Float64Array(length),
   };
   let at = 0;
-  for (const { profileCount, nodes, values } of parts) {
+  for (const { profileCount, nodes, values } of partials) {
     cell.profileCount += profileCount;
     cell.nodes.set(nodes, at);
     cell.values.set(values, at);

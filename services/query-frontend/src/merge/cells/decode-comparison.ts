@@ -4,14 +4,14 @@ import { mergeUsage, type TimeGrid, type Usage } from "@hearth/analysis/usage";
 import { buildOf, type ComparedProfiles } from "@hearth/findings";
 
 import type { ReducedFunctions } from "../functions/function-data.ts";
-import { decodeUsage, type UsageParts } from "../usage/decode-usage.ts";
+import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
 import { decodeCellsOfSides, type EncodedCells } from "./decode-cells.ts";
 
 interface CellsAndUsage {
   readonly cells: EncodedCells;
-  readonly usage: UsageParts;
+  readonly usage: UsageReports;
   /** The same usage in one step, grouped by the labels that describe a build. */
-  readonly builds: UsageParts;
+  readonly builds: UsageReports;
   /** If the cells are only a sample, the total of all selected samples. */
   readonly sampledTotal: number | undefined;
   /** If the cells are an estimate, its quantum. */

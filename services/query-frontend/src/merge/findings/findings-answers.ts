@@ -22,7 +22,7 @@ import { SERVICE_NAME_LABEL } from "../../request/selectors.ts";
 import { encodeResult } from "../../encode-result.ts";
 import { decodeCells } from "../cells/decode-cells.ts";
 import { decodeComparison } from "../cells/decode-comparison.ts";
-import { decodeUsage, type UsageParts } from "../usage/decode-usage.ts";
+import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
 import { encodeRecord, topicId } from "./encode-record.ts";
 import type { MeasureTask, Review, ReviewTask, ScanTask, SidesTask } from "./findings-task.ts";
 import type { EncodedLabelSets } from "../labels/label-sets-answer.ts";
@@ -101,7 +101,7 @@ export function hashVersions(reports: EncodedLabelSets): Map<string, string> {
 }
 
 export function chooseSidesOf({ question, a, b }: SidesTask): ChosenSides {
-  const instancesOf = (usage: UsageParts) => joinInstances(decodeUsage(usage).groups, usage.grid);
+  const instancesOf = (usage: UsageReports) => joinInstances(decodeUsage(usage).groups, usage.grid);
   return chooseSides(question, { a: instancesOf(a), b: instancesOf(b) }, a.grid);
 }
 

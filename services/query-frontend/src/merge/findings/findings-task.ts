@@ -4,7 +4,7 @@ import type { FindingEntry } from "@hearth/tenant-store";
 
 import type { EncodedCells } from "../cells/decode-cells.ts";
 import type { ComparisonInputs } from "../cells/decode-comparison.ts";
-import type { UsageParts } from "../usage/decode-usage.ts";
+import type { UsageReports } from "../usage/decode-usage.ts";
 
 /** A stored check or regression of a service, as JSON. */
 export interface KnownRecord {
@@ -23,7 +23,7 @@ export type EncodedRecord = Omit<FindingEntry, "lastDeletion" | "createdMs" | "o
 
 /** Plans the checks of all services, and reports on them as far as the results are known. */
 export interface ReviewTask {
-  readonly usage: UsageParts;
+  readonly usage: UsageReports;
   /** See `SourcePreference.replaced`. */
   readonly replaced?: ReadonlyMap<string, string>;
   readonly options: Omit<ChangeOptions, "grid">;
@@ -52,8 +52,8 @@ export interface Review {
 /** A planned comparison, and the usage of each side by instance. */
 export interface SidesTask {
   readonly question: SidesQuestion;
-  readonly a: UsageParts;
-  readonly b: UsageParts;
+  readonly a: UsageReports;
+  readonly b: UsageReports;
 }
 
 export interface MeasureTask {

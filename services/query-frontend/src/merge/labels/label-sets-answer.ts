@@ -21,7 +21,7 @@ export interface LabelSetOptions {
   /**
    * Whether to add the `__name__` and `__type__` labels, which are derived from the profile type.
    */
-  readonly withTypeParts: boolean;
+  readonly withTypeLabels: boolean;
 }
 
 interface LabelSetsInput {
@@ -73,15 +73,15 @@ function mergeLabelSets(
 
 function* shownLabelSets(
   reports: EncodedLabelSets,
-  { onlyClassicNames, withTypeParts }: LabelSetOptions,
+  { onlyClassicNames, withTypeLabels }: LabelSetOptions,
 ): Generator<Label[]> {
   for (const set of reportedLabelSets(reports)) {
-    const labels = withTypeParts ? withParts(set) : set;
+    const labels = withTypeLabels ? addTypeLabels(set) : set;
     yield onlyClassicNames ? labels.filter(({ name }) => isClassicLabelName(name)) : labels;
   }
 }
 
-function withParts(labels: readonly Label[]): Label[] {
+function addTypeLabels(labels: readonly Label[]): Label[] {
   const id = labels.find(({ name }) => name === PROFILE_TYPE_LABEL)?.value ?? "";
   const type = profileTypeOrNone(id);
   if (!type) return [...labels];

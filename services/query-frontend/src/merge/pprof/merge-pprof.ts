@@ -29,7 +29,7 @@ export interface PprofOptions {
 }
 
 /** The profile columns that the backends reported, together with the merge options. */
-export interface PprofParts {
+export interface PprofInput {
   readonly columns: readonly Uint8Array[];
   readonly options: PprofOptions;
 }
@@ -42,7 +42,7 @@ const EMPTY: Readonly<Record<Encoding, string>> = { binary: "", json: "{}" };
  * `limit` loses its line numbers, with a warning.
  */
 export function mergePprof(
-  { columns, options, format }: PprofParts & { readonly format: Encoding },
+  { columns, options, format }: PprofInput & { readonly format: Encoding },
   limit: ResponseLimit,
 ): EncodedAnswer {
   const { header, maxNodes, aggregateCallees } = options;

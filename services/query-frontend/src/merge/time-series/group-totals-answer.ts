@@ -11,7 +11,7 @@ const MAX_ANSWER_BYTES = 512 * 1024;
 /** Each group and each label value counts this much on top of its text. */
 const ENTRY_BYTES = 16;
 
-export interface GroupTotalsParts {
+export interface GroupTotalsInput {
   /** Every series in these reports has a single point. */
   readonly reports: EncodedTimeSeries;
   readonly groupBy: readonly string[];
@@ -23,7 +23,7 @@ export interface GroupTotalsParts {
 
 /** Merges time series into an encoded `hearth.v1.GetGroupTotalsResponse`. */
 export function encodeGroupTotalsAnswer(
-  { reports, groupBy, maxGroups, isProvisional, format }: GroupTotalsParts,
+  { reports, groupBy, maxGroups, isProvisional, format }: GroupTotalsInput,
   limit: ResponseLimit,
 ): EncodedAnswer {
   const maxCount = maxGroups || MAX_ANSWER_BYTES / ENTRY_BYTES;

@@ -13,8 +13,8 @@ const SUMS = bytesTag(TimeSeriesSchema.field.sum.number);
 const COUNTS = bytesTag(TimeSeriesSchema.field.count.number);
 const PRESENT = bytesTag(TimeSeriesSchema.field.presentMs.number);
 
-/** The words of a part: its report, its start and end there, and the series' next part or 0. */
-const PART_WORDS = 4;
+/** The words of a fragment: its report, its start and end there, and the series' next fragment or 0. */
+const FRAGMENT_WORDS = 4;
 const START = 1;
 const END = 2;
 const NEXT = 3;
@@ -38,11 +38,11 @@ export class ReportedSeries {
   readonly #views: readonly DataView[];
   /** Numbers the series by their encoded labels. */
   readonly #labels = new StringInterner();
-  /** A part is what one report has of one series. Parts are numbered from 1. */
-  #parts = new Uint32Array(0);
-  #partCount = 0;
-  #firstParts = new Uint32Array(0);
-  #lastParts = new Uint32Array(0);
+  /** A fragment is what one report has of one series. Fragments are numbered from 1. */
+  #fragments = new Uint32Array(0);
+  #fragmentCount = 0;
+  #firstFragments = new Uint32Array(0);
+  #lastFragments = new Uint32Array(0);
 
   constructor(reports: readonly Uint8Array[]) {
     this.#readers = reports.map((report) => new WireReader(report, { subject: "time series report" }));
@@ -50,7 +50,7 @@ export class ReportedSeries {
     for (const [report, reader] of this.#readers.entries()) {
       while (reader.position < reader.bytes.length) {
         const tag = reader.uint32();
-        if (tag === SERIES) this.#addPart(report, reader.nestedEnd(reader.bytes.length));
+        if (tag === SERIES) this.#addFragment(report, reader.nestedEnd(reader.bytes.length));
         else reader.skip(tag, reader.bytes.length);
       }
     }
@@ -58,11 +58,11 @@ export class ReportedSeries {
 
   /** Returns the numbers of all series, in ascending order. */
   numbers(): Uint32Array {
-    return Uint32Array.from(this.#firstParts.keys()).filter((series) => this.#firstParts[series] !== 0);
+    return Uint32Array.from(this.#firstFragments.keys()).filter((series) => this.#firstFragments[series] !== 0);
   }
 
   labelsOf(series: number): Label[] {
-    const { reader, end } = this.#open(this.#firstParts[series]!);
+    const { reader, end } = this.#open(this.#firstFragments[series]!);
     const labels: Label[] = [];
     while (reader.position < end && reader.uint32() === LABELS)
       labels.push(readLabel(reader, reader.nestedEnd(end)));
@@ -71,8 +71,8 @@ export class ReportedSeries {
 
   pointsOf(series: number): ReportedPoints {
     const points: ReportedPoints = { buckets: [], sums: [], counts: [], presentMs: [] };
-    for (let part = this.#firstParts[series]!; part !== 0; part = this.#parts[part * PART_WORDS + NEXT]!) {
-      const { reader, view, end } = this.#open(part);
+    for (let fragment = this.#firstFragments[series]!; fragment !== 0; fragment = this.#fragments[fragment * FRAGMENT_WORDS + NEXT]!) {
+      const { reader, view, end } = this.#open(fragment);
       while (reader.position < end) {
         const tag = reader.uint32();
         if (tag === BUCKETS) readIntegers(reader, reader.nestedEnd(end), points.buckets);
@@ -87,16 +87,16 @@ export class ReportedSeries {
   }
 
   /** Decodes what each report has of a series. */
-  partsOf(series: number): TimeSeries[] {
-    const parts: TimeSeries[] = [];
-    for (let part = this.#firstParts[series]!; part !== 0; part = this.#parts[part * PART_WORDS + NEXT]!) {
-      const { reader, end } = this.#open(part);
-      parts.push(fromBinary(TimeSeriesSchema, reader.bytes.subarray(reader.position, end)));
+  fragmentsOf(series: number): TimeSeries[] {
+    const fragments: TimeSeries[] = [];
+    for (let fragment = this.#firstFragments[series]!; fragment !== 0; fragment = this.#fragments[fragment * FRAGMENT_WORDS + NEXT]!) {
+      const { reader, end } = this.#open(fragment);
+      fragments.push(fromBinary(TimeSeriesSchema, reader.bytes.subarray(reader.position, end)));
     }
-    return parts;
+    return fragments;
   }
 
-  #addPart(report: number, end: number): void {
+  #addFragment(report: number, end: number): void {
     const reader = this.#readers[report]!;
     const start = reader.position;
     let labelsEnd = start;
@@ -104,23 +104,23 @@ export class ReportedSeries {
       reader.position = labelsEnd = reader.nestedEnd(end);
     reader.position = end;
     const series = this.#labels.intern(reader.bytes, start, labelsEnd);
-    const part = ++this.#partCount;
-    this.#parts = grown(this.#parts, (part + 1) * PART_WORDS);
-    this.#parts.set([report, start, end], part * PART_WORDS);
-    this.#firstParts = grown(this.#firstParts, series + 1);
-    this.#lastParts = grown(this.#lastParts, series + 1);
-    if (this.#firstParts[series] === 0) this.#firstParts[series] = part;
-    else this.#parts[this.#lastParts[series]! * PART_WORDS + NEXT] = part;
-    this.#lastParts[series] = part;
+    const fragment = ++this.#fragmentCount;
+    this.#fragments = grown(this.#fragments, (fragment + 1) * FRAGMENT_WORDS);
+    this.#fragments.set([report, start, end], fragment * FRAGMENT_WORDS);
+    this.#firstFragments = grown(this.#firstFragments, series + 1);
+    this.#lastFragments = grown(this.#lastFragments, series + 1);
+    if (this.#firstFragments[series] === 0) this.#firstFragments[series] = fragment;
+    else this.#fragments[this.#lastFragments[series]! * FRAGMENT_WORDS + NEXT] = fragment;
+    this.#lastFragments[series] = fragment;
   }
 
-  /** Moves the reader of a part's report to the start of that part. */
-  #open(part: number): { reader: WireReader; view: DataView; end: number } {
-    const at = part * PART_WORDS;
-    const report = this.#parts[at]!;
+  /** Moves the reader of a fragment's report to the start of that fragment. */
+  #open(fragment: number): { reader: WireReader; view: DataView; end: number } {
+    const at = fragment * FRAGMENT_WORDS;
+    const report = this.#fragments[at]!;
     const reader = this.#readers[report]!;
-    reader.position = this.#parts[at + START]!;
-    return { reader, view: this.#views[report]!, end: this.#parts[at + END]! };
+    reader.position = this.#fragments[at + START]!;
+    return { reader, view: this.#views[report]!, end: this.#fragments[at + END]! };
   }
 }
 

@@ -17,7 +17,7 @@ import {
 export type EncodedTimeSeries = readonly Uint8Array[];
 
 /** The time series reported by the backends, together with the options for merging them. */
-export interface TimeSeriesParts {
+export interface TimeSeriesInput {
   readonly reports: EncodedTimeSeries;
   readonly options: TimeSeriesOptions;
 }
@@ -27,7 +27,7 @@ export interface TimeSeriesParts {
  * at a time, because their objects take many times as much memory as their bytes.
  */
 export function encodeSeriesAnswer(
-  { reports, options, format }: TimeSeriesParts & { readonly format: Encoding },
+  { reports, options, format }: TimeSeriesInput & { readonly format: Encoding },
   limit: ResponseLimit,
 ): EncodedAnswer {
   const { series, isCut } = mergeTimeSeries(reports, options, limit);

@@ -149,13 +149,13 @@ function presenceMeter(pairsMs: readonly number[]): (startMs: number, endMs: num
 
 function buildSeries(reported: ReportedSeries, series: number, options: TimeSeriesOptions): MergedSeries {
   const { buckets, values } = mergePoints(reported.pointsOf(series), options);
-  const parts = reported.partsOf(series);
+  const fragments = reported.fragmentsOf(series);
   const annotations = Map.groupBy(
-    parts.flatMap((part) => part.annotations),
+    fragments.flatMap((fragment) => fragment.annotations),
     ({ bucket }) => Number(bucket),
   );
   const exemplars = Map.groupBy(
-    parts.flatMap((part) => part.exemplars),
+    fragments.flatMap((fragment) => fragment.exemplars),
     ({ bucket }) => Number(bucket),
   );
   const points = buckets.map((bucket, index) => ({

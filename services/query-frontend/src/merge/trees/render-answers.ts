@@ -17,7 +17,7 @@ import type { EncodedTimeSeries } from "../time-series/series-answer.ts";
 import { type MergedSeries, mergeTimeSeries, type TimeSeriesOptions } from "../time-series/time-series.ts";
 
 /** The backends' partial results and the options needed to build a `/pyroscope/render` response. */
-export interface RenderParts {
+export interface RenderInput {
   readonly profileType: ProfileType;
   readonly trees: EncodedTrees;
   readonly maxNodes: number;
@@ -27,7 +27,7 @@ export interface RenderParts {
 }
 
 /** Partial answers and options for a `/pyroscope/render-diff` response. */
-export interface RenderDiffParts {
+export interface RenderDiffInput {
   readonly profileType: ProfileType;
   readonly left: EncodedTrees;
   readonly right: EncodedTrees;
@@ -36,12 +36,12 @@ export interface RenderDiffParts {
 }
 
 /** Merges the partial results into the JSON response body for `/pyroscope/render`. */
-export function encodeRender(parts: RenderParts, limit: ResponseLimit): EncodedAnswer {
-  const drawn = drawFlameGraph(parts.trees, parts.maxNodes, "binary", limit);
+export function encodeRender(input: RenderInput, limit: ResponseLimit): EncodedAnswer {
+  const drawn = drawFlameGraph(input.trees, input.maxNodes, "binary", limit);
   const graph = fromBinary(FlameGraphSchema, drawn.bytes);
-  const { series, isCut } = mergeTimeSeries(parts.reports, parts.options, limit);
+  const { series, isCut } = mergeTimeSeries(input.reports, input.options, limit);
   const bytes = encodeJson(
-    singleFlamebearer(parts.profileType, graph, timelinesOf([...series], parts)),
+    singleFlamebearer(input.profileType, graph, timelinesOf([...series], input)),
     limit,
   );
   return { bytes, isCut: drawn.isCut || isCut };
@@ -49,7 +49,7 @@ export function encodeRender(parts: RenderParts, limit: ResponseLimit): EncodedA
 
 /** Merges the partial results into the JSON response body for `/pyroscope/render-diff`. */
 export function encodeRenderDiff(
-  { profileType, left, right, maxNodes }: RenderDiffParts,
+  { profileType, left, right, maxNodes }: RenderDiffInput,
   limit: ResponseLimit,
 ): EncodedAnswer {
   const drawn = drawDiff(left, right, maxNodes, "binary", limit);
@@ -59,7 +59,7 @@ export function encodeRenderDiff(
 
 function timelinesOf(
   series: readonly MergedSeries[],
-  { options, grid }: Pick<RenderParts, "options" | "grid">,
+  { options, grid }: Pick<RenderInput, "options" | "grid">,
 ): Timelines {
   const [firstLabel] = options.groupBy;
   return {

@@ -3,12 +3,12 @@ import type { LabeledUsage, LabelTally, Recording, TimeGrid } from "@hearth/anal
 import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 
 /** Encoded `UsageReport` messages from the backends, and the grid that they share. */
-export interface UsageParts {
+export interface UsageReports {
   readonly reports: readonly Uint8Array[];
   readonly grid: TimeGrid;
 }
 
-export function decodeUsage({ reports }: Pick<UsageParts, "reports">): {
+export function decodeUsage({ reports }: Pick<UsageReports, "reports">): {
   groups: LabeledUsage[];
   tallies: LabelTally[];
   valueCount: number;

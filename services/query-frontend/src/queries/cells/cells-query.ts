@@ -11,7 +11,7 @@ import type { QueryFrontend } from "../../query-frontend.ts";
 import { profilesOf } from "../../request/sample-filter.ts";
 import { NOT_STRIPPED } from "../../request/selectors.ts";
 import type { SampleSelection } from "../analysis-request.ts";
-import { decodeUsage, type UsageParts } from "../../merge/usage/decode-usage.ts";
+import { decodeUsage, type UsageReports } from "../../merge/usage/decode-usage.ts";
 import { fetchUsage, type UsageQuery } from "../usage/usage-query.ts";
 import type { QueryScope } from "../../plan/query-scope.ts";
 
@@ -56,7 +56,7 @@ export function fetchCellUsage(
   { range, matchers, selector }: SampleSelection,
   call: MergeCall,
   layout: Pick<UsageQuery, "grid" | "groupBy" | "countsValues" | "byInstance"> = {},
-): Promise<UsageParts> {
+): Promise<UsageReports> {
   const query = { range, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
   return fetchUsage(frontend, { ...query, ...layout }, call);
 }
@@ -68,7 +68,7 @@ export function fetchCellUsage(
  *   then, to make up for it.
  */
 export function sampleOf(
-  usage: UsageParts,
+  usage: UsageReports,
   { stepMs }: TimeBuckets,
   filteredTotal?: number,
 ): { sample: ProfileSample | undefined; total: number } {

@@ -75,24 +75,24 @@ export async function mergeDatasetLabels<Merged extends object>(
   const fromIndex = async (): Promise<Merged | undefined> => {
     const scope = { tenants: call.tenants, ...query, sections: [] };
     const sets = await executor.datasetLabels(scope, labelNames, call);
-    return sets && merge(await encodedInParts(sets, clock));
+    return sets && merge(await encodedInChunks(sets, clock));
   };
   const merged = await executor.indexLists.run(shareOf(call.tenants), fromIndex, call.signal);
   return merged ?? merge(await fetchSeries(frontend, { labelNames, ...query }, call));
 }
 
-const SETS_PER_PART = 1000;
+const SETS_PER_CHUNK = 1000;
 
 /**
  * Encodes label sets in chunks, yielding to the event loop between chunks. There may be thousands
  * of services, each with its own label sets, so encoding them all at once could stall the main
  * thread.
  */
-async function encodedInParts(sets: readonly LabelSet[], clock: Clock): Promise<EncodedLabelSets> {
+async function encodedInChunks(sets: readonly LabelSet[], clock: Clock): Promise<EncodedLabelSets> {
   const slicer = new TimeSlicer(clock);
   const parts: Uint8Array[] = [];
-  for (let at = 0; at < sets.length; at += SETS_PER_PART) {
-    const labelSets = sets.slice(at, at + SETS_PER_PART);
+  for (let at = 0; at < sets.length; at += SETS_PER_CHUNK) {
+    const labelSets = sets.slice(at, at + SETS_PER_CHUNK);
     parts.push(toBinary(SeriesReportSchema, create(SeriesReportSchema, { labelSets })));
     await slicer.pass();
   }

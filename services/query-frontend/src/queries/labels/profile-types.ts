@@ -26,7 +26,7 @@ export async function profileTypes(
   const range = queriedRange(times, frontend.limitsFor(call.tenants), nowMs);
   if (!range) return {};
   const labelNames = [PROFILE_TYPE_LABEL];
-  const options = { onlyClassicNames: false, onlyLabelled: false, withTypeParts: false };
+  const options = { onlyClassicNames: false, onlyLabelled: false, withTypeLabels: false };
   const answer = await mergeDatasetLabels(frontend, { range, matchers: [], labelNames }, call, (reports) =>
     frontend.merger.run("labelSets", { reports, options, format: "binary" }, call),
   );

@@ -29,8 +29,8 @@ export async function series(
   const matchers = labelMatchers(request.matchers, "failed to parse label selector");
   const { labelNames } = request;
   const names = labelNames.toSorted(compareBytes).join();
-  if (matchers.length === 0 && (names === SERVICE_LIST || names === SERVICE_LIST_WITH_PARTS)) {
-    return fromMetadata(frontend, { range, withTypeParts: names === SERVICE_LIST_WITH_PARTS }, call);
+  if (matchers.length === 0 && (names === SERVICE_LIST || names === SERVICE_LIST_WITH_TYPE_LABELS)) {
+    return fromMetadata(frontend, { range, withTypeLabels: names === SERVICE_LIST_WITH_TYPE_LABELS }, call);
   }
   return fromSeries(frontend, { range, matchers, labelNames }, call);
 }
@@ -45,7 +45,7 @@ interface SeriesLabels {
  * names. Each list is sorted and joined, so that checking a request takes only a string comparison.
  */
 const SERVICE_LIST = [PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL].join();
-const SERVICE_LIST_WITH_PARTS = [
+const SERVICE_LIST_WITH_TYPE_LABELS = [
   "__name__",
   PROFILE_TYPE_LABEL,
   "__type__",
@@ -55,11 +55,11 @@ const SERVICE_LIST_WITH_PARTS = [
 
 async function fromMetadata(
   frontend: QueryFrontend,
-  { range, withTypeParts }: { readonly range: QueryRange; readonly withTypeParts: boolean },
+  { range, withTypeLabels }: { readonly range: QueryRange; readonly withTypeLabels: boolean },
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SeriesResponseSchema>> {
   const labelNames = [PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL];
-  const options = { onlyClassicNames: false, onlyLabelled: false, withTypeParts };
+  const options = { onlyClassicNames: false, onlyLabelled: false, withTypeLabels };
   return writtenAnswer(SeriesResponseSchema, call, (format) =>
     mergeDatasetLabels(frontend, { range, matchers: [], labelNames }, call, (reports) =>
       frontend.merger.run("labelSets", { reports, options, format }, call),
@@ -82,7 +82,7 @@ async function fromSeries(
     // If we filtered out any of the requested label names, drop the series that end up with no
     // labels.
     onlyLabelled: shown.length < labelNames.length,
-    withTypeParts: false,
+    withTypeLabels: false,
   };
   const merge = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.run("labelSets", { reports, options, format }, call);

@@ -6,7 +6,7 @@ import type { Encoding } from "@hearth/runtime";
 
 import type { MergeCall } from "../../merge/merger.ts";
 import { readTrees, roundNodesOf, type TreeSelection } from "../rounds/tree-reader.ts";
-import type { PprofHeader, PprofParts } from "../../merge/pprof/merge-pprof.ts";
+import type { PprofHeader, PprofInput } from "../../merge/pprof/merge-pprof.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import type { Matcher, ProfileType } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
@@ -44,7 +44,7 @@ export async function fetchColumns(
   frontend: QueryFrontend,
   query: PprofQuery,
   call: QueryCall,
-): Promise<PprofParts> {
+): Promise<PprofInput> {
   const { range, profileType, goPgo } = query;
   const maxNodes = goPgo ? 0 : query.maxNodes;
   // Ignore the call site filter for profile-guided optimization. A call site matches frames

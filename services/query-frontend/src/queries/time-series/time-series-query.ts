@@ -4,7 +4,7 @@ import type { StackFrameFilter } from "@hearth/proto/types/v1";
 import { HOUR_MS } from "@hearth/block";
 
 import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
-import type { TimeSeriesParts } from "../../merge/time-series/series-answer.ts";
+import type { TimeSeriesInput } from "../../merge/time-series/series-answer.ts";
 import type { Aggregation } from "../../merge/time-series/time-series.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
@@ -53,7 +53,7 @@ export async function fetchTimeSeries(
   frontend: QueryFrontend,
   query: TimeSeriesQuery,
   call: QueryCall,
-): Promise<TimeSeriesParts> {
+): Promise<TimeSeriesInput> {
   const { range, matchers, stepMs, callSite, frameFilter, exemplars, aggregation, limit, maxReported } =
     query;
   const groupBy = distinctGroupLabels(query.groupBy);

@@ -7,7 +7,7 @@ import type { QueryFrontend } from "../../query-frontend.ts";
 import type { SampleSelector } from "../../request/sample-filter.ts";
 import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
 import { queriedRange, type RequestedTimes, type QueryRange } from "../../request/time-range.ts";
-import type { UsageParts } from "../../merge/usage/decode-usage.ts";
+import type { UsageReports } from "../../merge/usage/decode-usage.ts";
 import { type Tolerance, selectsIds } from "../../plan/query-scope.ts";
 
 export interface UsageQuery {
@@ -50,7 +50,7 @@ export async function fetchUsage(
   frontend: QueryFrontend,
   query: UsageQuery,
   call: MergeCall,
-): Promise<UsageParts> {
+): Promise<UsageReports> {
   const {
     range,
     grid = gridOver(range),

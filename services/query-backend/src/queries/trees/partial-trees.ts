@@ -9,36 +9,36 @@ import type { Selection } from "../../leaf/selection.ts";
 import { Subtrees } from "../../leaf/stacks/subtrees.ts";
 
 /** The selected samples of some datasets.  */
-export interface TreePart extends CallTree {
+export interface PartialTree extends CallTree {
   readonly self: ExactColumn;
 }
 
-export interface TreePartsOptions {
+export interface PartialTreesOptions {
   readonly filter: SampleFilter;
   readonly shared: CallTable;
-  /** Whether each part has only one service. Otherwise, `take` gets an empty name. */
+  /** Whether each partial tree has only one service. Otherwise, `take` gets an empty name. */
   readonly byService: boolean;
-  /** How many sums of small datasets may wait to become parts. */
+  /** How many sums of small datasets may wait to become partial trees. */
   readonly maxWaiting: number;
-  /** Large parts are added up to this many nodes first, if that costs less than taking each. */
+  /** Large partial trees are added up to this many nodes first, if that costs less than taking each. */
   readonly mergedNodes: number;
-  readonly take: (part: TreePart, service: string) => void;
+  readonly take: (partial: PartialTree, service: string) => void;
 }
 
 /**
- * Turns the datasets of a leaf into parts. Small datasets are added up in the shared table first,
- * which costs far less than matching their names. A large one is a part of its own.
+ * Turns the datasets of a leaf into partial trees. Small datasets are added up in the shared table first,
+ * which costs far less than matching their names. A large one is a partial tree of its own.
  */
-export class TreeParts implements Reducer<TakenSums | TreePart> {
+export class PartialTrees implements Reducer<TakenSums | PartialTree> {
   readonly identity: unknown;
-  readonly #options: TreePartsOptions;
+  readonly #options: PartialTreesOptions;
   readonly #sums = new SampleSums();
   readonly #subtrees = new Subtrees();
   readonly #waiting = new Map<string, TakenSums[]>();
   #waitingCount = 0;
   #merged: { readonly service: string; readonly table: CallTable; readonly self: GrowableSums } | undefined;
 
-  constructor(options: TreePartsOptions) {
+  constructor(options: PartialTreesOptions) {
     this.#options = options;
     this.identity = [options.shared.id, options.filter.selector];
   }
@@ -47,13 +47,13 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
     this.#sums.addPage(page, page.calls ?? page.stacks!, this.#options.filter);
   }
 
-  take({ calls, stacks }: Pick<Selection, "calls" | "stacks">): TakenSums | TreePart {
+  take({ calls, stacks }: Pick<Selection, "calls" | "stacks">): TakenSums | PartialTree {
     const sums = this.#sums.take();
-    if (!calls) return partOfStacks(stacks!.table.view(), sums);
-    return calls.isShared ? sums : this.#partOf(calls.table.view(), sums);
+    if (!calls) return treeOfStacks(stacks!.table.view(), sums);
+    return calls.isShared ? sums : this.#treeOf(calls.table.view(), sums);
   }
 
-  add(dataset: Pick<Selection, "service">, result: TakenSums | TreePart): number {
+  add(dataset: Pick<Selection, "service">, result: TakenSums | PartialTree): number {
     const { maxWaiting } = this.#options;
     const service = this.#serviceOf(dataset);
     if ("frames" in result) {
@@ -67,40 +67,40 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
     return result.numbers.length;
   }
 
-  /** Turns all that is waiting into parts. Call this after the last dataset. */
+  /** Turns all that is waiting into partial trees. Call this after the last dataset. */
   flush(): void {
     this.#flushMerged();
     this.#flushSmall();
   }
 
-  /** Returns the part of a service's waiting small datasets, instead of handing it to `take`. */
-  takeSmall(service: string): TreePart | undefined {
+  /** Returns the partial tree of a service's waiting small datasets, instead of handing it to `take`. */
+  takeSmall(service: string): PartialTree | undefined {
     const { shared } = this.#options;
     const all = this.#waiting.get(service);
     if (!all) return undefined;
     this.#waiting.delete(service);
     this.#sums.reserve(shared.count);
     for (const sums of all) this.#sums.addTaken(sums);
-    return this.#partOf(shared.view(), this.#sums.take());
+    return this.#treeOf(shared.view(), this.#sums.take());
   }
 
   #serviceOf({ service }: Pick<Selection, "service">): string {
     return this.#options.byService ? service : "";
   }
 
-  #addLarge(part: TreePart, service: string): void {
+  #addLarge(partial: PartialTree, service: string): void {
     const { mergedNodes, take } = this.#options;
-    const { length } = part.parent;
-    if (2 * length > mergedNodes) return take(part, service);
+    const { length } = partial.parent;
+    if (2 * length > mergedNodes) return take(partial, service);
     if (this.#merged?.service !== service || this.#merged.table.count + length > mergedNodes)
       this.#flushMerged();
     this.#merged ??= { service, table: new CallTable(NO_ID, length), self: new GrowableSums() };
     const { table, self } = this.#merged;
-    const nodeOf = table.mergeTree(part);
-    const { low, high } = part.self;
+    const nodeOf = table.mergeTree(partial);
+    const { low, high } = partial.self;
     // Most nodes have no value of their own, and looking up their sums would miss the caches.
     for (let node = 1; node < length; node++)
-      if (low[node] !== 0 || high) self.addFrom(nodeOf[node]!, part.self, node);
+      if (low[node] !== 0 || high) self.addFrom(nodeOf[node]!, partial.self, node);
   }
 
   #flushMerged(): void {
@@ -115,14 +115,14 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
     this.#waitingCount = 0;
   }
 
-  #partOf(whole: CallTree, sums: TakenSums): TreePart {
+  #treeOf(whole: CallTree, sums: TakenSums): PartialTree {
     const { nodeOf, ...tree } = this.#subtrees.of(whole, sums.numbers);
     return { ...tree, self: sumsByNode(sums, nodeOf, tree.parent.length) };
   }
 }
 
 /** Builds the call tree of only those stack traces that have a sum. */
-function partOfStacks(symbols: Symbols, sums: TakenSums): TreePart {
+function treeOfStacks(symbols: Symbols, sums: TakenSums): PartialTree {
   const { parent } = symbols.stacktraces;
   const table = new CallTable(NO_ID, Math.min(parent.length, 8 * sums.numbers.length + 1));
   const ofStack = table.merge(symbols, withAncestors(parent, sums.numbers));

@@ -68,7 +68,8 @@ export async function executeLeaf(
   deps: LeafDeps,
   signal: AbortSignal,
 ): Promise<LeafAnswer> {
-  // The samples have all that a copy has. If they are unreadable too, that is reported then.
+  // If a copy is unreadable, we start again and read that block's full samples instead. Nothing is
+  // lost then, so we report damage only if the samples are unreadable too.
   for (const faultyCopies = new Set<string>(); ;) {
     const knownCount = faultyCopies.size;
     const answer = await attempt(request, deps, faultyCopies, signal);
@@ -94,7 +95,8 @@ async function attempt(
   );
   const { sources, readers } = openBlocks(request, needs, deps);
 
-  // Several queries would all need a result before we could skip the samples. Frontends send one.
+  // Cached results are used only if the leaf has a single query, which is what frontends send. With
+  // several, we could skip a dataset's samples only if each of them had a cached result.
   const reducer = accumulators.length === 1 ? accumulators[0]!.reducer : undefined;
   const results = reducer && new DatasetResults(reducer, request, deps.cache);
   const plan = {

@@ -10,7 +10,11 @@ export const EXPLANATION_HEADER = "x-hearth-explanation";
 const MAX_EXPLAINED_PLANS = 6;
 const MAX_ID_LENGTH = 64;
 
-/** Holds how a client wants its call to be read, and notes how it was. */
+/**
+ * Holds what a client has asked for in its headers, such as an exact answer or an explanation.
+ * While the call runs, it collects what the client is told: the progress, the plans and the error
+ * of an estimate.
+ */
 export class CallReading {
   readonly wantsExact: boolean;
   /** The ID under which the client asks for the progress, or an empty string. */

@@ -103,7 +103,8 @@ function thresholdsOf(lower: Float64Array, { maxNodes, maxTiedNodes }: Round): T
   const tied = Math.max(Number.MIN_VALUE, last * (1 - TOLERANCE));
   const limit = Math.max(maxNodes, maxTiedNodes);
   if (kthLargestOf(lower.subarray(1), limit + 1) < tied) return { sought: tied, tied, tieCount: 0 };
-  // One too many are kept, so that later rounds know it too, unless they find heavier nodes.
+  // More nodes tie than the answer may have. We keep one more than the limit, so that later rounds
+  // see the excess too, unless they find heavier nodes that end the tie.
   return { sought: last * (1 + TOLERANCE), tied, tieCount: limit + 1 };
 }
 
@@ -142,6 +143,8 @@ function examine(
     isExact &&= share >= 1 && missing[node] === 0;
     wasTooWide ||= isPinned && !isClear;
   }
+  // If a pinned node may still have a heavy absent child, the backends had to fold too much of this
+  // slice of its children. The next round then tries a narrower slice.
   const width = wasTooWide ? before.width / 4 : Math.min(1, 2 * before.width);
   return { isCandidate, cleared: Float64Array.from(cleared), width, isExact };
 }

@@ -24,16 +24,20 @@ export interface SketchOptions {
 }
 
 /**
- * The first round keeps this many times the nodes of the answer. That is enough for partial trees that
- * resemble each other, such as the blocks of one service, to need no second round.
+ * The first round keeps this many times the nodes of the answer. That is enough for partial trees
+ * that resemble each other, such as the blocks of one service, to need no second round.
  */
 export const SKETCH_MARGIN = 4;
 
-/** Another round would read all samples again, so it pays to keep more of each partial tree. */
+/**
+ * In each partial tree, this many times the nodes of the answer count as heavy, if there is room.
+ * It is more than we report, because keeping too few costs a round that reads all samples again.
+ */
 const INPUT_MARGIN = 5;
 /**
- * This many times the nodes of the answer keep all their children, if there is room. That proves
- * the absence of a child that is heavy in other sketches, such as a function of another release.
+ * The heaviest nodes, up to this many times those of the answer, keep all their children if there
+ * is room. A child may be heavy in another sketch and not occur here at all, such as a function of
+ * another release. Only a complete list of children proves that without a further round.
  */
 const PARENT_MARGIN = 1.5;
 
@@ -89,8 +93,9 @@ export class SketchBuilder {
   }
 
   /**
-   * Returns what adding a last partial tree would build, if that is the partial tree itself. Most queries have one
-   * small partial tree, and copying it would make them a quarter slower.
+   * A shortcut for `add` and `build`. If `partial` is the only tree and fits a report, it is its
+   * own sketch. Otherwise, this returns undefined. Most queries have just one small tree, and
+   * copying it would make them a quarter slower.
    *
    * @param partial - must have distinct names, of which the first is empty, and no total of 0.
    */
@@ -101,7 +106,11 @@ export class SketchBuilder {
     return isWhole && !hasEqualSiblings(partial) ? { tree: partial, bounds: undefined } : undefined;
   }
 
-  /** Adds the children of the heavy nodes. What lies below a light node is hidden in that node. */
+  /**
+   * Adds a tree in the first round. A heavy node is opened, which means that its children are added
+   * too. A light node stays closed: it gets its whole total, but we don't note how that divides
+   * among the node and its descendants. Such a total is called hidden.
+   */
   #addHeavy(partial: SketchInput, totals: ExactColumn): void {
     const { parent, name, self } = partial;
     const sum = this.#sum;
@@ -111,8 +120,9 @@ export class SketchBuilder {
     const heavy = this.#heavyTotal(rough);
     const own = new Uint32Array(parent.length).fill(NO_NODE, 1);
     let hidden = new Float64Array(0);
-    // Siblings may be the same node here. The heavy ones go first, so that the light ones find it
-    // opened, and don't make it uncertain.
+    // Siblings with the same name become one node of the sketch. We add the heavy nodes in a first
+    // pass, so that a light sibling finds that node open already. In the other order, it would hide
+    // its total there, and make a heavy node inexact.
     for (const least of heavy > 1 ? [heavy, 1] : [1]) {
       for (let node = 1; node < own.length; node++) {
         const above = own[parent[node]!]!;
@@ -130,7 +140,7 @@ export class SketchBuilder {
     if (hidden.length > 0) sum.bound(boundsOf(sum.nodes, hidden));
   }
 
-  /** Returns the total from which a node of a partial tree is heavy. All are if the partial tree fits. */
+  /** Returns the smallest total that counts as heavy, or 0 if there is room for the whole tree. */
   #heavyTotal(totals: Float64Array): number {
     const { maxNodes, reportNodes, heldNodes } = this.#options;
     const wide = INPUT_MARGIN * maxNodes;
@@ -234,7 +244,9 @@ function boundsOf({ parent, count }: SketchNodes["nodes"], hidden: Float64Array)
   const [missing, absent] = [new Float64Array(count), new Float64Array(count)];
   absent.set(hidden.subarray(0, count));
   for (let node = 1; node < count; node++) {
-    // It is in the node's own total, but may be missing from its self value. So the bound is not 0.
+    // A node's total may lack all that its ancestors hide. What the node hides itself is in its
+    // total, but some of that may belong to its self value. A bound of 0 would promise that both
+    // are exact, so `Math.sign` adds 1 if the node hides anything.
     missing[node] = absent[parent[node]!]! + Math.sign(absent[node]!);
     absent[node]! += absent[parent[node]!]!;
   }

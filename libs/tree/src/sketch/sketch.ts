@@ -1,6 +1,11 @@
 /*
- * A sketch stands for a call tree that is too large to hold. docs/internals/long-ranges.md explains
- * how rounds of sketches lead to the exact top of that tree.
+ * A sketch stands for a call tree that is too large to hold. It keeps the heavy nodes, which are
+ * those with the largest totals. The other children of each node are folded: one placeholder holds
+ * their sum. A node that one sketch has folded may be present in another, so a sum of sketches can
+ * count too little for it. Each node therefore has bounds on what was left out.
+ *
+ * docs/internals/long-ranges.md#rounds shows with an example how the frontend uses these bounds to
+ * find the exact top of the tree.
  */
 import { type ExactColumn, WORD } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
@@ -29,9 +34,13 @@ export interface EncodedSketch {
 }
 
 /**
- * What a round after the first asks for. Pinned nodes are counted exactly. Each of their other
- * children has a hash in `[0, 1)`, and is examined only if that lies in `[cleared, cleared +
- * width)`. The rest is folded, and the bounds say nothing about it.
+ * What a round after the first asks for. A pinned node is a candidate for the answer. Backends
+ * never fold it, so its total becomes exact.
+ *
+ * A pinned node may have too many other children to examine in one round. Each of them has a hash
+ * in `[0, 1)`, and is examined only if that lies in `[cleared, cleared + width)`. With `cleared` at
+ * 0.25 and a `width` of 0.5, a quarter of the children is done, and this round examines the next
+ * half. The rest is folded, and the bounds say nothing about it.
  */
 export interface Pins {
   /** The pinned nodes, as an encoded tree without values. */

@@ -9,9 +9,17 @@ export interface Draw {
   readonly quantum: number;
 }
 
-/** A part of a copy is less balanced than the whole, so the ends of a range get finer copies. */
+/**
+ * The errors of a copy's rows largely cancel out if all rows are read. They do so less if the range
+ * cuts the dataset, so we divide its limit on the quantum by this factor. See
+ * docs/internals/long-ranges.md#copies.
+ */
 const CUT_FINENESS = 3;
-/** Samples that are thinned while reading are not balanced at all, but cost little to keep. */
+/**
+ * A dataset without a suitable copy is thinned while it is read, with the limit divided by this
+ * factor. Each row is drawn by itself then, so nothing balances their errors. More picks make up
+ * for that, and cost little once all samples have been decoded.
+ */
 const THINNED_FINENESS = 16;
 
 interface DatasetSelection {
@@ -51,7 +59,8 @@ export class CopyChoice {
 
     const share = selected.length / rows.count;
     const timeShare = Math.min(1, (this.lastMs + 1 - this.firstMs) / (meta.maxTimeMs + 1 - meta.minTimeMs));
-    // Pages are in order of time, and so are the blocks behind a rollup, each with its own symbols.
+    // An exact answer reads only the pages of the selected time, but all symbols of the dataset. In
+    // place of a rollup, it reads only the blocks of that time, and so saves on symbols too.
     this.exactCostMs = isRollup
       ? timeShare * samplesCostMs(meta, Math.min(1, share / timeShare))
       : samplesCostMs({ ...meta, sampleCount: timeShare * meta.sampleCount }, share);

@@ -6,8 +6,9 @@ export interface IdLookup {
   /** A sample only matters if it has an ID from each of these lists. */
   readonly lists: readonly (readonly Uint8Array[])[];
   /**
-   * The query still needs this of a dataset without such samples. A time series counts its rows as
-   * 0, and a pprof tells an empty profile from one whose series don't exist.
+   * What the query must still read from a dataset that has no such samples. A time series needs the
+   * rows, to count them as 0. A pprof needs the series, to tell an empty profile from a selector
+   * that matches nothing.
    */
   readonly otherwise: "nothing" | "series" | "rows";
 }

@@ -5,7 +5,7 @@ import type { CallTree } from "./call-table.ts";
 import type { CopyChoice } from "./copy-choice.ts";
 import type { IdLookup } from "./id-lookup.ts";
 
-/** Specifies which parts of a dataset a query needs to read, besides the series. */
+/** Specifies what a query needs to read from a dataset, besides the series. */
 export interface Needs {
   readonly rows?: boolean;
   /** Thins out the selected rows before anything else is read. Only for a leaf with one query. */

@@ -15,7 +15,7 @@ import type { SectionCache } from "../leaf/fetch/section-cache.ts";
 export const FRESH_MS = 3_000;
 /** Pages are small, so we fetch an index in pieces of this size. */
 const CHUNK_BYTES = 256 << 10;
-/** The cache keeps what it has from an index as long as the parts of a merged block. */
+/** Pages of an index are cached under this compaction level, to stay as long as a block's data. */
 const LEVEL = 1;
 const STATE_BYTES = 512;
 const BUILD_ID_BYTES = 128;

@@ -11,7 +11,7 @@ export function noteIndex({ indexes }: NamingUsage, build: string, indexId: stri
     indexes[build] = joinIndexIds(indexes[build], indexId);
 }
 
-/** Adds up the usage of the parts of a leaf. Returns undefined if none of them had any. */
+/** Adds up the usage of the threads that shared a leaf. Returns undefined if none had any. */
 export function joinNamingUsage(parts: readonly (NamingUsage | undefined)[]): NamingUsage | undefined {
   let sum: NamingUsage | undefined;
   for (const part of parts.filter((each) => each !== undefined)) {

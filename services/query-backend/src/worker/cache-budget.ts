@@ -3,8 +3,8 @@ const WAKE_WORD = 0;
 const LIMIT_WORD = 1;
 const FIRST_SLOT_WORD = 2;
 /**
- * This part of the budget never gives way. It holds the small parts of new data, and reading those
- * again for every query would take more memory than keeping them.
+ * The caches keep this much even if running work needs the memory. It holds the small entries of
+ * new data, and reading those again for every query would take more memory than keeping them.
  */
 const KEPT_SHARE = 1 / 8;
 /** Uses are stored in this unit, so that they fit into a word. */

@@ -158,7 +158,7 @@ function keepResponse(key: string, response: InvokeResponse): void {
   const { naming, warnings, omissions, unusableRollups, usage } = response;
   if (naming || warnings.length + omissions.length + Object.keys(unusableRollups).length > 0) return;
   const value = toBinary(InvokeResponseSchema, { ...response, usage: { ...usage!, fetchedBytes: 0n } });
-  // Like the parts of a segment, it is dropped after a minute without use.
+  // Like the data of a segment, it is dropped after a minute without use.
   caches.sections.set(key, { value, sizeBytes: value.buffer.byteLength, isBulk: true, level: 0 });
 }
 

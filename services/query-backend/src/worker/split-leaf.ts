@@ -26,7 +26,7 @@ export interface LeafWork extends Work {
   readonly groups: readonly number[];
 }
 
-/** A request for a share of a leaf. */
+/** The share of a leaf that one thread reads. */
 export interface ThreadShare {
   readonly request: InvokeRequest;
   /** For each block of the share, the positions that it and its datasets have in the leaf. */

@@ -4,9 +4,9 @@ import { SharedTables } from "../leaf/stacks/shared-tables.ts";
 import { BlockReceiver } from "./block-exchange.ts";
 import type { CacheBudget } from "./cache-budget.ts";
 
-/** The part of a thread's limit that the shared tables may take. */
+/** The share of a thread's limit that the shared tables may take. */
 const TABLES_SHARE = 1 / 2;
-/** The part of a thread's limit that block metadata may take. The main thread enforces it. */
+/** The share of a thread's limit that block metadata may take. The main thread enforces it. */
 export const METADATA_SHARE = 1 / 4;
 
 /** Everything that a query thread keeps between queries. Sections take the room that is left. */
@@ -36,7 +36,7 @@ export class ThreadCaches {
   /** Drops what has not been used for long. See `SectionCache.sweep`. */
   sweep(): void {
     this.sections.sweep();
-    // The tables are only useful together with the cached parts that refer to them.
+    // The tables are only useful together with the cache entries that refer to them.
     if (this.sections.sizeBytes === 0) this.tables.shrinkTo(0);
     this.fit();
   }

@@ -411,12 +411,16 @@ export class QueryAttempt {
   }
 
   #countFetched(tenants: readonly string[], kind: "metastore" | "object_storage", sizeBytes: number): void {
-    // A query that found nothing may name an invented tenant, which must not take a label value.
+    // Only a limited number of tenants get their own label value in metrics. A query that found
+    // nothing may name an invented tenant, which must not use one up.
     if (sizeBytes > 0) this.#deps.metrics.fetchedBytes.inc({ tenant: shareOf(tenants), kind }, sizeBytes);
   }
 }
 
-/** Returns the estimate for the sum of several parts. Its quantum is 0 if they are all exact. */
+/**
+ * Returns the estimate for a sum of partial results. No pick stands for more than the largest of
+ * their quanta, so that one bounds the error of the sum. It is 0 if they are all exact.
+ */
 export function joinEstimates(parts: readonly Estimate[]): Estimate {
   return {
     quantum: Math.max(0, ...parts.map(({ quantum }) => quantum)),

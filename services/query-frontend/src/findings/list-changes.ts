@@ -19,7 +19,10 @@ const MINUTE_MS = 60_000;
 /** A query about this many services waits for all of their checks. */
 const MAX_FOCUSED_SERVICES = 3;
 const FOCUSED_SCANS = { scanIntervalMs: 5 * MINUTE_MS };
-/** These are longer than the waits in the background, so that it usually comes first. */
+/**
+ * These intervals are longer than those of the background refresh, so that it has usually done a
+ * scan before a client would have to wait for it.
+ */
 const FLEET_SCANS = { scanIntervalMs: 125 * MINUTE_MS, versionedScanIntervalMs: 275 * MINUTE_MS };
 
 export function listChanges(

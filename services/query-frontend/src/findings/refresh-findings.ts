@@ -12,7 +12,7 @@ import type { UsageReports } from "../merge/usage/decode-usage.ts";
 import type { Review } from "../merge/findings/findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 
-/** A service is scanned in each of its turns, or every four hours if it has versions. */
+/** A service is scanned at each regular review, or every four hours if it has versions. */
 const SCAN_INTERVALS = { scanIntervalMs: 25 * 60_000, versionedScanIntervalMs: 210 * 60_000 };
 const MAX_PROFILE_TYPES = 20;
 

@@ -1,9 +1,9 @@
 /*
  * Reviewing a service reads six hours of its totals, which is too costly to do for a whole fleet
  * every few minutes. A refresh therefore reads only the versions of the latest profiles, and
- * reviews the services that have news or whose turn it is. A note of each review is stored with the
- * findings, so that all query frontends follow one schedule. Whatever invalidates a service's
- * checks, such as a deletion, takes the note with them.
+ * reviews the services that have news or whose regular review is due. A note of each review is
+ * stored with the findings, so that all query frontends follow one schedule. Whatever invalidates a
+ * service's checks, such as a deletion, takes the note with them.
  */
 import { crc32 } from "node:zlib";
 import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
@@ -64,7 +64,7 @@ export function planReviews(
       ));
   const hasTurn = ({ serviceName, note }: ScheduledService): boolean => {
     const periodMs = note?.hasRegression ? maxAgeMs / 2 : maxAgeMs;
-    // Each service has its own phase, so that the turns are spread over the refreshes.
+    // Each service has its own phase, so that the reviews are spread over the refreshes.
     const turnAt = (timeMs: number): number => Math.floor(timeMs / periodMs + crc32(serviceName) / 2 ** 32);
     return (
       note === undefined || turnAt(nowMs) !== turnAt(note.reviewedMs) || nowMs >= (note.repeatMs ?? Infinity)

@@ -265,7 +265,7 @@ export class Merger implements AsyncDisposable {
 
   /**
    * Runs a task on the main thread, where tenants take turns. The results of many queries can
-   * arrive in one round of the event loop, and their merges would otherwise add up to seconds.
+   * arrive in one iteration of the event loop, and their merges would otherwise add up to seconds.
    */
   #runHere<Name extends MergeTaskName>(
     name: Name,

@@ -19,7 +19,10 @@ export interface QuantumChoice {
   readonly isAccurate: boolean;
 }
 
-/** With this many picks, 1% of a graph is within 7%, and 1% of a step of a series within 10%. */
+/**
+ * The number of picks that an estimate aims for. A function with 1% of a graph then has 850 picks,
+ * and an error of 2 / √850, or 7%. In one step of a series it has 420, and an error of 10%.
+ */
 const WANTED_PICKS = { graph: 85_000, step: 42_000 };
 
 /** A query may take this many times its budget in order to reach that accuracy. */
@@ -29,8 +32,9 @@ export const MAX_OVERDRAFT = 3;
 const STRETCHED_BUDGET_MS = 1_000;
 
 /**
- * Chooses the finest copies that fit a budget. Reading the coarsest is the least that can be done,
- * so only the cost beyond that counts.
+ * Chooses the limit on the quantum, and with it the copies that backends read. No answer is cheaper
+ * than one from the coarsest copies, so only the cost beyond theirs counts against the budget.
+ * docs/internals/long-ranges.md#the-budget has an example.
  */
 export function chooseQuantum(
   surveys: readonly LeafSurvey[],
@@ -57,11 +61,16 @@ export function chooseQuantum(
   const within = (limitMs: number): number =>
     choices.findIndex(({ costMs }) => costMs - choices.at(-1)!.costMs <= limitMs);
   const wanted = choices.findLastIndex(({ isAccurate }) => isAccurate);
+  // Choices go from fine to coarse, so the lower index is the finer one. We take the finest that
+  // fits the estimate's share of the budget. If it misses the wanted accuracy, we go finer until we
+  // reach that accuracy or the end of the overdraft.
   const affordable = Math.min(
     within(share * budgetMs),
     Math.max(wanted, within(MAX_OVERDRAFT * exactShare * budgetMs)),
   );
   const exactMs = sum(surveys.map(({ exactCostMs }) => exactCostMs));
+  // `minPickCount` may demand a finer choice still. That must cost less than an exact answer, and
+  // fit the stretched budget.
   const needed = Math.max(
     choices.findLastIndex(({ maxQuantum }) => maxQuantum * minPickCount <= total),
     choices.findIndex(({ costMs }) => costMs < exactMs),

@@ -28,7 +28,10 @@ export interface Layout {
  */
 const USUAL_PICKS_SHARE = 1 / 16;
 
-/** A step that is cut to less than this share gets no finer data for being shorter still. */
+/**
+ * A step that the range cuts gets a smaller quantum, in proportion to what is left of it. We treat
+ * it as at least this share of a whole step, which limits how fine its data can get.
+ */
 const MIN_STEP_SHARE = 1 / 64;
 
 /** Returns the whole hours, or the whole steps of a series, that rollups may serve. */

@@ -201,7 +201,7 @@ const UNITS_PER_STEP = 256;
 
 type Divide = typeof divided;
 
-/** Adds each group to `units`, or its parts if it is too large and can be divided. */
+/** Adds each group to `units`, or its pieces if it is too large and can be divided. */
 function* addUnits<B extends BlockToRead>(
   units: QueryLeaf<B>[],
   groups: readonly (readonly B[])[],

@@ -130,7 +130,10 @@ function isDownsampled({ meta }: PlannedBlock, { reads, minutes }: Tolerance): b
   return meta.datasets.some(({ optionalSections }) => optionalSections.some(({ kind }) => kind === wanted));
 }
 
-/** A pod lives for hours in one service, so most blocks of a month need not be opened for it. */
+/**
+ * Narrows a scope to the time and the service in which the survey found profiles. A pod may live
+ * for only hours in one service, so most blocks of a month need not be opened for it.
+ */
 function narrowed(scope: QueryScope, surveys: readonly LeafSurvey[]): QueryScope {
   // The query must meet the unreadable data again, or its answer would seem complete.
   if (surveys.some(({ hasOmissions }) => hasOmissions)) return scope;

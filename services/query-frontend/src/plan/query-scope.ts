@@ -29,12 +29,18 @@ export interface QueryScope {
 export interface Tolerance {
   /** Whether the query needs only the totals of rows, which stay exact, or their samples. */
   readonly reads: "totals" | "samples";
-  /** Whether rows may be sums of a minute, and of an hour. Samples need the latter for rollups. */
+  /**
+   * Whether the query can use rows that were summed by minute, and by hour. The copies in a rollup
+   * belong to rows of an hour, so a query for samples can use rollups only with `hours`.
+   */
   readonly minutes?: boolean;
   readonly hours: boolean;
   /** The share of the budget that an exact answer may be predicted to take. By default, all. */
   readonly exactShare?: number;
-  /** The same for an estimate. Some queries do more with the data than a flame graph does. */
+  /**
+   * The share of the budget that reading copies may take, by default half. A query that does more
+   * with the data than a flame graph sets a lower one.
+   */
   readonly share?: number;
   /** The number of picks to aim for, if fewer than usual will do. */
   readonly pickCount?: number;

@@ -55,8 +55,9 @@ const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set([
 ]);
 
 /**
- * Provides access to one dataset in a block. Each item of the dataset is decoded on demand and then
- * cached. A log looks like any other dataset: its rows are sorted, and each occurs only once.
+ * Provides access to one dataset in a block. Its items are decoded on demand and then cached. An
+ * item is a section, or a value that is derived from sections. A log looks like any other dataset:
+ * its rows are sorted, and each occurs only once.
  */
 export class DatasetSource {
   readonly meta: DatasetMeta;
@@ -157,7 +158,8 @@ export class DatasetSource {
         this.#wantedPages = pages.filter((page) => this.#wantedPages?.includes(page) ?? true);
       }
     } catch (error) {
-      // The samples have all IDs. If they are unreadable too, that is reported then.
+      // The table of IDs is only a shortcut, because the samples have the IDs too. We report damage
+      // only if those are unreadable as well.
       if (!isFault(error)) throw error;
     }
   }

@@ -5,7 +5,10 @@ import { stringAt, unsymbolizedMappings, type Symbols } from "@hearth/symbols";
 /** Finds the debug information for the datasets of one leaf. */
 export interface FrameNamer {
   isEnabled(tenant: string): boolean;
-  /** Returns undefined if none of the binaries has an index. It does not fail for their sake. */
+  /**
+   * Returns undefined if none of the binaries has an index. An index that cannot be read does not
+   * make it fail.
+   */
   namingFor(
     tenant: string,
     buildIds: readonly string[],

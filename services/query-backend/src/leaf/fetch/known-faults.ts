@@ -37,8 +37,8 @@ export class KnownFaults {
   /**
    * Returns the fault recorded for `key`, or undefined if there is none or the record has expired.
    *
-   * @param key - the cache key for a part of a dataset. To check whether a block's entire object is
-   *   missing, pass the block ID instead.
+   * @param key - the cache key for an item of a dataset. To check whether a block's entire object
+   *   is missing, pass the block ID instead.
    */
   get(key: string): Fault | undefined {
     const known = this.#faults.get(key);

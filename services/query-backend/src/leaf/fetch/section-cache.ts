@@ -16,12 +16,12 @@ interface Entry extends Cacheable<unknown> {
   idleSweeps: number;
 }
 
-/** How often the owner of a cache should call `sweep`. */
+/** How often `sweep` should be called. */
 export const SWEEP_INTERVAL_MS = 15_000;
 
 /**
  * The number of sweeps that an unused entry survives. Segments are merged away within minutes, and
- * nobody tells us when. The small parts of other blocks stay long enough for a slow dashboard.
+ * nobody tells us when. The small entries of other blocks stay long enough for a slow dashboard.
  */
 const IDLE_SWEEPS = { segment: 4, bulk: 40, small: 480 };
 

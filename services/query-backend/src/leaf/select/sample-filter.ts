@@ -17,7 +17,7 @@ export const ALL_SAMPLES: SampleSelector = {
 
 /** Applies the selector of one query to each dataset of a leaf. */
 export class SampleFilter {
-  /** The parts of a dataset that the filter reads. A query adds them to its own needs. */
+  /** What the filter reads from a dataset. A query adds this to its own needs. */
   readonly needs: Needs;
   /** Whether the filter can drop some of the samples of a row. */
   readonly dropsSamples: boolean;

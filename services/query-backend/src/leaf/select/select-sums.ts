@@ -66,7 +66,7 @@ export class SumSelector {
       const sums = await this.#select(source, "minutes", { startMs, endMs: endMs - 1 }, signal);
       return sums && !(await this.#mayHaveDuplicates(source, signal)) ? { sums, startMs, endMs } : undefined;
     } catch (error) {
-      // The rows have all that the sums have. If they are unreadable too, that is reported then.
+      // We can read the single rows instead, and report damage only if they are unreadable too.
       if (!isFault(error)) throw error;
       return undefined;
     }

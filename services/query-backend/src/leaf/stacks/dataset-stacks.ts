@@ -20,7 +20,7 @@ export class DatasetStacks {
     this.#needs = needs;
   }
 
-  /** Tells whether a dataset takes so little memory that it may be read before its turn. */
+  /** Tells whether a dataset takes so little memory that it may be read ahead. */
   isSmall({ stacktraceCount, sampleCount }: DatasetSource["size"]): boolean {
     return stacktraceCount <= this.#tables.tables.limits.smallStacks && sampleCount <= SMALL_SAMPLES;
   }

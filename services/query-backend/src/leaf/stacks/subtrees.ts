@@ -1,7 +1,7 @@
 import { grown } from "@hearth/columns";
 import type { CallTree } from "../call-table.ts";
 
-/** Takes small trees out of a large one. The work for each follows only its own size. */
+/** Extracts small trees from a large one, in time proportional to the size of the small tree. */
 export class Subtrees {
   /** These map to the tree that is being taken. They are all zeros between calls. */
   #newNode = new Uint32Array(0);

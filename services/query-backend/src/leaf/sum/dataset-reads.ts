@@ -22,7 +22,7 @@ export interface ReadPlan {
   readonly results: DatasetResults | undefined;
 }
 
-/** These rows are read ahead of their dataset's turn, so they still include repeated profiles. */
+/** These rows are read ahead. Repeated profiles are dropped later, when the dataset is summed. */
 export interface SelectedRows {
   readonly selection: Selection;
   /** The sums of some minutes, whose single rows are not in `selection`. */

@@ -75,7 +75,8 @@ export class DatasetResults {
     if (meta.profileCount < MIN_PROFILES && meta.sampleCount < MIN_SAMPLES) return undefined;
     const { blocks, startMs, endMs } = this.#request;
     const block = blocks[blockPosition]!;
-    // Each refresh cuts the datasets at the edges anew. Such a result replaces the one before it.
+    // The range cuts the datasets at its edges in a new place with each refresh. The key leaves out
+    // that place, so that such a result replaces the previous one instead of piling up.
     const cuts = [meta.minTimeMs < startMs, meta.maxTimeMs >= endMs].join();
     const key = itemKey(
       block,

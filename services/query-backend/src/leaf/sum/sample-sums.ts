@@ -11,7 +11,7 @@ import type { Numbered, Selection } from "../selection.ts";
 const WORD = 2 ** 52;
 const LARGEST_HIGH = 2 ** 11 - 1;
 
-/** The parts of a dataset that are needed to sum its samples. */
+/** What we need from a dataset to sum its samples. */
 export interface SampledDataset {
   readonly rows: RowColumns;
   readonly samples: SampleColumns;
@@ -83,8 +83,9 @@ export class SampleSums {
   }
 
   /**
-   * The sums of a large dataset don't fit the processor's caches. Without a branch that depends on
-   * them, it can wait for many at once, which makes this loop several times faster.
+   * The sums of a large dataset don't fit the processor's caches, so most additions wait for
+   * memory. If no branch depends on a sum, the processor can load many of them at once, which makes
+   * this loop several times faster.
    */
   #addDensely({ stacktrace, value: { low } }: SampleColumns, start: number, end: number): void {
     const sums = this.low;

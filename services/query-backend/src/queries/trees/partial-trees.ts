@@ -8,7 +8,7 @@ import { SampleSums, type TakenSums } from "../../leaf/sum/sample-sums.ts";
 import type { Selection } from "../../leaf/selection.ts";
 import { Subtrees } from "../../leaf/stacks/subtrees.ts";
 
-/** The selected samples of some datasets.  */
+/** A call tree with the sums of the selected samples in one or more of a leaf's datasets. */
 export interface PartialTree extends CallTree {
   readonly self: ExactColumn;
 }
@@ -20,14 +20,18 @@ export interface PartialTreesOptions {
   readonly byService: boolean;
   /** How many sums of small datasets may wait to become partial trees. */
   readonly maxWaiting: number;
-  /** Large partial trees are added up to this many nodes first, if that costs less than taking each. */
+  /**
+   * The trees of large datasets are merged up to this many nodes before they go to `take`. That
+   * pays if `take` costs more per node than merging does. With 0, each goes there by itself.
+   */
   readonly mergedNodes: number;
   readonly take: (partial: PartialTree, service: string) => void;
 }
 
 /**
- * Turns the datasets of a leaf into partial trees. Small datasets are added up in the shared table first,
- * which costs far less than matching their names. A large one is a partial tree of its own.
+ * Turns the datasets of a leaf into partial trees, so that the tree of the whole leaf never has to
+ * be in memory. Small datasets are first added up by their node numbers in the thread's shared
+ * table, which costs far less than matching their names. A large one gets a tree of its own.
  */
 export class PartialTrees implements Reducer<TakenSums | PartialTree> {
   readonly identity: unknown;
@@ -73,7 +77,7 @@ export class PartialTrees implements Reducer<TakenSums | PartialTree> {
     this.#flushSmall();
   }
 
-  /** Returns the partial tree of a service's waiting small datasets, instead of handing it to `take`. */
+  /** Returns the tree of a service's waiting small datasets, instead of handing it to `take`. */
   takeSmall(service: string): PartialTree | undefined {
     const { shared } = this.#options;
     const all = this.#waiting.get(service);

@@ -5,7 +5,7 @@ import { PrefixTree, type StringColumn } from "@hearth/symbols";
 import { frameKeys, GrowableSums, type SketchInput, treeTotals } from "@hearth/tree";
 import { sumsByNode, type PartialTree } from "./partial-trees.ts";
 
-/** A partial tree by the identities of its functions. */
+/** A partial tree whose nodes are named by the identities of their functions. */
 export interface PartialFunctionTree extends FunctionTree {
   readonly self: ExactColumn;
 }

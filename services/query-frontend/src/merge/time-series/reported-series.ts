@@ -13,7 +13,10 @@ const SUMS = bytesTag(TimeSeriesSchema.field.sum.number);
 const COUNTS = bytesTag(TimeSeriesSchema.field.count.number);
 const PRESENT = bytesTag(TimeSeriesSchema.field.presentMs.number);
 
-/** The words of a fragment: its report, its start and end there, and the series' next fragment or 0. */
+/**
+ * A fragment is what one report has of one series. It is described by four words: its report, its
+ * start and end in that report, and the series' next fragment or 0.
+ */
 const FRAGMENT_WORDS = 4;
 const START = 1;
 const END = 2;
@@ -38,7 +41,7 @@ export class ReportedSeries {
   readonly #views: readonly DataView[];
   /** Numbers the series by their encoded labels. */
   readonly #labels = new StringInterner();
-  /** A fragment is what one report has of one series. Fragments are numbered from 1. */
+  /** Fragments are numbered from 1. */
   #fragments = new Uint32Array(0);
   #fragmentCount = 0;
   #firstFragments = new Uint32Array(0);

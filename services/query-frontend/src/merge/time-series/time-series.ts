@@ -118,7 +118,7 @@ function mergePoints(
     const next = order[position + 1];
     if (next !== undefined && points.buckets[next] === points.buckets[index]) continue;
     buckets.push(points.buckets[index]!);
-    // A step in which the service starts or stops must not show a lower level.
+    // A step in which the service starts or stops must not show a lower usage level.
     const endMs = originMs + points.buckets[index]! * stepMs + 1;
     if (aggregation === "allInstances") count = presentWithin(endMs - stepMs, endMs);
     values.push(aggregation !== "sum" && count > 0 ? sum / count : sum);

@@ -1,8 +1,8 @@
 /*
- * Call pairs depend on which code is the application's own, and that is guessed from the profile
- * as a whole. So an analysis first fetches an overview: the heavy nodes with their files. If that
- * is the whole tree, nothing else is needed. Otherwise, the guess is made from the overview, and
- * the backends apply it to every part.
+ * Call pairs depend on which code is the application's own, and that is guessed from the profile as
+ * a whole. So an analysis first fetches an overview: the heavy nodes with their files. If that is
+ * the whole tree, nothing else is needed. Otherwise, the guess is made from the overview, and the
+ * backends apply it to every partial tree.
  */
 import type { AnalysisOptions, Graphs } from "@hearth/analysis";
 import { type TreeReport, TreeView } from "@hearth/proto/hearth/query/v1";

@@ -143,7 +143,7 @@ async function fetchFunctionSums(
     sections: SAMPLE_SECTIONS,
     tolerance: sampleTolerance(selector, { hours: grid.stepMs % HOUR_MS === 0, steps }),
   };
-  // An earlier estimate has only chosen the functions.
+  // An earlier read has only chosen the functions, so its error does not apply to the answer.
   call.reading?.takeEstimate();
   return frontend.executor.withPlans([scope], call, async ([plan]) => {
     const all = await plan!.read({ case: "timeSeries", value: query });

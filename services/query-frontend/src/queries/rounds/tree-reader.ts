@@ -69,8 +69,8 @@ export function readTrees<T>(
 }
 
 /**
- * Reads the trees of one selection, or of the sides of a comparison. See docs/internals/long-
- * ranges.md.
+ * Reads the trees of one selection, or of the sides of a comparison. Backends report only their
+ * heaviest nodes, so that may take several rounds. See docs/internals/long-ranges.md#rounds.
  */
 export class TreeReader {
   /** The plan of each side, for other kinds of queries over the same blocks. */

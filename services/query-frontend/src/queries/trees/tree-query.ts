@@ -7,7 +7,10 @@ export interface TreeQuery extends TreeSelection {
   readonly maxNodes: number;
 }
 
-/** Fetches encoded trees whose sum has the same truncation as the whole tree. */
+/**
+ * Fetches encoded trees that may lack light nodes. Adding them up and truncating the sum to
+ * `maxNodes` gives the same result as truncating the whole tree.
+ */
 export async function fetchTrees(
   frontend: QueryFrontend,
   query: TreeQuery,

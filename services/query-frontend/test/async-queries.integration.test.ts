@@ -104,6 +104,13 @@ describe("an asynchronous query", () => {
     },
   );
 
+  it("has the time limit of exact queries", async () => {
+    const frontend = start("slow");
+    const id = await frontend.submit();
+    for (let minute = 0; minute < 60; minute++) await frontend.clock.advance(MINUTE_MS);
+    expect((await frontend.poll(id)).async?.errorMessage).toContain("-query-frontend.exact-timeout");
+  });
+
   it("keeps its warnings and errors", async () => {
     const frontend = start();
     frontend.metastore.newBlocksWait = true;

@@ -8,6 +8,7 @@ import {
 } from "@hearth/proto/querier/v1";
 
 import { AnswerWarnings } from "../answer-warnings.ts";
+import { CallReading } from "../call-reading.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { selectMergeStacktraces } from "../queries/trees/select-merge-stacktraces.ts";
 import type { QueryResult } from "./query-folder.ts";
@@ -26,6 +27,8 @@ export async function runQuery(
     tenants,
     signal,
     warnings,
+    // The answer is always exact, so it needs the longer time limit of exact queries.
+    reading: new CallReading(new Headers({ "X-Hearth-Exact": "true" }), frontend.clock),
     acceptsUtf8LabelNames: true,
     answerForm: { type: "binary" },
   };

@@ -45,7 +45,9 @@ export function mergeObjects(
   let summedRows = 0;
   const deletedRows = new Map<string, number>();
   const merged = plan.outputs.flatMap(({ tenant, datasets }) => {
-    const parts = datasets.flatMap(({ sourceDatasets }) => sourceDatasets.map(({ block }) => objects.get(block)!));
+    const parts = datasets.flatMap(({ sourceDatasets }) =>
+      sourceDatasets.map(({ block }) => objects.get(block)!),
+    );
     const all = parts.flatMap(({ rows }) => rows.get(tenant) ?? []);
     const left = withoutDeleted(
       all,

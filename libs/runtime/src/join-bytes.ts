@@ -26,7 +26,8 @@ export async function joinBytes(
   for (const part of parts) {
     for (let start = 0; start < part.length; start += BYTES_PER_ITERATION) {
       const piece = part.subarray(start, start + BYTES_PER_ITERATION);
-      while (copiedBytes > 0 && copiedBytes + piece.length > BYTES_PER_ITERATION) await startOfNextIteration();
+      while (copiedBytes > 0 && copiedBytes + piece.length > BYTES_PER_ITERATION)
+        await startOfNextIteration();
       copiedBytes += piece.length;
       whole.set(piece, end);
       end += piece.length;

@@ -128,7 +128,10 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   const expectBucketOwner = (signal: AbortSignal): Promise<void> | undefined => ownership.expect(signal);
   const onDeletionsDone = (numbers: readonly number[]): void => deletions.noteDone(numbers);
   const groupClock = new GroupClock({ ...node, askTime: (peer, signal) => askTime(node, peer, signal) });
-  const proposer = new CommandProposer({ ...shared, groupClock, expectBucketOwner, onDeletionsDone }, settings);
+  const proposer = new CommandProposer(
+    { ...shared, groupClock, expectBucketOwner, onDeletionsDone },
+    settings,
+  );
   const cutoffs = new Cutoffs({ ...node, proposer }, settings);
   const ownership = new BucketOwnership(
     { ...node, proposer, reader, state, isLeader, expectLeader },

@@ -1,6 +1,7 @@
 /** Translates the settings of the server into those of its three ports. */
 import { FailedPreconditionError } from "@hearth/errors";
 import { defaultLimits, serverTls, type ListenerSettings, type ListenPlace } from "@hearth/server";
+import type { Logger } from "@hearth/telemetry";
 import { maxCallMs } from "./call-limit.ts";
 import type { ProcessContext } from "./process-context.ts";
 import type { HearthSettings } from "./settings.ts";
@@ -76,7 +77,9 @@ export function requireProtectedPorts({
 }
 
 export function internalListener(
-  context: Pick<ProcessContext, "settings" | "logger" | "internalTls" | "metastoreHasPeers">,
+  context: Pick<ProcessContext, "settings" | "internalTls" | "metastoreHasPeers"> & {
+    readonly logger: Logger;
+  },
 ): Listener {
   const { auth, server, metastore } = context.settings;
   const tls = context.internalTls;

@@ -54,7 +54,10 @@ export function ownCallers(
 }
 
 /** Numbers the packages of library functions, from 1. Other functions get a 0. */
-function numberLibraries({ origins, parsedNames }: Pick<CodeOrigins, "origins" | "parsedNames">): Uint32Array {
+function numberLibraries({
+  origins,
+  parsedNames,
+}: Pick<CodeOrigins, "origins" | "parsedNames">): Uint32Array {
   const numbers = new Map<string, number>();
   return Uint32Array.from(parsedNames, ({ package: library }, i) => {
     if (origins[i] !== "library") return 0;

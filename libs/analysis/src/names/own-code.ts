@@ -250,7 +250,8 @@ function describe(
     if (text.endsWith("_[k]")) return "runtime";
     // The JVM's profiler puts the binary before a native function: `vdso.clock_gettime`.
     if (isJava && !revealsLanguage(name) && !isGo) return "runtime";
-    const known = (name.syntax === "go" ? goPackages.get(name.package) : undefined) ?? knownOrigin(name, file);
+    const known =
+      (name.syntax === "go" ? goPackages.get(name.package) : undefined) ?? knownOrigin(name, file);
     if (
       binary !== "" &&
       (known ?? "own") === "own" &&

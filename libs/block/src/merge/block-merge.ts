@@ -175,7 +175,9 @@ export class BlockMerge<Sink extends PartSink> {
     this.#readers = new Map(
       sources.map(({ meta, reader }) => [meta.id, new SourceReader(meta, reader, heldBytes)]),
     );
-    const planned = plan.outputs.flatMap(({ datasets }) => datasets.flatMap((dataset) => dataset.sourceDatasets));
+    const planned = plan.outputs.flatMap(({ datasets }) =>
+      datasets.flatMap((dataset) => dataset.sourceDatasets),
+    );
     this.#reads = new SourceDatasetReads(planned, this.#readers, { maxReads, signal });
   }
 
@@ -209,7 +211,8 @@ export class BlockMerge<Sink extends PartSink> {
       };
       const deps = { open, memory, scratch: this.#scratch, pageValues: this.#pageValues };
       const merge = new DatasetMerge(this.#plan, deps);
-      for (const planned of dataset.sourceDatasets) await this.#addSource(merge, planned, memory).catch(ignoreBlamed);
+      for (const planned of dataset.sourceDatasets)
+        await this.#addSource(merge, planned, memory).catch(ignoreBlamed);
       if (!this.#isFaulty && merge.keptRows > 0) await this.#finishDataset(merge).catch(ignoreBlamed);
     }
     return this.#isFaulty ? undefined : output;

@@ -93,7 +93,9 @@ export function attribute(
       "",
     ));
   };
-  const subunitOf = new Int32Array(functions.nodeOf).map((node) => (node === 0 ? RUNTIME : subunitOfNode(node)));
+  const subunitOf = new Int32Array(functions.nodeOf).map((node) =>
+    node === 0 ? RUNTIME : subunitOfNode(node),
+  );
   return { lines, functions, index, subunits, subunitOf, unitCount: units.size + 1, groups: new Map() };
 }
 

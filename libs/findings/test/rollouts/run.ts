@@ -1,7 +1,7 @@
 /**
  * Arranges real recordings into random histories of a fleet, and counts the wrong alerts:
  *
- *   npm run suite -- rollouts [--seed 2000000] [--harmless 200] [--regressions 100] [--verbose]
+ *   npm run suite -- rollouts [--seed 4000000] [--harmless 200] [--regressions 100] [--verbose]
  *
  * Each history is reviewed every five minutes, and any alert at any time counts. The exit code is 1
  * if over 1% of the harmless releases alert, if under 90% of the regressions do, or if one of them
@@ -15,7 +15,7 @@ import { loadPrograms } from "./programs.ts";
 
 const { values } = parseArgs({
   options: {
-    seed: { type: "string", default: "2000000" },
+    seed: { type: "string", default: "4000000" },
     harmless: { type: "string", default: "200" },
     regressions: { type: "string", default: "100" },
     verbose: { type: "boolean", default: false },

@@ -1,7 +1,14 @@
 import { assertNever } from "@hearth/errors";
 import { Compaction, type CompactionCapture, LOOK_AGAIN } from "../compaction/compaction.ts";
 import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
-import { applyClaim, hashClaim, INHERITED_CLAIM, isClaim, NO_CLAIM, type BucketOwnerClaim } from "./owner-claim.ts";
+import {
+  applyClaim,
+  hashClaim,
+  INHERITED_CLAIM,
+  isClaim,
+  NO_CLAIM,
+  type BucketOwnerClaim,
+} from "./owner-claim.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import { decodeCommand, type DecodedCommand } from "./command-codec.ts";

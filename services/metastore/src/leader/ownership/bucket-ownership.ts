@@ -284,7 +284,11 @@ export class BucketOwnership {
    * Executes an ownership plan and returns the resulting verdict. If the claim or the owner record
    * was updated, returns undefined, and the caller must check ownership again.
    */
-  async #carryOut(plan: OwnershipPlan, found: FoundBucketOwner, signal: AbortSignal): Promise<Verdict | undefined> {
+  async #carryOut(
+    plan: OwnershipPlan,
+    found: FoundBucketOwner,
+    signal: AbortSignal,
+  ): Promise<Verdict | undefined> {
     if (plan.type === "keep") return { type: "owner" };
     if (plan.type === "refuse") return { type: "foreign", reason: plan.reason, isLost: plan.isLost === true };
     if (!this.#deps.isLeader()) {
@@ -322,7 +326,10 @@ export class BucketOwnership {
     }
   }
 
-  async #claim({ takesOver }: Pick<BucketOwnerClaim, "takesOver">, signal: AbortSignal): Promise<BucketOwnerClaim> {
+  async #claim(
+    { takesOver }: Pick<BucketOwnerClaim, "takesOver">,
+    signal: AbortSignal,
+  ): Promise<BucketOwnerClaim> {
     const { proposer, random, state } = this.#deps;
     const ownerId =
       state().ownerClaim.ownerId || Buffer.from(random.fill(new Uint8Array(16))).toString("hex");

@@ -1,6 +1,10 @@
 import { describe, expect, it } from "@jest/globals";
 import { INHERITED_CLAIM, NO_CLAIM, type BucketOwnerClaim } from "../../../src/state/owner-claim.ts";
-import { decodeBucketOwner, encodeBucketOwner, type FoundBucketOwner } from "../../../src/leader/ownership/owner-record.ts";
+import {
+  decodeBucketOwner,
+  encodeBucketOwner,
+  type FoundBucketOwner,
+} from "../../../src/leader/ownership/owner-record.ts";
 import { planOwnership, type BucketContent } from "../../../src/leader/ownership/plan-ownership.ts";
 
 const OURS = "0".repeat(32);

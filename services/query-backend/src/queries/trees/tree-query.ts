@@ -63,7 +63,11 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
 
 function viewsOf(
   { view = "names", path = [] }: TreeQuery,
-  { partial, service, functions }: { partial: PartialTree; service: string; functions: () => PartialFunctionTree },
+  {
+    partial,
+    service,
+    functions,
+  }: { partial: PartialTree; service: string; functions: () => PartialFunctionTree },
   pieceNodes: number,
 ): Iterable<SketchInput> {
   switch (view) {

@@ -54,7 +54,10 @@ export function functionView(partial: PartialFunctionTree, focus: readonly strin
 }
 
 /** Keeps of each stack the outermost call of a function, and what follows it. */
-export function calleeView({ names, parent, name, self }: PartialFunctionTree, functionName: string): SketchInput {
+export function calleeView(
+  { names, parent, name, self }: PartialFunctionTree,
+  functionName: string,
+): SketchInput {
   const wanted = names.indexOf(functionName);
   const nodes = new PrefixTree();
   const nodeOf = new Uint32Array(parent.length);

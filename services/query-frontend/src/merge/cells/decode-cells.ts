@@ -29,7 +29,10 @@ export function decodeCellsOfSides(encoded: readonly EncodedCells[]): { tree: Li
   return { tree: builder.build(), sides };
 }
 
-function partialCellsOf({ series, rows, samples, symbols }: ProfileColumns, builder: LineTreeBuilder): PartialCell[] {
+function partialCellsOf(
+  { series, rows, samples, symbols }: ProfileColumns,
+  builder: LineTreeBuilder,
+): PartialCell[] {
   const nodeOf = builder.merge(symbols);
   const {
     stacktrace,

@@ -61,7 +61,9 @@ export class ReportedSeries {
 
   /** Returns the numbers of all series, in ascending order. */
   numbers(): Uint32Array {
-    return Uint32Array.from(this.#firstFragments.keys()).filter((series) => this.#firstFragments[series] !== 0);
+    return Uint32Array.from(this.#firstFragments.keys()).filter(
+      (series) => this.#firstFragments[series] !== 0,
+    );
   }
 
   labelsOf(series: number): Label[] {
@@ -74,7 +76,11 @@ export class ReportedSeries {
 
   pointsOf(series: number): ReportedPoints {
     const points: ReportedPoints = { buckets: [], sums: [], counts: [], presentMs: [] };
-    for (let fragment = this.#firstFragments[series]!; fragment !== 0; fragment = this.#fragments[fragment * FRAGMENT_WORDS + NEXT]!) {
+    for (
+      let fragment = this.#firstFragments[series]!;
+      fragment !== 0;
+      fragment = this.#fragments[fragment * FRAGMENT_WORDS + NEXT]!
+    ) {
       const { reader, view, end } = this.#open(fragment);
       while (reader.position < end) {
         const tag = reader.uint32();
@@ -92,7 +98,11 @@ export class ReportedSeries {
   /** Decodes what each report has of a series. */
   fragmentsOf(series: number): TimeSeries[] {
     const fragments: TimeSeries[] = [];
-    for (let fragment = this.#firstFragments[series]!; fragment !== 0; fragment = this.#fragments[fragment * FRAGMENT_WORDS + NEXT]!) {
+    for (
+      let fragment = this.#firstFragments[series]!;
+      fragment !== 0;
+      fragment = this.#fragments[fragment * FRAGMENT_WORDS + NEXT]!
+    ) {
       const { reader, end } = this.#open(fragment);
       fragments.push(fromBinary(TimeSeriesSchema, reader.bytes.subarray(reader.position, end)));
     }

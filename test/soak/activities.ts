@@ -161,7 +161,7 @@ async function fleetRollouts({ day, callers: { fleet } }: World): Promise<string
   return `In ${count} profiles, only the slow release was blamed, within ${minutes} minutes of its last wave.`;
 }
 
-/** The archive's week has a rollup that keeps being replaced, and the fleet's has fresh segments. */
+/** The archive has a rollup that keeps being replaced, and the fleet has fresh segments. */
 async function longRanges({ day, callers: { fleet, archive } }: World): Promise<string> {
   const panels = ["region", "history", "slot", "analyze"];
   let count = 0;

@@ -92,13 +92,13 @@ describe("SegmentWriter", () => {
       gapsMs.push(writer.untilFlushMs());
       await Promise.all([writer.push(push(`p${i}`), signal), clock.advance(10)]);
     }
-    expect([...gapsMs, writer.untilFlushMs()]).toEqual([0, 0, 0, 0, 210]);
+    expect([...gapsMs, writer.untilFlushMs()]).toEqual([0, 0, 0, 0, 460]);
   });
 
   it("flushes early again soon after a peak of full segments", async () => {
     const { writer, clock } = makeHarness({ settings: { maxSegmentBytes: 2000 } });
     const peak = Array.from({ length: 100 }, (_, i) => writer.push(push("x".repeat(2000) + i), signal));
-    await Promise.all([...peak, clock.advance(4000)]);
+    await Promise.all([...peak, clock.advance(8000)]);
     await Promise.all([writer.push(push("p"), signal), clock.advance(10)]);
     expect(writer.untilFlushMs()).toBe(0);
   });

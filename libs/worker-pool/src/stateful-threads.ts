@@ -126,7 +126,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
         if (owner === "" || attempt === MAX_ATTEMPTS) throw loss.forCaller(messages.died);
         // Any call may have filled the memory, and so may the cache. But only the work that was
         // running can have stalled or crashed.
-        const lackedMemory = failureClassOf(loss) === "too_large" && !(loss.cause instanceof StalledError);
+        const lackedMemory = isForMemory(loss);
         // Wait until the lost thread has freed its memory, or the retry would run short too.
         if (lackedMemory) await untilAborted(loss.exited, signal);
         if (lackedMemory || (loss.wasRunning && loss.wasShared)) return await this.#retryAlone(request, call);
@@ -149,11 +149,27 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     const { retrySlot, messages } = this.#options;
     this.#retryCount++;
     try {
-      return await this.#retries.run(call.owner, () => this.#send(request, retrySlot, call), call.signal);
+      return await this.#retries.run(call.owner, () => this.#sendAlone(request, call), call.signal);
     } catch (error) {
       throw error instanceof ThreadLostError ? error.forCaller(messages.died) : error;
     } finally {
       if (--this.#retryCount === 0) void this.end(retrySlot);
+    }
+  }
+
+  /**
+   * Suspects use one thread after each other, so it may be full of an earlier one's garbage and
+   * cache. A call has filled the memory by itself only if it was the thread's first.
+   */
+  async #sendAlone(request: Request, call: CallOptions): Promise<unknown> {
+    const { retrySlot } = this.#options;
+    const isFirst = !this.#threads.has(retrySlot);
+    try {
+      return await this.#send(request, retrySlot, call);
+    } catch (loss) {
+      if (isFirst || !(loss instanceof ThreadLostError && isForMemory(loss))) throw loss;
+      await untilAborted(loss.exited, call.signal);
+      return await this.#send(request, retrySlot, call);
     }
   }
 
@@ -175,4 +191,8 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     this.#threads.set(slot, started);
     return started;
   }
+}
+
+function isForMemory(loss: ThreadLostError): boolean {
+  return failureClassOf(loss) === "too_large" && !(loss.cause instanceof StalledError);
 }

@@ -128,6 +128,21 @@ describe("StatefulThreads", () => {
     expect(threads.slots).toEqual([]);
   });
 
+  it("doesn't refuse a call for what an earlier suspect has left in the thread", async () => {
+    using running = new RunningThreads();
+    const [first, second] = [call("receive", { owner: "red" }), call("receive")];
+    await call("threadId");
+    await running.all[0]!.end(FULL);
+    await whenStarted(2);
+    ports[1]?.postMessage("first");
+    await first;
+    await call("threadId", { slot: RETRY });
+    await running.all[0]!.end(FULL);
+    await Promise.race([whenStarted(3), second]);
+    ports[2]?.postMessage("second");
+    expect(await second).toBe("second");
+  });
+
   it("gives work that has stalled a shared thread one more chance, with more time", async () => {
     using running = new RunningThreads();
     const innocent = call("receive");

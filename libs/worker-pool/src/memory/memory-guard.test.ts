@@ -32,11 +32,11 @@ function guardOf(usedMib: number, threads: readonly string[], isStarved = false)
 it.each([
   { used: 779, threads: ["busy 500"], want: [] },
   { used: 500, threads: [], isStarved: true, want: ["collect"] },
-  { used: 869, threads: ["outgrown 500"], want: ["collect"] },
-  { used: 870, threads: ["idle 90", "outgrown 200", "outgrown 100"], want: ["end outgrown 200", "collect"] },
-  { used: 879, threads: ["idle 20", "busy 300"], want: ["collect"] },
-  { used: 879, threads: ["idle 40", "busy 300"], want: ["end idle 40", "collect"] },
-  { used: 880, threads: ["idle 20", "busy 300"], want: ["end busy 300", "collect"] },
+  { used: 859, threads: ["outgrown 500"], want: ["collect"] },
+  { used: 860, threads: ["idle 90", "outgrown 200", "outgrown 100"], want: ["end outgrown 200", "collect"] },
+  { used: 869, threads: ["idle 20", "busy 300"], want: ["collect"] },
+  { used: 869, threads: ["idle 40", "busy 300"], want: ["end idle 40", "collect"] },
+  { used: 870, threads: ["idle 20", "busy 300"], want: ["end busy 300", "collect"] },
   { used: 990, threads: ["ended 0"], want: ["collect"] },
 ])("does $want at $used MiB with $threads", ({ used, threads, isStarved, want }) => {
   const { guard, actions } = guardOf(used, threads, isStarved);

@@ -23,7 +23,7 @@ export const THRESHOLDS = {
   /** The ledger hands out memory up to here. The rest is a margin for wrong predictions. */
   reserve: 0.85,
   /** Here, the guard ends the largest thread, but spares tasks that keep to their reservations. */
-  end: 0.87,
-  /** Here, it spares nothing. A busy main thread can miss 35 MB of growth before it acts. */
-  endAny: 0.88,
+  end: 0.86,
+  /** Here, it spares nothing. Under attack, the process has still grown by 35 MB after that. */
+  endAny: 0.87,
 } as const;

@@ -34,8 +34,8 @@ export interface EncodedSketch {
 }
 
 /**
- * What a round after the first asks for. A pinned node is a candidate for the answer. Backends
- * never fold it, so its total becomes exact.
+ * Describes the request of a round after the first. A pinned node is a candidate for the answer.
+ * Backends never fold it, so its total becomes exact.
  *
  * A pinned node may have too many other children to examine in one round. Each of them has a hash
  * in `[0, 1)`, and is examined only if that lies in `[cleared, cleared + width)`. With `cleared` at

@@ -6,7 +6,7 @@ export interface IdLookup {
   /** A sample only matters if it has an ID from each of these lists. */
   readonly lists: readonly (readonly Uint8Array[])[];
   /**
-   * What the query must still read from a dataset that has no such samples. A time series needs the
+   * The query must still read this from a dataset without such samples. A time series needs the
    * rows, to count them as 0. A pprof needs the series, to tell an empty profile from a selector
    * that matches nothing.
    */

@@ -17,7 +17,7 @@ export const ALL_SAMPLES: SampleSelector = {
 
 /** Applies the selector of one query to each dataset of a leaf. */
 export class SampleFilter {
-  /** What the filter reads from a dataset. A query adds this to its own needs. */
+  /** The filter reads this from a dataset. A query adds it to its own needs. */
   readonly needs: Needs;
   /** Whether the filter can drop some of the samples of a row. */
   readonly dropsSamples: boolean;

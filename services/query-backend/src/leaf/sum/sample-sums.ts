@@ -11,7 +11,7 @@ import type { Numbered, Selection } from "../selection.ts";
 const WORD = 2 ** 52;
 const LARGEST_HIGH = 2 ** 11 - 1;
 
-/** What we need from a dataset to sum its samples. */
+/** We need this from a dataset to sum its samples. */
 export interface SampledDataset {
   readonly rows: RowColumns;
   readonly samples: SampleColumns;

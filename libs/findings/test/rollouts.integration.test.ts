@@ -13,6 +13,7 @@ const USUAL = { parse: 3e9, price: 1e9, rank: 2e9, render: 4e9, metrics: 0.3e9 }
 const SLOW = { ...USUAL, price: 4e9 };
 const OTHER_MIX = { ...USUAL, rank: 7e9 };
 const RELEASE = 60;
+const COLLECTOR = "runtime.gcBgMarkWorker";
 
 /** Scales everything but the steady functions. */
 function under(load: number, costs: Costs, steady = ["metrics"]): Costs {
@@ -176,6 +177,20 @@ describe("a harmless release", () => {
       "whose many instances warm up",
       { script: withdrawn((age) => (age < 2 ? { ...USUAL, load: 1e10 } : USUAL)), pods: 12, minutes: [65] },
       /warm-up/u,
+    ],
+    [
+      "whose garbage collector is busy while it warms up",
+      {
+        script: withdrawn((age) => ({ ...USUAL, [COLLECTOR]: age < 2 ? 1e10 : 0 })),
+        pods: 12,
+        minutes: [65],
+      },
+      /warm-up/u,
+    ],
+    [
+      "while the work of its garbage collector rises steadily",
+      { script: atOnce((minute) => ({ ...USUAL, [COLLECTOR]: 1e9 + 6e7 * minute })) },
+      /shift in traffic/u,
     ],
     [
       "whose cache fills again",

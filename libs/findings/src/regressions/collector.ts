@@ -11,7 +11,7 @@ import { RUNTIME } from "./attribution.ts";
 import { mapSides, NO_COLUMN, sumColumns } from "./cell-table.ts";
 import { estimateOf, type FindingCause } from "./finding.ts";
 import type { Measurement } from "./measure.ts";
-import { fixedCostLoad } from "./real-step.ts";
+import { fixedCostLoad, followsTrend, isWarmUp } from "./real-step.ts";
 import { testShare } from "./share-test.ts";
 
 /** The outermost frames of the collectors of Go, the JVM, V8, .NET, Python and Ruby. */
@@ -52,6 +52,8 @@ export function testCollector(measurement: Measurement, profileTypeId: string): 
   const steady = mapSides(code!, (values, side) => (side === "b" ? values.map((x) => x * factor) : values));
   const test = testShare(rows, collector!, code!);
   if (testShare(rows, collector!, steady).z < tests.minZ || test.change < MIN_CHANGE) return undefined;
+  const share = { column: collector!, reference: code!, z: test.z, isOtherCode: false };
+  if (followsTrend(measurement, share) || isWarmUp(measurement, share)) return undefined;
   const functionName = functions.names[largest(byRoot, ([, value]) => value)![0]]!;
   return { functionName, callee: "", file: "", line: 0, isCollector: true, ...estimateOf(test) };
 }

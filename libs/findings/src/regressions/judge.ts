@@ -16,7 +16,7 @@ import {
 } from "../thresholds.ts";
 import { addColumns, ratioOf } from "./cell-table.ts";
 import type { Measurement } from "./measure.ts";
-import { followsTrend, hasOtherCode, isFixedCost, isWarmUp } from "./real-step.ts";
+import { followsTrend, hasOtherCode, isFixedCost, isWarmUp, movedShareOf } from "./real-step.ts";
 import { findOffsets, findRenamed, neighborsOf } from "./moved-cost.ts";
 import { TrafficMix } from "./traffic-mix.ts";
 import { type Direction, movedUnits, type TestedUnit, totalChangeOf } from "./unit-tests.ts";
@@ -59,7 +59,9 @@ export function judge(measurement: Measurement, totalChange: number): Judgment {
   const counted = tests.units.filter(({ column }) => !tests.unchanged.units.has(column));
   if (!tests.isLoadKnown) return { verdict: "unclear", causes: [], counted };
   if (rise && rise.verdict !== "moved") return rise;
-  const fallen = movedUnits(tests, -1).filter((unit) => !followsTrend(measurement, unit));
+  const fallen = movedUnits(tests, -1).filter(
+    (unit) => !followsTrend(measurement, movedShareOf(measurement, unit)),
+  );
   const fall = explain(measurement, fallen, -1);
   if (fall?.verdict === "faster") {
     const unit = fall.causes[0]!;
@@ -92,8 +94,9 @@ function withRealSteps(measurement: Measurement, rise: Judgment | undefined): Ju
   const { causes, counted } = rise;
   const doubts = causes.map((unit): Doubt | undefined => {
     if (isFixedCost(measurement, unit)) return { type: "fixed_cost", unit };
-    if (followsTrend(measurement, unit)) return { type: "trend", unit };
-    return isWarmUp(measurement, unit) ? { type: "warm_up", unit } : undefined;
+    const share = movedShareOf(measurement, unit);
+    if (followsTrend(measurement, share)) return { type: "trend", unit };
+    return isWarmUp(measurement, share) ? { type: "warm_up", unit } : undefined;
   });
   const real = causes.filter((_, i) => !doubts[i]);
   if (real.length === causes.length) return rise;

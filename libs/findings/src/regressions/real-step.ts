@@ -12,7 +12,18 @@ import type { Measurement } from "./measure.ts";
 import { angleOf } from "./share-test.ts";
 import { referenceFor, type TestedUnit } from "./unit-tests.ts";
 
-/** A unit's share in one time bucket. A bucket with more samples has more weight. */
+/** Code whose share has changed: a unit, or the garbage collector. */
+export interface MovedShare {
+  readonly column: Column;
+  /** The code against which the share is measured. */
+  readonly reference: Column;
+  /** The size of the change, in standard errors. */
+  readonly z: number;
+  /** See {@link hasOtherCode}. */
+  readonly isOtherCode: boolean;
+}
+
+/** A share in one time bucket. A bucket with more samples has more weight. */
 interface Point {
   readonly timeMs: number;
   readonly angle: number;
@@ -43,10 +54,16 @@ export function isFixedCost(measurement: Measurement, unit: TestedUnit): boolean
   );
 }
 
+export function movedShareOf(measurement: Measurement, unit: TestedUnit): MovedShare {
+  const { column, decidingZ: z } = unit;
+  const reference = referenceFor(measurement.tests.unchanged, column);
+  return { column, reference, z, isOtherCode: hasOtherCode(measurement, unit) };
+}
+
 /** Tells whether a share moved steadily within the sides, so that no clear step remains between. */
-export function followsTrend(measurement: Measurement, unit: TestedUnit): boolean {
-  if (sum(unit.column.a) === 0) return false;
-  const points = pointsOf(measurement, unit);
+export function followsTrend(measurement: Measurement, share: MovedShare): boolean {
+  if (sum(share.column.a) === 0) return false;
+  const points = pointsOf(measurement, share);
   const centers = mapSides(points, centerOf);
   const offsets = (["a", "b"] as const).flatMap((side) =>
     points[side].map(({ timeMs, angle, weight }) => ({
@@ -65,15 +82,15 @@ export function followsTrend(measurement: Measurement, unit: TestedUnit): boolea
   return (
     Math.abs(distanceMs) <= MAX_TREND_MS &&
     Math.abs(slope) >=
-      MIN_TREND_Z[hasOtherCode(measurement, unit) ? "otherCode" : "sameCode"] * Math.sqrt(scatter / spread) &&
+      MIN_TREND_Z[share.isOtherCode ? "otherCode" : "sameCode"] * Math.sqrt(scatter / spread) &&
     explained >= MIN_OF_TREND &&
-    (1 - explained) * unit.decidingZ < measurement.tests.minZ
+    (1 - explained) * share.z < measurement.tests.minZ
   );
 }
 
 /** Tells whether a rise fades within a side B of a few minutes. */
-export function isWarmUp(measurement: Measurement, unit: TestedUnit): boolean {
-  const { a, b } = pointsOf(measurement, unit);
+export function isWarmUp(measurement: Measurement, share: MovedShare): boolean {
+  const { a, b } = pointsOf(measurement, share);
   if (b.length < 4 || b.at(-1)!.timeMs - b[0]!.timeMs > MIN_SIDE_MS) return false;
   const riseOf = (points: readonly Point[]): number => centerOf(points).angle - centerOf(a).angle;
   return riseOf(b.slice(b.length / 2)) < MIN_LASTING * riseOf(b.slice(0, b.length / 2));
@@ -91,8 +108,7 @@ function holdsGain({ tests }: Measurement, unit: TestedUnit, columns: readonly C
   return sum(columns.map(gain)) / gain(unit.column) >= 1 / 2;
 }
 
-function pointsOf({ rows, tests }: Measurement, { column }: TestedUnit): Sides<Point[]> {
-  const reference = referenceFor(tests.unchanged, column);
+function pointsOf({ rows }: Measurement, { column, reference }: MovedShare): Sides<Point[]> {
   return mapSides(rows, ({ startsMs }, side) =>
     [...Map.groupBy(startsMs.keys(), (row) => startsMs[row]!)].flatMap(([timeMs, bucket]) => {
       const own = sum(bucket.map((row) => column[side][row]!));

@@ -108,12 +108,18 @@ export class ResourceExhaustedError extends DomainError {
   readonly code = Code.ResourceExhausted;
 }
 
-/** A push that exceeds a limit for now. It cannot be created without a reason and a setting. */
+/**
+ * A push that exceeds a rate or a quota. It cannot be created without a reason and a setting.
+ * `retryAfterMs` is undefined only if waiting cannot help.
+ */
 export class ThrottledError extends ResourceExhaustedError {
   declare readonly rejection: Rejection;
 
   // oxlint-disable-next-line no-useless-constructor -- it narrows the parameters
-  constructor(facts: RejectionFacts & { readonly setting: string }, options: { retryAfterMs: number }) {
+  constructor(
+    facts: RejectionFacts & { readonly setting: string },
+    options: { retryAfterMs: number | undefined },
+  ) {
     super(facts, options);
   }
 }

@@ -62,6 +62,13 @@ describe("RateLimiter", () => {
     );
   });
 
+  it("invites no retry of a request that could never be admitted", () => {
+    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
+    expect(() => limiter.take("acme", 3 * MIB, rate)).toThrow(
+      expect.objectContaining({ code: Code.ResourceExhausted, retryAfterMs: undefined }),
+    );
+  });
+
   it("admits the largest allowed profile even if the burst is smaller", () => {
     const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
     limiter.take("acme", 4 * MIB, { ...rate, maxProfileSizeBytes: 4 * MIB });

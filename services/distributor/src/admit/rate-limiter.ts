@@ -45,9 +45,11 @@ export class RateLimiter {
    */
   check(tenant: string, sizeBytes: number, rate: Rate): void {
     if (rate.ingestionRateMb === 0) return;
+    // The size is an estimate, and a recording may exceed the burst, so a full bucket is enough.
+    const requiredBytes = Math.min(sizeBytes, burstBytes(rate));
     const tokens = this.#bucketOf(tenant, rate).balance();
-    if (tokens < Math.min(sizeBytes, burstBytes(rate)))
-      throw rateError(tenant, rate, { sizeBytes, indexBytes: 0, tokens });
+    if (tokens < requiredBytes)
+      throw rateError(tenant, rate, { sizeBytes, indexBytes: 0 }, refillMs(rate, tokens, requiredBytes));
   }
 
   /**
@@ -65,7 +67,12 @@ export class RateLimiter {
     const indexBytes = Math.max(0, indexCost - MAX_DEBT_BYTES);
     const requiredBytes = sizeBytes + indexBytes;
     if (tokens < requiredBytes)
-      throw rateError(tenant, rate, { sizeBytes: requiredBytes, indexBytes, tokens });
+      throw rateError(
+        tenant,
+        rate,
+        { sizeBytes: requiredBytes, indexBytes },
+        refillMs(rate, tokens, requiredBytes),
+      );
     bucket.take(sizeBytes + indexCost);
   }
 
@@ -87,21 +94,25 @@ export function burstBytes({ ingestionBurstSizeMb, maxProfileSizeBytes }: Rate):
   return Math.max(ingestionBurstSizeMb * MIB, maxProfileSizeBytes);
 }
 
+/** Returns the time until a bucket with `tokens` holds enough, or undefined if it never will. */
+function refillMs(rate: Rate, tokens: number, requiredBytes: number): number | undefined {
+  if (requiredBytes > burstBytes(rate)) return undefined;
+  return Math.ceil(((requiredBytes - tokens) / (rate.ingestionRateMb * MIB)) * 1000);
+}
+
 /**
  * Creates the error for a push that exceeds the rate limit.
  *
  * @param push.indexBytes - the portion of `sizeBytes` that is charged for storing the names of
  *   services and profile types in the index.
- * @param push.tokens - the number of tokens currently available.
  */
 function rateError(
   tenant: string,
   rate: Rate,
-  push: { sizeBytes: number; indexBytes: number; tokens: number },
+  push: { sizeBytes: number; indexBytes: number },
+  retryAfterMs: number | undefined,
 ): ThrottledError {
-  const { sizeBytes, indexBytes, tokens } = push;
-  const missing = Math.min(sizeBytes, burstBytes(rate)) - tokens;
-  const retryAfterMs = Math.max(1, Math.ceil((missing / (rate.ingestionRateMb * MIB)) * 1000));
+  const { sizeBytes, indexBytes } = push;
   const [advice, setting] =
     sizeBytes > burstBytes(rate)
       ? ["send smaller requests", "-distributor.ingestion-burst-size-mb"]

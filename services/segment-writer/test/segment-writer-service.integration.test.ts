@@ -12,10 +12,10 @@ import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { encodeProfileColumns } from "@hearth/profile";
 import { SegmentWriterService as SegmentWriterRpc } from "@hearth/proto/hearth/segmentwriter/v1";
 import { inProcessTransport } from "@hearth/rpc";
-import { systemClock, systemRandom } from "@hearth/runtime";
+import { systemRandom } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
-import { buildProfileColumns } from "@hearth/testing";
+import { buildProfileColumns, ManualClock } from "@hearth/testing";
 
 import { SegmentWriterService, segmentWriterSettings } from "../src/index.ts";
 import { FakeIndex } from "./support/fakes.ts";
@@ -36,15 +36,15 @@ describe("SegmentWriterService", () => {
   let index: FakeIndex;
 
   beforeEach(async () => {
-    bucket = new MemoryObjectStore({ clock: systemClock });
-    index = new FakeIndex(systemClock);
-    // Set `lingerMs` high so that all concurrent pushes land in the same segment, even though the
-    // first push is slowed down by JIT warm-up.
-    const settings = { ...defaultsOf(segmentWriterSettings), buildThreads: 1, lingerMs: 500 };
+    // The clock stands still, so all pushes share one segment until the service is closed.
+    const clock = new ManualClock();
+    bucket = new MemoryObjectStore({ clock });
+    index = new FakeIndex(clock);
+    const settings = { ...defaultsOf(segmentWriterSettings), buildThreads: 1 };
     service = new SegmentWriterService(settings, {
       objectStore: bucket,
       index,
-      clock: systemClock,
+      clock,
       random: systemRandom,
       registry: new MetricRegistry(),
       logger: memoryLogger().logger,
@@ -71,13 +71,16 @@ describe("SegmentWriterService", () => {
         batches: batches.map((bytes) => ({ serviceName: "api", columns: bytes })),
       });
     const kept = columns(1);
-    const [first, again, other, broken] = await Promise.all([
+    const answers = Promise.all([
       push("acme", kept),
       // These are too many batches for a log, which would leave the duplicates to its readers.
       push("acme", ...Array.from({ length: 15 }, () => columns(1))),
       push("acme", columns(2)),
       push("evil", columns(3).subarray(0, 50)),
     ]);
+    await new Promise(setImmediate);
+    await service[Symbol.asyncDispose]();
+    const [first, again, other, broken] = await answers;
     expect([first.failures, again.failures, other.failures]).toEqual([[], [], []]);
     expect(broken.failures).toMatchObject([{ batch: 0, code: Code.InvalidArgument }]);
     // For an in-process push, the buffer is transferred to the build thread rather than copied,

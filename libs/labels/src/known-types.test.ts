@@ -12,17 +12,17 @@ it.each([
   ["godeltaprof_mutex:delay:nanoseconds:contentions:count", "rate"],
   ["process_cpu:lock_time:nanoseconds:cpu:nanoseconds", "rate"],
   ["socket_read:size:bytes::", "rate"],
-  ["process_cpu:inuse-space:bytes:cpu:nanoseconds", "level"],
-  ["gpu:inuse_buffers:count::", "level"],
-  ["memory:live:count:objects:count", "level"],
-  ["memory:old_bytes:bytes:space:bytes", "level"],
-  ["goroutines:goroutine:count:goroutine:count", "level"],
+  ["process_cpu:inuse-space:bytes:cpu:nanoseconds", "gauge"],
+  ["gpu:inuse_buffers:count::", "gauge"],
+  ["memory:live:count:objects:count", "gauge"],
+  ["memory:old_bytes:bytes:space:bytes", "gauge"],
+  ["goroutines:goroutine:count:goroutine:count", "gauge"],
   ["memory:samples:bytes::", "unknown"],
   ["binary:size:bytes::", "unknown"],
   ["process_cpu:constructor:count::", "unknown"],
   ["", "unknown"],
 ])("classifies %s as %s", (id, want) => {
-  expect([isRate(id), isGauge(id)]).toEqual([want === "rate", want === "level"]);
+  expect([isRate(id), isGauge(id)]).toEqual([want === "rate", want === "gauge"]);
 });
 
 it("has each spelling once", () => {

@@ -11,10 +11,10 @@ export interface KnownType {
   readonly spellings: string;
   /**
    * - `rate`: the value builds up during the profile's duration, so profiles can be added.
-   * - `level`: the value exists at one moment, so its sum over time has no meaning.
+   * - `gauge`: the value exists at one moment, so its sum over time has no meaning.
    * - `total`: it is stored as a rate, but Go's runtime reports the total since its start.
    */
-  readonly nature: "rate" | "level" | "total";
+  readonly nature: "rate" | "gauge" | "total";
   /** The usual unit. A profile may state another one, such as microseconds. */
   readonly unit: "nanoseconds" | "bytes" | "count";
   /**
@@ -49,11 +49,11 @@ export const KNOWN_TYPES = {
     "memory",
     "Allocation samples",
   ),
-  heap: row("inuse_space inuse_bytes space", "level bytes sender", "memory", "Live heap"),
-  javaHeap: row("live_bytes", "level bytes interval", "memory", "Live heap"),
-  javaHeapObjects: row("live", "level count interval", "memory", "Live objects"),
-  heapObjects: row("inuse_objects objects", "level count sender", "memory", "Live objects"),
-  goroutines: row("goroutine goroutines", "level count sender", "goroutine", "Goroutines"),
+  heap: row("inuse_space inuse_bytes space", "gauge bytes sender", "memory", "Live heap"),
+  javaHeap: row("live_bytes", "gauge bytes interval", "memory", "Live heap"),
+  javaHeapObjects: row("live", "gauge count interval", "memory", "Live objects"),
+  heapObjects: row("inuse_objects objects", "gauge count sender", "memory", "Live objects"),
+  goroutines: row("goroutine goroutines", "gauge count sender", "goroutine", "Goroutines"),
   mutex: row("mutex:delay", "total nanoseconds sender", "mutex", "Lock wait time"),
   dotnetMutex: row("lock_time", "rate nanoseconds sender", "mutex", "Lock wait time"),
   mutexCount: row("mutex:contentions", "total count sender", "mutex", "Lock contentions"),
@@ -72,10 +72,10 @@ export const KNOWN_TYPES = {
     "rate count sender",
     "memory",
   ),
-  oldHeap: row("old_bytes", "level bytes none"),
-  oldHeapObjects: row("old_objects", "level count none"),
-  otherHeap: row("datadog_live_bytes inuse_*", "level bytes sender"),
-  otherLevel: row("datadog_live_objects goroutineleak threadcreate", "level count sender"),
+  oldHeap: row("old_bytes", "gauge bytes none"),
+  oldHeapObjects: row("old_objects", "gauge count none"),
+  otherHeap: row("datadog_live_bytes inuse_*", "gauge bytes sender"),
+  otherGauge: row("datadog_live_objects goroutineleak threadcreate", "gauge count sender"),
 
   offCpu: row("off_cpu offcpu", "rate nanoseconds sender", "off_cpu"),
   delay: row("delay", "total nanoseconds sender"),
@@ -103,9 +103,9 @@ export function knownSampleType(sampleType: string): KnownType | undefined {
   return BY_SPELLING.get(spelling) ?? (spelling.startsWith("inuse_") ? KNOWN_TYPES.otherHeap : undefined);
 }
 
-/** Tells whether a type is a level, such as the live heap. Levels are averaged over time. */
+/** Tells whether a type is a gauge, such as the live heap. Gauges are averaged over time. */
 export function isGauge(profileTypeId: string): boolean {
-  return knownType(profileTypeId)?.nature === "level";
+  return knownType(profileTypeId)?.nature === "gauge";
 }
 
 /** Tells whether a type is a heap of which the profiler reports only a part, as Java's do. */

@@ -174,7 +174,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
    */
   async #attempt(task: Task): Promise<unknown> {
     const { need, transfer, signal } = task.call;
-    const { free = Infinity, margin = 0 } = this.#settings.memory?.parts ?? {};
+    const { free = Infinity, margin = 0 } = this.#settings.memory?.portions ?? {};
     const isSmall = need !== undefined && need.bytes <= SMALL_TASK_BYTES;
     if (free < margin && isSmall && transfer.every((part) => "byteLength" in part)) {
       try {

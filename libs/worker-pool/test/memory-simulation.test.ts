@@ -84,13 +84,16 @@ class SimulatedProcess {
   async run(clients: readonly Client[]): Promise<void> {
     const endMs = this.#clock.monotonicMs() + LOAD_MS;
     const working = Promise.all(clients.map((client) => this.#workUntil(endMs, client)));
-    while (this.#clock.monotonicMs() < endMs || this.ledger.parts.reserved + this.ledger.waitingCount > 0) {
+    while (
+      this.#clock.monotonicMs() < endMs ||
+      this.ledger.portions.reserved + this.ledger.waitingCount > 0
+    ) {
       if (this.#clock.monotonicMs() > endMs + 60_000) throw new Error("the queues never empty");
       for (const task of this.#threads.all) task.step();
       this.peakBytes = Math.max(this.peakBytes, this.#usedBytes());
       this.#guard.check();
-      const sum = Object.values(this.ledger.parts).reduce((all, bytes) => all + bytes);
-      if (sum !== LIMIT_BYTES) throw new Error(`the parts add up to ${sum}`);
+      const sum = Object.values(this.ledger.portions).reduce((all, bytes) => all + bytes);
+      if (sum !== LIMIT_BYTES) throw new Error(`the portions add up to ${sum}`);
       await this.#clock.advance(CHECK_MS);
     }
     await working;

@@ -165,7 +165,7 @@ describe("StatefulThreads", () => {
     ports[0]?.postMessage("hello");
     await Promise.all([first, second]);
     expect(peaks.map((bytes) => Math.round(bytes / MIB / 10) * 10)).toEqual([100]);
-    expect(memory.parts.reserved).toBe(0);
+    expect(memory.portions.reserved).toBe(0);
   });
 
   async function whenStarted(threadCount: number): Promise<void> {

@@ -98,7 +98,7 @@ export class MemoryLedger {
   }
 
   /** How the limit is divided, in bytes. `free` is negative while the margin is being used. */
-  get parts(): Record<"margin" | "base" | "reserved" | "cache" | "free", number> {
+  get portions(): Record<"margin" | "base" | "reserved" | "cache" | "free", number> {
     const { baseBytes: base, cacheBytes: cache } = this.#use;
     const margin = this.#settings.limitBytes - this.#usableBytes;
     return { margin, base, reserved: this.#reserved.total, cache, free: this.#availableBytes - cache };

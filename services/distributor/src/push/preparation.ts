@@ -13,7 +13,7 @@ import type { PushedRecording } from "../prepare/recording/pushed-recording.ts";
 import { prepareLimitsOf, relabelConfigOf } from "../prepare/tenant-rules.ts";
 import type { Preparer } from "../prepare/worker/preparer.ts";
 import { preparedOf, type Prepared, type PreparedRecording } from "./prepared.ts";
-import { runInLanes } from "./run-in-lanes.ts";
+import { mapConcurrently } from "./map-concurrently.ts";
 import { concurrencyOf, splitIntoTasks } from "./split-tasks.ts";
 
 export interface PreparationDeps {
@@ -93,7 +93,9 @@ export class Preparation {
       });
     };
     try {
-      return (await runInLanes(splitIntoTasks(received), concurrencyOf(push.limits), prepareTask)).flat();
+      return (
+        await mapConcurrently(splitIntoTasks(received), concurrencyOf(push.limits), prepareTask)
+      ).flat();
     } catch (error) {
       stop.abort(error);
       throw error;

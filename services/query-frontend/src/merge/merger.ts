@@ -69,7 +69,7 @@ const IDLE_TIMEOUT_MS = 15 * 60_000;
 const SHORT_MERGE_BYTES = 16 * 2 ** 20;
 
 /** After merging for this long, the main thread does its other work before the next merge. */
-const TURN_MS = 10;
+const TIME_SLICE_MS = 10;
 
 /** When a caller cancels, we stop its analysis only if the input is larger than this. */
 const CANCELED_ANALYSIS_BYTES = 4 * 2 ** 20;
@@ -87,7 +87,7 @@ export class Merger implements AsyncDisposable {
   readonly #analysisPool: WorkerPool<typeof analysisTasks>;
   readonly #mainThread = new OwnerSemaphore({ perOwner: 1, total: 1 });
   /** The time that merges have taken on the main thread since they last yielded. */
-  #turnMs = 0;
+  #sliceMs = 0;
 
   constructor(settings: MergerSettings, deps: MergerDeps) {
     this.#settings = settings;
@@ -274,15 +274,15 @@ export class Merger implements AsyncDisposable {
   ): Promise<EncodedAnswer> {
     const { clock } = this.#deps;
     return this.#mainThread.run(shareOf(tenants), async () => {
-      if (this.#turnMs >= TURN_MS) {
-        this.#turnMs = 0;
+      if (this.#sliceMs >= TIME_SLICE_MS) {
+        this.#sliceMs = 0;
         await nextRound();
       }
       const startMs = clock.monotonicMs();
       try {
         return runMergeTask(name, input, new ResponseLimit(this.#settings.maxResponseBytes));
       } finally {
-        this.#turnMs += clock.monotonicMs() - startMs;
+        this.#sliceMs += clock.monotonicMs() - startMs;
       }
     });
   }

@@ -66,7 +66,7 @@ function recordedMsOf({ durationNanos }: PprofProfile): number {
 }
 
 function checkNoLevel(type: string): void {
-  if (knownSampleType(type)?.nature !== "level") return;
+  if (knownSampleType(type)?.nature !== "gauge") return;
   throw new ScrapeError({
     reason: "configuration",
     message: `the profile was requested with seconds, so it has only the change of ${shorten(type)}`,

@@ -82,20 +82,20 @@ export function planFlush(shard: ShardState, nowMs: number, settings: FlushSetti
   if (shard.isBuilding && nowMs < buildWaitEndMs) return { type: "awaitTime", atMs: buildWaitEndMs };
   const lingerEndMs = shard.openedAtMs + settings.lingerMs;
   const hasLargePush = shard.largestPushBytes >= LARGE_PUSH_SHARE * settings.maxSegmentBytes;
-  const turnMs = hasLargePush ? -Infinity : nextTurnMs(shard, settings);
+  const dueMs = hasLargePush ? -Infinity : nextFlushMs(shard, settings);
   const latestMs = shard.openedAtMs + settings.segmentDurationMs;
-  const atMs = Math.min(latestMs, Math.max(lingerEndMs, turnMs));
+  const atMs = Math.min(latestMs, Math.max(lingerEndMs, dueMs));
   if (nowMs < atMs) return { type: "awaitTime", atMs };
-  const regularMs = regularTurnMs(shard, settings);
+  const regularMs = regularFlushMs(shard, settings);
   if (hasLargePush || regularMs <= lingerEndMs) return { type: "flush", reason: "linger" };
   return { type: "flush", reason: nowMs < regularMs ? "early" : "duration" };
 }
 
 /** Returns the time before which the shard flushes only for the sake of a full or large segment. */
-export function nextTurnMs(shard: ShardState, settings: FlushSettings): number {
-  return Math.min(regularTurnMs(shard, settings), shard.spareAtMs);
+export function nextFlushMs(shard: ShardState, settings: FlushSettings): number {
+  return Math.min(regularFlushMs(shard, settings), shard.spareAtMs);
 }
 
-function regularTurnMs({ lastClosedAtMs = -Infinity }: ShardState, settings: FlushSettings): number {
+function regularFlushMs({ lastClosedAtMs = -Infinity }: ShardState, settings: FlushSettings): number {
   return lastClosedAtMs + settings.segmentDurationMs;
 }

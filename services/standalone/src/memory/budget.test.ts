@@ -47,13 +47,13 @@ it("fits all budgets and threads into the limit, with settings that are valid", 
     services,
     (mib, cpus, names) => {
       const target = `-target=${names.join()}`;
-      const { sizes, threads, parts } = budgetOf(mib, cpus, target);
+      const { sizes, threads, portions } = budgetOf(mib, cpus, target);
       const held = [...sizes].filter(([flag]) => !LIMITS_ON_ONE_ITEM.test(flag) && !OF_WORK.has(flag));
       const jobCount = threads.get("compaction-worker.job-concurrency") ?? 0;
       expect(jobCount * (sizes.get(JOB_MEMORY) ?? 0)).toBeLessThan((mib - 128) * MIB);
       const heldBytes = held.reduce((sum, [, bytes]) => sum + bytes, 0);
-      expect(parts.margin + parts.code + heldBytes + parts.work).toBeCloseTo(mib * MIB, 0);
-      expect(parts.work).toBeGreaterThan(0);
+      expect(portions.margin + portions.code + heldBytes + portions.work).toBeCloseTo(mib * MIB, 0);
+      expect(portions.work).toBeGreaterThan(0);
       for (const [, bytes] of [...sizes].filter(([flag]) => LIMITS_ON_ONE_ITEM.test(flag)))
         expect(bytes).toBeLessThanOrEqual(((mib - 128) * MIB) / 2);
       expect(Math.max(1, ...threads.values())).toBeLessThanOrEqual(Math.min(cpus, mib / 160));

@@ -19,9 +19,9 @@ export interface Budget extends ContainerLimits {
   readonly threadHeap: ThreadHeap;
   /**
    * These add up to the limit. `work` is what is left for tasks and the query cache while all
-   * buffers are full. The ledger lends them whatever the other parts leave unused.
+   * buffers are full. The ledger lends them whatever the other portions leave unused.
    */
-  readonly parts: Readonly<Record<"margin" | "code" | "buffers" | "work", number>>;
+  readonly portions: Readonly<Record<"margin" | "code" | "buffers" | "work", number>>;
   readonly work: Omit<MemoryLedgerSettings, "limitBytes">;
 }
 
@@ -161,12 +161,12 @@ export function planBudget(
       Math.min(Math.max(wholeMib(unitBytes * weight), minBytes?.(given) ?? 0), settings.get(flag)),
     );
   const bufferBytes = [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
-  const parts = { margin, code, buffers: bufferBytes, work: dividedBytes - bufferBytes };
+  const portions = { margin, code, buffers: bufferBytes, work: dividedBytes - bufferBytes };
   const isDerived = ![...givenFlags].some(
     (flag) => sizes.has(flag) || threads.has(flag) || flag === "segment-writer.max-segment-bytes",
   );
   invariant(
-    parts.work > 0 || !isDerived || limits.memoryBytes < MIN_LIMIT_BYTES,
+    portions.work > 0 || !isDerived || limits.memoryBytes < MIN_LIMIT_BYTES,
     "the derived budgets fit into the limit",
   );
   const cacheFraction = CACHE_FRACTION[runs("compaction-worker") ? "besideCompaction" : "alone"];
@@ -212,7 +212,7 @@ export function planBudget(
     sizes,
     threads,
     threadHeap,
-    parts,
+    portions,
     work,
   };
 }

@@ -38,9 +38,11 @@ export function startMemoryWatch(
       "How often memory was so short that threads had to collect their garbage, or one was ended.",
       ["action"],
     ),
-    parts: gauge("memory_ledger_bytes", "A part of the memory limit. The parts add up to the limit.", [
-      "part",
-    ]),
+    portions: gauge(
+      "memory_ledger_bytes",
+      "A portion of the memory limit. The portions add up to the limit.",
+      ["portion"],
+    ),
     waiting: gauge("memory_waiting_tasks", "Tasks that are waiting for memory."),
     predicted: histogram(
       "task_predicted_memory_bytes",
@@ -63,10 +65,10 @@ export function startMemoryWatch(
   for (const [setting, count] of budget.threads) metrics.threads.set({ setting }, count);
   const values = Object.fromEntries([...budget.sizes, ...budget.threads]);
   logger.info("budget", { limitBytes, cpus: budget.cpus, ...values });
-  if (budget.parts.work < 0)
+  if (budget.portions.work < 0)
     logger.warn(
       "the buffers may need more memory than the limit allows; lower their settings or raise -memory-limit",
-      { ...budget.parts },
+      { ...budget.portions },
     );
 
   sizeThreadHeaps(budget.threadHeap);
@@ -78,7 +80,7 @@ export function startMemoryWatch(
     clock,
     measure() {
       const use = useOf(processMemory.usedBytes(), threads.all);
-      // The cache gives way, so it covers a part of what is promised.
+      // The cache gives way, so it covers some of what is promised.
       tellThreads(ledger.promisedBytes - use.taskBytes - use.cacheBytes);
       return use;
     },
@@ -90,7 +92,7 @@ export function startMemoryWatch(
     },
   });
   context.registry.onScrape(() => {
-    for (const [part, bytes] of Object.entries(ledger.parts)) metrics.parts.set({ part }, bytes);
+    for (const [portion, bytes] of Object.entries(ledger.portions)) metrics.portions.set({ portion }, bytes);
     metrics.waiting.set(ledger.waitingCount);
   });
   const guard = new MemoryGuard(settings.limitBytes, {

@@ -72,7 +72,7 @@ export class TranslatedPprof {
         "add ?seconds= to the endpoint of the pprof receiver, set duration_nano",
       );
     if (
-      nature === "level" &&
+      nature === "gauge" &&
       durationNanos > 0n &&
       (scope.name.includes(SCRAPER_SCOPE) || value.subarray(firstSample, endSample).some((each) => each < 0))
     )

@@ -27,7 +27,7 @@ export function coveredTime(profile: WorkingProfile, { ingest, limits }: Prepare
   if (limits.keepsStatedTimes || fromNanos === 0n || windowNanos <= 0n) return stated;
   // A snapshot belongs to the moment at which it was taken. The window is its sender's interval,
   // from which charts learn how many replicas share its labels.
-  if (sampleTypeNames(profile).every((type) => knownSampleType(type)?.nature === "level"))
+  if (sampleTypeNames(profile).every((type) => knownSampleType(type)?.nature === "gauge"))
     return { ...stated, durationNanos: durationNanos || windowNanos };
 
   const isNearEnd = Math.abs(Number(stated.timeNanos - untilNanos)) < Number(windowNanos) / 2;

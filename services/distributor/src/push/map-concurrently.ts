@@ -1,13 +1,13 @@
 /**
- * Processes items in order, running at most `laneCount` at a time. Each lane is a loop that
- * finishes one item and then picks up the next, so items that are still waiting add no overhead.
+ * Processes items in order, running at most `concurrency` at a time. That many loops each
+ * finish one item and then pick up the next, so items that are still waiting add no overhead.
  *
  * @returns the results, in the same order as the items.
  * @throws the first error that occurs. No further items are started after a failure.
  */
-export async function runInLanes<T, R>(
+export async function mapConcurrently<T, R>(
   items: readonly T[],
-  laneCount: number,
+  concurrency: number,
   run: (item: T) => Promise<R>,
 ): Promise<R[]> {
   const results = Array.from<R>({ length: items.length });
@@ -23,6 +23,6 @@ export async function runInLanes<T, R>(
       }
     }
   };
-  await Promise.all(Array.from({ length: Math.min(laneCount, items.length) }, work));
+  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, work));
   return results;
 }

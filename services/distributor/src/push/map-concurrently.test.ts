@@ -1,18 +1,18 @@
 import { describe, expect, it } from "@jest/globals";
-import { runInLanes } from "./run-in-lanes.ts";
+import { mapConcurrently } from "./map-concurrently.ts";
 
-describe("runInLanes", () => {
+describe("mapConcurrently", () => {
   it.each([
-    { lanes: 1, atOnce: 1 },
-    { lanes: 3, atOnce: 3 },
-    { lanes: Infinity, atOnce: 10 },
+    { concurrency: 1, atOnce: 1 },
+    { concurrency: 3, atOnce: 3 },
+    { concurrency: Infinity, atOnce: 10 },
   ])(
-    "processes $atOnce of 10 items at a time in $lanes lanes, and keeps the order",
-    async ({ lanes, atOnce }) => {
+    "processes $atOnce of 10 items at a time with a concurrency of $concurrency, and keeps the order",
+    async ({ concurrency, atOnce }) => {
       let running = 0;
       let max = 0;
       const items = Array.from({ length: 10 }, (_, index) => index);
-      const results = await runInLanes(items, lanes, async (item) => {
+      const results = await mapConcurrently(items, concurrency, async (item) => {
         max = Math.max(max, ++running);
         await Promise.resolve();
         running--;
@@ -30,7 +30,7 @@ describe("runInLanes", () => {
       await Promise.resolve();
       throw new Error(`item ${item}`);
     };
-    await expect(runInLanes([1, 2, 3, 4], 2, run)).rejects.toThrow("item 1");
+    await expect(mapConcurrently([1, 2, 3, 4], 2, run)).rejects.toThrow("item 1");
     expect(started).toEqual([1, 2]);
   });
 });

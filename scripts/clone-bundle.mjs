@@ -56,6 +56,7 @@ function stateOfSources(root) {
 
 /** Builds in a child process, so that the server does not keep the bundler in its memory. */
 function build(root, folder) {
+  if (process.stderr.isTTY) process.stderr.write("hearth: bundling the sources, once after each change\n");
   const draft = `${folder}.${process.pid}.draft`;
   const { status } = spawnSync(process.execPath, [join(root, BUNDLER), "--for-clone", draft], {
     stdio: "ignore",

@@ -14,7 +14,7 @@ export const ESTIMATE_WARNING_START = "this answer is an estimate";
 
 /** Returns how far an estimated value may be off in either direction, in at least 95% of cases. */
 export function errorOf(value: number, quantum: number): number {
-  // With fewer than three samples, the square root would promise too much.
+  // With fewer than three picks, the square root would promise too much.
   return Math.max(2 * Math.sqrt(value * quantum), 3 * quantum);
 }
 

@@ -21,7 +21,10 @@ export const MIN_SIDE_MS = 10 * MINUTE_MS;
  */
 export const EARLY_SIDE = { lengthMs: 4 * MINUTE_MS, cpuNanos: 10e9, instanceMs: 30 * MINUTE_MS };
 
-/** Side A of an early verdict is this short, so that cells have one minute and show a warm-up. */
+/**
+ * The length of side A for an early verdict. Both sides have the same time buckets, which grow with
+ * the range. This one gives buckets of a minute, which are fine enough to show a warm-up in B.
+ */
 export const EARLY_BASELINE_MS = 20 * MINUTE_MS;
 
 /** A longer side would add more changes of traffic than precision. */
@@ -83,7 +86,10 @@ export const MAX_UNCHANGED_Z = 2.5;
  */
 export const MIN_ATTRIBUTED_SHARE = 0.05;
 
-/** A group is not needed if one own function already has this share of its gain. */
+/**
+ * We don't test a function together with its callees, as a group, if one own function among them
+ * already has this share of their gain.
+ */
 export const MIN_HELD_SHARE = 2 / 3;
 
 /** Code that is more than this share of both sides cannot be compared with the rest. */
@@ -131,8 +137,8 @@ export const MIN_REFACTORED_NEIGHBOR_Z = 1;
 export const MAX_STEADY_GROWTH = 0.15;
 
 /**
- * The unchanged code may also grow by this share of the unit's fall, both as logarithms, because a
- * server that is always busy spends the saved time on more requests.
+ * A server that is always busy spends saved time on more requests. So the unchanged code may also
+ * grow by the unit's fall to this power: if the unit halves, by 2^(1/4), or 19%.
  */
 export const MAX_GROWTH_PER_FALL = 1 / 4;
 
@@ -181,7 +187,10 @@ export const MIN_LEAK_GROWTH = 0.2;
 /** A leak gains this share of its growth in each quarter of its life. A full cache doesn't. */
 export const MIN_LEAK_STEP = 0.1;
 
-/** With fewer time buckets, a quarter of a life has no floor to speak of. */
+/**
+ * A leak raises the heap's minimum from each quarter of an instance's uptime to the next. To have a
+ * meaningful minimum, a quarter needs two time buckets.
+ */
 export const MIN_LEAK_BUCKETS = 8;
 
 /** Without a release to date it, growth must last this long. A cache may take a while to fill. */
@@ -191,8 +200,8 @@ export const MIN_LEAK_MS = 20 * MINUTE_MS;
 export const MIN_PEAK_GROWTH = 1;
 
 /**
- * A share follows a trend if its slope within the sides is this many standard errors. A change
- * inside the function speaks against that, so a slope by chance must not excuse it.
+ * A share follows a trend if its slope within the sides is this many standard errors. If the
+ * function has changed inside, the release is the likelier cause, so we ask for a clearer slope.
  */
 export const MIN_TREND_Z = { sameCode: 2, otherCode: 4 };
 
@@ -235,7 +244,10 @@ export const MIN_EARLY_CHANGE = 0.15;
  */
 export const MIN_LONE_CHANGE = 2 * MIN_CHANGE;
 
-/** A step is a release if instances with this share of the work were replaced so close to it. */
+/**
+ * A step in cost counts as a release if instances with this `share` of the work were replaced
+ * within `withinMs` of it.
+ */
 export const REPLACEMENT = { share: 2 / 3, withinMs: 20 * MINUTE_MS };
 
 /**

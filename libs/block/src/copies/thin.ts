@@ -1,9 +1,13 @@
 /**
- * Makes picks fewer. If each row drew by itself, the errors of all rows would add up. Instead, each
- * row draws far too many picks, and these are halved repeatedly in a way that halves every row and
- * every node of the flame graph at once. A node of an unfiltered graph is then off by about one
- * pick, however large it is. Compare Cohen, Cormode and Duffield, "Structure-Aware Sampling"
- * (2011).
+ * Builds a coarser copy from a finer one. If each row drew its picks by itself, the errors of all
+ * rows would add up. Instead, each row draws 32 times the picks that it wants, and we halve them
+ * five times.
+ *
+ * Halving an odd count needs rounding, so each such count gets two mates: a neighbor in its row,
+ * and one in the order of the flame graph. If a count is rounded up, its mates are rounded down.
+ * For example, the counts 3 and 5 of a row become 2 and 2, or 1 and 3. Every row thus keeps exactly
+ * half, and a node of an unfiltered graph is off by about one pick, however large it is. Compare
+ * Cohen, Cormode and Duffield, "Structure-Aware Sampling" (2011).
  */
 import { heap } from "@hearth/columns";
 import { PairInterner, PrefixTree, stableMix, type Symbols } from "@hearth/symbols";
@@ -87,7 +91,10 @@ function pairOddCounts(order: Uint32Array, counts: Uint32Array, mates: Uint32Arr
   }
 }
 
-/** The two kinds of pairs form rings. Along each, odd counts are rounded up and down in turn. */
+/**
+ * Going from an odd count to its mate in the tree, then to that one's mate in the row, and so on,
+ * leads back to the start. Along each such cycle, counts are rounded up and down alternately.
+ */
 function halve(
   entries: Uint32Array,
   counts: Uint32Array,

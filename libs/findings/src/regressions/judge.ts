@@ -33,7 +33,10 @@ export interface Judgment {
   readonly source?: TestedUnit | undefined;
   /** Whether more or fewer requests of one kind would look the same. */
   readonly mayBeTraffic?: boolean;
-  /** For "unclear" and "mix", the reason, unless it is the usual one. */
+  /**
+   * The reason for "unclear" or "mix". Without one, "unclear" means that the load could not be
+   * measured, and "mix" that one kind of request ran more often.
+   */
   readonly doubt?: Doubt;
 }
 

@@ -80,7 +80,7 @@ function shareOf(
   const byRow = code.map((value, row) => value - share * (value + reference[row]!));
   const bySlot = new Map<number, number>();
   for (const [row, slot] of slots.entries()) bySlot.set(slot, (bySlot.get(slot) ?? 0) + byRow[row]!);
-  // The cells of an instance share its accidents, so they may understate the noise. But instances
+  // The cells of an instance are correlated, so they may understate the noise. But instances
   // are often too few to show it. The larger estimate is the safer one.
   const [rowVariance = 0, slotVariance = 0] = [byRow, [...bySlot.values()]].map((residuals) =>
     share > 0 && share < 1 ? scatterOf(residuals) / (total ** 2 * share * (1 - share)) : 0,

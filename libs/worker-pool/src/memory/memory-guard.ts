@@ -19,7 +19,7 @@ export const COLLECT_INTERVAL_MS = 1_000;
 /** Ending a smaller thread hardly helps, since the thread that replaces it needs nearly as much. */
 const MIN_ENDED_BYTES = 32 * 2 ** 20;
 
-/** `shed` stands for a collection of garbage. */
+/** `shed` means that the guard forces a garbage collection. It drops no work. */
 export type GuardAction = "shed" | "end_thread";
 
 export type GuardedThread = Pick<RunningThread, "memory" | "measure" | "end">;

@@ -124,7 +124,7 @@ export class MemoryLedger {
   /**
    * Waits until a task may start.
    *
-   * @param owner - whose task it is, such as a tenant's. Owners get equal shares of each lane.
+   * @param owner - whose task it is, such as a tenant's. Within a lane, owners are served equally.
    * @throws {InvalidArgumentError} at once, if the task can never fit.
    * @throws {MemoryLimitError} if the base leaves no room for it at present.
    * @throws the abort reason, if `signal` aborts first.

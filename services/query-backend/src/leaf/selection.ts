@@ -5,14 +5,18 @@ import type { CallTree } from "./call-table.ts";
 import type { CopyChoice } from "./copy-choice.ts";
 import type { IdLookup } from "./id-lookup.ts";
 
-/** Specifies what a query needs to read from a dataset, besides the series. */
+/**
+ * Specifies what a query needs to read from a dataset, besides the series. A leaf can answer
+ * several queries in one pass. `chooseRows`, `ids` and `buildsOwnCalls` would affect the other
+ * queries, so they apply only if it has just one.
+ */
 export interface Needs {
   readonly rows?: boolean;
-  /** Thins out the selected rows before anything else is read. Only for a leaf with one query. */
+  /** Thins out the selected rows before anything else is read. */
   readonly chooseRows?:
     | ((rows: RowColumns, selected: Uint32Array, resolutionMs: number) => Uint32Array)
     | undefined;
-  /** The IDs that the query looks for. Only for a leaf with one query. */
+  /** The IDs that the query looks for. */
   readonly ids?: IdLookup | undefined;
   /** Whether the query reads samples. This is implied by `calls` and by `symbols`. */
   readonly samples?: boolean;
@@ -20,7 +24,6 @@ export interface Needs {
   readonly calls?: boolean;
   /**
    * Whether a dataset that is too large for the shared table may have `stacks` in place of `calls`.
-   * Only for a leaf with one query.
    */
   readonly buildsOwnCalls?: boolean;
   /** Whether the query needs `Selection.stacks`. */

@@ -143,7 +143,7 @@ function narrowed(scope: QueryScope, surveys: readonly LeafSurvey[]): QueryScope
     value && other === undefined ? [{ name: SERVICE_NAME_LABEL, type: MatchType.EQUAL, value }] : [];
   return {
     ...scope,
-    // Sums that reach into the range may have their own times outside it.
+    // The time of a summed row can lie outside the query's range, so we clamp it.
     range: {
       startMs: Math.min(Math.max(startMs, scope.range.startMs), scope.range.endMs),
       endMs: Math.max(Math.min(endMs, scope.range.endMs), scope.range.startMs),

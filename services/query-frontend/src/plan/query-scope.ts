@@ -50,7 +50,10 @@ export interface Tolerance {
   readonly steps?: TimeSpan & { readonly stepMs: number };
 }
 
-/** Returns the tolerance of a query for samples. Copies have no IDs, so lookups have none. */
+/**
+ * Returns the tolerance of a query for samples. A lookup by ID must be exact, because copies have
+ * no IDs, so it gets undefined.
+ */
 export function sampleTolerance(
   selector: IdSelector | undefined,
   more: Partial<Tolerance> = {},

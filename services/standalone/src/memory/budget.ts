@@ -26,21 +26,21 @@ export interface Budget extends ContainerLimits {
 }
 
 const MIB = 2 ** 20;
-/** What a process takes for Node, its code and its main thread. */
+/** A process takes this much for Node, its code and its main thread. */
 const BASE_BYTES = 128 * MIB;
-/** What a worker thread takes for its code and its heap. */
+/** A worker thread takes this much for its code and its heap. */
 const THREAD_BYTES = 32 * MIB;
-/** Both figures include room for garbage. This share is left after a collection. */
+/** The fraction of those two figures that is still in use after a garbage collection. */
 const IDLE_SHARE = 3 / 4;
-/** Below this limit, the least that all services work with is too much. */
+/** Below this limit, not even the smallest buffers of all services fit together. */
 const MIN_LIMIT_BYTES = 384 * MIB;
-/** We allow a thread for this much memory, because its tasks need room too. */
+/** A process gets one thread per this many bytes, because a thread's tasks need room too. */
 const MEMORY_PER_THREAD_BYTES = 160 * MIB;
-/** The least that is divided, so that a process with too little memory still works. */
+/** The minimum for buffers and tasks, so that a process with too little memory still works. */
 const MIN_DATA_BYTES = 64 * MIB;
-/** Buffers leave this weight to tasks and the query cache. */
+/** Memory is divided by weight among the `BUFFERS` and the work: tasks and the query cache. */
 const WORK_WEIGHT = 6;
-/** The query cache may fill this fraction of that memory, as long as no task needs it. */
+/** The query cache may fill this fraction of the work's memory, as long as no task needs it. */
 const CACHE_FRACTION = { alone: 3 / 4, besideCompaction: 0.55 };
 /** Every process has connections, so they get a fixed fraction before the other buffers do. */
 const CONNECTIONS_FRACTION = 1 / 6;
@@ -99,8 +99,8 @@ const SINGLE_ITEMS: readonly { flag: string; service: Target; fraction: number; 
 ];
 
 /**
- * We allow a scrape target for this much memory, and twice as many in a process that only scrapes.
- * A target takes far less, unless it has the longest labels and an open connection.
+ * A process may have one scrape target per this many bytes, or two if it only scrapes. A target
+ * takes far less, unless it has the longest labels and an open connection.
  */
 const MEMORY_PER_TARGET_BYTES = 64 * 1024;
 
@@ -108,8 +108,9 @@ const MEMORY_PER_TARGET_BYTES = 64 * 1024;
 const TIGHT_BYTES = 1024 * MIB;
 
 /**
- * Compaction jobs are cut to this fraction, for all of them together. It is a bound: the largest
- * jobs take about half of it, unless their blocks have no stack traces in common.
+ * Compaction jobs are sized so that all concurrent ones fit into this fraction of the memory that
+ * the code and the threads leave. It is an upper bound: the largest jobs take about half of it,
+ * unless their blocks have no stack traces in common.
  */
 const JOBS_FRACTION = 7 / 8;
 /** Below this, a job could hardly merge anything. */

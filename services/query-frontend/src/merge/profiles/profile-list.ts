@@ -12,7 +12,8 @@ interface ListedProfile extends Pick<FoundProfile, "timeMs" | "value" | "summedC
 
 /**
  * Merges the backends' `ProfilesReport` messages into a `ListProfilesResponse`. All rows with the
- * same time are in one leaf, so the largest profiles are among the largest of each report.
+ * same shard and time are in one leaf, so the largest profiles are among the largest of each
+ * report.
  */
 export function mergeProfileLists(
   encoded: readonly Uint8Array[],

@@ -20,7 +20,7 @@ export async function fetchProfileListTask(
   const maxProfiles = request.maxProfiles || DEFAULT_MAX_PROFILES;
   if (maxProfiles > MAX_PROFILES)
     throw new InvalidArgumentError(`max_profiles must be at most ${MAX_PROFILES}: got ${maxProfiles}`);
-  const { matchers, selector } = selectionOf(request);
+  const { matchers, selector } = listedSelection(request);
   const range = halfOpenRange(frontend, request, call);
   if (!range) return { type: "profile-list", reports: [], maxProfiles };
   const answers = await frontend.executor.run(
@@ -32,7 +32,7 @@ export async function fetchProfileListTask(
   return { type: "profile-list", reports, maxProfiles };
 }
 
-function selectionOf({ profileTypeId, labelSelector, filter }: ListProfilesRequest): FilteredSelection {
+function listedSelection({ profileTypeId, labelSelector, filter }: ListProfilesRequest): FilteredSelection {
   const text = labelSelector || "{}";
   if (profileTypeId) return filteredSelection(profileSelection(profileTypeId, text).matchers, filter);
   const selection = filteredSelection(labelMatchers([text], "parsing label selector"), filter);

@@ -106,6 +106,23 @@ describe.each([0.5, 1, 2])("at %d times the load", (load) => {
   });
 });
 
+describe("in a service with endpoint labels, the collector", () => {
+  const labeled = rewritten(SHOP, (stack) => stack.replace(/^(checkout|search|github)/u, "@/$1 $1"));
+  const a = scaled({ ...labeled, "flush:5": 1 }, "runtime.", 3);
+
+  it.each([
+    ["the little code without a label does less", scaled(a, "flush", 0.3)],
+    ["it also works for a new endpoint", scaled({ ...a, "@/export export:90": 90 }, "runtime.", 2)],
+  ])("is not blamed if %s", (_, b) => {
+    for (const { causes } of findingsOf({ a, b })) expect(causes).toEqual([]);
+  });
+
+  it("is blamed if it works harder, although the code without a label does too", () => {
+    const b = scaled(scaled(a, "flush", 3), "runtime.", 3);
+    expectAll({ a, b }, { verdict: "slower", cause: { isCollector: true } });
+  });
+});
+
 describe("faster", () => {
   it("is not said if the rest may have become slower", () => {
     const b = scaled(scaled(SHOP, "", 1.6), "search:50", 1 / 1.6 / 1.7);

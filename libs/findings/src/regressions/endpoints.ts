@@ -2,12 +2,15 @@
  * If one endpoint gets more traffic, its functions gain share although no code changed. Where
  * samples name their endpoint, we measure the load of each endpoint, and rescale side B to the
  * traffic mix of side A.
+ *
+ * The runtime works for all endpoints, but its samples mostly have no label. So it must not follow
+ * the load of the little code that has none either. It keeps its proportion to all code instead.
  */
 import type { Cell } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { MIN_DOMINANT_SHARE, MIN_ENDPOINT_SHARE, MIN_WITNESS_SHARE } from "../thresholds.ts";
-import type { Attribution } from "./attribution.ts";
+import { type Attribution, RUNTIME } from "./attribution.ts";
 import {
   addColumns,
   type Column,
@@ -55,13 +58,19 @@ export function evenOutMix(
     load: endpointLoad(unitTableOf(attribution, endpoint.sides), load, minWitness),
   }));
   const meanLoad = sum(measured.map((endpoint) => endpoint.a * endpoint.load)) / kept.a;
+  const evenCode = {
+    a: sum(measured.map(({ sides }) => codeTotal(attribution, sides.a))),
+    b: sum(measured.map((each) => (codeTotal(attribution, each.sides.b) * meanLoad) / each.load)),
+  };
+  const codeFactors = mapSides(evenCode, (total, side) => total / codeTotal(attribution, cells[side]) || 1);
+  const runtime = codeFactors.b / codeFactors.a;
   const addedBy = (endpoint: (typeof endpoints)[number]): number => endpoint.b - endpoint.a * load;
   const named = endpoints.filter(({ name }) => name !== "");
   return {
     cells: {
       a: measured.flatMap(({ sides }) => sides.a),
       b: measured.flatMap((endpoint) =>
-        endpoint.sides.b.map((cell) => scale(cell, meanLoad / endpoint.load)),
+        endpoint.sides.b.map((cell) => scale(attribution, cell, { code: meanLoad / endpoint.load, runtime })),
       ),
     },
     busiestEndpoint: largest(named, addedBy)?.name ?? "",
@@ -95,6 +104,20 @@ function endpointLoad(table: UnitTable, serviceLoad: number, minWitness: number)
   return findUnchangedCode(isAlone ? { ...table, units } : table, serviceLoad).load;
 }
 
-function scale(cell: Cell, factor: number): Cell {
-  return { ...cell, values: Float64Array.from(cell.values, (value) => value * factor) };
+function isRuntime({ subunits, subunitOf }: Attribution, node: number): boolean {
+  return subunits[subunitOf[node]!]!.unit === RUNTIME;
+}
+
+/** Adds up the cells without the runtime. */
+function codeTotal(attribution: Attribution, cells: readonly Cell[]): number {
+  let total = 0;
+  for (const { nodes, values } of cells)
+    for (let i = 0; i < nodes.length; i++) if (!isRuntime(attribution, nodes[i]!)) total += values[i]!;
+  return total;
+}
+
+function scale(attribution: Attribution, cell: Cell, factors: Record<"code" | "runtime", number>): Cell {
+  const factorOf = (i: number): number =>
+    isRuntime(attribution, cell.nodes[i]!) ? factors.runtime : factors.code;
+  return { ...cell, values: Float64Array.from(cell.values, (value, i) => value * factorOf(i)) };
 }

@@ -309,11 +309,18 @@ describe("OTLP over HTTP", () => {
     expect(statusOf(response.rawPayload).code).toBe(Code.Unavailable);
   });
 
-  it("returns 429 and Retry-After above the rate, and refuses bodies that are too large", async () => {
-    const limits = { ingestionRateMb: 0.00001, ingestionBurstSizeMb: 0, maxProfileSizeBytes: 10 };
-    const limited = await post(testBench({ limits }), binary(sent));
-    expect(limited.statusCode).toBe(429);
-    expect(limited.headers).toHaveProperty("retry-after");
+  it.each([
+    { name: "with Retry-After above the rate", burstBytes: 2_000, mayRetry: true },
+    { name: "without Retry-After above the burst", burstBytes: 10, mayRetry: false },
+  ])("returns 429 $name", async ({ burstBytes, mayRetry }) => {
+    const limits = { ingestionRateMb: 0.00001, ingestionBurstSizeMb: 0, maxProfileSizeBytes: burstBytes };
+    const bench = testBench({ limits });
+    let response = await post(bench, binary(sent));
+    for (let i = 0; i < 100 && response.statusCode === 200; i++) response = await post(bench, binary(sent));
+    expect([response.statusCode, "retry-after" in response.headers]).toEqual([429, mayRetry]);
+  });
+
+  it("refuses bodies that are too large", async () => {
     const small = { limits: { ingestionBodyLimitMb: 0.0001 } };
     expect(await post(testBench(small), binary(sent))).toMatchObject({ statusCode: 413 });
     const compressedZeros = gzipSync(Buffer.alloc(100_000));

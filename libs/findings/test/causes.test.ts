@@ -123,6 +123,26 @@ describe("in a service with endpoint labels, the collector", () => {
   });
 });
 
+describe("if the only large function falls to a ninth", () => {
+  const a = { "order:1 recommend:5": 90, "flush:9": 0.8 };
+  const fallen = scaled(a, "order", 1 / 9);
+
+  it.each([0, 2])("new code that crowds it out is the only cause, beside a timer that costs %d", (cost) => {
+    const timer = { "tick:7": cost };
+    const b = { ...fallen, ...timer, "order:2 price:3 scan:4": 190 };
+    expectAll({ a: { ...a, ...timer }, b }, { verdict: "slower", causes: [{ functionName: "main.scan" }] });
+  });
+
+  it.each([
+    ["a callee", { ...fallen, "order:1 recommend:5 rank:6": 80 }],
+    ["a callee, at twice the traffic", scaled({ ...fallen, "order:1 recommend:5 rank:6": 80 }, "order", 2)],
+    ["a function beside it", { ...fallen, "order:2 rank:6": 80 }],
+    ["a function beside it, at twice the traffic", scaled({ ...fallen, "order:2 rank:6": 80 }, "", 2)],
+  ])("nothing is blamed if its work has moved to %s", (_, b) => {
+    expectAll({ a, b }, { verdict: "unclear" });
+  });
+});
+
 describe("faster", () => {
   it("is not said if the rest may have become slower", () => {
     const b = scaled(scaled(SHOP, "", 1.6), "search:50", 1 / 1.6 / 1.7);

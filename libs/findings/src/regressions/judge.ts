@@ -17,9 +17,9 @@ import {
 import { addColumns, ratioOf } from "./cell-table.ts";
 import type { Measurement } from "./measure.ts";
 import { followsTrend, hasOtherCode, isFixedCost, isWarmUp, movedShareOf } from "./real-step.ts";
-import { findOffsets, findRenamed, neighborsOf } from "./moved-cost.ts";
+import { findOffsets, findRenamed } from "./moved-cost.ts";
 import { TrafficMix } from "./traffic-mix.ts";
-import { type Direction, movedUnits, type TestedUnit, totalChangeOf } from "./unit-tests.ts";
+import { type Direction, movedUnits, neighborsOf, type TestedUnit, totalChangeOf } from "./unit-tests.ts";
 
 export interface Judgment {
   readonly verdict: Exclude<Verdict, "leak" | "too_early">;

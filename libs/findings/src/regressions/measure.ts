@@ -12,6 +12,7 @@ import { sum } from "@hearth/analysis/statistics";
 import { MIN_COMMON_BUCKETS } from "../thresholds.ts";
 import type { Attribution } from "./attribution.ts";
 import { mapSides, profileCountOf, type SideRows, type Sides } from "./cell-table.ts";
+import { retestIfCrowdedOut } from "./crowded-out.ts";
 import { evenOutMix } from "./endpoints.ts";
 import { openUnits } from "./inner-changes.ts";
 import { regroup } from "./regroup.ts";
@@ -61,7 +62,8 @@ export function measure(
   const byFunctionNode = mapSides(self, (values) => selfByFunctionNode(attribution.functions, values));
   const regrouped = regroup(attribution, byFunctionNode, even.layout, steadyLoad);
   const final = regrouped === attribution ? even : unitTableOf(regrouped, mix?.cells ?? cells);
-  const tests = final === table ? plain : testUnits(final, steadyLoad);
+  const first = final === table ? plain : testUnits(final, steadyLoad);
+  const tests = retestIfCrowdedOut(regrouped, first, steadyLoad);
   const profiles = mapSides(table.layout, ({ rows }) => sum(rows.map(profileCountOf)));
   return {
     attribution: regrouped,

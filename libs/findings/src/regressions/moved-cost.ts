@@ -4,7 +4,7 @@ import { MAX_UNCHANGED_Z, MIN_NEIGHBOR_Z, MIN_REFACTORED_NEIGHBOR_Z } from "../t
 import { type Attribution, unitsByFunctionNode } from "./attribution.ts";
 import type { Measurement } from "./measure.ts";
 import { testShare } from "./share-test.ts";
-import type { Direction, TestedUnit, UnitTests } from "./unit-tests.ts";
+import { type Direction, neighborsOf, type TestedUnit, type UnitTests } from "./unit-tests.ts";
 
 /**
  * Returns the units that may have given up the cost that `moved` gained, or the reverse. Renaming,
@@ -69,20 +69,4 @@ function distanceOf(
 
 function isOneSided({ column }: TestedUnit): boolean {
   return sum(column.a) === 0 || sum(column.b) === 0;
-}
-
-/** Returns the units that call one of `units`, or are called by one, with no other unit between. */
-export function neighborsOf(
-  { lines, subunits, subunitOf }: Attribution,
-  units: readonly TestedUnit[],
-): Set<number> {
-  const given = new Set(units.map(({ column }) => column.unit));
-  const neighbors = new Set<number>();
-  for (let node = 1; given.size > 0 && node < subunitOf.length; node++) {
-    const callee = subunits[subunitOf[node]!]!.unit;
-    const caller = subunits[subunitOf[lines.parent[node]!]!]!.unit;
-    if (given.has(callee)) neighbors.add(caller);
-    if (given.has(caller)) neighbors.add(callee);
-  }
-  return neighbors;
 }

@@ -1,7 +1,7 @@
 import { sum } from "@hearth/analysis/statistics";
 
 import { MIN_CHANGE, MIN_TESTED_SHARE, MIN_UNCHANGED_SHARE } from "../thresholds.ts";
-import type { CallNames } from "./attribution.ts";
+import type { Attribution, CallNames } from "./attribution.ts";
 import { addColumns, type Column, largerShare, type Layout, subtractColumn } from "./cell-table.ts";
 import { MIN_PICKED_Z, type ShareTest, significantZ, testShare } from "./share-test.ts";
 import { findUnchangedCode, type UnchangedCode } from "./unchanged-code.ts";
@@ -95,4 +95,20 @@ export function movedUnits({ units }: UnitTests, direction: Direction): TestedUn
 
 export function totalChangeOf(units: readonly TestedUnit[]): number {
   return sum(units.map(({ change }) => change));
+}
+
+/** Returns the units that call one of `units`, or are called by one, with no other unit between. */
+export function neighborsOf(
+  { lines, subunits, subunitOf }: Attribution,
+  units: readonly TestedUnit[],
+): Set<number> {
+  const given = new Set(units.map(({ column }) => column.unit));
+  const neighbors = new Set<number>();
+  for (let node = 1; given.size > 0 && node < subunitOf.length; node++) {
+    const callee = subunits[subunitOf[node]!]!.unit;
+    const caller = subunits[subunitOf[lines.parent[node]!]!]!.unit;
+    if (given.has(callee)) neighbors.add(caller);
+    if (given.has(caller)) neighbors.add(callee);
+  }
+  return neighbors;
 }

@@ -1,0 +1,46 @@
+/*
+ * New code can be so slow that a program gets through only a fraction of its former work. Its old
+ * code then falls, but its timers and its profiler don't. If the old code is a single function,
+ * `findUnchangedCode` sides with those small fixed costs, which are too little to measure the load.
+ */
+import { sum } from "@hearth/analysis/statistics";
+
+import { MIN_UNCHANGED_SHARE, MIN_UNIFORM_CHANGE } from "../thresholds.ts";
+import type { Attribution } from "./attribution.ts";
+import { addColumns } from "./cell-table.ts";
+import { neighborsOf, type TestedUnit, testUnits, type UnitTests } from "./unit-tests.ts";
+
+/**
+ * Tests new code against the old code that it has crowded out. Returns `tests` if these already
+ * know the load, or if the cost may only have moved from the old code to the new.
+ *
+ * @param steadyLoad - the load that B would have if it had done as much work per second as A.
+ */
+export function retestIfCrowdedOut(
+  attribution: Attribution,
+  tests: UnitTests,
+  steadyLoad: number,
+): UnitTests {
+  const { layout, units, unchanged, isLoadKnown } = tests;
+  if (isLoadKnown) return tests;
+  const added = units.filter(({ column }) => sum(column.a) === 0);
+  const fallen = units.filter(({ column }) => sum(column.b) < (steadyLoad * sum(column.a)) / 2);
+  if (added.length === 0 || totalOf(fallen, "a") <= MIN_UNCHANGED_SHARE * layout.a.total) return tests;
+
+  // A function also falls if most of it is extracted, but then it calls the new code.
+  const neighbors = neighborsOf(attribution, added);
+  if (fallen.some(({ column }) => neighbors.has(column.unit))) return tests;
+
+  // Moved cost would keep its sum, or grow with the traffic as the small units do.
+  const both = [...fallen, ...added];
+  const growth = totalOf(both, "b") / totalOf(both, "a");
+  if (growth < (1 + MIN_UNIFORM_CHANGE) * Math.max(steadyLoad, unchanged.load)) return tests;
+
+  const table = { layout, units: both.map(({ column }) => column), rest: addColumns(layout, []) };
+  const retested = testUnits(table, steadyLoad);
+  return retested.isLoadKnown ? retested : tests;
+}
+
+function totalOf(units: readonly TestedUnit[], side: "a" | "b"): number {
+  return sum(units.map(({ column }) => sum(column[side])));
+}

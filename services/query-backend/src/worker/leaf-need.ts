@@ -1,6 +1,6 @@
 /*
- * Predicts the peak memory of a leaf from the metadata of its datasets. A short leaf takes as much
- * as all of them do once they are decoded. A long one reads a dataset at a time, so it takes the
+ * Predicts the peak memory of a leaf from the metadata of its datasets. A short leaf takes about as
+ * much as they do once they are decoded. A long one reads a dataset at a time, so it takes the
  * largest of them, its running sums, and the garbage that gathers until V8 collects it. The numbers
  * were measured; `pyroscope_task_memory_ratio` shows how well they hold.
  */
@@ -31,20 +31,18 @@ const GARBAGE_BYTES = { labels: 40 * MIB, rows: 80 * MIB, stacks: 80 * MIB };
 const HELD_SHARE = { samples: 1 / 6, copies: 1 / 96 };
 /** A node of the answer takes this much, with the other candidates for its place. */
 const ANSWER_NODE_BYTES = 300;
-
-/**
- * Even a tiny pprof takes columns as long as its thread's shared table of symbols. Only the thread
- * knows that table, but it is a part of the cache, and has a limit.
- */
-const SHARED_COLUMNS = { ofCache: 1 / 6, ofWorking: 1 / 7 };
+/** Datasets repeat labels and symbols, so all but the largest count with only this share. */
+const FURTHER_SHARE = 1 / 2;
+/** Even a tiny pprof takes columns with an entry for each stack of its thread's shared table. */
+const SHARED_STACK_BYTES = 80;
 
 /**
  * @param workingBytes - the memory for which the thread has sized its tables.
- * @param cacheBytes - the present size of the thread's cache.
+ * @param sharedStackCount - the number of stacks in the thread's shared table of symbols.
  */
 export function leafNeed(
   { blocks, queries, downsampling }: InvokeRequest,
-  { workingBytes, cacheBytes }: Record<"workingBytes" | "cacheBytes", number>,
+  { workingBytes, sharedStackCount }: Record<"workingBytes" | "sharedStackCount", number>,
 ): MemoryNeed {
   const needsStacks = queries.some(readsStacks);
   let [totalBytes, largestBytes, stackCount] = [0, 0, 0];
@@ -68,13 +66,14 @@ export function leafNeed(
   const longBytes = needsStacks
     ? Math.max(largestBytes, GARBAGE_BYTES.stacks) + heldBytes
     : largestBytes + GARBAGE_BYTES[queries.every(keepsOnlyLabels) ? "labels" : "rows"];
-  const readBytes = Math.min(totalBytes, longBytes);
+  const shortBytes = largestBytes + FURTHER_SHARE * (totalBytes - largestBytes);
+  const readBytes = Math.min(shortBytes, longBytes);
   const answerBytes = ANSWER_NODE_BYTES * Math.min(stackCount, Math.max(0, ...queries.map(maxNodesOf)));
   // Metadata cannot tell how many stacks a filter or a copy leaves, or how many datasets share. So
   // a leaf may try with much less, and stops by itself if that is not enough.
   const minBytes = Math.min(readBytes + answerBytes, 2 * workingBytes) / 3;
   const sharedBytes = queries.some(({ query }) => query.case === "pprof")
-    ? Math.min(SHARED_COLUMNS.ofCache * cacheBytes, SHARED_COLUMNS.ofWorking * workingBytes)
+    ? SHARED_STACK_BYTES * sharedStackCount
     : 0;
   return {
     kind: "read",

@@ -6,7 +6,7 @@ import type { SharedBudget } from "./cache-budget.ts";
 /** What the main thread asks of a query worker. */
 export type WorkerCall = LeafCall | SweepCall | PoolCall;
 
-/** Executes a leaf. The worker replies with an encoded `InvokeResponse`. */
+/** Executes a leaf. The worker replies with a {@link LeafReply}. */
 export interface LeafCall {
   readonly type: "leaf";
   /**
@@ -17,6 +17,13 @@ export interface LeafCall {
   readonly blocks: Omit<PackedBlocks, "unknown">;
   /** Whether the leaf is predicted to need little memory. */
   readonly isSmall: boolean;
+}
+
+export interface LeafReply {
+  /** An encoded `InvokeResponse`. */
+  readonly response: Uint8Array;
+  /** The size of the thread's shared table, on which the memory of its next leaf depends. */
+  readonly sharedStackCount: number;
 }
 
 /** Drops what the caches have not needed for long. */

@@ -34,7 +34,7 @@ import { IndexCatalog } from "../symbols/index-catalog.ts";
 import { LeafNamer } from "../symbols/leaf-namer.ts";
 import { CacheBudget } from "./cache-budget.ts";
 
-import type { LeafCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
+import type { LeafCall, LeafReply, QueryWorkerSettings, WorkerCall } from "./messages.ts";
 
 import { ThreadCaches } from "./thread-caches.ts";
 import { TimeSlices } from "./time-slices.ts";
@@ -94,7 +94,7 @@ async function answerLeaf(
   const owner = shareOf(wire.tenants);
   const key = responseKeyOf(wire, packed.numbers);
   const known = key && caches.sections.find(key);
-  if (known) return known;
+  if (known) return replyOf(known as Uint8Array);
   const slicer = { pass: () => slices.pass(owner) };
   await slicer.pass();
   beginWork(owner);
@@ -124,7 +124,11 @@ async function answerLeaf(
   };
   if (key) keepResponse(key, response);
   const bytes = toBinary(InvokeResponseSchema, response);
-  return transferring(bytes, bytes.byteLength === bytes.buffer.byteLength ? [bytes.buffer] : []);
+  return transferring(replyOf(bytes), bytes.byteLength === bytes.buffer.byteLength ? [bytes.buffer] : []);
+}
+
+function replyOf(response: Uint8Array): LeafReply {
+  return { response, sharedStackCount: caches.tables.stackCount };
 }
 
 function blockOpener(owner: string): LeafDeps["openBlock"] {

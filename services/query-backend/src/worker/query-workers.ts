@@ -22,7 +22,7 @@ import { SWEEP_INTERVAL_MS } from "../leaf/fetch/section-cache.ts";
 import { BlockSender } from "./block-exchange.ts";
 import { CacheBudget } from "./cache-budget.ts";
 import { leafNeed } from "./leaf-need.ts";
-import type { LeafCall, PoolCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
+import type { LeafCall, LeafReply, PoolCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
 import { joinResponses, type LeafWork, threadShareOf, readsStacks, worksOf } from "./split-leaf.ts";
 import { METADATA_SHARE } from "./thread-caches.ts";
 import { type Assignment, ThreadLoads } from "./thread-loads.ts";
@@ -62,6 +62,8 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   readonly #budget: CacheBudget;
   readonly #tasks: TaskGroup;
   readonly #workingBytes: number;
+  /** What the thread in each slot has last reported. See `LeafReply`. */
+  readonly #sharedStackCounts = new Map<number, number>();
   /** A tenant's long leaves in one thread would take more memory together, and end no sooner. */
   readonly #longLeaves = new OwnerSemaphore({ perOwner: 1, total: Infinity });
 
@@ -81,6 +83,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
       onVacated: (slot) => {
         this.#loads.remove(slot);
         this.#budget.publish(slot, 0);
+        this.#sharedStackCounts.delete(slot);
       },
       retrySlot: settings.threads,
       memory,
@@ -159,17 +162,18 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   ): Promise<InvokeResponse> {
     using _ = assignment;
 
-    const cacheBytes = this.cacheBytes / (this.threadCount || 1);
-    const need = leafNeed(leaf, { workingBytes: this.#workingBytes, cacheBytes });
+    const sharedStackCount = this.#sharedStackCounts.get(assignment.slot) ?? 0;
+    const need = leafNeed(leaf, { workingBytes: this.#workingBytes, sharedStackCount });
     const target = { slot: assignment.slot, owner: shareOf(leaf.tenants), need };
     const run = () =>
       this.#threads.call({ type: "leaf", leaf, isSmall: need.bytes <= SMALL_TASK_BYTES }, target, signal);
     const isLong =
       leaf.queries.some(readsStacks) && need.bytes > Math.max(4 * SMALL_TASK_BYTES, this.#workingBytes / 16);
-    const response = await (isLong
+    const reply = (await (isLong
       ? this.#longLeaves.run(`${target.slot} ${target.owner}`, run, signal)
-      : run());
-    return fromBinary(InvokeResponseSchema, response as Uint8Array);
+      : run())) as LeafReply;
+    this.#sharedStackCounts.set(assignment.slot, reply.sharedStackCount);
+    return fromBinary(InvokeResponseSchema, reply.response);
   }
 
   async #sweepUntil(clock: Clock, stop: AbortSignal): Promise<never> {

@@ -23,6 +23,11 @@ export class SharedTables {
     return Object.values(this.#tables).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
 
+  /** The number of stacks in the table of symbols that the next query will use. */
+  get stackCount(): number {
+    return this.#unlessFull(this.#tables.symbols)?.count ?? 0;
+  }
+
   calls(): CallTable {
     return (this.#tables.calls = this.#unlessFull(this.#tables.calls) ?? new CallTable(this.#nextId++));
   }

@@ -143,6 +143,12 @@ describe("if the only large function falls to a ninth", () => {
   });
 });
 
+it.each([1, 1 / 4])("a small callee of new code does not pass for load, at %d times the work", (work) => {
+  const a = { "order:1 recommend:5": 97, "flush:9": 0.3 };
+  const b = scaled({ ...a, "order:2 scan:4": 1_000, "order:2 scan:4 name:8": 9 }, "order", work);
+  expectAll({ a, b }, { verdict: "slower", causes: [{ functionName: "main.scan" }] });
+});
+
 describe("faster", () => {
   it("is not said if the rest may have become slower", () => {
     const b = scaled(scaled(SHOP, "", 1.6), "search:50", 1 / 1.6 / 1.7);

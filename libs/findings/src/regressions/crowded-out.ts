@@ -2,39 +2,48 @@
  * New code can be so slow that a program gets through only a fraction of its former work. Its old
  * code then falls, but its timers and its profiler don't. If the old code is a single function,
  * `findUnchangedCode` sides with those small fixed costs, which are too little to measure the load.
+ * The same happens if the small units only grow because the new code calls some of them.
  */
 import { sum } from "@hearth/analysis/statistics";
 
 import { MIN_UNCHANGED_SHARE, MIN_UNIFORM_CHANGE } from "../thresholds.ts";
-import type { Attribution } from "./attribution.ts";
-import { addColumns } from "./cell-table.ts";
+import { type Attribution, RUNTIME, unitsByFunctionNode } from "./attribution.ts";
+import { addColumns, mapSides, ratioOf, type Sides } from "./cell-table.ts";
 import { neighborsOf, type TestedUnit, testUnits, type UnitTests } from "./unit-tests.ts";
 
 /**
  * Tests new code against the old code that it has crowded out. Returns `tests` if these already
  * know the load, or if the cost may only have moved from the old code to the new.
  *
+ * @param self - the self value of each node of the function tree.
  * @param steadyLoad - the load that B would have if it had done as much work per second as A.
  */
 export function retestIfCrowdedOut(
   attribution: Attribution,
+  self: Sides<Float64Array>,
   tests: UnitTests,
   steadyLoad: number,
 ): UnitTests {
   const { layout, units, unchanged, isLoadKnown } = tests;
   if (isLoadKnown) return tests;
   const added = units.filter(({ column }) => sum(column.a) === 0);
-  const fallen = units.filter(({ column }) => sum(column.b) < (steadyLoad * sum(column.a)) / 2);
+  const fallen = units.filter(
+    ({ column }) => !unchanged.units.has(column) && ratioOf(column) < unchanged.load,
+  );
   if (added.length === 0 || totalOf(fallen, "a") <= MIN_UNCHANGED_SHARE * layout.a.total) return tests;
 
   // A function also falls if most of it is extracted, but then it calls the new code.
   const neighbors = neighborsOf(attribution, added);
   if (fallen.some(({ column }) => neighbors.has(column.unit))) return tests;
 
-  // Moved cost would keep its sum, or grow with the traffic as the small units do.
+  // Moved cost would keep its sum, or grow with the traffic as unrelated code does.
   const both = [...fallen, ...added];
   const growth = totalOf(both, "b") / totalOf(both, "a");
-  if (growth < (1 + MIN_UNIFORM_CHANGE) * Math.max(steadyLoad, unchanged.load)) return tests;
+  const related = new Set([RUNTIME, ...neighbors, ...both.map(({ column }) => column.unit)]);
+  const unitOf = unitsByFunctionNode(attribution);
+  const oldUnits = new Set(unitOf.filter((unit, node) => self.a[node]! > 0 && !related.has(unit)));
+  const unrelated = mapSides(self, (values) => values.filter((_, node) => oldUnits.has(unitOf[node]!)));
+  if (growth < (1 + MIN_UNIFORM_CHANGE) * Math.max(steadyLoad, ratioOf(unrelated) || 0)) return tests;
 
   const table = { layout, units: both.map(({ column }) => column), rest: addColumns(layout, []) };
   const retested = testUnits(table, steadyLoad);

@@ -63,7 +63,7 @@ export function measure(
   const regrouped = regroup(attribution, byFunctionNode, even.layout, steadyLoad);
   const final = regrouped === attribution ? even : unitTableOf(regrouped, mix?.cells ?? cells);
   const first = final === table ? plain : testUnits(final, steadyLoad);
-  const tests = retestIfCrowdedOut(regrouped, first, steadyLoad);
+  const tests = retestIfCrowdedOut(regrouped, byFunctionNode, first, steadyLoad);
   const profiles = mapSides(table.layout, ({ rows }) => sum(rows.map(profileCountOf)));
   return {
     attribution: regrouped,

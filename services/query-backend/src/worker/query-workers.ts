@@ -62,7 +62,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   readonly #budget: CacheBudget;
   readonly #tasks: TaskGroup;
   readonly #workingBytes: number;
-  /** What the thread in each slot has last reported. See `LeafReply`. */
+  /** Each reply says how many stacks its thread shares. We keep the latest count of each slot. */
   readonly #sharedStackCounts = new Map<number, number>();
   /** A tenant's long leaves in one thread would take more memory together, and end no sooner. */
   readonly #longLeaves = new OwnerSemaphore({ perOwner: 1, total: Infinity });

@@ -50,7 +50,7 @@ export function remembered<T>(path: string, make: () => T): T {
 
 /**
  * Asks the named questions about ranges of each length, and prints what they cost. It sets the exit
- * code if an answer is missing, incomplete or wrong.
+ * code if an answer is missing, incomplete or wrong, or if it has cost the server a thread.
  */
 export async function measure(
   data: TimeSpan,
@@ -88,7 +88,9 @@ function latestRange(data: TimeSpan, lengthMs: number): TimeSpan {
   return { startMs: endMs - lengthMs, endMs };
 }
 
-async function run({ url, pid }: ServerProcess, question: Question, headers: object): Promise<Run> {
+async function run(server: ServerProcess, question: Question, headers: object): Promise<Run> {
+  const { url, pid } = server;
+  const earlierLosses = lostThreadsOf(server);
   const notes: string[] = [];
   async function send<Body>(call: Call, ownHeaders?: object): Promise<Body> {
     const { body, warning, explanation } = await ask<Body>(url, call, { ...headers, ...ownHeaders });
@@ -99,13 +101,19 @@ async function run({ url, pid }: ServerProcess, question: Question, headers: obj
   resetPeakOf(pid);
   const [startSeconds, startMs] = [cpuSecondsOf(pid), performance.now()];
   const result = await question(send).catch((error: Error) => error);
+  const losses = lostThreadsOf(server).filter((line) => !earlierLosses.includes(line));
   return {
     cpuSeconds: cpuSecondsOf(pid) - startSeconds,
     seconds: (performance.now() - startMs) / 1000,
     peakMib: peakMibOf(pid),
-    isRight: typeof result === "string",
-    notes: [String(result), ...notes],
+    isRight: typeof result === "string" && losses.length === 0,
+    notes: [String(result), ...notes, ...losses],
   };
+}
+
+/** The task of a lost thread runs again, so only these lines of the log reveal the loss. */
+function lostThreadsOf({ logs }: ServerProcess): string[] {
+  return logs.split("\n").filter((line) => line.includes("lost a worker thread"));
 }
 
 /** Prints the run with the median CPU time, or else one that failed. */

@@ -13,5 +13,5 @@ export { MemoryGuard, useOf } from "./memory/memory-guard.ts";
 export { type Lane, MemoryLedger, type MemoryLedgerSettings } from "./memory/memory-ledger.ts";
 export { type MemoryNeed, SMALL_TASK_BYTES, THRESHOLDS } from "./memory/memory-need.ts";
 export { processMemory, sizeThreadHeaps, type ThreadHeap } from "./memory/process-memory.ts";
-export { askForMemory, reportCacheSize, shareMemoryLimit } from "./memory/thread-memory.ts";
+export { askForMemory, makeRoomFor, reportCacheSize, shareMemoryLimit } from "./memory/thread-memory.ts";
 export { bufferCollector, collectWhenIdle } from "./memory/thread-garbage.ts";

@@ -132,8 +132,13 @@ function collectOnRequest(): void {
   restUntilMs = endMs + REST_FACTOR * (endMs - startMs);
 }
 
-/** @returns whether it has collected. */
-function collectIfGrown(growthBytes: number): boolean {
+/**
+ * Returns this thread's garbage to the system, if the thread has grown by `growthBytes` since it
+ * last did so.
+ *
+ * @returns whether it has collected.
+ */
+export function collectIfGrown(growthBytes: number): boolean {
   if (threadBytes(getHeapStatistics()) < bytesAfterCollection + growthBytes) return false;
   // After an ordinary collection, V8 keeps the free pages for itself.
   collect({ type: "major", flavor: "last-resort" });

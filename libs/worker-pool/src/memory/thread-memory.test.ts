@@ -1,7 +1,9 @@
+import { GCProfiler } from "node:v8";
 import { MemoryLimitError } from "@hearth/errors";
 import { afterAll, expect, it } from "@jest/globals";
 
-import { askForMemory, MemoryMeter, readMeter, shareMemoryLimit } from "./thread-memory.ts";
+import { noteGarbage } from "./thread-garbage.ts";
+import { askForMemory, makeRoomFor, MemoryMeter, readMeter, shareMemoryLimit } from "./thread-memory.ts";
 
 const MIB = 2 ** 20;
 
@@ -43,4 +45,21 @@ it.each([
     error = thrown;
   }
   expect(error instanceof MemoryLimitError).toBe(stops);
+});
+
+it.each([
+  { rule: "garbage goes before a step that would make memory short", used: 750, next: 40, collects: true },
+  { rule: "garbage stays while there is room", used: 730, next: 40, collects: false },
+  { rule: "a small step is not worth a collection", used: 800, next: 4, collects: false },
+])("$rule", ({ used, next, collects }) => {
+  shareMemoryLimit(1000 * MIB);
+  noteGarbage(1000 * MIB);
+  const profiler = new GCProfiler();
+
+  profiler.start();
+  makeRoomFor(next * MIB, { usedBytes: () => used * MIB });
+  const rounds = profiler.stop().statistics.filter(({ gcType }) => gcType === "MarkSweepCompact");
+
+  // V8 may happen to finish one collection of its own. A forced one takes at least two rounds.
+  expect(rounds.length >= 2).toBe(collects);
 });

@@ -4,7 +4,7 @@ import { MemoryLimitError } from "@hearth/errors";
 
 import { SMALL_TASK_BYTES, THRESHOLDS } from "./memory-need.ts";
 import { type ProcessMemory, processMemory } from "./process-memory.ts";
-import { collectBuffers, noteGarbage, threadBytes } from "./thread-garbage.ts";
+import { collectBuffers, collectIfGrown, noteGarbage, threadBytes } from "./thread-garbage.ts";
 
 /** The figures that a thread shares with the main thread. They are stored in KiB. */
 const WORDS = { size: 0, used: 1, lowest: 2, peak: 3, cache: 4, reserved: 5 } as const;
@@ -103,6 +103,20 @@ export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedByt
   collectBuffers();
   if (mayGoOn(nextBytes, limit, memory)) return;
   throw new MemoryLimitError({ usedBytes: memory.usedBytes(), limitBytes: limit.limitBytes }, "too_large");
+}
+
+/**
+ * Collects this thread's garbage if a step that takes `nextBytes` would leave the process short of
+ * memory. The guard would ask for that too, but a thread only hears it once the step has ended.
+ */
+export function makeRoomFor(
+  nextBytes: number,
+  memory: Pick<ProcessMemory, "usedBytes"> = processMemory,
+): void {
+  const limit = getEnvironmentData(LIMIT_KEY) as SharedLimit | undefined;
+  if (!limit || nextBytes <= SMALL_TASK_BYTES) return;
+  if (memory.usedBytes() + nextBytes >= limit.limitBytes * THRESHOLDS.collect)
+    collectIfGrown(SMALL_TASK_BYTES);
 }
 
 function mayGoOn(nextBytes: number, limit: SharedLimit, memory: Pick<ProcessMemory, "usedBytes">): boolean {

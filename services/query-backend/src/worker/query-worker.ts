@@ -13,12 +13,13 @@ import {
   type InvokeResponse,
   InvokeResponseSchema,
 } from "@hearth/proto/hearth/query/v1";
-import { ResponseLimit, systemClock } from "@hearth/runtime";
+import { ResponseLimit, sizeOf, systemClock } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import {
   askForMemory,
   beginWork,
   bufferCollector,
+  makeRoomFor,
   reportProgress,
   runPoolTask,
   serveCalls,
@@ -38,6 +39,9 @@ import type { LeafCall, LeafReply, QueryWorkerSettings, WorkerCall } from "./mes
 
 import { ThreadCaches } from "./thread-caches.ts";
 import { TimeSlices } from "./time-slices.ts";
+
+/** Encoding copies a response twice, and a response that we cache is encoded twice. */
+const RESPONSE_COPIES = 4;
 
 const settings = workerData as QueryWorkerSettings;
 
@@ -122,6 +126,8 @@ async function answerLeaf(
     warnings: [...namer.warnings],
     naming: namer.usage,
   };
+  // The leaf's running sums have just become garbage. For a fleet, they can take 100 MB.
+  if (!isSmall) makeRoomFor(RESPONSE_COPIES * sizeOf(response));
   if (key) keepResponse(key, response);
   const bytes = toBinary(InvokeResponseSchema, response);
   return transferring(replyOf(bytes), bytes.byteLength === bytes.buffer.byteLength ? [bytes.buffer] : []);

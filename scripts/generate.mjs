@@ -51,6 +51,10 @@ const GENERATORS = {
     needs: "Chromium",
     files: ["test/ui/doc-images.ts"],
   },
+  log: {
+    about: "Records the metastore's log for the test of a state version that is not released yet.",
+    files: ["services/metastore/test/state/record-log.ts"],
+  },
   release: {
     about: "Freezes the data and the interfaces of a new version, which later ones must keep.",
     files: ["test/compatibility/freeze.ts"],

@@ -1,10 +1,11 @@
 /** If one of these tests fails, change the code. The files of a release are never made again. */
+import { hash } from "node:crypto";
 import { globSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
 
-import { runHearth } from "../rebuild/rebuild-command.ts";
+import { type CommandResult, runHearth } from "../rebuild/rebuild-command.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import { type Answered, ask } from "./answers.ts";
 import { type Outcome, runCommands } from "./commands.ts";
@@ -23,37 +24,41 @@ const TIMEOUT_MS = 180_000;
 /** Nobody answers a roll call here, so there is no need to wait for long. */
 const QUICK_TAKEOVER = "-metastore.takeover-wait=1s";
 
-/** Removes the index, and returns the flags that restore a backup: by default, the newest. */
-function restore(dir: string, position = -1): string[] {
-  rmSync(join(dir, "metastore"), { recursive: true });
-  const backups = globSync("metastore/snapshots/*/*.bin", { cwd: join(dir, "bucket") }).sort();
-  return [`-metastore.raft.snapshots-import-key=${backups.at(position)}`, QUICK_TAKEOVER];
-}
-
 async function rebuild(dir: string): Promise<void> {
   rmSync(join(dir, "metastore"), { recursive: true });
+  expect(await runRebuild(dir)).toMatchObject({ exitCode: 0 });
+}
+
+function runRebuild(dir: string): Promise<CommandResult> {
   const flags = [
     `-storage.filesystem.dir=${join(dir, "bucket")}`,
     `-metastore.raft.dir=${join(dir, "metastore", "raft")}`,
     `-metastore.raft.snapshots-dir=${join(dir, "metastore", "snapshots")}`,
     QUICK_TAKEOVER,
   ];
-  const result = await runHearth(
-    ["rebuild-index", ...flags, "-after-restore"],
-    clockAt(READ_UNIX_MS - 60_000),
-  );
-  expect(result).toMatchObject({ exitCode: 0 });
+  return runHearth(["rebuild-index", ...flags], clockAt(READ_UNIX_MS - 60_000));
+}
+
+/** Unpacks a folder, and takes the steps that the upgrade notes ask for. */
+async function upgrade(version: string): ReturnType<typeof unpack> {
+  const folder = await unpack(version);
+  if (version === BEFORE_FIRST_RELEASE) await rebuild(folder.path);
+  return folder;
 }
 
 it(
-  "a folder from before the first release is refused unchanged, and the error names the step",
+  "a folder from before the first release is rejected unchanged, and the error names the way forward",
   async () => {
     using folder = await unpack(BEFORE_FIRST_RELEASE);
-    const files = () => globSync(join(folder.path, "**")).map((path) => [path, statSync(path).mtimeMs]);
+    const files = () =>
+      globSync(join(folder.path, "**")).map((path) => [
+        path,
+        statSync(path).isFile() && hash("sha256", readFileSync(path)),
+      ]);
     const before = files();
-    await expect(serve(folder.path)).rejects.toThrow(
-      /Move that directory away.*rebuild-index -after-restore/u,
-    );
+    const wayForward = /Stop all.*move that directory away.*rebuild-index/u;
+    await expect(serve(folder.path)).rejects.toThrow(wayForward);
+    expect((await runRebuild(folder.path)).stderr).toMatch(wayForward);
     expect(files()).toEqual(before);
   },
   TIMEOUT_MS,
@@ -72,11 +77,8 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
   it(
     "gives the same answers, and the commands keep their exit codes and the fields of their JSON",
     async () => {
-      using folder = await unpack(version);
-      await using server = await serve(
-        folder.path,
-        version === BEFORE_FIRST_RELEASE ? restore(folder.path) : [],
-      );
+      using folder = await upgrade(version);
+      await using server = await serve(folder.path);
       await expectAnswers(server.url, folder.path);
 
       const frozen = JSON.parse(readFileSync(files.commands, "utf8")) as Outcome[];
@@ -95,15 +97,14 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
   );
 
   it(
-    "gives the same answers after a restore of its backup, and after compaction",
+    "gives the same answers after compaction",
     async () => {
-      using folder = await unpack(version);
+      using folder = await upgrade(version);
       const inBucket = (pattern: string): string[] => globSync(pattern, { cwd: join(folder.path, "bucket") });
 
       const [letter] = inBucket("dlq/**/meta.pb");
       const lastSegment = letter!.replace("dlq", "segments").replace("meta.pb", "block.bin");
       await using server = await serve(folder.path, [
-        ...restore(folder.path, 0),
         "-compaction-worker.start-delay=0s",
         "-compaction-worker.job-poll-interval=200ms",
       ]);

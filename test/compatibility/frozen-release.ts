@@ -21,8 +21,8 @@ export const { version: VERSION } = JSON.parse(readFileSync(join(ROOT, "package.
  */
 export const READ_UNIX_MS = Date.parse("2026-03-10T19:00:00Z");
 
-/** A commit that people may have run. Its index has to be restored or rebuilt in an upgrade. */
-export const BEFORE_FIRST_RELEASE = "4358cd61";
+/** A commit that people may have run. Only its bucket stays usable: an upgrade rebuilds the index. */
+export const BEFORE_FIRST_RELEASE = "f4b1f088";
 
 const RELEASES = join(import.meta.dirname, "releases");
 const SHIFTED_CLOCK = pathToFileURL(join(ROOT, "test", "ui", "harness", "shifted-clock.mjs")).href;

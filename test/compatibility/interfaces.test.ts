@@ -3,6 +3,7 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
+import { parse } from "yaml";
 
 import { COMMANDS } from "../../cli/src/command-table.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -16,6 +17,13 @@ import { currentNames } from "./names.ts";
  * print no result.
  */
 const NOT_FROZEN = ["open", "gate", "exec", "mcp", "complete"];
+
+/** Until the first release, a field may be removed if its number and name are reserved. */
+function checkProtos(dir: string, version: string): Promise<void> {
+  const config = parse(readFileSync(join(dir, "buf.yaml"), "utf8")) as { breaking: { use: string[] } };
+  if (version === BEFORE_FIRST_RELEASE) config.breaking.use = ["WIRE_JSON"];
+  return runBuf("breaking", dir, "--config", JSON.stringify(config), "--against", filesOf(version).protobuf);
+}
 
 it("every release in the changelog has been frozen with npm run generate -- release", () => {
   const released = readFileSync(join(ROOT, "CHANGELOG.md"), "utf8").matchAll(/^## (\d\S*)(.*)$/gmu);
@@ -40,7 +48,7 @@ describe.each(frozenVersions())("since %s,", (version) => {
   }, 120_000);
 
   it("no protobuf definition has changed in a breaking way", async () => {
-    await expect(runBuf("breaking", ROOT, "--against", files.protobuf)).resolves.toBeUndefined();
+    await expect(checkProtos(ROOT, version)).resolves.toBeUndefined();
   });
 });
 
@@ -51,7 +59,7 @@ it("a removed protobuf field counts as breaking", async () => {
       cpSync(join(ROOT, path), join(folder.path, path), { recursive: true });
     const path = join(folder.path, "proto", "hearth", "deletion", "v1", "deletion.proto");
     writeFileSync(path, readFileSync(path, "utf8").replace("bool whole_tenant = 15;", ""));
-    const breaking = runBuf("breaking", folder.path, "--against", filesOf(BEFORE_FIRST_RELEASE).protobuf);
+    const breaking = checkProtos(folder.path, BEFORE_FIRST_RELEASE);
     await expect(breaking).rejects.toThrow(/"whole_tenant" on message "Deletion" was deleted/u);
   } finally {
     folder.remove();

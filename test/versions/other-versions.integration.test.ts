@@ -15,7 +15,7 @@ import { ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder, type TemporaryFolder } from "../support/temporary-folder.ts";
 
 const TIMEOUT_MS = 60_000;
-const OLDER_FILES = /directory \S+raft was written by an older version .* Run the version that wrote it/u;
+const OLDER_FILES = /directory \S+raft was written by an older version .* away.*rebuild-index/u;
 const OLDER_BLOCK = /block blocks\S+ was written by an older version .*version=2 supported=4/u;
 const OLDER_SNAPSHOT = /snapshot was written by an older version/u;
 

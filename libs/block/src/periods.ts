@@ -26,8 +26,8 @@ export const ROLLUPS: readonly { readonly level: number; readonly lengthMs: numb
   { level: 10, lengthMs: DAY_MS },
 ];
 
-/** Builds before 0.1.0 stored sums of days at this level. Such blocks are only ever removed. */
-export const FIRST_DERIVED_LEVEL = 7;
+/** The lowest level of a rollup. */
+export const FIRST_DERIVED_LEVEL = 8;
 
 /** Tells whether a block only repeats other blocks. */
 export function isDerived({ level }: { readonly level: number }): boolean {

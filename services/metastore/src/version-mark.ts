@@ -5,36 +5,32 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { isInRange, UnsupportedVersionError, FailedPreconditionError } from "@hearth/errors";
+import { UnsupportedVersionError, FailedPreconditionError } from "@hearth/errors";
 import { HARD_STATE_FILE, openDirectory } from "@hearth/raft-node";
 import { commandLine } from "@hearth/config";
 import { STATE_VERSION, STATE_VERSIONS } from "./state/command-codec.ts";
 
 const FILE = "state-version";
 
-/** The log of this version can only be applied with its scheduler. Its backups can be imported. */
-const IMPORT_ONLY_VERSION = 10;
-
 /**
  * Checks that this build can read a node's files. Nothing is created or changed.
  *
  * @returns the version in the mark, or undefined if the node is new or its mark is damaged.
- * @throws {UnsupportedVersionError} if the files belong to a version that this build cannot read.
+ * @throws {FailedPreconditionError} if the files belong to a version that this build cannot read.
  */
 export async function expectReadableFiles(raftDir: string): Promise<number | undefined> {
   const text = await readIfThere(join(raftDir, FILE));
   const version = /^\d+\s*$/u.test(text ?? "") ? Number(text) : undefined;
-  if (version === IMPORT_ONLY_VERSION) {
+  const isUnmarked = text === undefined && (await readIfThere(join(raftDir, HARD_STATE_FILE))) !== undefined;
+  if (isUnmarked || (version !== undefined && version < STATE_VERSIONS.oldest)) {
     throw new FailedPreconditionError(
-      `the metastore's directory ${raftDir} has the log format of an earlier build, so this upgrade needs one step first. ` +
-        "Nothing has been changed, and all profiles, deletions and settings will be kept. " +
-        `Move that directory away (and -metastore.raft.snapshots-dir, if you have set it), run '${commandLine("rebuild-index", "-after-restore")}' ` +
-        "with the server's settings, and start again. With backups of the index, or with several nodes, " +
-        "follow docs/operations/upgrade-and-scale.md#from-a-build-before-010 instead",
+      `the metastore's directory ${raftDir} was written by an older version of Hearth, so the index must be rebuilt from the bucket. ` +
+        "Nothing has been changed. Stop all of Hearth's processes, move that directory away on every metastore node " +
+        `(and -metastore.raft.snapshots-dir, if you have set it), start again, and run '${commandLine("rebuild-index")}'. ` +
+        "See docs/operations/upgrade-and-scale.md#from-a-build-before-010",
     );
   }
-  const isUnmarked = text === undefined && (await readIfThere(join(raftDir, HARD_STATE_FILE))) !== undefined;
-  if (isUnmarked || (version !== undefined && !isInRange(version, STATE_VERSIONS)))
+  if (version !== undefined && version > STATE_VERSION)
     throw new UnsupportedVersionError(`the metastore's directory ${raftDir}`, version, STATE_VERSIONS);
   return version;
 }

@@ -177,11 +177,8 @@ function decodeHeader(bytes: Uint8Array): SnapshotHeader {
   const compression = COMPRESSIONS[reader.integer()];
   if (!compression) throw new DataLossError("the snapshot has an unknown compression");
   const voters = readNodes(reader);
-  // In older single-node snapshots, the header ends after the voters. In that case, the remaining
-  // two lists are treated as empty.
-  const isWhole = reader.offset < bytes.length;
-  const outgoing = isWhole ? readNodes(reader) : [];
-  const learners = isWhole ? readNodes(reader) : [];
+  const outgoing = readNodes(reader);
+  const learners = readNodes(reader);
   return { identity, position, membership: { voters, outgoing, learners }, compression };
 }
 

@@ -54,19 +54,15 @@ export interface RecordHead {
 /** The fields of a {@link RecordHead} before the number of datasets. */
 const HEAD_FIELDS = ["number", "string", "number", "number", "number", "number", "string", "number"] as const;
 
-/** Reads the names in a record, which memory and snapshots refer to in different ways. */
-export interface NameReader {
-  kind(bytes: ByteReader): SharedKind;
-  /** Only needed if the record has numbers in place of its strings. */
-  string?(bytes: ByteReader): string;
-}
+/** Reads a kind in a record. Memory and snapshots refer to kinds in different ways. */
+export type KindReader = (bytes: ByteReader) => SharedKind;
 
 export type KindWriter = (kind: SharedKind, out: ByteWriter) => void;
 
 /** Appends a copy of a record to `out`, in which the kinds are written by `writeKind`. */
 export function translateRecord(
   record: Uint8Array,
-  names: NameReader,
+  readKind: KindReader,
   writeKind: KindWriter,
   out: ByteWriter,
 ): void {
@@ -78,11 +74,10 @@ export function translateRecord(
   };
   for (const field of HEAD_FIELDS) {
     if (field === "number") copyNumber();
-    else if (names.string) out.string(names.string(bytes));
     else out.bytes(bytes.bytes(copyNumber()));
   }
   for (let left = copyNumber(); left > 0; left--) {
-    writeKind(names.kind(bytes), out);
+    writeKind(readKind(bytes), out);
     out.bytes(bytes.bytes(copyNumber()));
   }
   if (!bytes.isAtEnd) copyNumber();

@@ -8,7 +8,7 @@ import {
   decodeRecordHead,
   encodeRecord,
   type KindWriter,
-  type NameReader,
+  type KindReader,
   type NewBlock,
   translateRecord,
   visitDatasets,
@@ -86,7 +86,7 @@ export class Partition {
   readonly #compareRows = (a: number, b: number): number => this.compareRows(a, b);
   readonly #tenants = new PartitionTenants(this.#digest, this.#compareRows);
   readonly #soughtId = new Uint32Array(ULID_WORDS);
-  readonly #ownNames: NameReader = { kind: (bytes) => this.vocabulary.kind(bytes.integer()) };
+  readonly #readOwnKind: KindReader = (bytes) => this.vocabulary.kind(bytes.integer());
   readonly #writeOwnKind: KindWriter = (kind, out) => out.integer(this.vocabulary.kindNumber(kind));
 
   constructor(names: SharedNames) {
@@ -165,7 +165,7 @@ export class Partition {
   *copyTo(fresh: Partition): Stepwise<void> {
     for (const row of this.rows()) {
       const id = this.#ids.subarray(row * ULID_WORDS, (row + 1) * ULID_WORDS);
-      fresh.#appendForeign(id, this.#records.record(row), this.#ownNames);
+      fresh.#appendForeign(id, this.#records.record(row), this.#readOwnKind);
       yield;
     }
     for (const [tenant, { lastIngestMs }] of this.tenants) fresh.restoreLastIngest(tenant, lastIngestMs);
@@ -304,7 +304,7 @@ export class Partition {
   encodeRow(row: number, writeKind: KindWriter, out: ByteWriter): void {
     for (let i = 0; i < ULID_WORDS; i++) out.uint32(this.#ids[row * ULID_WORDS + i]!);
     recordWriter.clear();
-    translateRecord(this.#records.record(row), this.#ownNames, writeKind, recordWriter);
+    translateRecord(this.#records.record(row), this.#readOwnKind, writeKind, recordWriter);
     out.integer(recordWriter.length);
     out.bytes(recordWriter.written());
   }
@@ -314,9 +314,9 @@ export class Partition {
    *
    * @throws {DataLossError} if the data is truncated or refers to an unknown vocabulary entry.
    */
-  restoreRow(bytes: ByteReader, names: NameReader): number {
+  restoreRow(bytes: ByteReader, readKind: KindReader): number {
     for (let i = 0; i < ULID_WORDS; i++) this.#soughtId[i] = bytes.uint32();
-    this.#appendForeign(this.#soughtId, bytes.bytes(bytes.integer()), names);
+    this.#appendForeign(this.#soughtId, bytes.bytes(bytes.integer()), readKind);
     return this.rowCount - 1;
   }
 
@@ -341,9 +341,9 @@ export class Partition {
     return { rowCount: this.rowCount, isRemoved: this.#isRemoved };
   }
 
-  #appendForeign(id: Uint32Array, record: Uint8Array, names: NameReader): void {
+  #appendForeign(id: Uint32Array, record: Uint8Array, readKind: KindReader): void {
     recordWriter.clear();
-    translateRecord(record, names, this.#writeOwnKind, recordWriter);
+    translateRecord(record, readKind, this.#writeOwnKind, recordWriter);
     this.#append(id, recordWriter.written());
   }
 
@@ -431,7 +431,7 @@ export class Partition {
     this.#hash.begin(ELEMENT.row);
     for (let i = 0; i < ULID_WORDS; i++) this.#hash.word(id[i]!);
     scratchWriter.clear();
-    translateRecord(record, this.#ownNames, (kind) => this.#hash.words(kind), scratchWriter);
+    translateRecord(record, this.#readOwnKind, (kind) => this.#hash.words(kind), scratchWriter);
     return this.#hash.bytes(scratchWriter.written()).end();
   }
 

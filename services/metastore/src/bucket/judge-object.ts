@@ -1,7 +1,10 @@
 import { DataLossError, UnsupportedVersionError } from "@hearth/errors";
 import type { BlockMeta } from "@hearth/block";
-import { ObjectUnreadableError, parseObjectKey } from "@hearth/object-store";
+import { blockObjectKey, ObjectUnreadableError, parseObjectKey } from "@hearth/object-store";
 import { blockRefusal } from "../block-index/check-block.ts";
+
+/** Builds before 0.1.0 stored sums of days at this level, which would count profiles twice. */
+const RETIRED_LEVEL = 7;
 
 /** The reason why an object in the bucket could not be registered as a block. */
 export type RefusalKind =
@@ -65,6 +68,12 @@ export function metaRefusal(
   if (meta.sizeBytes !== object.sizeBytes) {
     const reason = `the size in the metadata is wrong: object_bytes=${object.sizeBytes} metadata_bytes=${meta.sizeBytes}`;
     return { kind: "damaged", reason };
+  }
+  if (meta.level === RETIRED_LEVEL) {
+    const reason =
+      `the object ${blockObjectKey(meta)} is a summary from an older version of Hearth, which this build cannot read. ` +
+      "It only repeats other blocks: delete it, and try again";
+    return { kind: "unsupported", reason };
   }
   const invalid = blockRefusal(meta);
   return invalid === undefined ? undefined : { kind: "invalid", reason: invalid };

@@ -1,11 +1,4 @@
-import {
-  type BlockMeta,
-  FIRST_DERIVED_LEVEL,
-  isDerived,
-  rollupPeriodOf,
-  tierOfLevel,
-  type TimeSpan,
-} from "@hearth/block";
+import { type BlockMeta, isDerived, rollupPeriodOf, tierOfLevel, type TimeSpan } from "@hearth/block";
 import { placeOf, type BlockPlace } from "../block-index/block-place.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
@@ -13,19 +6,10 @@ import { ELEMENT, ElementHash, type DigestSum } from "../encoding/state-digest.t
 import { assertNever } from "@hearth/errors";
 import type { Deletions } from "../deletions/deletions.ts";
 import { BlockNotes, type BlockNote } from "./block-notes.ts";
-import { OldSummaries } from "./old-summaries.ts";
 import { rollupSources } from "./rollup-sources.ts";
 import { RollupTable } from "./rollup-table.ts";
 import { JobCounts } from "./job-counts.ts";
-import {
-  isOldSummaryJob,
-  isRollupJob,
-  JobTable,
-  levelOf,
-  type CompactionJob,
-  type Job,
-  type JobClaim,
-} from "./job-table.ts";
+import { isRollupJob, JobTable, levelOf, type CompactionJob, type Job, type JobClaim } from "./job-table.ts";
 import type { OrphanNotes, OrphansNoted } from "./orphans/orphan-notes.ts";
 import { OrphanWatch, type WatchCapture } from "./orphans/orphan-watch.ts";
 import { Tombstones, type TombstonesCapture } from "../block-index/tombstones.ts";
@@ -87,7 +71,6 @@ export class Compaction {
   readonly orphans = new OrphanWatch();
   readonly counts = new JobCounts();
   readonly rollups = new RollupTable();
-  readonly oldSummaries: OldSummaries;
   /** The most recently issued job number or fencing token. Both are drawn from this one counter. */
   lastNumber = 0;
   readonly #hash = new ElementHash();
@@ -96,7 +79,6 @@ export class Compaction {
   constructor(index: BlockIndex, deletions: Deletions) {
     this.#index = index;
     this.#deletions = deletions;
-    this.oldSummaries = new OldSummaries(index);
   }
 
   /**
@@ -238,8 +220,6 @@ export class Compaction {
         return this.#discard(decision.place, now);
       case "add-rollup-job":
         return this.#addRollupJob(decision);
-      case "sum-up-day":
-        return this.#sumUpDay(decision, now);
       case "end-deletion":
         return this.#deletions.end(decision.number, now);
       case "lower-watermarks":
@@ -368,10 +348,7 @@ export class Compaction {
       // Add the outputs before removing the sources. Otherwise a partition could become empty for a
       // moment and be dropped.
       for (const output of outputs) this.#register(output, 0);
-      for (const id of job.blocks) {
-        if (isOldSummaryJob(job)) this.waiting.add(this.#index.place(id)!);
-        else this.#drop(id, "replaced", now);
-      }
+      for (const id of job.blocks) this.#drop(id, "replaced", now);
     }
     return undefined;
   }
@@ -410,14 +387,6 @@ export class Compaction {
     return undefined;
   }
 
-  #sumUpDay({ day, jobs }: Decision & { type: "sum-up-day" }, now: Now): string | undefined {
-    const added = jobs.map((blocks): NewJob => ({ work: "merge", blocks, outputLevel: FIRST_DERIVED_LEVEL }));
-    if (!added.every((job) => this.#areFree(job))) return BLOCKS_TAKEN;
-    for (const summary of this.oldSummaries.ofDay(day)) this.#unregister(summary, "unwanted", now);
-    for (const job of added) this.#apply({ type: "add-job", ...job }, now);
-    return undefined;
-  }
-
   #register(block: NewBlock, stampMs: number): void {
     this.orphans.forget(block.id);
     if (!this.#index.add(block, stampMs)) return;
@@ -431,7 +400,6 @@ export class Compaction {
     const { partition, row } = this.#index.locate(block.id)!;
     const period = rollupPeriodOf(block.level, partition.minTimeOf(row));
     if (period) this.rollups.add(block.tenant, { ...period, type: "block", id: block.id });
-    else this.oldSummaries.days.set(block.id, this.oldSummaries.dayOf(block));
   }
 
   /** Call this before the profiles of a registered block change or leave. */
@@ -450,7 +418,7 @@ export class Compaction {
   #dropRollups(tenant: string, span: TimeSpan, now: Now, maxLevel = Infinity): void {
     for (const { type, id, level } of this.rollups.overlapping(tenant, span)) {
       if (level > maxLevel) continue;
-      if (type === "block") this.#unregister(this.#index.place(id)!, "unwanted", now);
+      if (type === "block") this.#drop(id, "unwanted", now);
       else if (type === "job") this.#cancel(this.jobs.get(id)!);
       else this.rollups.delete(tenant, id);
     }
@@ -459,18 +427,11 @@ export class Compaction {
   #drop(id: string, cause: DropCause, now: Now): void {
     const block = this.#index.place(id);
     if (!block) return;
-    const day = this.oldSummaries.dayOf(block);
-    this.#unregister(block, cause, now);
-    for (const summary of this.oldSummaries.ofDay(day)) this.#unregister(summary, "unwanted", now);
-  }
-
-  #unregister(block: BlockPlace, cause: DropCause, now: Now): void {
     const job = this.jobs.ofBlock(block.id);
     if (job) this.#cancel(job);
     this.waiting.remove(block);
     this.#index.remove(block.id);
-    if (isDerived(block) && !this.oldSummaries.days.delete(block.id))
-      this.rollups.delete(block.tenant, block.id);
+    if (isDerived(block)) this.rollups.delete(block.tenant, block.id);
     this.#deletions.noteRemoved(block.id);
     this.notes.delete(block.id);
     if (cause === "missing") {

@@ -56,10 +56,6 @@ export function decisionToWire(
         value: { tenant, level: period.level, startMs: BigInt(period.startMs) },
       };
     }
-    case "sum-up-day": {
-      const jobs = decision.jobs.map((blocks) => ({ blocks: [...blocks] }));
-      return { case: "sumUpDay", value: { day: decision.day, jobs } };
-    }
     case "end-deletion":
       return { case: "endDeletion", value: BigInt(decision.number) };
     case "lower-watermarks":
@@ -114,8 +110,6 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
       if (!period) throw new InvalidArgumentError("no rollup has this level");
       return { type: "add-rollup-job", tenant: kind.value.tenant, period };
     }
-    case "sumUpDay":
-      return { type: "sum-up-day", day: kind.value.day, jobs: kind.value.jobs.map(({ blocks }) => blocks) };
     case "endDeletion":
       return { type: "end-deletion", number: safeNumber(kind.value) };
     case "lowerWatermarks":

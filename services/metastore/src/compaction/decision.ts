@@ -36,8 +36,6 @@ export type Decision =
    */
   | { readonly type: "discard-object"; readonly place: BlockPlace }
   | { readonly type: "add-rollup-job"; readonly tenant: string; readonly period: RollupPeriod }
-  /** Replaces a day's blocks of level 7 with jobs. It occurs only in logs of version 11. */
-  | { readonly type: "sum-up-day"; readonly day: string; readonly jobs: readonly (readonly string[])[] }
   /** Ends a deletion whose data is gone, or whose range was in the future. */
   | { readonly type: "end-deletion"; readonly number: number }
   | { readonly type: "lower-watermarks"; readonly toMs: number };

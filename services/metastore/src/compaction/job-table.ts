@@ -1,4 +1,4 @@
-import { FIRST_DERIVED_LEVEL, type RollupPeriod, tierOfLevel } from "@hearth/block";
+import { type RollupPeriod, tierOfLevel } from "@hearth/block";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 
 interface Assignment {
@@ -135,11 +135,6 @@ export function claimOf({ number, token }: Job): JobClaim {
 
 export function isRollupJob(job: Job): job is CompactionJob & { readonly period: RollupPeriod } {
   return job.type === "compaction" && job.period !== undefined;
-}
-
-/** Whether the job is left over from state version 11, and would build a block of level 7. */
-export function isOldSummaryJob(job: Job): boolean {
-  return job.type === "compaction" && job.outputLevel === FIRST_DERIVED_LEVEL;
 }
 
 /** Whether the job gathers or sums blocks into a tier. */

@@ -35,8 +35,7 @@ export function encodeDeletion(deletion: Deletion, out: ByteWriter): void {
   for (const value of [deletion.requestedLogMs, deletion.stageLogMs, deletion.replaces]) out.integer(value);
 }
 
-/** @param hasLogTimes - false for a snapshot from when the log time was the wall clock. */
-export function decodeDeletion(bytes: ByteReader, hasLogTimes: boolean): Deletion {
+export function decodeDeletion(bytes: ByteReader): Deletion {
   const number = bytes.integer();
   const tenant = bytes.string();
   const matchers: LabelCondition[] = [];
@@ -54,13 +53,12 @@ export function decodeDeletion(bytes: ByteReader, hasLogTimes: boolean): Deletio
     clearedMs: decodeTime(bytes),
     goneMs: decodeTime(bytes),
     endedMs: decodeTime(bytes),
+    requestedLogMs: bytes.integer(),
+    stageLogMs: bytes.integer(),
+    replaces: bytes.integer(),
   };
-  const { requestedMs, clearedMs, goneMs } = deletion;
-  const rest = hasLogTimes
-    ? { requestedLogMs: bytes.integer(), stageLogMs: bytes.integer(), replaces: bytes.integer() }
-    : { requestedLogMs: requestedMs, stageLogMs: goneMs ?? clearedMs ?? 0, replaces: 0 };
   try {
-    return compileDeletion({ ...deletion, ...rest });
+    return compileDeletion(deletion);
   } catch (error) {
     if (!(error instanceof DomainError)) throw error;
     throw new DataLossError(`a deletion has an invalid regular expression: number=${number}`, {

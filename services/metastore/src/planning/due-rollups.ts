@@ -7,7 +7,7 @@ import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import { findRows } from "../block-index/found-rows.ts";
 import type { Decision } from "../compaction/decision.ts";
-import { claimOf, isOldSummaryJob, isRollupJob } from "../compaction/job-table.ts";
+import { isRollupJob } from "../compaction/job-table.ts";
 import { rollupSources } from "../compaction/rollup-sources.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 
@@ -38,9 +38,6 @@ const MAX_SPAN_DAYS = 100;
 export function* planRollups(state: MetastoreState, plan: RollupPlan): Stepwise<Decision[]> {
   const jobs = [...state.compaction.jobs.all()];
   const decisions: Decision[] = [];
-  for (const job of jobs.filter(isOldSummaryJob)) decisions.push({ type: "cancel-job", claim: claimOf(job) });
-  for (const block of state.compaction.oldSummaries.days.keys())
-    decisions.push({ type: "drop-block", block, cause: "unwanted" });
   const room = plan.minBytes === 0 ? 0 : ROLLUP_LIMITS.jobs - jobs.filter(isRollupJob).length;
   const stack: Candidate[] = [];
   for (const tenant of room > 0 ? state.index.tenants() : [])

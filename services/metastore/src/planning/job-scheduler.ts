@@ -1,6 +1,6 @@
 import { MergeMemory } from "@hearth/block";
 import type { Decision, Lease, NewJob } from "../compaction/decision.ts";
-import { type Job, claimOf, isOldSummaryJob, isRollupJob, isTierJob } from "../compaction/job-table.ts";
+import { type Job, claimOf, isRollupJob, isTierJob } from "../compaction/job-table.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Now } from "../block-index/now.ts";
 import type { Poll } from "./poll.ts";
@@ -52,7 +52,7 @@ export class JobScheduler {
    */
   *offers(): Generator<Decision[], undefined> {
     const { jobs, lastNumber, rollups } = this.#state.compaction;
-    const all = [...jobs.all()].filter((job) => !isOldSummaryJob(job));
+    const all = [...jobs.all()];
     this.#hasRollup = all.some((job) => isRollupJob(job) && job.worker === this.#poll.worker);
     const waiting = all.filter((job) => job.worker === "" && !job.setback);
     // The longest overdue comes first, so that jobs that keep failing take turns.

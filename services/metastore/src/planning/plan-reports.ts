@@ -10,7 +10,6 @@ import {
   type Job,
   type JobClaim,
   claimOf,
-  isOldSummaryJob,
   isRollupJob,
 } from "../compaction/job-table.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
@@ -78,7 +77,6 @@ export function pollResult(
 function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobReport, now: Now): Verdict {
   const job = heldJob(state, claim, poll.worker);
   if (!job) return isRepeated(state, outcome) ? { decisions: [] } : { decisions: [], refusal: JOB_LOST };
-  if (isOldSummaryJob(job)) return { decisions: [{ type: "cancel-job", claim }], refusal: JOB_LOST };
   switch (outcome.type) {
     case "returned":
       return { decisions: [releaseJob(job)] };

@@ -5,8 +5,7 @@
  */
 import { parseTemplate } from "@hearth/block";
 import type { ByteReader, ByteWriter } from "@hearth/columns";
-import type { Label, Labels } from "@hearth/labels";
-import type { NameReader } from "../block-index/block-record.ts";
+import type { KindReader } from "../block-index/block-record.ts";
 import {
   type SharedKind,
   type SharedNames,
@@ -33,52 +32,10 @@ export class NameEncoder {
 }
 
 /** Returns a reader for what one {@link NameEncoder} has written. */
-export function nameDecoder(names: SharedNames): NameReader {
+export function nameDecoder(names: SharedNames): KindReader {
   const type = numbered((bytes) => names.type(known(parseTemplate(bytes.string()).sets[0])));
   const list = numbered((bytes) => names.list(Array.from({ length: bytes.integer() }, () => type(bytes))));
-  const kind = numbered((bytes) =>
-    names.kind({ tenant: bytes.string(), service: bytes.string() }, list(bytes)),
-  );
-  return { kind };
-}
-
-/** In snapshots of format 2, each partition starts with tables of its names. */
-export class NameTables implements NameReader {
-  readonly #names: SharedNames;
-  readonly #strings: string[] = [];
-  readonly #labelSets: Labels[] = [];
-  /** A kind is shared only when a row uses it, since the tables also cover removed blocks. */
-  readonly #kinds: (() => SharedKind)[] = [];
-
-  constructor(names: SharedNames) {
-    this.#names = names;
-  }
-
-  addString(bytes: ByteReader): void {
-    this.#strings.push(bytes.string());
-  }
-
-  addLabelSet(bytes: ByteReader): void {
-    const label = (): Label => ({ name: this.string(bytes), value: this.string(bytes) });
-    this.#labelSets.push(Array.from({ length: bytes.integer() / 2 }, label));
-  }
-
-  addKind(bytes: ByteReader): void {
-    const length = bytes.integer() - 2;
-    const tenant = this.string(bytes);
-    const service = this.string(bytes);
-    const labelSets = Array.from({ length }, () => known(this.#labelSets[bytes.integer()]));
-    let shared: SharedKind | undefined;
-    this.#kinds.push(() => (shared ??= this.#names.kindOf({ tenant, service, labelSets })));
-  }
-
-  string(bytes: ByteReader): string {
-    return known(this.#strings[bytes.integer()]);
-  }
-
-  kind(bytes: ByteReader): SharedKind {
-    return known(this.#kinds[bytes.integer()])();
-  }
+  return numbered((bytes) => names.kind({ tenant: bytes.string(), service: bytes.string() }, list(bytes)));
 }
 
 /** Writes the number of a value, and returns whether this is its first use. */

@@ -19,7 +19,7 @@ import { BlockIndex } from "../block-index/block-index.ts";
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import { MetastoreState, type StateCapture } from "./metastore-state.ts";
 import type { Partition, PartitionCapture } from "../block-index/partition.ts";
-import { nameDecoder, NameEncoder, NameTables } from "./name-codec.ts";
+import { nameDecoder, NameEncoder } from "./name-codec.ts";
 
 /**
  * Encodes the state as a sequence of snapshot frames. Each frame consists of a type code followed
@@ -27,13 +27,8 @@ import { nameDecoder, NameEncoder, NameTables } from "./name-codec.ts";
  * deterministic, so nodes can compare their states by hashing the frames.
  */
 
-/** The version of this encoding. Neither its numbers nor the codes of frames are ever reused. */
-const FORMAT = 3;
-/**
- * The oldest format that we read. Only it has frames of strings, label sets and kinds, and its log
- * time is the wall clock.
- */
-const TABLES_FORMAT = 2;
+/** The version of this encoding. A number is never reused. */
+const FORMAT = 4;
 /**
  * The target size of a frame. A frame can exceed it by up to one item, because the size is checked
  * only after an item has been written.
@@ -43,9 +38,6 @@ const FRAME_BYTES = 128 * 1024;
 const FRAME = {
   head: 1,
   partition: 3,
-  strings: 4,
-  labelSets: 5,
-  kinds: 6,
   lastIngest: 7,
   rows: 8,
   end: 9,
@@ -69,8 +61,6 @@ const FRAME = {
   /** Holds the metastore's claim to the bucket. This frame is omitted if there is no claim. */
   ownerClaim: 18,
   watermarks: 19,
-  /** Only state version 11 wrote this frame, which is skipped. */
-  changedDays: 20,
 } as const;
 
 /**
@@ -99,9 +89,6 @@ export class StateDecoder {
   #ownerClaim: BucketOwnerClaim | undefined;
   #partition: Partition | undefined;
   readonly #names = nameDecoder(this.#index.names);
-  /** The names of the current partition, if the snapshot has {@link TABLES_FORMAT}. */
-  #tables: NameTables | undefined;
-  #format = FORMAT;
   #frameCount = 0;
   #isComplete = false;
 
@@ -150,13 +137,15 @@ export class StateDecoder {
         return;
       case FRAME.partition:
         this.#partition = this.#index.activate(bytes.integer());
-        if (this.#format === TABLES_FORMAT) this.#tables = new NameTables(this.#index.names);
         return;
       case FRAME.end:
         this.#end(bytes.integer());
         return;
       case FRAME.rows:
         this.#row(bytes);
+        return;
+      case FRAME.lastIngest:
+        this.#currentPartition().restoreLastIngest(bytes.string(), bytes.integer());
         return;
       case FRAME.compaction:
         this.#compaction.lastNumber = bytes.integer();
@@ -173,9 +162,6 @@ export class StateDecoder {
       case FRAME.watermarks:
         this.#compaction.tombstones.watermarks.set(decodeWatermark(bytes));
         return;
-      case FRAME.changedDays:
-        bytes.string();
-        return;
       case FRAME.orphanWatch:
         this.#compaction.orphans.restoreSince(bytes.integer());
         return;
@@ -186,38 +172,33 @@ export class StateDecoder {
         this.#deletions.table.raise(bytes.integer());
         return;
       case FRAME.deletions:
-        this.#deletions.table.set(decodeDeletion(bytes, this.#format > TABLES_FORMAT));
+        this.#deletions.table.set(decodeDeletion(bytes));
         return;
       case FRAME.ownerClaim:
         this.#ownerClaim = decodeClaim(bytes);
         return;
       default:
-        this.#partitionItem(type, bytes);
+        throw new DataLossError(`unknown frame: type=${type}`);
     }
   }
 
-  #partitionItem(type: number, bytes: ByteReader): void {
+  #currentPartition(): Partition {
     if (!this.#partition) throw new DataLossError("a frame comes before its partition");
-    if (type === FRAME.lastIngest) this.#partition.restoreLastIngest(bytes.string(), bytes.integer());
-    else if (type === FRAME.strings && this.#tables) this.#tables.addString(bytes);
-    else if (type === FRAME.labelSets && this.#tables) this.#tables.addLabelSet(bytes);
-    else if (type === FRAME.kinds && this.#tables) this.#tables.addKind(bytes);
-    else throw new DataLossError(`unknown frame: type=${type}`);
+    return this.#partition;
   }
 
   #row(bytes: ByteReader): void {
-    if (!this.#partition) throw new DataLossError("a frame comes before its partition");
-    const row = this.#partition.restoreRow(bytes, this.#tables ?? this.#names);
-    this.#compaction.restoreBlock(this.#partition.place(row));
+    const partition = this.#currentPartition();
+    const row = partition.restoreRow(bytes, this.#names);
+    this.#compaction.restoreBlock(partition.place(row));
   }
 
   #head(bytes: ByteReader): void {
     const format = bytes.integer();
-    if (format < TABLES_FORMAT || format > FORMAT)
-      throw new UnsupportedVersionError("the snapshot", format, { oldest: TABLES_FORMAT, newest: FORMAT });
-    this.#format = format;
+    if (format !== FORMAT)
+      throw new UnsupportedVersionError("the snapshot", format, { oldest: FORMAT, newest: FORMAT });
     this.#lastStampNanos = stampOf(bytes.bytes(8));
-    this.#wallMs = this.#format > TABLES_FORMAT ? bytes.integer() : Number(this.#lastStampNanos / 1_000_000n);
+    this.#wallMs = bytes.integer();
   }
 
   #end(frameCount: number): void {

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { atOnce } from "@hearth/runtime";
@@ -48,19 +47,6 @@ describe("the names in the index", () => {
     const frames = encodeState(state.capture());
     for (const { id } of BLOCKS) state.index.remove(id);
     expect(replicated(restored(frames))).toEqual(replicated(stateOf(BLOCKS)));
-  });
-
-  it("are read from a snapshot of format 2", () => {
-    const frames = JSON.parse(
-      readFileSync(new URL("snapshot-format-2.json", import.meta.url), "utf8"),
-    ) as string[];
-    const state = restored(frames.map((frame) => Buffer.from(frame, "base64")));
-    // In that snapshot, the sections after the fifth have kinds that are no longer decoded.
-    const want = BLOCKS.slice(1).map((one) => ({
-      ...one,
-      datasets: one.datasets.map((each) => ({ ...each, sections: each.sections.slice(0, 5) })),
-    }));
-    expect(BLOCKS.map(({ id }) => state.index.get(id))).toEqual([undefined, ...want]);
   });
 });
 

@@ -135,15 +135,6 @@ describe("planning", () => {
     change(run);
     expect(run.record(decisions).skipped).toHaveLength(1);
   });
-
-  it("removes the blocks and jobs of level 7, which no query or worker gets", () => {
-    const run = new Run();
-    run.merge(A, blockOf(1, 2, { level: 7 }));
-    run.record([{ type: "sum-up-day", day: "", jobs: [[A.id]] }]);
-    expect([run.state.index.blockCount, run.found(), run.poll().assigned]).toEqual([3, idsOf(A, B), []]);
-    run.plan({ minBytes: 0 });
-    expect([run.state.index.blockCount, run.state.compaction.jobs.count]).toEqual([2, 0]);
-  });
 });
 
 describe("a job", () => {

@@ -80,7 +80,7 @@ describe("the digest of a state", () => {
   it("is the same in all programs of one version", () => {
     const state = stateAfter({}, { id: second, block: { shard: 0 } });
     expect({ version: STATE_VERSION, digest: state.digest() }).toEqual({
-      version: 12,
+      version: 13,
       digest: "8109a68486c63110",
     });
   });

@@ -1,11 +1,12 @@
 /**
  * Records the log for `recorded-log.test.ts`. Run it once for each new `STATE_VERSION`, and keep
- * older recordings for as long as their versions are supported. It never overwrites a recording.
+ * older recordings for as long as their versions are supported. It overwrites the recording of the
+ * current version, which must not change once that version has been released.
  *
- *   node scripts/launch.mjs services/metastore/test/state/record-log.ts
+ *   npm run generate -- log
  */
 import { writeFileSync } from "node:fs";
-import { type BlockMeta, DAY_MS, FIRST_DERIVED_LEVEL, rollupPeriodOf } from "@hearth/block";
+import { type BlockMeta, DAY_MS, rollupPeriodOf } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { type Decision, DROP_CAUSES, type NewJob, NOTES } from "../../src/compaction/decision.ts";
 import { claimOf, type JobClaim } from "../../src/compaction/job-table.ts";
@@ -78,13 +79,10 @@ complete(second);
 decide({ type: "lower-watermarks", toMs: START_MS });
 for (const note of NOTES) decide({ type: "note-block", block: first.id, note, reason: "a bad crc" });
 
-// A day gets a summary, and then loses blocks for every cause.
+// A day loses blocks for every cause.
 const kept = blockOf(3);
 const lost = DROP_CAUSES.map((cause) => ({ cause, meta: blockOf(3) }));
 run.register(kept, ...lost.map(({ meta }) => meta));
-decide({ type: "sum-up-day", day: "", jobs: [[kept.id]] });
-decide({ type: "lease-job", claim: claimOn(kept), lease: lease() });
-complete(kept, blockOf(FIRST_DERIVED_LEVEL));
 for (const { cause, meta } of lost) decide(...dropsOf([meta], cause));
 
 decide({ type: "discard-object", place: blockOf(1) });
@@ -126,4 +124,4 @@ complete(sweep.objects[0]!);
 run.nowMs += DAY_MS;
 decide({ type: "end-deletion", number: 7 });
 
-writeFileSync(new URL(`recorded-log-${STATE_VERSION}.txt`, import.meta.url), lines.join(""), { flag: "wx" });
+writeFileSync(new URL(`recorded-log-${STATE_VERSION}.txt`, import.meta.url), lines.join(""));

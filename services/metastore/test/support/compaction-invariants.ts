@@ -1,4 +1,4 @@
-import { FIRST_DERIVED_LEVEL, tierOfLevel } from "@hearth/block";
+import { tierOfLevel } from "@hearth/block";
 import type { BlockIndex } from "../../src/block-index/block-index.ts";
 import type { Deletions } from "../../src/deletions/deletions.ts";
 import type { Compaction } from "../../src/compaction/compaction.ts";
@@ -69,7 +69,7 @@ function planProblems(job: CompactionJob): string[] {
     problems.push(`job ${number} rewrites ${blocks.length} blocks of level ${level}`);
   if (level >= MAX_LEVEL && !isRewrite && outputLevel === 0)
     problems.push(`job ${number} merges blocks of level ${level}`);
-  const isKnown = tierOfLevel(outputLevel) !== undefined || outputLevel === FIRST_DERIVED_LEVEL;
+  const isKnown = tierOfLevel(outputLevel) !== undefined;
   const isTier = isKnown && outputLevel > level && level >= MAX_LEVEL;
   if (outputLevel > 0 && (!isTier || isRewrite || tenant === ""))
     problems.push(`job ${number} sums blocks of level ${level} to level ${outputLevel}`);

@@ -1,6 +1,5 @@
-import { type BlockMeta, dayOf, rollupPeriodOf } from "@hearth/block";
+import { type BlockMeta, rollupPeriodOf } from "@hearth/block";
 import { type Random, seededRandom } from "@hearth/runtime";
-import { MAX_LEVEL } from "../../src/compaction/compaction-settings.ts";
 import { type Decision, DROP_CAUSES, NOTES, WORKS } from "../../src/compaction/decision.ts";
 import { claimOf } from "../../src/compaction/job-table.ts";
 import type { MetastoreState } from "../../src/state/metastore-state.ts";
@@ -13,7 +12,7 @@ export function pick<T>(random: Random, from: readonly T[]): T {
 /** Returns one of a small pool of blocks, so that it is often known already. */
 export function pooledBlock(random: Random): BlockMeta {
   const own = seededRandom(Math.floor(random.next() * 150));
-  const level = pick(own, [0, 0, 1, 3, 3, 5, 7, 8]);
+  const level = pick(own, [0, 0, 1, 3, 3, 5, 8]);
   const timeMs = START_MS + pick(own, [0, 1, 24.01, 24.1, 30]) * 3_600_000;
   const datasets = [dataset({ minTimeMs: timeMs, maxTimeMs: timeMs })];
   return block(ulidAt(timeMs, own), { level, tenant: level > 0 ? "acme" : "", datasets });
@@ -36,8 +35,7 @@ export function arbitraryDecision(
   const claim = any(current, current, current, { ...current, token: any(0, current.token + 1) });
   const lease = { worker: any("w", "other"), endsMs: any(1, now.logMs + 15_000) };
   const setback = any(undefined, { count: 1, untilMs: now.logMs, reason: "it failed" });
-  const final = places.filter(({ level }) => level >= MAX_LEVEL);
-  const job = { work, blocks: some(), outputLevel: any(0, 0, 0, 5, 7, 8, 99), setback };
+  const job = { work, blocks: some(), outputLevel: any(0, 0, 0, 5, 8, 99), setback };
   return any<Decision>(
     { type: "add-job", ...job },
     { type: "add-job", ...job, lease },
@@ -47,11 +45,6 @@ export function arbitraryDecision(
     { type: "complete-job", claim, outputs: some().map(() => pooledBlock(random)) },
     { type: "note-block", block: any(...places).id, note: any(...NOTES), reason: "why" },
     { type: "drop-block", block: any(...places).id, cause: any(...DROP_CAUSES) },
-    {
-      type: "sum-up-day",
-      day: any("no day", `${dayOf(START_MS)}/1/acme`),
-      jobs: some().map(() => some(final)),
-    },
     {
       type: "add-rollup-job",
       tenant: "acme",

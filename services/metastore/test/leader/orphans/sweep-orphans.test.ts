@@ -377,7 +377,7 @@ describe("judgeOutput", () => {
   });
 
   it("takes a derived block for an orphan, although it has no origin", () => {
-    expect(judgeOutput({ level: 7 }, () => true)).toBe("orphan");
+    expect(judgeOutput({ level: 8 }, () => true)).toBe("orphan");
   });
 });
 

@@ -137,14 +137,12 @@ describe("an older copy of a metastore's disk", () => {
     "has an unknown derived block removed, and takes it for nothing else: $name",
     async ({ compacted, want }) => {
       await store((await restart("disk")).nodes, early);
-      const summary = blockObject(ulidAt(START_MS, random), { shard: 1, tenant: "acme", level: 7, datasets });
-      await putObjects(bucket, [summary, ...compacted]);
+      const rollup = blockObject(ulidAt(START_MS, random), { shard: 1, tenant: "acme", level: 8, datasets });
+      await putObjects(bucket, [rollup, ...compacted]);
       const node = await restart("disk", { cleanupDelayMs: 0 });
       expect(await firstFullAnswer(node)).toEqual(idsOf(want));
       const { deletions } = await node.compaction.pollJobs({ worker: "w", jobCapacity: 10 });
-      expect(deletions.flatMap(({ objects }) => objects.map(({ block }) => block))).toContain(
-        summary.meta.id,
-      );
+      expect(deletions.flatMap(({ objects }) => objects.map(({ block }) => block))).toContain(rollup.meta.id);
     },
   );
 

@@ -84,7 +84,8 @@ describe("a rebuilt index", () => {
   it.each([
     { formatVersion: 3, level: 0, tenant: "", want: /an older version.*version=3 supported=4/u },
     { formatVersion: 5, level: 1, tenant: "acme", want: /a newer version.*version=5 supported=4/u },
-  ])("is not finished without a block of format $formatVersion", async ({ want, ...fields }) => {
+    { formatVersion: 4, level: 7, tenant: "acme", want: /block.bin is a summary.*delete it/u },
+  ])("stops at a block of format $formatVersion, level $level", async ({ want, ...fields }) => {
     await putObjects(bucket, [blockObject(ulidAt(START_MS, seededRandom(1)), fields)]);
     await expect(run(new RegisteringState())).rejects.toThrow(want);
   });

@@ -8,7 +8,6 @@ import { buildCatalog, sourceSettings } from "@hearth/config";
 import { COMMANDS } from "../cli/src/command-table.ts";
 import { commandSchemas } from "../cli/src/settings/command-settings.ts";
 import { rebuildSchemas } from "../cli/src/commands/rebuild-index.ts";
-import { recoverSchemas } from "../cli/src/commands/recover-metastore.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const NAMES = Object.keys(COMMANDS).join("|");
@@ -55,7 +54,6 @@ describe("the manuals", () => {
   const settings: Record<string, readonly string[]> = {
     "storage check": flagsOf(commandSchemas),
     "rebuild-index": flagsOf(rebuildSchemas),
-    "recover-metastore": flagsOf(recoverSchemas),
   };
 
   it("never use npm in a container", () => {

@@ -72,10 +72,6 @@ export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
     "restore the metastore's index from the bucket",
     () => import("./commands/rebuild-index.ts"),
   ),
-  "recover-metastore": operate(
-    "continue after most metastore nodes were lost",
-    () => import("./commands/recover-metastore.ts"),
-  ),
   mcp: setUp("serve coding assistants over standard input and output", () => import("./commands/mcp.ts")),
   complete: setUp("print the completion script for a shell", async () => ({
     run: (await import("./commands/complete.ts")).completionOf(COMMANDS),

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 
 const HEARTH = join(import.meta.dirname, "..", "..", "scripts", "start.mjs");
-const commands = [[], ["rebuild-index"], ["recover-metastore"], ["delete-profiles"]];
+const commands = [[], ["rebuild-index"], ["delete-profiles"]];
 
 /** A special device on which every write fails as if the disk were full. */
 const FULL = "/dev/full";

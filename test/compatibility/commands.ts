@@ -59,7 +59,6 @@ export const LINES = [
   "token revoke other --file $DIR/auth.yaml",
   `storage check ${EMPTY_STORAGE}`,
   `rebuild-index ${EMPTY_STORAGE}`,
-  `recover-metastore ${EMPTY_STORAGE}`,
 ];
 
 /** Runs the lines in order, against the server of the unpacked folder `dir`. */

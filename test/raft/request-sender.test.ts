@@ -12,7 +12,6 @@ const deliver = request(
     create(DeliverRequestSchema, {
       envelope: {
         clusterId: "0123456789abcdef0123456789abcdef",
-        recoveryEpoch: 0n,
         sender: "127.0.0.1:7001/12",
         receiver: "127.0.0.1:7002/0",
       },

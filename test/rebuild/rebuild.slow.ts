@@ -126,11 +126,6 @@ describe("a command beside a running server, which sees only the name of its con
       exitCode: 0,
       says: /requested .*: test/u,
     },
-    {
-      command: "recover-metastore -accept-data-loss",
-      exitCode: 3,
-      says: /still running.*\n.* -metastore.raft.dir=\S*beside/u,
-    },
   ])(
     "$command uses the server's settings and leaves it serving",
     async ({ command, exitCode, says }) => {

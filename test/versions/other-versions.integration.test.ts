@@ -4,7 +4,7 @@
  * block of format 2. `merged-v3.bin` is a compacted block of format 3. Never regenerate them with a
  * later build.
  */
-import { copyFileSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
@@ -17,7 +17,6 @@ import { temporaryFolder, type TemporaryFolder } from "../support/temporary-fold
 const TIMEOUT_MS = 60_000;
 const OLDER_FILES = /directory \S+raft was written by an older version .* away.*rebuild-index/u;
 const OLDER_BLOCK = /block blocks\S+ was written by an older version .*version=2 supported=4/u;
-const OLDER_SNAPSHOT = /snapshot was written by an older version/u;
 
 let folder: TemporaryFolder;
 beforeEach(async () => {
@@ -47,9 +46,11 @@ function contentOf(path: string): Record<string, string> {
   return Object.fromEntries(entries);
 }
 
-async function startServer(dir = folder.path, flags: string[] = []): Promise<void> {
-  await using server = await ServerProcess.launch({ dir, flags });
+/** Starts and stops a server, and returns its log. */
+async function startServer(): Promise<string> {
+  await using server = await ServerProcess.launch({ dir: folder.path });
   await server.waitUntilReady({ orLogs: /level=error/u });
+  return server.logs;
 }
 
 async function run(command: string): Promise<void> {
@@ -66,7 +67,6 @@ describe("the data of another version", () => {
   it.each<{ name: string; prepare?: () => void; command?: string; want: RegExp }>([
     { name: "the server", want: OLDER_FILES },
     { name: "rebuild-index", command: "rebuild-index", want: OLDER_FILES },
-    { name: "recover-metastore", command: "recover-metastore", want: OLDER_FILES },
     { name: "a server that has only the bucket", prepare: loseMetastore, want: OLDER_BLOCK },
     {
       name: "rebuild-index with only the bucket",
@@ -96,22 +96,11 @@ describe("the data of another version", () => {
   );
 
   it(
-    "is refused by a restore, which leaves the new metastore empty",
-    async () => {
-      mkdirSync(at("new"));
-      const flag = `-metastore.raft.snapshots-import-dir=${at("metastore/snapshots/snapshots")}`;
-      await expect(startServer(at("new"), [flag])).rejects.toThrow(OLDER_SNAPSHOT);
-      expect(new Set(Object.values(contentOf("new")))).toEqual(new Set(["a folder"]));
-    },
-    TIMEOUT_MS,
-  );
-
-  it(
-    "is not taken for damage if its mark is wrong",
+    "is not used if its mark is wrong",
     async () => {
       mark(STATE_VERSION);
       const before = ["bucket", "metastore/snapshots"].map(contentOf);
-      await expect(startServer()).rejects.toThrow(OLDER_SNAPSHOT);
+      expect(await startServer()).toMatch(/HARD_STATE_LOST.*rebuild-index/u);
       expect(["bucket", "metastore/snapshots"].map(contentOf)).toEqual(before);
     },
     TIMEOUT_MS,

@@ -14,8 +14,7 @@ export type RecommendedCommand =
   | "debuginfo upload"
   | "storage check"
   | "delete-profiles"
-  | "rebuild-index"
-  | "recover-metastore";
+  | "rebuild-index";
 
 /** The variables that tell commands how to call a server. The first one that applies wins. */
 export const CLIENT_VARIABLES = {

@@ -24,12 +24,7 @@ export { type GroupSightings, PeerOutage, sight, type Sighting } from "./group/p
 export { RaftGroup, type Standing } from "./group/raft-group.ts";
 export { notLeader } from "./node/not-leader.ts";
 export { type LogObserver, noNetwork, RaftReplicatedLog } from "./node/raft-replicated-log.ts";
-export {
-  HARD_STATE_FILE,
-  type HardState,
-  HardStateFile,
-  RECOVERING_HARD_STATE_FILE,
-} from "./replicated-log/hard-state.ts";
+export { HARD_STATE_FILE, type HardState, HardStateFile } from "./replicated-log/hard-state.ts";
 export {
   bootstrapMembership,
   bootstrapPosition,
@@ -40,14 +35,7 @@ export {
 } from "./replicated-log/identity.ts";
 export { entryAfter, follows } from "./replicated-log/log-entry.ts";
 export { LogStore, type Stored } from "./replicated-log/log-store.ts";
-export {
-  closeExamined,
-  type ClusterSettings,
-  type ExaminedStorage,
-  examineStorage,
-  openStorage,
-  type StorageDeps,
-} from "./replicated-log/open-storage.ts";
+export { type ClusterSettings, openStorage, type StorageDeps } from "./replicated-log/open-storage.ts";
 export type { RecoveryPlan } from "./replicated-log/recovery.ts";
 export type {
   LogRole,

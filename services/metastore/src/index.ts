@@ -23,6 +23,3 @@ export { expectReadableFiles } from "./version-mark.ts";
 export { OUTAGE_RETRIES } from "./bucket/retry-policy.ts";
 export type { Refusal, RefusalKind } from "./bucket/judge-object.ts";
 export { hasPeers } from "@hearth/raft-node";
-export { recoverMetastore, type RecoverMetastoreDeps } from "./recovery/lost-majority/recover-metastore.ts";
-export type { RecoveryOutcome, RecoveryStep } from "./recovery/lost-majority/recover-node.ts";
-export { outcomeText, stepText } from "./recovery/lost-majority/recovery-text.ts";

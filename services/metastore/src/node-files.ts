@@ -17,14 +17,14 @@ import { markFiles } from "./version-mark.ts";
 
 const CLUSTER_NAME = "metastore";
 /** The subfolder of the Raft folder that holds the log's LevelDB database. */
-export const LOG_FOLDER = "log";
+const LOG_FOLDER = "log";
 /**
  * The name of the folder that holds snapshots. The folder is located in the directory returned by
  * {@link snapshotsDirOf}.
  */
-export const SNAPSHOTS_FOLDER = "snapshots";
+const SNAPSHOTS_FOLDER = "snapshots";
 
-export type NodeFolders = Pick<MetastoreSettings, "raftDir" | "snapshotsDir">;
+type NodeFolders = Pick<MetastoreSettings, "raftDir" | "snapshotsDir">;
 
 export interface NodeFiles extends Pick<StorageDeps, "directory" | "openKv" | "snapshots"> {
   /** The directory that holds the snapshot files. */
@@ -49,7 +49,7 @@ export async function openNodeFiles(folders: NodeFolders, clock: Clock): Promise
  * Returns the folder that contains the snapshots folder. The default is the node's own Raft folder,
  * so that two metastores never mix their snapshots.
  */
-export function snapshotsDirOf({ raftDir, snapshotsDir }: NodeFolders): string {
+function snapshotsDirOf({ raftDir, snapshotsDir }: NodeFolders): string {
   return snapshotsDir || raftDir;
 }
 

@@ -85,8 +85,8 @@ async function tryJoin(
     const peer = next;
     tried.add(peer);
     try {
-      const { clusterId, recoveryEpoch, nodeId } = await client.call(peer, (node) => node.join({ name }));
-      return { clusterId, recoveryEpoch: Number(recoveryEpoch), nodeId };
+      const { clusterId, nodeId } = await client.call(peer, (node) => node.join({ name }));
+      return { clusterId, nodeId };
     } catch (error) {
       reason = error instanceof DomainError ? error.message : String(error);
       const named = error instanceof NotLeaderError ? error.leader?.address : undefined;

@@ -85,6 +85,5 @@ function join(log: GroupLog, name: string, nodeId: string | undefined) {
     const index = node.changeMembership(plan.target);
     if (typeof index !== "number") throw new UnavailableError(`cannot join now: ${index}`);
   }
-  const { clusterId, recoveryEpoch } = identity;
-  return { clusterId, recoveryEpoch: BigInt(recoveryEpoch), nodeId: plan.nodeId };
+  return { clusterId: identity.clusterId, nodeId: plan.nodeId };
 }

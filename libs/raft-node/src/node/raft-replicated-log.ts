@@ -426,13 +426,11 @@ async function entriesAtStart({ log, start }: OpenStorage, cachedBytes: number):
 }
 
 function problemOf({ reason, detail }: { reason: RefusalReason; detail?: string | undefined }): string {
-  return reason === "RECOVERY_UNFINISHED"
-    ? `a recovery was interrupted, stop this node and run '${commandLine("recover-metastore")}' again with the same flags: reason=${reason}`
-    : `the metastore's files are damaged: reason=${reason}${detail === undefined ? REMEDY : ` ${detail}`}`;
+  return `the metastore's files are damaged: reason=${reason}${detail === undefined ? REMEDY : ` ${detail}`}`;
 }
 
 const REMEDY =
-  "; stop this node, move the folders of -metastore.raft.dir away and start it again. If it has no peers, then run " +
+  "; stop this node, move the folders of -metastore.raft.dir and -metastore.raft.snapshots-dir away and start it again. If it has no peers, then run " +
   `'${commandLine("rebuild-index")}' (docs/operations/backup-and-recovery.md)`;
 
 function factsOf({ term, vote, witness }: HardState): Omit<HardState, "identity"> {

@@ -24,15 +24,9 @@ export interface HardState {
 }
 
 export const HARD_STATE_FILE = "hard-state";
-/**
- * The temporary name given to the new hard state file during recovery from a lost majority. The
- * file exists only while the node's folders are being replaced, and its presence prevents the node
- * from starting. See `lost-majority/swap.ts`.
- */
-export const RECOVERING_HARD_STATE_FILE = "hard-state.recovering";
 export const PAGE_BYTES = 4096;
 const PAGE_COUNT = 4;
-const MAGIC = 0x48_53_54_31;
+const MAGIC = 0x48_53_54_32;
 
 export class HardStateFile implements AsyncDisposable {
   readonly #file: DirectoryFile;
@@ -47,11 +41,8 @@ export class HardStateFile implements AsyncDisposable {
    * Opens and reads the hard state file. Returns `absent` if the file does not exist, or `damaged`
    * if none of its pages is intact.
    */
-  static async open(
-    directory: Directory,
-    name = HARD_STATE_FILE,
-  ): Promise<Stored<{ state: HardState; file: HardStateFile }>> {
-    const file = await directory.open(name);
+  static async open(directory: Directory): Promise<Stored<{ state: HardState; file: HardStateFile }>> {
+    const file = await directory.open(HARD_STATE_FILE);
     if (!file) return { type: "absent" };
     await using opened = new AsyncDisposableStack();
     opened.use(file);
@@ -63,18 +54,14 @@ export class HardStateFile implements AsyncDisposable {
   }
 
   /** Creates the file atomically, so that a crash leaves either a complete file or no file. */
-  static async create(
-    directory: Directory,
-    state: HardState,
-    name = HARD_STATE_FILE,
-  ): Promise<HardStateFile> {
-    const temporary = `${name}.tmp`;
+  static async create(directory: Directory, state: HardState): Promise<HardStateFile> {
+    const temporary = `${HARD_STATE_FILE}.tmp`;
     await using opened = new AsyncDisposableStack();
     const file = opened.use(await directory.create(temporary));
     await file.writeAt(0, new Uint8Array(PAGE_COUNT * PAGE_BYTES));
     const created = new HardStateFile(file, 0);
     await created.write(state);
-    await directory.rename(temporary, name);
+    await directory.rename(temporary, HARD_STATE_FILE);
     await directory.sync();
     opened.move();
     return created;

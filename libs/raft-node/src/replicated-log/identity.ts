@@ -11,8 +11,6 @@ import { nameOf, type LogPosition, type Membership } from "@hearth/raft";
 export interface Identity {
   /** The cluster's 16-byte ID, hex-encoded. */
   readonly clusterId: string;
-  /** A counter that increases each time the cluster is recovered from a single surviving node. */
-  readonly recoveryEpoch: number;
   /** The node's ID, in the form `name/incarnation`. */
   readonly nodeId: string;
 }
@@ -31,7 +29,6 @@ export function firstIdentity(cluster: {
   const hash = createHash("sha256").update([cluster.name, ...cluster.peers.toSorted()].join("\n"));
   return {
     clusterId: hash.digest("hex").slice(0, 2 * CLUSTER_ID_BYTES),
-    recoveryEpoch: 0,
     nodeId: `${cluster.nodeName}/0`,
   };
 }
@@ -41,7 +38,7 @@ export function nodeName(identity: Identity): string {
 }
 
 export function isSameIdentity(a: Identity, b: Identity): boolean {
-  return a.clusterId === b.clusterId && a.recoveryEpoch === b.recoveryEpoch && a.nodeId === b.nodeId;
+  return a.clusterId === b.clusterId && a.nodeId === b.nodeId;
 }
 
 /**
@@ -62,7 +59,6 @@ export function bootstrapMembership(peers: readonly string[]): Membership {
 
 export function encodeIdentity(identity: Identity, out: ByteWriter): void {
   out.string(identity.clusterId);
-  out.integer(identity.recoveryEpoch);
   out.string(identity.nodeId);
 }
 
@@ -74,5 +70,5 @@ export function encodeIdentity(identity: Identity, out: ByteWriter): void {
 export function decodeIdentity(bytes: ByteReader): Identity {
   const clusterId = bytes.string();
   if (clusterId.length !== 2 * CLUSTER_ID_BYTES) throw new DataLossError("the cluster id is damaged");
-  return { clusterId, recoveryEpoch: bytes.integer(), nodeId: bytes.string() };
+  return { clusterId, nodeId: bytes.string() };
 }

@@ -2,7 +2,7 @@ import { KvUnreadableError, type KvStore } from "../kv-store/kv-store.ts";
 import { diskErrorOf, FailedPreconditionError, invariant } from "@hearth/errors";
 import type { Directory } from "../disk/directory.ts";
 import { readDivergence } from "./divergence-mark.ts";
-import { HARD_STATE_FILE, HardStateFile, RECOVERING_HARD_STATE_FILE, type HardState } from "./hard-state.ts";
+import { HardStateFile, type HardState } from "./hard-state.ts";
 import { bootstrapMembership, bootstrapPosition, firstIdentity, type Identity } from "./identity.ts";
 import type { LogPosition, Membership } from "@hearth/raft";
 import { LogStore, type Stored } from "./log-store.ts";
@@ -25,8 +25,6 @@ import type { StateMachine } from "./replicated-log.ts";
 export interface StorageDeps {
   /** The directory that holds the hard state file. */
   readonly directory: Directory;
-  /** The name of the hard state file. Defaults to {@link HARD_STATE_FILE}. */
-  readonly hardStateName?: string;
   readonly openKv: () => Promise<KvStore>;
   readonly snapshots: SnapshotStore;
   /**
@@ -103,7 +101,7 @@ export async function openStorage(
  * A node's open files, together with the recovery plan for them. The caller is responsible for
  * closing the files.
  */
-export interface ExaminedStorage {
+interface ExaminedStorage {
   readonly type: "examined";
   readonly plan: RecoveryPlan;
   readonly log: LogStore;
@@ -126,7 +124,7 @@ export interface ExaminedStorage {
   readonly divergence: string | undefined;
 }
 
-export type ExaminationOutcome = ExaminedStorage | { readonly type: "unreadable"; readonly cause: unknown };
+type ExaminationOutcome = ExaminedStorage | { readonly type: "unreadable"; readonly cause: unknown };
 
 /**
  * Opens and reads the node's files, and plans the recovery. This is the read-only first half of
@@ -135,7 +133,7 @@ export type ExaminationOutcome = ExaminedStorage | { readonly type: "unreadable"
  * @throws {KvLockedError} if another process has the log open.
  * @throws if a disk operation fails.
  */
-export async function examineStorage(
+async function examineStorage(
   deps: StorageDeps,
   cluster: ClusterSettings,
   stateMachine: StateMachine<unknown>,
@@ -149,17 +147,13 @@ export async function examineStorage(
   }
   await using opened = new AsyncDisposableStack();
   const log = opened.use(new LogStore(kv));
-  // Check for an unfinished recovery only after opening the log, to avoid racing with a recovery
-  // that is still running. A recovery holds the log's lock until it has created
-  // `RECOVERING_HARD_STATE_FILE`, so once we have opened the log, we cannot miss that file.
-  const hasUnfinishedRecovery = (await deps.directory.list()).includes(RECOVERING_HARD_STATE_FILE);
-  const found = await HardStateFile.open(deps.directory, deps.hardStateName ?? HARD_STATE_FILE);
+  const found = await HardStateFile.open(deps.directory);
   const identity = found.type === "valid" ? found.value.state.identity : firstIdentity(identityOf(cluster));
   const hardState: Stored<HardState> =
     found.type === "valid" ? { type: "valid", value: found.value.state } : found;
   const hardStateFile = found.type === "valid" ? opened.use(found.value.file) : undefined;
   const divergence = await readDivergence(deps.directory);
-  const facts = { log, hardState, hardStateFile, identity, hasUnfinishedRecovery, divergence };
+  const facts = { log, hardState, hardStateFile, identity, divergence };
   let refused: Planned | undefined;
   for await (const candidate of candidates(deps.snapshots, stateMachine)) {
     const planned = await planFrom(candidate, facts, cluster);
@@ -175,7 +169,7 @@ export async function examineStorage(
 }
 
 /** Closes the files that {@link examineStorage} opened. */
-export async function closeExamined({ hardStateFile, log }: ExaminedStorage): Promise<void> {
+async function closeExamined({ hardStateFile, log }: ExaminedStorage): Promise<void> {
   await hardStateFile?.[Symbol.asyncDispose]();
   await log[Symbol.asyncDispose]();
 }
@@ -185,20 +179,17 @@ type Planned = Pick<
   "plan" | "snapshot" | "membership" | "isMembershipOfSettings" | "findings"
 >;
 
-type Opened = Pick<ExaminedStorage, "log" | "hardState" | "identity" | "divergence"> & {
-  readonly hasUnfinishedRecovery: boolean;
-};
+type Opened = Pick<ExaminedStorage, "log" | "hardState" | "identity" | "divergence">;
 
 async function planFrom(
   { header, hasFiles }: Candidate,
-  { log, hardState, identity, hasUnfinishedRecovery, divergence }: Opened,
+  { log, hardState, identity, divergence }: Opened,
   cluster: ClusterSettings,
 ): Promise<Planned> {
   const snapshot = header?.position ?? bootstrapPosition(identity);
   const findings = await readLog(log, snapshot, hardState);
   const plan = planRecovery({
     nodeName: cluster.nodeName,
-    hasUnfinishedRecovery,
     hardState,
     hasDiverged: divergence !== undefined,
     snapshotIdentities: header ? [header.identity] : [],

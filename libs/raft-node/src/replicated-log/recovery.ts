@@ -13,11 +13,6 @@ import type { Stored } from "./log-store.ts";
 export interface RecoveryFindings {
   /** The node's current name. */
   readonly nodeName: string;
-  /**
-   * Whether an attempt to recover from a lost majority was interrupted while it was replacing the
-   * node's folders.
-   */
-  readonly hasUnfinishedRecovery: boolean;
   readonly hardState: Stored<HardState>;
   /** Whether this node's state was found to have diverged from the rest of the Raft group. */
   readonly hasDiverged: boolean;
@@ -58,7 +53,6 @@ export interface ChainFindings {
 }
 
 export type RefusalReason =
-  | "RECOVERY_UNFINISHED"
   | "STATE_DIVERGED"
   | "IDENTITY_DIFFERS"
   | "HARD_STATE_LOST"
@@ -85,7 +79,6 @@ export type RecoveryPlan =
  */
 export function planRecovery(findings: RecoveryFindings): RecoveryPlan {
   const { hardState, log, snapshot } = findings;
-  if (findings.hasUnfinishedRecovery) return refuse("RECOVERY_UNFINISHED");
   if (findings.hasDiverged) return refuse("STATE_DIVERGED");
   const logIsEmpty = log.identity.type === "absent" && log.start.type === "absent" && !log.hasEntries;
   switch (hardState.type) {
@@ -167,11 +160,8 @@ export interface ChainOrigin {
 
 function hasOneIdentity(identity: Identity, findings: RecoveryFindings, logIsEmpty: boolean): boolean {
   if (nodeName(identity) !== findings.nodeName) return false;
-  // Snapshots are copied between nodes, so we compare only the cluster ID and recovery epoch, not
-  // the node ID.
-  const isForeign = (other: Identity): boolean =>
-    other.clusterId !== identity.clusterId || other.recoveryEpoch !== identity.recoveryEpoch;
-  if (findings.snapshotIdentities.some(isForeign)) return false;
+  // Snapshots are copied between nodes, so we compare only the cluster ID, not the node ID.
+  if (findings.snapshotIdentities.some(({ clusterId }) => clusterId !== identity.clusterId)) return false;
   if (logIsEmpty) return true;
   return findings.log.identity.type === "valid" && isSameIdentity(findings.log.identity.value, identity);
 }

@@ -25,7 +25,7 @@ export interface SnapshotHeader {
 
 export type SnapshotCompression = "none" | "zstd";
 
-const MAGIC = new TextEncoder().encode("HRTHSNP1");
+const MAGIC = new TextEncoder().encode("HRTHSNP2");
 const FOOTER_MARK = 0xffff_ffff;
 const COMPRESSIONS: readonly SnapshotCompression[] = ["none", "zstd"];
 /**

@@ -2,12 +2,9 @@ import { Code, DomainError } from "@hearth/errors";
 import type { Envelope } from "@hearth/proto/hearth/raft/v1";
 import { nameOf, type NodeId } from "@hearth/raft";
 import type { Identity } from "../replicated-log/identity.ts";
-import { InvalidFrameError, required, safeInteger } from "./invalid-frame-error.ts";
+import { InvalidFrameError, required } from "./invalid-frame-error.ts";
 
-/**
- * Thrown when a request is addressed to a different cluster, recovery epoch or node. Such a request
- * must be ignored.
- */
+/** Thrown when a request is addressed to a different cluster or node, and must be ignored. */
 export class ForeignEnvelopeError extends DomainError {
   readonly code = Code.PermissionDenied;
 }
@@ -15,31 +12,27 @@ export class ForeignEnvelopeError extends DomainError {
 const NODE_ID = /^[^\s/]{1,200}\/(?:0|[1-9][0-9]{0,15})$/u;
 const HOST_AND_PORT = /^(?:\[[0-9a-fA-F:.]+\]|[^\s:/?#@[\]\\]+):[0-9]{1,5}$/u;
 
-export type EnvelopeInit = Pick<Envelope, "clusterId" | "recoveryEpoch" | "sender" | "receiver">;
+export type EnvelopeInit = Pick<Envelope, "clusterId" | "sender" | "receiver">;
 
 export function isNodeId(value: string): boolean {
   return NODE_ID.test(value);
 }
 
 /** Builds the envelope that addresses a request from this node to `receiver`. */
-export function envelopeTo(receiver: NodeId, { clusterId, recoveryEpoch, nodeId }: Identity): EnvelopeInit {
-  return { clusterId, recoveryEpoch: BigInt(recoveryEpoch), sender: nodeId, receiver };
+export function envelopeTo(receiver: NodeId, { clusterId, nodeId }: Identity): EnvelopeInit {
+  return { clusterId, sender: nodeId, receiver };
 }
 
 /**
  * Checks that a request was meant for this node. Error messages do not reveal this node's identity.
  *
  * @returns the sender's node ID.
- * @throws {ForeignEnvelopeError} if the request was meant for another cluster, epoch or node.
+ * @throws {ForeignEnvelopeError} if the request was meant for another cluster or node.
  * @throws {InvalidFrameError} if the envelope is incomplete or invalid.
  */
 export function checkEnvelope(envelope: Envelope | undefined, self: Identity): NodeId {
-  const { clusterId, recoveryEpoch, sender, receiver } = required("envelope", envelope);
-  const epoch = safeInteger("envelope.recoveryEpoch", recoveryEpoch);
+  const { clusterId, sender, receiver } = required("envelope", envelope);
   if (clusterId !== self.clusterId) throw new ForeignEnvelopeError("the request is for another cluster");
-  if (epoch !== self.recoveryEpoch) {
-    throw new ForeignEnvelopeError("the request is for another recovery epoch of the cluster");
-  }
   if (receiver !== self.nodeId) throw new ForeignEnvelopeError("the request is for another node");
   if (!isNodeId(sender)) throw new InvalidFrameError("envelope.sender", "not a node id");
   if (sender === self.nodeId) throw new InvalidFrameError("envelope.sender", "equals the receiver");

@@ -55,7 +55,7 @@ export type DropReason =
 
 export interface RefusalReport {
   /**
-   * Why the request was rejected. A `foreign` request was addressed to another cluster, epoch or
+   * Why the request was rejected. A `foreign` request was addressed to another cluster or
    * node, and an `invalid` request was malformed.
    */
   readonly reason: "foreign" | "invalid";

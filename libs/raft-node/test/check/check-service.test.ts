@@ -11,7 +11,7 @@ import type { Identity } from "../../src/replicated-log/identity.ts";
 import { CheckedNode } from "./support/checked-group.ts";
 
 const membership = { voters: ["a/0", "b/0"], outgoing: [], learners: [] };
-const leader: Identity = { clusterId: "c".repeat(32), recoveryEpoch: 0, nodeId: "a/0" };
+const leader: Identity = { clusterId: "c".repeat(32), nodeId: "a/0" };
 const envelope = envelopeTo("b/0", leader);
 
 function start() {

@@ -40,7 +40,6 @@ interface Disk {
   readonly present?: readonly number[];
   readonly damaged?: readonly number[];
   readonly nodeName?: string;
-  readonly hasUnfinishedRecovery?: boolean;
   readonly hasDiverged?: boolean;
 }
 
@@ -76,7 +75,6 @@ function plan(disk: Disk): RecoveryPlan {
   const absent = { type: "absent" } as const;
   return planRecovery({
     nodeName: disk.nodeName ?? "node",
-    hasUnfinishedRecovery: disk.hasUnfinishedRecovery ?? false,
     hardState: disk.hardState ? { type: disk.hardState } : { type: "valid", value: hardState },
     hasDiverged: disk.hasDiverged ?? false,
     snapshotIdentities: disk.snapshot ? [disk.snapshotIdentity ?? identity] : [],
@@ -161,16 +159,6 @@ describe("the recovery table", () => {
   });
 
   it.each<{ name: string; disk: Disk; reason: string }>([
-    {
-      name: "a recovery was interrupted",
-      disk: { hasUnfinishedRecovery: true },
-      reason: "RECOVERY_UNFINISHED",
-    },
-    {
-      name: "a recovery was interrupted, even if there are no other files",
-      disk: { hasUnfinishedRecovery: true, hardState: "absent", log: "empty" },
-      reason: "RECOVERY_UNFINISHED",
-    },
     { name: "the state has diverged", disk: { hasDiverged: true }, reason: "STATE_DIVERGED" },
     {
       name: "the state has diverged and the hard state is lost",

@@ -171,7 +171,7 @@ describe("connections to peers", () => {
 });
 
 describe("a node refuses a request", () => {
-  const envelope = { clusterId, recoveryEpoch: 3n, sender: "self:9099/0", receiver: "peer:9099/4" };
+  const envelope = { clusterId, sender: "self:9099/0", receiver: "peer:9099/4" };
   const frame = encodeFrame([heartbeat(1)]);
   const foreign = { code: Code.PermissionDenied, reason: "foreign" };
   const invalid = { code: Code.InvalidArgument, reason: "invalid" };
@@ -180,11 +180,6 @@ describe("a node refuses a request", () => {
     {
       name: "for another cluster",
       request: { envelope: { ...envelope, clusterId: "x" }, frame },
-      ...foreign,
-    },
-    {
-      name: "for another epoch",
-      request: { envelope: { ...envelope, recoveryEpoch: 4n }, frame },
       ...foreign,
     },
     {

@@ -78,7 +78,7 @@ export class MetastoreStateMachine implements StateMachine<CommandResult> {
 
 /**
  * A state machine whose snapshots serve as the initial state of a new metastore. It is used when
- * importing a snapshot and when recovering from a lost majority. See
+ * importing a snapshot. See
  * `MetastoreState.becomeSuccessor`.
  */
 export class SuccessorStateMachine extends MetastoreStateMachine {

@@ -18,7 +18,7 @@ export class CheckedNode {
   constructor(nodeId: NodeId, membership: () => Membership) {
     const checkpoints = (): readonly Checkpoint[] => this.checkpoints;
     this.log = {
-      identity: { clusterId: "c".repeat(32), recoveryEpoch: 0, nodeId },
+      identity: { clusterId: "c".repeat(32), nodeId },
       node: {
         get membership() {
           return membership();

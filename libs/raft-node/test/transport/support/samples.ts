@@ -19,7 +19,7 @@ export const chainOf: ChainFunction = (before, { index, term, type, payload }) =
 export const clusterId = "00112233445566778899aabbccddeeff";
 
 export function identityOf(nodeId: string): Identity {
-  return { clusterId, recoveryEpoch: 3, nodeId };
+  return { clusterId, nodeId };
 }
 
 export const start: LogPosition = { index: 10, term: 2, chain: 0xdead_beef };

@@ -378,9 +378,6 @@ data:
       job_concurrency: 0
     distributor:
       worker_threads: 0
-    metastore:
-      backup:
-        enabled: true
     query_backend:
       worker_threads: 0
     query_frontend:
@@ -848,7 +845,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
+        checksum/config: cf513fabfbf2321769095da1167506ca5d2452887007eec5e3efe7c0736d2583
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -983,7 +980,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
+        checksum/config: cf513fabfbf2321769095da1167506ca5d2452887007eec5e3efe7c0736d2583
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1118,7 +1115,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
+        checksum/config: cf513fabfbf2321769095da1167506ca5d2452887007eec5e3efe7c0736d2583
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1253,7 +1250,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
+        checksum/config: cf513fabfbf2321769095da1167506ca5d2452887007eec5e3efe7c0736d2583
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1390,7 +1387,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
+        checksum/config: cf513fabfbf2321769095da1167506ca5d2452887007eec5e3efe7c0736d2583
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -1530,7 +1527,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
+        checksum/config: cf513fabfbf2321769095da1167506ca5d2452887007eec5e3efe7c0736d2583
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1665,7 +1662,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
+        checksum/config: cf513fabfbf2321769095da1167506ca5d2452887007eec5e3efe7c0736d2583
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

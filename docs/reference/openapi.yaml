@@ -6367,15 +6367,6 @@ components:
         runningReads:
           type: number
           format: double
-        backupsEnabled:
-          type: number
-          format: double
-          description: 1 if the metastore's leader makes backups, and otherwise 0.
-        lastBackupSeconds:
-          type: number
-          format: double
-          description: The Unix time of the leader's last backup, in seconds. It is 0 until that node has made
-            one.
     hearth.v1.MissingDistributor:
       type: object
       properties:

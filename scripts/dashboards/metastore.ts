@@ -13,8 +13,6 @@ import {
 
 const nodes = series("pyroscope_metastore_raft_state");
 const oldestWaiting = series("pyroscope_metastore_compaction_oldest_waiting_seconds");
-const lastBackup = series("pyroscope_metastore_backup_last_success_timestamp_seconds");
-const backupsEnabled = series("pyroscope_metastore_backup_enabled");
 
 export const oldestWaitingBlock: Panel = {
   title: "Oldest waiting block",
@@ -29,7 +27,7 @@ export const oldestWaitingBlock: Panel = {
 export const metastore: Dashboard = {
   name: "metastore",
   title: "Metastore and compaction",
-  description: "Shows the replicated index of blocks, its backups, and the progress of compaction.",
+  description: "Shows the replicated index of blocks, and the progress of compaction.",
   rows: {
     Compaction: [
       oldestWaitingBlock,
@@ -153,7 +151,7 @@ export const metastore: Dashboard = {
         },
       },
     ],
-    "Index and backups": [
+    Index: [
       {
         title: "Blocks in the index",
         shows: "The number of registered blocks, including segments.",
@@ -181,28 +179,6 @@ export const metastore: Dashboard = {
           "Another metastore uses the bucket, or this one has lost its volumes. The leader's log says which.",
         unit: "count",
         queries: { "{{job}}": `max by (namespace, job) (${series("pyroscope_metastore_bucket_owned")})` },
-      },
-      {
-        title: "Age of the last backup",
-        shows: "The time since the newest snapshot of the index was last known to be in the bucket.",
-        normal: "It stays below `-metastore.backup.interval`, which is an hour by default.",
-        action: "Read the leader's log, and run `hearth storage check` in its pod.",
-        unit: "seconds",
-        whenEmpty: "No backups",
-        queries: {
-          "{{job}}": `time() - (max by (namespace, job) (${lastBackup} and ${backupsEnabled} == 1) > 0)`,
-        },
-      },
-      {
-        title: "Failed backups",
-        shows: "How often each node has failed to copy a snapshot to the bucket since it started.",
-        normal: "The panel is empty, or the number no longer rises.",
-        action: "Read the leader's log. It tries again by itself.",
-        unit: "count",
-        whenEmpty: "None",
-        queries: {
-          "{{process}}": perProcess(series("pyroscope_metastore_backup_snapshots_total", 'status="error"')),
-        },
       },
     ],
     Cleanup: [

@@ -11,10 +11,6 @@ healthy:
   pyroscope_auth_token_expiry_timestamp_seconds{token="a"}: "1300000x30"
   pyroscope_clock_timestamp_seconds{}: "9+60x30"
   pyroscope_discarded_bytes_total{reason="rate_limited"}: "1x30"
-  pyroscope_metastore_backup_enabled{}: "1x30"
-  pyroscope_metastore_backup_last_success_timestamp_seconds{}: "0+60x30"
-  pyroscope_metastore_backup_last_success_timestamp_seconds{instance="b"}: "-11000+0x30"
-  pyroscope_metastore_backup_snapshots_total{status="error"}: "_x15 1x15"
   pyroscope_metastore_bucket_owned{}: "1x30"
   pyroscope_metastore_compaction_oldest_waiting_seconds{level="0"}: "30x30"
   pyroscope_metastore_compaction_quarantined_blocks{}: "0x30"
@@ -46,9 +42,6 @@ healthy:
   up{}: "1x30"
   pyroscope_thread_stall_seconds{role="query"}: "0x10 4 0x18"
   pyroscope_threads_lost_total{role="query"}: "0x10 1x19"
-healthy, without backups:
-  pyroscope_metastore_backup_enabled{}: "0x30"
-  pyroscope_metastore_backup_last_success_timestamp_seconds{}: "-11000+0x30"
 healthy, while a node is replaced:
   pyroscope_metastore_raft_voters{}: "3x24 2x5"
 healthy, while another ruler does the work:
@@ -126,10 +119,6 @@ HearthMetastoreDiskSlow:
   pyroscope_metastore_raft_log_store_write_timeouts_total{}: "0x20 1x9"
 HearthIndexNearLimit:
   pyroscope_metastore_index_size_bytes{}: "690+1x30"
-HearthBackupFailing:
-  pyroscope_metastore_backup_snapshots_total{status="error"}: "_x15 1+1x15"
-HearthBackupOld:
-  pyroscope_metastore_backup_last_success_timestamp_seconds{}: "-11000+0x30"
 HearthCompactionBehind:
   pyroscope_metastore_compaction_oldest_waiting_seconds{level="0"}: "0+60x30"
 HearthCompactionBehind, a job stays set aside:

@@ -34,7 +34,6 @@ limits:
   ingestion_rate_mb: 100
   ingestion_burst_size_mb: 100
 metastore:
-  backup: { enabled: true }
   cleanupdelay: 1s
   levels:
     - { maxblocks: 20, maxage: 1s }
@@ -76,12 +75,14 @@ async function writeToken(dir: string): Promise<void> {
   writeFileSync(join(dir, "token.txt"), stdout);
 }
 
-/** Leaves blocks of the levels 3 to 7, a finished deletion, a snapshot and its backup. */
+/** Leaves blocks of the levels 3 to 6, a rollup, a finished deletion and a snapshot. */
 async function writeOldBlocks(dir: string): Promise<void> {
   await using server = await start(dir, 120, [
     ...QUICK_COMPACTION,
     "-metastore.compaction-lone-block-age=1s",
     "-metastore.deletion-rewrite-delay=1s",
+    "-metastore.raft.snapshot-interval=1s",
+    "-metastore.raft.snapshot-threshold=20",
   ]);
   const as = (name: string): Tenant => new Tenant(server.url, name);
   await as("expired").push("orders", "expired", LAST_WEEK_MS);

@@ -109,13 +109,12 @@ export const FAILURES: readonly Failure[] = [
     shownBy: [
       "Overview / Do queries fail? / failed in 5 minutes",
       "Overview / Bucket failures / {{operation}}",
-      "Metastore and compaction / Failed backups / {{process}}",
       "Tenants / Unanswered queries / {{tenant}}: {{status}}",
     ],
     // Uploads of segments still work, so that queries keep needing data that is not cached.
     start({ buckets }) {
       buckets.cluster.plan = ({ operation, key }) =>
-        key.startsWith(operation === "get" ? "segments/" : "metastore/snapshots/") ? "slow-down" : undefined;
+        operation === "get" && key.startsWith("segments/") ? "slow-down" : undefined;
     },
     end: ({ buckets }) => (buckets.cluster.plan = HEALTHY_BUCKET),
   },

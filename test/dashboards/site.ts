@@ -110,8 +110,6 @@ function commonFlags(dir: string): string[] {
     `-runtime-config.file=${join(dir, "overrides")}`,
     "-runtime-config.reload-period=1s",
     "-memory-limit=2GiB",
-    "-metastore.backup.enabled=true",
-    "-metastore.backup.interval=15s",
     `-scrape.config-file=${join(dir, "scrape")}`,
     "-ruler.enabled",
     "-ruler.evaluation-interval=20s",

@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
-import { basename } from "node:path";
 
 import { systemClock } from "@hearth/runtime";
 
 import { eventually, type Namespace } from "./namespace.ts";
 import type { Release } from "./release.ts";
-import { BUCKET_DIR } from "./tool-pods.ts";
 
 /** Within this time, a metastore notices that another one has taken its bucket. */
 const OWNER_CHECKED_MS = 8_000;
@@ -66,42 +64,23 @@ export async function rebuildBesideServer(release: Release, pod: string): Promis
 }
 
 /**
- * Deletes all the metastore's volumes, and then restores a backup by following the procedure in
+ * Deletes all the metastore's volumes, and then rebuilds the index by following the procedure in
  * docs/operations/backup-and-recovery.md.
  */
-export async function restoreBackup(release: Release): Promise<void> {
+export async function rebuildLostIndex(release: Release): Promise<void> {
   const { namespace } = release;
   const metastore = "pyroscope.components.metastore";
   const workerCount = "pyroscope.components.compaction-worker.replicaCount";
   await release.apply({ [`${metastore}.replicaCount`]: 0, [workerCount]: 0 });
   await namespace.kubectl("delete", "pvc", "--selector=app.kubernetes.io/component=metastore");
-  const extraArgs = { "metastore.raft.snapshots-import-key": await oldestBackup(namespace) };
-  await release.apply({ [`${metastore}.replicaCount`]: 3, [`${metastore}.extraArgs`]: extraArgs });
+  // The nodes don't become ready before the rebuild.
+  await release.submit({ [`${metastore}.replicaCount`]: 3 });
+  await leaderOf(namespace);
   assert.match(
-    await namespace.get("hearth-metastore-0", "/metrics"),
-    /^pyroscope_metastore_index_blocks [1-9]/mu,
+    await namespace.exec("hearth-metastore-0", "hearth", "rebuild-index"),
+    /The index is rebuilt: [1-9]/u,
   );
-  const address = "-metastore.address=dns:///hearth-metastore-headless:9095";
-  await namespace.exec("hearth-metastore-0", "hearth", "rebuild-index", "-after-restore", address);
-  await release.apply({ [`${metastore}.extraArgs`]: {}, [workerCount]: 2 });
-}
-
-/**
- * Returns the key of the oldest metastore backup. This is the hardest backup to restore, because it
- * refers to blocks that have since been compacted and removed.
- */
-async function oldestBackup(namespace: Namespace): Promise<string> {
-  const listing = await namespace.exec(
-    "s3",
-    "sh",
-    "-c",
-    `cd ${BUCKET_DIR} && ls metastore/snapshots/*/*.bin`,
-  );
-  const indexOf = (key: string): number => Number.parseInt(basename(key), 10);
-  return listing
-    .trim()
-    .split("\n")
-    .toSorted((a, b) => indexOf(a) - indexOf(b))[0]!;
+  await release.apply({ [workerCount]: 2 });
 }
 
 function leaderOf(namespace: Namespace): Promise<string> {

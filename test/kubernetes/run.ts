@@ -19,7 +19,7 @@ import { earlierSources } from "../support/last-release.ts";
 import { testAuthentication } from "./authentication.ts";
 import { checkClients, checkOverrides } from "./clients.ts";
 import { testCorrections } from "./corrections.ts";
-import { deleteLeader, evictTwo, killProcess, restoreBackup } from "./disruptions.ts";
+import { deleteLeader, evictTwo, killProcess, rebuildLostIndex } from "./disruptions.ts";
 import { testEbpf } from "./ebpf.ts";
 import { imageValues, provideImages, type Images } from "./images.ts";
 import { testModeSwitch } from "./mode-switch.ts";
@@ -101,7 +101,7 @@ async function testMicroservices(release: Release): Promise<void> {
   const report = await load.finish();
   say(describeLoad(report));
 
-  await step("restore a backup", () => restoreBackup(release));
+  await step("lose the index, and rebuild it", () => rebuildLostIndex(release));
   const { offenses } = await step("find every profile again", () => load.finish());
   assert.deepEqual(judgeLoad({ ...report, offenses }), []);
   await step("helm test", () => release.test());

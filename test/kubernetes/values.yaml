@@ -13,7 +13,7 @@ pyroscope:
     storage:
       backend: s3
       s3: { endpoint: "s3:7070", bucket_name: profiles, insecure: true }
-    # Snapshots, backups and the removal of compacted objects must all happen within minutes.
+    # Snapshots and the removal of compacted objects must all happen within minutes.
     metastore:
       min_ready_duration: 5s
       cleanupdelay: 1m

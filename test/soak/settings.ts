@@ -56,8 +56,6 @@ export function writeSettings(dir: string, { hourMs, prometheusUrl, scraped }: S
     // The test harness turns this off for speed.
     "-query-backend.warm-up=true",
     "-metastore.compaction-rollup-min-size=262144",
-    "-metastore.backup.enabled=true",
-    `-metastore.backup.interval=${hours(1)}`,
     `-metastore.compaction-lone-block-age=${hours(2)}`,
     `-metastore.deletion-rewrite-delay=${hours(0.25)}`,
     `-metastore.deletion-keep-period=${hours(4)}`,

@@ -1,8 +1,6 @@
 import { defineSettings, loggingSettings, setting, sourceSettings } from "@hearth/config";
 import { FailedPreconditionError } from "@hearth/errors";
-import type { RunningServer } from "@hearth/server/maintenance";
 import { runRebuild } from "@hearth/standalone/commands/rebuild-index";
-import type { HearthSettings } from "@hearth/standalone/settings";
 import { EXIT } from "../command.ts";
 import { bucketIdentity } from "../settings/choose-server.ts";
 import { commandSchemas } from "../settings/command-settings.ts";
@@ -71,7 +69,10 @@ export const run = settingsCommand({
   ],
   stopMessage: "stopped; run the command again to continue",
   async run(settings, { server, given, host, terminal, stop }) {
-    if (server) expectFitting({ settings, given }, server);
+    if (server && bucketIdentity(settings.storage, server.workingDirectory) !== server.bucket)
+      throw new FailedPreconditionError(
+        `the flags name another bucket than the server uses: pid=${server.pid}`,
+      );
     // The server's own -metastore.address may be unused, so only an address given to us counts.
     const address = (server ? given : settings).addresses.metastore;
     const removesMissing = settings.rebuild.afterRestore;
@@ -81,19 +82,3 @@ export const run = settingsCommand({
     return result.isComplete ? EXIT.success : EXIT.failure;
   },
 });
-
-/** Refuses flags that a running server cannot honor. */
-function expectFitting(
-  { settings, given }: { readonly settings: HearthSettings; readonly given: HearthSettings },
-  { bucket, environment, pid, workingDirectory }: RunningServer,
-): void {
-  if (bucketIdentity(settings.storage, workingDirectory) !== bucket)
-    throw new FailedPreconditionError(`the flags name another bucket than the server uses: pid=${pid}`);
-  // In a container, we inherit the variables with which the server has imported its backup.
-  const backup = given.metastore.snapshotsImportKey || given.metastore.snapshotsImportDir;
-  if (backup !== "" && !Object.values(environment).includes(backup)) {
-    throw new FailedPreconditionError(
-      `a backup cannot be imported into a running server; stop it and empty its metastore's directories first: pid=${pid}`,
-    );
-  }
-}

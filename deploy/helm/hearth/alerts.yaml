@@ -238,24 +238,6 @@ groups:
         annotations:
           summary: "The index of the metastore node {{ $labels.instance }} has reached {{ $value | humanizePercentage }} of its limit."
           runbook_url: docs/operations/runbooks.md#hearthindexnearlimit
-      - alert: HearthBackupFailing
-        expr: |
-          pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} > 0
-          unless pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} == pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} offset 5m
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: "Backups of the index have been failing for ten minutes."
-          runbook_url: docs/operations/runbooks.md#hearthbackupfailing
-      - alert: HearthBackupOld
-        expr: |
-          time() - max by (namespace, job) (pyroscope_metastore_backup_last_success_timestamp_seconds{job=~".*hearth.*"}) > 3 * 3600
-          and max by (namespace, job) (pyroscope_metastore_backup_enabled{job=~".*hearth.*"}) == 1
-        for: 20m
-        labels: { severity: warning }
-        annotations:
-          summary: "The index has not been backed up for over three hours."
-          runbook_url: docs/operations/runbooks.md#hearthbackupold
       - alert: HearthCompactionBehind
         expr: |
           max by (namespace, job) (pyroscope_metastore_compaction_oldest_waiting_seconds{job=~".*hearth.*", level="0"}) > 300

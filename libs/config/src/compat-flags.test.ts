@@ -21,6 +21,7 @@ describe("judgeFlag", () => {
     "storage.cos.tls-handshake-timeout",
     "metastore.snapshot-compact-on-restore",
     "metastore.data-dir",
+    "metastore.backup.enabled",
     "server.grpc-max-send-msg-size-bytes",
     "server.grpc.keepalive.min-time-between-pings",
     "write-path.compression",
@@ -40,6 +41,7 @@ describe("judgeFlag", () => {
   it.each([
     { flag: "server.grpc-tls-client-auth", value: "/cert.pem", want: "refused" },
     { flag: "server.cluster-validation.grpc.enabled", value: "true", want: "refused" },
+    { flag: "metastore.raft.snapshots-import-dir", value: "/old", want: "refused" },
     { flag: "server.http-listen-network", value: "tcp4", want: "refused" },
     { flag: "server.http-listen-network", value: "tcp", want: "ignored" },
     { flag: "server.grpc-tls-client-auth", value: "", want: "ignored" },
@@ -64,6 +66,8 @@ describe("judgeFlag", () => {
 
 describe("judgeYamlPath", () => {
   it.each([
+    { path: "metastore.raft.snapshots_import_dir", value: "/old", want: "refused" },
+    { path: "metastore.raft.snapshots_import_dir", value: "", want: "ignored" },
     { path: "memberlist", value: { join: ["a"] }, want: "ignored" },
     { path: "segment_writer.lifecycler", value: { ring: {} }, want: "ignored" },
     { path: "storage.swift", value: {}, want: "ignored" },

@@ -180,6 +180,11 @@ const IGNORED: readonly CompatRule[] = [
     yaml: ["limits.profile_id_deterministic"],
   },
   {
+    reason: "because the index needs no backups: it is rebuilt from the bucket",
+    flags: ["metastore.backup.*"],
+    yaml: ["metastore.backup"],
+  },
+  {
     reason: "because there are no usage reports and no banner",
     flags: ["{usage-stats.*,config.show_banner}"],
     yaml: ["{analytics,show_banner}"],
@@ -207,6 +212,12 @@ const REFUSED: readonly CompatRule[] = [
     reason: "the listen address decides the network; use 0.0.0.0 to listen only on IPv4",
     flags: ["server.{http,grpc}-listen-network"],
     yaml: ["server.{http,grpc}_listen_network"],
+  },
+  {
+    reason:
+      "snapshots cannot be imported; rebuild the index from the bucket instead (docs/operations/backup-and-recovery.md)",
+    flags: ["metastore.raft.snapshots-import-*"],
+    yaml: ["metastore.raft.snapshots_import_*"],
   },
   {
     reason: "the PROXY protocol is not available",

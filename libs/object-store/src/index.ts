@@ -32,13 +32,10 @@ export {
   METASTORE_ROLL_CALL_KEY,
   parseDeletionRecordKey,
   METASTORE_RETENTION_KEY,
-  METASTORE_SNAPSHOTS_PREFIX,
-  metastoreSnapshotKey,
   normalizeBuildId,
   parseDebugInfoKey,
   parseDebugInfoPrefix,
   parseDocumentVersion,
-  parseMetastoreSnapshotKey,
   parseObjectKey,
   parseTenantObjectKey,
   REFUSED_LETTERS_PREFIX,
@@ -52,7 +49,6 @@ export {
   type DocumentName,
   type LetterKey,
   type ParsedKey,
-  type SnapshotLocation,
   type TenantFolder,
 } from "./object-keys.ts";
 export { type ObjectContent } from "./object-content.ts";

@@ -5,8 +5,6 @@ import {
   blockKeyOfLetter,
   blockObjectKey,
   deadLetterKey,
-  metastoreSnapshotKey,
-  parseMetastoreSnapshotKey,
   parseObjectKey,
   refusedLetterKey,
 } from "./object-keys.ts";
@@ -93,37 +91,5 @@ describe("parseObjectKey", () => {
     `blocks/1/acme/not-a-ulid/block.bin`,
   ])("returns undefined for %j", (key) => {
     expect(parseObjectKey(key)).toBeUndefined();
-  });
-});
-
-describe("metastoreSnapshotKey", () => {
-  const clusterId = "0123456789abcdef0123456789abcdef";
-  const place = { clusterId, index: 8193, term: 2 };
-  const key = `metastore/snapshots/${clusterId}/8193-2.bin`;
-
-  it("can be parsed", () => {
-    expect(metastoreSnapshotKey(place)).toBe(key);
-    expect(parseMetastoreSnapshotKey(key)).toEqual(place);
-  });
-
-  it.each([
-    { clusterId: ".." },
-    { clusterId: clusterId.toUpperCase() },
-    { index: 0 },
-    { index: 2 ** 53 },
-    { term: 1.5 },
-  ])("refuses %j", (part) => {
-    expect(() => metastoreSnapshotKey({ ...place, ...part })).toThrow(InvalidArgumentError);
-  });
-
-  it.each([
-    `metastore/snapshots/${clusterId}/08193-2.bin`,
-    `metastore/snapshots/${clusterId}/8193.bin`,
-    `metastore/snapshots/${clusterId}/8193-2.bin/x`,
-    `metastore/snapshots/../8193-2.bin`,
-    `metastore/${clusterId}/8193-2.bin`,
-    "metastore/snapshots/",
-  ])("returns undefined when parsing %j", (other) => {
-    expect(parseMetastoreSnapshotKey(other)).toBeUndefined();
   });
 });

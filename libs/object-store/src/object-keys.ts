@@ -8,7 +8,6 @@
  *     dlq/{shard}/{tenant}/{ulid}/meta.pb               dead letters: metadata of blocks that are not registered yet
  *     dlq-refused/{shard}/{tenant}/{ulid}/meta.pb       dead letters whose blocks cannot be registered
  *     async-queries/{hash of tenants}/{uuid}.…          asynchronous queries and their results
- *     metastore/snapshots/{cluster}/{index}-{term}.bin  metastore backups
  *     metastore/owner.json                              identifies the metastore that owns the bucket
  *     metastore/roll-call                               asks the owner whether it is still running
  *     metastore/deletions/{number}.bin                  deletions on request that are in force
@@ -38,24 +37,11 @@ export const DEBUG_INFO_PREFIX = "debug-info/";
 export const TENANTS_PREFIX = "tenants/";
 export const DEAD_LETTERS_PREFIX = "dlq/";
 export const REFUSED_LETTERS_PREFIX = "dlq-refused/";
-export const METASTORE_SNAPSHOTS_PREFIX = "metastore/snapshots/";
 export const METASTORE_OWNER_KEY = "metastore/owner.json";
 export const METASTORE_ROLL_CALL_KEY = "metastore/roll-call";
 export const METASTORE_DELETIONS_PREFIX = "metastore/deletions/";
 export const METASTORE_RETENTION_KEY = "metastore/retention.json";
 export const RULES_CHANGED_KEY = "rules/changed";
-
-const CLUSTER_PATTERN = /^[0-9a-f]{32}$/;
-const SNAPSHOT_PATTERN = /^([1-9][0-9]{0,15})-([1-9][0-9]{0,15})\.bin$/;
-
-/** The components that make up the object key of a metastore backup. */
-export interface SnapshotLocation {
-  /** The metastore's cluster ID, as 32 hexadecimal digits. */
-  readonly clusterId: string;
-  /** The log index and term of the last entry that the snapshot includes. Both are at least 1. */
-  readonly index: number;
-  readonly term: number;
-}
 
 /** The components that make up the object key of a block. */
 export interface BlockLocation {
@@ -137,28 +123,6 @@ export function parseObjectKey(key: string): ParsedKey | undefined {
     default:
       return undefined;
   }
-}
-
-/**
- * Returns the object key of a metastore backup.
- *
- * @throws {InvalidArgumentError} if the cluster ID, index or term is invalid.
- */
-export function metastoreSnapshotKey({ clusterId, index, term }: SnapshotLocation): string {
-  const key = `${METASTORE_SNAPSHOTS_PREFIX}${clusterId}/${index}-${term}.bin`;
-  if (!parseMetastoreSnapshotKey(key))
-    throw new InvalidArgumentError(`invalid key of a metastore backup: key=${key}`);
-  return key;
-}
-
-/** Parses the key of a metastore backup. Returns undefined for any other key. */
-export function parseMetastoreSnapshotKey(key: string): SnapshotLocation | undefined {
-  if (!key.startsWith(METASTORE_SNAPSHOTS_PREFIX)) return undefined;
-  const [clusterId = "", name = "", ...rest] = key.slice(METASTORE_SNAPSHOTS_PREFIX.length).split("/");
-  const match = SNAPSHOT_PATTERN.exec(name);
-  if (!match || rest.length > 0 || !CLUSTER_PATTERN.test(clusterId)) return undefined;
-  const [index, term] = [Number(match[1]), Number(match[2])];
-  return Number.isSafeInteger(index) && Number.isSafeInteger(term) ? { clusterId, index, term } : undefined;
 }
 
 /** Returns the key of a deletion's record. */

@@ -9,14 +9,13 @@ export {
   type KvWrite,
 } from "./kv-store/kv-store.ts";
 export { openLevelStore, type LevelStoreOptions } from "./kv-store/level-store.ts";
-export { MemoryKvStore } from "./kv-store/memory-kv-store.ts";
 export { ANY_TERM } from "./admin/check-term.ts";
 export type { Build } from "./admin/node-info.ts";
 export { raftNodeService } from "./admin/raft-node-service.ts";
 export { STATE_NAMES } from "./admin/state-name.ts";
 export type { StateVerdict } from "./check/judge-states.ts";
 export type { VerdictReport } from "./check/member-check.ts";
-export { type Directory, type DirectoryFile, openDirectory } from "./disk/directory.ts";
+export { type Directory, openDirectory } from "./disk/directory.ts";
 export { diskProblem, StuckWrites } from "./disk/disk-watch.ts";
 export { hasPeers, parseBindAddress } from "./group/group-settings.ts";
 export { MembershipClient } from "./group/membership-client.ts";
@@ -24,19 +23,8 @@ export { type GroupSightings, PeerOutage, sight, type Sighting } from "./group/p
 export { RaftGroup, type Standing } from "./group/raft-group.ts";
 export { notLeader } from "./node/not-leader.ts";
 export { type LogObserver, noNetwork, RaftReplicatedLog } from "./node/raft-replicated-log.ts";
-export { HARD_STATE_FILE, type HardState, HardStateFile } from "./replicated-log/hard-state.ts";
-export {
-  bootstrapMembership,
-  bootstrapPosition,
-  firstIdentity,
-  type Identity,
-  isSameIdentity,
-  nodeName,
-} from "./replicated-log/identity.ts";
-export { entryAfter, follows } from "./replicated-log/log-entry.ts";
-export { LogStore, type Stored } from "./replicated-log/log-store.ts";
-export { type ClusterSettings, openStorage, type StorageDeps } from "./replicated-log/open-storage.ts";
-export type { RecoveryPlan } from "./replicated-log/recovery.ts";
+export { HARD_STATE_FILE } from "./replicated-log/hard-state.ts";
+export { type ClusterSettings, type StorageDeps } from "./replicated-log/open-storage.ts";
 export type {
   LogRole,
   LogStatus,
@@ -45,10 +33,5 @@ export type {
   StateMachine,
   StateRestore,
 } from "./replicated-log/replicated-log.ts";
-export {
-  readSnapshot,
-  type SnapshotCompression,
-  type SnapshotHeader,
-} from "./replicated-log/snapshot-file.ts";
-export { type SnapshotSource, SnapshotStore } from "./replicated-log/snapshot-store.ts";
+export { SnapshotStore } from "./replicated-log/snapshot-store.ts";
 export { type TransportObserver } from "./transport/index.ts";

@@ -22,17 +22,6 @@ describe("describeCluster", () => {
     ]);
   });
 
-  it.each([
-    [{ backupsEnabled: 1, lastBackupSeconds: 100, timeMs: "400000" }, "READY", /index: 5.min ago/u],
-    [{ backupsEnabled: 1 }, "READY", /made no backup/u],
-    [{}, "READY", /are off/u],
-    [{}, "NOT_READY", /unknown/u],
-  ] as const)("describes the backups for %j if the metastore is %s", (current, state, text) => {
-    expect(
-      textOf({ current, processes: [{ parts: ["metastore"], state: `PROCESS_STATE_${state}` }] }),
-    ).toMatch(text);
-  });
-
   it("names the senders whose pushes are refused", () => {
     const sender = { reason: "no_credentials", address: "10.0.0.7", count: "3", lastTimeMs: "1000" };
     expect(textOf({ refused: { nowMs: "6000", senders: [sender] } })).toMatch(

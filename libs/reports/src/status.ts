@@ -102,21 +102,8 @@ export function describeCluster(cluster: Cluster): Block[] {
       `Received: ${formatNumber(acceptedProfilesPerSecond)} profiles/s. Queried: ${formatNumber(readsPerSecond)} reads/s. ` +
         `Blocks: ${formatCount(blocks)}, and ${formatCount(waitingSegments)} segments wait for compaction.`,
     ),
-    paragraph(describeBackup(cluster)),
     ...describeRefusals(cluster),
   ];
-}
-
-function describeBackup({ current = {}, processes = [] }: Cluster): string {
-  const { backupsEnabled, lastBackupSeconds, timeMs } = current;
-  if (lastBackupSeconds)
-    return `Last backup of the index: ${formatAgo(Number(timeMs) - 1000 * lastBackupSeconds)}.`;
-  if (backupsEnabled) return "The metastore's leader has made no backup of the index since it started.";
-  // Only the leader reports backups, so their absence means nothing if it may not have answered.
-  const nodes = processes.filter(({ parts }) => parts?.includes("metastore"));
-  return nodes.length > 0 && nodes.every(isReady)
-    ? "Backups of the index are off (-metastore.backup.enabled)."
-    : "Last backup of the index: unknown.";
 }
 
 function describeRefusals({ refused: { senders = [], nowMs } = {} }: Cluster): Block[] {

@@ -1,7 +1,6 @@
 import { defineSettings, setting, type SettingsOf } from "@hearth/config";
 import { compactionFields } from "./compaction/config.ts";
 import { orphanFields } from "./leader/orphans/config.ts";
-import { parseMetastoreSnapshotKey } from "@hearth/object-store";
 
 export type MetastoreSettings = SettingsOf<typeof metastoreSettings>;
 
@@ -101,39 +100,6 @@ export const metastoreSettings = defineSettings(
       min: 0,
       doc: "Maximum write rate for snapshots, in megabytes per second. 0: unlimited.",
     }),
-    snapshotsImportDir: setting.string({
-      flag: "metastore.raft.snapshots-import-dir",
-      default: "",
-      doc: "Folder with a snapshot from which to initialize an empty metastore. It can be a copy from the bucket. Nodes with peers must all import the same snapshot. Remove the setting after the first start.",
-    }),
-    snapshotsImportKey: setting.string({
-      flag: "metastore.raft.snapshots-import-key",
-      default: "",
-      doc: "Like -metastore.raft.snapshots-import-dir, but from the bucket: key of the object, metastore/snapshots/{cluster}/{index}-{term}.bin.",
-    }),
-    backupEnabled: setting.bool({
-      flag: "metastore.backup.enabled",
-      default: false,
-      doc: "Whether the leader copies each snapshot to the bucket, under metastore/snapshots/.",
-    }),
-    backupIntervalMs: setting.durationMs({
-      flag: "metastore.backup.interval",
-      default: "1h",
-      min: "1s",
-      doc: "Longest time between two backups. The leader also makes one soon after it is elected, and when it stops.",
-    }),
-    backupSnapshotsRetain: setting.int({
-      flag: "metastore.backup.snapshots-retain",
-      default: 3,
-      min: 1,
-      doc: "Number of snapshot copies to keep in the bucket.",
-    }),
-    backupTimeoutMs: setting.durationMs({
-      flag: "metastore.backup.timeout",
-      default: "5m",
-      min: "1s",
-      doc: "How long copying one snapshot may take.",
-    }),
     takeoverWaitMs: setting.durationMs({
       flag: "metastore.takeover-wait",
       default: "10s",
@@ -147,7 +113,7 @@ export const metastoreSettings = defineSettings(
     ...compactionFields,
     ...orphanFields,
   },
-  ({ tlsCaPath, tlsCertPath, tlsKeyPath, raftDir, serverId, snapshotsImportDir, snapshotsImportKey }) => [
+  ({ tlsCaPath, tlsCertPath, tlsKeyPath, raftDir, serverId }) => [
     ...(new Set([tlsCaPath === "", tlsCertPath === "", tlsKeyPath === ""]).size === 1
       ? []
       : ["-metastore.raft.tls-ca-path, -tls-cert-path and -tls-key-path must be given together"]),
@@ -155,13 +121,5 @@ export const metastoreSettings = defineSettings(
     ...(/^[^\s/]{1,200}$/u.test(serverId)
       ? []
       : ["-metastore.raft.server-id must be a name without spaces and slashes, at most 200 characters"]),
-    ...(snapshotsImportDir === "" || snapshotsImportKey === ""
-      ? []
-      : ["-metastore.raft.snapshots-import-dir and -snapshots-import-key must not both be given"]),
-    ...(snapshotsImportKey === "" || parseMetastoreSnapshotKey(snapshotsImportKey)
-      ? []
-      : [
-          "-metastore.raft.snapshots-import-key must be the name of an object, metastore/snapshots/{cluster}/{index}-{term}.bin",
-        ]),
   ],
 );

@@ -61,7 +61,7 @@ function snapshotsDirOf({ raftDir, snapshotsDir }: NodeFolders): string {
  *   second server needs its own bucket as well as its own Raft folder, because two metastores
  *   cannot share a bucket.
  */
-export async function openLog(raftDir: string): Promise<KvStore> {
+async function openLog(raftDir: string): Promise<KvStore> {
   await markFiles(raftDir);
   try {
     return await openLevelStore(join(raftDir, LOG_FOLDER));

@@ -24,14 +24,10 @@ import {
   HARD_STATE_FILE,
   type LogStatus,
 } from "@hearth/raft-node";
-import { backupObserver } from "./recovery/backup/backup-observer.ts";
-import { BackupSchedule } from "./recovery/backup/backup-schedule.ts";
-import { importAtStart } from "./recovery/backup/import-at-start.ts";
-import { SnapshotBackup } from "./recovery/backup/snapshot-backup.ts";
 import { SNAPSHOT_BYTES, SnapshotTaker } from "./snapshot-taker.ts";
 import { STATE_VERSION, STATE_VERSIONS } from "./state/command-codec.ts";
 import type { CommandResult } from "./state/command-result.ts";
-import { MetastoreStateMachine, SuccessorStateMachine } from "./state/metastore-state-machine.ts";
+import { MetastoreStateMachine } from "./state/metastore-state-machine.ts";
 
 const MB = 1_000_000;
 /**
@@ -69,9 +65,6 @@ export class MetastoreService implements AsyncDisposable {
   #ownership: BucketOwnership | undefined;
   /** The directory that contains the log and the hard state. */
   #directory: Directory | undefined;
-  /** Copies snapshots to the bucket; undefined when backups are disabled. */
-  #backup: SnapshotBackup | undefined;
-  #backups: BackupSchedule | undefined;
   /**
    * The monotonic time at which this node last caught up with the leader, or undefined while it is
    * lagging behind.
@@ -87,7 +80,6 @@ export class MetastoreService implements AsyncDisposable {
     this.#metrics = metastoreMetrics(deps.registry);
     this.#stateMachine = new MetastoreStateMachine(deps.memoryBytes);
     this.#metrics.indexLimitBytes.set(this.#stateMachine.limit.limitBytes);
-    this.#metrics.backupEnabled.set(Number(settings.backupEnabled));
     deps.registry.onScrape(() =>
       this.#metrics.voters.set(this.#group?.log.node?.membership.voters.length ?? 0),
     );
@@ -108,7 +100,7 @@ export class MetastoreService implements AsyncDisposable {
     const { clock, logger } = this.#deps;
     const startMs = clock.monotonicMs();
     const files = await openNodeFiles(this.#settings, clock);
-    const group = await this.#openGroup(files);
+    const group = this.#createGroup(files);
     this.#group = group;
     const parts = this.#connect(group, files.directory);
     const open = async (stop: AbortSignal): Promise<void> => {
@@ -223,9 +215,6 @@ export class MetastoreService implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#tasks.stop();
-    const backups = this.#backups;
-    this.#backups = undefined;
-    await backups?.atStop();
     await this.#group?.[Symbol.asyncDispose]();
   }
 
@@ -264,11 +253,7 @@ export class MetastoreService implements AsyncDisposable {
     const { isLeader, ownership, catchUp } = parts;
     const metrics = this.#metrics;
     const tasks = this.#tasks;
-    const onSnapshot = (): void => {
-      const backups = this.#backups;
-      if (backups) tasks.spawn("snapshot copy", (signal) => backups.afterSnapshot(signal));
-    };
-    const snapshots = new SnapshotTaker({ log, clock, metrics, logger, onSnapshot });
+    const snapshots = new SnapshotTaker({ log, clock, metrics, logger });
     const monitor = {
       log,
       snapshots,
@@ -293,33 +278,12 @@ export class MetastoreService implements AsyncDisposable {
     tasks.spawn("bucket owner", (stop) => ownership.watchUntil(stop));
     tasks.spawn("roll calls", (stop) => ownership.answerUntil(stop));
     tasks.spawn("catch-up", (stop) => catchUp.keepUpUntil(stop));
-    const backup = this.#backup;
-    if (!backup) return;
-    const takeSnapshot = (signal: AbortSignal): Promise<boolean> => snapshots.write(signal);
-    const backupDeps = { backup, takeSnapshot, mayBackUp: mayCleanUp, clock };
-    const backups = new BackupSchedule(backupDeps, this.#settings.backupIntervalMs);
-    this.#backups = backups;
-    tasks.spawn("backups", (stop) => backups.backUpUntil(stop));
   }
 
-  async #openGroup({ snapshotsDirectory, ...files }: NodeFiles): Promise<RaftGroup<CommandResult>> {
+  #createGroup(files: NodeFiles): RaftGroup<CommandResult> {
     const settings = this.#settings;
-    const { clock, random, logger, requestMetrics, internalToken, objectStore, onFatal } = this.#deps;
-    const { snapshots } = files;
+    const { clock, random, logger, requestMetrics, internalToken, onFatal } = this.#deps;
     this.#directory = files.directory;
-    const cluster = clusterOf(settings);
-    const importing = {
-      ...files,
-      stateMachine: new SuccessorStateMachine(this.#deps.memoryBytes),
-      objectStore,
-      logger,
-    };
-    await importAtStart(importing, { ...settings, ...cluster }, this.#tasks.signal);
-    if (settings.backupEnabled) {
-      const observer = backupObserver({ metrics: this.#metrics, logger, clock });
-      const limits = { retain: settings.backupSnapshotsRetain, timeoutMs: settings.backupTimeoutMs };
-      this.#backup = new SnapshotBackup({ objectStore, snapshots, clock, observer }, limits);
-    }
     const observing = {
       metrics: this.#metrics,
       raftMetrics: this.#raftMetrics,
@@ -331,7 +295,6 @@ export class MetastoreService implements AsyncDisposable {
     return new RaftGroup<CommandResult>(
       {
         ...files,
-        snapshotsDirectory,
         stateMachine: this.#stateMachine,
         clock,
         random,
@@ -349,7 +312,7 @@ export class MetastoreService implements AsyncDisposable {
       {
         listen: hasPeers(settings) ? parseBindAddress(settings) : undefined,
         tls: this.#deps.peerTls,
-        ...cluster,
+        ...clusterOf(settings),
         trailingEntries: settings.trailingLogs,
         trailingBytes: allowance(TRAILING_BYTES),
         retainedSnapshots: settings.snapshotsRetain,

@@ -8,8 +8,6 @@ export interface SnapshotTakerDeps {
   readonly clock: Clock;
   readonly metrics: Pick<MetastoreMetrics, "snapshotFailures">;
   readonly logger: Logger;
-  /** Called after each successful snapshot; must not block. */
-  readonly onSnapshot: () => void;
 }
 
 export interface SnapshotSchedule {
@@ -50,25 +48,18 @@ export class SnapshotTaker {
     }
   }
 
-  /** Takes a snapshot immediately, and announces it with `onSnapshot`. */
-  async take(stop: AbortSignal): Promise<void> {
-    if (await this.write(stop)) this.#deps.onSnapshot();
-  }
-
   /**
-   * Writes a snapshot and returns whether that succeeded. A failure is reported as a warning rather
-   * than thrown, because the Raft log still has every entry and no data is lost.
+   * Takes a snapshot immediately. A failure is reported as a warning rather than thrown, because
+   * the Raft log still has every entry and no data is lost.
    */
-  async write(stop: AbortSignal): Promise<boolean> {
+  async take(stop: AbortSignal): Promise<void> {
     const { log, logger, metrics } = this.#deps;
     try {
       await log.takeSnapshot(stop);
-      return true;
     } catch (error) {
-      if (stop.aborted) return false;
+      if (stop.aborted) return;
       metrics.snapshotFailures.inc();
       logger.warn("taking a snapshot failed", { error });
-      return false;
     }
   }
 }

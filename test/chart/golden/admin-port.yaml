@@ -151,9 +151,6 @@ data:
       job_concurrency: 0
     distributor:
       worker_threads: 0
-    metastore:
-      backup:
-        enabled: true
     query_backend:
       worker_threads: 0
     query_frontend:
@@ -409,7 +406,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 0797b33d184f0e18281d0f43ddfd0e96b6aad4d686d4072d353369d678bf62c1
+        checksum/config: ca3358a3a3c4897b75d94d95b33da619d6ec280929ffd91de50198a0a57d4577
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -552,7 +549,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 0797b33d184f0e18281d0f43ddfd0e96b6aad4d686d4072d353369d678bf62c1
+        checksum/config: ca3358a3a3c4897b75d94d95b33da619d6ec280929ffd91de50198a0a57d4577
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

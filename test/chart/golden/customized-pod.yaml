@@ -134,9 +134,6 @@ data:
       job_concurrency: 0
     distributor:
       worker_threads: 0
-    metastore:
-      backup:
-        enabled: true
     query_backend:
       worker_threads: 0
     query_frontend:
@@ -421,7 +418,7 @@ spec:
         app.kubernetes.io/version: 0.1.0
         team: platform
       annotations:
-        checksum/config: 93348344939a719076dca577ed0dfb2d9277169f2386f16bfdb13346f7fe7c08
+        checksum/config: 0eb453efd78d1c9c72b82d5956fc6b3e8db4349aa86bd0f16e940908807a1177
         example.com/owner: platform
     spec:
       serviceAccountName: a-name-that-is-much-too-lon-cb658e-scraper
@@ -560,7 +557,7 @@ spec:
         app.kubernetes.io/version: 0.1.0
         team: platform
       annotations:
-        checksum/config: 93348344939a719076dca577ed0dfb2d9277169f2386f16bfdb13346f7fe7c08
+        checksum/config: 0eb453efd78d1c9c72b82d5956fc6b3e8db4349aa86bd0f16e940908807a1177
         example.com/owner: platform
     spec:
       serviceAccountName: existing

@@ -138,9 +138,6 @@ data:
       job_concurrency: 0
     distributor:
       worker_threads: 0
-    metastore:
-      backup:
-        enabled: true
     query_backend:
       worker_threads: 0
     query_frontend:
@@ -400,7 +397,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: e824c94e74d934a9b6ff17aeaa86d4879541d601224f6de29a781d460633af00
+        checksum/config: 2e39f7f60655860c39db15e459bec64a5cad938ba6f04390fdb934346d98a873
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -534,7 +531,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: e824c94e74d934a9b6ff17aeaa86d4879541d601224f6de29a781d460633af00
+        checksum/config: 2e39f7f60655860c39db15e459bec64a5cad938ba6f04390fdb934346d98a873
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

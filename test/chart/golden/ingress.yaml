@@ -164,9 +164,6 @@ data:
       job_concurrency: 0
     distributor:
       worker_threads: 0
-    metastore:
-      backup:
-        enabled: true
     query_backend:
       worker_threads: 0
     query_frontend:
@@ -676,7 +673,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
+        checksum/config: bad7f5e6a9b2abdfc60b167c793cd191f57ca0d5bdc891d361b9eefc19859b22
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -821,7 +818,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
+        checksum/config: bad7f5e6a9b2abdfc60b167c793cd191f57ca0d5bdc891d361b9eefc19859b22
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -966,7 +963,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
+        checksum/config: bad7f5e6a9b2abdfc60b167c793cd191f57ca0d5bdc891d361b9eefc19859b22
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1112,7 +1109,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
+        checksum/config: bad7f5e6a9b2abdfc60b167c793cd191f57ca0d5bdc891d361b9eefc19859b22
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1260,7 +1257,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
+        checksum/config: bad7f5e6a9b2abdfc60b167c793cd191f57ca0d5bdc891d361b9eefc19859b22
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -1454,7 +1451,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
+        checksum/config: bad7f5e6a9b2abdfc60b167c793cd191f57ca0d5bdc891d361b9eefc19859b22
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1612,7 +1609,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
+        checksum/config: bad7f5e6a9b2abdfc60b167c793cd191f57ca0d5bdc891d361b9eefc19859b22
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

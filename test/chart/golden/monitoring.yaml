@@ -173,9 +173,6 @@ data:
       job_concurrency: 0
     distributor:
       worker_threads: 0
-    metastore:
-      backup:
-        enabled: true
     multitenancy_enabled: true
     query_backend:
       worker_threads: 0
@@ -430,7 +427,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: e873074064f295a1fa5307825000c6ddb68113f5dcf43cc9dadf850f1d66bc23
+        checksum/config: 8ab12e7f6e01a8df8ebe9e6ec5a8470b2afaf17b1d2377278828283bd6a3410b
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -564,7 +561,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: e873074064f295a1fa5307825000c6ddb68113f5dcf43cc9dadf850f1d66bc23
+        checksum/config: 8ab12e7f6e01a8df8ebe9e6ec5a8470b2afaf17b1d2377278828283bd6a3410b
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -968,26 +965,6 @@ spec:
       expr: |
         pyroscope_metastore_index_size_bytes{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} / pyroscope_metastore_index_limit_bytes{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} > 0.7
       for: 10m
-      labels:
-        severity: warning
-    - alert: HearthBackupFailing
-      annotations:
-        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthbackupfailing
-        summary: Backups of the index have been failing for ten minutes.
-      expr: |
-        pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} > 0
-        unless pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} == pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} offset 5m
-      for: 10m
-      labels:
-        severity: warning
-    - alert: HearthBackupOld
-      annotations:
-        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthbackupold
-        summary: The index has not been backed up for over three hours.
-      expr: |
-        time() - max by (namespace, job) (pyroscope_metastore_backup_last_success_timestamp_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 3 * 3600
-        and max by (namespace, job) (pyroscope_metastore_backup_enabled{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) == 1
-      for: 20m
       labels:
         severity: warning
     - alert: HearthCompactionBehind

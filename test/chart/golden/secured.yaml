@@ -172,9 +172,6 @@ data:
       job_concurrency: 0
     distributor:
       worker_threads: 0
-    metastore:
-      backup:
-        enabled: true
     query_backend:
       worker_threads: 0
     query_frontend:
@@ -675,7 +672,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: feae7d098ab7e991fed9ac84743834c9e0648cd2e7b65f63151f667c3f5bdf22
+        checksum/config: d358f2659efe8ca7ebbe2ab9851a5efed4b5a5cae8dda1d55f61ebfb3245d2ec
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -840,7 +837,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: feae7d098ab7e991fed9ac84743834c9e0648cd2e7b65f63151f667c3f5bdf22
+        checksum/config: d358f2659efe8ca7ebbe2ab9851a5efed4b5a5cae8dda1d55f61ebfb3245d2ec
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

@@ -66,7 +66,6 @@ segment_writer:
 compaction_worker: { job_concurrency: {{ .workerThreads }} }
 query_frontend: { merge_workers: {{ .workerThreads }} }
 query_backend: { worker_threads: {{ .workerThreads }} }
-metastore: { backup: { enabled: true } }
 {{- end }}
 {{- end }}
 

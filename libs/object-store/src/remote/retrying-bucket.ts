@@ -52,8 +52,7 @@ const ANSWER_MARGIN_MS = 500;
 const HEDGE_MS_PER_MIB = 50;
 /**
  * The object size that we assume when computing the timeout for reading a whole object, since the
- * real size is not known in advance. The value must be large enough for metastore backups, which
- * are the largest objects that we read whole.
+ * real size is not known in advance.
  */
 const WHOLE_OBJECT_BYTES = 256 * MIB;
 

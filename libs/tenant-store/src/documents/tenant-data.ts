@@ -10,7 +10,6 @@ import {
   DEBUG_INFO_PREFIX,
   METASTORE_DELETIONS_PREFIX,
   METASTORE_RETENTION_KEY,
-  METASTORE_SNAPSHOTS_PREFIX,
   REFUSED_LETTERS_PREFIX,
   SEGMENTS_PREFIX,
   TENANTS_PREFIX,
@@ -78,9 +77,9 @@ export const TENANT_DATA = {
     deletedWith: "nothing",
   },
   metastoreRecords: {
-    title: "names of tenants and services in metastore backups, until newer backups replace them",
+    title: "the tenant's name in the record of retention, until you remove its overrides",
     deletedWith: "nothing",
-    prefixes: [METASTORE_SNAPSHOTS_PREFIX, METASTORE_RETENTION_KEY],
+    prefixes: [METASTORE_RETENTION_KEY],
   },
   refusedLetters: {
     title: "segments that the metastore refused, which no query can read, until you remove them",

@@ -38,8 +38,6 @@ const LEADER_GAUGES = {
   oldestWaitingSeconds: { name: "metastore_compaction_oldest_waiting_seconds", labels: { level: "0" } },
   blocks: { name: "metastore_index_blocks" },
   quarantinedBlocks: { name: "metastore_compaction_quarantined_blocks" },
-  backupsEnabled: { name: "metastore_backup_enabled" },
-  lastBackupSeconds: { name: "metastore_backup_last_success_timestamp_seconds" },
 } satisfies Selectors;
 
 const SELECTORS = {

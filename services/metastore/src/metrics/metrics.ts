@@ -100,24 +100,6 @@ export function metastoreMetrics(registry: MetricRegistry) {
       "metastore_raft_snapshot_failures_total",
       "Snapshots that could not be written.",
     ),
-    snapshotCopies: counter(
-      "metastore_backup_snapshots_total",
-      "Attempts to copy a snapshot to the bucket, by outcome: stored, present (already copied) or error.",
-      ["status"],
-    ),
-    snapshotCopyBytes: gauge(
-      "metastore_backup_snapshot_size_bytes",
-      "Size of the last snapshot copied to the bucket.",
-    ),
-    backupEnabled: gauge("metastore_backup_enabled", "1 if backups are turned on, otherwise 0."),
-    snapshotCopySeconds: gauge(
-      "metastore_backup_last_success_timestamp_seconds",
-      "When the newest snapshot was last known to be in the bucket.",
-    ),
-    snapshotCopyRemovalFailures: counter(
-      "metastore_backup_removal_failures_total",
-      "Failures to remove old copies from the bucket.",
-    ),
     restoreSeconds: histogram(
       "metastore_boltdb_restore_snapshot_duration_seconds",
       "Time to restore the state from snapshot and log at start.",

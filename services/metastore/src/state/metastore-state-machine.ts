@@ -75,15 +75,3 @@ export class MetastoreStateMachine implements StateMachine<CommandResult> {
     };
   }
 }
-
-/**
- * A state machine whose snapshots serve as the initial state of a new metastore. It is used when
- * importing a snapshot. See
- * `MetastoreState.becomeSuccessor`.
- */
-export class SuccessorStateMachine extends MetastoreStateMachine {
-  override capture(): Iterable<Uint8Array> {
-    this.state.becomeSuccessor();
-    return super.capture();
-  }
-}

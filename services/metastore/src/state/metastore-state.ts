@@ -1,14 +1,7 @@
 import { assertNever } from "@hearth/errors";
 import { Compaction, type CompactionCapture, LOOK_AGAIN } from "../compaction/compaction.ts";
 import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
-import {
-  applyClaim,
-  hashClaim,
-  INHERITED_CLAIM,
-  isClaim,
-  NO_CLAIM,
-  type BucketOwnerClaim,
-} from "./owner-claim.ts";
+import { applyClaim, hashClaim, isClaim, NO_CLAIM, type BucketOwnerClaim } from "./owner-claim.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import { decodeCommand, type DecodedCommand } from "./command-codec.ts";
@@ -117,20 +110,6 @@ export class MetastoreState {
       default:
         return assertNever(command);
     }
-  }
-
-  /**
-   * Prepares this state to be used as the starting point of a new metastore.
-   *
-   * The old metastore may have registered more blocks after this state was saved. We restart orphan
-   * tracking so that those blocks are not mistaken for orphans.
-   *
-   * The old metastore may also still be running. To keep it from writing to the bucket, we have the
-   * new metastore claim the bucket under a new owner ID.
-   */
-  becomeSuccessor(): void {
-    this.compaction.orphans.end();
-    this.#ownerClaim = INHERITED_CLAIM;
   }
 
   /**

@@ -22,13 +22,6 @@ export const OWNER_ID = /^[0-9a-f]{32}$/u;
 export const NO_CLAIM: BucketOwnerClaim = { ownerId: "", takesOver: false };
 
 /**
- * The initial ownership claim for a metastore that starts from a copy of another metastore's state.
- * The old metastore may still be running, so the new metastore must choose its own ID and take over
- * the bucket.
- */
-export const INHERITED_CLAIM: BucketOwnerClaim = { ownerId: "", takesOver: true };
-
-/**
  * Returns the ownership claim that is in force after applying `next`. Two successive leaders may
  * each propose a different owner ID, so we keep the first ID and ignore later claims that would
  * change it.
@@ -38,8 +31,8 @@ export function applyClaim(before: BucketOwnerClaim, next: BucketOwnerClaim): Bu
 }
 
 /** Returns whether the claim is non-empty. An empty claim is omitted from snapshots and digests. */
-export function isClaim({ ownerId, takesOver }: BucketOwnerClaim): boolean {
-  return ownerId !== "" || takesOver;
+export function isClaim({ ownerId }: BucketOwnerClaim): boolean {
+  return ownerId !== "";
 }
 
 export function hashClaim(hash: ElementHash, { ownerId, takesOver }: BucketOwnerClaim): ElementHash {

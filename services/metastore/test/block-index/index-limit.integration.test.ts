@@ -13,10 +13,16 @@ import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { MetastoreService, metastoreSettings } from "../../src/index.ts";
 import { clockOfBlocks as clock, packedBlock, START_MS, ulidAt } from "../support/blocks.ts";
 import { fleetBlocks } from "../support/fleet.ts";
+import { until } from "../support/metastore-group.ts";
 
 /** They make an index of 11 MB, and a log that is larger than the cache of a small process. */
 const BLOCKS = [...fleetBlocks({ services: 500, days: 30, blocksPerDay: 4 })];
 const PACKED = BLOCKS.map(packBlockMeta);
+const SNAPSHOT_WHEN_FULL = {
+  snapshotThresholdEntries: PACKED.length,
+  snapshotIntervalMs: 10,
+  snapshotRateLimitMb: 0,
+};
 const random = seededRandom(1);
 
 let raftDir: string;
@@ -31,11 +37,10 @@ afterEach(async () => {
   await rm(raftDir, { recursive: true });
 });
 
-/** With backups, a node takes a snapshot when it stops. */
-async function start({ limitMb = Infinity, backupEnabled = false }) {
+async function start({ limitMb = Infinity, hasSnapshot = false }) {
   let fatalProblem: string | undefined;
   const metastore = new MetastoreService(
-    { ...defaultsOf(metastoreSettings), raftDir, backupEnabled, snapshotRateLimitMb: 0 },
+    { ...defaultsOf(metastoreSettings), raftDir, ...(hasSnapshot && SNAPSHOT_WHEN_FULL) },
     {
       memoryBytes: 3 * limitMb * 1e6,
       objectStore,
@@ -52,11 +57,13 @@ async function start({ limitMb = Infinity, backupEnabled = false }) {
   );
   await metastore.start().catch((error: unknown) => (fatalProblem = String(error)));
   const index = createClient(IndexService, inProcessTransport(metastore.services, []));
+  const isInSnapshot = (): boolean => (metastore.status()?.snapshotIndex ?? 0) > PACKED.length;
   return {
     fatalProblem,
-    hasSnapshot: (metastore.status()?.snapshotIndex ?? 0) > PACKED.length,
+    hasSnapshot: isInSnapshot(),
     async fill() {
       for (const packed of PACKED) await index.addBlocks({ packedBlocks: [packed], objectsWereRead: true });
+      if (hasSnapshot) await until(async () => isInSnapshot());
     },
     push: async () =>
       (await index.addBlocks({ packedBlocks: [packedBlock(ulidAt(START_MS, random))] })).refusals,
@@ -78,13 +85,13 @@ describe("the limit of the index", () => {
   }, 60_000);
 
   it.each([
-    { source: "log", backupEnabled: false },
-    { source: "snapshot", backupEnabled: true },
+    { source: "log", hasSnapshot: false },
+    { source: "snapshot", hasSnapshot: true },
   ])(
     "stops a node whose $source does not fit, until it gets more memory",
-    async ({ backupEnabled }) => {
+    async ({ hasSnapshot }) => {
       {
-        await using first = await start({ backupEnabled });
+        await using first = await start({ hasSnapshot });
         await first.fill();
       }
       {
@@ -92,7 +99,7 @@ describe("the limit of the index", () => {
         expect(small.fatalProblem).toMatch(/index does not fit.*-memory-limit/);
       }
       await using large = await start({ limitMb: 20 });
-      expect(large).toMatchObject({ fatalProblem: undefined, hasSnapshot: backupEnabled });
+      expect(large).toMatchObject({ fatalProblem: undefined, hasSnapshot });
       expect(await large.hasFirstAndLast()).toBe(true);
       expect(await large.push()).toEqual([]);
     },

@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import { encodeClaimBucket, STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
-import { INHERITED_CLAIM, NO_CLAIM, type BucketOwnerClaim } from "../../src/state/owner-claim.ts";
+import { NO_CLAIM, type BucketOwnerClaim } from "../../src/state/owner-claim.ts";
 import { slowDigest } from "../support/slow-digest.ts";
 
 const first: BucketOwnerClaim = { ownerId: "1".repeat(32), takesOver: false };
@@ -54,12 +54,5 @@ describe("the claim of a metastore to its bucket", () => {
       type: "rejected",
     });
     expect(state.ownerClaim).toEqual(NO_CLAIM);
-  });
-
-  it("is replaced when another metastore continues from the state", () => {
-    const state = stateAfter(first);
-    state.becomeSuccessor();
-    expect(state.ownerClaim).toEqual(INHERITED_CLAIM);
-    expect(restored(state).ownerClaim).toEqual(INHERITED_CLAIM);
   });
 });

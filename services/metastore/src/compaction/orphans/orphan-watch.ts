@@ -102,16 +102,9 @@ export class OrphanWatch {
     if (this.#sinceMs === undefined || Math.abs(stepMs) > MAX_STEP_MS) this.restart(to.wallMs);
   }
 
+  /** Forgets all candidates, and starts the watch again. */
   restart(wallMs: number): void {
-    this.end();
     this.#sinceMs = wallMs;
-  }
-
-  /**
-   * Stops watching for orphans and forgets all candidates. The next command starts over.
-   */
-  end(): void {
-    this.#sinceMs = undefined;
     for (const id of this.#candidates.keys()) this.forget(id);
   }
 

@@ -302,7 +302,6 @@ export class BucketOwnership {
       await this.#claim({ takesOver: false }, signal);
       return undefined;
     }
-    // Every takeover passes this point, whether it follows a rebuild, an import or a recovery.
     const objection = await this.#askOwner(found, signal);
     if (objection) return objection;
     await this.#sign(plan, signal);

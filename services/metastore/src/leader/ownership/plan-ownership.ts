@@ -80,8 +80,8 @@ const LOST =
  * an error and health probes truncate the text.
  */
 const WAYS_OUT =
-  "this server answers no queries and removes nothing. If its metastore directory was lost, restore a backup " +
-  `(docs/operations/backup-and-recovery.md), or else run '${REBUILD}'. If the owner still exists, use a separate directory ` +
+  "this server answers no queries and removes nothing. If its metastore directory was lost, " +
+  `run '${REBUILD}' (docs/operations/backup-and-recovery.md). If the owner still exists, use a separate directory ` +
   "(-storage.filesystem.dir or -storage.prefix), or join the owner's cluster (-metastore.raft.bootstrap-peers).";
 
 function refuse(problem: string, facts: string): OwnershipPlan {

@@ -79,7 +79,7 @@ export class DeletionRegistry {
 
   /**
    * Puts every deletion into force that has a record in the bucket but is unknown to the state.
-   * That happens after the state was lost, or was replaced with a backup or an older copy.
+   * That happens after the state was lost, or was replaced with an older copy.
    *
    * @throws if the bucket or the log fails. The call can be repeated.
    */

@@ -33,7 +33,7 @@ const objects = Array.from({ length: 5 }, (_, i) =>
 );
 const ids = objects.map(({ meta }) => meta.id);
 const { signal } = new AbortController();
-const NOT_OWNER = /restore a backup.*rebuild-index.*use a separate directory.* join the owner/u;
+const NOT_OWNER = /rebuild-index.*use a separate directory.* join the owner/u;
 
 let folder: string;
 let bucket: MemoryObjectStore;
@@ -226,15 +226,10 @@ describe("a metastore whose bucket belongs to another one", () => {
     expect(await keysOf(bucket)).toEqual(before);
   });
 
-  it.each([
-    { name: "on request", imports: false },
-    { name: "with an imported snapshot", imports: true },
-  ])("does not take the bucket from an owner that is running, $name", async ({ imports }) => {
-    await using owner = await startMetastore("a", { snapshotThresholdEntries: 1, snapshotIntervalMs: 1 });
-    await until(async () => (owner.status()?.snapshotIndex ?? 0) > 1);
+  it("does not take the bucket from an owner that is running", async () => {
+    await using owner = await startMetastore("a");
     const record = await bucket.get(METASTORE_OWNER_KEY, signal);
-    const snapshotsImportDir = imports ? join(folder, "a", "snapshots") : "";
-    await using next = await startMetastore("b", { snapshotsImportDir, takeoverWaitMs: 600_000 });
+    await using next = await startMetastore("b", { takeoverWaitMs: 600_000 });
     await expect(clientsOf(next).index.takeOverBucket({})).rejects.toThrow(/still running.* host=/u);
     expect(next.readinessProblem()).toBeDefined();
     expect(owner.readinessProblem()).toBeUndefined();
@@ -255,23 +250,5 @@ describe("a metastore whose bucket belongs to another one", () => {
     await expect(clientsOf(former).index.addBlocks({ packedBlocks: [packedBlock(ids[0]!)] })).rejects.toThrow(
       NOT_OWNER,
     );
-  });
-
-  it("takes the bucket over with an imported snapshot, once", async () => {
-    const snapshotsImportDir = join(folder, "a", "snapshots");
-    {
-      await using former = await startMetastore("a", { snapshotThresholdEntries: 1, snapshotIntervalMs: 1 });
-      await clientsOf(former).index.addBlocks({ packedBlocks: [packedBlock(ids[0]!)] });
-      await until(async () => (former.status()?.snapshotIndex ?? 0) > 2);
-    }
-    {
-      await using successor = await startMetastore("b", { snapshotsImportDir });
-      await until(async () => successor.readinessProblem() === undefined);
-    }
-    await using former = await startMetastore("a");
-    expect(former.readinessProblem()).toMatch(NOT_OWNER);
-    expect(await clientsOf(former).index.takeOverBucket({})).toMatchObject({ wasForeign: true });
-    await using next = await startMetastore("b", { snapshotsImportDir });
-    expect(next.readinessProblem()).toMatch(NOT_OWNER);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { INHERITED_CLAIM, NO_CLAIM, type BucketOwnerClaim } from "../../../src/state/owner-claim.ts";
+import { NO_CLAIM, type BucketOwnerClaim } from "../../../src/state/owner-claim.ts";
 import {
   decodeBucketOwner,
   encodeBucketOwner,
@@ -100,7 +100,7 @@ describe("the owner of a bucket", () => {
     },
     {
       name: "changes in a takeover with unknown blocks",
-      claim: INHERITED_CLAIM,
+      claim: takingOver,
       found: absent,
       want: signed,
     },

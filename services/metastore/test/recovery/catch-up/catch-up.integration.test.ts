@@ -9,7 +9,6 @@ import {
   deadLetterKey,
   deletionRecordKey,
   METASTORE_DELETIONS_PREFIX,
-  METASTORE_SNAPSHOTS_PREFIX,
   ObjectUnreadableError,
   type ObjectStore,
 } from "@hearth/object-store";
@@ -217,7 +216,6 @@ describe("an acknowledged deletion", () => {
   };
   const losses = {
     "an older copy of the disk": () => restart("copy"),
-    "an older backup": () => restart("new", { snapshotsImportDir: join(folder, "copy", "0", "snapshots") }),
     async "a rebuild"() {
       const node = await restart("new");
       await node.index.takeOverBucket({});
@@ -237,7 +235,7 @@ describe("an acknowledged deletion", () => {
   it.each(Object.keys(requests).flatMap((what) => Object.keys(losses).map((loss) => ({ what, loss }))))(
     "of $what survives $loss, with its number and time",
     async ({ what, loss }) => {
-      await store((await restart("disk", { backupEnabled: true })).nodes, early);
+      await store((await restart("disk")).nodes, early);
       await running.disposeAsync();
       await copy("disk", "copy");
       const node = await restart("disk");
@@ -312,30 +310,5 @@ describe("an acknowledged deletion", () => {
     expect((await node.deletions.listDeletions({ tenant: "acme" })).deletions[0]?.endedMs).toBeGreaterThan(
       0n,
     );
-  });
-});
-
-describe("a quiet metastore", () => {
-  it("is backed up when it stops", async () => {
-    await store((await restart("disk", { backupEnabled: true })).nodes, early);
-    await running.disposeAsync();
-    const [snapshotsImportKey = ""] = await keysBelow(METASTORE_SNAPSHOTS_PREFIX);
-    // Without its object, the block can be known only from the backup.
-    await bucket.delete(early.key, signal);
-    expect(await firstFullAnswer(await restart("new", { snapshotsImportKey }))).toEqual(idsOf([early]));
-  });
-
-  it("is backed up by age, and keeps reporting a fresh backup without storing more", async () => {
-    const { registry } = await restart("disk", { backupEnabled: true, backupIntervalMs: 1 });
-    const successOf = async (): Promise<number> =>
-      Number(
-        /^pyroscope_metastore_backup_last_success_timestamp_seconds (.*)$/mu.exec(
-          (await registry.expose()).body,
-        )?.[1],
-      );
-    await until(async () => (await successOf()) > 0);
-    const first = await successOf();
-    await until(async () => (await successOf()) > first);
-    expect(await keysBelow(METASTORE_SNAPSHOTS_PREFIX)).toHaveLength(1);
   });
 });

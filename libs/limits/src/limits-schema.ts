@@ -339,6 +339,13 @@ const placement = {
     common: true,
     doc: "How long profiles are kept, counted from the time they were taken. 0: forever.",
   }),
+  retentionSizeBytes: setting.sizeBytes({
+    flag: "retention-size",
+    yaml: "limits.retention_size",
+    default: 0,
+    common: true,
+    doc: "Maximum size of each tenant's stored profiles, such as 50GiB. The oldest are removed first, but never those of the last day. 0: no limit.",
+  }),
   compactionDownsample5mAfterMs: setting.durationMs({
     flag: "compaction-downsample-5m-after",
     yaml: "limits.compaction_downsample_5m_after",

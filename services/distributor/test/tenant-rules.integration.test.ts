@@ -403,6 +403,7 @@ const WITHOUT_ROW: Readonly<Record<string, readonly Limit[]>> = {
     "debugInfoBurstSizeMb",
     "debugInfoQuotaBytes",
     "retentionPeriodMs",
+    "retentionSizeBytes",
     "compactionDownsample5mAfterMs",
     "compactionDownsample1hAfterMs",
     "maxQueryLookbackMs",

@@ -307,6 +307,7 @@ export class HearthProcess implements AsyncDisposable {
       );
       const deps = {
         retentionMsOf,
+        retentionBytesOf: (tenant: string) => limits.limitsFor(tenant).retentionSizeBytes,
         tierAgesMsOf,
         overriddenTenants: () => limits.overriddenTenants(),
         placement,

@@ -20,6 +20,7 @@ const SHOWN = [
   ["rejectOlderThanMs", "Profile age on arrival", orUnlimited(formatDuration)],
   ["rejectNewerThanMs", "Profile time in the future", orUnlimited(formatDuration)],
   ["retentionPeriodMs", "Retention", orUnlimited(formatDuration)],
+  ["retentionSizeBytes", "Retention size", orUnlimited(size)],
   ["maxQueryLengthMs", "Query time range", orUnlimited(formatDuration)],
   ["maxQueryLookbackMs", "Query lookback", orUnlimited(formatDuration)],
 ] as const satisfies readonly (readonly [keyof TenantLimits, string, Format])[];

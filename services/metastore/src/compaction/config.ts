@@ -71,7 +71,7 @@ export const compactionFields = {
     flag: "metastore.index.cleanup-interval",
     default: "15m",
     min: "1s",
-    doc: "How often to look for blocks that exceed their tenant's retention period, and for days to gather or to sum.",
+    doc: "How often to look for blocks that exceed their tenant's retention period or size, and for days to gather or to sum.",
   }),
   cleanupGraceMs: setting.durationMs({
     flag: "metastore.index.cleanup-grace-period",

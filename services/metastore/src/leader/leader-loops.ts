@@ -12,14 +12,14 @@ import { expireTenantObjectsUntil } from "./retention/tenant-object-retention.ts
 import { BACKLOG_INTERVAL_MS, type TierDeps, planTiers } from "./tier-planner.ts";
 import type { Cutoffs } from "./retention/cutoffs.ts";
 import { type HealingDeps, heal } from "./healing.ts";
-import { expireBlocks } from "./retention/retention.ts";
+import { type RetentionDeps, expireBlocks, updateCutoffs } from "./retention/retention.ts";
 import { planRollups } from "../planning/due-rollups.ts";
 
 const ROLLUP_INTERVAL_MS = 10_000;
 /** A large index is searched for due rollups less often, so that this takes 1% of the time. */
 const ROLLUP_PAUSE_FACTOR = 100;
 
-export interface LeaderLoopDeps {
+export interface LeaderLoopDeps extends Pick<RetentionDeps, "retentionBytesOf"> {
   readonly objectStore: ObjectStore;
   readonly stateMachine: MetastoreStateMachine;
   readonly reader: StateReader;
@@ -61,7 +61,7 @@ export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, setting
   }
 }
 
-type CleanupDeps = HealingDeps & TierDeps & Pick<LeaderLoopDeps, "cutoffs" | "metrics">;
+type CleanupDeps = HealingDeps & TierDeps & RetentionDeps & Pick<LeaderLoopDeps, "metrics">;
 
 /**
  * Runs one round of retention, healing and tiers. Returns false if more tier jobs are due.
@@ -69,8 +69,8 @@ type CleanupDeps = HealingDeps & TierDeps & Pick<LeaderLoopDeps, "cutoffs" | "me
  * @throws if the bucket or the log fails. The next round does what remains.
  */
 export async function cleanUp(deps: CleanupDeps, signal: AbortSignal): Promise<boolean> {
-  const { cutoffs, logger, metrics } = deps;
-  await cutoffs.update(signal);
+  const { logger, metrics } = deps;
+  await updateCutoffs(deps, signal);
   const blockCount = await expireBlocks(deps, signal);
   metrics.expiredBlocks.inc(blockCount);
   if (blockCount > 0) logger.info("removed expired blocks from the index", { blockCount });
@@ -85,7 +85,7 @@ async function planRollupsUntil(
   { cleanupIntervalMs, rollupMinBytes: minBytes }: MetastoreSettings,
   stop: AbortSignal,
 ): Promise<void> {
-  const expiryMsOf = (tenant: string): number => cutoffs.beforeMs("retention_period", tenant);
+  const expiryMsOf = (tenant: string): number => cutoffs.trimmedMs(tenant);
   for (let tookMs = 0; ;) {
     await clock.sleep(Math.min(cleanupIntervalMs, ROLLUP_INTERVAL_MS + ROLLUP_PAUSE_FACTOR * tookMs), stop);
     if (!leadsCurrentNodes()) continue;
@@ -108,11 +108,7 @@ async function planRollupsUntil(
   }
 }
 
-async function cleanUpUntil(
-  deps: CleanupDeps & Pick<LeaderLoopDeps, "mayCleanUp">,
-  intervalMs: number,
-  stop: AbortSignal,
-): Promise<void> {
+async function cleanUpUntil(deps: CleanupDeps, intervalMs: number, stop: AbortSignal): Promise<void> {
   const { clock, logger, mayCleanUp } = deps;
   let isComplete = true;
   for (;;) {

@@ -188,12 +188,12 @@ export function metastoreMetrics(registry: MetricRegistry) {
     ),
     heldCleanups: gauge(
       "metastore_cleanup_held",
-      "On the leader: cleanups that wait a day because their period was shortened or the clock has jumped ahead, by the setting, or clock.",
+      "On the leader: cleanups that wait a day because their period was shortened, a tenant is suddenly over its size, or the clock has jumped ahead, by the setting, or clock.",
       ["setting"],
     ),
     expiredBlocks: counter(
       "metastore_index_expired_blocks_total",
-      "Blocks removed from the index because all their data exceeded the retention period.",
+      "Blocks removed from the index because all their data exceeded the retention period or size.",
     ),
     removedDebugInfo: counter(
       "debuginfo_removed_bytes_total",

@@ -1,3 +1,4 @@
+import type { Stepwise } from "@hearth/runtime";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
 
@@ -13,15 +14,17 @@ export interface Expiry {
 
 /**
  * Finds up to `maxBlocks` blocks whose data has fully expired. A segment qualifies only when the
- * data of every tenant in it has expired. The result is sorted by partition and then by ID.
+ * data of every tenant in it has expired. The result is sorted by partition and then by ID. The
+ * index may change between the steps, so some of the blocks may have left it.
  */
-export function expiredBlocks(index: BlockIndex, { cutoffs, maxBlocks }: Expiry): BlockPlace[] {
+export function* expiredBlocks(index: BlockIndex, { cutoffs, maxBlocks }: Expiry): Stepwise<BlockPlace[]> {
   const found: BlockPlace[] = [];
   const latestMs = Math.max(...cutoffs.values());
   for (const [, partition] of index.partitions()) {
     if (partition.minTimeMs >= latestMs) continue;
     const here: BlockPlace[] = [];
     for (const row of partition.rows()) {
+      yield;
       if (partition.rowEndsBefore(row, latestMs) && isExpired(partition.newestOf(row), cutoffs)) {
         here.push(partition.place(row));
       }

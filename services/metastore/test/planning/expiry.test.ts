@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { seededRandom } from "@hearth/runtime";
+import { atOnce, seededRandom } from "@hearth/runtime";
 import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
 import { checkCompaction } from "../support/compaction-invariants.ts";
 import { BlockIndex } from "../../src/block-index/block-index.ts";
@@ -51,7 +51,7 @@ describe("expired data", () => {
     ["is empty without a tenant", {}, []],
     ["is empty if the cutoff is before all data", { acme: START_MS, globex: START_MS }, []],
   ])("%s", (_, cutoffs, want) => {
-    const found = expiredBlocks(index, { cutoffs: new Map(Object.entries(cutoffs)), maxBlocks: 10 });
+    const found = atOnce(expiredBlocks(index, { cutoffs: new Map(Object.entries(cutoffs)), maxBlocks: 10 }));
     expect(found.map(({ id }) => id)).toEqual(want.map(({ id }) => id).toSorted());
   });
 
@@ -60,7 +60,7 @@ describe("expired data", () => {
       ["acme", at(5)],
       ["globex", at(5)],
     ]);
-    const ids = expiredBlocks(index, { cutoffs, maxBlocks: 2 }).map(({ id }) => id);
+    const ids = atOnce(expiredBlocks(index, { cutoffs, maxBlocks: 2 })).map(({ id }) => id);
     expect(ids).toEqual([both.id, others.id].toSorted());
   });
 });
@@ -89,7 +89,7 @@ describe("an expired block", () => {
     );
     compaction.notes.set(segments[44]!.id, { type: "solo" });
     expect(compaction.jobs.count).toBe(2);
-    const gone = expiredBlocks(index, { cutoffs: new Map([["acme", at(5)]]), maxBlocks: 100 });
+    const gone = atOnce(expiredBlocks(index, { cutoffs: new Map([["acme", at(5)]]), maxBlocks: 100 }));
     expect(gone).toHaveLength(31);
     applyDecisions(state, dropsOf(gone, "expired"), nowAt(at(11)));
     expect(checkCompaction(index, { compaction, deletions })).toEqual([]);

@@ -138,10 +138,12 @@ export class DeletingState {
   }
 
   expire(beforeMs: number): { blockCount: number } {
-    const blocks = expiredBlocks(this.state.index, {
-      cutoffs: new Map([["acme", beforeMs]]),
-      maxBlocks: 100,
-    });
+    const blocks = atOnce(
+      expiredBlocks(this.state.index, {
+        cutoffs: new Map([["acme", beforeMs]]),
+        maxBlocks: 100,
+      }),
+    );
     return { blockCount: blocks.length - this.record(dropsOf(blocks, "expired")).skipped.length };
   }
 

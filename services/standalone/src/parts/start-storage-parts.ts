@@ -35,7 +35,13 @@ export async function startMetastore(
   context: ProcessContext,
   deps: Pick<
     MetastoreServiceDeps,
-    "blockReaders" | "overriddenTenants" | "placement" | "retentionMsOf" | "takesOverBucket" | "tierAgesMsOf"
+    | "blockReaders"
+    | "overriddenTenants"
+    | "placement"
+    | "retentionBytesOf"
+    | "retentionMsOf"
+    | "takesOverBucket"
+    | "tierAgesMsOf"
   >,
   onFatal: (problem: string, cause?: unknown) => void,
 ): Promise<Part> {

@@ -1,7 +1,7 @@
 /**
- * Everything that the metastore removes or coarsens because of its age gets its cutoff here, and so
- * waits a day after a setting was shortened or the clock has jumped. The cutoffs are saved in the
- * bucket, because such changes usually come with a restart, or even with a new index.
+ * Everything that the metastore removes or coarsens because of its age or size gets its cutoff
+ * here, and so waits a day after a setting was lowered or the clock has jumped. The cutoffs are
+ * saved in the bucket, because such changes usually come with a restart, or even with a new index.
  */
 import type { Logger } from "@hearth/telemetry";
 import * as z from "zod";
@@ -10,6 +10,8 @@ import { assertNever } from "@hearth/errors";
 import { isDeepStrictEqual } from "node:util";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
 import { NEVER, type SteadyCutoff, advanceCutoff } from "./steady-cutoffs.ts";
+import { type SizeCutoff, advanceSizeCutoff, sizeHistorySchema } from "./size-cutoff.ts";
+import type { StoredData } from "../../block-index/stored-data.ts";
 import type { Now } from "../../block-index/now.ts";
 import type { TierAges } from "../../compaction/tier-plan.ts";
 
@@ -28,10 +30,15 @@ const RULES = ["clock", ...TENANT_RULES, ...WAIT_RULES] as const;
 
 export type Rule = (typeof RULES)[number];
 
+/** This cutoff depends on the data, so each tenant with the limit has its own. */
+const SIZE_RULE = "retention_size";
+
 /** The limits that remove or coarsen the data of tenants. They may change at run time. */
 export interface AgeLimits {
   /** Returns a tenant's retention period, or 0 if its data is kept forever. */
   readonly retentionMsOf: (tenant: string) => number;
+  /** Returns how many bytes of blocks a tenant may keep. 0 or absent: no limit. */
+  readonly retentionBytesOf?: (tenant: string) => number;
   readonly tierAgesMsOf: TierAges;
   /** Returns the tenants that have overrides. All others have the limits of the tenant "". */
   readonly overriddenTenants: () => Iterable<string>;
@@ -56,11 +63,12 @@ const recordSchema = z.record(
   z.object({
     cutoffMs: z.number(),
     held: z.object({ cutoffMs: z.number(), waitedMs: z.number() }).optional(),
+    size: sizeHistorySchema.optional(),
   }),
 );
 
 /** The keys are `<rule>/<tenant>`. A tenant has one only if it differs from the tenant "". */
-type CutoffRecord = Record<string, SteadyCutoff>;
+type CutoffRecord = Record<string, SizeCutoff>;
 
 export class Cutoffs {
   readonly #deps: CutoffsDeps;
@@ -79,6 +87,18 @@ export class Cutoffs {
     return Math.max(0, Math.min(cutoffMs, this.#wantedMs(rule, tenant, this.#deps.proposer.now())));
   }
 
+  /** Returns the Unix time before which a tenant's blocks expire, by their age or their size. */
+  expiryMs(tenant: string): number {
+    const { cutoffMs } = cutoffIn(this.#saved.record, SIZE_RULE, tenant);
+    return Math.max(cutoffMs, this.beforeMs("retention_period", tenant));
+  }
+
+  /** Like {@link expiryMs}, but does not go back when the remaining blocks fit their limit. */
+  trimmedMs(tenant: string): number {
+    const { size } = cutoffIn(this.#saved.record, SIZE_RULE, tenant);
+    return Math.max(size?.trimmedMs ?? 0, this.expiryMs(tenant));
+  }
+
   /** Returns the length of a wait. It is practically endless until the first {@link update}. */
   waitMs(rule: (typeof WAIT_RULES)[number]): number {
     const { record, logMs } = this.#saved;
@@ -91,21 +111,25 @@ export class Cutoffs {
   }
 
   /** Returns the number of cutoffs of each rule that are being held back. */
-  heldCounts(): [Rule, number][] {
+  heldCounts(): [string, number][] {
     const keys = heldKeys(this.#saved.record);
-    return RULES.map((rule) => [rule, keys.filter((key) => key.startsWith(`${rule}/`)).length]);
+    return [...RULES, SIZE_RULE].map((rule) => [
+      rule,
+      keys.filter((key) => key.startsWith(`${rule}/`)).length,
+    ]);
   }
 
   /**
    * Advances the cutoffs, and saves them. Call this on the leader.
    *
+   * @param stored - the data of tenants with a `retention_size`. Without it, their cutoffs stay.
    * @throws if the bucket fails. The cutoffs then stay as they are.
    */
-  async update(signal: AbortSignal): Promise<void> {
+  async update(signal: AbortSignal, stored?: ReadonlyMap<string, StoredData>): Promise<void> {
     const { logger, objectStore, proposer } = this.#deps;
     const before = await readRecord(objectStore, signal);
     const now = proposer.now();
-    const record = this.#advanced(before, now);
+    const record = this.#advanced(before, now, stored);
     // One wrong "not found" must not make the bucket pass for a new one.
     const options = before ? {} : ({ ifNoneMatch: "*" } as const);
     await objectStore.put(
@@ -118,7 +142,7 @@ export class Cutoffs {
     this.#saved = { record, logMs: now.logMs };
     if (held.length === 0) return;
     logger.warn(
-      "a period was shortened, the clock has jumped, or the metastore was off for long: what has become too old will be removed or summed in a day, unless this is corrected",
+      "a period was shortened, a tenant is suddenly over its retention_size, the clock has jumped, or the metastore was off for long: what has become too old will be removed or summed in a day, unless this is corrected",
       {
         count: held.length,
         held: held
@@ -130,7 +154,11 @@ export class Cutoffs {
   }
 
   /** @param before - undefined for a new bucket, whose first settings apply at once. */
-  #advanced(before: CutoffRecord | undefined, now: Now): CutoffRecord {
+  #advanced(
+    before: CutoffRecord | undefined,
+    now: Now,
+    stored?: ReadonlyMap<string, StoredData>,
+  ): CutoffRecord {
     // We cannot tell the age of a record that another process has written.
     const isOurs = isDeepStrictEqual(before, this.#saved.record);
     const elapsedMs = isOurs ? Math.max(0, now.logMs - this.#saved.logMs) : 0;
@@ -141,13 +169,24 @@ export class Cutoffs {
         : { cutoffMs: wantedMs };
     };
     const record = Object.fromEntries(RULES.map((rule) => [`${rule}/`, advance(rule, "")]));
-    const recorded = Object.keys(before ?? {}).map((key) => key.slice(key.indexOf("/") + 1));
+    const recorded: string[] = [];
+    for (const [key, cutoff] of Object.entries(before ?? {})) {
+      if (!cutoff.size) recorded.push(key.slice(key.indexOf("/") + 1));
+      else if (!stored) record[key] = cutoff;
+    }
     for (const tenant of new Set([...this.#deps.overriddenTenants(), ...recorded])) {
       for (const rule of TENANT_RULES) {
         const cutoff = advance(rule, tenant);
         if (!isDeepStrictEqual(cutoff, record[`${rule}/`])) record[`${rule}/${tenant}`] = cutoff;
       }
     }
+    const times = { nowMs: cutoffIn(record, "clock", "").cutoffMs, elapsedMs };
+    for (const [tenant, data] of stored ?? [])
+      record[`${SIZE_RULE}/${tenant}`] = advanceSizeCutoff(
+        cutoffIn(before ?? {}, SIZE_RULE, tenant),
+        data,
+        times,
+      );
     return record;
   }
 
@@ -174,7 +213,7 @@ export class Cutoffs {
   }
 }
 
-function cutoffIn(record: CutoffRecord, rule: Rule, tenant: string): SteadyCutoff {
+function cutoffIn(record: CutoffRecord, rule: Rule | typeof SIZE_RULE, tenant: string): SizeCutoff {
   return record[`${rule}/${tenant}`] ?? record[`${rule}/`] ?? { cutoffMs: NEVER };
 }
 

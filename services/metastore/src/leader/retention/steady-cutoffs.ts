@@ -3,12 +3,12 @@
  * restored, so the delay gives operators time to notice a mistyped period, missing overrides or a
  * wrong clock.
  */
-const HELD_MS = 24 * 60 * 60_000;
+export const HELD_MS = 24 * 60 * 60_000;
 /**
  * How far a cutoff may jump forward and still take effect immediately. Small jumps are normal, for
  * example after the server has been down briefly.
  */
-const MAX_LEAP_MS = 60 * 60_000;
+export const MAX_LEAP_MS = 60 * 60_000;
 
 /** The cutoff of a rule that applies to nothing. */
 export const NEVER = Number.MIN_SAFE_INTEGER;

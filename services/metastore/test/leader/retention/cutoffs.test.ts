@@ -30,7 +30,7 @@ class Leader {
   readonly bucket = new MemoryObjectStore({ clock: new ManualClock() });
   cutoffs = this.#newCutoffs();
 
-  get held(): Rule[] {
+  get held(): string[] {
     return this.cutoffs.heldCounts().flatMap(([rule, count]) => (count > 0 ? [rule] : []));
   }
 

@@ -1,0 +1,79 @@
+/**
+ * The cutoff of `retention_size` does not advance in step with the time: it stands still while a
+ * tenant is idle, and jumps over gaps and day-long blocks. So the length of a jump says nothing
+ * about a mistake. We look for the two causes instead: a lower limit, and a flood.
+ */
+import { DAY_MS } from "@hearth/block";
+import * as z from "zod";
+import type { StoredData } from "../../block-index/stored-data.ts";
+import { HELD_MS, MAX_LEAP_MS, NEVER, type SteadyCutoff } from "./steady-cutoffs.ts";
+
+/** A flood is more than twice the usual day, plus a tenth of the limit. */
+const FLOOD = { usualDays: 2, limitShare: 0.1 };
+/** The time constant of the usual day's moving average. It outlasts a quiet weekend. */
+const AVERAGE_MS = 2 * DAY_MS;
+
+export const sizeHistorySchema = z.object({
+  /** The limit at the last update. */
+  limitBytes: z.number(),
+  /** The limit at the last update that was not held. */
+  acceptedBytes: z.number(),
+  usualDayBytes: z.number(),
+  /** Whether the cutoff is held because of a flood. */
+  isFlood: z.boolean(),
+  /** The latest cutoff that has applied under this limit. */
+  trimmedMs: z.number(),
+});
+
+export interface SizeCutoff extends SteadyCutoff {
+  readonly size?: z.infer<typeof sizeHistorySchema> | undefined;
+}
+
+/**
+ * Moves a tenant's cutoff to where the rest of its data fits the limit, but not into the last day.
+ * After a lower limit or a flood, it stands still for a day. A further one restarts that day.
+ *
+ * @param times - `nowMs` is the cutoff of `clock`, and `elapsedMs` has passed since `before`.
+ */
+export function advanceSizeCutoff(
+  before: SizeCutoff,
+  { sizeBytes, limitBytes, excessBeforeMs, lastDayBytes }: StoredData,
+  { nowMs, elapsedMs }: { nowMs: number; elapsedMs: number },
+): SizeCutoff {
+  const last = before.size ?? {
+    limitBytes,
+    acceptedBytes: Number.MAX_SAFE_INTEGER,
+    usualDayBytes: lastDayBytes,
+    isFlood: false,
+    trimmedMs: 0,
+  };
+  const weight = Math.exp(-elapsedMs / AVERAGE_MS);
+  const size = {
+    limitBytes,
+    acceptedBytes: limitBytes,
+    usualDayBytes: Math.round(weight * last.usualDayBytes + (1 - weight) * lastDayBytes),
+    isFlood: false,
+    trimmedMs: limitBytes === last.limitBytes ? last.trimmedMs : 0,
+  };
+  if (excessBeforeMs === 0) return { cutoffMs: NEVER, size };
+
+  // Even the cutoff of `clock` follows a small jump at once.
+  const cutoffMs = Math.max(0, Math.min(excessBeforeMs, nowMs - DAY_MS - MAX_LEAP_MS));
+  const { acceptedBytes } = last;
+  // Blocks that a rebuild has found were not pushed in the last day, but are just as sudden.
+  const suddenBytes = Math.max(lastDayBytes, sizeBytes - acceptedBytes);
+  const isFlood =
+    last.isFlood || suddenBytes > FLOOD.usualDays * last.usualDayBytes + FLOOD.limitShare * limitBytes;
+  const hasNewCause = limitBytes < last.limitBytes || isFlood !== last.isFlood;
+  const waitedMs = before.held && !hasNewCause ? before.held.waitedMs + elapsedMs : 0;
+  if ((isFlood || limitBytes < acceptedBytes) && waitedMs < HELD_MS) {
+    return {
+      cutoffMs: Math.min(before.cutoffMs, cutoffMs),
+      held: { cutoffMs, waitedMs },
+      size: { ...size, acceptedBytes, isFlood },
+    };
+  }
+  // A flood that still goes on after its day is the usual load from now on.
+  const usualDayBytes = isFlood ? lastDayBytes : size.usualDayBytes;
+  return { cutoffMs, size: { ...size, usualDayBytes, trimmedMs: Math.max(size.trimmedMs, cutoffMs) } };
+}

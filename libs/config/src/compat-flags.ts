@@ -193,6 +193,17 @@ const IGNORED: readonly CompatRule[] = [
 
 const REFUSED: readonly CompatRule[] = [
   {
+    reason: "use -retention-period (limits.retention_period) to limit how long profiles are kept",
+    flags: ["compactor.blocks-retention-period", "retention"],
+    yaml: ["limits.compactor_blocks_retention_period", "compactor.*retention_period", "retention"],
+  },
+  {
+    reason:
+      "profiles are not removed when the disk runs low; use -retention-size (limits.retention_size) or -retention-period (limits.retention_period)",
+    flags: ["pyroscopedb.retention-policy-min-*"],
+    yaml: ["pyroscopedb.{min_free_disk_gb,min_disk_available_percentage,retention_policy*}"],
+  },
+  {
     reason:
       "-server.grpc-tls-ca-path, -server.grpc-tls-cert-path and -server.grpc-tls-key-path enable mutual TLS for all calls between parts",
     flags: ["server.grpc-tls-*", "*.{grpc-client-config,frontend-client}.tls-*"],
@@ -280,8 +291,10 @@ function judge(
   return ignored && { type: "ignored", reason: ignored.reason };
 }
 
-function isOff(value: unknown): boolean {
+/** Whether a value is empty, zero, or turns its feature off in another way. */
+export function isOff(value: unknown): boolean {
   if (typeof value === "object" && value !== null) return Object.values(value).every(isOff);
+  if (/^0[0.smhdwy]*$/u.test(String(value))) return true;
   // "tcp" is the listen network that excludes nothing.
   return ["", "false", "disabled", "tcp", "null", "undefined"].includes(String(value));
 }

@@ -2,14 +2,14 @@ import { isDeepStrictEqual } from "node:util";
 import { closest, InvalidArgumentError } from "@hearth/errors";
 import { isClientVariable } from "./command-line.ts";
 import { buildCatalog, type AllSettings, type Catalog, type Entry, type Schemas } from "./catalog.ts";
-import { judgeFlag, judgeYamlPath, type CompatVerdict } from "./compat-flags.ts";
+import { isOff, judgeFlag, judgeYamlPath, type CompatVerdict } from "./compat-flags.ts";
 import { expandVariables, referenceInFile, referenceInValue, unsetVariables } from "./expand-variables.ts";
 import { fileProblem } from "./file-problem.ts";
 import { parseFlags, type FlagShape, type GivenFlag } from "./flags.ts";
 import { helpText } from "./help.ts";
 import { BadValue } from "./kind.ts";
 import { isServiceLink } from "./service-link.ts";
-import { defineSettings, setting } from "./setting.ts";
+import { defineSettings, environmentName, setting } from "./setting.ts";
 import { YamlFile, type UnknownKey } from "./yaml-settings.ts";
 
 /**
@@ -89,6 +89,7 @@ export function loadSettings<S extends Schemas>(schemas: S, input: LoadInput): L
   if (text !== undefined) return { type: "print", text };
   loader.readEnvironment(input.env);
   loader.readFile(input);
+  loader.checkRetentionVariables(input.env);
   const settings = loader.finish() as AllSettings<S>;
   return { type: "run", settings, givenFlags: loader.givenFlags(), warnings: loader.warnings() };
 }
@@ -174,6 +175,23 @@ class Loader {
     this.#problems.push(...file.problems);
     for (const { entry, value, path } of assignments)
       this.#assign(entry, value, { where: path, rank: RANK.file });
+  }
+
+  /**
+   * Rejects Pyroscope's variables for retention, because ignoring one would keep profiles forever.
+   * If our setting is given, the variable is harmless, and may even be the source of its value.
+   */
+  checkRetentionVariables(env: LoadInput["env"]): void {
+    const given = this.givenFlags();
+    for (const [name, text = ""] of Object.entries(env)) {
+      if (!/^(?:PYROSCOPE|HEARTH)_.*RETENTION(?:_PERIOD|_POLICY_MIN_.*)?$/u.test(name)) continue;
+      const entry = this.#catalog.byFlag.get(name.includes("POLICY") ? "retention-size" : "retention-period");
+      if (!entry?.setting.flag || given.has(entry.setting.flag)) continue;
+      if (isOff(text) || this.#catalog.byEnvironment.has(name)) continue;
+      this.#problems.push(
+        `${name} is not supported: use ${environmentName(entry.setting)} (${entry.setting.yaml})`,
+      );
+    }
   }
 
   finish(): Readonly<Record<string, unknown>> {

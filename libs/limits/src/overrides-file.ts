@@ -32,8 +32,10 @@ export function parseOverrides(
   onIgnored: (warning: string) => void = () => {},
 ): Overrides {
   const judge = (path: string, value: unknown): UnknownKey => {
-    const verdict = judgeYamlPath(path, value);
-    if (verdict?.type !== "ignored") return "unknown";
+    // Even a period of 0 matters here: it exempts the tenant from the default retention.
+    const verdict = judgeYamlPath(path, path.endsWith("retention_period") ? true : value);
+    if (verdict === undefined) return "unknown";
+    if (verdict.type === "refused") return { problem: `is not supported: ${verdict.reason}` };
     onIgnored(`override without effect, ${verdict.reason}: ${path.replace("limits.", "")}`);
     return "ignored";
   };

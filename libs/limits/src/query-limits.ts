@@ -5,9 +5,9 @@ export const querying = {
   maxQueryLookbackMs: setting.durationMs({
     flag: "querier.max-query-lookback",
     yaml: "limits.max_query_lookback",
-    default: "31d",
+    default: "0s",
     common: true,
-    doc: "Maximum age of the data that queries can read. 0: no limit.",
+    doc: "Maximum age of the data that queries can read. A query that reaches further back gets a warning. 0: no limit.",
   }),
   maxQueryLengthMs: setting.durationMs({
     flag: "querier.max-query-length",

@@ -51,20 +51,23 @@ async function call(
   deps: McpDeps,
   signal: AbortSignal,
 ): Promise<CallToolResult> {
+  // An error needs the warnings too, because they may explain why no profiles were found.
+  let warnings: Iterable<string> = [];
   try {
     const context = deps.contextFor(signal);
     const { api } = context.server;
+    warnings = api.warnings;
     api.isExact = input["exact"] === true;
     const { blocks, link } = await tool.run(input, context);
     const estimate = roughest(api.estimates);
     // The note comes first, because a long result loses its end.
     const note = estimate ? [paragraph(`${describeEstimate(estimate)} To avoid that, set exact.`)] : [];
-    const result = plainText({ blocks: [...note, ...blocks], link }, api.warnings);
+    const result = plainText({ blocks: [...note, ...blocks], link }, warnings);
     return { content: [{ type: "text", text: result }] };
   } catch (error) {
     if (!(error instanceof DomainError) && !signal.aborted) deps.onBug(error);
     const blocks = [paragraph(errorText(error))];
-    return { isError: true, content: [{ type: "text", text: plainText({ blocks }, []) }] };
+    return { isError: true, content: [{ type: "text", text: plainText({ blocks }, warnings) }] };
   }
 }
 

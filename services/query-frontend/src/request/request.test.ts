@@ -1,3 +1,5 @@
+import { defaultsOf } from "@hearth/config";
+import { limitsSettings } from "@hearth/limits";
 import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
@@ -9,6 +11,7 @@ import { durationText } from "./duration-text.ts";
 import { checkPointCount, queriedStepMs } from "./query-step.ts";
 import { sampleSelector } from "./sample-selector.ts";
 import { labelMatchers, profileSelection, profileSelectionOfQuery } from "./selectors.ts";
+import { AnswerWarnings } from "../answer-warnings.ts";
 import { queriedRange } from "./time-range.ts";
 
 const HOUR_MS = 3_600_000;
@@ -46,7 +49,23 @@ describe("queriedRange", () => {
       want: { startMs: START_MS + 60_000, endMs: END_MS },
     },
   ])("$name", ({ limits, times, want }) => {
-    expect(queriedRange(times, { ...noLimits, ...limits }, NOW_MS)).toEqual(want);
+    expect(queriedRange(times, { ...noLimits, ...limits }, NOW_MS, new AnswerWarnings())).toEqual(want);
+  });
+
+  it.each([
+    { name: "all of the range", maxQueryLookbackMs: 1, warns: true },
+    { name: "a part of the range", maxQueryLookbackMs: HOUR_MS - 300_000, warns: true },
+    { name: "only the request's time in transit", maxQueryLookbackMs: HOUR_MS - 500, warns: false },
+    { name: "nothing", maxQueryLookbackMs: 0, warns: false },
+  ])("a lookback that hides $name warns: $warns", ({ maxQueryLookbackMs, warns }) => {
+    const warnings = new AnswerWarnings();
+    queriedRange(range, { ...noLimits, maxQueryLookbackMs }, NOW_MS, warnings);
+    expect((warnings.header ?? "").includes("max_query_lookback")).toBe(warns);
+  });
+
+  it("accepts a range of any age by default", () => {
+    const nextYearMs = NOW_MS + 365 * 24 * HOUR_MS;
+    expect(queriedRange(range, defaultsOf(limitsSettings), nextYearMs, new AnswerWarnings())).toEqual(whole);
   });
 
   it.each([
@@ -73,7 +92,7 @@ describe("queriedRange", () => {
     },
   ])("refuses $name", ({ times, want }) => {
     const limits = { ...noLimits, maxQueryLengthMs: 24 * HOUR_MS };
-    expect(() => queriedRange(times, limits, NOW_MS)).toThrow(want);
+    expect(() => queriedRange(times, limits, NOW_MS, new AnswerWarnings())).toThrow(want);
   });
 });
 

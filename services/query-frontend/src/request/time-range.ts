@@ -1,6 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import type { QueryLimits } from "@hearth/limits";
 
+import type { AnswerWarnings } from "../answer-warnings.ts";
 import { durationText } from "./duration-text.ts";
 
 /**
@@ -21,8 +22,12 @@ export interface RequestedTimes {
   readonly end: bigint;
 }
 
+/** A range that is as long as the lookback is slightly too old by the time that it arrives. */
+const LOOKBACK_SLACK_MS = 60_000;
+
 /**
- * Validates the requested time range and clips its start to the tenant's lookback limit.
+ * Validates the requested time range and clips its start to the tenant's lookback limit, with a
+ * warning.
  *
  * @returns the range to query, or undefined if the whole range is older than the lookback limit. In
  *   that case, the caller should return an empty result.
@@ -33,6 +38,7 @@ export function queriedRange(
   { start, end }: RequestedTimes,
   limits: Pick<QueryLimits, "maxQueryLengthMs" | "maxQueryLookbackMs">,
   nowMs: number,
+  warnings: AnswerWarnings,
 ): QueryRange | undefined {
   if (start === 0n || end === 0n) throw missingTimes({ start, end }, nowMs);
   if (start > end) {
@@ -43,6 +49,13 @@ export function queriedRange(
   const oldestMs = limits.maxQueryLookbackMs > 0 ? nowMs - limits.maxQueryLookbackMs : -Infinity;
   const endMs = millisOf(end);
   const startMs = Math.max(millisOf(start), oldestMs);
+  const slackMs = Math.min(LOOKBACK_SLACK_MS, limits.maxQueryLookbackMs / 100);
+  if (Math.min(millisOf(start) + slackMs, endMs) < oldestMs) {
+    warnings.add(
+      `profiles older than ${durationText(limits.maxQueryLookbackMs)} are left out: ` +
+        "raise max_query_lookback (-querier.max-query-lookback) to see them",
+    );
+  }
   if (endMs < oldestMs) return undefined;
   if (limits.maxQueryLengthMs > 0 && endMs - startMs > limits.maxQueryLengthMs) {
     throw new InvalidArgumentError(

@@ -16,7 +16,12 @@ export async function labelNames(
   request: LabelNamesRequest,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof LabelNamesResponseSchema>> {
-  const range = queriedRange(request, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
+  const range = queriedRange(
+    request,
+    frontend.limitsFor(call.tenants),
+    frontend.clock.nowMs(),
+    call.warnings,
+  );
   if (!range) return {};
   const matchers = labelMatchers(request.matchers, "parsing label selector: failed to parse label selector");
   const names = await fetchLabelNames(frontend, { range, matchers }, call);

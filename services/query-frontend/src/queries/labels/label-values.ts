@@ -17,7 +17,12 @@ export async function labelValues(
   request: LabelValuesRequest,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof LabelValuesResponseSchema>> {
-  const range = queriedRange(request, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
+  const range = queriedRange(
+    request,
+    frontend.limitsFor(call.tenants),
+    frontend.clock.nowMs(),
+    call.warnings,
+  );
   if (!range) return {};
   if (request.name === "")
     throw new InvalidArgumentError('name is required: the name of a label, such as "service_name"');

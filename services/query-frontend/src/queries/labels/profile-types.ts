@@ -23,7 +23,7 @@ export async function profileTypes(
 ): Promise<MessageInitShape<typeof ProfileTypesResponseSchema>> {
   const nowMs = frontend.clock.nowMs();
   const times = request.start === 0n && request.end === 0n ? lastHour(nowMs) : request;
-  const range = queriedRange(times, frontend.limitsFor(call.tenants), nowMs);
+  const range = queriedRange(times, frontend.limitsFor(call.tenants), nowMs, call.warnings);
   if (!range) return {};
   const labelNames = [PROFILE_TYPE_LABEL];
   const options = { onlyClassicNames: false, onlyLabelled: false, withTypeLabels: false };

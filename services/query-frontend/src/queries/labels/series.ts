@@ -24,7 +24,12 @@ export async function series(
   request: SeriesRequest,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SeriesResponseSchema>> {
-  const range = queriedRange(request, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
+  const range = queriedRange(
+    request,
+    frontend.limitsFor(call.tenants),
+    frontend.clock.nowMs(),
+    call.warnings,
+  );
   if (!range) return {};
   const matchers = labelMatchers(request.matchers, "failed to parse label selector");
   const { labelNames } = request;

@@ -47,7 +47,7 @@ export async function listUnsymbolizedBinaries(
   const ofType = request.profileTypeId ? profileSelection(request.profileTypeId, "{}").matchers : [];
   const nowMs = frontend.clock.nowMs();
   const times = request.start === 0n && request.end === 0n ? lastHour(nowMs) : request;
-  const range = queriedRange(times, frontend.limitsFor(tenants), nowMs);
+  const range = queriedRange(times, frontend.limitsFor(tenants), nowMs, call.warnings);
   if (!range) return create(ListUnsymbolizedBinariesResponseSchema);
   const matchers = [
     { name: SERVICE_NAME_LABEL, value: request.serviceName, type: MatchType.EQUAL },

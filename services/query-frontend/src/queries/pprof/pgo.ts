@@ -39,6 +39,7 @@ export async function pgo(
     { start: parameters.time("from", nowMs) ?? end - BigInt(lengthMs), end },
     limits,
     nowMs,
+    call.warnings,
   );
   const { profileType, matchers } = profileSelection(GO_CPU_TYPE, selector || "{}");
   const ofService =

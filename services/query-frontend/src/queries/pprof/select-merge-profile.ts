@@ -20,7 +20,7 @@ export async function selectMergeProfile(
   call: QueryCall,
 ): Promise<MessageInitShape<typeof ProfileSchema>> {
   const limits = frontend.limitsFor(call.tenants);
-  const range = queriedRange(request, limits, frontend.clock.nowMs());
+  const range = queriedRange(request, limits, frontend.clock.nowMs(), call.warnings);
   if (!range) return {};
   const query = {
     range,

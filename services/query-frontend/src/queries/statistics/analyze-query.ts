@@ -21,7 +21,12 @@ export async function analyzeQuery(
   request: AnalyzeQueryRequest,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof AnalyzeQueryResponseSchema>> {
-  const range = queriedRange(request, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
+  const range = queriedRange(
+    request,
+    frontend.limitsFor(call.tenants),
+    frontend.clock.nowMs(),
+    call.warnings,
+  );
   if (!range) return {};
   const scope = {
     tenants: call.tenants,

@@ -27,7 +27,12 @@ export async function selectHeatmap(
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SelectHeatmapResponseSchema>> {
   checkShape(request);
-  const range = queriedRange(request, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
+  const range = queriedRange(
+    request,
+    frontend.limitsFor(call.tenants),
+    frontend.clock.nowMs(),
+    call.warnings,
+  );
   if (!range) return {};
   const { matchers } = profileSelection(request.profileTypeID, request.labelSelector);
   checkTypes(request);

@@ -25,7 +25,7 @@ export async function selectSeries(
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SelectSeriesResponseSchema>> {
   const limits = frontend.limitsFor(call.tenants);
-  const range = queriedRange(request, limits, frontend.clock.nowMs());
+  const range = queriedRange(request, limits, frontend.clock.nowMs(), call.warnings);
   if (!range) return {};
   const { matchers, profileType } = profileSelection(request.profileTypeID, request.labelSelector);
   const stepMs = queriedStepMs(request.step);

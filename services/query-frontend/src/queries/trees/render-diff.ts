@@ -31,7 +31,7 @@ export async function renderDiff(
   const limits = frontend.limitsFor(call.tenants);
   const maxNodes = allowedMaxNodes(requestedMaxNodes(parameters), limits);
   const rangeOf = (from: string, until: string) =>
-    queriedRange(parameters.times(nowMs, { from, until }), limits, nowMs);
+    queriedRange(parameters.times(nowMs, { from, until }), limits, nowMs, call.warnings);
   const sides = [
     { range: rangeOf("leftFrom", "leftUntil"), matchers: left.matchers },
     { range: rangeOf("rightFrom", "rightUntil"), matchers: right.matchers },

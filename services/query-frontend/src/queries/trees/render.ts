@@ -29,7 +29,7 @@ export async function render(
   const limits = frontend.limitsFor(call.tenants);
   const times = parameters.times(nowMs);
   const maxNodes = allowedMaxNodes(requestedMaxNodes(parameters), limits);
-  const range = queriedRange(times, limits, nowMs);
+  const range = queriedRange(times, limits, nowMs, call.warnings);
   // `range` is undefined if the whole requested range is older than the tenant's lookback limit. In
   // that case we draw an empty graph over the requested range.
   const drawn = range ?? { startMs: Number(times.start), endMs: Number(times.end) };
@@ -71,7 +71,7 @@ export async function renderDot(
   const selection = profileSelectionOfQuery(parameters.get("query"));
   const nowMs = frontend.clock.nowMs();
   const times = parameters.times(nowMs);
-  const range = queriedRange(times, frontend.limitsFor(call.tenants), nowMs);
+  const range = queriedRange(times, frontend.limitsFor(call.tenants), nowMs, call.warnings);
   if (!range) return "";
   const maxNodes = Number(requestedMaxNodes(parameters) ?? 0n);
   return fetchDot(frontend, { range, ...selection, selector: {}, maxNodes }, call);

@@ -96,7 +96,7 @@ export function treeQuery(
 ): TreeQuery | undefined {
   checkSelectors(request);
   const limits = frontend.limitsFor(call.tenants);
-  const range = queriedRange(request, limits, frontend.clock.nowMs());
+  const range = queriedRange(request, limits, frontend.clock.nowMs(), call.warnings);
   if (!range) return undefined;
   const maxNodes = allowedMaxNodes(request.maxNodes, limits);
   const { matchers } = profileSelection(request.profileTypeID, request.labelSelector);
@@ -110,7 +110,7 @@ async function profileAnswer(
 ): Promise<Response> {
   checkSelectors(request);
   const limits = frontend.limitsFor(call.tenants);
-  const range = queriedRange(request, limits, frontend.clock.nowMs());
+  const range = queriedRange(request, limits, frontend.clock.nowMs(), call.warnings);
   if (!range) return {};
   const query = {
     range,
@@ -134,7 +134,12 @@ async function dotAnswer(
   call: QueryCall,
 ): Promise<Response> {
   checkSelectors(request);
-  const range = queriedRange(request, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
+  const range = queriedRange(
+    request,
+    frontend.limitsFor(call.tenants),
+    frontend.clock.nowMs(),
+    call.warnings,
+  );
   if (!range) return {};
   const selection = profileSelection(request.profileTypeID, request.labelSelector);
   const query = {

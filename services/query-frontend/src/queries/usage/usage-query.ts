@@ -37,7 +37,7 @@ export function halfOpenRange(
   times: RequestedTimes,
   call: MergeCall,
 ): QueryRange | undefined {
-  const range = queriedRange(times, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
+  const range = queriedRange(times, frontend.limitsFor(call.tenants), frontend.clock.nowMs(), call.warnings);
   if (!range || range.startMs === range.endMs) return undefined;
   return { startMs: range.startMs, endMs: range.endMs - 1 };
 }

@@ -22,6 +22,24 @@ describe("the repository", () => {
     );
     expect(outdated).toEqual([]);
   });
+
+  it("depends on the packages that the design prescribes", () => {
+    const declared = readDeclared(root).flatMap(({ manifest }) => Object.keys(manifest));
+    // Jest is prescribed too, and runs this test.
+    const prescribed = [
+      "@bufbuild/protobuf",
+      "@connectrpc/connect-fastify",
+      "@opentelemetry/api",
+      "fastify",
+      "hyparquet",
+      "hyparquet-writer",
+      "level",
+      "minio",
+      "prom-client",
+      "winston",
+    ];
+    expect(prescribed.filter((name) => !declared.includes(name))).toEqual([]);
+  });
 });
 
 describe("the documentation", () => {

@@ -235,6 +235,9 @@ export class DualProtocolServer extends Http1Server {
   }
 
   #onHttp2(socket: Socket, connection: OpenConnection): void {
+    // Node's HTTP/1.1 server accepted the socket, and lets it stay half open. A session would then
+    // not notice that its client has left, and its calls would run on.
+    socket.allowHalfOpen = false;
     this.#http2Sockets.add(socket.once("close", () => this.#http2Sockets.delete(socket)));
     const session = performServerHandshake(socket, {
       settings: {

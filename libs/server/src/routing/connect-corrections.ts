@@ -1,3 +1,4 @@
+import type { ServerResponse } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
@@ -51,6 +52,19 @@ export function withConnectCorrections(handler: UniversalHandler): UniversalHand
     return response.body ? { ...response, body: untilDisconnected(response.body, request.signal) } : response;
   };
   return Object.assign(corrected, handler);
+}
+
+/**
+ * Connect's plugin for Fastify prints a stack trace for every failure but `aborted`, and has no
+ * option to stop that. A write fails when the client has hung up, often with EPIPE or ECANCELED,
+ * which the plugin takes for internal errors. So we report all failed writes as `aborted`.
+ */
+export function abortOnFailedWrite(response: ServerResponse): void {
+  const write = response.write.bind(response);
+  response.write = ((chunk: Uint8Array, encoding: BufferEncoding, done?: (error?: Error | null) => void) =>
+    write(chunk, encoding, (error) =>
+      done?.(error && new ConnectError(error.message, Code.Aborted)),
+    )) as typeof write;
 }
 
 async function* untilDisconnected(

@@ -4,10 +4,10 @@ import {
   type ConnectRouterOptions,
   type HandlerContext,
   type ContextValues,
-  createConnectRouter,
   createContextValues,
   type Interceptor,
 } from "@connectrpc/connect";
+import { fastifyConnectPlugin } from "@connectrpc/connect-fastify";
 import type { Compression, UniversalHandler } from "@connectrpc/connect/protocol";
 import { rejection, shorten } from "@hearth/errors";
 import {
@@ -36,10 +36,9 @@ import { responseInterceptor } from "../limits/bounded-responses.ts";
 import { DEFAULT_MAX_FIELDS } from "../limits/message-bounds.ts";
 import { callerOf } from "../access/callers.ts";
 import { tenantInterceptor } from "../access/tenant-interceptor.ts";
-import { withConnectCorrections } from "./connect-corrections.ts";
+import { abortOnFailedWrite, withConnectCorrections } from "./connect-corrections.ts";
 import { methodNotAllowed, sendText } from "./not-found.ts";
 import { noteTrailer } from "../observation/observed-requests.ts";
-import { answerStreamedCall } from "./streamed-calls.ts";
 import { withAnswerForm } from "./answer-form.ts";
 
 export interface RpcRoutesOptions {
@@ -114,17 +113,24 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
       if (handler === undefined) return done();
       // The UI shows this ID with an error, so that operators can find the request in the log.
       if (request.headers.origin !== undefined) reply.raw.setHeader("X-Request-Id", request.id);
-      if (refuse(request, reply, handler)) return;
-      if (!refuseInvalidHost(request, reply)) done();
+      if (refuse(request, reply, handler) || refuseInvalidHost(request, reply)) return;
+      abortOnFailedWrite(reply.raw);
+      done();
     });
-    const router = createConnectRouter(routerOptions(options));
-    mountRpcs(router, options);
-    for (const handler of router.handlers) {
-      handlers.set(app.prefix + handler.requestPath, handler);
-      app.all(handler.requestPath, (request, reply) =>
-        answerStreamedCall(handler, { request, reply, contextValues: contextOf(request) }),
-      );
-    }
+    // The plugin writes its responses past this hook. If it fails, it only prints the error, and
+    // Fastify would send an empty 200, which looks like an accepted push.
+    app.addHook("onSend", (_request, reply, _payload, done) => {
+      if (reply.statusCode === 200) reply.code(500);
+      done();
+    });
+    await app.register(fastifyConnectPlugin, {
+      ...routerOptions(options),
+      routes(router) {
+        mountRpcs(router, options);
+        for (const handler of router.handlers) handlers.set(app.prefix + handler.requestPath, handler);
+      },
+      contextValues: contextOf,
+    });
   };
 }
 
@@ -223,9 +229,9 @@ function refuseInvalidBase64(request: FastifyRequest, reply: FastifyReply): bool
   }
 }
 
-/** Connect builds a URL from the host, and would report an invalid one as an internal error. */
-function refuseInvalidHost({ headers }: FastifyRequest, reply: FastifyReply): boolean {
-  if (URL.canParse(`http://${authorityOf(headers)}`)) return false;
+/** Connect's plugin would print an invalid host to the log, where it could pose as a log line. */
+function refuseInvalidHost({ headers, url }: FastifyRequest, reply: FastifyReply): boolean {
+  if (URL.canParse(url, `http://${authorityOf(headers)}`)) return false;
   sendText(reply, 400, "the header Host is missing or invalid");
   return true;
 }

@@ -1,8 +1,10 @@
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
 import type { Clock } from "@hearth/runtime";
-import { LOG_LEVELS, type LogLevel } from "./logger.ts";
+import type { LogLevel } from "./logger.ts";
 import { memoryLogger } from "../test/support/memory-logger.ts";
 import { createLogger, type RootLogger } from "./winston-logger.ts";
+
+const LOG_LEVELS = ["debug", "info", "warn", "error"] as const;
 
 const stoppedClock: Clock = {
   nowMs: () => 0,
@@ -32,13 +34,11 @@ describe("levels", () => {
 });
 
 describe("a child logger", () => {
-  it("adds its component and fields to its parent's; fields of the event take precedence", () => {
+  it("replaces its parent's component", () => {
     const { logger, events } = memoryLogger();
-    const child = logger.child("metastore", { node: 1 }).child("raft", { term: 2 });
+    const child = logger.child("metastore").child("raft");
     child.info("elected", { term: 3 });
-    expect(events).toEqual([
-      { level: "info", component: "raft", message: "elected", fields: { node: 1, term: 3 } },
-    ]);
+    expect(events).toEqual([{ level: "info", component: "raft", message: "elected", fields: { term: 3 } }]);
   });
 });
 
@@ -53,6 +53,20 @@ describe("the logger of a process", () => {
     expect(writes).toEqual([
       "ts=1970-01-01T00:00:00.000Z level=info msg=one\n" +
         "ts=1970-01-01T00:00:00.000Z level=warn component=raft msg=two n=2\n",
+    ]);
+  });
+
+  it("does not format a suppressed event", () => {
+    const toJSON = jest.fn();
+    recordingLogger("info").logger.child("raft").debug("never", { value: { toJSON } });
+    expect(toJSON).not.toHaveBeenCalled();
+  });
+
+  it("keeps the fields and placeholders that have a meaning in winston", () => {
+    const { logger, writes } = recordingLogger("info");
+    logger.child("raft").error("%s", { message: "a", level: 1 });
+    expect(writes).toEqual([
+      "ts=1970-01-01T00:00:00.000Z level=error component=raft msg=%s message=a field_level=1\n",
     ]);
   });
 

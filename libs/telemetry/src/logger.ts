@@ -1,6 +1,4 @@
-/** All log levels, from least to most severe. */
-export const LOG_LEVELS = ["debug", "info", "warn", "error"] as const;
-export type LogLevel = (typeof LOG_LEVELS)[number];
+export type LogLevel = "debug" | "info" | "warn" | "error";
 
 /**
  * The structured fields of a log event, with keys in lowerCamelCase. An `Error` value is logged
@@ -21,11 +19,8 @@ export interface Logger {
   info(message: string, fields?: LogFields): void;
   warn(message: string, fields?: LogFields): void;
   error(message: string, fields?: LogFields): void;
-  /**
-   * Returns a child logger that inherits this logger's fields and also adds `component` and
-   * `fields` to every event.
-   */
-  child(component: string, fields?: LogFields): Logger;
+  /** Returns a logger whose events name `component`, instead of this logger's component. */
+  child(component: string): Logger;
 }
 
 export interface LogEvent {
@@ -33,33 +28,6 @@ export interface LogEvent {
   readonly component: string | undefined;
   readonly message: string;
   readonly fields: LogFields;
-}
-
-/**
- * Creates a logger that passes events at or above `level` to `write`.
- *
- * We filter by level here because Winston formats a line before it checks the level, which would
- * make suppressed events as expensive as logged events.
- */
-export function levelledLogger(level: LogLevel, write: (event: LogEvent) => void): Logger {
-  const lowest = LOG_LEVELS.indexOf(level);
-  const enabled = (candidate: LogLevel): boolean => LOG_LEVELS.indexOf(candidate) >= lowest;
-  const isOn = { debug: enabled("debug"), info: enabled("info"), warn: enabled("warn"), error: true };
-
-  const make = (component: string | undefined, bound: LogFields): Logger => {
-    const log = (level: LogLevel, message: string, fields: LogFields | undefined): void => {
-      if (isOn[level]) write({ level, component, message, fields: fields ? { ...bound, ...fields } : bound });
-    };
-    return {
-      isEnabled: (level) => isOn[level],
-      debug: (message, fields) => log("debug", message, fields),
-      info: (message, fields) => log("info", message, fields),
-      warn: (message, fields) => log("warn", message, fields),
-      error: (message, fields) => log("error", message, fields),
-      child: (component, fields) => make(component, { ...bound, ...fields }),
-    };
-  };
-  return make(undefined, {});
 }
 
 /** A logger that discards all events. */

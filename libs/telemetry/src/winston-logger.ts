@@ -2,7 +2,7 @@ import { Writable } from "node:stream";
 import type { Clock } from "@hearth/runtime";
 import winston from "winston";
 import { formatLogLine, type LogFormat } from "./log-line.ts";
-import { levelledLogger, type LogEvent, type Logger, type LogLevel } from "./logger.ts";
+import type { LogEvent, Logger, LogLevel } from "./logger.ts";
 import { activeTraceId } from "./spans.ts";
 
 /**
@@ -38,19 +38,33 @@ export function createLogger(
   const batch = new LineBatch(deps.sink);
   const format = winston.format((info) => {
     const context = { unixMs: deps.clock.nowMs(), traceId: activeTraceId() };
-    info[LINE] = formatLogLine(settings.format, info["event"] as LogEvent, context);
+    info[LINE] = formatLogLine(settings.format, info as typeof info & LogEvent, context);
     return info;
   });
   const output = winston.createLogger({
-    level: "debug",
+    level: settings.level,
     format: format(),
-    transports: [new winston.transports.Stream({ stream: batch, eol: "\n" })],
+    transports: [new winston.transports.Stream({ stream: batch })],
   });
-  const logger = levelledLogger(settings.level, (event) => {
-    output.log({ level: event.level, message: event.message, event });
-    if (event.level === "error") batch.flush();
-  });
-  return { ...logger, flush: () => batch.flush() };
+  return { ...asLogger(output), flush: () => batch.flush() };
+}
+
+/** Adapts a winston logger. Its formats and transports receive each entry as a {@link LogEvent}. */
+export function asLogger(output: winston.Logger): Logger {
+  // Winston formats an entry before it checks the level, so we ask it beforehand. The fields stay
+  // in an object of their own, because winston gives a meaning to keys such as `message`.
+  const method = (level: LogLevel): Logger[LogLevel] =>
+    output.isLevelEnabled(level)
+      ? (message, fields = {}) => void output.log({ level, message, fields })
+      : () => undefined;
+  return {
+    isEnabled: (level) => output.isLevelEnabled(level),
+    debug: method("debug"),
+    info: method("info"),
+    warn: method("warn"),
+    error: method("error"),
+    child: (component) => asLogger(output.child({ component })),
+  };
 }
 
 /**
@@ -63,13 +77,13 @@ class LineBatch extends Writable {
   #isScheduled = false;
 
   constructor(sink: LogSink) {
-    super({ decodeStrings: false });
+    super({ objectMode: true });
     this.#sink = sink;
   }
 
-  override _write(line: string, _encoding: BufferEncoding, done: () => void): void {
-    this.#lines.push(line);
-    if (this.#lines.length >= BATCH_LINES) this.flush();
+  override _write(entry: LogEvent & { [LINE]: string }, _encoding: BufferEncoding, done: () => void): void {
+    this.#lines.push(`${entry[LINE]}\n`);
+    if (entry.level === "error" || this.#lines.length >= BATCH_LINES) this.flush();
     else this.#schedule();
     done();
   }

@@ -1,7 +1,8 @@
 /**
  * Writes the page headers and the footer of a Parquet file in Thrift's compact protocol. The field
  * numbers come from `parquet.thrift`. We don't use hyparquet-writer's general serializer, because
- * it accounted for a sixth of the time that it took to build a segment of small datasets.
+ * it adds a quarter to the CPU time of merging small datasets. The measurements are in
+ * docs/internals/decisions/flat-parquet.md.
  */
 import type { ByteWriter } from "hyparquet-writer";
 

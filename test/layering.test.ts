@@ -24,7 +24,7 @@ describe("the repository", () => {
   });
 
   it("depends on the packages that the design prescribes", () => {
-    const declared = readDeclared(root).flatMap(({ manifest }) => Object.keys(manifest));
+    const declared = new Set(readDeclared(root).flatMap(({ manifest }) => Object.keys(manifest)));
     // Jest is prescribed too, and runs this test.
     const prescribed = [
       "@bufbuild/protobuf",
@@ -38,7 +38,7 @@ describe("the repository", () => {
       "prom-client",
       "winston",
     ];
-    expect(prescribed.filter((name) => !declared.includes(name))).toEqual([]);
+    expect(prescribed.filter((name) => !declared.has(name))).toEqual([]);
   });
 });
 

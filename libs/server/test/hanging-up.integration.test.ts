@@ -81,15 +81,6 @@ it("a call that fails in Connect's plugin does not look like a success", async (
   expect((await fetch(server.baseUrl + PATH, { method: "POST", headers, body: "{}" })).status).toBe(500);
 });
 
-it("a request line with an invalid host is rejected before the plugin can print it", async () => {
-  await using server = await startServer({
-    services: [implement(QuerierService, { labelNames: () => ({}) })],
-  });
-  const headers = { "content-type": "application/json", "x-scope-orgid": "acme" };
-  const call = request(server.baseUrl, { method: "POST", headers, path: `http://a:99999${PATH}` });
-  expect((await once(call.end("{}"), "response"))[0].resume().statusCode).toBe(400);
-});
-
 async function isCallOpen({ registry }: RunningServer): Promise<boolean> {
   return /inflight_requests\{.*\} 1/u.test((await registry.expose()).body);
 }

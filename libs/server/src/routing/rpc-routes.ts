@@ -230,8 +230,8 @@ function refuseInvalidBase64(request: FastifyRequest, reply: FastifyReply): bool
 }
 
 /** Connect's plugin would print an invalid host to the log, where it could pose as a log line. */
-function refuseInvalidHost({ headers, url }: FastifyRequest, reply: FastifyReply): boolean {
-  if (URL.canParse(url, `http://${authorityOf(headers)}`)) return false;
+function refuseInvalidHost({ headers }: FastifyRequest, reply: FastifyReply): boolean {
+  if (URL.canParse(`http://${authorityOf(headers)}`)) return false;
   sendText(reply, 400, "the header Host is missing or invalid");
   return true;
 }

@@ -7,11 +7,11 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
-// We rely on a few of Node's internals, which another major version may change without notice.
+const SUPPORTED_MAJORS = [24, 26];
 const major = Number(process.versions.node.split(".")[0]);
-if (major !== 24) {
+if (major < SUPPORTED_MAJORS[0]) {
   process.stderr.write(
-    `hearth: Node 24 is required, found ${process.version}; install it from https://nodejs.org\n`,
+    `hearth: Node ${SUPPORTED_MAJORS.join(" or ")} is required, found ${process.version}; install it from https://nodejs.org\n`,
   );
   process.exit(1);
 }
@@ -42,6 +42,14 @@ if (isServer && process.platform !== "win32" && process.execve !== undefined && 
   const heapFlags = ["--max-semi-space-size=8", ...(isInstalledByNpm ? ["--initial-heap-size=64"] : [])];
   const command = [process.execPath, ...heapFlags, ...process.execArgv, ...process.argv.slice(1)];
   process.execve(process.execPath, command, { ...process.env, ...mallocSettings });
+}
+
+// We rely on a few of Node's internals, which another major version may change without notice. The
+// warning comes after `execve`, or the server would print it twice.
+if (!SUPPORTED_MAJORS.includes(major)) {
+  process.stderr.write(
+    `hearth: warning: Node ${process.version} is untested; if something fails, use Node ${SUPPORTED_MAJORS.join(" or ")}\n`,
+  );
 }
 
 // A clone runs a bundle of its sources, or the sources themselves if it cannot build one.

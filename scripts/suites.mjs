@@ -27,8 +27,8 @@ export const SUITES = {
     tests: "test/chart/*.{test,suite}.ts",
   },
   package: {
-    about: "Builds the release, installs it in an empty folder, and uses it.",
-    needs: "Chromium, helm and the npm registry",
+    about: "Builds the release, installs it in an empty folder, and uses it on Node 24 and 26.",
+    needs: "Linux, Chromium, helm and the npm registry",
     tools: ["chromium", "helm"],
     tests: "test/package/*.suite.ts",
     jestFlags: ["--testTimeout=120000"],

@@ -12,16 +12,26 @@ export const { version: VERSION } = JSON.parse(readFileSync(join(ROOT, "package.
   version: string;
 };
 
+/** Runs `npm run package`, and returns the path of the tarball in `folder`. */
+export async function buildRelease(folder: string): Promise<string> {
+  await runProgram("npm", ["--prefix", ROOT, "run", "package", "--", "--out", folder]);
+  return join(folder, `hearth-${VERSION}.tgz`);
+}
+
 /** A user's machine, on which Hearth is installed from the tarball. It lives in one folder. */
 export class Installation {
   readonly #folder: string;
+  readonly nodeVersion: string;
+  /** The path of the user's Node. */
+  readonly node: string;
 
-  constructor(folder: string) {
+  constructor(folder: string, nodeVersion: string = process.versions.node) {
     this.#folder = folder;
-  }
-
-  get tarball(): string {
-    return this.path("release", `hearth-${VERSION}.tgz`);
+    this.nodeVersion = nodeVersion;
+    this.node =
+      nodeVersion === process.versions.node
+        ? process.execPath
+        : this.path("node", "node_modules", ".bin", "node");
   }
 
   /** The command of the local installation. */
@@ -29,7 +39,7 @@ export class Installation {
     return this.path("app", "node_modules", ".bin", "hearth");
   }
 
-  /** The user's environment, which has this Node but nothing else of the repository. */
+  /** The user's environment, which has their Node but nothing else of the repository. */
   get env(): NodeJS.ProcessEnv {
     const system = (process.env["PATH"] ?? "").split(delimiter).filter((dir) => !dir.startsWith(ROOT));
     const ofNpmRun = Object.keys(process.env).filter((name) => /^npm_config_.*prefix$/u.test(name));
@@ -37,7 +47,7 @@ export class Installation {
       ...cleanEnvironment(),
       ...Object.fromEntries([...ofNpmRun, "NODE_COMPILE_CACHE"].map((name) => [name, undefined])),
       NODE_EXTRA_CA_CERTS: process.env["NODE_EXTRA_CA_CERTS"],
-      PATH: [this.path("global", "bin"), dirname(process.execPath), ...system].join(delimiter),
+      PATH: [this.path("global", "bin"), dirname(this.node), ...system].join(delimiter),
       XDG_CACHE_HOME: this.path("cache"),
     };
   }
@@ -51,15 +61,16 @@ export class Installation {
     return this.path("app", "node_modules", "hearth", ...parts);
   }
 
-  /** Runs `npm run package`, and installs the tarball in an empty folder. */
-  async install(): Promise<void> {
-    await runProgram("npm", ["--prefix", ROOT, "run", "package", "--", "--out", this.path("release")]);
-    mkdirSync(this.path("app"));
-    await this.npmInstall("--prefix", this.path("app"));
+  /** Installs the user's Node unless the tests run on it, and the tarball in an empty folder. */
+  async install(tarball: string): Promise<void> {
+    mkdirSync(this.path("app"), { recursive: true });
+    if (this.node !== process.execPath)
+      await this.npmInstall("--prefix", this.path("node"), `node-linux-${process.arch}@${this.nodeVersion}`);
+    await this.npmInstall("--engine-strict", "--prefix", this.path("app"), tarball);
   }
 
-  async npmInstall(...flags: string[]): Promise<void> {
-    await this.run("npm", ["install", "--no-audit", "--no-fund", "--prefer-offline", ...flags, this.tarball]);
+  async npmInstall(...args: string[]): Promise<void> {
+    await this.run("npm", ["install", "--no-audit", "--no-fund", "--prefer-offline", ...args]);
   }
 
   /** Runs a program as the user, and returns its output. It throws unless the exit code is 0. */

@@ -1,6 +1,6 @@
 /** Builds the release, and uses it as a user would, outside the repository. */
 import { createHash } from "node:crypto";
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -22,14 +22,21 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { pushNative, uploadDebugInfo } from "../support/native-binaries.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import { launchChromium } from "../ui/harness/chromium.ts";
-import { Installation, VERSION } from "./installation.ts";
+import { buildRelease, Installation, VERSION } from "./installation.ts";
 
 const TIMEOUT_MS = 300_000;
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 
 const folder = temporaryFolder("package");
-const user = new Installation(folder.path);
-beforeAll(() => user.install(), TIMEOUT_MS);
+const release = join(folder.path, "release");
+let tarball: string;
+const user = new Installation(join(folder.path, "node-24"));
+/** There is one user for each supported version of Node. */
+const users = [user, new Installation(join(folder.path, "node-26"), "26.15.1")];
+beforeAll(async () => {
+  tarball = await buildRelease(release);
+  await Promise.all(users.map((each) => each.install(tarball)));
+}, TIMEOUT_MS);
 afterAll(() => folder.remove());
 
 describe("the tarball", () => {
@@ -55,7 +62,7 @@ describe("the tarball", () => {
     expect(installedText(file)).toMatch(has);
   });
 
-  it("can load all of its code, including the clients of the cloud providers", async () => {
+  it.each(users)("can load all code on Node $nodeVersion, including the cloud clients", async (user) => {
     // Other tests run the command and the threads. Only a clone runs the builder of the UI.
     const modules = readdirSync(user.installed("dist")).filter(
       (name) => !/^(?:start\.js|thread-|build-)/u.test(name),
@@ -91,7 +98,7 @@ describe("the tarball", () => {
   });
 
   it("can be installed globally", async () => {
-    await user.npmInstall("--global", "--prefix", user.path("global"));
+    await user.npmInstall("--global", "--prefix", user.path("global"), tarball);
     expect(await user.run("hearth", ["-version"])).toBe(`hearth, version ${VERSION}\n`);
     expect(await user.run("hearth", ["help"])).toContain("\n  hearth top ");
   });
@@ -99,17 +106,36 @@ describe("the tarball", () => {
   it("is the same when it is built again", async () => {
     const script = join(import.meta.dirname, "..", "..", "scripts", "package.mjs");
     await user.run("node", [script, "--out", user.path("again")]);
-    expect(digestOf(user.path("again", `hearth-${VERSION}.tgz`))).toBe(digestOf(user.tarball));
+    expect(digestOf(user.path("again", `hearth-${VERSION}.tgz`))).toBe(digestOf(tarball));
   });
 });
 
 describe("the installed command", () => {
   const profile = join(import.meta.dirname, "..", "cli", "runs", "go-audit.pprof");
 
-  it("prints the golden output in an empty folder", async () => {
-    const session = { cwd: emptyFolder("files"), env: user.env, program: [user.program], masks: FILE_MASKS };
+  it.each(users)("prints the golden output in an empty folder on Node $nodeVersion", async (user) => {
+    const session = {
+      cwd: emptyFolder(user.path("files")),
+      env: user.env,
+      program: [user.program],
+      masks: FILE_MASKS,
+    };
     const { got, want } = await replay("files", session);
     expect(got).toBe(want);
+  });
+
+  it.each([
+    { major: 22, status: 1, stderr: /^hearth: Node 24 or 26 is required.*\n$/u },
+    { major: 25, status: 0, stderr: /^hearth: warning: .* is untested.*\n$/u },
+    { major: 26, status: 0, stderr: /^$/u },
+    { major: 28, status: 0, stderr: /^hearth: warning: .* is untested.*\n$/u },
+  ])("exits with $status and prints $stderr if Node claims to be $major", ({ major, status, stderr }) => {
+    const claim = `Object.defineProperty(process.versions,'node',{value:'${major}.0.0'})`;
+    const env = { ...user.env, NODE_OPTIONS: `--import=data:text/javascript,${claim}` };
+    for (const args of [["-version"], ["upload", "--help"]]) {
+      const result = spawnSync(user.program, args, { env, encoding: "utf8" });
+      expect(result).toMatchObject({ status, stderr: expect.stringMatching(stderr) });
+    }
   });
 
   it("shows a file in a browser, and to nobody else", async () => {
@@ -159,7 +185,7 @@ describe("the installed command", () => {
 
 describe("the packaged chart", () => {
   it("passes lint, and installs the image of this version", async () => {
-    const chart = user.path("release", `hearth-chart-${VERSION}.tgz`);
+    const chart = join(release, `hearth-chart-${VERSION}.tgz`);
     await runProgram("helm", ["lint", "--strict", chart]);
     expect(await runProgram("helm", ["show", "chart", chart])).toContain(`\nversion: ${VERSION}\n`);
     expect(await runProgram("helm", ["template", "hearth", chart])).toContain(`hearth:${VERSION}`);
@@ -167,7 +193,7 @@ describe("the packaged chart", () => {
 });
 
 // These tests are the steps of one session, so each builds on those before it.
-describe("the installed server", () => {
+describe.each(users)("the installed server on Node $nodeVersion", (user) => {
   const loadedModules = user.path("loaded-modules");
   const nowMs = systemClock.nowMs();
   const scraped = createServer((_, response) => response.end(Buffer.from(pprofAt(nowMs), "base64")));
@@ -222,7 +248,7 @@ describe("the installed server", () => {
       data: {
         ...build,
         buildDate: expect.stringMatching(/^\d{4}-.*Z$/u),
-        goVersion: `node${process.versions.node}`,
+        goVersion: `node${user.nodeVersion}`,
       },
     });
     expect(await request("metrics")).toContain(
@@ -294,7 +320,7 @@ describe("the installed server", () => {
   });
 
   it("answers the client commands and MCP", async () => {
-    await using session = await shopSession(server.url, emptyFolder("client"));
+    await using session = await shopSession(server.url, emptyFolder(user.path("client")));
     const env = { ...user.env, ...session.env };
     const masks = [[join(import.meta.dirname, "..", "cli"), "$TESTS"]] as const;
     const { got, want } = await replay("installed", {
@@ -305,7 +331,7 @@ describe("the installed server", () => {
     });
     expect(got).toBe(want);
     for (const transport of ["http", "stdio"] as const) {
-      const options = { generation: "1.x", transport, program: [process.execPath, user.program] } as const;
+      const options = { generation: "1.x", transport, program: [user.node, user.program] } as const;
       await using assistant = await connectAssistant(server.url, options);
       expect((await assistant.call("explain_service", { service: "orders" })).text).toContain("main.go:38");
     }
@@ -333,13 +359,13 @@ describe("the installed server", () => {
   it("stops cleanly", async () => {
     await server.kill("SIGTERM");
     expect(server.exit).toBe(0);
-    expect(server.logs).not.toMatch(/level=error|"level":"error"|npm start/u);
+    expect(server.logs).not.toMatch(/level=error|"level":"error"|npm start|[wW]arning: /u);
   });
 });
 
-function emptyFolder(name: string): string {
-  mkdirSync(user.path(name));
-  return user.path(name);
+function emptyFolder(path: string): string {
+  mkdirSync(path);
+  return path;
 }
 
 function installedText(path: string): string {

@@ -10,7 +10,7 @@ import { findHaproxy, startHaproxy } from "../cluster/haproxy.ts";
 import { Prometheus } from "../dashboards/prometheus.ts";
 import { podTarget } from "../dashboards/site.ts";
 import { type Part, PARTS } from "../durability/parts.ts";
-import { Installation } from "../package/installation.ts";
+import { buildRelease, Installation } from "../package/installation.ts";
 import { buildAllocator } from "../scraping/allocator.ts";
 import { createMemoryCgroup, type MemoryCgroup } from "../support/cgroup.ts";
 import { stablePorts } from "../support/stable-ports.ts";
@@ -40,7 +40,7 @@ export async function startSite({ dir, logsDir, hourMs }: SiteOptions, opened: A
   const haproxy = findHaproxy();
   if (haproxy === undefined) throw new Error("haproxy is missing; run npm run tools -- soak");
   const installation = new Installation(dir);
-  await installation.install();
+  await installation.install(await buildRelease(installation.path("release")));
 
   const versitygw = SERVERS.find(({ name }) => name === "versitygw")!;
   const store = await startServer(versitygw, opened);

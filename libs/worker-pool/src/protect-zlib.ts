@@ -14,7 +14,8 @@ export function protectZlib(): void {
     if (!name.endsWith("Sync") || typeof call !== "function") continue;
     const protectedCall = (...args: unknown[]): unknown =>
       withoutTermination(() => Reflect.apply(call, zlib, args));
-    Object.assign(zlib, { [name]: protectedCall });
+    // Some functions of Node 26 are read-only, so an assignment would throw.
+    Object.defineProperty(zlib, name, { value: protectedCall });
   }
   syncBuiltinESMExports();
 }

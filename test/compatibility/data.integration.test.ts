@@ -39,11 +39,9 @@ function runRebuild(dir: string): Promise<CommandResult> {
   return runHearth(["rebuild-index", ...flags], clockAt(READ_UNIX_MS - 60_000));
 }
 
-/** Unpacks a folder, and takes the steps that the upgrade notes ask for. */
-async function upgrade(version: string): ReturnType<typeof unpack> {
-  const folder = await unpack(version);
-  if (version === BEFORE_FIRST_RELEASE) await rebuild(folder.path);
-  return folder;
+/** Takes the steps that the upgrade notes ask for. */
+async function upgrade(dir: string, version: string): Promise<void> {
+  if (version === BEFORE_FIRST_RELEASE) await rebuild(dir);
 }
 
 it(
@@ -77,7 +75,8 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
   it(
     "gives the same answers, and the commands keep their exit codes and the fields of their JSON",
     async () => {
-      using folder = await upgrade(version);
+      using folder = await unpack(version);
+      await upgrade(folder.path, version);
       await using server = await serve(folder.path);
       await expectAnswers(server.url, folder.path);
 
@@ -99,11 +98,12 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
   it(
     "gives the same answers after compaction",
     async () => {
-      using folder = await upgrade(version);
+      using folder = await unpack(version);
       const inBucket = (pattern: string): string[] => globSync(pattern, { cwd: join(folder.path, "bucket") });
 
       const [letter] = inBucket("dlq/**/meta.pb");
       const lastSegment = letter!.replace("dlq", "segments").replace("meta.pb", "block.bin");
+      await upgrade(folder.path, version);
       await using server = await serve(folder.path, [
         "-compaction-worker.start-delay=0s",
         "-compaction-worker.job-poll-interval=200ms",

@@ -11,7 +11,6 @@ import {
   type KvRange,
   type KvStore,
 } from "../../src/kv-store/kv-store.ts";
-import { MemoryKvStore } from "../../src/kv-store/memory-kv-store.ts";
 import { openLevelStore } from "../../src/kv-store/level-store.ts";
 import { FaultyKvDisk } from "../support/faulty-kv-disk.ts";
 import { tableProblem } from "../../src/kv-store/check-level-tables.ts";
@@ -39,7 +38,6 @@ afterEach(() => rm(directory, { recursive: true }));
 
 describe.each([
   { name: "LevelDB", open: () => openLevelStore(directory) },
-  { name: "memory", open: async () => new MemoryKvStore() },
   { name: "faulty disk without faults", open: async () => new FaultyKvDisk(seededRandom(1)).open() },
 ])("a key-value store: $name", ({ open }) => {
   it("returns undefined for a missing key", async () => {

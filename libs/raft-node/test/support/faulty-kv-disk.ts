@@ -7,8 +7,7 @@ import {
   KvUnreadableError,
   KvWriteError,
 } from "../../src/kv-store/kv-store.ts";
-import { scanOf } from "../../src/kv-store/memory-kv-store.ts";
-import { SortedEntries } from "../../src/kv-store/sorted-entries.ts";
+import { SortedEntries } from "./sorted-entries.ts";
 
 interface Pending {
   readonly writes: readonly KvWrite[];
@@ -156,4 +155,17 @@ class FaultyKvStore implements KvStore {
 /** Returns a promise that never settles, to simulate a call on a machine that has crashed. */
 function never(): Promise<never> {
   return new Promise(() => {});
+}
+
+/** Scans entries that are already in memory. */
+function scanOf(entries: readonly KvEntry[]): KvScan {
+  let at = 0;
+  return {
+    async next(maxCount) {
+      const batch = entries.slice(at, at + maxCount);
+      at += batch.length;
+      return batch;
+    },
+    async [Symbol.asyncDispose]() {},
+  };
 }

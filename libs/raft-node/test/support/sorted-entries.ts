@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import type { KvEntry, KvRange, KvWrite } from "./kv-store.ts";
+import type { KvEntry, KvRange, KvWrite } from "../../src/kv-store/kv-store.ts";
 
 /**
  * An in-memory sorted map whose keys and values are byte arrays. It stores copies, so callers are

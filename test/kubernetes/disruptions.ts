@@ -80,7 +80,7 @@ export async function rebuildLostIndex(release: Release): Promise<void> {
     await namespace.exec("hearth-metastore-0", "hearth", "rebuild-index"),
     /The index is rebuilt: [1-9]/u,
   );
-  await release.apply({ [workerCount]: 2 });
+  await release.apply({ [workerCount]: 1 });
 }
 
 function leaderOf(namespace: Namespace): Promise<string> {

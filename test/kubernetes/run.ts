@@ -4,8 +4,9 @@
  *
  *   npm run suite -- kubernetes [--only SCENARIO]... [--keep]
  *
- * The scenarios are single-binary, microservices, authentication, corrections, mode-switch,
- * scraping and ebpf. With `--keep`, a failed run leaves its namespace in place for inspection.
+ * The scenarios are single-binary, microservices, lost-index, authentication, corrections,
+ * mode-switch, scraping and ebpf. With `--keep`, a failed run leaves its namespace in place for
+ * inspection.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -25,7 +26,7 @@ import { imageValues, provideImages, type Images } from "./images.ts";
 import { testModeSwitch } from "./mode-switch.ts";
 import { Namespace } from "./namespace.ts";
 import { say, step } from "./progress.ts";
-import { LIGHT_LOAD, Release } from "./release.ts";
+import { LIGHT_LOAD, Release, SMALL_MICROSERVICES } from "./release.ts";
 import { testScraping } from "./scraping.ts";
 import { startProxy, startS3Server } from "./tool-pods.ts";
 
@@ -40,6 +41,7 @@ const COMPONENTS = [
 const SCENARIOS: Readonly<Record<string, (release: Release, images: Images) => Promise<void>>> = {
   "single-binary": testSingleBinary,
   microservices: testMicroservices,
+  "lost-index": testLostIndex,
   authentication: testAuthentication,
   corrections: testCorrections,
   "mode-switch": testModeSwitch,
@@ -98,6 +100,22 @@ async function testMicroservices(release: Release): Promise<void> {
   await disrupt(load, "upgrade every component", () => upgrade(release));
   await disrupt(load, "push and query with each protocol", () => checkClients(namespace, proxy.url));
   await disruptMicroservices(release, load);
+  const report = await load.finish();
+  say(describeLoad(report));
+  assert.deepEqual(judgeLoad(report), []);
+}
+
+async function testLostIndex(release: Release): Promise<void> {
+  const values = {
+    "architecture.microservices.enabled": true,
+    ...SMALL_MICROSERVICES,
+    ...imageValues(images.current),
+  };
+  await step("install", () => release.apply(values));
+  using proxy = await startProxy(release.namespace, images.tools, (component) => `hearth-${component}`);
+
+  await using load = SteadyLoad.start({ ...LIGHT_LOAD, url: proxy.url });
+  await disrupt(load, "push while segments are merged", () => systemClock.sleep(120_000));
   const report = await load.finish();
   say(describeLoad(report));
 

@@ -1,3 +1,4 @@
+import { commandLine } from "@hearth/config";
 import type { DiskError } from "@hearth/errors";
 import { nameOf } from "@hearth/raft";
 import { undiciTransport, type ClosableTransport, type ServiceRegistration } from "@hearth/rpc";
@@ -41,6 +42,9 @@ const TRAILING_BYTES = 2 * SNAPSHOT_BYTES;
  * ready. A node within this distance will catch up soon.
  */
 const MAX_LAG_ENTRIES = 10_240;
+
+/** Empty nodes can neither join a survivor that has no majority, nor form a group without it. */
+const LOST_MAJORITY = `If most nodes have lost their disks, restart the rest with an empty -metastore.raft.dir too, and run '${commandLine("rebuild-index")}'`;
 
 /** Client settings for calls to the services of another metastore node. */
 const PEER_CONNECTION = {
@@ -329,13 +333,14 @@ export class MetastoreService implements AsyncDisposable {
  * undefined if the node has caught up.
  */
 function groupProblem(status: LogStatus, leader: string | undefined, standing: Standing): string | undefined {
-  if (status.role === "starting") return "the metastore is opening its files or waiting for its peers";
+  if (status.role === "starting")
+    return `the metastore is opening its files or waiting for its peers. ${LOST_MAJORITY}`;
   if (standing === "removed")
     return "this node was removed from the metastore's group, which works without it: stop it, or empty its directories and start it again to rejoin";
   if (leader === undefined && standing === "unreached")
     return "the metastore has a leader, but this node does not hear from it: check that the other nodes can reach the address in -metastore.raft.server-id";
   if (leader === undefined)
-    return "the metastore has no leader: if this lasts, start the nodes that are down, since more than half must run";
+    return `the metastore has no leader: if this lasts, start the nodes that are down, since more than half must run. ${LOST_MAJORITY}`;
   const lag = status.commitIndex - status.appliedIndex;
   return lag > MAX_LAG_ENTRIES
     ? `the metastore is catching up with its leader: behind_entries=${lag}`

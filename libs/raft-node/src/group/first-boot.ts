@@ -1,8 +1,8 @@
 import { DomainError, NotLeaderError } from "@hearth/errors";
-import type { Clock } from "@hearth/runtime";
+import type { Clock, Random } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
-import { firstIdentity, type Identity } from "../replicated-log/identity.ts";
+import { firstIdentity, NONCE_BYTES, nonceOf, type Identity } from "../replicated-log/identity.ts";
 import { mayTakePart, planFirstBoot } from "./plan-first-boot.ts";
 import type { MembershipClient } from "./membership-client.ts";
 
@@ -16,6 +16,7 @@ const LOG_EVERY = 33;
 export interface FirstBootDeps {
   readonly client: MembershipClient;
   readonly clock: Clock;
+  readonly random: Random;
   readonly logger: Logger;
 }
 
@@ -34,15 +35,21 @@ export interface FirstBootSettings {
  * @throws the abort reason if `signal` is aborted.
  */
 export async function decideFirstIdentity(
-  { client, clock, logger }: FirstBootDeps,
+  { client, clock, random, logger }: FirstBootDeps,
   settings: FirstBootSettings,
   signal: AbortSignal,
 ): Promise<Identity> {
   const { clusterName: name, nodeName, initialPeers: peers } = settings;
   const others = peers.filter((peer) => peer !== nodeName);
+  const founder = peers.find((peer) => peer === nodeName);
   for (let attempt = 0; ; attempt++) {
-    const plan = planFirstBoot(await client.statesOf(others), peers.includes(nodeName));
-    if (plan.type === "begin") return firstIdentity({ name, peers, nodeName });
+    const plan = planFirstBoot(await client.statesOf(others), founder);
+    if (plan.type === "begin") {
+      const nonce = plan.clusterId
+        ? nonceOf(plan.clusterId)
+        : Buffer.from(random.fill(new Uint8Array(NONCE_BYTES))).toString("hex");
+      return firstIdentity({ name, peers, nodeName, nonce });
+    }
     if (plan.type === "join") {
       const identity = await tryJoin(client, others, nodeName);
       if (typeof identity === "object") return identity;

@@ -50,7 +50,7 @@ export class MembershipClient {
         case NodeState.EMPTY:
           return { type: "empty" };
         case NodeState.BEGUN:
-          return { type: "begun" };
+          return { type: "begun", clusterId };
         case NodeState.MEMBER:
         case NodeState.CORRUPT:
           return { type: "member", clusterId };

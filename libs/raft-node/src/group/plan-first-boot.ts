@@ -22,16 +22,17 @@ export type PeerState =
    * The peer has created its initial state and is waiting for the other nodes. It is still in the
    * first term.
    */
-  | { readonly type: "begun" }
+  | { readonly type: "begun"; readonly clusterId: string }
   /** The peer belongs to an existing cluster. */
   | { readonly type: "member"; readonly clusterId: string };
 
 export type FirstBootPlan =
-  | { readonly type: "begin" }
+  /** Without the cluster ID of a peer, this node is the one that chooses the nonce. */
+  | { readonly type: "begin"; readonly clusterId?: string }
   | { readonly type: "join" }
   /**
    * The node cannot decide yet and should query its peers again later. `missing` lists the peers
-   * that did not respond.
+   * that it is waiting for.
    */
   | { readonly type: "wait"; readonly missing: readonly string[] };
 
@@ -39,14 +40,21 @@ export type FirstBootPlan =
  * Decides whether this node should bootstrap a new cluster, join an existing one, or keep waiting.
  *
  * @param peers - the state of each configured peer, excluding this node.
- * @param isNamed - whether the settings list this node as one of the initial members.
+ * @param founder - this node's name, if the settings list it as one of the initial members.
  */
-export function planFirstBoot(peers: ReadonlyMap<string, PeerState>, isNamed: boolean): FirstBootPlan {
+export function planFirstBoot(
+  peers: ReadonlyMap<string, PeerState>,
+  founder: string | undefined,
+): FirstBootPlan {
   const states = [...peers];
   if (states.some(([, { type }]) => type === "member")) return { type: "join" };
   const missing = states.filter(([, { type }]) => type === "silent").map(([name]) => name);
-  if (missing.length > 0 || !isNamed) return { type: "wait", missing };
-  return { type: "begin" };
+  if (missing.length > 0 || founder === undefined) return { type: "wait", missing };
+  const begun = [...peers.values()].find((state) => state.type === "begun");
+  if (begun) return { type: "begin", clusterId: begun.clusterId };
+  // The founder with the lowest name goes first, so that all get the same nonce.
+  const earlier = [...peers.keys()].filter((name) => name < founder);
+  return earlier.length > 0 ? { type: "wait", missing: earlier } : { type: "begin" };
 }
 
 /**

@@ -16,21 +16,30 @@ export interface Identity {
 }
 
 const CLUSTER_ID_BYTES = 16;
+export const NONCE_BYTES = 8;
+const HASH_DIGITS = 2 * (CLUSTER_ID_BYTES - NONCE_BYTES);
 
 /**
  * Returns the identity for a founding member of a cluster. The cluster ID is a hash of the cluster
- * name and the peer list, so all founding members compute the same ID.
+ * name and the peer list, followed by a nonce that the founding members share. The nonce keeps the
+ * files of an earlier cluster with the same peers out: their log could win an election.
  */
 export function firstIdentity(cluster: {
   name: string;
   peers: readonly string[];
   nodeName: string;
+  /** Hex-encoded. A node that does not listen for peers needs none. */
+  nonce?: string;
 }): Identity {
   const hash = createHash("sha256").update([cluster.name, ...cluster.peers.toSorted()].join("\n"));
   return {
-    clusterId: hash.digest("hex").slice(0, 2 * CLUSTER_ID_BYTES),
+    clusterId: hash.digest("hex").slice(0, HASH_DIGITS) + (cluster.nonce ?? "00".repeat(NONCE_BYTES)),
     nodeId: `${cluster.nodeName}/0`,
   };
+}
+
+export function nonceOf(clusterId: string): string {
+  return clusterId.slice(HASH_DIGITS);
 }
 
 export function nodeName(identity: Identity): string {

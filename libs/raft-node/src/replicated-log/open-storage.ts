@@ -3,7 +3,7 @@ import { diskErrorOf, FailedPreconditionError, invariant } from "@hearth/errors"
 import type { Directory } from "../disk/directory.ts";
 import { readDivergence } from "./divergence-mark.ts";
 import { HardStateFile, type HardState } from "./hard-state.ts";
-import { bootstrapMembership, bootstrapPosition, firstIdentity, type Identity } from "./identity.ts";
+import { bootstrapMembership, bootstrapPosition, firstIdentity, nonceOf, type Identity } from "./identity.ts";
 import type { LogPosition, Membership } from "@hearth/raft";
 import { LogStore, type Stored } from "./log-store.ts";
 import {
@@ -207,7 +207,7 @@ async function planFrom(
  *
  * Until the voter list has been recorded in a snapshot or a log entry, it comes from the settings.
  * Restarting a founding node with a different peer list could therefore create a second, separate
- * majority. We detect a changed list by checking it against the cluster ID, which is a hash of the
+ * majority. We detect a changed list by checking it against the cluster ID, which has a hash of the
  * founding nodes' names.
  */
 async function checkedMembership(examined: ExaminedStorage, cluster: ClusterSettings): Promise<Membership> {
@@ -235,7 +235,8 @@ function foundingMembership({ clusterId }: Identity, cluster: ClusterSettings): 
   const { initialPeers, nodeName } = cluster;
   const guesses = initialPeers.flatMap((peer, index) => [[peer], initialPeers.slice(0, index + 1)]);
   const founders = [...guesses, [nodeName]].find(
-    (peers) => firstIdentity({ ...identityOf(cluster), peers }).clusterId === clusterId,
+    (peers) =>
+      firstIdentity({ ...identityOf(cluster), peers, nonce: nonceOf(clusterId) }).clusterId === clusterId,
   );
   return founders && bootstrapMembership(founders);
 }

@@ -7,7 +7,7 @@ import { planJoin, planPromotion, type MembershipFacts } from "../../src/group/p
 
 const silent: PeerState = { type: "silent" };
 const empty: PeerState = { type: "empty" };
-const begun: PeerState = { type: "begun" };
+const begun: PeerState = { type: "begun", clusterId: "c" };
 const member: PeerState = { type: "member", clusterId: "c" };
 
 function peers(...states: readonly PeerState[]): ReadonlyMap<string, PeerState> {
@@ -24,7 +24,7 @@ describe("a node with an empty disk", () => {
     {
       name: "starts a new cluster if others have just started one",
       states: [begun, empty],
-      want: { type: "begin" },
+      want: { type: "begin", clusterId: "c" },
     },
     {
       name: "waits for a peer that does not respond",
@@ -42,12 +42,16 @@ describe("a node with an empty disk", () => {
       want: { type: "join" },
     },
   ])("$name", ({ states, want }) => {
-    expect(planFirstBoot(peers(...states), true)).toEqual(want);
+    expect(planFirstBoot(peers(...states), "peer-0")).toEqual(want);
+  });
+
+  it("lets the founder with the lowest name go first", () => {
+    expect(planFirstBoot(peers(empty), "peer-2")).toEqual({ type: "wait", missing: ["peer-1"] });
   });
 
   it("does not start a cluster if it is not an initial member", () => {
-    expect(planFirstBoot(peers(empty, empty), false)).toEqual({ type: "wait", missing: [] });
-    expect(planFirstBoot(peers(member), false)).toEqual({ type: "join" });
+    expect(planFirstBoot(peers(empty, empty), undefined)).toEqual({ type: "wait", missing: [] });
+    expect(planFirstBoot(peers(member), undefined)).toEqual({ type: "join" });
   });
 
   it.each([

@@ -40,6 +40,24 @@ export const OPERATION_BUGS: readonly PlantedBug[] = [
     "true",
   ),
   bug(
+    "size: a flood pushes out old data at once",
+    `${LEADER}/retention/size-cutoff.ts`,
+    "isFlood || limitBytes <",
+    "limitBytes <",
+  ),
+  bug(
+    "size: a typo applies at once",
+    `${LEADER}/retention/size-cutoff.ts`,
+    "limitBytes < acceptedBytes",
+    "false",
+  ),
+  bug(
+    "size: the last day is removed",
+    `${LEADER}/retention/size-cutoff.ts`,
+    "nowMs - DAY_MS - MAX_LEAP_MS",
+    "nowMs",
+  ),
+  bug(
     "clock: a deletion ends a minute early",
     `${DELETIONS}/deletions.ts`,
     "endOfRequest(request, this.#index, now.wallMs)",

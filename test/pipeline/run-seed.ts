@@ -3,6 +3,7 @@ import { Pipeline } from "./pipeline.ts";
 import type { Seen } from "./seen.ts";
 import { drawSwarm, type Swarm } from "./swarm.ts";
 import { operate } from "./operations/operator.ts";
+import { operateWithSizeLimit } from "./operations/size-limit.ts";
 
 export interface SeedOutcome {
   readonly seed: number;
@@ -54,6 +55,7 @@ export async function runSeed(seed: number, options: SeedOptions = {}): Promise<
     events += settle(pipeline);
     pipeline.judgeEnd();
     await operate(world);
+    await operateWithSizeLimit(world);
   } catch (error) {
     violation = described(error as Error, world.queue.nowMs);
   }

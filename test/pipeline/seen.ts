@@ -74,6 +74,9 @@ export const MUST_BE_SEEN = {
   "start with a wrong clock": 200,
   "machine slept": 200,
   "period mistyped": 200,
+  "size mistyped": 30,
+  "tenant flooded": 30,
+  "profiles removed for their size": 100,
   "deletion corrected": 10,
   "profiles expired": 100,
 } as const;

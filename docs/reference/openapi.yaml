@@ -6357,6 +6357,20 @@ components:
         quarantinedBlocks:
           type: number
           format: double
+        dailyGrowthBytes:
+          type: number
+          format: double
+          description: The size of a day's compacted profiles, before retention. It is 0 with too little
+            history.
+        diskFreeBytes:
+          type: number
+          format: double
+          description: The free space for a bucket on a local disk. It is 0 for other buckets.
+        diskFullSeconds:
+          type: number
+          format: double
+          description: The expected time until that disk is full. It is 0 if unknown, or if retention prevents
+            that.
         readsPerSecond:
           type: number
           format: double

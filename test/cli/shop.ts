@@ -51,6 +51,7 @@ export async function shopSession(url: string, cwd: string): Promise<Session & A
       [address, "program"],
       // The state of the server depends on the time.
       [/^PROCESS .*\n.* ready .*$/gmu, "(the process is ready)"],
+      [/^Growth.*(?:\n(?!Received).+)?$/gmu, "(the growth)"],
       [/^Received: .*$/gmu, "(the rates)"],
       [/From [\d: -]+to[\d: -]+UTC: \S+/gu, "From (the last hour): N"],
       [/^\d\d:\d\d:\d\d | +\d+ (?:s|min) ago/gmu, " (time) "],

@@ -26,6 +26,7 @@ browserTest("a rejected push and a part that is not ready appear without a reloa
   expect(await section(page, "Last profile")).toMatch(
     /1 profile in the last minute\s+cart folded via ingest/u,
   );
+  expect(await section(page, "Storage")).toContain("cannot tell yet");
   const otherTab = await ui.open("", { server });
   await otherTab.getByRole("link", { name: /1 profile in the last minute.*cart/u }).waitFor();
 

@@ -29,3 +29,16 @@ describe("describeCluster", () => {
     );
   });
 });
+
+it.each([
+  { current: { diskFreeBytes: 2 ** 30 }, want: /cannot tell yet.*GB free\."/u },
+  { current: { dailyGrowthBytes: 2 ** 20 }, want: /MB per day, before retention\."/u },
+  { current: { dailyGrowthBytes: 1, diskFreeBytes: 9 }, want: /retention keeps it from getting full/u },
+  {
+    current: { dailyGrowthBytes: 1, diskFreeBytes: 9, diskFullSeconds: 777_600 },
+    want: /full in about 9 days/u,
+  },
+  { current: { dailyGrowthBytes: 1, diskFullSeconds: 1 }, want: /The disk is full/u },
+])("describes the storage as $want", ({ current, want }) => {
+  expect(textOf({ current })).toMatch(want);
+});

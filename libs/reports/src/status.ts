@@ -2,7 +2,7 @@ import { toJson } from "@bufbuild/protobuf";
 import { DomainError, isRetryable } from "@hearth/errors";
 import { ClusterService } from "@hearth/proto/hearth/v1";
 import { arrivalsProblem } from "@hearth/wording/arrivals";
-import { clusterProblem, isReady, stateOf, type Cluster } from "@hearth/wording/health";
+import { clusterProblem, describeStorage, isReady, stateOf, type Cluster } from "@hearth/wording/health";
 import { formatBytes, formatCount, formatNumber } from "@hearth/wording/numbers";
 import { describeRefusedSender } from "@hearth/wording/refused-pushes";
 import { formatAgo, formatDuration } from "@hearth/wording/times";
@@ -98,6 +98,7 @@ export function describeCluster(cluster: Cluster): Block[] {
       headline: `${problem ?? "All processes are ready"}.`,
     },
     table("process", ["Process", "State", "Version", ">Up", ">Memory", ""], rows),
+    paragraph(describeStorage(cluster)),
     paragraph(
       `Received: ${formatNumber(acceptedProfilesPerSecond)} profiles/s. Queried: ${formatNumber(readsPerSecond)} reads/s. ` +
         `Blocks: ${formatCount(blocks)}, and ${formatCount(waitingSegments)} segments wait for compaction.`,

@@ -6,6 +6,7 @@ import type {
 } from "@hearth/proto/hearth/v1";
 
 import type { Json } from "./json.ts";
+import { formatBytes } from "./numbers.ts";
 import { formatDuration } from "./times.ts";
 
 export type Cluster = Json<ListProcessesResponse> &
@@ -19,6 +20,7 @@ const BACKLOG_SECONDS = 15 * 60;
 const RECENT_REFUSAL_MS = 120_000;
 /** The readings of correct clocks differ too, because some come from the last heartbeat. */
 const MAX_CLOCK_GAP_MS = 60_000;
+const YEAR_SECONDS = 365 * 86_400;
 
 export function isReady({ state }: Json<Process>): boolean {
   return state === "PROCESS_STATE_READY";
@@ -26,6 +28,21 @@ export function isReady({ state }: Json<Process>): boolean {
 
 export function stateOf({ state = "" }: Json<Process>): string {
   return state.replace("PROCESS_STATE_", "").replace("_", " ").toLowerCase();
+}
+
+/** Says how fast the bucket grows and, if it is on a local disk, when that will be full. */
+export function describeStorage({ current = {} }: Cluster): string {
+  const { dailyGrowthBytes, diskFreeBytes = 0, diskFullSeconds = 0 } = current;
+  const growth = dailyGrowthBytes
+    ? `Growth: ${formatBytes(dailyGrowthBytes)} per day, before retention.`
+    : "Growth per day: cannot tell yet; that takes three hours of recent profiles.";
+  if (!diskFreeBytes) return diskFullSeconds ? `${growth} The disk is full.` : growth;
+  const start = `${growth} The disk has ${formatBytes(diskFreeBytes)} free`;
+  if (!dailyGrowthBytes) return `${start}.`;
+  if (!diskFullSeconds) return `${start}, and at this rate, retention keeps it from getting full.`;
+  const time =
+    diskFullSeconds > YEAR_SECONDS ? "over a year" : `about ${formatDuration(1000 * diskFullSeconds)}`;
+  return `${start}, and at this rate, it will be full in ${time}.`;
 }
 
 /** Describes the installation's worst problem, if it has any. */

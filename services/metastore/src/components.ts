@@ -51,9 +51,10 @@ import type { CommandResult } from "./state/command-result.ts";
 import type { MetastoreStateMachine } from "./state/metastore-state-machine.ts";
 import type { MetastoreState } from "./state/metastore-state.ts";
 import { type AgeLimits, Cutoffs } from "./leader/retention/cutoffs.ts";
+import type { ForecastDeps } from "./leader/retention/storage-forecast.ts";
 import { GroupClock } from "./leader/proposals/group-clock.ts";
 
-export interface MetastoreServiceDeps extends AgeLimits {
+export interface MetastoreServiceDeps extends AgeLimits, Pick<ForecastDeps, "freeBytes"> {
   /** Without it, the connections between nodes are not encrypted. */
   readonly peerTls?: MutualTls | undefined;
   readonly objectStore: ObjectStore;

@@ -7,6 +7,7 @@ import { compactionSettingsOf } from "./compaction/config.ts";
 import { createComponents, type Components, type MetastoreServiceDeps } from "./components.ts";
 import type { MetastoreSettings } from "./config.ts";
 import { monitorDiskUntil } from "./disk-monitor.ts";
+import { forecastStorageUntil } from "./leader/retention/storage-forecast.ts";
 import { startLeaderLoops } from "./leader/leader-loops.ts";
 import type { BucketOwnership } from "./leader/ownership/bucket-ownership.ts";
 import { CompactionMetrics } from "./metrics/compaction-metrics.ts";
@@ -278,6 +279,9 @@ export class MetastoreService implements AsyncDisposable {
     // A maintenance command does not know the limits of tenants, and must remove nothing.
     if (!this.#deps.takesOverBucket)
       startLeaderLoops(tasks, { ...leaderDeps, leadsCurrentNodes }, this.#settings);
+    const completeIndex = () => (isLeader() && catchUp.hasBlocks ? index() : undefined);
+    const forecast = { ...this.#deps, metrics, completeIndex, graceMs: this.#settings.cleanupGraceMs };
+    tasks.spawn("storage forecast", (stop) => forecastStorageUntil(forecast, stop));
     tasks.spawn("clocks", (stop) => parts.groupClock.compareUntil(stop));
     tasks.spawn("bucket owner", (stop) => ownership.watchUntil(stop));
     tasks.spawn("roll calls", (stop) => ownership.answerUntil(stop));

@@ -1,5 +1,5 @@
 import type { ClusterService } from "@hearth/proto/hearth/v1";
-import { isReady, stateOf, type Cluster } from "@hearth/wording/health";
+import { describeStorage, isReady, stateOf, type Cluster } from "@hearth/wording/health";
 import { formatBytes } from "@hearth/wording/numbers";
 import { formatDuration } from "@hearth/wording/times";
 import type { VNode } from "preact";
@@ -42,6 +42,16 @@ export function Processes({ cluster: { processes = [], notes = [] } }: { readonl
           {note}
         </p>
       ))}
+    </Section>
+  );
+}
+
+export function Storage({ cluster }: { readonly cluster: Cluster }): VNode {
+  return (
+    <Section title="Storage">
+      <p class="status-row storage-forecast" data-volatile>
+        {describeStorage(cluster)}
+      </p>
     </Section>
   );
 }

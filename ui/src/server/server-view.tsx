@@ -9,7 +9,7 @@ import { useQuery } from "../api/use-query.ts";
 import { useArrivals } from "../arrivals/use-arrivals.ts";
 import { Pane } from "../controls/pane.tsx";
 import { SendInstructions } from "../onboarding/send-instructions.tsx";
-import { ChangedSettings, Processes, useCluster } from "./cluster-sections.tsx";
+import { ChangedSettings, Processes, Storage, useCluster } from "./cluster-sections.tsx";
 import { RecordingRules, useRules } from "./recording-rules.tsx";
 import { RefusedPushes } from "./refused-pushes.tsx";
 import { scrapeProblem, ScrapeTargets, useScrapeTargets } from "./scrape-targets.tsx";
@@ -65,6 +65,7 @@ function Status({ pages }: { readonly pages: ServedPages }): VNode {
           </div>
           <div>
             {cluster.data && <Processes cluster={cluster.data} />}
+            {cluster.data && <Storage cluster={cluster.data} />}
             <RecordingRules query={rules} />
             {may("read") && <Limits />}
             {isOperator && <ChangedSettings />}

@@ -36,6 +36,9 @@ const GAUGES = {
 const LEADER_GAUGES = {
   waitingSegments: { name: "metastore_compaction_global_queue_blocks_current", labels: { level: "0" } },
   oldestWaitingSeconds: { name: "metastore_compaction_oldest_waiting_seconds", labels: { level: "0" } },
+  dailyGrowthBytes: { name: "metastore_storage_daily_growth_bytes" },
+  diskFreeBytes: { name: "metastore_storage_disk_free_bytes" },
+  diskFullSeconds: { name: "metastore_storage_disk_full_seconds" },
   blocks: { name: "metastore_index_blocks" },
   quarantinedBlocks: { name: "metastore_compaction_quarantined_blocks" },
 } satisfies Selectors;

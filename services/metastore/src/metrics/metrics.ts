@@ -186,6 +186,18 @@ export function metastoreMetrics(registry: MetricRegistry) {
       "metastore_compaction_quarantined_blocks",
       "Blocks excluded from compaction because their objects are missing or damaged. Queries still read them.",
     ),
+    storageGrowth: gauge(
+      "metastore_storage_daily_growth_bytes",
+      "On the leader: the size of a day's compacted profiles, as a mean over the last week. 0 with less than three hours of history.",
+    ),
+    diskFree: gauge(
+      "metastore_storage_disk_free_bytes",
+      "Free space on the disk of a local bucket. 0 for other buckets.",
+    ),
+    diskFull: gauge(
+      "metastore_storage_disk_full_seconds",
+      "On the leader: the expected time until the disk of a local bucket is full. 0 if it is unknown, or if retention prevents that.",
+    ),
     heldCleanups: gauge(
       "metastore_cleanup_held",
       "On the leader: cleanups that wait a day because their period was shortened, a tenant is suddenly over its size, or the clock has jumped ahead, by the setting, or clock.",

@@ -1,3 +1,4 @@
+import { statfs } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { thisBuild } from "@hearth/config";
 import { metastoreClients } from "@hearth/rpc/clients";
@@ -55,6 +56,7 @@ export async function startMetastore(
     memoryBytes:
       context.settings.process.memoryLimitBytes || Math.min(readContainerLimits().memoryBytes, totalmem()),
     ...deps,
+    freeBytes: () => freeBucketBytes(context),
     objectStore: await context.openObjectStore(),
     build: thisBuild,
     logger: context.logger.child("metastore"),
@@ -67,6 +69,13 @@ export async function startMetastore(
     ...internalPart(metastoreReadinessChecks(metastore)),
     operatorRoutes: await openMetastorePages(context),
   };
+}
+
+async function freeBucketBytes({ settings: { storage } }: ProcessContext): Promise<number | undefined> {
+  if (storage.backend !== "filesystem") return undefined;
+  // The readiness checks report a folder that cannot be reached.
+  const disk = await statfs(storage.filesystemDir).catch(() => undefined);
+  return disk && disk.bavail * disk.bsize;
 }
 
 /** Refuses the data of another version before anything is changed. */

@@ -50,6 +50,11 @@ export const PROGRAMS = {
     file: "bench/otlp/run.ts",
   },
   raft: { about: "Measures the metastore's log on one node and on three.", file: "bench/raft/run.ts" },
+  recovery: {
+    about: "Rebuilds the index of 100,000 blocks from a slow bucket.",
+    needs: "Linux",
+    file: "bench/recovery/run.ts",
+  },
   scale: {
     about: "Runs the load of a very large installation through the planning code.",
     nodeFlags: ["--expose-gc"],

@@ -64,6 +64,7 @@ export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
   "token list": operate("list the tokens", () => import("./commands/token/list-tokens.ts")),
   "token revoke": operate("remove a token", () => import("./commands/token/revoke-token.ts")),
   "storage check": operate("check access to the bucket", () => import("./commands/storage-check.ts")),
+  "storage verify": operate("find corrupt and missing blocks", () => import("./commands/storage-verify.ts")),
   "delete-profiles": operate(
     "delete profiles on request",
     () => import("./commands/delete-profiles/delete-profiles.ts"),

@@ -59,4 +59,6 @@ async function outputOf(line: string, { cwd, env, masks = [], program = HEARTH }
 export const FILE_MASKS: NonNullable<Session["masks"]> = [
   [/\b[\da-f]{8}(?= +never)/gu, "HASH    "],
   [/(?<=ok +)\d+ ms/gu, "N ms"],
+  // On a slow machine, starting and ending Node outweigh the short program that is profiled.
+  [/^(?:! )?warning: The profile covers .*\n/gmu, ""],
 ];

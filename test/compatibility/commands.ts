@@ -58,6 +58,7 @@ export const LINES = [
   "token list --file $DIR/auth.yaml",
   "token revoke other --file $DIR/auth.yaml",
   `storage check ${EMPTY_STORAGE}`,
+  `storage verify ${EMPTY_STORAGE}`,
   `rebuild-index ${EMPTY_STORAGE}`,
 ];
 

@@ -4,7 +4,6 @@ import { DAY_MS, dayOf } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
 import { expect, it, jest } from "@jest/globals";
 
-import { runRebuildCommand } from "../rebuild/rebuild-command.ts";
 import { OperatedServer } from "./operated-server.ts";
 
 const MINUTE_MS = 60_000;
@@ -22,7 +21,7 @@ async function pushOldHour(server: OperatedServer): Promise<{ start: number; end
   return { start, end: start + 15 * MINUTE_MS };
 }
 
-it("keeps and restores the profiles in an older copy of the bucket, even if compaction runs first", async () => {
+it("restores the profiles in an older copy of the bucket by itself, if that has all sources", async () => {
   await using server = new OperatedServer();
   await server.start(PAUSED);
   for (const pod of ["a", "b"]) await server.tenant.push("shop", pod, server.nowMs);
@@ -37,14 +36,6 @@ it("keeps and restores the profiles in an older copy of the bucket, even if comp
 
   server.setCleanupDelay("1s");
   await server.start();
-  await server.untilMetric(/queue_jobs\{.*set_aside/u);
-  expect(server.segments()).toHaveLength(2);
-  const beside = `-server-pid=${server.process.pid}`;
-  expect(await runRebuildCommand([beside])).toMatchObject({
-    exitCode: 3,
-    stdout: expect.stringContaining("Missing:"),
-  });
-  expect(await runRebuildCommand([beside, "-after-restore"])).toMatchObject({ exitCode: 0 });
   await server.until("the segments are merged again", () => server.segments().length === 0);
   expect(await server.profileCount()).toBe(2);
 });
@@ -62,7 +53,8 @@ it("says that the bucket is an older copy, and gives nothing up, so the right on
   cpSync(server.path("bucket"), server.path("copy"), { recursive: true, filter });
   server.setCleanupDelay("0s");
   await server.start();
-  await server.untilMetric(/completed_jobs_total\{level=""\} 1/u);
+  // The blocks of each level are removed by a job of their own.
+  await server.untilMetric(/completed_jobs_total\{level=""\} 3/u);
   await server.stop();
 
   await server.start(`-storage.filesystem.dir=${server.path("copy")}`);

@@ -47,8 +47,8 @@ export class OperatedServer implements AsyncDisposable {
     this.#write("clock", aheadMs);
   }
 
-  setCleanupDelay(cleanupdelay: string): void {
-    this.#write("config.yaml", { metastore: { cleanupdelay } });
+  setCleanupDelay(cleanupdelay: string, more: object = {}): void {
+    this.#write("config.yaml", { metastore: { cleanupdelay, ...more } });
   }
 
   setOverrides(limits: object): void {
@@ -82,9 +82,12 @@ export class OperatedServer implements AsyncDisposable {
   }
 
   /** Returns how many profiles a query finds. The default range is the last day. */
-  async profileCount(range = { start: this.nowMs - 86_400_000, end: this.nowMs + 1_000 }): Promise<number> {
+  async profileCount(
+    range = { start: this.nowMs - 86_400_000, end: this.nowMs + 1_000 },
+    tenant = this.tenant,
+  ): Promise<number> {
     const query = { ...range, profileTypeID: TYPE, labelSelector: "{}" };
-    const answer = await this.tenant.call("querier.v1.QuerierService/SelectMergeStacktraces", query);
+    const answer = await tenant.call("querier.v1.QuerierService/SelectMergeStacktraces", query);
     return Number((answer as { flamegraph?: { total?: string } }).flamegraph?.total ?? 0) / PROFILE_VALUE;
   }
 
@@ -92,14 +95,14 @@ export class OperatedServer implements AsyncDisposable {
     return globSync(this.path("bucket/segments/**/block.bin"));
   }
 
-  untilMerged(): Promise<void> {
-    return this.until("all blocks have reached level 3, and no job is left", async () => {
+  untilMerged(minLevel = 3): Promise<void> {
+    return this.until(`all blocks have reached level ${minLevel}, and no job is left`, async () => {
       const page = await fetch(`${this.process.url}/compaction`, { headers: { accept: "application/json" } });
       const { levels, jobCount = 0 } = (await page.json()) as {
         levels: { level: number }[];
         jobCount?: number;
       };
-      return jobCount === 0 && levels.length > 0 && levels.every(({ level }) => level >= 3);
+      return jobCount === 0 && levels.length > 0 && levels.every(({ level }) => level >= minLevel);
     });
   }
 

@@ -168,7 +168,7 @@ describe("the installed command", () => {
       NODE_OPTIONS: `--require "${join(import.meta.dirname, "record-modules.cjs")}"`,
       LOADED_MODULES_FILE: log,
     };
-    const withSettings = new Set(["storage check", "rebuild-index"]);
+    const withSettings = new Set(["storage check", "storage verify", "rebuild-index"]);
     for (const name of Object.keys(COMMANDS).filter((each) => !withSettings.has(each)))
       await user.run(user.program, [...name.split(" "), "--help"], env);
     const loaded = new Set(readFileSync(log, "utf8").match(/^file:.*\.js$/gmu));

@@ -48,9 +48,6 @@ export class Faults {
   end(): void {
     const { log, bucket } = this.#deps;
     bucket.outageUntilMs = 0;
-    // Removals wait for a lost object, so the operator puts it back. It is still of no use.
-    for (const { object, isHarmed } of this.#deps.ledger.live.values())
-      if (isHarmed) bucket.objects.set(keyOf(object.meta), { ...object, isDamaged: true });
     for (const node of log.nodes) {
       node.machine.calm();
       node.clock.set(0, 0);

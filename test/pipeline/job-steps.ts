@@ -3,6 +3,7 @@ import { blockObjectKey } from "@hearth/object-store";
 
 import {
   failure,
+  failureOfBlocks,
   type CompactionJob,
   type Job,
   type JobOutcome,
@@ -14,7 +15,6 @@ import { IN_DOUBT, type Bucket } from "./bucket.ts";
 import { mergeObjects, rollUpObjects, type MergeCode } from "./merge.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
-import { keptForMissing } from "../../services/compaction-worker/src/run/run-object-removal.ts";
 
 export interface JobDeps {
   readonly bucket: Bucket;
@@ -74,10 +74,14 @@ function* compact(job: CompactionJob, { bucket, world, code }: JobDeps): Steps<J
 }
 
 function* deleteObjects(job: ObjectRemovalJob, { bucket, world }: JobDeps): Steps<JobOutcome> {
-  const missing = job.successors.filter((block) => !bucket.objects.has(blockObjectKey(block)));
-  if (missing.length > 0) {
-    world.seen.note("objects kept for a missing block");
-    return keptForMissing(job, missing);
+  const faults = job.successors.flatMap((block): SourceFault[] => {
+    const object = bucket.objects.get(blockObjectKey(block));
+    if (object?.type !== "block") return [{ block: block.id, kind: "missing", reason: "no object" }];
+    return object.isDamaged ? [{ block: block.id, kind: "damaged", reason: "another checksum" }] : [];
+  });
+  if (faults.length > 0) {
+    world.seen.note("objects kept for a faulty block");
+    return failureOfBlocks(faults);
   }
   let problems = 0;
   for (const object of job.objects) {

@@ -7,6 +7,7 @@ import type { MetastoreState } from "../../services/metastore/src/state/metastor
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import { versionOf, type BlockObject, type StoredObject } from "./blocks.ts";
 import type { Bucket, BucketObserver } from "./bucket.ts";
+import { checkRebuild } from "./check-rebuild.ts";
 import type { Ledger } from "./ledger.ts";
 import { keyOf, type PollObserver } from "./metastore.ts";
 import { isCovered } from "./rows.ts";
@@ -25,6 +26,8 @@ import type { ReportPlan } from "../../services/metastore/src/planning/plan-repo
 const LOOK_EVERY = 20;
 /** If a command changes blocks, it counts as this many commands toward {@link LOOK_EVERY}. */
 const CHANGE = 6;
+/** One in this many full checks also asks what a rebuild would make of the bucket. */
+const REBUILD_EVERY = 8;
 
 /**
  * Observes the replicated log and the bucket, and throws as soon as an invariant is violated. The
@@ -37,6 +40,7 @@ export class Judge implements LogObserver, BucketObserver, PollObserver {
   #bucket!: Bucket;
   #log!: ReplicatedLog;
   #sinceLook = 0;
+  #lookCount = 0;
   /** The latest time that any leader's wall clock has shown. */
   #latestWallMs = 0;
   #rollupIds: readonly string[] = [];
@@ -79,7 +83,7 @@ export class Judge implements LogObserver, BucketObserver, PollObserver {
     const before = new Map(Array.from(state.deletions.table.inForce(), (one) => [one.number, one] as const));
     if (about.type === "blocks") {
       for (const id of about.ids) this.#noteLate(id, state);
-      const givenUp = about.ids.filter((id) => compaction.tombstones.get(id)?.isOrphan);
+      const givenUp = about.ids.filter((id) => compaction.tombstones.get(id)?.cause === "orphan");
       return (result) => {
         const refusals = result.type === "blocks-added" ? result.refusals : [];
         const taken = givenUp.find((id) => !refusals.some(({ block }) => block === id));
@@ -212,7 +216,7 @@ export class Judge implements LogObserver, BucketObserver, PollObserver {
   #sweeping(state: MetastoreState, ids: readonly string[]): (result: CommandResult) => void {
     const { seen, swarm } = this.#world;
     const { compaction } = state;
-    const isGivenUp = (id: string): boolean => compaction.tombstones.get(id)?.isOrphan === true;
+    const isGivenUp = (id: string): boolean => compaction.tombstones.get(id)?.cause === "orphan";
     const before = new Set(ids.filter(isGivenUp));
     return (result) => {
       if (result.type === "orphans-noted" && result.noted > 0) seen.note("orphan noted");
@@ -272,7 +276,8 @@ export class Judge implements LogObserver, BucketObserver, PollObserver {
     // both steps.
     const passing: string[] = [];
     for (const id of new Set(addedIds)) {
-      const isPassing = !live.has(id) && !gone.has(id) && compaction.tombstones.get(id)?.isOrphan === false;
+      const isPassing =
+        !live.has(id) && !gone.has(id) && (compaction.tombstones.get(id)?.cause ?? "orphan") !== "orphan";
       const meta = live.has(id) ? undefined : index.get(id);
       if (isPassing) passing.push(id);
       const place = isPassing ? compaction.tombstones.get(id) : meta;
@@ -313,6 +318,7 @@ export class Judge implements LogObserver, BucketObserver, PollObserver {
       if (timeMs > this.#latestWallMs)
         throw new Violation("P6", `a watermark of shard ${shard} is in the future`);
     }
+    if (++this.#lookCount % REBUILD_EVERY === 0) checkRebuild(this.#bucket, this.#ledger, this.#world);
     const { live } = this.#ledger;
     if (index.blockCount !== live.size)
       throw new Violation("P2", `the index has ${index.blockCount} blocks instead of ${live.size}`);
@@ -321,7 +327,7 @@ export class Judge implements LogObserver, BucketObserver, PollObserver {
   #noteLate(id: string, { index, compaction }: MetastoreState): void {
     const tombstone = compaction.tombstones.get(id);
     if (compaction.orphans.has(id)) this.#world.seen.note("orphan candidate was registered");
-    if (tombstone?.isOrphan) this.#world.seen.note("registration of a removed orphan refused");
+    if (tombstone?.cause === "orphan") this.#world.seen.note("registration of a removed orphan refused");
     else if (tombstone) this.#world.seen.note("late registration found a tombstone");
     else if (index.has(id)) this.#world.seen.note("late registration found a registered block");
   }

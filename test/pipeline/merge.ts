@@ -2,6 +2,7 @@ import { type RollupPeriod, tierOfLevel } from "@hearth/block";
 import { coversLabels, compileDeletion, deletedSpans, type CompiledDeletion } from "@hearth/block/deletions";
 import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
 
+import { mergedLineage } from "../../libs/block/src/merge/lineage.ts";
 import { mergedBlockId } from "../../libs/block/src/merge/merged-block-id.ts";
 import { planMerge } from "../../libs/block/src/merge/plan-merge.ts";
 import type { CompactionJob } from "../../services/compaction-worker/src/jobs/job.ts";
@@ -33,7 +34,7 @@ export interface MergeCode {
  * production code, but the data being merged is just sets of row numbers.
  */
 export function mergeObjects(
-  job: Pick<CompactionJob, "sources" | "deletions" | "outputLevel">,
+  job: Pick<CompactionJob, "claim" | "sources" | "deletions" | "outputLevel">,
   objects: ReadonlyMap<string, BlockObject>,
   { maker, sums }: MergeCode,
 ): MergedObjects {
@@ -60,14 +61,19 @@ export function mergeObjects(
     const rows = isSum ? sums.sumByTime(distinct, tier.resolutionMs) : distinct;
     summedRows += distinct.length - rows.length;
     const segments = new Set(parts.flatMap(({ segments }) => [...segments]));
-    return rows.length === 0 ? [] : [{ tenant, rows, segments }];
+    return rows.length === 0 ? [] : [{ tenant, rows, segments, parts }];
   });
-  const outputs = merged.map(({ tenant, rows, segments }) => {
+  const outputs = merged.map(({ tenant, rows, segments, parts }) => {
+    const { token } = job.claim;
     const { shard, level, sources } = plan;
     const datasets = [datasetOf(tenant, rows, maker)];
-    const id = mergedBlockId({ sources, tenant, level, datasets, deletionsApplied: upTo });
+    const id = mergedBlockId({ sources, tenant, level, datasets, deletionsApplied: upTo, token });
     const origin = {
       sources,
+      lineage: mergedLineage(
+        parts.map(({ meta }) => meta),
+        token,
+      ),
       outputCount: merged.length,
       ...(upTo > 0 && { deletionsApplied: upTo }),
       ...(isRewrite && { isRewrite }),

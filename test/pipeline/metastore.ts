@@ -122,7 +122,7 @@ export class Metastore {
     const { state } = node;
     const { watermarks } = state.compaction.tombstones;
     const { forgottenCount } = watermarks;
-    const facts = { wallMs: node.clock.nowMs(), objectsWereRead: false };
+    const facts = { wallMs: node.clock.nowMs(), isRestored: false };
     const gone = new Set<string>();
     for (const { block } of valid.filter((one) => mustBeLookedUp(one.block, state, facts))) {
       const object = yield* this.#bucket.retried(() => this.#bucket.get(keyOf(block)));
@@ -166,7 +166,9 @@ export class Metastore {
     const { compaction } = this.#world.swarm;
     const poll = pollFromWire(request, compaction);
     const plan = planReports(node.state, poll, this.#log.now(node));
-    const reported = yield* this.#record(node, poll.worker, plan.decisions);
+    // Rebuilds run only in the second half of a seed. Here, a faulty block stays in quarantine.
+    const decisions = plan.decisions.filter(({ type }) => type !== "request-rebuild");
+    const reported = yield* this.#record(node, poll.worker, decisions);
     if (!reported) return UNAVAILABLE;
     // Unlike the broker, we let workers race for the same jobs, so that decisions go stale.
     const assignments = new JobScheduler(node.state, poll, this.#log.now(node)).assignJobs();

@@ -31,6 +31,7 @@ describe("planted bugs", () => {
     "tombstone without a delay",
     "queries show deleted late data",
     "restore: compacted blocks stay out of the index",
+    "removal: only the size of a successor is checked",
     "clock: log time follows a clock that is ahead",
   ])(
     "are found: %s",

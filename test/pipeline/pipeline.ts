@@ -2,6 +2,7 @@ import type { MetastoreState } from "../../services/metastore/src/state/metastor
 import { DEAD_LETTERS_PREFIX } from "@hearth/object-store";
 
 import { judgeOutput, isOld } from "../../services/metastore/src/leader/orphans/judge-sweep.ts";
+import { dueRemovals } from "../../services/metastore/src/planning/removals.ts";
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { BlockObject } from "./blocks.ts";
 import { Bucket } from "./bucket.ts";
@@ -121,7 +122,9 @@ export class Pipeline implements Clients {
     const { jobs, notes, tombstones } = state.compaction;
     const { table, touched } = state.deletions;
     if (jobs.count > 0) return `there are unfinished jobs: ${JSON.stringify([...jobs.all()])}`;
-    if (tombstones.presentCount > 0)
+    // The sources of a quarantined block stay, and so do the blocks that their removal must verify.
+    const isHeld = notes.all().some(([id]) => notes.isQuarantined(id)) && tombstones.presentCount > 0;
+    if (isHeld ? dueRemovals(state, 1, Infinity).length > 0 : tombstones.presentCount > 0)
       return `the objects of ${tombstones.presentCount} tombstones have not been removed`;
     const ready = [
       ...state.compaction.waiting.readyJobs(planView(notes, this.world.swarm.compaction, state.now.wallMs)),
@@ -135,7 +138,8 @@ export class Pipeline implements Clients {
       if (!notes.isQuarantined(place.id)) return `${place.id} contains deleted rows`;
     }
     for (const { number, goneMs } of table.inForce()) {
-      if (goneMs === undefined && touched.countOf(number) === 0) return `deletion ${number} is not done`;
+      if (goneMs === undefined && touched.countOf(number) === 0 && !isHeld)
+        return `deletion ${number} is not done`;
     }
     if (nodes.some(({ applied }) => applied < entries.length)) return "a node has not applied all entries";
     const left = this.#objectsWithoutBlock().find((object) => !this.#mayStay(object));

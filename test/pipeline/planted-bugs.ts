@@ -34,7 +34,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "sources of a finished job stay registered",
     `${COMPACTION}/compaction.ts`,
-    'this.#drop(id, "replaced", now);',
+    "this.#drop(id, successors, now);",
     "this.notes.delete(id);",
   ),
   bug(
@@ -140,20 +140,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "taken tombstones free after a restore",
     `${COMPACTION}/compaction-codec.ts`,
-    "const isTaken = (flags & TOMBSTONE.isTaken) !== 0;",
-    "const isTaken = false;",
+    "const isTaken = bytes.integer() === 1;",
+    "const isTaken = bytes.integer() < 0;",
   ),
   bug(
     "last number restored wrongly",
     "services/metastore/src/state/snapshot-codec.ts",
     "this.#compaction.lastNumber = bytes.integer();",
     "this.#compaction.lastNumber = bytes.integer() - 1;",
-  ),
-  bug(
-    "output id independent of the content",
-    "libs/block/src/merge/merged-block-id.ts",
-    "...sections.map(({ kind, sizeBytes, crc }) => [kind, sizeBytes, crc]),",
-    "...sections.map(({ kind }) => [kind]),",
   ),
   bug(
     "worker reports before its outputs are stored",
@@ -221,20 +215,20 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "registration of a removed orphan acknowledged",
     `${COMPACTION}/compaction.ts`,
-    "return tombstone.isOrphan ? GIVEN_UP : undefined;",
+    'return tombstone.cause === "orphan" ? GIVEN_UP : undefined;',
     "return undefined;",
   ),
   bug(
     "removed orphans registered",
     `${COMPACTION}/compaction.ts`,
     "if (tombstone) {",
-    "if (tombstone && !tombstone.isOrphan) {",
+    'if (tombstone && tombstone.cause !== "orphan") {',
   ),
   bug(
     "orphan flag of tombstones not restored",
     `${COMPACTION}/compaction-codec.ts`,
-    "const isOrphan = (flags & TOMBSTONE.isOrphan) !== 0;",
-    "const isOrphan = false;",
+    "TOMBSTONE_CAUSES[bytes.integer()]",
+    "TOMBSTONE_CAUSES[Math.min(bytes.integer(), 3)]",
   ),
   bug(
     "orphan candidates not restored",
@@ -313,8 +307,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "sources of sums stay registered",
     `${COMPACTION}/compaction.ts`,
-    'this.#drop(id, "replaced", now);',
-    'if (job.outputLevel === 0) this.#drop(id, "replaced", now);',
+    "this.#drop(id, successors, now);",
+    "if (job.outputLevel === 0) this.#drop(id, successors, now);",
   ),
   bug(
     "sum accepted after a deletion",

@@ -97,10 +97,4 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
     "const deletionsUpTo = bytes.integer();",
     "const deletionsUpTo = bytes.integer() * 0;",
   ),
-  bug(
-    "output id independent of applied deletions",
-    "libs/block/src/merge/merged-block-id.ts",
-    "datasets, deletionsApplied]",
-    "datasets]",
-  ),
 ];

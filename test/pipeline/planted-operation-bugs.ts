@@ -1,31 +1,56 @@
 import { COMPACTION, DELETIONS, LEADER, type PlantedBug, bug } from "./bug.ts";
 
+const REBUILD = "services/metastore/src/recovery/rebuild";
+
 /** These bugs show only after a restore, with a wrong clock, or with a mistyped period. */
 export const OPERATION_BUGS: readonly PlantedBug[] = [
   bug(
     "restore: compacted blocks stay out of the index",
     `${COMPACTION}/compaction.ts`,
-    "if (!revives || tombstone.isUnwanted)",
+    "if (!isRestored)",
     "if (true)",
   ),
   bug(
     "restore: sources removed without their successors",
     `services/compaction-worker/src/run/run-object-removal.ts`,
-    "if (missing.length > 0) return",
+    "if (faults.length > 0) return",
     "if (false) return",
   ),
-
   bug(
-    "restore: a second merge reuses the ID of the first",
-    `${COMPACTION}/compaction.ts`,
-    "this.#deletions.table.lastNumber + 1",
-    "0",
+    "removal: only the size of a successor is checked",
+    "libs/block/src/verify-block.ts",
+    "await check().catch(check);",
+    "await reader.read(block.sizeBytes - 1, 1, signal);",
   ),
   bug(
-    "restore: a rebuild leaves superseded objects behind",
+    "removal: only the metadata of a successor is checked",
+    "libs/block/src/verify-block.ts",
+    "actual !== crc",
+    "false",
+  ),
+  bug(
+    "repair: a segment comes back for all its tenants",
+    `${REBUILD}/rebuild-index.ts`,
+    "tenants?.includes(tenant) ?? true",
+    "true",
+  ),
+  bug(
+    "restore: a second merge reuses the ID of the first",
+    "libs/block/src/merge/merged-block-id.ts",
+    'token ?? ""',
+    '""',
+  ),
+  bug(
+    "restore: a lineage has only the direct sources",
+    "libs/block/src/merge/lineage.ts",
+    "origin?.lineage;",
+    "undefined;",
+  ),
+  bug(
+    "restore: ended deletions are not resumed",
     `${COMPACTION}/compaction.ts`,
-    "this.tombstones.add(place, now.logMs);",
-    "",
+    "isRestored && this.#deletions",
+    "false && this.#deletions",
   ),
   bug(
     "clock: log time follows a clock that is ahead",

@@ -18,18 +18,8 @@ it("repeats a run exactly for the same seed", async () => {
 // These seeds lead to the named situations only while `Operator` draws the same random numbers.
 // After changing its draws, search for new seeds.
 it.each([
-  { seed: 1375, name: "a rebuild registers segments that were deleted while the clock was behind" },
-  { seed: 2035, name: "an older index has a deletion that has since been split twice" },
-  { seed: 3497, name: "both a block and its rewrite were merged, which a rebuild must report" },
-  { seed: 4186, name: "a merge repeats an output that a rebuild has discarded" },
-  { seed: 4434, name: "a deletion from a clock that was behind is split" },
-  { seed: 5105, name: "the index is lost right after a deletion was split" },
-  { seed: 6256, name: "a copy of the bucket has the sources of an expired block" },
-  { seed: 6413, name: "a copy of the bucket has an object whose removal is still remembered" },
-  { seed: 6789, name: "a job is run again after a rebuild has discarded one of its outputs" },
-  { seed: 8235, name: "a rebuild meets an orphan that is about to be removed" },
+  { seed: 48, name: "an older index has a corrupt block that has since been merged" },
+  { seed: 433, name: "a leftover that names a corrupt block as its successor is gone" },
 ])("breaks no rule if $name", async ({ seed }) => {
-  const swarm = drawSwarm(seed);
-  const tiers = { ...swarm.tiers, rollupMinBytes: 0 };
-  await expect(operate(new World(seed, { ...swarm, tiers }))).resolves.toBeUndefined();
+  await expect(operate(new World(seed, drawSwarm(seed)))).resolves.toBeUndefined();
 });

@@ -205,6 +205,6 @@ export class Writer {
         return bytes;
       },
     };
-    return new UlidFactory({ clock: this.#clock, random });
+    return new UlidFactory({ clock: this.#clock, random }, { isConsecutive: true });
   }
 }

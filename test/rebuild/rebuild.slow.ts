@@ -31,17 +31,6 @@ const pushed = SERVICES.map((service) => {
   return { points, flameGraphTotal: total, profileTotal: total };
 });
 
-/**
- * Parses the counts from the summary that `rebuild-index` prints. `superseded` counts the objects
- * that were already compacted but are still in the bucket.
- */
-function countsOf(stdout: string): { listed: number; registered: number; superseded: number } {
-  const [, registered, listed] =
-    /^The index is rebuilt: (\d+) of (\d+) objects registered in /mu.exec(stdout) ?? [];
-  const [, superseded = 0] = /^Superseded: (\d+)\./mu.exec(stdout) ?? [];
-  return { listed: Number(listed), registered: Number(registered), superseded: Number(superseded) };
-}
-
 describe("a server that lost its metastore's folders", () => {
   const folder = temporaryFolder("rebuild");
   const bucket = join(folder.path, "bucket");
@@ -65,10 +54,8 @@ describe("a server that lost its metastore's folders", () => {
         NO_WAIT,
       ];
       const result = await runRebuildCommand(flags);
-      expect(result.stderr).toBe(
-        "not registered: segments/notes.txt: foreign: it is not the key of a block\n",
-      );
-      expect(result.stdout).toContain("Not registered: 1 foreign. Each is named above.\n");
+      expect(result.stderr).toContain("foreign: segments/notes.txt: it is not the key of a block\n");
+      expect(result.stdout).toContain("Problems: 1 foreign.");
       expect(result.exitCode).toBe(3);
       await using server = await ServerProcess.start(options);
       expect(await askForAll(server.url)).toEqual(pushed);
@@ -90,11 +77,9 @@ describe("a server that lost its metastore's folders", () => {
       const result = await runHearth(advice.split(" "));
       expect(result).toMatchObject({
         exitCode: 0,
-        stderr: expect.stringMatching(/^Using the running server[^\n]*\n$/u),
+        stderr: expect.stringMatching(/^Using the running server/u),
       });
-      const { listed, registered, superseded } = countsOf(result.stdout);
-      expect(registered).toBeGreaterThan(0);
-      expect(registered + superseded).toBe(listed);
+      expect(result.stdout).toMatch(/The index is rebuilt: ([1-9]\d*) blocks, of which this run added \1\./u);
       expect(await askForAll(server.url)).toEqual(pushed);
     },
     TIMEOUT_MS,

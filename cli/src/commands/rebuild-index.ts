@@ -1,61 +1,37 @@
-import { defineSettings, loggingSettings, setting, sourceSettings } from "@hearth/config";
-import { FailedPreconditionError } from "@hearth/errors";
-import { runRebuild } from "@hearth/standalone/commands/rebuild-index";
+import { defineSettings, setting } from "@hearth/config";
+import { DomainError, operatorMessage } from "@hearth/errors";
+import type { RebuildIndexResponse } from "@hearth/proto/hearth/metastore/v1";
+import { retry, UlidFactory } from "@hearth/runtime";
+import {
+  expectReadableBucket,
+  maintain,
+  type Maintenance,
+  OUTAGE_RETRIES,
+} from "@hearth/standalone/commands/maintenance";
 import { EXIT } from "../command.ts";
-import { bucketIdentity } from "../settings/choose-server.ts";
-import { commandSchemas } from "../settings/command-settings.ts";
+import type { Terminal } from "../output/terminal.ts";
+import { maintenanceFields, maintenanceSchemas, targetOf } from "../settings/maintenance-settings.ts";
 import { settingsCommand } from "../settings/settings-command.ts";
 
-/**
- * The settings of `rebuild-index`. The command accepts every server setting, so it can be run with
- * the same flags and configuration file as the server. Only two defaults differ from the server's:
- * the metastore address and the log level.
- */
 export const rebuildSchemas = {
-  ...commandSchemas,
+  ...maintenanceSchemas,
   rebuild: defineSettings("Rebuild", {
     afterRestore: setting.bool({
       flag: "after-restore",
       default: false,
-      doc: "Also remove blocks from the index whose objects are missing. Use it after restoring the index or the bucket from a copy.",
-    }),
-  }),
-  addresses: defineSettings("Addresses", {
-    ...commandSchemas.addresses.fields,
-    metastore: setting.string({
-      flag: "metastore.address",
-      default: "",
-      doc: "Address of the metastore that registers the blocks: host:port, several separated by commas, or dns:///host:port. If empty, the command uses the server that runs on this machine, or else opens the metastore's directories itself.",
-    }),
-  }),
-  logging: defineSettings("Logging", {
-    ...loggingSettings.fields,
-    level: setting.choice({
-      flag: "log.level",
-      yaml: "server.log_level",
-      oneOf: ["debug", "info", "warn", "error"],
-      default: "warn",
-      doc: "Minimum severity of log messages on standard error: debug, info, warn or error.",
+      doc: "Agree to drop blocks from the index whose objects are lost, as they are after the bucket was restored from a copy.",
     }),
   }),
 };
 
+/** Running the command again cannot resolve problems of these kinds, so they don't make it fail. */
+const REMARKS = new Set(["doubtful", "overlapping"]);
+
 export const run = settingsCommand({
   description:
-    "Registers the blocks of a bucket with a metastore, using the metadata inside each block. It skips blocks that were compacted into others, and outputs of unfinished compactions. You can run it at any time, and stop it with Ctrl-C. It never takes the bucket from another metastore that is still running.",
+    "Makes the metastore's index match the bucket, whether it is empty, older or intact. You can run it at any time. It never takes the bucket from another metastore that is still running.",
   schemas: rebuildSchemas,
-  relevant: [
-    commandSchemas.maintenance.fields.serverPid,
-    sourceSettings.fields.configFile,
-    ...Object.values(commandSchemas.storage.fields).filter(({ isCommon }) => isCommon),
-    rebuildSchemas.addresses.fields.metastore,
-    commandSchemas.auth.fields.secretFile,
-    commandSchemas.metastore.fields.raftDir,
-    commandSchemas.metastore.fields.snapshotsDir,
-    commandSchemas.metastore.fields.serverId,
-    rebuildSchemas.rebuild.fields.afterRestore,
-    rebuildSchemas.logging.fields.level,
-  ],
+  relevant: [...maintenanceFields, rebuildSchemas.rebuild.fields.afterRestore],
   examples: [
     "# If the server runs on this machine",
     "rebuild-index",
@@ -67,18 +43,71 @@ export const run = settingsCommand({
   notes: [
     "Exit codes: 0 all blocks are registered, 2 invalid settings, 3 some are not, or lack their objects.",
   ],
-  stopMessage: "stopped; run the command again to continue",
-  async run(settings, { server, given, host, terminal, stop }) {
-    if (server && bucketIdentity(settings.storage, server.workingDirectory) !== server.bucket)
-      throw new FailedPreconditionError(
-        `the flags name another bucket than the server uses: pid=${server.pid}`,
-      );
-    // The server's own -metastore.address may be unused, so only an address given to us counts.
-    const address = (server ? given : settings).addresses.metastore;
-    const removesMissing = settings.rebuild.afterRestore;
-    const output = { stdout: terminal.lines, stderr: host.stderr };
-    const result = await runRebuild({ settings, address, server, removesMissing }, output, stop);
-    terminal.result(result);
-    return result.isComplete ? EXIT.success : EXIT.failure;
+  stopMessage: "stopped; a rebuild that has begun goes on whenever the metastore runs",
+  async run(settings, context) {
+    const { host, terminal, stop } = context;
+    const work = (maintenance: Maintenance) => rebuild(maintenance, settings.rebuild.afterRestore, terminal);
+    const report = await maintain(targetOf(settings, context), host.stderr, work, stop);
+    const { listed, added, discarded, dropped, blockCount, problemCounts } = report;
+    const problems = report.problems.map(({ key, kind, reason }) => ({ key, kind, reason }));
+    for (const { key, kind, reason } of problems) terminal.note(`${kind}: ${key}: ${reason}`);
+    const isComplete = Object.keys(problemCounts).every((kind) => REMARKS.has(kind));
+    const counts = { listed, added, discarded, dropped, blockCount, problems: problemCounts };
+    terminal.result({ isComplete, counts, problems }, summaryOf(report, isComplete));
+    return isComplete ? EXIT.success : EXIT.failure;
   },
 });
+
+async function rebuild(
+  maintenance: Maintenance,
+  dropMissing: boolean,
+  terminal: Terminal,
+): Promise<RebuildIndexResponse> {
+  const { clock, signal } = maintenance;
+  const progress = terminal.longProgress(clock);
+  let checked = 0;
+  terminal.lines.write("Checking that this build can read all blocks.\n");
+  // The rebuild would notice too, but only after it has taken the bucket from its owner.
+  await expectReadableBucket(maintenance, signal, () => progress(`checked ${++checked}`));
+  signal.throwIfAborted();
+  const index = await maintenance.openIndex();
+  const request = { requestId: new UlidFactory(maintenance).next(), dropMissing };
+  let lastProblem = "";
+  const ask = () =>
+    index.rebuildIndex(request, { signal }).catch((error: unknown) => {
+      if (!(error instanceof DomainError && OUTAGE_RETRIES.isRetryable(error))) throw error;
+      const problem = operatorMessage(error);
+      if (problem !== lastProblem) terminal.lines.write(`Waiting for the metastore: ${problem}\n`);
+      lastProblem = problem;
+      throw error;
+    });
+  for (;;) {
+    const report = await retry(ask, OUTAGE_RETRIES, maintenance, signal);
+    if (report.isDone) return report;
+    const { listed, read, added } = report;
+    progress(
+      listed === 0
+        ? "waiting for the bucket's previous owner, or for another rebuild"
+        : `listed ${listed}, read ${read}, added ${added}`,
+    );
+  }
+}
+
+function summaryOf(report: RebuildIndexResponse, isComplete: boolean): string {
+  const { tookOver, blockCount, added, discarded, dropped } = report;
+  const { missing = 0, ...others } = report.problemCounts;
+  const kinds = Object.entries(others).map(([kind, count]) => `${count} ${kind}`);
+  return [
+    tookOver && "The metastore now owns the bucket, since no previous owner answered.",
+    `The index is ${isComplete ? "rebuilt" : "only partly rebuilt"}: ${blockCount} blocks, of which this run added ${added}.`,
+    discarded > 0 && `Discarded: ${discarded}. These objects only repeat others, and will be removed.`,
+    dropped > 0 &&
+      `Dropped: ${dropped}. The bucket lacks these blocks, so they have left the index. If it is an older copy, the profiles that arrived after it was made are lost.`,
+    missing > 0 &&
+      `Missing: ${missing}. The bucket lacks these registered blocks. Restore them, or continue without them: run this again with -after-restore.`,
+    kinds.length > 0 &&
+      `Problems: ${kinds.sort().join(", ")}. See docs/operations/backup-and-recovery.md#what-a-rebuild-reports.`,
+  ]
+    .filter(Boolean)
+    .join("\n");
+}

@@ -1,5 +1,6 @@
 import { FailedPreconditionError } from "@hearth/errors";
 import type { Report } from "@hearth/reports";
+import type { Clock } from "@hearth/runtime";
 import { printable, printableJson } from "@hearth/wording/printable";
 
 /** The output of a command. Results go to standard output, and all else to standard error. */
@@ -78,6 +79,18 @@ export class Terminal {
     if (!stderr.isTTY || (text === "" && !this.#hasProgress)) return;
     stderr.write(`\r\u001B[K${printable(text).slice(0, (stderr.columns || 80) - 1)}`);
     this.#hasProgress = text !== "";
+  }
+
+  /** Returns a variant of {@link progress} for work of minutes, which also reports to a log. */
+  longProgress(clock: Pick<Clock, "monotonicMs">): (text: string) => void {
+    const { isTTY } = this.#host.stderr;
+    let shownMs = clock.monotonicMs();
+    return (text) => {
+      if (clock.monotonicMs() - shownMs < (isTTY ? 200 : 2_000)) return;
+      shownMs = clock.monotonicMs();
+      if (isTTY) this.progress(text);
+      else this.note(text);
+    };
   }
 
   /**

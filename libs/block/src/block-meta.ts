@@ -53,6 +53,21 @@ export interface BlockOrigin {
    * rows. A rewritten block stays at the level of its source.
    */
   readonly isRewrite?: true;
+  /** Blocks of builds before 0.1.0 have none. */
+  readonly lineage?: Lineage;
+}
+
+/**
+ * Says where a block's profiles came from, through any number of merges. Two blocks of a tenant
+ * repeat each other exactly if they share a segment, even after all blocks in between are gone.
+ */
+export interface Lineage {
+  /** The segments from which the block has its tenant's profiles, as the text of a `SegmentSet`. */
+  readonly segments: string;
+  /** The time in the ID of the oldest of them. None is newer than the block's own ID. */
+  readonly oldestMs: number;
+  /** The fencing token of the job that wrote the block. A later job has a higher one. */
+  readonly token: number;
 }
 
 /** The profiles of one tenant and service in a block. */

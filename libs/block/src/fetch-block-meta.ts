@@ -32,7 +32,7 @@ export interface FetchedBlockMeta {
  */
 export async function fetchBlockMeta(
   reader: RangeReader,
-  object: { readonly id: string; readonly sizeBytes: number; readonly maxMetaBytes: number },
+  object: { readonly id: string; readonly sizeBytes: number; readonly maxMetaBytes?: number },
   signal: AbortSignal,
 ): Promise<FetchedBlockMeta> {
   const { sizeBytes } = object;
@@ -57,7 +57,7 @@ export async function fetchBlockMeta(
 
 function checkExtent(
   { metaOffset, metaSizeBytes }: Trailer,
-  { sizeBytes, maxMetaBytes }: { sizeBytes: number; maxMetaBytes: number },
+  { sizeBytes, maxMetaBytes = Infinity }: { sizeBytes: number; maxMetaBytes?: number },
 ): void {
   if (metaOffset + metaSizeBytes + TRAILER_SIZE_BYTES !== sizeBytes) {
     throw new DataLossError("block: object size does not match its trailer");

@@ -57,6 +57,8 @@ export { PAGE_VALUES } from "./sections/samples-writer.ts";
 export { decodeSeriesSection } from "./sections/series-section.ts";
 export { decodeSymbols } from "./sections/symbols-section.ts";
 export { decodeNames } from "./sections/names-section.ts";
+export { SegmentSet } from "./segment-set.ts";
+export { faultsOfBlock, VERIFY_READ_BYTES, verifyBlock } from "./verify-block.ts";
 export { maySucceed } from "./successor.ts";
 export { type Tier, TIERS, tierOfLevel } from "./tiers.ts";
 export { type Copy, decodeCopies } from "./copies/copies-section.ts";

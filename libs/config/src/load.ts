@@ -184,7 +184,8 @@ class Loader {
   checkRetentionVariables(env: LoadInput["env"]): void {
     const given = this.givenFlags();
     for (const [name, text = ""] of Object.entries(env)) {
-      if (!/^(?:PYROSCOPE|HEARTH)_.*RETENTION(?:_PERIOD|_POLICY_MIN_.*)?$/u.test(name)) continue;
+      if (!/^(?:PYROSCOPE|HEARTH)_/u.test(name)) continue;
+      if (!/RETENTION(?:$|_PERIOD$|_POLICY_MIN_)/u.test(name)) continue;
       const entry = this.#catalog.byFlag.get(name.includes("POLICY") ? "retention-size" : "retention-period");
       if (!entry?.setting.flag || given.has(entry.setting.flag)) continue;
       if (isOff(text) || this.#catalog.byEnvironment.has(name)) continue;

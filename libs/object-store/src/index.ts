@@ -27,6 +27,7 @@ export {
   documentKey,
   tenantFolderPrefix,
   deletionRecordKey,
+  type DeletionRecordName,
   METASTORE_DELETIONS_PREFIX,
   METASTORE_OWNER_KEY,
   METASTORE_ROLL_CALL_KEY,

@@ -11,6 +11,7 @@
  *     metastore/owner.json                              identifies the metastore that owns the bucket
  *     metastore/roll-call                               asks the owner whether it is still running
  *     metastore/deletions/{number}.bin                  deletions on request that are in force
+ *     metastore/deletions/{number}.ended                deletions that have ended
  *     metastore/retention.json                          the retention cutoff last applied to each tenant
  *     debug-info/{tenant}/{build ID}/…                  uploaded files; see @hearth/tenant-store/debug-files
  *     tenants/{tenant}/…                                settings and more; see @hearth/tenant-store
@@ -125,15 +126,20 @@ export function parseObjectKey(key: string): ParsedKey | undefined {
   }
 }
 
-/** Returns the key of a deletion's record. */
-export function deletionRecordKey(number: number): string {
-  return `${METASTORE_DELETIONS_PREFIX}${number}.bin`;
+/** A deletion's key shows whether it has ended, so that a listing tells what an index lacks. */
+export interface DeletionRecordName {
+  readonly number: number;
+  readonly isEnded: boolean;
 }
 
-/** Returns the number in a {@link deletionRecordKey}, or undefined for any other key. */
-export function parseDeletionRecordKey(key: string): number | undefined {
-  const match = /^metastore\/deletions\/([1-9]\d{0,15})\.bin$/.exec(key);
-  return match ? Number(match[1]) : undefined;
+export function deletionRecordKey({ number, isEnded }: DeletionRecordName): string {
+  return `${METASTORE_DELETIONS_PREFIX}${number}.${isEnded ? "ended" : "bin"}`;
+}
+
+/** Parses a {@link deletionRecordKey}. Returns undefined for any other key. */
+export function parseDeletionRecordKey(key: string): DeletionRecordName | undefined {
+  const match = /^metastore\/deletions\/([1-9]\d{0,15})\.(bin|ended)$/.exec(key);
+  return match ? { number: Number(match[1]), isEnded: match[2] === "ended" } : undefined;
 }
 
 function checkParts(block: BlockLocation): { shard: number; id: string } {

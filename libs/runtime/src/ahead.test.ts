@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { bufferAhead, mapAhead } from "./ahead.ts";
+import { mapAhead } from "./ahead.ts";
 
 async function* numbers(count: number, seen: number[] = []): AsyncGenerator<number, void, undefined> {
   for (let number = 0; number < count; number++) {
@@ -19,11 +19,6 @@ function settled(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);
   });
-}
-
-async function* failing(): AsyncGenerator<number, void, undefined> {
-  yield 1;
-  throw new Error("the source failed");
 }
 
 describe("mapAhead", () => {
@@ -57,39 +52,5 @@ describe("mapAhead", () => {
     };
     await expect(all(mapAhead(numbers(4), 4, work))).rejects.toThrow("one failed");
     expect(done).toEqual([0, 2, 3]);
-  });
-});
-
-describe("bufferAhead", () => {
-  it("yields all items in order, with any capacity", async () => {
-    for (const capacity of [1, 2, 7, 1000]) {
-      expect(await all(bufferAhead(numbers(50), capacity))).toEqual(await all(numbers(50)));
-    }
-  });
-
-  it("reads ahead up to its capacity", async () => {
-    const seen: number[] = [];
-    const buffered = bufferAhead(numbers(50, seen), 5);
-    await buffered.next();
-    await settled();
-    expect(seen.length).toBeGreaterThanOrEqual(5);
-    expect(seen.length).toBeLessThanOrEqual(10);
-    await buffered.return();
-  });
-
-  it("throws a failure of its source after earlier items", async () => {
-    const buffered = bufferAhead(failing(), 5);
-    expect(await buffered.next()).toEqual({ done: false, value: 1 });
-    await expect(buffered.next()).rejects.toThrow("the source failed");
-  });
-
-  it("stops reading when its consumer stops", async () => {
-    const seen: number[] = [];
-    const buffered = bufferAhead(numbers(1_000, seen), 5);
-    await buffered.next();
-    await buffered.return();
-    const seenThen = seen.length;
-    await settled();
-    expect(seen).toHaveLength(seenThen);
   });
 });

@@ -1,4 +1,4 @@
-export { bufferAhead, mapAhead } from "./ahead.ts";
+export { mapAhead } from "./ahead.ts";
 export { allowance, scaleAllowances } from "./allowance.ts";
 export { throwIfAborted, untilAborted, itemsUntilAborted } from "./abort.ts";
 export { MAX_TIMER_MS, runningMs, sleepInBackground, systemClock, type Clock } from "./clock.ts";
@@ -22,4 +22,4 @@ export { TaskGroup } from "./task-group.ts";
 export { withTimeLimit } from "./time-limit.ts";
 export { TokenBucket, TokenBuckets, type TokenRate } from "./token-bucket.ts";
 export { atOnce, nextRound, noteAccepted, type Stepwise, TimeSlicer } from "./time-slicer.ts";
-export { UlidFactory, isUlid, ulidFrom, ulidTimeMs } from "./ulid.ts";
+export { UlidFactory, base32Value, isUlid, ulidFrom, ulidTimeMs } from "./ulid.ts";

@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { systemClock } from "./clock.ts";
 import { seededRandom } from "./random.ts";
-import { isUlid, UlidFactory, ulidFrom, ulidTimeMs } from "./ulid.ts";
+import { base32Value, isUlid, UlidFactory, ulidFrom, ulidTimeMs } from "./ulid.ts";
 
 describe("ulidFrom", () => {
   it.each([
@@ -35,4 +35,12 @@ it.each([
   ulids.next();
   nowMs -= backMs;
   expect(ulidTimeMs(ulids.next())).toBe(wantMs);
+});
+
+it("consecutive IDs count up by one, whatever the clock does", () => {
+  const times = [100_000, 100_000, 200_000, 199_000, 5];
+  const clock = { ...systemClock, nowMs: () => times.shift()! };
+  const ulids = new UlidFactory({ clock, random: seededRandom(1) }, { isConsecutive: true });
+  const numbers = Array.from({ length: times.length }, () => base32Value(ulids.next().slice(-8)));
+  expect(numbers.map((number) => number - numbers[0]!)).toEqual([0, 1, 2, 3, 4]);
 });

@@ -13,9 +13,14 @@ export function isUlid(text: string): boolean {
 
 /** Returns the time contained in a valid ULID, in Unix milliseconds. */
 export function ulidTimeMs(ulid: string): number {
-  let time = 0;
-  for (let i = 0; i < 10; i++) time = time * 32 + ALPHABET.indexOf(ulid.charAt(i));
-  return time;
+  return base32Value(ulid, 10);
+}
+
+/** Returns the number that the first `count` digits of a part of a ULID stand for. */
+export function base32Value(digits: string, count = digits.length): number {
+  let value = 0;
+  for (let i = 0; i < count; i++) value = value * 32 + ALPHABET.indexOf(digits.charAt(i));
+  return value;
 }
 
 /**
@@ -43,11 +48,17 @@ export function ulidFrom(timeMs: number, bits: Uint8Array): string {
 export class UlidFactory {
   readonly #clock: Clock;
   readonly #random: Random;
+  readonly #isConsecutive: boolean;
   #lastMs = -1;
   /** The random part of the most recent ULID, as 16 base-32 digits. */
   readonly #digits = new Uint8Array(16);
 
-  constructor(deps: { clock: Clock; random: Random }) {
+  /**
+   * @param options.isConsecutive - whether the random part is drawn only once, and then counts up.
+   *   Such IDs can be stored as ranges, but also be guessed.
+   */
+  constructor(deps: { clock: Clock; random: Random }, { isConsecutive = false } = {}) {
+    this.#isConsecutive = isConsecutive;
     this.#clock = deps.clock;
     this.#random = deps.random;
   }
@@ -55,13 +66,18 @@ export class UlidFactory {
   next(): string {
     const nowMs = this.#clock.nowMs();
     if (nowMs > this.#lastMs || nowMs < this.#lastMs - MAX_AHEAD_MS) {
+      if (this.#isConsecutive && this.#lastMs >= 0) this.#increment();
+      else this.#draw();
       this.#lastMs = nowMs;
-      this.#random.fill(this.#digits);
-      for (let i = 0; i < 16; i++) this.#digits[i]! &= 31;
     } else if (!this.#increment()) {
       this.#lastMs++;
     }
     return encodeTime(this.#lastMs) + Array.from(this.#digits, (digit) => ALPHABET.charAt(digit)).join("");
+  }
+
+  #draw(): void {
+    this.#random.fill(this.#digits);
+    for (let i = 0; i < 16; i++) this.#digits[i]! &= 31;
   }
 
   /** Increments the random part. Returns false if it wrapped around to zero. */

@@ -42,6 +42,10 @@ export function compactionWorkerMetrics(registry: MetricRegistry) {
       "Total size of blocks written by compactions.",
       ["level"],
     ),
+    verifiedBytes: counter(
+      "compaction_worker_verified_bytes_total",
+      "Total size of blocks that were read back and found intact before their sources were removed.",
+    ),
     repeatedRows: counter("compaction_worker_repeated_rows_total", "Duplicate rows dropped by compactions.", [
       "level",
     ]),

@@ -104,7 +104,8 @@ describe("CompactionWorkerService", () => {
     for (const block of blocks) {
       const stored = readBlockMeta(await store.get(blockObjectKey(block), signal));
       const origin = { sources: segments.map(({ id }) => id), outputCount: 2 };
-      expect(stored).toEqual({ ...block, origin });
+      const lineage = expect.objectContaining({ token: 1 });
+      expect(stored).toEqual({ ...block, origin: { ...origin, lineage } });
     }
     const kept = segments.map((segment) => store.head(blockObjectKey(segment), signal));
     expect((await Promise.allSettled(kept)).map(({ status }) => status)).toEqual([

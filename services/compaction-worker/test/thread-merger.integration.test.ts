@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -106,6 +106,24 @@ describe("ThreadMerger", () => {
       signal,
     );
     expect(counts).toEqual({ levels: [6], summedRows: 1 });
+  });
+
+  it("tells intact, corrupt, missing and unreadable blocks apart", async () => {
+    await using merging = merger(0);
+    const block = await merging.merge(await job(), (merged) => storeOne(store, merged), signal);
+    const key = blockObjectKey(block);
+    const bytes = await store.get(key, signal);
+    const faults = async () => (await merging.verify([block], signal)).map(({ kind }) => kind);
+    expect(await faults()).toEqual([]);
+    for (const corrupt of [bytes.with(0, bytes[0]! ^ 1), bytes.slice(0, -1), new Uint8Array()]) {
+      await store.put(key, corrupt, {}, signal);
+      expect(await faults()).toEqual(["damaged"]);
+    }
+    await rm(join(folder, key));
+    expect(await faults()).toEqual(["missing"]);
+    // Not even root can read a link to itself.
+    await symlink("block.bin", join(folder, key));
+    expect(await faults()).toEqual(["unreadable"]);
   });
 
   it("stops when the signal aborts", async () => {

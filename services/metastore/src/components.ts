@@ -5,12 +5,7 @@ import type { ObjectStore } from "@hearth/object-store";
 import type { AdaptivePlacement } from "@hearth/placement";
 import { CompactionAdminService, IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { nameOf } from "@hearth/raft";
-import {
-  inProcessTransport,
-  type ClosableTransport,
-  type RequestMetrics,
-  type ServiceRegistration,
-} from "@hearth/rpc";
+import { type ClosableTransport, type RequestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock, Random, TaskGroup } from "@hearth/runtime";
 import type { MutualTls, OpenConnections } from "@hearth/server";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
@@ -35,8 +30,7 @@ import {
 } from "@hearth/raft-node";
 import { CatchUp, type CatchUpProgress } from "./recovery/catch-up/catch-up.ts";
 import { completeMark } from "./recovery/catch-up/complete-mark.ts";
-import { restoreBlocks } from "./recovery/catch-up/restore-blocks.ts";
-import { rebuildClients } from "./recovery/rebuild/rebuild-index.ts";
+import { Rebuilds } from "./recovery/rebuild/rebuilds.ts";
 import { compactionAdminService } from "./rpc/compaction-admin-service.ts";
 import { compactionService } from "./rpc/compaction-service.ts";
 import { deletionService } from "./rpc/deletion-service.ts";
@@ -156,6 +150,8 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     groupClock,
     expectLeader,
   });
+  const term = (): number => log.status().term;
+  const rebuilds = new Rebuilds({ ...working, term, ownership, deletions, expectLeader, tasks: node.tasks });
   const catchUp: CatchUp = new CatchUp(
     {
       ...working,
@@ -170,11 +166,10 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
           .catch((error: unknown) => logger.debug("could not save the cutoffs", { error }));
       },
       mark: completeMark(node.directory),
-      group: () => ({ term: log.status().term, isLeader: isLeader(), leader: leader() }),
+      group: () => ({ term: term(), isLeader: isLeader(), leader: leader() }),
       askLeader: (id, signal) => askLeader(node, id, signal),
       recoverLetters: (signal) => recoverDeadLetters(working, signal),
-      restoreBlocks: (untilMs, signal) =>
-        restoreBlocks({ ...working, ...rebuildClients(inProcessTransport(services, [])) }, untilMs, signal),
+      rebuilds,
     },
     settings,
   );
@@ -202,6 +197,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       blockFormat,
       reader: ownerReader,
       ownership,
+      rebuilds,
       async catchUpProgress(signal) {
         expectLeader();
         await catchUp.wait(signal);
@@ -213,12 +209,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     compactionAdminService({
       reader,
       proposer,
-      objectStore,
       settings: { plan, graceMs, retentionMsOf, tierAgesMsOf },
-      pause(durationMs) {
-        expectLeader();
-        broker.pause(durationMs);
-      },
       expediteSegments() {
         expectLeader();
         broker.expediteSegments();

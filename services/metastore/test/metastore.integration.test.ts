@@ -5,7 +5,7 @@ import { createClient, type Transport } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { blockMetaFromWire, encodeBlockMeta } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
-import { deadLetterKey } from "@hearth/object-store";
+import { blockObjectKey, deadLetterKey } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import {
   CompactionAdminService,
@@ -242,7 +242,7 @@ describe("a single metastore node", () => {
     await expect(objectStore.head(key, never)).rejects.toThrow("not found");
   });
 
-  it("looks up old blocks in the bucket, unless the caller has just read their objects", async () => {
+  it("looks up old blocks in the bucket", async () => {
     await using metastore = await startMetastore();
     const index = createClient(IndexService, transportOf(metastore));
     const old = ulidAt(START_MS - 2 * 3_600_000, random);
@@ -250,7 +250,8 @@ describe("a single metastore node", () => {
     expect((await index.addBlocks({ packedBlocks })).refusals).toMatchObject([
       { reason: expect.stringMatching(/^the object does not exist/u) },
     ]);
-    expect((await index.addBlocks({ packedBlocks, objectsWereRead: true })).refusals).toEqual([]);
+    await objectStore.put(blockObjectKey(block(old)), new Uint8Array(1), {}, never);
+    expect((await index.addBlocks({ packedBlocks })).refusals).toEqual([]);
     expect((await index.getBlocks({ ids: [old] })).blocks).toHaveLength(1);
   });
 });

@@ -7,6 +7,7 @@ import {
   ResourceExhaustedError,
   UnavailableError,
 } from "@hearth/errors";
+import { base32Value } from "@hearth/runtime";
 
 import { BAD_COLUMNS, batch } from "../test/support/fakes.ts";
 import { settled } from "@hearth/testing";
@@ -37,6 +38,15 @@ describe("SegmentWriter", () => {
     await clock.advance(1000);
     expect(await outcomes).toMatchObject([{ reason: full }, { value: [] }]);
     expect((await readBucket(bucket)).segments).toMatchObject([{ batches: ["acme/api/small"] }]);
+  });
+
+  it("numbers the segments of each shard consecutively", async () => {
+    const { writer, clock, bucket } = makeHarness();
+    for (const shard of [1, 2, 1, 2, 1])
+      await Promise.all([writer.push(push("p", { shard }), signal), clock.advance(1000)]);
+    const own = (await readBucket(bucket)).segments.filter(({ shard }) => shard === 1);
+    const numbers = own.map(({ id }) => base32Value(id.slice(-8)));
+    expect(numbers.map((number) => number - numbers[0]!)).toEqual([0, 1, 2]);
   });
 
   it("answers a push on an idle system after the linger, once it is stored and registered", async () => {

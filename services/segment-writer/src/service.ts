@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import type { ObjectStore } from "@hearth/object-store";
 import { SegmentWriterService as SegmentWriterRpc } from "@hearth/proto/hearth/segmentwriter/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { UlidFactory, withTimeLimit, type Clock, type Random } from "@hearth/runtime";
+import { withTimeLimit, type Clock, type Random } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { type MemoryLedger, Threads } from "@hearth/worker-pool";
 
@@ -115,7 +115,7 @@ function makeWriter(
     builder,
     uploader: new SegmentUploader(settings, { ...deps, metrics }),
     registrar: new BlockRegistrar(settings, deps),
-    ulids: new UlidFactory(deps),
+    random: deps.random,
     createdBy: hostname(),
   });
   return new SegmentWriter(settings, { ...deps, metrics, pipeline });

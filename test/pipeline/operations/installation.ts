@@ -1,8 +1,14 @@
 import { inspect } from "node:util";
+import { crc32 } from "node:zlib";
 
-import { listObjects } from "@hearth/object-store";
-import { type BlockMeta, packBlockMeta, isDerived } from "@hearth/block";
-import { CompactionService, IndexService } from "@hearth/proto/hearth/metastore/v1";
+import { isRetryable } from "@hearth/errors";
+import { blockObjectKey, listObjects } from "@hearth/object-store";
+import { type BlockMeta, faultsOfBlock, type SourceFault, packBlockMeta, isDerived } from "@hearth/block";
+import {
+  CompactionService,
+  IndexService,
+  type RebuildIndexResponse,
+} from "@hearth/proto/hearth/metastore/v1";
 import type { Logger } from "@hearth/telemetry";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { UlidFactory, seededRandom } from "@hearth/runtime";
@@ -14,6 +20,7 @@ import {
   type Job,
   type JobOutcome,
   type JobReport,
+  type StoredBlock,
   failure,
 } from "../../../services/compaction-worker/src/jobs/job.ts";
 import { DISCARDED } from "../../../services/metastore/src/planning/plan-reports.ts";
@@ -27,16 +34,9 @@ import {
   type ObjectRemovalDeps,
   runObjectRemoval,
 } from "../../../services/compaction-worker/src/run/run-object-removal.ts";
-import type { RebuildSummary } from "../../../services/metastore/src/recovery/rebuild/progress.ts";
 import type { World } from "../world.ts";
 import { blockObject } from "../../../services/metastore/test/support/block-objects.ts";
-import {
-  defaultRebuildSettings,
-  rebuildClients,
-  rebuildIndex,
-} from "../../../services/metastore/src/recovery/rebuild/rebuild-index.ts";
 import { mergeObjects, rollUpObjects } from "../merge.ts";
-import { missingOf } from "../../../services/metastore/src/bucket/look-up.ts";
 import { JOB_LOST } from "../../../services/metastore/src/compaction/compaction.ts";
 import { parseBlockKey } from "../../../services/metastore/src/bucket/judge-object.ts";
 
@@ -49,8 +49,12 @@ export class Installation {
   /** The rows of every block that was ever written, by its ID. Objects hold only the metadata. */
   readonly contents = new Map<string, BlockObject>();
   server!: Server;
-  /** Whether a rebuild has warned that queries may count some profiles twice. */
-  hasDoubts = false;
+  /** The chance that a worker stops before an upload, and that the bucket rejects a removal. */
+  faultRate = 0;
+  /** The IDs of the blocks that were corrupted, here or in a copy of the bucket. */
+  readonly harmed = new Set<string>();
+  /** Workers that have long lost their jobs may still upload these outputs. */
+  readonly lateOutputs: BlockObject[] = [];
   readonly #world: World;
   readonly #deps: ServerDeps;
   #ulids!: UlidFactory;
@@ -60,16 +64,12 @@ export class Installation {
     const random = seededRandom(world.streams.operator.integer(0, 2 ** 30));
     const log = (text: string, fields?: object): void =>
       world.trace(() => `${text} ${inspect(fields, { breakLength: Infinity })}`);
-    const warn = (text: string, fields?: object): void => {
-      this.hasDoubts ||= text.includes("profiles of a block twice");
-      log(text, fields);
-    };
-    const logger = { debug() {}, info: log, warn, error: log } as unknown as Logger;
+    const logger = { debug() {}, info: log, warn: log, error: log } as unknown as Logger;
     this.#deps = { ...limits, objectStore: this.bucket, clock: this.clock, random, logger };
   }
 
   async start(settings: MetastoreSettings, files: IndexFiles): Promise<void> {
-    this.#ulids = new UlidFactory(this.#deps);
+    this.#ulids = new UlidFactory(this.#deps, { isConsecutive: true });
     this.server = new Server(this.#deps, settings, files);
     await settled();
   }
@@ -106,52 +106,100 @@ export class Installation {
       );
     const reports: JobReport[] = [];
     const { jobs } = await poll(8, []);
-    for (const job of jobs) reports.push({ claim: job.claim, outcome: await this.#run(job, onStored) });
+    for (const job of jobs) {
+      const outcome = await this.#run(job, onStored);
+      if (outcome) reports.push({ claim: job.claim, outcome });
+    }
+    if (this.lateOutputs.length > 0 && this.#world.streams.operator.chance(0.2)) {
+      this.#world.seen.note("output uploaded late");
+      await this.#store(this.lateOutputs.shift()!);
+    }
     const refusals = reports.length > 0 ? (await poll(0, reports)).refusals : [];
     // Another job of the same poll may change the data of a rollup, which cancels its job.
     const rollup = jobs.find((job) => job.type === "compaction" && job.period);
     const refusal = refusals.find(
       ({ claim, reason }) => claim.job !== rollup?.claim.job || reason !== JOB_LOST,
     );
-    // Merging a doubtful block again can give an output that is registered already.
-    if (refusal && refusal.reason !== DISCARDED && !this.hasDoubts)
+    // So does a removal that finds a source of the job corrupt.
+    const hasFailed = reports.some(({ outcome }) => outcome.type === "failed");
+    if (refusal && refusal.reason !== DISCARDED && !(hasFailed && refusal.reason === JOB_LOST))
       throw new Violation("P8", `the report of a sound job was refused: ${refusal.reason}`);
   }
 
-  /** Does what `hearth rebuild-index -after-restore` does. */
-  async rebuild(): Promise<RebuildSummary> {
-    const { transport } = this.server;
-    await createClient(IndexService, transport).takeOverBucket({});
-    this.clock.jump(5_000);
-    await settled();
-    const observer = { onRefusal() {}, onDoubt: () => void (this.hasDoubts = true), onProgress() {} };
-    const settings = { ...defaultRebuildSettings, removesMissing: true };
-    const rebuilding = rebuildIndex(
-      { ...this.#deps, ...rebuildClients(transport), observer },
-      settings,
-      signal,
-    );
-    // Time has to pass if the rebuild waits for the lease of a removal to end.
-    while (!(await Promise.race([rebuilding, settled()]))) this.clock.jump(2_000);
-    return rebuilding;
+  /** Does what `hearth rebuild-index` does. Returns undefined if the server crashes meanwhile. */
+  async rebuild(dropMissing: boolean): Promise<RebuildIndexResponse | undefined> {
+    const index = createClient(IndexService, this.server.transport);
+    const request = { requestId: this.#ulids.next(), dropMissing };
+    for (let attempt = 0; this.server.commandsLeft >= 0; attempt++) {
+      const response = Promise.allSettled([index.rebuildIndex(request)]);
+      await settled();
+      this.clock.jump(2_500);
+      const [result] = await response;
+      await settled();
+      if (result.status === "fulfilled" && result.value.isDone) return result.value;
+      if (result.status === "rejected" && (!isRetryable(result.reason) || attempt > 20)) throw result.reason;
+    }
+    return undefined;
   }
 
+  /** Returns the blocks that have an intact object. */
   async storedBlocks(): Promise<BlockObject[]> {
-    const keys = await listObjects(this.bucket, "", signal);
-    return keys
-      .flatMap(({ key }) => this.contents.get(parseBlockKey(key)?.id ?? "") ?? [])
-      .filter(({ meta }) => !isDerived(meta));
+    const blocks: BlockObject[] = [];
+    for (const { key } of await listObjects(this.bucket, "", signal)) {
+      const block = this.contents.get(parseBlockKey(key)?.id ?? "");
+      if (block && !isDerived(block.meta) && (await this.isIntact(block.meta.id))) blocks.push(block);
+    }
+    return blocks;
   }
 
-  async #run(job: Job, onStored: () => void): Promise<JobOutcome> {
+  /** Compares an existing object with what was uploaded, without relying on its checksums. */
+  async isIntact(id: string): Promise<boolean> {
+    if (!this.harmed.has(id)) return true;
+    const { key, bytes } = blockObject(id, this.contents.get(id)!.meta);
+    return Buffer.from(bytes).equals(await this.bucket.get(key, signal));
+  }
+
+  async corrupt(block: BlockMeta, how: "flip" | "zero" | "truncate"): Promise<void> {
+    const { key, bytes } = blockObject(block.id, block);
+    this.#world.trace(() => `${how} ${key}`);
+    this.harmed.add(block.id);
+    bytes.fill(0, 0, { flip: 1, zero: bytes.length, truncate: 0 }[how]);
+    await this.bucket.put(key, how === "truncate" ? bytes.subarray(0, -1) : bytes, {}, signal);
+  }
+
+  async #verify(blocks: readonly StoredBlock[]): Promise<SourceFault[]> {
+    const faults: SourceFault[] = [];
+    for (const block of blocks) {
+      const read = (offset: number, length: number) =>
+        this.bucket.getRange(blockObjectKey(block), { offset, length }, signal);
+      faults.push(...(await faultsOfBlock({ read }, block, signal)));
+    }
+    return faults;
+  }
+
+  #fails(): boolean {
+    return this.faultRate > 0 && this.#world.streams.operator.chance(this.faultRate);
+  }
+
+  /** Returns undefined if the worker stops halfway. */
+  async #run(job: Job, onStored: () => void): Promise<JobOutcome | undefined> {
     if (job.type !== "compaction") {
-      const metrics = { blocksDeleted: { inc() {} } } as unknown as ObjectRemovalDeps["metrics"];
-      const outcome = await runObjectRemoval(job, 15_000, { ...this.#deps, metrics }, signal);
-      this.#world.trace(() => `removal of ${job.objects.map(({ id }) => id).join()}: ${outcome.type}`);
+      const remove = async (key: string) =>
+        this.#fails() ? Promise.reject(new Error("denied")) : this.bucket.delete(key, signal);
+      const deps = {
+        ...this.#deps,
+        objectStore: { delete: remove },
+        merger: { verify: (blocks: StoredBlock[]) => this.#verify(blocks) },
+        metrics: { blocksDeleted: { inc() {} }, verifiedBytes: { inc() {} } },
+      };
+      const outcome = await runObjectRemoval(job, 15_000, deps as unknown as ObjectRemovalDeps, signal);
+      this.#world.trace(
+        () =>
+          `removal of ${job.objects.map(({ id }) => id).join()}: ${inspect(outcome, { breakLength: Infinity, compact: true })}`,
+      );
       return outcome;
     }
-    const missing = await missingOf(this.bucket, job.sources, signal);
-    const faults = missing.map(({ id }) => ({ block: id, kind: "missing" as const, reason: "no object" }));
+    const faults = await this.#verify(job.sources);
     if (faults.length > 0) return failure("bad_input", "faulty sources", faults);
     const merged = job.period
       ? rollUpObjects(
@@ -162,6 +210,10 @@ export class Installation {
       : mergeObjects(job, this.contents, { maker: "", sums: this.#world.sums });
     const outputs: BlockMeta[] = [];
     for (const output of merged.outputs) {
+      if (this.#fails()) {
+        this.lateOutputs.push(output);
+        return undefined;
+      }
       outputs.push(await this.#store(output));
       onStored();
     }
@@ -169,7 +221,15 @@ export class Installation {
   }
 
   async #store(object: BlockObject): Promise<BlockMeta> {
-    const { key, bytes, meta } = blockObject(object.meta.id, object.meta);
+    // `blockObject` fills the sections with this byte.
+    const datasets = object.meta.datasets.map((dataset) => ({
+      ...dataset,
+      sections: dataset.sections.map((section) => ({
+        ...section,
+        crc: crc32(Buffer.alloc(section.sizeBytes, 0x5a)),
+      })),
+    }));
+    const { key, bytes, meta } = blockObject(object.meta.id, { ...object.meta, datasets });
     this.#world.trace(
       () =>
         `put ${key} of level ${meta.level} from ${meta.origin?.sources.join() ?? JSON.stringify([...object.rows])}`,

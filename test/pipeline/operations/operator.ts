@@ -24,7 +24,6 @@ import { POD_LABEL, isCovered, podName, rowAt } from "../rows.ts";
 import { type Periods, ProfileBook } from "./profile-book.ts";
 import type { Sight } from "../seen.ts";
 import type { World } from "../world.ts";
-import { isRebuilt, summaryText } from "../../../services/metastore/src/recovery/rebuild/progress.ts";
 import { missingOf } from "../../../services/metastore/src/bucket/look-up.ts";
 import { queryMetadata } from "../../../services/metastore/src/state/metadata-query.ts";
 
@@ -72,6 +71,7 @@ class Operator {
       cleanupBatchSize: dice.pick([5, 100]),
       orphanSweepIntervalMs: HOUR_MS,
       orphanGraceMs: HOUR_MS,
+      deletionKeepMs: dice.chance(0.3) ? MINUTE_MS : 30 * DAY_MS,
       takeoverWaitMs: 0,
       rollupMinBytes: world.swarm.tiers.rollupMinBytes === 1 ? 1 : 0,
     };
@@ -86,13 +86,17 @@ class Operator {
   async run(): Promise<void> {
     const dice = this.#dice;
     const site = this.#site;
+    // A deletion must outlast a wrong clock, or its range is never corrected.
+    const hasClockFaults = this.#settings.deletionKeepMs > MISTAKES_MS;
     const mishaps = [
       () => this.#restore(),
-      () => this.#setClock(),
+      ...(hasClockFaults ? [() => this.#setClock()] : []),
       () => this.#sleep(),
       () => this.#mistype(),
     ].filter(() => dice.chance(0.7));
-    this.#wasNeverRight = dice.chance(0.15);
+    const corruptionRate = dice.pick([0, 0.1, 0.4]);
+    site.faultRate = dice.pick([0, 0.1, 0.3]);
+    this.#wasNeverRight = hasClockFaults && dice.chance(0.15);
     if (this.#wasNeverRight) site.clock.aheadMs = 365 * DAY_MS;
     await site.start(this.#settings, NO_FILES);
     this.#copy();
@@ -101,10 +105,12 @@ class Operator {
       if (dice.chance(0.7)) await this.#push();
       if (dice.chance(0.06)) await this.#delete();
       await this.#compact();
+      if (dice.chance(corruptionRate)) await this.#corrupt();
       if (dice.chance(0.3)) this.#copy();
       if (dice.chance(0.3)) await this.#correct();
       if (mishaps.length > 0 && dice.chance(0.25)) await dice.pick(mishaps)();
     }
+    site.faultRate = 0;
     await this.#correct();
     await this.#settle();
     await site.server.stop();
@@ -160,9 +166,35 @@ class Operator {
     });
     this.#book.checkStored(await this.#site.storedBlocks(), this.#site.clock.trueMs);
     const { contents, server } = this.#site;
+    for (const { cause } of server.state.compaction.tombstones.all()) {
+      if (cause === "corrupt") this.#world.seen.note("corrupt block replaced");
+      if (cause === "partial") this.#world.seen.note("segment came back for some tenants");
+    }
     for (const tenant of this.#settings.rollupMinBytes > 0 ? TENANTS : [])
       if (startRollupCheck(server.state, tenant, (id) => contents.get(id)!)())
         this.#note("rollup checked among mishaps");
+  }
+
+  /** Corrupts the output of a merge whose sources are still there, so that nothing need be lost. */
+  async #corrupt(): Promise<void> {
+    const site = this.#site;
+    const { compaction } = site.server.state;
+    const stored = new Map((await site.storedBlocks()).map(({ meta }) => [meta.id, meta]));
+    const hasSources = (id: string): boolean =>
+      site.contents
+        .get(id)!
+        .meta.origin?.sources.every(
+          (source) =>
+            compaction.tombstones.get(source)?.successors.includes(id) &&
+            (stored.has(source) || hasSources(source)),
+        ) ?? false;
+    const fresh = [...stored.values()].filter(({ id }) => hasSources(id));
+    if (fresh.length === 0) return;
+    this.#note("merged block corrupted");
+    await site.corrupt(
+      this.#dice.pick(fresh),
+      this.#dice.pick(["flip", "flip", "zero", "truncate"] as const),
+    );
   }
 
   #copy(): void {
@@ -171,12 +203,13 @@ class Operator {
     this.#indexCopies.push(this.#site.server.files());
   }
 
-  /** Replaces the bucket, the index or both, and runs `rebuild-index -after-restore`. */
+  /** Replaces the bucket, the index or both, and rebuilds the index. */
   async #restore(): Promise<void> {
     const dice = this.#dice;
     const site = this.#site;
     const index = dice.pick(["kept", "kept", "older", "older", "lost"] as const);
     const anyCopy = (): number => Math.max(0, this.#bucketCopies.length - dice.pick([1, 1, 2, 5]));
+    const buried = Array.from(site.server.state.compaction.tombstones.all(), ({ id }) => id);
     await site.server.stop();
     let files = index === "lost" ? NO_FILES : site.server.files();
     if (index === "lost") this.#note("index lost");
@@ -188,6 +221,8 @@ class Operator {
     if (index === "kept" || dice.chance(0.5)) {
       const copy = anyCopy();
       this.#note("bucket replaced with an older copy", copy);
+      // The operator has stopped all processes.
+      site.lateOutputs.length = 0;
       site.bucket.replaceWith(this.#bucketCopies[copy]!);
       this.#book.keepOnly(await site.storedBlocks());
       if (index !== "kept") this.#book.forgetDeletions();
@@ -201,11 +236,22 @@ class Operator {
       await this.#compact();
     }
     await this.#pass(MINUTE_MS);
-    const buried = Array.from(site.server.state.compaction.tombstones.all(), ({ id }) => id);
-    const summary = await site.rebuild();
-    this.#world.trace(() => summaryText(summary));
-    if (!isRebuilt(summary)) throw new Violation("P14", summaryText(summary));
-    if (buried.some((id) => site.server.state.index.has(id))) this.#note("compacted block came back");
+    if (dice.chance(0.3)) site.server.commandsLeft = dice.integer(1, 7);
+    let report = await site.rebuild(dice.chance(0.5));
+    if (site.server.commandsLeft < 0) {
+      this.#note("rebuild interrupted");
+      await this.#restart();
+    }
+    site.server.commandsLeft = Infinity;
+    if (!report || "missing" in report.problemCounts) report = await site.rebuild(true);
+    const problem = report!.problems.find(
+      ({ kind, key }) => kind !== "overlapping" && ![...site.harmed].some((id) => key.includes(id)),
+    );
+    if (problem) throw new Violation("P14", `${problem.kind}: ${problem.key}`);
+    const { state } = site.server;
+    if (buried.some((id) => state.index.has(id))) this.#note("compacted block came back");
+    if ([...state.deletions.table.inForce()].some(({ closedMs }) => closedMs !== undefined))
+      this.#note("ended deletion resumed");
     await this.#checkVisible();
   }
 
@@ -256,6 +302,9 @@ class Operator {
       if (step === MAX_SETTLING_STEPS) throw new Violation("P7", `not finished: ${problem}`);
     }
     await this.#checkVisible();
+    for (const { id } of this.#site.server.state.index.places())
+      if (!(await this.#site.isIntact(id)))
+        throw new Violation("P7", `the corrupt block ${id} was not replaced`);
     if ([...this.#site.server.state.deletions.table.all()].some(({ replaces }) => replaces > 0))
       this.#note("deletion corrected");
   }
@@ -291,7 +340,7 @@ class Operator {
         return { ...block, rows: new Map([[tenant, rows]]) };
       });
     });
-    this.#book.checkVisible(visible, clock.trueMs, { mayRepeat: this.#site.hasDoubts });
+    this.#book.checkVisible(visible, clock.trueMs);
   }
 
   #note(sight: Sight, detail: number | "" = ""): void {

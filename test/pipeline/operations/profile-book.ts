@@ -82,11 +82,11 @@ export class ProfileBook {
   }
 
   /** Checks that queries find each profile once, and no deleted one (rule P14). */
-  checkVisible(blocks: readonly BlockObject[], trueMs: number, { mayRepeat }: { mayRepeat: boolean }): void {
+  checkVisible(blocks: readonly BlockObject[], trueMs: number): void {
     const visible = this.#levels(blocks);
     for (const entry of this.#entries) {
       const count = visible.get(entry.row)?.length ?? 0;
-      const most = entry.fate === "deleted" ? 0 : mayRepeat ? Infinity : 1;
+      const most = entry.fate === "deleted" ? 0 : 1;
       if (count > most || (count === 0 && this.#isOwed(entry, trueMs)))
         throw new Violation("P14", `queries find the ${entry.fate} row ${entry.row} ${count} times`);
       if (count === 0 && entry.fate === "kept") this.#world.seen.note("profiles expired");

@@ -1,5 +1,6 @@
 import { type Clock, type Random, TaskGroup } from "@hearth/runtime";
 import { type Logger, MetricRegistry } from "@hearth/telemetry";
+import { UnavailableError } from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
 import type { Transport } from "@connectrpc/connect";
 import { inProcessTransport } from "@hearth/rpc";
@@ -35,6 +36,8 @@ const metrics = metastoreMetrics(new MetricRegistry());
 /** The real components and loops of a metastore, on a log that applies each command at once. */
 export class Server {
   readonly transport: Transport;
+  /** The server crashes when it has applied this many more commands. */
+  commandsLeft = Infinity;
   readonly #stateMachine = new MetastoreStateMachine();
   readonly #tasks: TaskGroup;
   #mark: Uint8Array;
@@ -92,7 +95,10 @@ export class Server {
       status: () => ({ role: "leader", term: 1 }),
       node: { status: () => ({ leader: "self" }) },
       readIndex: async () => {},
-      propose: async (command: Uint8Array) => this.state.apply(command),
+      propose: async (command: Uint8Array) => {
+        if (this.commandsLeft-- <= 0) throw new UnavailableError("the server has crashed");
+        return this.state.apply(command);
+      },
     };
   }
 

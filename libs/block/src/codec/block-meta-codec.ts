@@ -118,22 +118,49 @@ export function blockMetaFromWire(wire: WireBlockMeta): BlockMeta {
   };
 }
 
-function originToWire({ sources, outputCount, deletionsApplied, isRewrite }: BlockOrigin): WireOrigin {
+function originToWire({
+  sources,
+  outputCount,
+  deletionsApplied,
+  isRewrite,
+  lineage,
+}: BlockOrigin): WireOrigin {
   return {
     $typeName: "hearth.block.v1.Origin",
     sources: [...sources],
     outputCount,
     deletionsApplied: BigInt(deletionsApplied ?? 0),
     isRewrite: isRewrite ?? false,
+    ...(lineage && {
+      lineage: {
+        $typeName: "hearth.block.v1.Lineage",
+        segments: lineage.segments,
+        oldestMs: BigInt(lineage.oldestMs),
+        token: BigInt(lineage.token),
+      },
+    }),
   };
 }
 
-function originFromWire({ sources, outputCount, deletionsApplied, isRewrite }: WireOrigin): BlockOrigin {
+function originFromWire({
+  sources,
+  outputCount,
+  deletionsApplied,
+  isRewrite,
+  lineage,
+}: WireOrigin): BlockOrigin {
   return {
     sources,
     outputCount,
     ...(deletionsApplied > 0n && { deletionsApplied: toNumber(deletionsApplied) }),
     ...(isRewrite && { isRewrite }),
+    ...(lineage && {
+      lineage: {
+        segments: lineage.segments,
+        oldestMs: toNumber(lineage.oldestMs),
+        token: toNumber(lineage.token),
+      },
+    }),
   };
 }
 

@@ -7,6 +7,7 @@ import { isLog, type BlockMeta, type DatasetMeta, type SectionKind } from "../bl
 import { BlockWriter, SETTLED_LEVEL, type OpenDataset } from "../block-writer.ts";
 import { openSections, type RangeReader, sectionOf } from "../dataset-reader.ts";
 import { decodeDataset } from "../decode-dataset.ts";
+import { fetchBlockMeta } from "../fetch-block-meta.ts";
 import { BLOCK_FORMATS } from "../format-versions.ts";
 import type { PartSink } from "../part-sink.ts";
 import { readSamplePages, type PageSource } from "../read-sample-pages.ts";
@@ -15,6 +16,7 @@ import { PAGE_VALUES } from "../sections/samples-writer.ts";
 import { DatasetMerge, type MergeChunk } from "./dataset-merge.ts";
 import { deletedRows } from "./deleted-rows.ts";
 import { faultOf, FaultySourcesError, type SourceFault } from "./faulty-sources-error.ts";
+import { mergedLineage } from "./lineage.ts";
 import { mergedBlockId } from "./merged-block-id.ts";
 import type { MergePlan, PlannedDataset, PlannedOutput, SourceDataset } from "./plan-merge.ts";
 import { SourceDatasetReads } from "./source-dataset-reads.ts";
@@ -63,6 +65,8 @@ export interface MergeInput<Sink extends PartSink> {
   readonly outputLevel?: number;
   /** The newest version of the format that the outputs may have. By default, any. */
   readonly maxFormatVersion?: number;
+  /** The fencing token of the job. Without one, the outputs record no lineage. */
+  readonly token?: number;
   /** The number of values after which a page of samples ends. Only tests change it. */
   readonly pageValues?: number;
 }
@@ -157,6 +161,9 @@ export class BlockMerge<Sink extends PartSink> {
   readonly #deletions: readonly CompiledDeletion[];
   readonly #deletionsApplied: number;
   readonly #maxFormatVersion: number;
+  readonly #token: number | undefined;
+  /** The metadata of the sources, by block ID. */
+  readonly #sources: Map<string, BlockMeta>;
   readonly #deletedRows = new Map<string, number>();
   #rowsIn = 0;
   #repeatedRows = 0;
@@ -167,6 +174,8 @@ export class BlockMerge<Sink extends PartSink> {
     this.#deletions = (deletions?.list ?? []).map(compileDeletion);
     this.#deletionsApplied = deletions?.upTo ?? 0;
     this.#maxFormatVersion = input.maxFormatVersion ?? BLOCK_FORMATS.newest;
+    this.#token = input.token;
+    this.#sources = new Map(sources.map(({ meta }) => [meta.id, meta]));
     this.#plan = plan;
     this.#openSink = openSink;
     this.#signal = signal;
@@ -182,6 +191,7 @@ export class BlockMerge<Sink extends PartSink> {
   }
 
   async run(): Promise<MergeResult<Sink>> {
+    if (this.#token !== undefined) await this.#fetchOrigins();
     const written: WrittenOutput<Sink>[] = [];
     for (const planned of this.#plan.outputs) {
       const output = await this.#mergeTenant(planned);
@@ -192,6 +202,21 @@ export class BlockMerge<Sink extends PartSink> {
     // can't know that number in advance, since a tenant gets no block if all of its rows were
     // deleted.
     return this.#result(written.map((output) => this.#finish(output, written.length)));
+  }
+
+  /** The index doesn't hold the lineage of a block, so we read it from the block's object. */
+  async #fetchOrigins(): Promise<void> {
+    for (const [id, source] of this.#sources) {
+      if (source.level === 0) continue;
+      const fetch = () => fetchBlockMeta(this.#readers.get(id)!, source, this.#signal);
+      try {
+        // As for datasets, one bad read is not enough to blame a block.
+        const { origin } = (await fetch().catch(fetch)).meta;
+        if (origin) this.#sources.set(id, { ...source, origin });
+      } catch (error) {
+        this.#blame(id, error);
+      }
+    }
   }
 
   /**
@@ -228,12 +253,17 @@ export class BlockMerge<Sink extends PartSink> {
   #finish({ tenant, sink, writer }: WrittenOutput<Sink>, outputCount: number): MergedBlock<Sink> {
     const { sources, level, isRewrite } = this.#plan;
     const deletionsApplied = this.#deletionsApplied;
-    const id = mergedBlockId({ sources, tenant, level, datasets: writer.datasets, deletionsApplied });
+    const token = this.#token;
+    const id = mergedBlockId({ sources, tenant, level, datasets: writer.datasets, deletionsApplied, token });
+    const own = [...this.#sources.values()].filter(({ datasets }) =>
+      datasets.some((one) => one.tenant === tenant),
+    );
     const origin = {
       sources,
       outputCount,
       ...(deletionsApplied > 0 && { deletionsApplied }),
       ...(isRewrite && { isRewrite }),
+      ...(token !== undefined && { lineage: mergedLineage(own, token) }),
     };
     return { meta: writer.finish(id, origin), sink };
   }

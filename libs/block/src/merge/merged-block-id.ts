@@ -11,8 +11,9 @@ const MERGE_VERSION = 4;
 
 /**
  * Derives a deterministic ULID for a merged block. The timestamp comes from the newest source, and
- * the remaining bits are a hash of the source IDs and the block's content. Retrying a merge
- * therefore overwrites the same object, while different merges never overwrite each other's output.
+ * the remaining bits are a hash of the source IDs, the block's content and the fencing token. So no
+ * run of a job overwrites the output of another, or reuses the ID of an object that is being
+ * removed.
  *
  * @param merged.sources - the IDs of the source blocks, sorted.
  * @param merged.datasets - all datasets in the merged block.
@@ -25,13 +26,17 @@ export function mergedBlockId(merged: {
   readonly level: number;
   readonly datasets: readonly DatasetMeta[];
   readonly deletionsApplied: number;
+  readonly token?: number | undefined;
 }): string {
-  const { sources, tenant, level, deletionsApplied } = merged;
+  const { sources, tenant, level, deletionsApplied, token } = merged;
   const datasets = merged.datasets.map(({ service, sections }) => [
     service,
     ...sections.map(({ kind, sizeBytes, crc }) => [kind, sizeBytes, crc]),
   ]);
   const content = JSON.stringify([MERGE_VERSION, sources, tenant, level, datasets, deletionsApplied]);
-  const bits = createHash("sha256").update(content).digest().subarray(0, 10);
+  const bits = createHash("sha256")
+    .update(`${content}${token ?? ""}`)
+    .digest()
+    .subarray(0, 10);
   return ulidFrom(Math.max(...sources.map(ulidTimeMs)), bits);
 }

@@ -48,9 +48,11 @@ export interface ObjectRemovalJob {
   readonly type: "object removal";
   readonly claim: JobClaim;
   readonly objects: readonly BlockLocation[];
-  /** The registered blocks that may have the profiles of `objects` now. */
-  readonly successors: readonly (BlockLocation & { readonly sizeBytes: number })[];
+  /** The blocks that have replaced `objects`. All of them must be intact. */
+  readonly successors: readonly StoredBlock[];
 }
+
+export type StoredBlock = BlockLocation & { readonly sizeBytes: number };
 
 /** Counts the source rows that do not appear in any output block, broken down by reason. */
 export interface DroppedRows {
@@ -97,6 +99,13 @@ export function failure(
   faults: readonly SourceFault[] = [],
 ): JobOutcome {
   return { type: "failed", failureClass, reason, faults };
+}
+
+/** Returns the outcome of a job that met faulty blocks. A failed read proves nothing about one. */
+export function failureOfBlocks(faults: readonly SourceFault[]): JobOutcome {
+  const reason = faults.map((fault) => fault.reason).join("; ");
+  const bad = faults.filter(({ kind }) => kind !== "unreadable");
+  return bad.length > 0 ? failure("bad_input", reason, bad) : failure("transient", reason, faults);
 }
 
 export function isSameClaim(a: JobClaim, b: JobClaim): boolean {

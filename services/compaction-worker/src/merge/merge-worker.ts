@@ -1,15 +1,23 @@
-/** The worker thread code that reads a job's source blocks and merges them. */
+/** The worker thread code that reads a job's blocks, to merge or to verify them. */
 import {
   FaultySourcesError,
   mergeBlocks,
   rollUp,
   unpackBlockMeta,
+  VERIFY_READ_BYTES,
+  faultsOfBlock,
   type MergeDeletions,
   type MergeSource,
+  type RangeReader,
   type RollupPeriod,
 } from "@hearth/block";
-import { blockObjectKey, openBucketHandle, type BucketHandle } from "@hearth/object-store";
-import { RateLimit, retry, systemClock, systemRandom } from "@hearth/runtime";
+import {
+  blockObjectKey,
+  type BlockLocation,
+  openBucketHandle,
+  type BucketHandle,
+} from "@hearth/object-store";
+import { mapAhead, RateLimit, retry, systemClock, systemRandom } from "@hearth/runtime";
 import {
   askForMemory,
   lowerThreadPriority,
@@ -18,11 +26,20 @@ import {
   workerTask,
 } from "@hearth/worker-pool";
 
+import type { StoredBlock } from "../jobs/job.ts";
 import { STORAGE_RETRIES } from "../storage-retry.ts";
 import type { Merged } from "./merger.ts";
 import { OutputSpool } from "./output-spool.ts";
 
-export interface MergeTask {
+interface ReadingTask {
+  readonly bucket: BucketHandle;
+  readonly need: MemoryNeed;
+  /** The maximum rate at which this thread may read from the bucket, or 0 for no limit. */
+  readonly maxBytesPerSecond: number;
+  readonly niceness: number;
+}
+
+export interface MergeTask extends ReadingTask {
   /**
    * The metadata of the sources. As objects, thousands of datasets are slow to send to a thread.
    */
@@ -35,17 +52,13 @@ export interface MergeTask {
   readonly outputLevel: number;
   readonly period?: RollupPeriod | undefined;
   readonly maxFormatVersion: number;
-  readonly bucket: BucketHandle;
+  readonly token: number;
   /** The folder for output blocks that do not fit in memory. It is created on first use. */
   readonly folder: string;
   /** Memory limit for the outputs of the job. */
   readonly memoryBytes: number;
   /** The memory that the whole job may take. */
   readonly jobMemoryBytes: number;
-  readonly need: MemoryNeed;
-  /** The maximum rate at which this thread may read from the bucket, or 0 for no limit. */
-  readonly maxBytesPerSecond: number;
-  readonly niceness: number;
 }
 
 const deps = { clock: systemClock, random: systemRandom };
@@ -65,10 +78,19 @@ export const merge = workerTask(async (task: MergeTask) => {
   }
 });
 
+/** Returns the blocks that are missing, corrupt or unreadable. */
+export const verify = workerTask(async (task: ReadingTask & { readonly blocks: readonly StoredBlock[] }) => {
+  lowerThreadPriority(task.niceness);
+  const readerOf = openReaders(task);
+  const faultsOf = (block: StoredBlock) => faultsOfBlock(readerOf(block), block, signal);
+  const concurrency = task.need.bytes / VERIFY_READ_BYTES;
+  return (await Array.fromAsync(mapAhead(task.blocks, concurrency, faultsOf))).flat();
+});
+
 async function mergeInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {
   const sources = openSources(task);
-  const { deletions, outputLevel, maxFormatVersion } = task;
-  const input = { sources, openSink: () => spool.open(), deletions, outputLevel, maxFormatVersion };
+  const { deletions, outputLevel, maxFormatVersion, token } = task;
+  const input = { sources, openSink: () => spool.open(), deletions, outputLevel, maxFormatVersion, token };
   const { repeatedRows, deletedRows, summedRows, ...result } = await mergeBlocks(input, signal);
   const outputs = result.outputs.map(({ meta, sink }) => ({ meta, content: sink.finish() }));
   return { type: "merged", outputs, repeatedRows, deletedRows, summedRows };
@@ -82,18 +104,23 @@ async function rollUpInto(spool: OutputSpool, task: MergeTask, period: RollupPer
   return { type: "merged", outputs, repeatedRows: 0, deletedRows: new Map(), summedRows: 0 };
 }
 
-function openSources({ packedSources, bucket, maxBytesPerSecond }: MergeTask): MergeSource[] {
+function openSources(task: MergeTask): MergeSource[] {
+  const readerOf = openReaders(task);
+  return task.packedSources.map(unpackBlockMeta).map((meta) => ({ meta, reader: readerOf(meta) }));
+}
+
+function openReaders({ bucket, maxBytesPerSecond }: ReadingTask): (block: BlockLocation) => RangeReader {
   const store = openBucketHandle(bucket);
   const limit = new RateLimit(maxBytesPerSecond || Infinity, systemClock);
-  return packedSources.map(unpackBlockMeta).map((meta) => {
-    const key = blockObjectKey(meta);
+  return (block) => {
+    const key = blockObjectKey(block);
     const read = async (offset: number, length: number, stop: AbortSignal): Promise<Uint8Array> => {
       askForMemory();
       await limit.take(length, stop);
       return retry(() => store.getRange(key, { offset, length }, stop), STORAGE_RETRIES, deps, stop);
     };
-    return { meta, reader: { read } };
-  });
+    return { read };
+  };
 }
 
 function buffersOf(merged: Merged): ArrayBufferLike[] {

@@ -1,6 +1,6 @@
 import type { BlockMeta, SourceFault } from "@hearth/block";
 
-import type { CompactionJob, DroppedRows } from "../jobs/job.ts";
+import type { CompactionJob, DroppedRows, StoredBlock } from "../jobs/job.ts";
 
 /** The result of merging a job's source blocks. */
 export type Merged =
@@ -33,4 +33,6 @@ export interface Merger {
    *   that cannot be expressed as a `Merged` result.
    */
   merge<T>(job: CompactionJob, use: (merged: Merged) => Promise<T>, signal: AbortSignal): Promise<T>;
+  /** Reads blocks back from the bucket, and returns those that it cannot prove to be intact. */
+  verify(blocks: readonly StoredBlock[], signal: AbortSignal): Promise<SourceFault[]>;
 }

@@ -1,10 +1,10 @@
 import { rm } from "node:fs/promises";
 
-import { packBlockMeta } from "@hearth/block";
+import { packBlockMeta, type SourceFault, VERIFY_READ_BYTES } from "@hearth/block";
 import { shareBucket, type BucketSource } from "@hearth/object-store";
 import { type MemoryLedger, Threads, WorkerPool } from "@hearth/worker-pool";
 
-import type { CompactionJob } from "../jobs/job.ts";
+import type { CompactionJob, StoredBlock } from "../jobs/job.ts";
 import { jobNeed } from "./job-need.ts";
 import type * as tasks from "./merge-worker.ts";
 import type { Merged, Merger } from "./merger.ts";
@@ -25,6 +25,8 @@ export interface ThreadMergerSettings {
  * temporary files.
  */
 const OUTPUT_MEMORY_BYTES = 16 << 20;
+/** This is enough to verify four blocks at a time. */
+const VERIFY_NEED = { kind: "compaction", bytes: 4 * VERIFY_READ_BYTES } as const;
 const IDLE_MS = 60_000;
 
 /** Runs merges in worker threads. Canceling a job terminates its thread. */
@@ -53,7 +55,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
   }
 
   async merge<T>(job: CompactionJob, use: (merged: Merged) => Promise<T>, signal: AbortSignal): Promise<T> {
-    const { maxBytesPerSecond, maxThreads, niceness, jobMemoryBytes } = this.#settings;
+    const { jobMemoryBytes } = this.#settings;
     using bucket = shareBucket(this.#settings.bucket);
     const folder = this.#files.folder(`${job.claim.job}-${job.claim.token}`);
     const task = {
@@ -62,19 +64,30 @@ export class ThreadMerger implements Merger, AsyncDisposable {
       outputLevel: job.outputLevel,
       period: job.period,
       maxFormatVersion: job.maxFormatVersion,
+      token: job.claim.token,
       bucket: bucket.handle,
       folder,
       memoryBytes: OUTPUT_MEMORY_BYTES,
       need: jobNeed(job, jobMemoryBytes),
       jobMemoryBytes,
-      maxBytesPerSecond: Math.ceil(maxBytesPerSecond / maxThreads),
-      niceness,
+      ...this.#pace,
     };
     try {
       return await use(await this.#pool.run("merge", task, bucket.transfer, signal, ownerOf(job)));
     } finally {
       await rm(folder, { recursive: true, force: true });
     }
+  }
+
+  async verify(blocks: readonly StoredBlock[], signal: AbortSignal): Promise<SourceFault[]> {
+    using bucket = shareBucket(this.#settings.bucket);
+    const task = { blocks, bucket: bucket.handle, need: VERIFY_NEED, ...this.#pace };
+    return await this.#pool.run("verify", task, bucket.transfer, signal, "");
+  }
+
+  get #pace(): { maxBytesPerSecond: number; niceness: number } {
+    const { maxBytesPerSecond, maxThreads, niceness } = this.#settings;
+    return { maxBytesPerSecond: Math.ceil(maxBytesPerSecond / maxThreads), niceness };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

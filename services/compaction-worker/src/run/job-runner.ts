@@ -19,7 +19,7 @@ export interface JobRunnerSettings {
   readonly cleanupMaxDurationMs: number;
 }
 
-export interface JobRunnerDeps extends CompactionDeps, ObjectRemovalDeps {
+export interface JobRunnerDeps extends CompactionDeps, Omit<ObjectRemovalDeps, "merger"> {
   readonly clock: Clock;
   readonly metrics: CompactionWorkerMetrics;
   readonly logger: Logger;
@@ -91,7 +91,11 @@ export class JobRunner {
     const outcome = await runObjectRemoval(job, this.#settings.cleanupMaxDurationMs, this.#deps, signal);
     const fields = { job: job.claim.job, objects: job.objects.length };
     if (outcome.type === "failed")
-      this.#deps.logger.warn("could not remove all objects", { ...fields, reason: outcome.reason });
+      this.#deps.logger.warn("could not remove all objects", {
+        ...fields,
+        reason: outcome.reason,
+        faults: outcome.faults,
+      });
     else this.#deps.logger.debug("objects removed", fields);
     return outcome;
   }

@@ -1,4 +1,4 @@
-import { failure, type CompactionJob, type JobOutcome } from "../jobs/job.ts";
+import { failure, failureOfBlocks, type CompactionJob, type JobOutcome } from "../jobs/job.ts";
 import type { Merged, Merger } from "../merge/merger.ts";
 import { problemOfOutputs } from "./check-outputs.ts";
 import type { OutputStore } from "./output-store.ts";
@@ -28,11 +28,7 @@ async function store(
   { outputs }: CompactionDeps,
   signal: AbortSignal,
 ): Promise<JobOutcome> {
-  if (merged.type === "faults") {
-    const reason = merged.faults.map((fault) => fault.reason).join("; ");
-    const bad = merged.faults.filter(({ kind }) => kind !== "unreadable");
-    return bad.length > 0 ? failure("bad_input", reason, bad) : failure("transient", reason, merged.faults);
-  }
+  if (merged.type === "faults") return failureOfBlocks(merged.faults);
   const problem = problemOfOutputs(job, merged);
   if (problem !== undefined) return failure("bad_input", problem);
   await outputs.store(merged.outputs, signal);

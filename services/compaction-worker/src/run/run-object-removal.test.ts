@@ -1,4 +1,5 @@
-import { describe, expect, it, jest } from "@jest/globals";
+import { describe, expect, it } from "@jest/globals";
+import type { SourceFault } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
@@ -18,42 +19,44 @@ const job = {
   objects: [source, unrelated],
   successors: [successor],
 } as const;
-const KEPT = { type: "failed", failureClass: "transient", faults: [{ block: source.id }] };
 
-async function bucketWith(successorBytes: number) {
+async function bucketWith(verify: () => Promise<SourceFault[]>) {
   const clock = new ManualClock();
   const objectStore = new MemoryObjectStore({ clock });
   for (const object of job.objects)
     await objectStore.put(blockObjectKey(object), new Uint8Array(1), {}, signal);
-  if (successorBytes > 0)
-    await objectStore.put(blockObjectKey(successor), new Uint8Array(successorBytes), {}, signal);
   const deps = {
     objectStore,
     clock,
+    merger: { verify },
     random: seededRandom(1),
     metrics: compactionWorkerMetrics(new MetricRegistry()),
   };
   return {
-    objectStore,
     remove: () => runObjectRemoval(job, 1_000, deps, signal),
     segments: () => Array.fromAsync(objectStore.list("segments/", {}, signal)),
   };
 }
 
 describe("the objects of a removal", () => {
-  it.each([
-    { name: "go if their successor is whole", sizeBytes: 10, want: { type: "removed" }, left: 0 },
-    { name: "stay if it is missing, and the report names its sources", sizeBytes: 0, want: KEPT, left: 2 },
-    { name: "stay if it is truncated", sizeBytes: 9, want: KEPT, left: 2 },
-  ])("$name", async ({ sizeBytes, want, left }) => {
-    const { remove, segments } = await bucketWith(sizeBytes);
-    expect(await remove()).toMatchObject(want);
-    expect(await segments()).toHaveLength(left);
+  it("go if their successor is intact", async () => {
+    const { remove, segments } = await bucketWith(async () => []);
+    expect([await remove(), await segments()]).toEqual([{ type: "removed" }, []]);
   });
 
-  it("stay if their successor cannot be looked up", async () => {
-    const { objectStore, remove, segments } = await bucketWith(10);
-    jest.spyOn(objectStore, "head").mockRejectedValue(new Error("access denied"));
+  it.each([
+    { kind: "damaged", failureClass: "bad_input" },
+    { kind: "missing", failureClass: "bad_input" },
+    { kind: "unreadable", failureClass: "transient" },
+  ] as const)("stay if it is $kind, which counts as $failureClass", async ({ kind, failureClass }) => {
+    const faults = [{ block: successor.id, kind, reason: "why" }];
+    const { remove, segments } = await bucketWith(async () => faults);
+    expect(await remove()).toMatchObject({ type: "failed", failureClass, faults });
+    expect(await segments()).toHaveLength(2);
+  });
+
+  it("stay if the verification itself fails", async () => {
+    const { remove, segments } = await bucketWith(() => Promise.reject(new Error("access denied")));
     await expect(remove()).rejects.toThrow("access denied");
     expect(await segments()).toHaveLength(2);
   });

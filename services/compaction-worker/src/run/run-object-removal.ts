@@ -1,22 +1,17 @@
-import { maySucceed } from "@hearth/block";
-import { commandLine } from "@hearth/config";
-import {
-  blockObjectKey,
-  type BlockLocation,
-  type ObjectStore,
-  ObjectNotFoundError,
-} from "@hearth/object-store";
+import { blockObjectKey, type BlockLocation, type ObjectStore } from "@hearth/object-store";
 import { retry, Semaphore, withTimeLimit, type Clock, type Random } from "@hearth/runtime";
 
-import { failure, type ObjectRemovalJob, type JobOutcome } from "../jobs/job.ts";
+import { failure, failureOfBlocks, type ObjectRemovalJob, type JobOutcome } from "../jobs/job.ts";
+import type { Merger } from "../merge/merger.ts";
 import type { CompactionWorkerMetrics } from "../metrics.ts";
 import { STORAGE_RETRIES } from "../storage-retry.ts";
 
 export interface ObjectRemovalDeps {
   readonly objectStore: ObjectStore;
+  readonly merger: Pick<Merger, "verify">;
   readonly clock: Clock;
   readonly random: Random;
-  readonly metrics: Pick<CompactionWorkerMetrics, "blocksDeleted">;
+  readonly metrics: Pick<CompactionWorkerMetrics, "blocksDeleted" | "verifiedBytes">;
 }
 
 const MAX_CONCURRENT_REMOVALS = 16;
@@ -24,9 +19,9 @@ const MAX_CONCURRENT_REMOVALS = 16;
 /**
  * Removes the objects listed in a job. An object that does not exist counts as removed. A failure
  * to remove one object does not stop the remaining removals. Nothing is removed unless all
- * successors are in the bucket, since the objects could otherwise be the last copy.
+ * successors match their checksums, since the objects could otherwise be the last good copy.
  *
- * @throws the signal's reason if it is aborted, and the bucket's error if a lookup fails.
+ * @throws the signal's reason if it is aborted, and any error of the verifying thread.
  */
 export async function runObjectRemoval(
   job: ObjectRemovalJob,
@@ -34,13 +29,12 @@ export async function runObjectRemoval(
   deps: ObjectRemovalDeps,
   signal: AbortSignal,
 ): Promise<JobOutcome> {
+  const faults = job.successors.length > 0 ? await deps.merger.verify(job.successors, signal) : [];
+  if (faults.length > 0) return failureOfBlocks(faults);
+  for (const { sizeBytes } of job.successors) deps.metrics.verifiedBytes.inc(sizeBytes);
+  signal.throwIfAborted();
   const slots = new Semaphore(MAX_CONCURRENT_REMOVALS);
   const limit = { ms: limitMs, what: "object removal" };
-  const found = await Promise.all(
-    job.successors.map((block) => slots.run(() => isWhole(block, deps, signal), signal)),
-  );
-  const missing = job.successors.filter((_, position) => !found[position]);
-  if (missing.length > 0) return keptForMissing(job, missing);
   const problems: string[] = [];
   const removeAll = async (limited: AbortSignal): Promise<void> => {
     const one = (object: BlockLocation): Promise<void> =>
@@ -58,36 +52,7 @@ export async function runObjectRemoval(
   signal.throwIfAborted();
   const [first] = problems;
   if (first === undefined) return { type: "removed" };
-  // A removal reads no data, so only the bucket can be at fault.
   return failure("transient", `cannot remove objects: first_problem=${first}`);
-}
-
-/** Names the objects that must stay, so that the metastore can move the others to a new job. */
-export function keptForMissing(job: ObjectRemovalJob, missing: readonly BlockLocation[]): JobOutcome {
-  const reason =
-    "a block that may have replaced these objects is missing or truncated, so they are kept: " +
-    `restore it, or run '${commandLine("rebuild-index", "-after-restore")}': key=${blockObjectKey(missing[0]!)}`;
-  const kept = job.objects.filter((object) => missing.some((block) => maySucceed(block, object)));
-  return failure(
-    "transient",
-    reason,
-    kept.map(({ id }) => ({ block: id, kind: "unreadable", reason: "it may be the last copy" })),
-  );
-}
-
-/** Checks only the size of the object, so damage inside it goes unnoticed. */
-async function isWhole(
-  block: ObjectRemovalJob["successors"][number],
-  deps: ObjectRemovalDeps,
-  signal: AbortSignal,
-): Promise<boolean> {
-  try {
-    const head = () => deps.objectStore.head(blockObjectKey(block), signal);
-    return (await retry(head, STORAGE_RETRIES, deps, signal)).sizeBytes >= block.sizeBytes;
-  } catch (error) {
-    if (error instanceof ObjectNotFoundError) return false;
-    throw error;
-  }
 }
 
 async function removeOne(object: BlockLocation, deps: ObjectRemovalDeps, signal: AbortSignal): Promise<void> {

@@ -73,6 +73,11 @@ export class TextMerger implements Merger {
     return use(await this.#merge(job, signal));
   }
 
+  /** Text blocks have no checksums. */
+  async verify(): Promise<SourceFault[]> {
+    return [];
+  }
+
   async #merge(job: CompactionJob, signal: AbortSignal): Promise<Merged> {
     const rows: Row[] = [];
     const faults: SourceFault[] = [];

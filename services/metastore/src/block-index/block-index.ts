@@ -117,6 +117,24 @@ export class BlockIndex {
   }
 
   /**
+   * Returns the blocks that have at least `sinceMs` in their IDs and are wanted. A block that
+   * enters or leaves the index between two steps may or may not be among them.
+   */
+  *findPlaces(sinceMs: number, isWanted: (block: BlockPlace) => boolean): Stepwise<BlockPlace[]> {
+    const found: BlockPlace[] = [];
+    for (const number of this.#sortedNumbers) {
+      const partition = this.#partitions.get(number);
+      if (!partition || (number + 1) * PARTITION_MS <= sinceMs) continue;
+      for (const row of partition.rows()) {
+        const block = partition.place(row);
+        if (isWanted(block) && ulidTimeMs(block.id) >= sinceMs) found.push(block);
+        yield;
+      }
+    }
+    return found;
+  }
+
+  /**
    * Returns up to `maxCount` blocks that follow `afterId`, in ID order. The result never spans more
    * than one partition.
    *

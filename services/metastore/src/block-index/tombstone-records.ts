@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { BlockPlace } from "./block-place.ts";
 import { IdTable } from "./id-table.ts";
 
@@ -15,18 +16,28 @@ export interface Tombstone extends BlockPlace {
   readonly sinceMs: number;
   /** Whether the object has been assigned to a removal job. */
   readonly isTaken: boolean;
+  readonly cause: TombstoneCause;
   /**
-   * Whether the block is an orphan, meaning that it was never registered. An orphan's profiles are
-   * not stored anywhere else, whereas a compacted block's profiles live on in the compaction
-   * output.
+   * The IDs of the blocks that have its profiles now, such as the outputs of its merge. The object
+   * is removed only if they are intact.
    */
-  readonly isOrphan: boolean;
-  /**
-   * Whether the block's profiles are meant to go: they have expired, or were deleted or given up.
-   * Any other object may turn out to be the last copy, if the bucket is replaced with an older one.
-   */
-  readonly isUnwanted: boolean;
+  readonly successors: readonly string[];
 }
+
+/** Snapshots store the position of a cause in this list. */
+export const TOMBSTONE_CAUSES = ["replaced", "corrupt", "partial", "unwanted", "orphan"] as const;
+
+/**
+ * Why an object is to be removed:
+ *
+ * - `replaced`: its successors have its profiles. If they turn out to be corrupt, it comes back.
+ * - `corrupt`: its sources have come back in its place, and are its successors.
+ * - `partial`: it is a segment that has come back for only some of its tenants, and the successors
+ *   have the profiles of the others. This tombstone takes effect when the segment leaves the index.
+ * - `unwanted`: its profiles have expired, or were deleted or given up.
+ * - `orphan`: it was never registered, so its profiles may be stored nowhere else.
+ */
+export type TombstoneCause = (typeof TOMBSTONE_CAUSES)[number];
 
 /**
  * The tombstones of blocks that left the index together, usually the sources of one job. A record
@@ -34,7 +45,7 @@ export interface Tombstone extends BlockPlace {
  */
 export interface TombstoneRecord extends Pick<
   Tombstone,
-  "tenant" | "shard" | "level" | "sinceMs" | "isOrphan" | "isUnwanted"
+  "tenant" | "shard" | "level" | "sinceMs" | "cause" | "successors"
 > {
   /** The IDs of the blocks, one after another. */
   readonly ids: string;
@@ -122,25 +133,15 @@ export class TombstoneRecords {
       });
   }
 
-  /** Yields the IDs that no job has taken, of blocks that left the index by `untilMs`. */
-  *waitingUntil(untilMs: number): Generator<string, undefined> {
-    for (const record of this.#records.values()) {
-      if (record.sinceMs > untilMs) return;
-      const { marks } = record;
-      for (let at = marks.indexOf(MARK.waiting); at >= 0; at = marks.indexOf(MARK.waiting, at + 1))
-        yield idAt(record, at);
-    }
-  }
-
-  #begin({ tenant, shard, level, sinceMs, isOrphan, isUnwanted }: Tombstone): TombstoneRecord {
+  #begin({ tenant, shard, level, sinceMs, cause, successors }: Tombstone): TombstoneRecord {
     this.#lastNumber++;
     return {
       tenant,
       shard,
       level,
       sinceMs,
-      isOrphan,
-      isUnwanted,
+      cause,
+      successors,
       ids: "",
       sizes: [],
       marks: "",
@@ -167,22 +168,27 @@ export function* tombstonesIn(records: Iterable<TombstoneRecord>): Generator<Tom
   }
 }
 
+/** Returns the IDs in a record that no job has taken. */
+export function waitingIn(record: TombstoneRecord): string[] {
+  return Array.from(record.marks).flatMap((mark, at) => (mark === MARK.waiting ? idAt(record, at) : []));
+}
+
 function belongsTo(
   record: TombstoneRecord,
-  { tenant, shard, level, sinceMs, isOrphan, isUnwanted }: Tombstone,
+  { tenant, shard, level, sinceMs, cause, successors }: Tombstone,
 ): boolean {
   const isSamePlace = record.tenant === tenant && record.shard === shard && record.level === level;
   return (
     isSamePlace &&
     record.sinceMs === sinceMs &&
-    record.isOrphan === isOrphan &&
-    record.isUnwanted === isUnwanted &&
+    record.cause === cause &&
+    isDeepStrictEqual(record.successors, successors) &&
     record.sizes.length < MAX_BLOCKS
   );
 }
 
 function tombstoneAt(record: TombstoneRecord, position: number): Tombstone {
-  const { tenant, shard, level, sinceMs, isOrphan, isUnwanted } = record;
+  const { tenant, shard, level, sinceMs, cause, successors } = record;
   const id = idAt(record, position);
   const sizeBytes = record.sizes[position]!;
   const isTaken = record.marks[position] === MARK.taken;
@@ -195,8 +201,8 @@ function tombstoneAt(record: TombstoneRecord, position: number): Tombstone {
     sinceMs,
     removedMs: undefined,
     isTaken,
-    isOrphan,
-    isUnwanted,
+    cause,
+    successors,
   };
 }
 

@@ -1,7 +1,14 @@
+import { crc32 } from "node:zlib";
 import { ulidTimeMs } from "@hearth/runtime";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 import type { BlockPlace } from "./block-place.ts";
-import { type Tombstone, type TombstoneRecord, TombstoneRecords, tombstonesIn } from "./tombstone-records.ts";
+import {
+  type Tombstone,
+  type TombstoneCause,
+  type TombstoneRecord,
+  TombstoneRecords,
+  tombstonesIn,
+} from "./tombstone-records.ts";
 import { type Watermark, Watermarks } from "./watermarks.ts";
 import type { Now } from "./now.ts";
 
@@ -32,6 +39,8 @@ export class Tombstones {
    * in which workers reported the removals.
    */
   readonly #removed = new Map<string, Tombstone>();
+  /** The `partial` tombstones. Their segments are registered, so {@link get} omits them. */
+  readonly #partial = new Map<string, Tombstone>();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();
 
@@ -58,9 +67,13 @@ export class Tombstones {
     return this.#present.get(id) ?? this.#removed.get(id);
   }
 
+  getPartial(id: string): Tombstone | undefined {
+    return this.#partial.get(id);
+  }
+
   /**
    * Yields all tombstones. Those whose objects still exist come first, followed by those whose
-   * objects have been removed. Each group is ordered oldest first.
+   * objects have been removed, and the partial ones. Each group is ordered oldest first.
    */
   all(): Iterable<Tombstone> {
     return this.capture().all();
@@ -75,15 +88,19 @@ export class Tombstones {
     return this.#removed.values();
   }
 
+  partial(): IterableIterator<Tombstone> {
+    return this.#partial.values();
+  }
+
   capture(): TombstonesCapture {
     const records = [...this.#present.all()];
-    const removed = [...this.#removed.values()];
+    const others = [...this.#removed.values(), ...this.#partial.values()];
     return {
       count: this.count,
       watermarks: [...this.watermarks.all()],
       *all() {
         yield* tombstonesIn(records);
-        yield* removed;
+        yield* others;
       },
     };
   }
@@ -91,7 +108,8 @@ export class Tombstones {
   add(
     { id, tenant, shard, level, sizeBytes }: BlockPlace,
     sinceMs: number,
-    { isOrphan = false, isUnwanted = false } = {},
+    cause: TombstoneCause,
+    successors: readonly string[] = [],
   ): void {
     this.restore({
       id,
@@ -102,8 +120,8 @@ export class Tombstones {
       sinceMs,
       removedMs: undefined,
       isTaken: false,
-      isOrphan,
-      isUnwanted,
+      cause,
+      successors,
     });
   }
 
@@ -112,19 +130,10 @@ export class Tombstones {
    * all} yields them.
    */
   restore(tombstone: Tombstone): void {
-    if (tombstone.removedMs === undefined) this.#present.add(tombstone);
+    if (tombstone.cause === "partial") this.#partial.set(tombstone.id, tombstone);
+    else if (tombstone.removedMs === undefined) this.#present.add(tombstone);
     else this.#removed.set(tombstone.id, tombstone);
     this.#digest.add(hashTombstone(this.#hash, tombstone));
-  }
-
-  /**
-   * Returns the IDs of up to `count` tombstones that no removal job has taken, oldest first. Only
-   * blocks that left the index at or before `beforeMs` are eligible.
-   */
-  due(count: number, beforeMs: number): string[] {
-    const ids: string[] = [];
-    for (const id of this.#present.waitingUntil(beforeMs)) if (ids.push(id) >= count) break;
-    return ids;
   }
 
   /** Returns whether the block has a tombstone, and its object is yet to be removed. */
@@ -164,7 +173,7 @@ export class Tombstones {
     const tombstone = this.#present.get(id);
     if (!tombstone) return;
     this.delete(id);
-    const isKept = tombstone.isOrphan || ulidTimeMs(id) > now.wallMs;
+    const isKept = tombstone.cause === "orphan" || ulidTimeMs(id) > now.wallMs;
     if (isKept) this.restore({ ...tombstone, removedMs: now.logMs, isTaken: false });
     else this.watermarks.raise(tombstone);
   }
@@ -181,10 +190,11 @@ export class Tombstones {
 
   /** Forgets a tombstone without raising a watermark. */
   delete(id: string): void {
-    const tombstone = this.get(id);
+    const tombstone = this.get(id) ?? this.#partial.get(id);
     if (tombstone) this.#digest.subtract(hashTombstone(this.#hash, tombstone));
     this.#present.delete(id);
     this.#removed.delete(id);
+    this.#partial.delete(id);
   }
 
   setTaken(id: string, isTaken: boolean): void {
@@ -198,12 +208,21 @@ export class Tombstones {
 
 /** Hashes a tombstone for the state digest. */
 export function hashTombstone(hash: ElementHash, tombstone: Tombstone): HashWords {
-  const { id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, isOrphan, isUnwanted } =
-    tombstone;
+  const { id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, cause, successors } = tombstone;
   hash.begin(ELEMENT.tombstone).text(id).text(tenant).integer(shard).integer(level).integer(sizeBytes);
   return hash
     .integer(sinceMs)
     .integer(removedMs === undefined ? 0 : removedMs + 1)
-    .word((isTaken ? 1 : 0) + (isOrphan ? 2 : 0) + (isUnwanted ? 4 : 0))
+    .word(isTaken ? 1 : 0)
+    .text(cause)
+    .integer(checksumOf(successors))
     .end();
+}
+
+/** The sources of a job share one list, which can have an output for each of 1,000 tenants. */
+const checksums = new WeakMap<readonly string[], number>();
+
+function checksumOf(ids: readonly string[]): number {
+  if (!checksums.has(ids)) checksums.set(ids, crc32(ids.join()));
+  return checksums.get(ids)!;
 }

@@ -2,9 +2,7 @@ import { FailedPreconditionError } from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
 import { mapAhead, type Clock, type Random } from "@hearth/runtime";
 import { listBlockObjects, type ListedObject } from "./list-blocks.ts";
-import { readBlock, type ReadOutcome } from "./read-block.ts";
-
-const CONCURRENT_READS = 16;
+import { CONCURRENT_META_READS, readBlock, type ReadOutcome } from "./read-block.ts";
 
 /**
  * Checks the format of every block in the bucket, or of as many as it can until `stop` is aborted.
@@ -14,11 +12,14 @@ const CONCURRENT_READS = 16;
 export async function expectReadableBucket(
   deps: { objectStore: Pick<ObjectStore, "getRange" | "list">; clock: Clock; random: Random },
   stop: AbortSignal,
+  onChecked: () => void = () => {},
 ): Promise<void> {
   const read = async (object: ListedObject) => readBlock(deps, object, stop);
   try {
-    for await (const outcome of mapAhead(listBlockObjects(deps, stop), CONCURRENT_READS, read))
+    for await (const outcome of mapAhead(listBlockObjects(deps, stop), CONCURRENT_META_READS, read)) {
       expectSupported(outcome);
+      onChecked();
+    }
   } catch (error) {
     if (error instanceof FailedPreconditionError || !stop.aborted) throw error;
   }

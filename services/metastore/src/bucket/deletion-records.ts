@@ -1,5 +1,5 @@
 /**
- * Every deletion that is in force has a record in the bucket, so that it survives the loss of all
+ * Every deletion has a record in the bucket, so that it survives the loss of all
  * metastore nodes. A record is a CRC-32 followed by the command that restores the deletion. Without
  * the checksum, a damaged record could lose a matcher and delete too much.
  */
@@ -8,6 +8,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { DataLossError } from "@hearth/errors";
 import {
   deletionRecordKey,
+  type DeletionRecordName,
   METASTORE_DELETIONS_PREFIX,
   parseDeletionRecordKey,
   type ObjectStore,
@@ -27,7 +28,8 @@ export async function writeDeletionRecord(
   const command = toBinary(RequestDeletionCommandSchema, create(RequestDeletionCommandSchema, wire));
   const bytes = Buffer.concat([Buffer.alloc(CRC_BYTES), command]);
   bytes.writeUInt32LE(crc32(command));
-  await objectStore.put(deletionRecordKey(deletion.number), bytes, {}, signal);
+  const key = deletionRecordKey({ number: deletion.number, isEnded: deletion.endedMs !== undefined });
+  await objectStore.put(key, bytes, {}, signal);
 }
 
 /**
@@ -37,29 +39,29 @@ export async function writeDeletionRecord(
  */
 export async function readDeletionRecord(
   objectStore: Pick<ObjectStore, "get">,
-  number: number,
+  name: DeletionRecordName,
   signal: AbortSignal,
 ): Promise<DeletionRequest> {
-  const key = deletionRecordKey(number);
+  const key = deletionRecordKey(name);
   const bytes = Buffer.from(await objectStore.get(key, signal));
   const command = bytes.subarray(CRC_BYTES);
   if (command.length > 0 && bytes.readUInt32LE() === crc32(command)) {
     const request = requestFromWire(fromBinary(RequestDeletionCommandSchema, command));
-    const isOwn = typeof request !== "string" && request.restored?.number === number;
+    const isOwn = typeof request !== "string" && request.restored?.number === name.number;
     if (isOwn && requestRefusal(request) === undefined) return request;
   }
   throw new DataLossError(`the record of a deletion is damaged: key=${key}`);
 }
 
-/** Returns the numbers of all recorded deletions, in ascending order. */
+/** Returns the names of all records, in the order of their numbers. */
 export async function listDeletionRecords(
   objectStore: Pick<ObjectStore, "list">,
   signal: AbortSignal,
-): Promise<number[]> {
-  const numbers: number[] = [];
+): Promise<DeletionRecordName[]> {
+  const names: DeletionRecordName[] = [];
   for await (const entry of objectStore.list(METASTORE_DELETIONS_PREFIX, {}, signal)) {
-    const number = entry.type === "object" ? parseDeletionRecordKey(entry.key) : undefined;
-    if (number !== undefined) numbers.push(number);
+    const name = entry.type === "object" ? parseDeletionRecordKey(entry.key) : undefined;
+    if (name) names.push(name);
   }
-  return numbers.sort((a, b) => a - b);
+  return names.sort((a, b) => a.number - b.number);
 }

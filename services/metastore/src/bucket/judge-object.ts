@@ -19,9 +19,7 @@ export type RefusalKind =
   /** The block has a format that this build cannot read, so it must be left alone. */
   | "unsupported"
   /** Reading the object failed. */
-  | "unreadable"
-  /** The metastore refused the registration. */
-  | "refused";
+  | "unreadable";
 
 export interface Refusal {
   readonly key: string;

@@ -12,6 +12,9 @@ import { OBJECT_RETRIES } from "./retry-policy.ts";
  */
 const MAX_META_BYTES = MAX_COMMAND_BYTES - 64 * 1024;
 
+/** Reads of metadata are small, so a pass over the whole bucket is bound by their latency. */
+export const CONCURRENT_META_READS = 64;
+
 export interface ReadBlock {
   readonly type: "read";
   readonly key: string;

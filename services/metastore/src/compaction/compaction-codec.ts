@@ -1,9 +1,10 @@
+import { isDeepStrictEqual } from "node:util";
 import { rollupPeriodOf } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
 import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { BlockNote } from "./block-notes.ts";
 import type { Job } from "./job-table.ts";
-import type { Tombstone } from "../block-index/tombstone-records.ts";
+import { type Tombstone, TOMBSTONE_CAUSES } from "../block-index/tombstone-records.ts";
 import type { Watermark } from "../block-index/watermarks.ts";
 
 /**
@@ -12,8 +13,6 @@ import type { Watermark } from "../block-index/watermarks.ts";
  */
 
 const JOB = { compaction: 1, removal: 2 } as const;
-/** The bit masks for the flags of an encoded tombstone. */
-const TOMBSTONE = { isTaken: 1, isOrphan: 2, isUnwanted: 4 } as const;
 const NOTE = { solo: 1, quarantined: 2 } as const;
 
 export function encodeJob(job: Job, out: ByteWriter): void {
@@ -86,36 +85,42 @@ export function decodeNote(bytes: ByteReader): [id: string, note: BlockNote] {
   return [id, { type: "quarantined", reason: bytes.string(), sinceMs: bytes.integer() }];
 }
 
-export function encodeTombstone(tombstone: Tombstone, out: ByteWriter): void {
-  out.string(tombstone.id);
-  out.string(tombstone.tenant);
-  out.integer(tombstone.shard);
-  out.integer(tombstone.level);
-  out.integer(tombstone.sizeBytes);
-  out.integer(tombstone.sinceMs);
-  out.integer(tombstone.removedMs === undefined ? 0 : tombstone.removedMs + 1);
-  const { isTaken, isOrphan, isUnwanted } = tombstone;
-  out.integer(
-    (isTaken ? TOMBSTONE.isTaken : 0) +
-      (isOrphan ? TOMBSTONE.isOrphan : 0) +
-      (isUnwanted ? TOMBSTONE.isUnwanted : 0),
-  );
+/** Returns an encoder that omits the successors of a tombstone if the previous one has the same. */
+export function tombstoneEncoder(): (tombstone: Tombstone, out: ByteWriter) => void {
+  let previous: readonly string[] = [];
+  return ({ id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, cause, successors }, out) => {
+    out.string(id);
+    out.string(tenant);
+    for (const number of [shard, level, sizeBytes, sinceMs]) out.integer(number);
+    out.integer(removedMs === undefined ? 0 : removedMs + 1);
+    out.integer(isTaken ? 1 : 0);
+    out.integer(TOMBSTONE_CAUSES.indexOf(cause));
+    const isRepeated = isDeepStrictEqual(successors, previous);
+    out.integer(isRepeated ? 0 : successors.length + 1);
+    if (!isRepeated) for (const successor of successors) out.string(successor);
+    previous = successors;
+  };
 }
 
-export function decodeTombstone(bytes: ByteReader): Tombstone {
-  const id = bytes.string();
-  const tenant = bytes.string();
-  const shard = bytes.integer();
-  const level = bytes.integer();
-  const sizeBytes = bytes.integer();
-  const sinceMs = bytes.integer();
-  const removed = bytes.integer();
-  const flags = bytes.integer();
-  const isTaken = (flags & TOMBSTONE.isTaken) !== 0;
-  const isOrphan = (flags & TOMBSTONE.isOrphan) !== 0;
-  const isUnwanted = (flags & TOMBSTONE.isUnwanted) !== 0;
-  const removedMs = removed === 0 ? undefined : removed - 1;
-  return { id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, isOrphan, isUnwanted };
+/** Returns a decoder for what one {@link tombstoneEncoder} has written. */
+export function tombstoneDecoder(): (bytes: ByteReader) => Tombstone {
+  let successors: readonly string[] = [];
+  return (bytes) => {
+    const id = bytes.string();
+    const tenant = bytes.string();
+    const shard = bytes.integer();
+    const level = bytes.integer();
+    const sizeBytes = bytes.integer();
+    const sinceMs = bytes.integer();
+    const removed = bytes.integer();
+    const isTaken = bytes.integer() === 1;
+    const cause = TOMBSTONE_CAUSES[bytes.integer()];
+    if (cause === undefined) throw new DataLossError(`a tombstone has an unknown cause: block=${id}`);
+    const length = bytes.integer() - 1;
+    if (length >= 0) successors = Array.from({ length }, () => bytes.string());
+    const removedMs = removed === 0 ? undefined : removed - 1;
+    return { id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, cause, successors };
+  };
 }
 
 export function encodeWatermark({ shard, level, timeMs, forgottenCount }: Watermark, out: ByteWriter): void {

@@ -14,12 +14,13 @@ import type { OrphanNotes, OrphansNoted } from "./orphans/orphan-notes.ts";
 import { OrphanWatch, type WatchCapture } from "./orphans/orphan-watch.ts";
 import { Tombstones, type TombstonesCapture } from "../block-index/tombstones.ts";
 import { WaitingBlocks } from "./waiting-blocks.ts";
-import type { Decision, DecisionsRecorded, DropCause, Lease, NewJob } from "./decision.ts";
+import type { Decision, DecisionsRecorded, Lease, NewJob } from "./decision.ts";
 import type { Now } from "../block-index/now.ts";
 
 /** The compaction state that is saved in a snapshot. */
 export interface CompactionCapture {
   readonly lastNumber: number;
+  readonly rebuildRequests: number;
   readonly jobs: readonly Job[];
   /**
    * The per-block notes, sorted by block ID. A note says that its block is quarantined or must be
@@ -46,6 +47,7 @@ export const LOOK_AGAIN = "its object may have been removed meanwhile";
 
 export const JOB_LOST = "the worker no longer holds the job";
 const BLOCKS_TAKEN = "the blocks are not free for this job";
+const REBUILDING = "the index is being rebuilt";
 const UNASSIGNED = { worker: "", leaseEndsMs: 0 };
 
 /**
@@ -73,6 +75,11 @@ export class Compaction {
   readonly rollups = new RollupTable();
   /** The most recently issued job number or fencing token. Both are drawn from this one counter. */
   lastNumber = 0;
+  /**
+   * The number of requests for a rebuild that are open. While there are any, the index may not
+   * match the bucket, so no job starts or completes, and nothing expires.
+   */
+  rebuildRequests = 0;
   readonly #hash = new ElementHash();
 
   /** Creates an empty compaction state. `deletions` must have been created for the same `index`. */
@@ -85,41 +92,45 @@ export class Compaction {
    * Registers a block. This is a no-op if the block is in the index or has a tombstone. The caller
    * must check the watermarks.
    *
-   * A rollup gets a tombstone instead. It was found in the bucket, and may be outdated.
-   *
-   * @param revives - whether to register a block in spite of its tombstone, unless it is unwanted.
+   * @param isRestored - whether a rebuild has chosen the block, which overrides a tombstone.
    * @returns the reason for refusing the block, or undefined on success (including the no-op case).
    */
-  addBlock(block: NewBlock, now: Now, revives = false): string | undefined {
+  addBlock(block: NewBlock, now: Now, isRestored = false): string | undefined {
     const tombstone = this.tombstones.get(block.id);
     if (tombstone) {
-      if (!revives || tombstone.isUnwanted) return tombstone.isOrphan ? GIVEN_UP : undefined;
+      if (!isRestored) return tombstone.cause === "orphan" ? GIVEN_UP : undefined;
       const removal = this.jobs.ofBlock(block.id);
       if (removal && removal.leaseEndsMs >= now.logMs) return LOOK_AGAIN;
-      if (removal) this.#cancel(removal);
-      this.tombstones.delete(block.id);
-      this.#renameOutputs();
+      this.#deleteTombstone(block.id);
     }
     if (this.#index.has(block.id)) return undefined;
-    if (isDerived(block)) {
-      this.orphans.forget(block.id);
-      this.tombstones.add(placeOf(block), now.logMs, { isUnwanted: true });
-    } else {
-      this.#register(block, now.wallMs);
-      for (const { tenant, minTimeMs, maxTimeMs } of block.datasets)
-        this.#dropRollups(tenant, { startMs: minTimeMs, endMs: maxTimeMs + 1 }, now);
-      // Running merges may be applying a deletion that has just been replaced.
-      if (this.#deletions.spareLaterProfiles(block, now))
-        for (const job of this.jobs.all())
-          if (job.type === "compaction") this.jobs.set({ ...job, ...UNASSIGNED });
-    }
+    if (isDerived(block)) return "only its job can register a rollup";
+    this.#register(block, now.wallMs);
+    // A merge applies its deletions to all sources, and others may be from after the deletion's
+    // end.
+    if (isRestored && this.#deletions.resumeFor(block.id)) this.notes.set(block.id, { type: "solo" });
+    for (const { tenant, minTimeMs, maxTimeMs } of block.datasets)
+      this.#dropRollups(tenant, { startMs: minTimeMs, endMs: maxTimeMs + 1 }, now);
+    // Running merges may be applying a deletion that has just been replaced.
+    if (this.#deletions.spareLaterProfiles(block, now))
+      for (const job of this.jobs.all())
+        if (job.type === "compaction") this.jobs.set({ ...job, ...UNASSIGNED });
     return undefined;
+  }
+
+  get isRebuilding(): boolean {
+    return this.rebuildRequests > 0;
   }
 
   /** Removes the rollups that a new deletion may affect, since queries cannot filter their rows. */
   noteDeletion(number: number, now: Now): void {
     const touched = [...this.#deletions.touched.all()].filter(({ deletions }) => deletions.includes(number));
     for (const id of touched.map(({ place }) => place.id).sort()) this.#dropRollupsOf(id, now);
+    if (this.#deletions.table.get(number)?.closedMs === undefined) return;
+    // An older index has learned that the deletion has ended. Later blocks must not share a merge.
+    for (const { place } of touched)
+      if (this.#index.has(place.id) && !this.notes.isQuarantined(place.id))
+        this.notes.set(place.id, { type: "solo" });
   }
 
   /** A rollup job reads no segments, and applies no deletions. */
@@ -134,7 +145,7 @@ export class Compaction {
       return reason === undefined ? [] : [{ position, reason }];
     });
     this.tombstones.forgetRemoved(now);
-    return { skipped, deletionsDone: this.#deletions.advance(this.tombstones, now) };
+    return { skipped, deletionsDone: this.isRebuilding ? [] : this.#deletions.advance(this.tombstones, now) };
   }
 
   /**
@@ -143,8 +154,9 @@ export class Compaction {
    */
   noteOrphans(notes: OrphanNotes, nowMs: number): OrphansNoted {
     const index = {
-      isKnown: (id: string) => this.isKnown(id),
-      remove: (place: BlockPlace) => this.tombstones.add(place, nowMs, { isOrphan: true }),
+      // A rebuild may be about to register any object.
+      isKnown: (id: string) => this.isRebuilding || this.isKnown(id),
+      remove: (place: BlockPlace) => this.tombstones.add(place, nowMs, "orphan"),
     };
     return this.orphans.note(notes, index, nowMs);
   }
@@ -161,7 +173,7 @@ export class Compaction {
     this.orphans.addToDigest(sum);
 
     const hash = this.#hash;
-    hash.begin(ELEMENT.compaction).integer(this.lastNumber);
+    hash.begin(ELEMENT.compaction).integer(this.lastNumber).integer(this.rebuildRequests);
     hash.words(this.jobs.digest).words(this.notes.digest).words(this.tombstones.digest);
     sum.add(hash.end());
   }
@@ -169,6 +181,7 @@ export class Compaction {
   capture(): CompactionCapture {
     return {
       lastNumber: this.lastNumber,
+      rebuildRequests: this.rebuildRequests,
       jobs: [...this.jobs.all()],
       notes: this.notes.all(),
       tombstones: this.tombstones.capture(),
@@ -200,6 +213,7 @@ export class Compaction {
   #apply(decision: Decision, now: Now): string | undefined {
     switch (decision.type) {
       case "add-job":
+        if (this.isRebuilding) return REBUILDING;
         if (!this.#areFree(decision)) return BLOCKS_TAKEN;
         this.#addJob(decision);
         return undefined;
@@ -212,12 +226,24 @@ export class Compaction {
         return this.#noteBlock(decision, now);
       case "drop-block":
         if (!this.#index.has(decision.block)) return "the block is not registered";
+        if (this.isRebuilding && decision.cause === "expired") return REBUILDING;
         this.#dropRollupsOf(decision.block, now);
-        this.#drop(decision.block, decision.cause, now);
-        if (decision.cause === "replaced" || decision.cause === "missing") this.#renameOutputs();
+        this.#drop(decision.block, [], now);
         return undefined;
       case "discard-object":
-        return this.#discard(decision.place, now);
+        return this.#discard(decision, now);
+      case "forget-block":
+        this.#forget(decision.block, now);
+        return undefined;
+      case "request-rebuild":
+        this.rebuildRequests++;
+        return undefined;
+      case "finish-rebuild":
+        this.rebuildRequests = Math.max(0, this.rebuildRequests - decision.requestCount);
+        this.lastNumber = Math.max(this.lastNumber, decision.lastToken);
+        if (decision.hasLeftovers) this.orphans.restart(now.wallMs);
+        this.#deletions.awaitRemovals();
+        return undefined;
       case "add-rollup-job":
         return this.#addRollupJob(decision);
       case "end-deletion":
@@ -328,6 +354,7 @@ export class Compaction {
    * shorter ones. If the outputs no longer fit the state, the job has to be run again.
    */
   #complete(job: Job, outputs: readonly BlockMeta[], now: Now): string | undefined {
+    if (this.isRebuilding) return REBUILDING;
     if (outputs.some(({ id }) => this.isKnown(id))) return "an output is known already";
     if (job.type === "compaction" && this.#isOutdated(job)) {
       this.jobs.set({ ...job, ...UNASSIGNED });
@@ -348,7 +375,8 @@ export class Compaction {
       // Add the outputs before removing the sources. Otherwise a partition could become empty for a
       // moment and be dropped.
       for (const output of outputs) this.#register(output, 0);
-      for (const id of job.blocks) this.#drop(id, "replaced", now);
+      const successors = outputs.map(({ id }) => id);
+      for (const id of job.blocks) this.#drop(id, successors, now);
     }
     return undefined;
   }
@@ -376,15 +404,34 @@ export class Compaction {
     return undefined;
   }
 
-  #discard(place: BlockPlace, now: Now): string | undefined {
-    if (this.#index.has(place.id)) return "the block is registered";
-    this.#renameOutputs();
-    if (this.tombstones.isPresent(place.id)) return undefined;
-    // A copy of the bucket can bring back an object whose removal is still remembered.
-    this.tombstones.delete(place.id);
+  #discard(
+    { place, cause, successors }: Decision & { type: "discard-object" },
+    now: Now,
+  ): string | undefined {
+    if (cause === "corrupt") this.#forget(place.id, now);
+    else if (!successors.every((id) => this.#index.has(id))) return "a successor is not registered";
+    if (this.#index.has(place.id) !== (cause === "partial")) return "the block has entered or left the index";
+    this.#deleteTombstone(place.id);
     this.orphans.forget(place.id);
-    this.tombstones.add(place, now.logMs);
+    this.tombstones.add(place, now.logMs, cause, successors);
     return undefined;
+  }
+
+  #forget(id: string, now: Now): void {
+    const block = this.#index.place(id) ?? this.tombstones.get(id);
+    if (!block) return;
+    if (this.#index.has(id)) {
+      this.#dropRollupsOf(id, now);
+      this.#unregister(block);
+    }
+    this.#deleteTombstone(id);
+    this.tombstones.watermarks.raise(block);
+  }
+
+  #deleteTombstone(id: string): void {
+    const job = this.jobs.ofBlock(id);
+    if (job?.type === "removal") this.#cancel(job);
+    this.tombstones.delete(id);
   }
 
   #register(block: NewBlock, stampMs: number): void {
@@ -418,15 +465,25 @@ export class Compaction {
   #dropRollups(tenant: string, span: TimeSpan, now: Now, maxLevel = Infinity): void {
     for (const { type, id, level } of this.rollups.overlapping(tenant, span)) {
       if (level > maxLevel) continue;
-      if (type === "block") this.#drop(id, "unwanted", now);
+      if (type === "block") this.#drop(id, [], now);
       else if (type === "job") this.#cancel(this.jobs.get(id)!);
       else this.rollups.delete(tenant, id);
     }
   }
 
-  #drop(id: string, cause: DropCause, now: Now): void {
+  /**
+   * @param successors - the blocks that have its profiles now, or none if those are meant to go.
+   */
+  #drop(id: string, successors: readonly string[], now: Now): void {
     const block = this.#index.place(id);
     if (!block) return;
+    this.#unregister(block);
+    const all = this.tombstones.getPartial(id)?.successors.concat(successors) ?? successors;
+    this.tombstones.delete(id);
+    this.tombstones.add(block, now.logMs, all.length > 0 ? "replaced" : "unwanted", all);
+  }
+
+  #unregister(block: BlockPlace): void {
     const job = this.jobs.ofBlock(block.id);
     if (job) this.#cancel(job);
     this.waiting.remove(block);
@@ -434,20 +491,6 @@ export class Compaction {
     if (isDerived(block)) this.rollups.delete(block.tenant, block.id);
     this.#deletions.noteRemoved(block.id);
     this.notes.delete(block.id);
-    if (cause === "missing") {
-      this.tombstones.watermarks.raise(block);
-      // If the object turns up again, it must count as an old orphan, which is never removed.
-      this.orphans.restart(now.wallMs);
-    } else this.tombstones.add(block, now.logMs, { isUnwanted: cause !== "replaced" });
-  }
-
-  /**
-   * After a rebuild, the same blocks may be merged a second time. The output must not get its old
-   * ID, whose object may be about to be removed. An ID depends on the number of the last deletion,
-   * so it is enough to skip a number.
-   */
-  #renameOutputs(): void {
-    this.#deletions.table.raise(this.#deletions.table.lastNumber + 1);
   }
 
   #stopWaiting(id: string): void {

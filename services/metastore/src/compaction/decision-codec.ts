@@ -14,6 +14,7 @@ import { DROP_CAUSES, type Decision, type Lease, NOTES, WORKS } from "./decision
 import type { JobClaim, Setback } from "./job-table.ts";
 import { checkWireBlock } from "../block-index/check-wire-block.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
+import { TOMBSTONE_CAUSES } from "../block-index/tombstone-records.ts";
 import { isTenant } from "../block-index/check-block.ts";
 
 export function decisionToWire(
@@ -47,8 +48,19 @@ export function decisionToWire(
       return { case: "noteBlock", value: decision };
     case "drop-block":
       return { case: "dropBlock", value: decision };
-    case "discard-object":
-      return { case: "discardObject", value: placeToWire(decision.place) };
+    case "discard-object": {
+      const { place, cause, successors } = decision;
+      return {
+        case: "discardObject",
+        value: { object: placeToWire(place), cause, successors: [...successors] },
+      };
+    }
+    case "forget-block":
+      return { case: "forgetBlock", value: decision.block };
+    case "request-rebuild":
+      return { case: "requestRebuild", value: true };
+    case "finish-rebuild":
+      return { case: "finishRebuild", value: { ...decision, lastToken: BigInt(decision.lastToken) } };
     case "add-rollup-job": {
       const { tenant, period } = decision;
       return {
@@ -103,8 +115,24 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
     }
     case "dropBlock":
       return { type: "drop-block", block: kind.value.block, cause: oneOf(DROP_CAUSES, kind.value.cause) };
-    case "discardObject":
-      return { type: "discard-object", place: placeFromWire(kind.value) };
+    case "discardObject": {
+      const { object, cause, successors } = kind.value;
+      if (!object) throw new InvalidArgumentError("an object is missing");
+      return {
+        type: "discard-object",
+        place: placeFromWire(object),
+        cause: oneOf(TOMBSTONE_CAUSES, cause),
+        successors,
+      };
+    }
+    case "forgetBlock":
+      return { type: "forget-block", block: kind.value };
+    case "requestRebuild":
+      return { type: "request-rebuild" };
+    case "finishRebuild": {
+      const { requestCount, lastToken, hasLeftovers } = kind.value;
+      return { type: "finish-rebuild", requestCount, lastToken: safeNumber(lastToken), hasLeftovers };
+    }
     case "addRollupJob": {
       const period = rollupPeriodOf(kind.value.level, safeNumber(kind.value.startMs));
       if (!period) throw new InvalidArgumentError("no rollup has this level");

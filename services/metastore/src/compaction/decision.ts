@@ -5,6 +5,7 @@
  */
 import type { BlockMeta, RollupPeriod } from "@hearth/block";
 import type { JobClaim, Setback } from "./job-table.ts";
+import type { TombstoneCause } from "../block-index/tombstone-records.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
 
 export type Decision =
@@ -31,10 +32,28 @@ export type Decision =
   /** Takes a block out of the index, and cancels its job. */
   | { readonly type: "drop-block"; readonly block: string; readonly cause: DropCause }
   /**
-   * Gives a tombstone to an unknown object whose profiles are in registered blocks. Later jobs give
-   * their outputs new IDs.
+   * Gives an object a tombstone, in place of any that it has. The successors must be registered,
+   * except those of a `corrupt` block, which this takes out of the index to make way for them.
    */
-  | { readonly type: "discard-object"; readonly place: BlockPlace }
+  | {
+      readonly type: "discard-object";
+      readonly place: BlockPlace;
+      readonly cause: TombstoneCause;
+      readonly successors: readonly string[];
+    }
+  /** Takes a block out of the index, or takes its tombstone away. Its object is not removed. */
+  | { readonly type: "forget-block"; readonly block: string }
+  /** Pauses compaction and retention until the index has been compared with the bucket. */
+  | { readonly type: "request-rebuild" }
+  | {
+      readonly type: "finish-rebuild";
+      /** The number of requests when the rebuild began. A later one needs another rebuild. */
+      readonly requestCount: number;
+      /** New jobs get higher fencing tokens than this. */
+      readonly lastToken: number;
+      /** Whether the bucket may have unknown objects that must not be taken for orphans. */
+      readonly hasLeftovers: boolean;
+    }
   | { readonly type: "add-rollup-job"; readonly tenant: string; readonly period: RollupPeriod }
   /** Ends a deletion whose data is gone, or whose range was in the future. */
   | { readonly type: "end-deletion"; readonly number: number }
@@ -42,16 +61,9 @@ export type Decision =
 
 export const WORKS = ["merge", "rewrite", "removal"] as const;
 export const NOTES = ["solo", "quarantined", "none"] as const;
-export const DROP_CAUSES = ["expired", "unwanted", "replaced", "missing"] as const;
+export const DROP_CAUSES = ["expired", "unwanted"] as const;
 
-/**
- * Why a block leaves the index:
- *
- * - `expired` by retention, or `unwanted` because it was deleted or given up: its profiles are
- *   meant to go.
- * - `replaced`: other blocks have its profiles. Its object is removed only while those exist.
- * - `missing`: its object was not found. Nothing is removed, in case the object turns up again.
- */
+/** A block is `expired` by retention, or `unwanted` because it was deleted or given up. */
 export type DropCause = (typeof DROP_CAUSES)[number];
 
 export interface NewJob {

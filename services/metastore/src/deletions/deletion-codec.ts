@@ -29,7 +29,7 @@ export function encodeDeletion(deletion: Deletion, out: ByteWriter): void {
   out.integer(deletion.requestedMs);
   out.string(deletion.requestedBy);
   out.string(deletion.reason);
-  for (const timeMs of [deletion.clearedMs, deletion.goneMs, deletion.endedMs]) {
+  for (const timeMs of [deletion.clearedMs, deletion.goneMs, deletion.endedMs, deletion.closedMs]) {
     out.integer(timeMs === undefined ? 0 : timeMs + 1);
   }
   for (const value of [deletion.requestedLogMs, deletion.stageLogMs, deletion.replaces]) out.integer(value);
@@ -53,6 +53,7 @@ export function decodeDeletion(bytes: ByteReader): Deletion {
     clearedMs: decodeTime(bytes),
     goneMs: decodeTime(bytes),
     endedMs: decodeTime(bytes),
+    closedMs: decodeTime(bytes),
     requestedLogMs: bytes.integer(),
     stageLogMs: bytes.integer(),
     replaces: bytes.integer(),

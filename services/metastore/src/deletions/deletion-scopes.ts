@@ -1,6 +1,7 @@
 import { INDEXED_LABELS } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/block/deletions";
 import type { Labels } from "@hearth/labels";
+import { ulidTimeMs } from "@hearth/runtime";
 import type { Partition } from "../block-index/partition.ts";
 import type { DatasetKind } from "../block-index/shared-names.ts";
 import type { Deletion } from "./deletion.ts";
@@ -51,17 +52,20 @@ const NONE: readonly KindScope[] = [];
  */
 export class DeletionScopes {
   readonly #table: DeletionTable;
+  readonly #select: () => Iterable<Deletion>;
   #current: { readonly version: number; readonly scopes: KindScopes } | undefined;
 
-  constructor(table: DeletionTable) {
+  /** @param select - returns the deletions to consider, by default those that are in force. */
+  constructor(table: DeletionTable, select = (): Iterable<Deletion> => table.inForce()) {
     this.#table = table;
+    this.#select = select;
   }
 
-  /** Returns the scopes of the deletions that are in force now. Later changes don't affect them. */
+  /** Returns the scopes of the deletions as they are now. Later changes don't affect them. */
   now(): KindScopes {
     const { version } = this.#table;
     if (this.#current?.version !== version)
-      this.#current = { version, scopes: new KindScopes(this.#table.inForce()) };
+      this.#current = { version, scopes: new KindScopes(this.#select()) };
     return this.#current.scopes;
   }
 
@@ -72,8 +76,7 @@ export class DeletionScopes {
 
   /** Returns how deletions affect the block in `row`, or undefined if no deletion affects it. */
   ofRow(partition: Partition, row: number): RowScope | undefined {
-    if (this.#table.inForceCount === 0) return undefined;
-    const applied = partition.deletionsApplied(row);
+    if (this.now().isEmpty) return undefined;
     // Deduplicate by deletion number rather than by object identity. Scopes are cached separately
     // for each dataset kind, so they can hold different versions of the same deletion.
     const found = new Map<number, Deletion>();
@@ -81,7 +84,7 @@ export class DeletionScopes {
     partition.forEachDataset(row, (kind, numbers) => {
       const scopes = this.ofKind(partition, kind);
       const times = scopes.length > 0 ? partition.datasetTimes(row, numbers) : undefined;
-      const touching = times ? scopes.filter((scope) => touches(scope, times, applied)) : NONE;
+      const touching = times ? scopes.filter((scope) => touches(scope, times, partition, row)) : NONE;
       for (const { deletion } of touching) found.set(deletion.number, deletion);
       isCovered &&= touching.some((scope) => scope.isWhole && isInside(times!, scope.deletion));
     });
@@ -102,12 +105,16 @@ export class KindScopes {
     this.#byTenant = Map.groupBy(sorted, ({ tenant }) => tenant);
   }
 
+  get isEmpty(): boolean {
+    return this.#byTenant.size === 0;
+  }
+
   /**
    * Returns the deletions that may affect datasets of the given kind, sorted by deletion number. A
    * kind is one combination of tenant, service and label sets.
    */
   ofKind({ vocabulary }: Partition, kindNumber: number): readonly KindScope[] {
-    if (this.#byTenant.size === 0) return NONE;
+    if (this.isEmpty) return NONE;
     const kind = vocabulary.kind(kindNumber);
     let scopes = this.#decided.get(kind);
     if (!scopes) this.#decided.set(kind, (scopes = this.#decide(kind)));
@@ -119,13 +126,20 @@ export class KindScopes {
   }
 }
 
-/**
- * Returns whether a deletion overlaps `times` and has not yet been applied to the block.
- *
- * @param applied - the number of the last deletion that was applied to the block.
- */
-export function touches({ deletion }: KindScope, times: DataTimes, applied: number): boolean {
-  return deletion.number > applied && times.minTimeMs < deletion.endMs && times.maxTimeMs >= deletion.startMs;
+/** Returns whether a deletion overlaps `times`, and has yet to be applied to the block in `row`. */
+export function touches(
+  { deletion }: KindScope,
+  times: DataTimes,
+  partition: Partition,
+  row: number,
+): boolean {
+  const { number, startMs, endMs, closedMs } = deletion;
+  const applied = partition.deletionsApplied(row);
+  if (number <= applied || times.minTimeMs >= endMs || times.maxTimeMs < startMs) return false;
+  if (closedMs === undefined) return true;
+  // A merge after the deletion's end has a higher `applied`, but a segment has only its time.
+  const { id, level } = partition.place(row);
+  return level > 0 || ulidTimeMs(id) < closedMs;
 }
 
 /** Returns whether `times` lies entirely within the deletion's time range. */

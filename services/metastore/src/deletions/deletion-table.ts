@@ -75,19 +75,18 @@ export class DeletionTable {
     this.#lastNumber = Math.max(this.#lastNumber, number);
   }
 
-  /**
-   * Adds a deletion, or replaces a deletion that is still in force. A deletion that has already
-   * ended must not be replaced.
-   */
+  /** Adds or replaces a deletion. */
   set(deletion: Deletion): void {
     const { number, tenant } = deletion;
-    const before = this.#inForce.get(number);
+    const before = this.get(number);
+    this.#ended.delete(number);
     if (before) this.#digest.subtract(hashDeletion(this.#hash, before));
     if (deletion.endedMs === undefined) this.#inForce.set(number, deletion);
     else this.#end(deletion);
     this.#digest.add(hashDeletion(this.#hash, deletion));
     this.raise(number);
-    if (!before || deletion.endedMs !== undefined) this.#version++;
+    if (!before || deletion.endedMs !== before.endedMs || deletion.closedMs !== before.closedMs)
+      this.#version++;
     this.#list(tenant);
   }
 

@@ -31,11 +31,13 @@ export interface Deletion extends CompiledDeletion {
    * set, {@link clearedMs} is set too.
    */
   readonly goneMs: number | undefined;
-  /**
-   * The time at which the deletion ceased to be in force. After that, its record is kept only for
-   * auditing.
-   */
+  /** The time at which the deletion ceased to be in force. */
   readonly endedMs: number | undefined;
+  /**
+   * The time at which it first ended. A rebuild that finds a block from before then puts the
+   * deletion back into force, but it spares the profiles that have arrived since.
+   */
+  readonly closedMs: number | undefined;
 }
 
 /** A request to delete some of a tenant's data. */
@@ -48,7 +50,8 @@ export interface DeletionRequest extends Omit<DataDeletion, "number"> {
   /** Maximum number of deletions in force per tenant. */
   readonly maxInForce: number;
   /** Set if the deletion was accepted earlier, and is restored from its record in the bucket. */
-  readonly restored?: Pick<Deletion, "number" | "requestedMs" | "replaces">;
+  readonly restored?: Pick<Deletion, "number" | "requestedMs" | "replaces"> &
+    Partial<Pick<Deletion, "endedMs" | "goneMs">>;
 }
 
 export const DELETION_LIMITS = {
@@ -63,8 +66,7 @@ export const DELETION_LIMITS = {
    */
   inForce: 1_000,
   /**
-   * The maximum number of past deletions, across all tenants, that are kept for auditing after they
-   * have ended.
+   * The maximum number of past deletions, across all tenants, that are kept after they have ended.
    */
   ended: 10_000,
 } as const;
@@ -82,7 +84,18 @@ export function requestRefusal(request: DeletionRequest): string | undefined {
   if (!isTime(endMs)) return "end is out of range";
   if (endMs !== 0 && startMs >= endMs) return `start must be before end: start=${startMs} end=${endMs}`;
   const { restored } = request;
-  if (restored && !([restored.number, restored.requestedMs, restored.replaces].every(isTime) && endMs !== 0))
+  if (
+    restored &&
+    !(
+      [
+        restored.number,
+        restored.requestedMs,
+        restored.replaces,
+        restored.endedMs ?? 0,
+        restored.goneMs ?? 0,
+      ].every(isTime) && endMs !== 0
+    )
+  )
     return "the number or a time of the restored deletion is out of range";
   if (requestId !== "" && requestId.length !== 16) return "request_id must be 16 bytes long";
   const tooLong = [
@@ -115,7 +128,7 @@ export function hashDeletion(hash: ElementHash, deletion: Deletion): HashWords {
   hash.begin(ELEMENT.deletion).integer(number).text(tenant).word(matchers.length);
   for (const { name, operator, value } of matchers) hash.text(name).text(operator).text(value);
   hash.integer(startMs).integer(endMs).text(requestId).integer(requestedMs).text(requestedBy).text(reason);
-  for (const timeMs of [deletion.clearedMs, deletion.goneMs, deletion.endedMs]) {
+  for (const timeMs of [deletion.clearedMs, deletion.goneMs, deletion.endedMs, deletion.closedMs]) {
     hash.integer(timeMs === undefined ? 0 : timeMs + 1);
   }
   return hash.integer(deletion.requestedLogMs).integer(deletion.stageLogMs).integer(deletion.replaces).end();

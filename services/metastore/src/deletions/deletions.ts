@@ -43,6 +43,10 @@ export class Deletions {
   readonly table = new DeletionTable();
   readonly touched = new TouchedBlocks();
   readonly scopes = new DeletionScopes(this.table);
+  /** The scopes of the deletions that have run their course, as opposed to being withdrawn. */
+  readonly #pastScopes = new DeletionScopes(this.table, () =>
+    [...this.table.all()].filter(({ endedMs, goneMs }) => endedMs !== undefined && goneMs !== undefined),
+  );
   readonly #index: BlockIndex;
 
   constructor(index: BlockIndex) {
@@ -56,14 +60,8 @@ export class Deletions {
     const { tenant, requestId, maxInForce, restored } = request;
     // A restored deletion was acknowledged once, so no limit may refuse it now.
     if (restored) {
-      if (this.table.get(restored.number)) return { type: "deletion-requested", number: restored.number };
-      this.#withdraw(restored.replaces, now);
-      // An older index may also have an earlier correction of the same deletion.
-      for (const other of restored.replaces > 0 ? this.table.ofTenant(tenant) : []) {
-        const isSamePart = other.replaces === restored.replaces && other.startMs === request.startMs;
-        if (isSamePart && other.number < restored.number) this.#withdraw(other.number, now);
-      }
-      return this.#enforce({ ...request, ...restored, requestedLogMs: now.logMs });
+      this.#restore(request, restored, now);
+      return { type: "deletion-requested", number: restored.number };
     }
     const known = this.table.findRequest(tenant, requestId);
     if (known) return { type: "deletion-requested", number: known.number };
@@ -85,6 +83,45 @@ export class Deletions {
     return this.#enforce({ ...request, ...times, number: this.#nextNumber(now), replaces: 0 });
   }
 
+  #restore(request: DeletionRequest, restored: NonNullable<DeletionRequest["restored"]>, now: Now): void {
+    const { number, replaces, endedMs, goneMs } = restored;
+    if (!this.table.get(number)) {
+      this.#withdraw(replaces, now.wallMs);
+      // An older index may also have an earlier correction of the same deletion.
+      for (const other of replaces > 0 ? this.table.ofTenant(request.tenant) : []) {
+        const isSamePart = other.replaces === replaces && other.startMs === request.startMs;
+        if (isSamePart && other.number < number) this.#withdraw(other.number, now.wallMs);
+      }
+      this.#enforce({ ...request, ...restored, requestedLogMs: now.logMs });
+    }
+    const deletion = this.table.get(number)!;
+    if (endedMs === undefined || deletion.closedMs !== undefined) return;
+    if (goneMs === undefined) return this.#withdraw(number, endedMs);
+    this.table.set({ ...deletion, closedMs: endedMs });
+    this.#findTouched(request.tenant);
+    // An older index may still have blocks with the deleted rows, and must keep hiding those.
+    if (this.touched.countOf(number) === 0)
+      this.table.set({ ...deletion, clearedMs: goneMs, goneMs, endedMs, closedMs: endedMs });
+  }
+
+  /**
+   * Puts the ended deletions back into force that a restored block has missed, for example because
+   * it comes from an older copy of the bucket. Returns whether the block has missed any.
+   */
+  resumeFor(id: string): boolean {
+    const { partition, row } = this.#index.locate(id)!;
+    for (const deletion of this.#pastScopes.ofRow(partition, row)?.deletions ?? []) {
+      this.table.set({ ...deletion, clearedMs: undefined, goneMs: undefined, endedMs: undefined });
+      this.#findTouched(deletion.tenant);
+    }
+    return this.ofBlocks([id], Infinity).some(({ closedMs }) => closedMs !== undefined);
+  }
+
+  /** Makes unfinished deletions also wait for the objects that a rebuild has just discarded. */
+  awaitRemovals(): void {
+    for (const { number, goneMs } of this.table.inForce()) if (goneMs === undefined) this.#reopen(number);
+  }
+
   /**
    * Replaces the deletions that reach into a newly registered segment only because a clock was
    * wrong, and returns whether there were any. Blocks and caches know a deletion by its number, so
@@ -94,11 +131,11 @@ export class Deletions {
     if (block.level > 0 || !this.touched.has(block.id)) return false;
     const { version } = this.table;
     for (const deletion of this.ofBlocks([block.id], Infinity)) {
-      const ranges = splitAtRequest(deletion, block, now);
+      const ranges = deletion.closedMs === undefined && splitAtRequest(deletion, block, now);
       if (!ranges) continue;
       // A range in the future that has nothing left to clear would only be split again and again.
       const isSpent = isFutureRange(deletion) && this.touched.countOf(deletion.number) === 1;
-      this.#withdraw(deletion.number, now);
+      this.#withdraw(deletion.number, now.wallMs);
       if (isSpent) continue;
       for (const range of ranges)
         this.#enforce({
@@ -116,15 +153,17 @@ export class Deletions {
     const deletion = this.table.get(number);
     const mayEnd = deletion && (deletion.goneMs !== undefined || isFutureRange(deletion));
     if (!mayEnd || deletion.endedMs !== undefined) return "the deletion is not done";
-    this.#withdraw(number, now);
+    const endedMs = deletion.closedMs ?? now.wallMs;
+    if (isFutureRange(deletion)) this.#withdraw(number, endedMs);
+    else this.table.set({ ...deletion, endedMs, closedMs: endedMs });
     return undefined;
   }
 
-  /** Ends a deletion, however far it has come. */
-  #withdraw(number: number, now: Now): void {
+  /** Ends a deletion whose range was wrong. It does not count as done, so it is never resumed. */
+  #withdraw(number: number, endedMs: number): void {
     const deletion = this.table.get(number);
     if (!deletion || deletion.endedMs !== undefined) return;
-    this.table.set({ ...deletion, endedMs: now.wallMs });
+    this.table.set({ ...deletion, goneMs: undefined, endedMs, closedMs: endedMs });
     if (this.touched.countOf(number) > 0) this.#findTouched(deletion.tenant);
   }
 
@@ -141,7 +180,13 @@ export class Deletions {
     const { requestId, requestedMs, requestedLogMs, requestedBy, reason, replaces } = accepted;
     const range = { number, tenant, matchers, startMs, endMs };
     const audit = { requestId, requestedMs, requestedLogMs, requestedBy, reason, replaces };
-    const progress = { clearedMs: undefined, goneMs: undefined, endedMs: undefined, stageLogMs: 0 };
+    const progress = {
+      clearedMs: undefined,
+      goneMs: undefined,
+      endedMs: undefined,
+      closedMs: undefined,
+      stageLogMs: 0,
+    };
     this.table.set(compileDeletion({ ...range, ...audit, ...progress }));
     this.#findTouched(tenant);
     return { type: "deletion-requested", number };
@@ -243,6 +288,8 @@ export class Deletions {
   #advanced(deletion: Deletion, tombstones: Tombstones, now: Now): Deletion {
     const { number, clearedMs, goneMs, stageLogMs, tenant } = deletion;
     if (this.touched.countOf(number) > 0 || goneMs !== undefined) return deletion;
+    // A segment that has come back for other tenants may still hold the bytes of this one.
+    if (clearedMs === undefined && !tombstones.partial().next().done) return deletion;
     if (clearedMs === undefined) return { ...deletion, clearedMs: now.wallMs, stageLogMs: now.logMs };
     if (tombstones.hasPresentOf(tenant, stageLogMs)) return deletion;
     return { ...deletion, goneMs: now.wallMs, stageLogMs: now.logMs };

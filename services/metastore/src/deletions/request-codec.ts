@@ -24,6 +24,8 @@ export function requestToWire(
     restoredNumber: BigInt(request.restored?.number ?? 0),
     restoredRequestedMs: BigInt(request.restored?.requestedMs ?? 0),
     restoredReplaces: BigInt(request.restored?.replaces ?? 0),
+    restoredEndedMs: BigInt(request.restored?.endedMs ?? 0),
+    restoredGoneMs: BigInt(request.restored?.goneMs ?? 0),
   };
 }
 
@@ -39,6 +41,8 @@ export function requestFromWire(wire: RequestDeletionCommand): DeletionRequest |
     number: Number(wire.restoredNumber),
     requestedMs: Number(wire.restoredRequestedMs),
     replaces: Number(wire.restoredReplaces),
+    endedMs: Number(wire.restoredEndedMs) || undefined,
+    goneMs: Number(wire.restoredGoneMs) || undefined,
   };
   return { ...request, restored };
 }

@@ -33,8 +33,7 @@ export function datasetScope(
 ): DatasetScope | undefined {
   const ofKind = scopes.ofKind(partition, kindNumber);
   if (ofKind.length === 0) return undefined;
-  const applied = partition.deletionsApplied(row);
-  const touching = ofKind.filter((scope) => touches(scope, times, applied));
+  const touching = ofKind.filter((scope) => touches(scope, times, partition, row));
   if (touching.length === 0) return undefined;
   const coveredSets = new Uint8Array(touching[0]!.coveredSets.length);
   let isCovered = false;

@@ -19,7 +19,7 @@ import { JobScheduler } from "../planning/job-scheduler.ts";
 import { planReports, pollResult } from "../planning/plan-reports.ts";
 import { pollFromWire } from "../planning/poll-codec.ts";
 import { rollupSources } from "../compaction/rollup-sources.ts";
-import { successorsOf } from "../planning/successors.ts";
+import { successorsOf } from "../planning/removals.ts";
 
 export interface JobBrokerDeps {
   readonly log: Pick<ReplicatedLog<CommandResult>, "readIndex" | "status">;
@@ -49,7 +49,7 @@ export interface WorkOrder extends Pick<PollResult, "revoked" | "refusals"> {
   readonly removals: readonly {
     readonly claim: JobClaim;
     readonly objects: readonly Tombstone[];
-    /** The blocks that must be in the bucket before any of the objects is removed. */
+    /** The blocks that must be intact before any of the objects is removed. */
     readonly successors: readonly BlockPlace[];
   }[];
   readonly leaseMs: number;
@@ -57,7 +57,6 @@ export interface WorkOrder extends Pick<PollResult, "revoked" | "refusals"> {
 
 const NOTHING = { compactions: [], removals: [], revoked: [], refusals: [] };
 const MAX_SILENCE_MS = 60_000;
-const MAX_PAUSE_MS = 60_000;
 const EXPEDITE_MS = 30_000;
 /** The fraction of their usual age limit for which expedited segments wait. */
 const EXPEDITED_AGE_SHARE = 1 / 4;
@@ -67,8 +66,6 @@ export class JobBroker {
   readonly #deps: JobBrokerDeps;
   readonly #usualSettings: CompactionSettings;
   readonly #expeditedSettings: CompactionSettings;
-  /** The monotonic time at which the pause for a rebuild ends. */
-  #pauseEndsMs = -Infinity;
   /** The monotonic time until which segments are expedited. */
   #expediteEndsMs = -Infinity;
   /** Workers get jobs one after another, because two plans from one state would choose the same. */
@@ -89,11 +86,6 @@ export class JobBroker {
    */
   expediteSegments(): void {
     this.#expediteEndsMs = this.#deps.clock.monotonicMs() + EXPEDITE_MS;
-  }
-
-  /** Keeps jobs from starting and finishing for `durationMs`. 0 ends the pause. */
-  pause(durationMs: number): void {
-    this.#pauseEndsMs = this.#deps.clock.monotonicMs() + Math.min(durationMs, MAX_PAUSE_MS);
   }
 
   /**
@@ -131,8 +123,8 @@ export class JobBroker {
 
   /** A follower is never paused, since it must refer the worker to the leader. */
   get #isPaused(): boolean {
-    const { clock, hasBlocks, log } = this.#deps;
-    return log.status().role === "leader" && (!hasBlocks() || clock.monotonicMs() < this.#pauseEndsMs);
+    const { hasBlocks, log } = this.#deps;
+    return log.status().role === "leader" && !hasBlocks();
   }
 
   async #decide(poll: Poll, signal: AbortSignal): Promise<PollResult> {
@@ -201,10 +193,8 @@ export function workOrderOf(
       });
     } else {
       const objects = job.blocks.flatMap((id) => compaction.tombstones.get(id) ?? []);
-      const successors = successorsOf(
-        index,
-        objects.filter(({ isUnwanted }) => !isUnwanted),
-      );
+      // A successor that has failed the check may have been merged into an intact block before.
+      const successors = successorsOf({ index, compaction }, objects, { areRegistered: job.failures > 0 });
       removals.push({ claim, objects, successors });
     }
   }

@@ -12,7 +12,7 @@ const PAUSES = {
   too_large: { minBackoffMs: 5_000, maxBackoffMs: 600_000 },
 };
 
-type Failure = Omit<Extract<JobOutcome, { type: "failed" }>, "type">;
+export type Failure = Omit<Extract<JobOutcome, { type: "failed" }>, "type">;
 
 /** Decides what becomes of a job that has failed. */
 export function planFailure(
@@ -62,7 +62,7 @@ export function splitJob(job: Job, parts: readonly Pick<NewJob, "blocks" | "leas
  * large into halves, and any other job into the blocks that failed and the rest. The first failure
  * splits nothing, because its cause may pass quickly.
  */
-function setAside(job: Job, { failureClass, reason, faults }: Failure, { logMs }: Now): Decision[] {
+export function setAside(job: Job, { failureClass, reason, faults }: Failure, { logMs }: Now): Decision[] {
   const count = job.setback?.count ?? 0;
   const isTooLarge = failureClass === "too_large";
   const parts = Map.groupBy(job.blocks, (id, i) =>

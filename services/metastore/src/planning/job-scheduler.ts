@@ -5,6 +5,7 @@ import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Now } from "../block-index/now.ts";
 import type { Poll } from "./poll.ts";
 import { type ReadyJob, planView } from "../compaction/waiting-blocks.ts";
+import { dueRemovals } from "./removals.ts";
 import { dueRewrites } from "./rewrites.ts";
 import { splitJob } from "./failed-jobs.ts";
 
@@ -123,7 +124,7 @@ export class JobScheduler {
   *#removal(jobs: readonly Job[]): Generator<Decision[]> {
     if (jobs.filter((job) => job.type === "removal" && job.setback).length >= MAX_SET_ASIDE_REMOVALS) return;
     const { removalBatch, tombstoneDelayMs } = this.#poll.settings;
-    const blocks = this.#state.compaction.tombstones.due(removalBatch, this.#now.logMs - tombstoneDelayMs);
+    const blocks = dueRemovals(this.#state, removalBatch, this.#now.logMs - tombstoneDelayMs);
     if (blocks.length > 0) yield this.#newJob("removal", blocks);
   }
 

@@ -18,6 +18,7 @@ import { JOB_LOST } from "../compaction/compaction.ts";
 import type { JobOutcome, JobReport, Poll, PollResult } from "./poll.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Now } from "../block-index/now.ts";
+import { planFailedRemoval, planRepair } from "./removals.ts";
 import { coveredBlocks } from "./rewrites.ts";
 import { outputsRefusal, rollupRefusal } from "./check-outputs.ts";
 import { planFailure, releaseJob } from "./failed-jobs.ts";
@@ -38,11 +39,17 @@ interface Verdict {
 /** Decides on a worker's reports, on all leases, and on the next steps of deletions. */
 export function planReports(state: MetastoreState, poll: Poll, now: Now): ReportPlan {
   const verdicts = poll.reports.map((report) => ({ ...report, ...judgeReport(state, poll, report, now) }));
+  const reported = verdicts.flatMap(({ decisions }) => decisions);
+  const faulty = poll.reports.flatMap(({ outcome }) => (outcome.type === "failed" ? outcome.faults : []));
+  const quarantined = faulty
+    .map(({ block }) => block)
+    .filter((id) => reported.some((decision) => decision.type === "note-block" && decision.block === id));
   return {
     decisions: [
-      ...verdicts.flatMap(({ decisions }) => decisions),
+      ...reported,
       ...planLeases(state, poll, now),
       ...planDeletions(state, poll.settings, now),
+      ...planRepair(state, quarantined),
     ],
     refusals: verdicts.flatMap(({ claim, refusal }) =>
       refusal === undefined ? [] : [{ claim, reason: refusal }],
@@ -84,19 +91,18 @@ function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobR
       // The sources of a rollup may have been merged and removed while it was being built.
       if (isRollupJob(job) && outcome.faults.some(({ block }) => !state.index.has(block)))
         return { decisions: [releaseJob(job)] };
+      if (job.type === "removal") return { decisions: planFailedRemoval(state, job, outcome, now) };
       return { decisions: planFailure(job, outcome, poll.settings, now) };
     case "removed":
       if (job.type !== "removal") return { decisions: [], refusal: "the job does not remove objects" };
       return { decisions: [{ type: "complete-job", claim, outputs: [] }] };
     case "compacted": {
       if (job.type !== "compaction") return { decisions: [], refusal: "the job does not compact blocks" };
-      // A rebuild has discarded the same output of an earlier run, which is no fault of the
+      // A rebuild may have found an output before the report came, which is no fault of the
       // sources.
-      const [place] = outcome.outputs.flatMap((output) =>
-        output.type === "valid" ? (state.compaction.tombstones.get(output.block.id) ?? []) : [],
-      );
-      if (place)
-        return { decisions: [{ type: "discard-object", place }, releaseJob(job)], refusal: DISCARDED };
+      const { tombstones } = state.compaction;
+      if (outcome.outputs.some((output) => output.type === "valid" && tombstones.has(output.block.id)))
+        return { decisions: [releaseJob(job)], refusal: DISCARDED };
       const outputs = checkedOutputs(state, job, outcome);
       if (typeof outputs !== "string") return { decisions: [{ type: "complete-job", claim, outputs }] };
       const failure = { failureClass: "bad_input" as const, reason: outputs, faults: [] };
@@ -110,7 +116,7 @@ function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobR
 /** If the outputs were registered, the worker resends its report because our response was lost. */
 function isRepeated({ compaction }: MetastoreState, outcome: JobOutcome): boolean {
   const wasRegistered = (id: string): boolean =>
-    compaction.isKnown(id) && !compaction.tombstones.get(id)?.isOrphan;
+    compaction.isKnown(id) && compaction.tombstones.get(id)?.cause !== "orphan";
   const outputs = outcome.type === "compacted" ? outcome.outputs : [];
   return (
     outputs.length > 0 && outputs.every((output) => output.type === "valid" && wasRegistered(output.block.id))
@@ -163,8 +169,8 @@ function* planDeletions(
     yield { type: "drop-block", block: id, cause: "unwanted" };
   for (const deletion of deletions.table.inForce()) {
     const { number, goneMs, stageLogMs } = deletion;
-    // A range in the future has no late arrivals to wait for.
-    const keepMs = isFutureRange(deletion) ? 0 : settings.deletionKeepMs;
+    // A range in the future, or one that had ended before, has no late arrivals to wait for.
+    const keepMs = isFutureRange(deletion) || deletion.closedMs !== undefined ? 0 : settings.deletionKeepMs;
     if (goneMs !== undefined && now.logMs - stageLogMs >= keepMs) yield { type: "end-deletion", number };
   }
 }

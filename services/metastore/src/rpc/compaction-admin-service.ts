@@ -1,15 +1,11 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
-import type { ObjectStore } from "@hearth/object-store";
 import {
   CompactionAdminService,
   ExpediteSegmentsResponseSchema,
-  FindMissingBlocksResponseSchema,
-  type FindMissingBlocksResponse,
   GetCompactionReportResponseSchema,
   type JobStatusSchema,
   type LevelReportSchema,
-  PauseCompactionResponseSchema,
   ReleaseBlocksResponseSchema,
   type TenantReportSchema,
   type GetCompactionReportResponse,
@@ -28,28 +24,20 @@ import {
 import type { Job } from "../compaction/job-table.ts";
 import type { StateReader } from "../state-reader.ts";
 import type { Decision } from "../compaction/decision.ts";
-import { missingOf } from "../bucket/look-up.ts";
+import { planRepair } from "../planning/removals.ts";
 import { planReleases } from "../planning/failed-jobs.ts";
-import { placeFromWire, placeToWire } from "../compaction/decision-codec.ts";
+import { placeToWire } from "../compaction/decision-codec.ts";
 
 export interface CompactionAdminDeps {
   readonly reader: StateReader;
   readonly proposer: CommandProposer;
-  readonly objectStore: Pick<ObjectStore, "head">;
   readonly settings: ReportSettings;
-  /** Pauses compaction, or throws a `NotLeaderError`. */
-  readonly pause: (durationMs: number) => void;
   /** Merges segments sooner for a short time, or throws a `NotLeaderError`. */
   readonly expediteSegments: () => void;
 }
 
 /** The maximum number of block IDs per request. */
 const MAX_IDS = 10_000;
-/**
- * The number of objects to look up in each `findMissingBlocks` call. With a remote bucket, a call
- * of this size takes a few seconds.
- */
-const LOOKUPS_PER_PAGE = 1_000;
 
 /**
  * Implements `CompactionAdminService`, which lets operators inspect compaction and release blocks
@@ -63,26 +51,6 @@ export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegist
       create(ReleaseBlocksResponseSchema, {
         releasedCount: await releaseBlocks(deps, request, context.signal),
       }),
-    async discardObjects({ objects }, { signal }) {
-      if (objects.length > MAX_IDS)
-        throw new InvalidArgumentError(`too many objects in one request: limit=${MAX_IDS}`);
-      const decisions = await deps.reader.read(signal, ({ index }) =>
-        objects
-          .map(placeFromWire)
-          .map((place): Decision =>
-            index.has(place.id)
-              ? { type: "drop-block", block: place.id, cause: "replaced" }
-              : { type: "discard-object", place },
-          ),
-      );
-      await deps.proposer.record(decisions, signal);
-      return { registeredCount: decisions.filter(({ type }) => type === "drop-block").length };
-    },
-    findMissingBlocks: ({ afterBlock }, context) => findMissingBlocks(deps, afterBlock, context.signal),
-    pauseCompaction({ durationMs }) {
-      deps.pause(durationMs);
-      return create(PauseCompactionResponseSchema);
-    },
     expediteSegments() {
       deps.expediteSegments();
       return create(ExpediteSegmentsResponseSchema);
@@ -90,21 +58,9 @@ export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegist
   });
 }
 
-async function findMissingBlocks(
-  { reader, objectStore }: CompactionAdminDeps,
-  afterBlock: string,
-  signal: AbortSignal,
-): Promise<FindMissingBlocksResponse> {
-  if (afterBlock !== "" && !isUlid(afterBlock))
-    throw new InvalidArgumentError(`after_block: not a block id: ${afterBlock.slice(0, 64)}`);
-  const page = await reader.read(signal, ({ index }) => index.placesAfter(afterBlock, LOOKUPS_PER_PAGE));
-  const blocks = (await missingOf(objectStore, page, signal)).map(({ id }) => id);
-  return create(FindMissingBlocksResponseSchema, { blocks, lastBlock: page.at(-1)?.id ?? "" });
-}
-
 async function releaseBlocks(
   { proposer, reader }: CompactionAdminDeps,
-  { blocks: ids, giveUp: givesUp, areMissing }: ReleaseBlocksRequest,
+  { blocks: ids, giveUp: givesUp }: ReleaseBlocksRequest,
   signal: AbortSignal,
 ): Promise<number> {
   if (ids.length > MAX_IDS) {
@@ -116,10 +72,12 @@ async function releaseBlocks(
   if (givesUp && ids.length === 0) {
     throw new InvalidArgumentError("blocks: name the blocks to give up, since their data will be deleted");
   }
-  const cause = areMissing ? "missing" : "unwanted";
-  const decisions = givesUp
-    ? ids.map((block): Decision => ({ type: "drop-block", block, cause }))
-    : await reader.read(signal, ({ compaction }) => planReleases(compaction.notes, ids));
+  if (givesUp) {
+    const drops = ids.map((block): Decision => ({ type: "drop-block", block, cause: "unwanted" }));
+    const repair = await reader.read(signal, (state) => planRepair(state, ids));
+    return ids.length - (await proposer.record([...drops, ...repair], signal)).skipped.length;
+  }
+  const decisions = await reader.read(signal, ({ compaction }) => planReleases(compaction.notes, ids));
   let count = decisions.length;
   // Even an empty command checks that this node leads, and that it owns the bucket.
   for (let start = 0; start === 0 || start < decisions.length; start += MAX_IDS)

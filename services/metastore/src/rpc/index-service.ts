@@ -6,33 +6,32 @@ import {
   GetBlocksResponseSchema,
   GetCatchUpResponseSchema,
   IndexService,
-  TakeOverBucketResponseSchema,
   type AddBlocksRequest,
   type AddBlocksResponse,
   type GetBlocksRequest,
   type GetBlocksResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import type { Clock } from "@hearth/runtime";
+import { type Clock, isUlid } from "@hearth/runtime";
 import { packedBlockId } from "../block-index/check-wire-block.ts";
 import type { BlockRegistry } from "../leader/proposals/block-registry.ts";
 import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { BucketOwnership } from "../leader/ownership/bucket-ownership.ts";
 import type { CatchUpProgress } from "../recovery/catch-up/catch-up.ts";
+import type { Rebuilds } from "../recovery/rebuild/rebuilds.ts";
+import { placeToWire } from "../compaction/decision-codec.ts";
 import type { Reader } from "../state-reader.ts";
 
 /** The maximum number of block IDs in a `getBlocks` request. */
 const MAX_IDS = 10_000;
+const BLOCKS_PER_PAGE = 1_000;
 /**
  * The maximum request size. Each request becomes a log command of about the same size, so this
  * limit is derived from the maximum command size.
  */
 const READ_MAX_BYTES = MAX_COMMAND_BYTES + 1024;
 
-/**
- * Implements `IndexService`, which has methods to register blocks, look them up by ID, and take
- * over ownership of the bucket.
- */
+/** Implements `IndexService`, which registers blocks, looks them up, and rebuilds the index. */
 export function indexService(deps: {
   registry: BlockRegistry;
   clock: Pick<Clock, "nowMs">;
@@ -40,7 +39,8 @@ export function indexService(deps: {
   fullProblem: () => string | undefined;
   blockFormat: () => number;
   reader: Reader;
-  ownership: Pick<BucketOwnership, "lossProblem" | "takeOver">;
+  ownership: Pick<BucketOwnership, "lossProblem">;
+  rebuilds: Pick<Rebuilds, "request">;
   catchUpProgress: (signal: AbortSignal) => Promise<CatchUpProgress>;
 }): ServiceRegistration {
   return implement(
@@ -56,8 +56,15 @@ export function indexService(deps: {
         return create(GetCatchUpResponseSchema, { hasDeletions, completeUntilMs: BigInt(completeUntilMs) });
       },
       getTime: () => ({ unixMs: BigInt(Math.floor(deps.clock.nowMs())) }),
-      takeOverBucket: async (_request, context) =>
-        create(TakeOverBucketResponseSchema, { wasForeign: await deps.ownership.takeOver(context.signal) }),
+      async listBlocks({ afterBlock }, { signal }) {
+        if (afterBlock !== "" && !isUlid(afterBlock))
+          throw new InvalidArgumentError(`after_block: not a block id: ${afterBlock.slice(0, 64)}`);
+        const page = await deps.reader.read(signal, ({ index }) =>
+          index.placesAfter(afterBlock, BLOCKS_PER_PAGE),
+        );
+        return { blocks: page.map(placeToWire) };
+      },
+      rebuildIndex: (request, { signal }) => deps.rebuilds.request(request, signal),
     },
     { readMaxBytes: READ_MAX_BYTES },
   );
@@ -70,8 +77,7 @@ async function addBlocks(
 ): Promise<AddBlocksResponse> {
   // Blocks in an encoding that we don't know would otherwise be acknowledged, but not registered.
   if (request.packedBlocks.length === 0) throw new InvalidArgumentError("packed_blocks must not be empty");
-  // A full index still takes the blocks of a rebuild, whose profiles were acknowledged long ago.
-  const problem = ownership.lossProblem ?? (request.objectsWereRead ? undefined : fullProblem());
+  const problem = ownership.lossProblem ?? fullProblem();
   // If `lossProblem` is set, anything written to the bucket right now would be lost, for example
   // because the disk is not mounted. We refuse each block rather than failing the whole call. If
   // the call failed, the segment writer would store a dead letter in the same bucket and report
@@ -92,6 +98,7 @@ async function getBlocks(
   }
   return reader.read(signal, (state) => {
     const blocks = [...new Set(request.ids)].flatMap((id) => state.index.get(id) ?? []);
-    return create(GetBlocksResponseSchema, { blocks: blocks.map(blockMetaToWire) });
+    const tombstones = request.ids.filter((id) => state.compaction.tombstones.has(id));
+    return create(GetBlocksResponseSchema, { tombstones, blocks: blocks.map(blockMetaToWire) });
   });
 }

@@ -49,7 +49,7 @@ type CommandBody =
       readonly blocks: readonly CheckedBlock<NewBlock>[];
       /** How many tombstones had been forgotten before the leader looked up the blocks' objects. */
       readonly forgottenCount: number;
-      readonly revives: boolean;
+      readonly isRestored: boolean;
     }
   | { readonly type: "record-decisions"; readonly decisions: readonly Decision[] }
   | { readonly type: "note-orphans"; readonly notes: OrphanNotes }
@@ -68,7 +68,7 @@ export type DecodedCommand =
  * @throws if `envelope.version` is not supported. The same is true of every encoder in this file.
  */
 export function encodeRegistration(
-  { forgottenCount, ...rest }: { packedBlocks: Uint8Array[]; forgottenCount: number; revives?: boolean },
+  { forgottenCount, ...rest }: { packedBlocks: Uint8Array[]; forgottenCount: number; isRestored?: boolean },
   envelope: CommandEnvelope,
 ): Uint8Array {
   const value = create(AddBlocksCommandSchema, { ...rest, forgottenCount: BigInt(forgottenCount) });
@@ -145,9 +145,9 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
 function decodeBody(body: Command["body"]): CommandBody | string {
   switch (body.case) {
     case "addBlocks": {
-      const { packedBlocks, forgottenCount, revives } = body.value;
+      const { packedBlocks, forgottenCount, isRestored } = body.value;
       const blocks = packedBlocks.map((packed) => checkPackedBlock(packed, openBlockMeta));
-      return { type: "add-blocks", blocks, forgottenCount: Number(forgottenCount), revives };
+      return { type: "add-blocks", blocks, forgottenCount: Number(forgottenCount), isRestored };
     }
     case "recordDecisions":
       try {

@@ -101,6 +101,8 @@ export class MetastoreState {
         return { type: "orphans-noted", ...this.compaction.noteOrphans(command.notes, this.lastStampMs) };
       case "claim-bucket":
         this.#ownerClaim = applyClaim(this.#ownerClaim, command.claim);
+        // The previous owner may have changed anything in the bucket.
+        if (command.claim.takesOver) this.compaction.rebuildRequests++;
         return { type: "bucket-claimed", claim: this.#ownerClaim };
       case "request-deletion": {
         const outcome = this.deletions.request(command.request, this.now);
@@ -150,9 +152,9 @@ export class MetastoreState {
     return refusals.length === 0 ? NONE_REFUSED : { type: "blocks-added", refusals };
   }
 
-  #addBlock(block: NewBlock, { forgottenCount, revives }: AddBlocks): string | undefined {
+  #addBlock(block: NewBlock, { forgottenCount, isRestored }: AddBlocks): string | undefined {
     if (this.compaction.tombstones.watermarks.covers(block, forgottenCount)) return LOOK_AGAIN;
-    return this.compaction.addBlock(block, this.now, revives);
+    return this.compaction.addBlock(block, this.now, isRestored);
   }
 
   /**

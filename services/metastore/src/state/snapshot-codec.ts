@@ -2,12 +2,12 @@ import { DataLossError, UnsupportedVersionError } from "@hearth/errors";
 import {
   decodeJob,
   decodeNote,
-  decodeTombstone,
   decodeWatermark,
   encodeJob,
   encodeNote,
-  encodeTombstone,
   encodeWatermark,
+  tombstoneDecoder,
+  tombstoneEncoder,
 } from "../compaction/compaction-codec.ts";
 import { Compaction, type CompactionCapture } from "../compaction/compaction.ts";
 import { decodeCandidate, encodeCandidate } from "../compaction/orphans/orphan-codec.ts";
@@ -89,6 +89,7 @@ export class StateDecoder {
   #ownerClaim: BucketOwnerClaim | undefined;
   #partition: Partition | undefined;
   readonly #names = nameDecoder(this.#index.names);
+  readonly #tombstones = tombstoneDecoder();
   #frameCount = 0;
   #isComplete = false;
 
@@ -149,6 +150,7 @@ export class StateDecoder {
         return;
       case FRAME.compaction:
         this.#compaction.lastNumber = bytes.integer();
+        this.#compaction.rebuildRequests = bytes.integer();
         return;
       case FRAME.jobs:
         this.#compaction.restoreJob(decodeJob(bytes));
@@ -157,7 +159,7 @@ export class StateDecoder {
         this.#compaction.restoreNote(...decodeNote(bytes));
         return;
       case FRAME.tombstones:
-        this.#compaction.tombstones.restore(decodeTombstone(bytes));
+        this.#compaction.tombstones.restore(this.#tombstones(bytes));
         return;
       case FRAME.watermarks:
         this.#compaction.tombstones.watermarks.set(decodeWatermark(bytes));
@@ -240,14 +242,15 @@ function* encodeDeletions({ lastNumber, deletions }: DeletionsCapture): Generato
  */
 function* encodeCompaction({
   lastNumber,
+  rebuildRequests,
   jobs,
   notes,
   tombstones,
 }: CompactionCapture): Generator<Uint8Array> {
-  yield* frames(FRAME.compaction, [lastNumber], (value, out) => out.integer(value));
+  yield* frames(FRAME.compaction, [lastNumber, rebuildRequests], (value, out) => out.integer(value));
   yield* frames(FRAME.jobs, jobs, encodeJob);
   yield* frames(FRAME.blockNotes, notes, encodeNote);
-  yield* frames(FRAME.tombstones, tombstones.all(), encodeTombstone);
+  yield* frames(FRAME.tombstones, tombstones.all(), tombstoneEncoder());
   yield* frames(FRAME.watermarks, tombstones.watermarks, encodeWatermark);
 }
 

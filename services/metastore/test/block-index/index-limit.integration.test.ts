@@ -5,15 +5,18 @@ import { createClient } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { packBlockMeta } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
+import { blockObjectKey } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
 import { scaleAllowances, seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { MetastoreService, metastoreSettings } from "../../src/index.ts";
+import { blockObject, putObjects } from "../support/block-objects.ts";
 import { clockOfBlocks as clock, packedBlock, START_MS, ulidAt } from "../support/blocks.ts";
 import { fleetBlocks } from "../support/fleet.ts";
 import { until } from "../support/metastore-group.ts";
+import { requestRebuild } from "../support/rebuild-request.ts";
 
 /** They make an index of 11 MB, and a log that is larger than the cache of a small process. */
 const BLOCKS = [...fleetBlocks({ services: 500, days: 30, blocksPerDay: 4 })];
@@ -23,6 +26,7 @@ const SNAPSHOT_WHEN_FULL = {
   snapshotIntervalMs: 10,
   snapshotRateLimitMb: 0,
 };
+const { signal } = new AbortController();
 const random = seededRandom(1);
 
 let raftDir: string;
@@ -59,10 +63,14 @@ async function start({ limitMb = Infinity, hasSnapshot = false }) {
   const index = createClient(IndexService, inProcessTransport(metastore.services, []));
   const isInSnapshot = (): boolean => (metastore.status()?.snapshotIndex ?? 0) > PACKED.length;
   return {
+    index,
     fatalProblem,
     hasSnapshot: isInSnapshot(),
     async fill() {
-      for (const packed of PACKED) await index.addBlocks({ packedBlocks: [packed], objectsWereRead: true });
+      for (const [at, packed] of PACKED.entries()) {
+        await objectStore.put(blockObjectKey(BLOCKS[at]!), new Uint8Array(1), {}, signal);
+        await index.addBlocks({ packedBlocks: [packed] });
+      }
       if (hasSnapshot) await until(async () => isInSnapshot());
     },
     push: async () =>
@@ -81,7 +89,10 @@ describe("the limit of the index", () => {
     expect(await node.push()).toMatchObject([
       { reason: expect.stringMatching(/index is full.*-memory-limit/) },
     ]);
-    expect(await node.hasFirstAndLast()).toBe(true);
+    const found = blockObject(ulidAt(START_MS, random), { shard: 2 });
+    await putObjects(objectStore, [found]);
+    await requestRebuild(node.index);
+    expect((await node.index.getBlocks({ ids: [BLOCKS[0]!.id, found.meta.id] })).blocks).toHaveLength(2);
   }, 60_000);
 
   it.each([

@@ -1,7 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { hashOf } from "../../src/block-index/id-table.ts";
-import { type Tombstone, TombstoneRecords, tombstonesIn } from "../../src/block-index/tombstone-records.ts";
+import {
+  type Tombstone,
+  TombstoneRecords,
+  tombstonesIn,
+  waitingIn,
+} from "../../src/block-index/tombstone-records.ts";
 import { START_MS, ulidAt } from "../support/blocks.ts";
 
 const random = seededRandom(1);
@@ -17,8 +22,8 @@ function tombstone(id: string, fields: Partial<Tombstone> = {}): Tombstone {
     sinceMs: 0,
     removedMs: undefined,
     isTaken: false,
-    isOrphan: false,
-    isUnwanted: false,
+    cause: "replaced",
+    successors: [],
     ...fields,
   };
 }
@@ -38,8 +43,8 @@ describe("the records of tombstones", () => {
           tombstone(id, {
             shard: below(2),
             sinceMs: step >> 3,
-            isOrphan: below(9) === 0,
-            isUnwanted: below(9) === 0,
+            cause: below(9) === 0 ? "orphan" : "replaced",
+            successors: below(9) === 0 ? [...TWINS] : [],
           }),
         );
         records.add(model.get(id)!);
@@ -51,11 +56,10 @@ describe("the records of tombstones", () => {
         records.delete(id);
       }
       const all = [...model.values()];
-      const untilMs = (step >> 3) - 1;
       expect([...tombstonesIn(records.all())]).toEqual(all);
       expect(ids.map((one) => records.get(one))).toEqual(ids.map((one) => model.get(one)));
-      expect([...records.waitingUntil(untilMs)]).toEqual(
-        all.flatMap((one) => (one.isTaken || one.sinceMs > untilMs ? [] : [one.id])),
+      expect([...records.all()].flatMap(waitingIn)).toEqual(
+        all.flatMap((one) => (one.isTaken ? [] : [one.id])),
       );
     }
   });

@@ -1,18 +1,19 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { LOOK_AGAIN } from "../../src/compaction/compaction.ts";
-import type { DropCause } from "../../src/compaction/decision.ts";
 import { block, START_MS, ulidAt } from "../support/blocks.ts";
 import { DeletingState } from "../support/deleting-state.ts";
-import { dropsOf } from "../support/planned-commands.ts";
 
 const random = seededRandom(1);
 const [one, other] = [block(ulidAt(START_MS, random)), block(ulidAt(START_MS, random))];
 
-function dropped(cause: DropCause): DeletingState {
+function dropped(cause: "replaced" | "forgotten"): DeletingState {
   const run = new DeletingState({ tombstoneDelayMs: 0 });
   run.register(one, other);
-  run.record(dropsOf([one, other], cause));
+  for (const place of [one, other]) {
+    run.record([{ type: "forget-block", block: place.id }]);
+    if (cause === "replaced") run.record([{ type: "discard-object", place, cause, successors: [] }]);
+  }
   run.restart();
   return run;
 }
@@ -21,9 +22,7 @@ describe("a block that has left the index", () => {
   it.each([
     { cause: "replaced", how: "register", isBack: false },
     { cause: "replaced", how: "revive", isBack: true },
-    { cause: "expired", how: "revive", isBack: false },
-    { cause: "unwanted", how: "revive", isBack: false },
-    { cause: "missing", how: "register", isBack: true },
+    { cause: "forgotten", how: "register", isBack: true },
   ] as const)("as $cause comes back if we $how it: $isBack", ({ cause, how, isBack }) => {
     const run = dropped(cause);
     run[how](one);
@@ -33,8 +32,8 @@ describe("a block that has left the index", () => {
     ]);
   });
 
-  it("as missing never has its object removed", () => {
-    expect(dropped("missing").poll().assigned).toEqual([]);
+  it("as forgotten never has its object removed", () => {
+    expect(dropped("forgotten").poll().assigned).toEqual([]);
   });
 
   it("is not revived until the lease for its removal has ended, and the rest is still removed", () => {
@@ -45,12 +44,5 @@ describe("a block that has left the index", () => {
     expect(run.revive(one)).toMatchObject({ refusals: [] });
     run.poll();
     expect([...run.state.compaction.jobs.all()]).toMatchObject([{ type: "removal", blocks: [other.id] }]);
-  });
-
-  it("changes the number that names outputs when it is revived, so that no ID is used twice", () => {
-    const run = dropped("replaced");
-    const { lastNumber } = run.state.deletions.table;
-    run.revive(one);
-    expect(run.state.deletions.table.lastNumber).toBeGreaterThan(lastNumber);
   });
 });

@@ -10,7 +10,6 @@ import { orderToWire } from "../../src/rpc/compaction-service.ts";
 import { type MetadataQuery, queryLabels, queryMetadata } from "../../src/state/metadata-query.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
 import { DeletingState } from "../support/deleting-state.ts";
-import { dropsOf } from "../support/planned-commands.ts";
 import { slowDigest } from "../support/slow-digest.ts";
 
 const random = seededRandom(9);
@@ -212,7 +211,7 @@ describe.each<[string, boolean, (run: Run) => unknown]>([
   ["a restored block", false, (run) => run.register(blockOf(9, 10, { shard: 7 }))],
   ["a deletion", false, (run) => run.delete(POD)],
   ["retention", false, (run) => run.expire(at(3))],
-  ["a missing block", false, (run) => run.record(dropsOf([B], "missing"))],
+  ["a missing block", false, (run) => run.record([{ type: "forget-block", block: B.id }])],
   ["summing", false, (run) => run.merge(A, blockOf(1, 2, { level: 5 }))],
   ["gathering", true, (run) => run.merge(A, blockOf(1, 2, { level: 4 }))],
   ["a merge", true, (run) => run.merge(B, blockOf(5, 6, { level: 2 }))],
@@ -257,7 +256,7 @@ describe("a rollup", () => {
   });
 
   it("is not taken from the bucket", () => {
-    expect(new Run([A, ROLLUP]).state.compaction.tombstones.has(ROLLUP.id)).toBe(true);
+    expect(new Run([A, ROLLUP]).state.index.has(ROLLUP.id)).toBe(false);
   });
 
   it("counts in no statistics or lists of labels", () => {

@@ -106,7 +106,7 @@ describe("a deletion from a clock that was ahead", () => {
       run.nowMs = at(minute);
       run.register(segment(minute));
       // A busy server always has segments whose objects wait for their removal.
-      run.record(dropsOf(run.state.index.places(), "replaced"));
+      run.record(dropsOf(run.state.index.places(), "unwanted"));
       const removals = run.poll().assigned;
       run.record(removals.map((claim) => ({ type: "complete-job", claim, outputs: [] })));
     }
@@ -140,7 +140,8 @@ describe("a deletion from a clock that was ahead", () => {
     await registry.updateRecords(signal);
     run.register(segment(5));
     await registry.updateRecords(signal);
-    expect(await listDeletionRecords(objectStore, signal)).toEqual(
+    const records = await listDeletionRecords(objectStore, signal);
+    expect(records.flatMap(({ number, isEnded }) => (isEnded ? [] : number))).toEqual(
       Array.from(table.inForce(), ({ number }) => number),
     );
     if (isLeft) await writeDeletionRecord(objectStore, original!, signal);

@@ -81,7 +81,7 @@ describe("the digest of a state", () => {
     const state = stateAfter({}, { id: second, block: { shard: 0 } });
     expect({ version: STATE_VERSION, digest: state.digest() }).toEqual({
       version: 13,
-      digest: "8109a68486c63110",
+      digest: "18965ab780148534",
     });
   });
 });

@@ -97,20 +97,17 @@ describe("a poll for jobs", () => {
     expect(first?.sources[0]?.datasets.length).toBe(1);
   });
 
-  it.each([
-    { name: "the index is catching up", set: (f: Fixture, isOn: boolean) => void (f.hasBlocks = !isOn) },
-    { name: "a rebuild runs", set: (f: Fixture, isOn: boolean) => f.broker.pause(isOn ? 60_000 : 0) },
-  ])("neither starts nor finishes a job while $name", async ({ set }) => {
+  it("neither starts nor finishes a job while the index is catching up", async () => {
     const fixture = new Fixture();
     fixture.register(defaultCompactionSettings.levels[0]!.maxBlocks);
-    set(fixture, true);
+    fixture.hasBlocks = false;
     expect((await fixture.poll()).compactions).toEqual([]);
     const report = create(PollJobsRequestSchema, {
       worker: "w1",
       reports: [{ claim: { job: 1n, token: 1n }, outcome: { case: "returned", value: {} } }],
     });
     await expect(fixture.broker.poll(report, signal)).rejects.toThrow("compaction is paused");
-    set(fixture, false);
+    fixture.hasBlocks = true;
     expect((await fixture.poll()).compactions).toHaveLength(1);
   });
 

@@ -94,9 +94,9 @@ describe("the compaction report", () => {
   it("describes the objects that are to be removed", () => {
     const state = stateOf([]);
     const [first, second, gone] = [blockOf(1), blockOf(1), blockOf(1)];
-    state.compaction.tombstones.add(gone, START_MS, { isOrphan: true });
-    state.compaction.tombstones.add(first, START_MS + 1);
-    state.compaction.tombstones.add(second, START_MS + 2);
+    state.compaction.tombstones.add(gone, START_MS, "orphan");
+    state.compaction.tombstones.add(first, START_MS + 1, "replaced");
+    state.compaction.tombstones.add(second, START_MS + 2, "replaced");
     state.compaction.tombstones.noteRemoved(gone.id, nowAt(START_MS + 3));
     expect(compactionReport(state, settings).tombstones).toEqual({
       storedCount: 2,

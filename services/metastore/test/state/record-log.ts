@@ -8,6 +8,7 @@
 import { writeFileSync } from "node:fs";
 import { type BlockMeta, DAY_MS, rollupPeriodOf } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
+import { TOMBSTONE_CAUSES } from "../../src/block-index/tombstone-records.ts";
 import { type Decision, DROP_CAUSES, type NewJob, NOTES } from "../../src/compaction/decision.ts";
 import { claimOf, type JobClaim } from "../../src/compaction/job-table.ts";
 import { encodeClaimBucket, encodeNoteOrphans, STATE_VERSION } from "../../src/state/command-codec.ts";
@@ -85,7 +86,21 @@ const lost = DROP_CAUSES.map((cause) => ({ cause, meta: blockOf(3) }));
 run.register(kept, ...lost.map(({ meta }) => meta));
 for (const { cause, meta } of lost) decide(...dropsOf([meta], cause));
 
-decide({ type: "discard-object", place: blockOf(1) });
+// A rebuild holds up retention, forgets a block, and discards objects for every cause.
+const [missing, shared] = [blockOf(3), blockOf(0)];
+run.register(missing, shared);
+decide({ type: "request-rebuild" }, ...dropsOf([kept], "expired"));
+decide({ type: "forget-block", block: missing.id });
+for (const cause of TOMBSTONE_CAUSES)
+  decide({
+    type: "discard-object",
+    place: cause === "partial" ? shared : blockOf(1),
+    cause,
+    successors: [kept.id],
+  });
+decide({ type: "finish-rebuild", requestCount: 1, lastToken: START_MS, hasLeftovers: true });
+start("merge", [shared]);
+complete(shared, ...mergedBlocks([shared], random));
 
 // A longer rollup replaces a shorter one, and leaves for each kind of change.
 const earlyMs = START_MS - DAY_MS;
@@ -123,5 +138,11 @@ start("removal", [...compaction.tombstones.all()]);
 complete(sweep.objects[0]!);
 run.nowMs += DAY_MS;
 decide({ type: "end-deletion", number: 7 });
+
+// After a takeover, an ended deletion is restored. It resumes for a block that has missed it.
+run.apply(encodeClaimBucket({ ownerId: "cd".repeat(16), takesOver: true }, run.envelope));
+const ended = { number: 8, requestedMs: START_MS, replaces: 0, goneMs: START_MS, endedMs: START_MS };
+run.delete({ endMs: earlyMs, restored: ended });
+run.revive(blockOf(1, earlyMs - 1));
 
 writeFileSync(new URL(`recorded-log-${STATE_VERSION}.txt`, import.meta.url), lines.join(""));

@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs";
 import { type DescMessage, fromBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { CommandSchema, DecisionSchema } from "@hearth/proto/hearth/metastore/v1";
+import { TOMBSTONE_CAUSES } from "../../src/block-index/tombstone-records.ts";
 import { decisionToWire } from "../../src/compaction/decision-codec.ts";
 import { DROP_CAUSES, NOTES, WORKS } from "../../src/compaction/decision.ts";
 import { decodeCommand, STATE_VERSION, STATE_VERSIONS } from "../../src/state/command-codec.ts";
@@ -72,7 +73,7 @@ describe("the newest recorded log", () => {
   });
 
   it.each([
-    ...DROP_CAUSES.map((cause) => ({ cause })),
+    ...[...DROP_CAUSES, ...TOMBSTONE_CAUSES].map((cause) => ({ cause })),
     ...NOTES.map((note) => ({ note })),
     ...WORKS.map((work) => ({ work })),
   ])("applies a decision with %j", (fields) => {
@@ -86,6 +87,7 @@ describe("the newest recorded log", () => {
       name: "a step of the clock",
       found: entries.filter(({ wire }) => wire.clockOffsetMs !== entries[0]!.wire.clockOffsetMs),
     },
+    { name: "a resumed deletion", found: [...deletions.table.inForce()].filter(({ closedMs }) => closedMs) },
     { name: "a split deletion", found: [...deletions.table.all()].filter(({ replaces }) => replaces > 0) },
   ])("has $name", ({ found }) => {
     expect(found).not.toHaveLength(0);

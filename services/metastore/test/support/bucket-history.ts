@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
+import type { BlockMeta } from "@hearth/block";
+import { mergedLineage } from "@hearth/block/testing";
 import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
-import { packOrigin, type MergedBlock } from "../../src/recovery/rebuild/output-group.ts";
-import type { BucketBlocks } from "../../src/recovery/rebuild/plan-supersession.ts";
-import { START_MS } from "./blocks.ts";
+import { block, dataset, START_MS } from "./blocks.ts";
 
 const TENANTS = ["acme", "other", "third"];
 const SHARDS = [1, 2];
@@ -17,14 +17,13 @@ const TIER_LEVELS = [4, 5];
  * An object in the simulated bucket. In this model, each element of `rows` stands for all the data
  * that one tenant had in one segment.
  */
-interface StoredBlock {
+interface StoredBlock extends Pick<BlockMeta, "origin"> {
   readonly id: string;
   readonly shard: number;
   readonly level: number;
   /** The tenant that owns the block, or an empty string if the block is a segment. */
   readonly tenant: string;
   readonly rows: ReadonlySet<string>;
-  readonly origin: { readonly sources: readonly string[]; readonly outputCount: number } | undefined;
 }
 
 interface Job {
@@ -43,6 +42,8 @@ export interface HistoryRules {
    * worker that encodes the same rows differently.
    */
   readonly hasRetries: boolean;
+  /** This many runs of jobs record no lineage, like those of builds before 0.1.0. */
+  readonly oldJobCount: number;
 }
 
 /**
@@ -59,6 +60,7 @@ export class BucketHistory {
   readonly #rules: HistoryRules;
   readonly #dice: readonly number[];
   #at = 0;
+  #token = 0;
   #nowMs = START_MS;
   #jobs: Job[] = [];
   #deletable: string[] = [];
@@ -67,11 +69,6 @@ export class BucketHistory {
     this.#rules = rules;
     this.#dice = dice;
     while (this.#at < dice.length) this.#step();
-  }
-
-  /** Returns the blocks that an index rebuild would find in the bucket. */
-  bucket(): BucketBlocks {
-    return bucketOf(this.objects.values());
   }
 
   #step(): void {
@@ -92,7 +89,7 @@ export class BucketHistory {
     const id = idOf(++this.#nowMs, [String(this.#nowMs)]);
     const tenants = TENANTS.slice(this.#roll(2), 2 + this.#roll(2));
     const rows = new Set(tenants.map((tenant) => `${tenant} ${id}`));
-    this.#register({ id, shard: SHARDS[this.#roll(2)]!, level: 0, tenant: "", rows, origin: undefined });
+    this.#register({ id, shard: SHARDS[this.#roll(2)]!, level: 0, tenant: "", rows });
   }
 
   #register(block: StoredBlock): void {
@@ -141,7 +138,11 @@ export class BucketHistory {
     const job = this.#jobs[this.#roll(Math.max(1, this.#jobs.length))];
     if (!job) return;
     const version = this.#rules.hasRetries ? this.#roll(2) : 0;
-    const outputs = outputsOf(job, version);
+    const outputs = outputsOf(
+      job,
+      version,
+      ++this.#token > this.#rules.oldJobCount ? this.#token : undefined,
+    );
     const ends = this.#roll(this.#rules.hasRetries ? 5 : 3);
     if (ends === 1) {
       for (const output of outputs.slice(0, this.#roll(outputs.length + 1)))
@@ -168,35 +169,37 @@ export class BucketHistory {
   }
 }
 
-/**
- * Converts simulated objects into the block metadata that an index rebuild would read from them.
- */
-export function bucketOf(objects: Iterable<StoredBlock>): BucketBlocks {
-  const segments: { id: string; shard: number }[] = [];
-  const merged: MergedBlock[] = [];
-  for (const { id, shard, level, tenant, rows, origin } of objects) {
-    if (level === 0) segments.push({ id, shard });
-    else {
-      const minTimeMs = Math.min(...[...rows].map((row) => ulidTimeMs(row.split(" ")[1]!)));
-      merged.push({ id, shard, level, tenant, minTimeMs, origin: origin && packOrigin(origin) });
-    }
-  }
-  return { segments, merged };
+/** Returns the metadata that a rebuild would read from a simulated object. */
+export function metaOf({ rows, ...fields }: StoredBlock): BlockMeta {
+  const datasets = Array.from(
+    Map.groupBy(rows, (row) => row.split(" ")[0]!),
+    ([tenant, own], at) => dataset({ tenant, offset: 400 * at, profileCount: own.length }),
+  );
+  return block(fields.id, { ...fields, datasets });
 }
 
-function outputsOf({ sources, outputLevel }: Job, version: number): StoredBlock[] {
+function outputsOf({ sources, outputLevel }: Job, version: number, token: number | undefined): StoredBlock[] {
   const rows = sources.flatMap((source) => [...source.rows]).toSorted();
   const byTenant = Map.groupBy(new Set(rows), (row) => row.split(" ")[0]!);
   const ids = sources.map(({ id }) => id).toSorted();
   const newestMs = Math.max(...ids.map(ulidTimeMs));
   const { shard } = sources[0]!;
   return [...byTenant].map(([tenant, own]) => ({
-    id: idOf(newestMs, [...ids, tenant, String(version), String(outputLevel)]),
+    id: idOf(newestMs, [...ids, tenant, String(token ?? version), String(outputLevel)]),
     shard,
     level: outputLevel,
     tenant,
     rows: new Set(own),
-    origin: { sources: ids, outputCount: byTenant.size },
+    origin: {
+      sources: ids,
+      outputCount: byTenant.size,
+      ...(token !== undefined && {
+        lineage: mergedLineage(
+          sources.filter((source) => own.some((row) => source.rows.has(row))),
+          token,
+        ),
+      }),
+    },
   }));
 }
 

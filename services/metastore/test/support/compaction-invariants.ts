@@ -50,6 +50,8 @@ export function checkCompaction(
     if (compaction.tombstones.has(id)) problems.push(`${id} is registered and has a tombstone`);
     places.delete(id);
   }
+  for (const { id } of compaction.tombstones.partial())
+    if (!index.has(id)) problems.push(`${id} has a partial tombstone, but is not registered`);
   for (const { id } of compaction.orphans.all()) {
     if (index.has(id) || compaction.tombstones.has(id))
       problems.push(`${id} is known, and noted as an orphan`);

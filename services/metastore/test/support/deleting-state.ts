@@ -62,7 +62,7 @@ export class DeletingState {
   revive(...blocks: readonly BlockMeta[]): CommandResult {
     const { forgottenCount } = this.state.compaction.tombstones.watermarks;
     const packedBlocks = blocks.map(packBlockMeta);
-    return this.apply(encodeRegistration({ packedBlocks, forgottenCount, revives: true }, this.envelope));
+    return this.apply(encodeRegistration({ packedBlocks, forgottenCount, isRestored: true }, this.envelope));
   }
 
   request(sketch: Partial<DeletionRequest> = {}): CommandResult {

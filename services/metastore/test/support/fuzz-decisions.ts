@@ -1,5 +1,6 @@
 import { type BlockMeta, rollupPeriodOf } from "@hearth/block";
 import { type Random, seededRandom } from "@hearth/runtime";
+import { TOMBSTONE_CAUSES } from "../../src/block-index/tombstone-records.ts";
 import { type Decision, DROP_CAUSES, NOTES, WORKS } from "../../src/compaction/decision.ts";
 import { claimOf } from "../../src/compaction/job-table.ts";
 import type { MetastoreState } from "../../src/state/metastore-state.ts";
@@ -36,6 +37,12 @@ export function arbitraryDecision(
   const lease = { worker: any("w", "other"), endsMs: any(1, now.logMs + 15_000) };
   const setback = any(undefined, { count: 1, untilMs: now.logMs, reason: "it failed" });
   const job = { work, blocks: some(), outputLevel: any(0, 0, 0, 5, 8, 99), setback };
+  const finish: Decision = {
+    type: "finish-rebuild",
+    requestCount: any(1, 9),
+    lastToken: any(0, now.wallMs),
+    hasLeftovers: any(true, false),
+  };
   return any<Decision>(
     { type: "add-job", ...job },
     { type: "add-job", ...job, lease },
@@ -52,6 +59,14 @@ export function arbitraryDecision(
     },
     { type: "end-deletion", number: any(0, ...Array.from(deletions.table.all(), ({ number }) => number)) },
     { type: "lower-watermarks", toMs: any(0, now.wallMs) },
-    { type: "discard-object", place: any(...places) },
+    {
+      type: "discard-object",
+      place: any(...places),
+      cause: any(...TOMBSTONE_CAUSES),
+      successors: some([...index.places()]),
+    },
+    { type: "forget-block", block: any(...places).id },
+    // Few decisions fit during a rebuild, so most of the time there should be none.
+    any<Decision>({ type: "request-rebuild" }, finish, finish, finish),
   );
 }

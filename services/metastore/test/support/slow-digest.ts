@@ -47,10 +47,17 @@ function orphansOf({ sinceMs, candidates }: StateCapture["compaction"]["orphans"
   return [element(ELEMENT.orphanWatch).integer(sinceMs).words(sum).end()];
 }
 
-function jobsOf({ lastNumber, jobs, notes, tombstones }: StateCapture["compaction"]): HashWords[] {
+function jobsOf({
+  lastNumber,
+  rebuildRequests,
+  jobs,
+  notes,
+  tombstones,
+}: StateCapture["compaction"]): HashWords[] {
   const fresh = (): ElementHash => new ElementHash();
   const whole = element(ELEMENT.compaction)
     .integer(lastNumber)
+    .integer(rebuildRequests)
     .words(sumOf(jobs.map((job) => hashJob(fresh(), job))))
     .words(sumOf(notes.map(([id, note]) => hashNote(fresh(), id, note))))
     .words(

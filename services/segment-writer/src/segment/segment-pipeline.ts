@@ -4,7 +4,7 @@
  */
 import type { BuiltSegment } from "@hearth/block";
 import { blockObjectKey, deadLetterKey, type BlockLocation } from "@hearth/object-store";
-import { withTimeLimit, type Clock, type UlidFactory } from "@hearth/runtime";
+import { withTimeLimit, type Clock, type Random, UlidFactory } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import type { SegmentWriterMetrics } from "../metrics.ts";
@@ -23,7 +23,7 @@ export interface SegmentPipelineDeps {
   readonly builder: SegmentBuilder;
   readonly uploader: SegmentUploader;
   readonly registrar: BlockRegistrar;
-  readonly ulids: UlidFactory;
+  readonly random: Random;
   readonly clock: Clock;
   readonly metrics: SegmentWriterMetrics;
   readonly logger: Logger;
@@ -43,6 +43,10 @@ export interface UnstoredSegment extends BuiltSegment {
 export class SegmentPipeline {
   readonly #settings: { readonly metadataDlqEnabled: boolean };
   readonly #deps: SegmentPipelineDeps;
+  /**
+   * The segments of a shard get consecutive IDs, so that a merged block can list them as ranges.
+   */
+  readonly #ulids = new Map<number, UlidFactory>();
 
   constructor(settings: { readonly metadataDlqEnabled: boolean }, deps: SegmentPipelineDeps) {
     this.#settings = settings;
@@ -56,9 +60,11 @@ export class SegmentPipeline {
    * @throws {DomainError} if the whole build fails.
    */
   async build(segment: ClosedSegment): Promise<UnstoredSegment> {
-    const { builder, clock, createdBy, metrics, registrar, ulids } = this.#deps;
+    const { builder, clock, createdBy, metrics, registrar } = this.#deps;
     const { shard, datasets } = segment;
     const startedMs = clock.monotonicMs();
+    const ulids = this.#ulids.get(shard) ?? new UlidFactory(this.#deps, { isConsecutive: true });
+    this.#ulids.set(shard, ulids);
     const id = ulids.next();
     const maxFormatVersion = registrar.blockFormat;
     metrics.blockFormat.set(maxFormatVersion);

@@ -6,7 +6,7 @@ import {
   type Fault,
   type ObjectOperation,
 } from "@hearth/object-store/testing";
-import { seededRandom, UlidFactory } from "@hearth/runtime";
+import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 
@@ -44,12 +44,11 @@ export function makeHarness(options: HarnessOptions = {}) {
   const builder = new TextSegmentBuilder(clock, options.buildPlan);
   const uploader = new SegmentUploader(settings, { objectStore, clock, random, metrics });
   const registrar = new BlockRegistrar(settings, { index, clock, random });
-  const ulids = new UlidFactory({ clock, random });
   const pipeline = new SegmentPipeline(settings, {
     builder,
     uploader,
     registrar,
-    ulids,
+    random,
     clock,
     metrics,
     logger,

@@ -80,7 +80,7 @@ async function registerLetters(
   const packedBlocks = letters.map(({ block }) => packBlockMeta(block));
   let refusals;
   try {
-    refusals = await deps.registry.register({ packedBlocks, objectsWereRead: false }, signal);
+    refusals = await deps.registry.register({ packedBlocks }, signal);
   } catch (error) {
     deps.metrics.deadLetters.inc({ status: "error" }, letters.length);
     throw error;

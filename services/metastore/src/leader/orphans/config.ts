@@ -23,6 +23,6 @@ export const orphanFields = {
   orphanIncludesOld: setting.bool({
     flag: "metastore.index.orphan-include-old",
     default: false,
-    doc: "Whether to also remove unknown objects that are older than the index. Enable it only temporarily, after a rebuild of the index that ended with exit code 0 and found nothing doubtful, to remove what the rebuild left out.",
+    doc: "Whether to also remove unknown objects that are older than the index. Enable it only temporarily, after a rebuild of the index that ended with exit code 0, to remove what the rebuild left out.",
   }),
 };

@@ -5,8 +5,8 @@ import {
   REFUSED_LETTERS_PREFIX,
   type ObjectStore,
 } from "@hearth/object-store";
-import { type Clock, mapAhead, type Random } from "@hearth/runtime";
-import { maySucceed } from "@hearth/block";
+import { type Clock, mapAhead, type Random, TimeSlicer, ulidTimeMs } from "@hearth/runtime";
+import { isDerived, maySucceed } from "@hearth/block";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
 import type { BlockPlace } from "../../block-index/block-place.ts";
 import { encodeNoteOrphans } from "../../state/command-codec.ts";
@@ -19,7 +19,6 @@ import { hasTooManyUnknown, judgeOutput, isOld } from "./judge-sweep.ts";
 import type { OrphansNoted } from "../../compaction/orphans/orphan-notes.ts";
 import { MAX_CANDIDATES } from "../../compaction/orphans/orphan-watch.ts";
 import { missingOf } from "../../bucket/look-up.ts";
-import { successorsOf } from "../../planning/successors.ts";
 
 export interface SweepDeps {
   readonly objectStore: Pick<ObjectStore, "list" | "getRange" | "head">;
@@ -109,12 +108,22 @@ export async function sweepOrphans(
  * has sources that the index has long forgotten, and lacks the blocks that they were merged into.
  */
 async function withoutNeeded(
-  { objectStore, state }: SweepDeps,
+  { clock, objectStore, state }: SweepDeps,
   orphans: readonly BlockPlace[],
   signal: AbortSignal,
 ): Promise<BlockPlace[]> {
-  const missing = await missingOf(objectStore, successorsOf(state().index, orphans), signal);
-  return orphans.filter((orphan) => !missing.some((block) => maySucceed(block, orphan)));
+  const needed = new Set<BlockPlace>();
+  for (const [shard, own] of Map.groupBy(orphans, (orphan) => orphan.shard)) {
+    const sinceMs = Math.min(...own.map(({ id }) => ulidTimeMs(id)));
+    const later = await new TimeSlicer(clock).finish(
+      state().index.findPlaces(sinceMs, (block) => block.shard === shard),
+      signal,
+    );
+    const merged = later.filter((block) => block.level > 0 && !isDerived(block));
+    const missing = await missingOf(objectStore, merged, signal);
+    for (const orphan of own) if (missing.some((block) => maySucceed(block, orphan))) needed.add(orphan);
+  }
+  return orphans.filter((orphan) => !needed.has(orphan));
 }
 
 /**

@@ -40,23 +40,20 @@ export const LOOKUP_ATTEMPTS = 4;
 export function mustBeLookedUp(
   block: BlockMeta,
   state: MetastoreState,
-  { wallMs, objectsWereRead }: { readonly wallMs: number; readonly objectsWereRead: boolean },
+  { wallMs, isRestored }: { readonly wallMs: number; readonly isRestored: boolean },
 ): boolean {
   if (state.compaction.tombstones.watermarks.covers(block)) return true;
-  return !objectsWereRead && Math.abs(wallMs - ulidTimeMs(block.id)) > TRUSTED_AGE_MS;
+  return !isRestored && Math.abs(wallMs - ulidTimeMs(block.id)) > TRUSTED_AGE_MS;
 }
 
 export interface Registration {
   /** The blocks, as packed metadata. */
   readonly packedBlocks: readonly Uint8Array[];
   /**
-   * Whether the caller has read the blocks' objects within the last few minutes. If so, we do not
-   * look up an object just because it is old. This is safe because any object that was removed in
-   * the meantime would have a tombstone or be below a watermark.
+   * Whether a rebuild has chosen the blocks. It has just read their objects, so we do not look one
+   * up just because it is old. If it was removed since, it has a tombstone or is below a watermark.
    */
-  readonly objectsWereRead: boolean;
-  /** Whether to bring back blocks that were compacted. See `Compaction.addBlock`. */
-  readonly revives?: boolean;
+  readonly isRestored?: boolean;
 }
 
 /** A block that the leader has checked. */
@@ -100,18 +97,18 @@ export class BlockRegistry {
 
   async #attempt(
     valid: readonly ValidBlock[],
-    { objectsWereRead, revives = false }: Registration,
+    { isRestored = false }: Registration,
     signal: AbortSignal,
   ): Promise<BlockRefusal[]> {
     const state = this.#deps.state();
     // Read the count before the bucket, so that it includes no removal that the lookups missed.
     const { forgottenCount } = state.compaction.tombstones.watermarks;
-    const facts = { wallMs: this.#deps.clock.nowMs(), objectsWereRead };
+    const facts = { wallMs: this.#deps.clock.nowMs(), isRestored };
     const doubtful = valid
       .map(({ block }) => block)
       .filter(
         (block) =>
-          mustBeLookedUp(block, state, facts) || (revives && state.compaction.tombstones.has(block.id)),
+          mustBeLookedUp(block, state, facts) || (isRestored && state.compaction.tombstones.has(block.id)),
       );
     const gone = new Set((await missingOf(this.#deps.objectStore, doubtful, signal)).map(({ id }) => id));
     const refusals = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
@@ -120,7 +117,7 @@ export class BlockRegistry {
     const packedBlocks = blocks.map(({ packed }) => packed);
     const { version } = state.deletions.table;
     const result = await this.#deps.proposer.propose(
-      (envelope) => encodeRegistration({ packedBlocks, forgottenCount, revives }, envelope),
+      (envelope) => encodeRegistration({ packedBlocks, forgottenCount, isRestored }, envelope),
       signal,
     );
     invariant(result.type === "blocks-added", `unexpected result of registering: type=${result.type}`);

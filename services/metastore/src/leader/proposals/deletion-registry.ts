@@ -6,7 +6,8 @@ import {
   ResourceExhaustedError,
 } from "@hearth/errors";
 import { createMatchers, MatchingLimit } from "@hearth/labels";
-import { deletionRecordKey, type ObjectStore } from "@hearth/object-store";
+import { deletionRecordKey, type DeletionRecordName, type ObjectStore } from "@hearth/object-store";
+import { mapAhead } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { CommandProposer } from "./command-proposer.ts";
 import {
@@ -17,11 +18,16 @@ import {
 import { encodeRequestDeletion } from "../../state/command-codec.ts";
 import type { MetastoreStateMachine } from "../../state/metastore-state-machine.ts";
 import type { Reader } from "../../state-reader.ts";
-import { requestRefusal, type Deletion, type DeletionRequest } from "../../deletions/deletion.ts";
+import {
+  DELETION_LIMITS,
+  requestRefusal,
+  type Deletion,
+  type DeletionRequest,
+} from "../../deletions/deletion.ts";
 import { reachOf, type DeletionReach } from "../../deletions/deletion-reach.ts";
 import { patternsProblem } from "./pattern-limit.ts";
 import type { GroupClock } from "./group-clock.ts";
-import { endOfRequest, isFutureRange } from "../../deletions/deletion-range.ts";
+import { endOfRequest } from "../../deletions/deletion-range.ts";
 
 export interface DeletionRegistryDeps {
   readonly proposer: CommandProposer;
@@ -39,11 +45,14 @@ export interface DeletionRegistryDeps {
   readonly logger: Logger;
 }
 
+const CONCURRENT_READS = 16;
+
 /** Accepts deletion requests, and records them in the bucket and in the audit log. */
 export class DeletionRegistry {
   readonly #deps: DeletionRegistryDeps;
-  /** The numbers of the deletions that are known to have a record in the bucket. */
+  /** The numbers of the deletions that the bucket is known to record as in force, and as ended. */
   readonly #recorded = new Set<number>();
+  readonly #recordedEnded = new Set<number>();
 
   constructor(deps: DeletionRegistryDeps) {
     this.#deps = deps;
@@ -78,51 +87,61 @@ export class DeletionRegistry {
   }
 
   /**
-   * Puts every deletion into force that has a record in the bucket but is unknown to the state.
-   * That happens after the state was lost, or was replaced with an older copy.
+   * Adds the deletions to the state that only the bucket knows, and ends those that it records as
+   * ended. There are some after the state was lost, or was replaced with an older copy.
    *
    * @throws if the bucket or the log fails. The call can be repeated.
    */
   async restore(signal: AbortSignal): Promise<void> {
     const { logger, objectStore, stateMachine } = this.#deps;
-    const numbers = await listDeletionRecords(objectStore, signal);
+    const names = await listDeletionRecords(objectStore, signal);
     this.#recorded.clear();
-    for (const number of numbers) this.#recorded.add(number);
-    // The later range of a split deletion loses its record when it ends. An older index may still
-    // have that range in force, and would delete the profiles that have arrived in it since.
-    for (const { number } of [...stateMachine.state.deletions.table.inForce()].filter(isFutureRange))
-      if (!this.#recorded.has(number))
-        await this.#deps.proposer.record([{ type: "end-deletion", number }], signal);
-    for (const number of numbers) {
-      if (stateMachine.state.deletions.table.get(number)) continue;
-      try {
-        const deletion = await this.#propose(await readDeletionRecord(objectStore, number, signal), signal);
-        logger.info("a deletion was restored from its record in the bucket", auditOf(deletion));
-      } catch (error) {
+    this.#recordedEnded.clear();
+    for (const { number, isEnded } of names) (isEnded ? this.#recordedEnded : this.#recorded).add(number);
+    const { table } = stateMachine.state.deletions;
+    const news = names.filter(({ number, isEnded }) =>
+      isEnded ? table.get(number)?.closedMs === undefined : !table.get(number),
+    );
+    const read = (name: DeletionRecordName) =>
+      readDeletionRecord(objectStore, name, signal).catch((error: unknown) => {
         if (!(error instanceof DataLossError) || failureClassOf(error) !== "bad_input") throw error;
         logger.error("a deletion cannot be restored: request it again, then remove its record", { error });
-      }
+      });
+    for await (const request of mapAhead(news, CONCURRENT_READS, read)) {
+      if (!request) continue;
+      const deletion = await this.#propose(request, signal);
+      logger.info("a deletion was restored from its record in the bucket", auditOf(deletion));
     }
   }
 
   /**
-   * Records the deletions that have no record yet, because writing it has failed, and removes
-   * the records of those that have ended. This sends no request if there is nothing to do.
+   * Writes the records that the bucket lacks, and removes those that are outdated. This sends no
+   * request if there is nothing to do.
    */
   async updateRecords(signal: AbortSignal): Promise<void> {
     const { objectStore, stateMachine } = this.#deps;
+    const { table } = stateMachine.state.deletions;
     await this.#recordAll(signal);
-    for (const number of this.#recorded) {
-      if (stateMachine.state.deletions.table.get(number)?.endedMs === undefined) continue;
-      await objectStore.delete(deletionRecordKey(number), signal);
+    for (const deletion of Array.from(table.all())) {
+      const { number, endedMs } = deletion;
+      if (endedMs === undefined) continue;
+      if (!this.#recordedEnded.has(number)) await writeDeletionRecord(objectStore, deletion, signal);
+      this.#recordedEnded.add(number);
+      if (this.#recorded.has(number))
+        await objectStore.delete(deletionRecordKey({ number, isEnded: false }), signal);
       this.#recorded.delete(number);
+    }
+    for (const number of this.#recordedEnded) {
+      if (this.#recordedEnded.size <= DELETION_LIMITS.ended || table.get(number)) continue;
+      await objectStore.delete(deletionRecordKey({ number, isEnded: true }), signal);
+      this.#recordedEnded.delete(number);
     }
   }
 
   async #recordAll(signal: AbortSignal): Promise<void> {
     const { objectStore, stateMachine } = this.#deps;
     for (const deletion of Array.from(stateMachine.state.deletions.table.inForce())) {
-      if (this.#recorded.has(deletion.number)) continue;
+      if (this.#recorded.has(deletion.number) || this.#recordedEnded.has(deletion.number)) continue;
       await writeDeletionRecord(objectStore, deletion, signal);
       this.#recorded.add(deletion.number);
       if (deletion.replaces > 0)

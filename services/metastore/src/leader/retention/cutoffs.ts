@@ -21,8 +21,8 @@ const TENANT_RULES = [
   "compaction_downsample_1h_after",
 ] as const;
 /**
- * These are waits, so they are measured in log time. An empty or older index has an earlier log
- * time, so a wait that is shortened together with such a restore may apply at once.
+ * These are waits in log time, which goes back with an empty or older index. So their cutoffs are
+ * relative to the present: that of a wait of one second is -1,000.
  */
 const WAIT_RULES = ["orphan_grace_period", "deletion_keep_period"] as const;
 /** The cutoff of `clock` is the present time, for ages that no setting can change. */
@@ -101,8 +101,7 @@ export class Cutoffs {
 
   /** Returns the length of a wait. It is practically endless until the first {@link update}. */
   waitMs(rule: (typeof WAIT_RULES)[number]): number {
-    const { record, logMs } = this.#saved;
-    return Math.min(logMs - cutoffIn(record, rule, "").cutoffMs, Number.MAX_SAFE_INTEGER);
+    return Math.abs(cutoffIn(this.#saved.record, rule, "").cutoffMs);
   }
 
   /** Whether the saved cutoffs are in the future, so that they would let the clock jump there. */
@@ -164,8 +163,9 @@ export class Cutoffs {
     const elapsedMs = isOurs ? Math.max(0, now.logMs - this.#saved.logMs) : 0;
     const advance = (rule: Rule, tenant: string): SteadyCutoff => {
       const wantedMs = this.#wantedMs(rule, tenant, now);
+      const isRelative = WAIT_RULES.some((wait) => wait === rule);
       return before
-        ? advanceCutoff(cutoffIn(before, rule, tenant), wantedMs, elapsedMs)
+        ? advanceCutoff(cutoffIn(before, rule, tenant), wantedMs, elapsedMs, { isRelative })
         : { cutoffMs: wantedMs };
     };
     const record = Object.fromEntries(RULES.map((rule) => [`${rule}/`, advance(rule, "")]));
@@ -190,7 +190,7 @@ export class Cutoffs {
     return record;
   }
 
-  #wantedMs(rule: Rule, tenant: string, { logMs, wallMs }: Now): number {
+  #wantedMs(rule: Rule, tenant: string, { wallMs }: Now): number {
     const { retentionMsOf, tierAgesMsOf } = this.#deps;
     const ago = (ageMs = 0, graceMs = 0): number =>
       ageMs > 0 ? Math.floor(wallMs - ageMs - graceMs) : NEVER;
@@ -204,9 +204,9 @@ export class Cutoffs {
       case "compaction_downsample_1h_after":
         return ago(tierAgesMsOf(tenant)["1h"]);
       case "orphan_grace_period":
-        return logMs - this.#settings.orphanGraceMs;
+        return 0 - this.#settings.orphanGraceMs;
       case "deletion_keep_period":
-        return logMs - this.#settings.deletionKeepMs;
+        return 0 - this.#settings.deletionKeepMs;
       default:
         return assertNever(rule);
     }

@@ -27,13 +27,20 @@ export interface SteadyCutoff {
  *
  * @param wantedMs - the cutoff by the current settings and clock.
  * @param elapsedMs - the time that has certainly passed since `before` was computed.
+ * @param options.isRelative - whether the cutoff counts from the present, and so stands still.
  */
-export function advanceCutoff(before: SteadyCutoff, wantedMs: number, elapsedMs: number): SteadyCutoff {
-  const cutoffMs = before.cutoffMs === NEVER ? NEVER : before.cutoffMs + elapsedMs;
+export function advanceCutoff(
+  before: SteadyCutoff,
+  wantedMs: number,
+  elapsedMs: number,
+  { isRelative = false } = {},
+): SteadyCutoff {
+  const stepMs = isRelative ? 0 : elapsedMs;
+  const cutoffMs = before.cutoffMs === NEVER ? NEVER : before.cutoffMs + stepMs;
   if (wantedMs <= cutoffMs + MAX_LEAP_MS) return { cutoffMs: wantedMs };
   if (!before.held) return { cutoffMs, held: { cutoffMs: wantedMs, waitedMs: 0 } };
   const held = {
-    cutoffMs: Math.min(wantedMs, before.held.cutoffMs + elapsedMs),
+    cutoffMs: Math.min(wantedMs, before.held.cutoffMs + stepMs),
     waitedMs: before.held.waitedMs + elapsedMs,
   };
   return held.waitedMs < HELD_MS

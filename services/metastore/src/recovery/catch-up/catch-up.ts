@@ -1,6 +1,6 @@
 /**
  * The bucket can be ahead of the metastore's state in three ways. It can hold records of deletions
- * and blocks that the state has lost, because the state came from a backup or an older copy of a
+ * and blocks that the state has lost, because the state came from an older copy of a
  * disk. And it can hold dead letters, which were written while there was no leader.
  *
  * A node cannot tell an older copy from its own files, so after every start it assumes that it is
@@ -15,6 +15,7 @@ import { DAY_MS } from "@hearth/block";
 import type { BucketOwnership } from "../../leader/ownership/bucket-ownership.ts";
 import type { DeletionRegistry } from "../../leader/proposals/deletion-registry.ts";
 import type { Reader } from "../../state-reader.ts";
+import type { Rebuilds } from "../rebuild/rebuilds.ts";
 import type { CompleteMark } from "./complete-mark.ts";
 
 export interface CatchUpProgress {
@@ -32,7 +33,7 @@ export interface CatchUpDeps {
   readonly deletions: Pick<DeletionRegistry, "restore" | "updateRecords">;
   /** Registers the dead letters, and returns how many there were. */
   readonly recoverLetters: (signal: AbortSignal) => Promise<number>;
-  readonly restoreBlocks: (completeUntilMs: number, signal: AbortSignal) => Promise<void>;
+  readonly rebuilds: Pick<Rebuilds, "catchUp" | "isPending">;
   /** Called after each of the leader's rounds. Must not throw. */
   readonly onLead: (isNewTerm: boolean, signal: AbortSignal) => Promise<void>;
   readonly mark: CompleteMark;
@@ -80,12 +81,12 @@ export class CatchUp {
 
   /** Whether answers may lack profiles that were acknowledged. */
   get isBehind(): boolean {
-    return this.#completeTerm !== this.#deps.group().term;
+    return this.#completeTerm !== this.#deps.group().term || this.#deps.rebuilds.isPending;
   }
 
   /** Whether the index is fit for compaction and cleanup. Dead letters do not matter for those. */
   get hasBlocks(): boolean {
-    return this.#hasBlocks;
+    return this.#hasBlocks && !this.#deps.rebuilds.isPending;
   }
 
   get progress(): CatchUpProgress {
@@ -95,8 +96,8 @@ export class CatchUp {
   /**
    * Reads the mark. Call this after the node's files have been opened.
    *
-   * @param stateMs - the time of the state in those files. It stands in for the mark if the state
-   *   was imported, or the mark was lost.
+   * @param stateMs - the time of the state in those files. It stands in for the mark if that
+   *   was lost.
    */
   async start(stateMs: number, stop: AbortSignal): Promise<void> {
     const markMs = await this.#deps.mark.read();
@@ -181,7 +182,7 @@ export class CatchUp {
   }
 
   async #lead(term: number, stop: AbortSignal): Promise<void> {
-    const { clock, deletions, ownership, reader, recoverLetters, restoreBlocks } = this.#deps;
+    const { clock, deletions, ownership, reader, rebuilds, recoverLetters } = this.#deps;
     if (!(await ownership.confirm(stop)))
       throw new UnavailableError("the owner of the bucket cannot be confirmed");
     const isNewTerm = this.#completeTerm !== term;
@@ -192,7 +193,8 @@ export class CatchUp {
       this.#hasDeletions = true;
     }
     const startMs = clock.nowMs();
-    if (!this.#hasBlocks && this.#completeUntilMs > 0) await restoreBlocks(this.#completeUntilMs, stop);
+    if (rebuilds.isPending || (!this.#hasBlocks && this.#completeUntilMs > 0))
+      await rebuilds.catchUp(this.#completeUntilMs, stop);
     this.#hasBlocks = true;
     const letterCount = this.#deadLetterIntervalMs > 0 ? await recoverLetters(stop) : 0;
     // Writers need a moment to notice that the metastore is back, so more letters may follow.

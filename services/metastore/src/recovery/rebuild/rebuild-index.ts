@@ -1,287 +1,144 @@
-import { createClient, type Transport } from "@connectrpc/connect";
-import { isDerived } from "@hearth/block";
-import type { ObjectStore } from "@hearth/object-store";
-import { CompactionAdminService, IndexService } from "@hearth/proto/hearth/metastore/v1";
-import { bufferAhead, type Clock, mapAhead, type Random } from "@hearth/runtime";
-import { BlockRegistration, type BlockRegistrationDeps } from "./block-registration.ts";
-import { BucketInventory, type InventoryEntry } from "./bucket-inventory.ts";
-import type { Refusal } from "../../bucket/judge-object.ts";
+/**
+ * Makes the index match the bucket, whether it is empty, older, newer or intact. The same steps run
+ * after every start, on an operator's request, and when a merged block turns out to be corrupt. See
+ * docs/internals/metastore.md.
+ */
+import { packBlockMeta } from "@hearth/block";
+import { commandForThisServer } from "@hearth/config";
+import { UnavailableError } from "@hearth/errors";
+import { mapAhead } from "@hearth/runtime";
+import type { BlockPlace } from "../../block-index/block-place.ts";
+import { parseBlockKey } from "../../bucket/judge-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
-import { type PrunedIndex, findMissing, removeReplaced, dropMissing } from "./outdated-blocks.ts";
-import { NOTHING_YET, type RebuildCounts, type RebuildSummary, type Repairs } from "./progress.ts";
-import { readBlock, type ReadBlock, type ReadOutcome } from "../../bucket/read-block.ts";
-import { expectSupported } from "../../bucket/check-formats.ts";
-import { GIVEN_UP } from "../../compaction/compaction.ts";
+import { missingOf } from "../../bucket/look-up.ts";
+import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
+import { type Addition, planShard } from "./plan-shard.ts";
+import type { RebuildRun } from "./rebuild-run.ts";
+import { readShard } from "./read-shard.ts";
 
-export interface RebuildDeps {
-  readonly objectStore: Pick<ObjectStore, "list" | "getRange">;
+export interface RebuildOptions {
   /**
-   * The metastore client used to register blocks. Failed calls reject with a `DomainError` or with
-   * the signal's abort reason.
+   * An unknown segment that was stored before this time was never acknowledged, and is left to the
+   * sweep for orphans. 0 means that the index may lack anything.
    */
-  readonly index: BlockRegistrationDeps["index"];
-  /**
-   * The client that removes outdated blocks after the rebuild. It may be omitted only if the index
-   * starts out empty, because otherwise a block could end up in the index beside its sources.
-   */
-  readonly pruning?: PrunedIndex;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly observer: RebuildObserver;
+  readonly sinceMs: number;
+  /** Whether the operator has agreed to drop blocks whose objects are lost. */
+  readonly dropsMissing: boolean;
 }
 
-export interface RebuildObserver {
-  /** Called for each object that belongs in the index but cannot be registered. */
-  onRefusal(refusal: Refusal): void;
-  /**
-   * Called at the end of the rebuild for each object whose rows may be in the index more than once.
-   */
-  onDoubt(key: string): void;
-  /** Called at regular intervals. */
-  onProgress(counts: RebuildCounts, elapsedMs: number): void;
-}
-
-export interface RebuildSettings {
-  /** Number of objects that are read concurrently. */
-  readonly readConcurrency: number;
-  readonly maxBatchBlocks: number;
-  /** Maximum size of the metadata in one registration request. */
-  readonly maxBatchBytes: number;
-  readonly progressIntervalMs: number;
-  /** Whether blocks without an object leave the index, as they must after a backup was restored. */
-  readonly removesMissing: boolean;
-}
-
-export const defaultRebuildSettings: RebuildSettings = {
-  readConcurrency: 16,
-  maxBatchBlocks: 512,
-  // Each batch becomes one entry in the replicated log, so this also limits the size of that entry.
-  maxBatchBytes: 1 << 20,
-  progressIntervalMs: 1_000,
-  removesMissing: false,
-};
+/** The metadata in one command. The limit keeps it quick to apply. */
+const BATCH_BYTES = 128 << 10;
+/** A lost index may have handed out tokens whose outputs are still being uploaded. */
+const TOKEN_GAP = 1_000_000;
 
 /**
- * The maximum number of blocks that may be listed but still waiting for their metadata to be read.
- * Segments do not count toward this limit.
- */
-const LISTED_AHEAD = 100_000;
-
-/**
- * Rebuilds a metastore's index by registering the blocks in the bucket, using the metadata stored
- * in each object. It skips blocks that were merged into other blocks, and compaction outputs that
- * were never registered (see {@link planSupersession}). Damaged or misplaced objects are also
- * skipped, and are reported to the observer. Registration is idempotent, so the rebuild can be
- * stopped and rerun at any time.
+ * Call this on the leader, while compaction is paused. If the index matches the bucket, it costs
+ * one listing. If an object cannot be read for now, it does what it can, and stays pending.
  *
- * Nothing is registered until the whole bucket has been listed and the metadata of every block
- * above level 0 has been read.
- *
- * @param signal - stops the rebuild. The function then returns a summary instead of throwing.
  * @throws {FailedPreconditionError} if a block has a format that this build cannot read.
- * @throws {DomainError} if the bucket or the metastore keeps failing for several minutes.
+ * @throws {UnavailableError} if the bucket or the log fails. The call can be repeated.
  */
-export async function rebuildIndex(
-  deps: RebuildDeps,
-  settings: RebuildSettings,
-  signal: AbortSignal,
-): Promise<RebuildSummary> {
-  const rebuild = new Rebuild(deps, settings);
-  const stopTicking = new AbortController();
-  const ticking = rebuild.tickUntil(stopTicking.signal);
-  try {
-    return await rebuild.run(signal);
-  } finally {
-    stopTicking.abort();
-    await ticking;
+export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Promise<void> {
+  const { clock, logger, state } = run.deps;
+  const { report } = run;
+  const requests = state().compaction.rebuildRequests;
+  const differences = await findDifferences(run, options);
+  if (requests === 0 && differences.length === 0) return;
+  // The request in the log makes the next leader go on if we stop halfway.
+  if (requests === 0) await run.record([{ type: "request-rebuild" }]);
+  for (const blocks of Map.groupBy(differences, ({ shard }) => shard).values()) {
+    const plan = await planShard(run, await readShard(run, blocks), options);
+    // In this order, no query finds a profile twice, and no intact object is discarded too early.
+    await run.record(plan.departures);
+    await register(run, plan.additions);
+    await run.record(plan.discards);
   }
+  report.blockCount = state().index.blockCount;
+  if (run.hasUnreadable) return;
+  const lastToken = Math.max(run.lastToken + TOKEN_GAP, Math.floor(clock.nowMs()));
+  const { hasLeftovers } = run;
+  await run.record([{ type: "finish-rebuild", requestCount: requests || 1, lastToken, hasLeftovers }]);
+  const { added, discarded, dropped, problemCounts } = report;
+  logger.info("the index has caught up with the bucket", { added, discarded, dropped, ...problemCounts });
+  if ("missing" in problemCounts)
+    logger.error(
+      "the bucket lacks registered blocks, and seems to be an older copy: put them back, or finish the restore",
+      {
+        command: commandForThisServer("rebuild-index", "-after-restore"),
+      },
+    );
 }
 
-/** Returns the clients with which a rebuild calls the metastore behind `transport`. */
-export function rebuildClients(transport: Transport): Required<Pick<RebuildDeps, "index" | "pruning">> {
-  const index = createClient(IndexService, transport);
-  return {
-    index: { addBlocks: (request, signal) => index.addBlocks(request, { signal }) },
-    pruning: { ...index, ...createClient(CompactionAdminService, transport) },
-  };
+/**
+ * Returns the objects that the index doesn't know, and the registered blocks that are missing or
+ * quarantined. A key doesn't show a level, so unknown merged blocks are returned with level 1.
+ */
+async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Promise<BlockPlace[]> {
+  const { index, compaction } = run.deps.state();
+  const { notes, tombstones } = compaction;
+  const found = new Set<string>();
+  const unknown: BlockPlace[] = [];
+  const oldSegments: BlockPlace[] = [];
+  const buried: BlockPlace[] = [];
+  let lastTenant = "";
+  for await (const { key, sizeBytes, modifiedUnixMs } of listBlockObjects(run.deps, run.signal)) {
+    run.report.listed++;
+    const parts = parseBlockKey(key);
+    if (!parts && sinceMs === 0)
+      run.noteProblem({ key, kind: "foreign", reason: "it is not the key of a block" });
+    if (!parts) continue;
+    // A slice of a string keeps the whole string alive, here perhaps a page of the listing.
+    const id = Buffer.from(parts.id).toString();
+    if (lastTenant !== parts.tenant) lastTenant = Buffer.from(parts.tenant ?? "").toString();
+    const block = { id, tenant: lastTenant, shard: parts.shard, level: lastTenant === "" ? 0 : 1, sizeBytes };
+    const registered = index.place(id);
+    if (registered?.shard === block.shard && registered.tenant === block.tenant) found.add(id);
+    else if (tombstones.isPresent(id)) buried.push(tombstones.get(id)!);
+    else (block.level === 0 && modifiedUnixMs < sinceMs ? oldSegments : unknown).push(block);
+  }
+  // A block may have been registered after the listing had passed its key.
+  const unlisted = await run.compute(index.findPlaces(0, ({ id }) => !found.has(id)));
+  const missing = await missingOf(run.deps.objectStore, unlisted, run.signal);
+  const quarantined = notes
+    .all()
+    .flatMap(([id]) => (notes.isQuarantined(id) && found.has(id) && index.place(id)) || []);
+  const differences = unknown
+    .filter(({ id }) => !index.has(id))
+    .concat(missing, quarantined, missing.length > 0 ? oldSegments : []);
+  // An unknown segment cannot bring others back, so an ordinary start need not read them.
+  if (sinceMs > 0 && differences.every(({ level }) => level === 0)) return differences;
+  const partial = [...tombstones.partial()].filter(({ id }) => found.has(id) && !notes.isQuarantined(id));
+  return differences.concat(
+    partial,
+    buried.filter(({ id }) => tombstones.get(id)?.cause === "replaced"),
+  );
 }
 
-/** An inventory entry, together with the result of reading its block metadata. */
-interface Reading {
-  readonly entry: InventoryEntry;
-  readonly outcome: ReadOutcome;
-}
-
-class Rebuild {
-  readonly #deps: RebuildDeps;
-  readonly #settings: RebuildSettings;
-  readonly #registration: BlockRegistration;
-  readonly #inventory = new BucketInventory();
-  /**
-   * The entries that we have sent to the metastore for registration and that are still awaiting a
-   * response, indexed by object key.
-   */
-  readonly #sent = new Map<string, InventoryEntry>();
-  readonly #startMs: number;
-  #counts = NOTHING_YET;
-
-  constructor(deps: RebuildDeps, settings: RebuildSettings) {
-    this.#deps = deps;
-    this.#settings = settings;
-    const limits = { maxCount: settings.maxBatchBlocks, maxBytes: settings.maxBatchBytes };
-    // An orphan that is about to be removed is counted with the other blocks that have tombstones.
-    const onAnswer = (block: ReadBlock, refusal: string | undefined): void =>
-      this.#settle(block, refusal === GIVEN_UP ? undefined : refusal);
-    this.#registration = new BlockRegistration(limits, { ...deps, onAnswer });
-    this.#startMs = deps.clock.monotonicMs();
-  }
-
-  async run(signal: AbortSignal): Promise<RebuildSummary> {
-    let outcome: RebuildSummary["outcome"] = "complete";
-    let removal: Repairs = {};
-    try {
-      await this.#readMerged(signal);
-      const { pruning } = this.#deps;
-      if (pruning) removal = await this.#repair(pruning, signal);
-      else await this.#registerPlanned(signal);
-    } catch (error) {
-      await this.#registration.settle();
-      if (!signal.aborted) throw error;
-      outcome = "stopped";
-    }
-    return { counts: this.#counts, elapsedMs: this.#elapsedMs, outcome, ...removal };
-  }
-
-  /** Registers the blocks with an index that may be older or newer than the bucket. */
-  async #repair(pruning: PrunedIndex, signal: AbortSignal): Promise<Repairs> {
-    const deps = { ...this.#deps, pruning };
-    const missingBefore = new Set(await findMissing(deps, signal));
-    // The index knows best what was compacted, unless the bucket lacks the results. Without
-    // `removesMissing`, those may yet be restored, and their sources would then count twice.
-    const lacksResults = missingBefore.size > 0 || this.#counts.refused.has("damaged");
-    this.#registration.revives = lacksResults && this.#settings.removesMissing;
-    await this.#registerPlanned(signal);
-    const replaced = await removeReplaced(deps, this.#inventory, signal);
-    this.#count({ registered: this.#counts.registered - replaced.discardedCount });
-    if (missingBefore.size === 0) return replaced;
-    const missing = (await findMissing(deps, signal)).filter((id) => missingBefore.has(id));
-    // A missing block protects its sources from removal for as long as it is registered. So it
-    // stays if any object, which may be such a source, could not be read or registered.
-    const { refused } = this.#counts;
-    if (!this.#settings.removesMissing || refused.has("unreadable") || refused.has("refused"))
-      return { ...replaced, missingCount: missing.length };
-    return { ...replaced, droppedCount: await dropMissing(deps, missing, signal) };
-  }
-
-  async tickUntil(stop: AbortSignal): Promise<void> {
-    const { clock, observer } = this.#deps;
-    while (!stop.aborted) {
-      try {
-        await clock.sleep(this.#settings.progressIntervalMs, stop);
-      } catch {
-        return;
-      }
-      observer.onProgress(this.#counts, this.#elapsedMs);
-    }
-  }
-
-  get #elapsedMs(): number {
-    return this.#deps.clock.monotonicMs() - this.#startMs;
-  }
-
-  /**
-   * Lists the bucket and reads the metadata of every block above level 0, to learn which sources
-   * each block was compacted from.
-   */
-  async #readMerged(signal: AbortSignal): Promise<void> {
-    const merged = bufferAhead(this.#listMerged(signal), LISTED_AHEAD);
-    for await (const { entry, outcome } of this.#readAll(merged, signal)) {
-      if (outcome.type !== "read") continue;
-      this.#count({ read: this.#counts.read + 1 });
-      // A rollup replaces nothing. The metastore removes it unless it knows it.
-      if (!isDerived(outcome.meta)) this.#inventory.noteMerged(entry, outcome.meta);
-    }
-  }
-
-  async *#listMerged(signal: AbortSignal): AsyncGenerator<InventoryEntry, void, undefined> {
-    for await (const object of listBlockObjects(this.#deps, signal)) {
-      this.#count({ listed: this.#counts.listed + 1 });
-      const entry = this.#inventory.add(object);
-      if (!entry) {
-        this.#refuse({ key: object.key, kind: "foreign", reason: "it is not the key of a block" });
-      } else if (!entry.isSegment) {
-        yield entry;
-      }
-    }
-    this.#count({ isListed: true });
-  }
-
-  /**
-   * Alternates between planning and registering until there are no blocks left to register. More
-   * than one round is needed if a block turns out to be unreadable, because its sources must then
-   * be registered in its place.
-   */
-  async #registerPlanned(signal: AbortSignal): Promise<void> {
-    for (;;) {
-      const plan = await this.#inventory.plan(this.#deps.clock, signal);
-      const { toRegister, superseded, orphaned, doubtful } = plan;
-      this.#count({ superseded, orphaned, doubtful: doubtful.length });
-      if (toRegister.length === 0) {
-        for (const { key } of doubtful) this.#deps.observer.onDoubt(key);
-        return;
-      }
-      for await (const { entry, outcome } of this.#readAll(toRegister, signal)) {
-        if (outcome.type !== "read") continue;
-        if (entry.isSegment) this.#count({ read: this.#counts.read + 1 });
-        this.#sent.set(entry.key, entry);
-        await this.#registration.add(outcome, signal);
-      }
-      await this.#registration.flush(signal);
-    }
-  }
-
-  /**
-   * Reads each entry's block metadata and yields the outcome. Entries that cannot be read are
-   * marked as `gone` or `left-out`.
-   */
-  async *#readAll(
-    entries: Iterable<InventoryEntry> | AsyncIterable<InventoryEntry>,
-    signal: AbortSignal,
-  ): AsyncGenerator<Reading, void, undefined> {
-    const read = async (entry: InventoryEntry): Promise<Reading> => ({
-      entry,
-      outcome: await readBlock(this.#deps, entry, signal),
+async function register(run: RebuildRun, additions: readonly Addition[]): Promise<void> {
+  const pack = async ({ block, tenants }: Addition): Promise<Uint8Array> => {
+    const { meta } = await run.readAgain(block);
+    return packBlockMeta({
+      ...meta,
+      datasets: meta.datasets.filter(({ tenant }) => tenants?.includes(tenant) ?? true),
     });
-    for await (const reading of mapAhead(entries, this.#settings.readConcurrency, read)) {
-      const { entry, outcome } = reading;
-      expectSupported(outcome);
-      if (outcome.type === "gone") {
-        entry.state = "gone";
-        this.#count({ gone: this.#counts.gone + 1 });
-      } else if (outcome.type === "refused") {
-        entry.state = "left-out";
-        this.#refuse(outcome.refusal);
-      }
-      yield reading;
+  };
+  const send = async (packedBlocks: readonly Uint8Array[]): Promise<void> => {
+    if (packedBlocks.length === 0) return;
+    run.expectSameTerm();
+    const [refusal] = await run.deps.registry.register({ packedBlocks, isRestored: true }, run.signal);
+    if (refusal)
+      throw new UnavailableError(`cannot register a block: ${refusal.reason}: block=${refusal.block}`);
+    run.report.added += packedBlocks.length;
+  };
+  const batch: Uint8Array[] = [];
+  let batchBytes = 0;
+  for await (const packed of mapAhead(additions, CONCURRENT_META_READS, pack)) {
+    if (batchBytes + packed.length > BATCH_BYTES) {
+      await send(batch.splice(0));
+      batchBytes = 0;
     }
+    batch.push(packed);
+    batchBytes += packed.length;
   }
-
-  #settle({ key }: ReadBlock, refusal: string | undefined): void {
-    const entry = this.#sent.get(key)!;
-    this.#sent.delete(key);
-    entry.state = refusal === undefined ? "registered" : "left-out";
-    if (refusal === undefined) this.#count({ registered: this.#counts.registered + 1 });
-    else this.#refuse({ key, kind: "refused", reason: refusal });
-  }
-
-  #refuse(refusal: Refusal): void {
-    const refused = new Map(this.#counts.refused);
-    refused.set(refusal.kind, (refused.get(refusal.kind) ?? 0) + 1);
-    this.#count({ refused });
-    this.#deps.observer.onRefusal(refusal);
-  }
-
-  #count(change: Partial<RebuildCounts>): void {
-    this.#counts = { ...this.#counts, ...change };
-  }
+  await send(batch);
 }

@@ -109,7 +109,7 @@ describe("an unknown object", () => {
     expect(bench.candidates).toEqual([]);
     const places = [segment, merged].map(({ id, tenant, shard, level }) => ({ id, tenant, shard, level }));
     expect([...bench.state.compaction.tombstones.all()]).toEqual(
-      places.map((place) => expect.objectContaining({ ...place, isOrphan: true, sinceMs: bench.nowMs })),
+      places.map((place) => expect.objectContaining({ ...place, cause: "orphan", sinceMs: bench.nowMs })),
     );
     expect(bench.sweep([segment, merged])).toEqual({ noted: 0, removed: 0 });
   });

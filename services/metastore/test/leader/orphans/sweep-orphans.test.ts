@@ -172,7 +172,7 @@ describe("a sweep", () => {
     expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 4, removed: 1 });
     const { tombstones } = fixture.stateMachine.state.compaction;
     const found = tombstones.get(orphan.meta.id);
-    expect(found?.isOrphan).toBe(true);
+    expect(found?.cause).toBe("orphan");
     expect(blockObjectKey(found!)).toBe(orphan.key);
     expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 4 });
   });

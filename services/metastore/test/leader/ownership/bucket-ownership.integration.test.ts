@@ -26,6 +26,7 @@ import { MetastoreService, metastoreSettings, type MetastoreSettings } from "../
 import { blockObject, putObjects } from "../../support/block-objects.ts";
 import { clockOfBlocks, START_MS, ulidAt, packedBlock } from "../../support/blocks.ts";
 import { until } from "../../support/metastore-group.ts";
+import { requestRebuild } from "../../support/rebuild-request.ts";
 
 const random = seededRandom(1);
 const objects = Array.from({ length: 5 }, (_, i) =>
@@ -230,7 +231,7 @@ describe("a metastore whose bucket belongs to another one", () => {
     await using owner = await startMetastore("a");
     const record = await bucket.get(METASTORE_OWNER_KEY, signal);
     await using next = await startMetastore("b", { takeoverWaitMs: 600_000 });
-    await expect(clientsOf(next).index.takeOverBucket({})).rejects.toThrow(/still running.* host=/u);
+    await expect(requestRebuild(clientsOf(next).index)).rejects.toThrow(/still running.* host=/u);
     expect(next.readinessProblem()).toBeDefined();
     expect(owner.readinessProblem()).toBeUndefined();
     expect(await bucket.get(METASTORE_OWNER_KEY, signal)).toEqual(record);
@@ -243,8 +244,8 @@ describe("a metastore whose bucket belongs to another one", () => {
     await using former = await startMetastore("a", { objectStore });
     await using next = await startMetastore("b");
     const { index } = clientsOf(next);
-    expect(await index.takeOverBucket({})).toMatchObject({ wasForeign: true });
-    expect(await index.takeOverBucket({})).toMatchObject({ wasForeign: false });
+    expect(await requestRebuild(index)).toMatchObject({ tookOver: true });
+    expect(await requestRebuild(index)).toMatchObject({ tookOver: false });
     expect(next.readinessProblem()).toBeUndefined();
     await until(async () => former.readinessProblem() !== undefined);
     await expect(clientsOf(former).index.addBlocks({ packedBlocks: [packedBlock(ids[0]!)] })).rejects.toThrow(

@@ -28,7 +28,7 @@ describe("mustBeLookedUp", () => {
     wallMs?: number;
     logMs?: number;
     forgotten?: BlockMeta;
-    objectsWereRead?: boolean;
+    isRestored?: boolean;
     want: boolean;
   }>([
     { name: "a young block", wallMs: START_MS + HOUR_MS, want: false },
@@ -44,21 +44,21 @@ describe("mustBeLookedUp", () => {
     {
       name: "an old block that was just read",
       wallMs: START_MS + 2 * HOUR_MS,
-      objectsWereRead: true,
+      isRestored: true,
       want: false,
     },
     { name: "a block at its watermark", forgotten: segment, want: true },
     {
       name: "a block below its watermark that was just read",
       forgotten: newer,
-      objectsWereRead: true,
+      isRestored: true,
       want: true,
     },
     { name: "a block above its watermark", forgotten: block(ulidAt(START_MS - 1, random)), want: false },
     { name: "a watermark of another shard", forgotten: { ...newer, shard: 2 }, want: false },
     { name: "a watermark of another level", forgotten: { ...newer, level: 1 }, want: false },
-  ])("$name", ({ wallMs = START_MS, logMs = START_MS, forgotten, objectsWereRead = false, want }) => {
-    expect(mustBeLookedUp(segment, stateAt(logMs, forgotten), { wallMs, objectsWereRead })).toBe(want);
+  ])("$name", ({ wallMs = START_MS, logMs = START_MS, forgotten, isRestored = false, want }) => {
+    expect(mustBeLookedUp(segment, stateAt(logMs, forgotten), { wallMs, isRestored })).toBe(want);
   });
 });
 
@@ -84,7 +84,7 @@ describe("a block below its watermark", () => {
         },
       },
     });
-    const request = { packedBlocks: [packBlockMeta(segment)], objectsWereRead: false };
+    const request = { packedBlocks: [packBlockMeta(segment)] };
     const refusals = await registry.register(request, new AbortController().signal);
     return { reasons: refusals.map(({ reason }) => reason), isRegistered: state.index.has(segment.id) };
   }

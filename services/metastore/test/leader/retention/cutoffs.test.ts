@@ -89,6 +89,16 @@ describe.each(SETTINGS)("a value of %s that is much shorter after a restart", (r
     expect(leader.log.events).toMatchObject([{ level: "warn", fields: { held: rule } }]);
   });
 
+  it("waits a day even if it comes with an older index, whose log time is earlier", async () => {
+    const leader = new Leader();
+    await leader.after(100 * 24, rule);
+    [leader.clockErrorMs, leader.logMs] = [leader.logMs, 0];
+    leader.days[rule] = 1;
+    leader.restart();
+    const before = await leader.after(0, rule);
+    expect([await leader.after(23, rule), await leader.after(1, rule)]).toEqual([before, before - 29]);
+  });
+
   it("does not take effect if it is corrected in time", async () => {
     const leader = await shortened();
     leader.days[rule] = 30;

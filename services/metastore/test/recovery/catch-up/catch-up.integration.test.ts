@@ -28,6 +28,7 @@ import { clockOfBlocks, dataset, START_MS, ulidAt } from "../../support/blocks.t
 import { mergedBlocks } from "../../support/merged-blocks.ts";
 import { freePorts } from "@hearth/testing";
 import { startMember, until, type GroupMember } from "../../support/metastore-group.ts";
+import { requestRebuild } from "../../support/rebuild-request.ts";
 
 const { signal } = new AbortController();
 const random = seededRandom(1);
@@ -218,8 +219,7 @@ describe("an acknowledged deletion", () => {
     "an older copy of the disk": () => restart("copy"),
     async "a rebuild"() {
       const node = await restart("new");
-      await node.index.takeOverBucket({});
-      await store([node], early);
+      await requestRebuild(node.index);
       return node;
     },
   };
@@ -272,7 +272,10 @@ describe("an acknowledged deletion", () => {
     const node = await restart("disk");
     await store([node], early);
     await copy("disk", "copy");
-    const record = deletionRecordKey(Number((await requests.tenant(node)).number));
+    const record = deletionRecordKey({
+      number: Number((await requests.tenant(node)).number),
+      isEnded: false,
+    });
     const get = bucket.get.bind(bucket);
     let count = 0;
     jest.spyOn(bucket, "get").mockImplementation(async (key, stop) => {
@@ -288,7 +291,7 @@ describe("an acknowledged deletion", () => {
     const node = await restart("disk");
     await store([node], early);
     await copy("disk", "copy");
-    const key = deletionRecordKey(Number((await requests.tenant(node)).number));
+    const key = deletionRecordKey({ number: Number((await requests.tenant(node)).number), isEnded: false });
     const bytes = await bucket.get(key, signal);
     await bucket.put(
       key,
@@ -299,13 +302,13 @@ describe("an acknowledged deletion", () => {
     expect(await firstFullAnswer(await restart("copy"))).toEqual(idsOf([early]));
   });
 
-  it("loses its record when it ends", async () => {
+  it("is recorded as ended when it ends", async () => {
     const node = await restart("disk", { deadLetterIntervalMs: 1, deletionKeepMs: 1 });
     await requests.tenant(node);
     expect(await keysBelow(METASTORE_DELETIONS_PREFIX)).toHaveLength(1);
     await until(async () => {
       await node.compaction.pollJobs({ worker: "w", held: [{ job: 1n, token: 1n }] });
-      return (await keysBelow(METASTORE_DELETIONS_PREFIX)).length === 0;
+      return (await keysBelow(METASTORE_DELETIONS_PREFIX)).every((key) => key.endsWith(".ended"));
     });
     expect((await node.deletions.listDeletions({ tenant: "acme" })).deletions[0]?.endedMs).toBeGreaterThan(
       0n,

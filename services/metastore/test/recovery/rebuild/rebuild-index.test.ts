@@ -1,84 +1,48 @@
-import { beforeEach, describe, expect, it } from "@jest/globals";
-import { create } from "@bufbuild/protobuf";
-import { packBlockMeta, type BlockMeta, unpackBlockMeta } from "@hearth/block";
-import { InvalidArgumentError, UnavailableError } from "@hearth/errors";
-import {
-  FaultyObjectStore,
-  MemoryObjectStore,
-  type Fault,
-  type ObjectOperation,
-} from "@hearth/object-store/testing";
-import { AddBlocksResponseSchema } from "@hearth/proto/hearth/metastore/v1";
+import { beforeEach, describe, expect, it, jest } from "@jest/globals";
+import type { BlockMeta } from "@hearth/block";
+import { UnavailableError } from "@hearth/errors";
 import { seededRandom } from "@hearth/runtime";
-import type { Refusal } from "../../../src/bucket/judge-object.ts";
-import type { RebuildSummary } from "../../../src/recovery/rebuild/progress.ts";
-import {
-  defaultRebuildSettings,
-  rebuildIndex,
-  type RebuildDeps,
-} from "../../../src/recovery/rebuild/rebuild-index.ts";
-import { HastyClock } from "@hearth/raft-node/testing";
 import { blockObject, objectBytes, putObjects, type BlockObject } from "../../support/block-objects.ts";
-import { block, dataset, START_MS, ulidAt } from "../../support/blocks.ts";
-import { population, RegisteringState, registeredByWriters } from "../../support/registering-state.ts";
+import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../support/blocks.ts";
+import { DeletingState } from "../../support/deleting-state.ts";
 import { dumpIndex } from "../../support/dump-index.ts";
+import { StoredState } from "../../support/stored-state.ts";
 
-const { signal: never } = new AbortController();
-const settings = { ...defaultRebuildSettings, maxBatchBlocks: 7 };
+const HOUR_MS = 3_600_000;
 
-let bucket: MemoryObjectStore;
-let clock: HastyClock;
+/** Creates `count` test blocks spread across several shards, tenants, levels and partitions. */
+function population(count: number): BlockObject[] {
+  const random = seededRandom(1);
+  return Array.from({ length: count }, (_, at) => {
+    const id = ulidAt(START_MS + at * HOUR_MS, random);
+    const shard = 1 + Math.floor(random.next() * 3);
+    const tenants = ["acme", "other", "third"].slice(0, 1 + (at % 3));
+    const times = { minTimeMs: START_MS - at * 1_000, maxTimeMs: START_MS + at * 1_000 };
+    if (at % 4 === 3) {
+      const datasets = [dataset({ ...times, labelSets: [labelsOf("shop", CPU), labelsOf("shop", MEMORY)] })];
+      return blockObject(id, { shard, tenant: "acme", level: 1 + (at % 3), datasets });
+    }
+    const datasets = tenants.map((tenant, i) => dataset({ ...times, tenant, offset: 400 * i }));
+    return blockObject(id, { shard, datasets });
+  });
+}
+
+const objects = population(20);
+const written = new DeletingState();
+written.register(...objects.map(({ meta }) => meta).toReversed());
+
+let run: StoredState;
 beforeEach(() => {
-  clock = new HastyClock();
-  bucket = new MemoryObjectStore({ clock });
+  run = new StoredState();
 });
 
-interface Run {
-  readonly summary: RebuildSummary;
-  readonly refusals: Refusal[];
-  /** The keys of the objects whose rows may have been registered twice. */
-  readonly doubtful: string[];
-}
-
-async function run(
-  index: RebuildDeps["index"],
-  options: { objectStore?: RebuildDeps["objectStore"]; signal?: AbortSignal } = {},
-): Promise<Run> {
-  const { objectStore = bucket, signal = never } = options;
-  const refusals: Refusal[] = [];
-  const doubtful: string[] = [];
-  const observer = {
-    onRefusal: (refusal: Refusal) => void refusals.push(refusal),
-    onDoubt: (key: string) => void doubtful.push(key),
-    onProgress() {},
-  };
-  const deps = { objectStore, index, clock, random: seededRandom(7), observer };
-  return { summary: await rebuildIndex(deps, settings, signal), refusals, doubtful };
-}
-
-function faulty(plan: (operation: ObjectOperation) => Fault): FaultyObjectStore {
-  return new FaultyObjectStore(bucket, { clock, plan });
-}
-
 describe("a rebuilt index", () => {
-  it("equals the one that the writers of the blocks created", async () => {
-    const objects = population(60, seededRandom(1));
-    await putObjects(bucket, objects);
-    const index = new RegisteringState();
-    const { summary, refusals } = await run(index);
-    expect(refusals).toEqual([]);
-    expect(summary).toMatchObject({
-      outcome: "complete",
-      counts: { listed: 60, isListed: true, read: 60, registered: 60, gone: 0 },
-    });
-    expect(dumpIndex(index.state.index)).toEqual(dumpIndex(registeredByWriters(objects).index));
-  });
-
-  it("is registered in batches within the limits, each with its own request id", async () => {
-    await putObjects(bucket, population(20, seededRandom(1)));
-    const index = new RegisteringState();
-    await run(index);
-    expect(index.calls.map(({ packedBlocks }) => packedBlocks.length)).toEqual([7, 7, 6]);
+  it.each([0, 10, 20])("equals the one that the writers created, if it had %i blocks", async (count) => {
+    await putObjects(run.bucket, objects);
+    run.register(...objects.slice(0, count).map(({ meta }) => meta));
+    expect(await run.rebuild()).toMatchObject({ listed: 20, added: 20 - count, problems: [] });
+    expect(dumpIndex(run.state.index)).toEqual(dumpIndex(written.state.index));
+    expect(await run.rebuild()).toMatchObject({ listed: 20, read: 0 });
   });
 
   it.each([
@@ -86,49 +50,20 @@ describe("a rebuilt index", () => {
     { formatVersion: 5, level: 1, tenant: "acme", want: /a newer version.*version=5 supported=4/u },
     { formatVersion: 4, level: 7, tenant: "acme", want: /block.bin is a summary.*delete it/u },
   ])("stops at a block of format $formatVersion, level $level", async ({ want, ...fields }) => {
-    await putObjects(bucket, [blockObject(ulidAt(START_MS, seededRandom(1)), fields)]);
-    await expect(run(new RegisteringState())).rejects.toThrow(want);
+    await putObjects(run.bucket, [blockObject(ulidAt(START_MS, seededRandom(1)), fields)]);
+    await expect(run.rebuild()).rejects.toThrow(want);
   });
 
-  it("is empty for an empty bucket", async () => {
-    const index = new RegisteringState();
-    const { summary } = await run(index);
-    expect(summary).toMatchObject({ outcome: "complete", counts: { listed: 0, isListed: true } });
-    expect(index.calls).toEqual([]);
-  });
-
-  it("is the same after a second run, and if some blocks were registered before", async () => {
-    const objects = population(30, seededRandom(2));
-    await putObjects(bucket, objects);
-    const index = new RegisteringState();
-    index.add(objects.slice(10, 20).map(({ meta }) => packBlockMeta(meta)));
-    await run(index);
-    const { summary } = await run(index);
-    expect(summary.counts.registered).toBe(30);
-    expect(dumpIndex(index.state.index)).toEqual(dumpIndex(registeredByWriters(objects).index));
-  });
-
-  it("is the same if a run is stopped at any point and repeated", async () => {
-    const objects = population(30, seededRandom(3));
-    await putObjects(bucket, objects);
-    const want = dumpIndex(registeredByWriters(objects).index);
-    // A full run makes two list requests, one read for each of the 30 blocks, and one extra read
-    // for each block above level 0.
-    const operations = 2 + 30 + objects.filter(({ meta }) => meta.level > 0).length;
-    for (let stopAt = 0; stopAt <= operations; stopAt += 3) {
-      const index = new RegisteringState();
-      const stop = new AbortController();
-      const objectStore = faulty(({ index: operation }) => {
-        if (operation === stopAt) stop.abort(new Error("interrupted"));
-        return {};
-      });
-      const { summary } = await run(index, { objectStore, signal: stop.signal });
-      expect(summary.outcome).toBe(stopAt < operations ? "stopped" : "complete");
-      expect(index.state.index.blockCount).toBeLessThanOrEqual(30);
-      await run(index);
-      expect(dumpIndex(index.state.index)).toEqual(want);
-    }
-  });
+  it.each([1, 2, 3, 4])(
+    "is the same if a run is interrupted after %i commands, and repeated",
+    async (count) => {
+      await putObjects(run.bucket, objects);
+      run.commandsLeft = count;
+      await expect(run.rebuild()).rejects.toThrow("the leader changed");
+      await run.rebuild();
+      expect(dumpIndex(run.state.index)).toEqual(dumpIndex(written.state.index));
+    },
+  );
 });
 
 describe("an object without the block that belongs under its key", () => {
@@ -179,118 +114,46 @@ describe("an object without the block that belongs under its key", () => {
       want: { kind: "invalid", reason: "dataset 0: the tenant is invalid" },
     },
   ])("is reported and left out if it is $name", async ({ object, want }) => {
-    await putObjects(bucket, [object, good]);
-    const index = new RegisteringState();
-    const { summary, refusals } = await run(index);
-    expect(refusals).toEqual([{ key: object.key, ...want }]);
-    expect(summary.counts.registered).toBe(1);
-    expect([...summary.counts.refused]).toEqual([[want.kind, 1]]);
-    expect(index.state.index.get(good.meta.id)).toEqual(good.meta);
-    expect(index.state.index.blockCount).toBe(1);
-  });
-
-  it("is reported if the metastore refuses it, and the others of its batch are registered", async () => {
-    await putObjects(bucket, [good, moved]);
-    const index = new RegisteringState();
-    const refusing: RebuildDeps["index"] = {
-      async addBlocks(request) {
-        const packedBlocks = request.packedBlocks.filter(
-          (packed) => unpackBlockMeta(packed).id !== moved.meta.id,
-        );
-        await index.addBlocks({ ...request, packedBlocks });
-        const refusals = [{ block: moved.meta.id, reason: "too new" }];
-        return create(AddBlocksResponseSchema, { refusals });
-      },
-    };
-    const { summary, refusals } = await run(refusing);
-    expect(refusals).toEqual([{ key: moved.key, kind: "refused", reason: "too new" }]);
-    expect(summary.counts.registered).toBe(1);
+    await putObjects(run.bucket, [object, good]);
+    expect((await run.rebuild()).problems).toMatchObject([{ key: object.key, ...want }]);
+    expect(run.ids).toEqual([good.meta.id]);
+    expect(run.state.compaction.tombstones.count).toBe(0);
   });
 });
 
-describe("a failing bucket or metastore", () => {
-  it("is retried, and the listing continues where it stopped", async () => {
-    const objects = population(20, seededRandom(5));
-    await putObjects(bucket, objects);
-    const index = new RegisteringState();
-    const objectStore = faulty(({ index: operation }) =>
-      operation % 3 === 0 ? { error: new UnavailableError("no answer") } : {},
-    );
-    const { summary, refusals } = await run(index, { objectStore });
-    expect(refusals).toEqual([]);
-    expect(summary.counts).toMatchObject({ listed: 20, registered: 20 });
+describe("a failing bucket", () => {
+  const error = new UnavailableError("no answer");
+  const { key, meta } = objects[2]!;
+  beforeEach(() => putObjects(run.bucket, objects));
+
+  it("is retried", async () => {
+    run.fault = ({ index }) => (index % 5 === 0 ? { error } : {});
+    expect(await run.rebuild()).toMatchObject({ listed: 20, added: 20, problems: [] });
   });
 
   it("continues an interrupted listing after the last key", async () => {
-    const objects = population(20, seededRandom(5));
-    await putObjects(bucket, objects);
-    const starts: (string | undefined)[] = [];
-    const objectStore: RebuildDeps["objectStore"] = {
-      getRange: (...args) => bucket.getRange(...args),
-      async *list(prefix, options, signal) {
-        starts.push(options.startAfter);
-        let left = 4;
-        for await (const entry of bucket.list(prefix, options, signal)) {
-          if (left-- === 0) throw new UnavailableError("connection lost");
-          yield entry;
-        }
-      },
-    };
-    const index = new RegisteringState();
-    const { summary } = await run(index, { objectStore });
-    expect(summary.counts).toMatchObject({ listed: 20, registered: 20 });
-    expect(starts.length).toBeGreaterThan(4);
-    expect(dumpIndex(index.state.index)).toEqual(dumpIndex(registeredByWriters(objects).index));
+    jest.spyOn(run.objectStore, "list").mockImplementation(async function* (...args) {
+      let left = 4;
+      for await (const entry of run.bucket.list(...args)) {
+        if (left-- === 0) throw error;
+        yield entry;
+      }
+    });
+    expect(await run.rebuild()).toMatchObject({ listed: 20, added: 20 });
   });
 
-  it("leads to one missing block if an object stays unreadable, and reports it", async () => {
-    const objects = population(5, seededRandom(5));
-    await putObjects(bucket, objects);
-    const { key } = objects[2]!;
-    const objectStore = faulty((operation) =>
-      operation.key === key ? { error: new UnavailableError("no answer") } : {},
-    );
-    const { summary, refusals } = await run(new RegisteringState(), { objectStore });
-    expect(refusals).toEqual([{ key, kind: "unreadable", reason: "no answer" }]);
-    expect(summary.counts.registered).toBe(4);
+  it("leaves the rebuild pending if an object stays unreadable, but the rest is registered", async () => {
+    run.fault = (operation) => (operation.key === key ? { error } : {});
+    expect(await run.rebuild()).toMatchObject({ added: 19, problems: [{ key, kind: "unreadable" }] });
+    expect(run.state.compaction.isRebuilding).toBe(true);
   });
 
   it("does not matter for objects that are removed meanwhile", async () => {
-    const objects = population(5, seededRandom(5));
-    await putObjects(bucket, objects);
-    const objectStore = faulty(({ name, key }) => {
-      if (name === "getRange" && key === objects[2]!.key) void bucket.delete(key, never);
+    run.fault = (operation) => {
+      if (operation.key === key) void run.lose(meta);
       return {};
-    });
-    const { summary, refusals } = await run(new RegisteringState(), { objectStore });
-    expect(refusals).toEqual([]);
-    expect(summary.counts).toMatchObject({ listed: 5, registered: 4, gone: 1 });
-  });
-
-  it("gets the same request again if the outcome is unknown", async () => {
-    await putObjects(bucket, population(5, seededRandom(6)));
-    const index = new RegisteringState();
-    index.failure = (call) =>
-      call < 3 ? { error: new UnavailableError("lost"), replyIsLost: call === 1 } : {};
-    const { summary } = await run(index);
-    expect(index.calls).toHaveLength(4);
-    expect(new Set(index.calls).size).toBe(1);
-    expect(summary.counts.registered).toBe(5);
-  });
-
-  it.each([
-    {
-      name: "a metastore that is down for minutes",
-      error: new UnavailableError("no leader"),
-      callCount: 120,
-    },
-    { name: "a request that cannot succeed", error: new InvalidArgumentError("too large"), callCount: 1 },
-  ])("ends the rebuild: $name", async ({ error, callCount }) => {
-    await putObjects(bucket, population(5, seededRandom(6)));
-    const index = new RegisteringState();
-    index.failure = () => ({ error });
-    await expect(run(index)).rejects.toBe(error);
-    expect(index.calls).toHaveLength(callCount);
+    };
+    expect(await run.rebuild()).toMatchObject({ listed: 20, added: 19, problems: [] });
   });
 });
 
@@ -298,3 +161,36 @@ function sizedObject(meta: BlockMeta): Uint8Array {
   const bytes = objectBytes(meta);
   return bytes.length === meta.sizeBytes ? bytes : sizedObject({ ...meta, sizeBytes: bytes.length });
 }
+
+describe("an older index whose blocks have been merged since", () => {
+  /** The bucket has a merge of the first and the last of three blocks, which the index lacks. */
+  async function mergedAround() {
+    const site = new StoredState();
+    const segments = [await site.push(), await site.push(), await site.push()] as const;
+    const [[first], [middle], [last]] = [
+      await site.merge(segments[0]),
+      await site.merge(segments[1]),
+      await site.merge(segments[2]),
+    ];
+    const older = site.copyIndex();
+    const [merged] = await site.merge(first, last);
+    await site.lose(...segments, last);
+    site.state = older;
+    return { site, first, middle, merged };
+  }
+
+  it("takes the merged block in place of a corrupt source", async () => {
+    const { site, first, middle, merged } = await mergedAround();
+    await site.zero(first);
+    await site.rebuild();
+    expect(site.ids).toEqual([middle.id, merged.id]);
+  });
+
+  it("needs consent to drop a lost block that only lies between the sources", async () => {
+    const { site, middle, merged } = await mergedAround();
+    await site.lose(middle);
+    expect((await site.rebuild()).problemCounts).toEqual({ missing: 1 });
+    expect((await site.rebuild({ dropsMissing: true })).dropped).toBe(1);
+    expect(site.ids).toEqual([merged.id]);
+  });
+});

@@ -13,7 +13,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/block/v1/block.proto.
  */
 export const file_hearth_block_v1_block: GenFile = /*@__PURE__*/
-  fileDesc("ChtoZWFydGgvYmxvY2svdjEvYmxvY2sucHJvdG8SD2hlYXJ0aC5ibG9jay52MSKaAgoJQmxvY2tNZXRhEhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEgoKAmlkGAIgASgJEg4KBnRlbmFudBgDIAEoDRINCgVzaGFyZBgEIAEoDRINCgVsZXZlbBgFIAEoDRITCgttaW5fdGltZV9tcxgGIAEoAxITCgttYXhfdGltZV9tcxgHIAEoAxISCgpjcmVhdGVkX2J5GAggASgNEhIKCnNpemVfYnl0ZXMYCSABKAQSKgoIZGF0YXNldHMYCiADKAsyGC5oZWFydGguYmxvY2sudjEuRGF0YXNldBIUCgxzdHJpbmdfdGFibGUYCyADKAkSJwoGb3JpZ2luGAwgASgLMhcuaGVhcnRoLmJsb2NrLnYxLk9yaWdpbiJeCgZPcmlnaW4SDwoHc291cmNlcxgBIAMoCRIUCgxvdXRwdXRfY291bnQYAiABKA0SGQoRZGVsZXRpb25zX2FwcGxpZWQYAyABKAQSEgoKaXNfcmV3cml0ZRgEIAEoCCLZAgoHRGF0YXNldBIOCgZ0ZW5hbnQYASABKA0SDAoEbmFtZRgCIAEoDRITCgttaW5fdGltZV9tcxgDIAEoAxITCgttYXhfdGltZV9tcxgEIAEoAxIOCgZvZmZzZXQYBSABKAQSEgoKc2l6ZV9ieXRlcxgGIAEoBBIqCghzZWN0aW9ucxgHIAMoCzIYLmhlYXJ0aC5ibG9jay52MS5TZWN0aW9uEg4KBmxhYmVscxgIIAMoDRIUCgxzZXJpZXNfY291bnQYCSABKA0SFQoNcHJvZmlsZV9jb3VudBgKIAEoDRIUCgxzYW1wbGVfY291bnQYCyABKAQSGAoQc3RhY2t0cmFjZV9jb3VudBgOIAEoDRIUCgxzeW1ib2xfYnl0ZXMYDyABKA0SMwoRb3B0aW9uYWxfc2VjdGlvbnMYDCADKAsyGC5oZWFydGguYmxvY2sudjEuU2VjdGlvbiKsAQoHU2VjdGlvbhIqCgRraW5kGAEgASgOMhwuaGVhcnRoLmJsb2NrLnYxLlNlY3Rpb25LaW5kEg4KBm9mZnNldBgCIAEoBBISCgpzaXplX2J5dGVzGAMgASgEEhYKDnJhd19zaXplX2J5dGVzGAQgASgEEgsKA2NyYxgFIAEoBxIsCgVjb2RlYxgGIAEoDjIdLmhlYXJ0aC5ibG9jay52MS5TZWN0aW9uQ29kZWMqlgMKC1NlY3Rpb25LaW5kEhwKGFNFQ1RJT05fS0lORF9VTlNQRUNJRklFRBAAEhcKE1NFQ1RJT05fS0lORF9TRVJJRVMQARIZChVTRUNUSU9OX0tJTkRfUFJPRklMRVMQAhIWChJTRUNUSU9OX0tJTkRfTkFNRVMQAxIYChRTRUNUSU9OX0tJTkRfU0FNUExFUxAFEhgKFFNFQ1RJT05fS0lORF9TWU1CT0xTEAYSFQoRU0VDVElPTl9LSU5EX1JPV1MQCBIYChRTRUNUSU9OX0tJTkRfQkFUQ0hFUxAJEhcKE1NFQ1RJT05fS0lORF9DT1BJRVMQDBIWChJTRUNUSU9OX0tJTkRfUElDS1MQDRIYChRTRUNUSU9OX0tJTkRfTUlOVVRFUxAOEhYKElNFQ1RJT05fS0lORF9IT1VSUxAPEhQKEFNFQ1RJT05fS0lORF9JRFMQECIECAQQBCIECAcQByIECAoQCiIECAsQCyoUU0VDVElPTl9LSU5EX1NVTU1BUlkqEVNFQ1RJT05fS0lORF9TVU1TKl0KDFNlY3Rpb25Db2RlYxIdChlTRUNUSU9OX0NPREVDX1VOU1BFQ0lGSUVEEAASFgoSU0VDVElPTl9DT0RFQ19OT05FEAESFgoSU0VDVElPTl9DT0RFQ19aU1REEAJiBnByb3RvMw");
+  fileDesc("ChtoZWFydGgvYmxvY2svdjEvYmxvY2sucHJvdG8SD2hlYXJ0aC5ibG9jay52MSKaAgoJQmxvY2tNZXRhEhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEgoKAmlkGAIgASgJEg4KBnRlbmFudBgDIAEoDRINCgVzaGFyZBgEIAEoDRINCgVsZXZlbBgFIAEoDRITCgttaW5fdGltZV9tcxgGIAEoAxITCgttYXhfdGltZV9tcxgHIAEoAxISCgpjcmVhdGVkX2J5GAggASgNEhIKCnNpemVfYnl0ZXMYCSABKAQSKgoIZGF0YXNldHMYCiADKAsyGC5oZWFydGguYmxvY2sudjEuRGF0YXNldBIUCgxzdHJpbmdfdGFibGUYCyADKAkSJwoGb3JpZ2luGAwgASgLMhcuaGVhcnRoLmJsb2NrLnYxLk9yaWdpbiKJAQoGT3JpZ2luEg8KB3NvdXJjZXMYASADKAkSFAoMb3V0cHV0X2NvdW50GAIgASgNEhkKEWRlbGV0aW9uc19hcHBsaWVkGAMgASgEEhIKCmlzX3Jld3JpdGUYBCABKAgSKQoHbGluZWFnZRgFIAEoCzIYLmhlYXJ0aC5ibG9jay52MS5MaW5lYWdlIj0KB0xpbmVhZ2USEAoIc2VnbWVudHMYASABKAkSEQoJb2xkZXN0X21zGAIgASgEEg0KBXRva2VuGAMgASgEItkCCgdEYXRhc2V0Eg4KBnRlbmFudBgBIAEoDRIMCgRuYW1lGAIgASgNEhMKC21pbl90aW1lX21zGAMgASgDEhMKC21heF90aW1lX21zGAQgASgDEg4KBm9mZnNldBgFIAEoBBISCgpzaXplX2J5dGVzGAYgASgEEioKCHNlY3Rpb25zGAcgAygLMhguaGVhcnRoLmJsb2NrLnYxLlNlY3Rpb24SDgoGbGFiZWxzGAggAygNEhQKDHNlcmllc19jb3VudBgJIAEoDRIVCg1wcm9maWxlX2NvdW50GAogASgNEhQKDHNhbXBsZV9jb3VudBgLIAEoBBIYChBzdGFja3RyYWNlX2NvdW50GA4gASgNEhQKDHN5bWJvbF9ieXRlcxgPIAEoDRIzChFvcHRpb25hbF9zZWN0aW9ucxgMIAMoCzIYLmhlYXJ0aC5ibG9jay52MS5TZWN0aW9uIqwBCgdTZWN0aW9uEioKBGtpbmQYASABKA4yHC5oZWFydGguYmxvY2sudjEuU2VjdGlvbktpbmQSDgoGb2Zmc2V0GAIgASgEEhIKCnNpemVfYnl0ZXMYAyABKAQSFgoOcmF3X3NpemVfYnl0ZXMYBCABKAQSCwoDY3JjGAUgASgHEiwKBWNvZGVjGAYgASgOMh0uaGVhcnRoLmJsb2NrLnYxLlNlY3Rpb25Db2RlYyqWAwoLU2VjdGlvbktpbmQSHAoYU0VDVElPTl9LSU5EX1VOU1BFQ0lGSUVEEAASFwoTU0VDVElPTl9LSU5EX1NFUklFUxABEhkKFVNFQ1RJT05fS0lORF9QUk9GSUxFUxACEhYKElNFQ1RJT05fS0lORF9OQU1FUxADEhgKFFNFQ1RJT05fS0lORF9TQU1QTEVTEAUSGAoUU0VDVElPTl9LSU5EX1NZTUJPTFMQBhIVChFTRUNUSU9OX0tJTkRfUk9XUxAIEhgKFFNFQ1RJT05fS0lORF9CQVRDSEVTEAkSFwoTU0VDVElPTl9LSU5EX0NPUElFUxAMEhYKElNFQ1RJT05fS0lORF9QSUNLUxANEhgKFFNFQ1RJT05fS0lORF9NSU5VVEVTEA4SFgoSU0VDVElPTl9LSU5EX0hPVVJTEA8SFAoQU0VDVElPTl9LSU5EX0lEUxAQIgQIBBAEIgQIBxAHIgQIChAKIgQICxALKhRTRUNUSU9OX0tJTkRfU1VNTUFSWSoRU0VDVElPTl9LSU5EX1NVTVMqXQoMU2VjdGlvbkNvZGVjEh0KGVNFQ1RJT05fQ09ERUNfVU5TUEVDSUZJRUQQABIWChJTRUNUSU9OX0NPREVDX05PTkUQARIWChJTRUNUSU9OX0NPREVDX1pTVEQQAmIGcHJvdG8z");
 
 /**
  * Describes a block, which is an object in the bucket that holds profiles from one shard. A level 0
@@ -150,6 +150,13 @@ export type Origin = Message<"hearth.block.v1.Origin"> & {
    * @generated from field: bool is_rewrite = 4;
    */
   isRewrite: boolean;
+
+  /**
+   * Blocks of builds before 0.1.0 have none.
+   *
+   * @generated from field: hearth.block.v1.Lineage lineage = 5;
+   */
+  lineage?: Lineage | undefined;
 };
 
 /**
@@ -158,6 +165,42 @@ export type Origin = Message<"hearth.block.v1.Origin"> & {
  */
 export const OriginSchema: GenMessage<Origin> = /*@__PURE__*/
   messageDesc(file_hearth_block_v1_block, 1);
+
+/**
+ * Says where a block's profiles came from, through any number of merges.
+ *
+ * @generated from message hearth.block.v1.Lineage
+ */
+export type Lineage = Message<"hearth.block.v1.Lineage"> & {
+  /**
+   * The segments from which the block has its tenant's profiles. `libs/block/src/segment-set.ts`
+   * describes the notation.
+   *
+   * @generated from field: string segments = 1;
+   */
+  segments: string;
+
+  /**
+   * The time in the ID of the oldest of them, in Unix milliseconds.
+   *
+   * @generated from field: uint64 oldest_ms = 2;
+   */
+  oldestMs: bigint;
+
+  /**
+   * The fencing token of the job that wrote the block. A later job has a higher one.
+   *
+   * @generated from field: uint64 token = 3;
+   */
+  token: bigint;
+};
+
+/**
+ * Describes the message hearth.block.v1.Lineage.
+ * Use `create(LineageSchema)` to create a new message.
+ */
+export const LineageSchema: GenMessage<Lineage> = /*@__PURE__*/
+  messageDesc(file_hearth_block_v1_block, 2);
 
 /**
  * The profiles of one tenant and service in a block.
@@ -264,7 +307,7 @@ export type Dataset = Message<"hearth.block.v1.Dataset"> & {
  * Use `create(DatasetSchema)` to create a new message.
  */
 export const DatasetSchema: GenMessage<Dataset> = /*@__PURE__*/
-  messageDesc(file_hearth_block_v1_block, 2);
+  messageDesc(file_hearth_block_v1_block, 3);
 
 /**
  * A contiguous part of a dataset. Each section has its own codec and checksum.
@@ -316,7 +359,7 @@ export type Section = Message<"hearth.block.v1.Section"> & {
  * Use `create(SectionSchema)` to create a new message.
  */
 export const SectionSchema: GenMessage<Section> = /*@__PURE__*/
-  messageDesc(file_hearth_block_v1_block, 3);
+  messageDesc(file_hearth_block_v1_block, 4);
 
 /**
  * @generated from enum hearth.block.v1.SectionKind

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/metastore/v1/command.proto.
  */
 export const file_hearth_metastore_v1_command: GenFile = /*@__PURE__*/
-  fileDesc("CiFoZWFydGgvbWV0YXN0b3JlL3YxL2NvbW1hbmQucHJvdG8SE2hlYXJ0aC5tZXRhc3RvcmUudjEivwMKB0NvbW1hbmQSDwoHdmVyc2lvbhgBIAEoDRITCgtzdGFtcF9uYW5vcxgCIAEoAxIXCg9jbG9ja19vZmZzZXRfbXMYDCABKBISOwoKYWRkX2Jsb2NrcxgEIAEoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuQWRkQmxvY2tzQ29tbWFuZEgAEj8KDG5vdGVfb3JwaGFucxgHIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuTm90ZU9ycGhhbnNDb21tYW5kSAASRwoQcmVxdWVzdF9kZWxldGlvbhgIIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVxdWVzdERlbGV0aW9uQ29tbWFuZEgAEj8KDGNsYWltX2J1Y2tldBgLIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ2xhaW1CdWNrZXRDb21tYW5kSAASRwoQcmVjb3JkX2RlY2lzaW9ucxgNIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVjb3JkRGVjaXNpb25zQ29tbWFuZEgAQgYKBGJvZHlKBAgDEARKBAgFEAZKBAgGEAdKBAgJEApKBAgKEAsiWQoQQWRkQmxvY2tzQ29tbWFuZBIVCg1wYWNrZWRfYmxvY2tzGAIgAygMEhcKD2ZvcmdvdHRlbl9jb3VudBgDIAEoBBIPCgdyZXZpdmVzGAQgASgISgQIARACIkoKFlJlY29yZERlY2lzaW9uc0NvbW1hbmQSMAoJZGVjaXNpb25zGAEgAygLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbiKPCwoIRGVjaXNpb24SNwoHYWRkX2pvYhgBIAEoCzIkLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uQWRkSm9iSAASOwoJbGVhc2Vfam9iGAIgASgLMiYuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbi5MZWFzZUpvYkgAEj8KC3JlbGVhc2Vfam9iGAMgASgLMiguaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbi5SZWxlYXNlSm9iSAASMwoKY2FuY2VsX2pvYhgEIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW1IABJBCgxjb21wbGV0ZV9qb2IYBSABKAsyKS5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkNvbXBsZXRlSm9iSAASPQoKbm90ZV9ibG9jaxgGIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uTm90ZUJsb2NrSAASPQoKZHJvcF9ibG9jaxgHIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uRHJvcEJsb2NrSAASFgoMZW5kX2RlbGV0aW9uGAkgASgESAASGgoQbG93ZXJfd2F0ZXJtYXJrcxgKIAEoBEgAEjgKDmRpc2NhcmRfb2JqZWN0GAsgASgLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5PYmplY3RSZWZIABJECg5hZGRfcm9sbHVwX2pvYhgMIAEoCzIqLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uQWRkUm9sbHVwSm9iSAAaqAEKBkFkZEpvYhIMCgR3b3JrGAEgASgJEg4KBmJsb2NrcxgCIAMoCRIUCgxvdXRwdXRfbGV2ZWwYAyABKA0SNgoHc2V0YmFjaxgEIAEoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uU2V0YmFjaxIyCgVsZWFzZRgFIAEoCzIjLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uTGVhc2UabAoITGVhc2VKb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEjIKBWxlYXNlGAIgASgLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbi5MZWFzZRqEAQoKUmVsZWFzZUpvYhIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SEAoIZmFpbHVyZXMYAiABKA0SNgoHc2V0YmFjaxgDIAEoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uU2V0YmFjaxpoCgtDb21wbGV0ZUpvYhIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SKwoHb3V0cHV0cxgCIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGEaOAoJTm90ZUJsb2NrEg0KBWJsb2NrGAEgASgJEgwKBG5vdGUYAiABKAkSDgoGcmVhc29uGAMgASgJGikKCURyb3BCbG9jaxINCgVibG9jaxgBIAEoCRINCgVjYXVzZRgCIAEoCRo/CgxBZGRSb2xsdXBKb2ISDgoGdGVuYW50GAEgASgJEg0KBWxldmVsGAIgASgNEhAKCHN0YXJ0X21zGAMgASgEGigKBUxlYXNlEg4KBndvcmtlchgBIAEoCRIPCgdlbmRzX21zGAIgASgEGjoKB1NldGJhY2sSDQoFY291bnQYASABKA0SEAoIdW50aWxfbXMYAiABKAQSDgoGcmVhc29uGAMgASgJQgYKBGtpbmRKBAgIEAkiigEKEk5vdGVPcnBoYW5zQ29tbWFuZBIzCgdvYmplY3RzGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5Vbmtub3duT2JqZWN0EhYKDnN3ZWVwX2JlZ2FuX21zGAIgASgDEg8KB2lzX2xhc3QYAyABKAgSEAoIZ3JhY2VfbXMYBCABKANKBAgFEAYiOgoSQ2xhaW1CdWNrZXRDb21tYW5kEhAKCG93bmVyX2lkGAEgASgJEhIKCnRha2VzX292ZXIYAiABKAgiUQoNVW5rbm93bk9iamVjdBINCgVibG9jaxgBIAEoCRIOCgZ0ZW5hbnQYAiABKAkSDQoFc2hhcmQYAyABKA0SEgoKc2l6ZV9ieXRlcxgEIAEoBCKsAgoWUmVxdWVzdERlbGV0aW9uQ29tbWFuZBIOCgZ0ZW5hbnQYASABKAkSMwoIbWF0Y2hlcnMYAiADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchIVCg1zdGFydF90aW1lX21zGAMgASgDEhMKC2VuZF90aW1lX21zGAQgASgDEhQKDHJlcXVlc3RlZF9ieRgFIAEoCRIOCgZyZWFzb24YBiABKAkSEgoKcmVxdWVzdF9pZBgHIAEoDBIUCgxtYXhfaW5fZm9yY2UYCCABKA0SFwoPcmVzdG9yZWRfbnVtYmVyGBQgASgEEh0KFXJlc3RvcmVkX3JlcXVlc3RlZF9tcxgVIAEoAxIZChFyZXN0b3JlZF9yZXBsYWNlcxgWIAEoBGIGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
+  fileDesc("CiFoZWFydGgvbWV0YXN0b3JlL3YxL2NvbW1hbmQucHJvdG8SE2hlYXJ0aC5tZXRhc3RvcmUudjEivwMKB0NvbW1hbmQSDwoHdmVyc2lvbhgBIAEoDRITCgtzdGFtcF9uYW5vcxgCIAEoAxIXCg9jbG9ja19vZmZzZXRfbXMYDCABKBISOwoKYWRkX2Jsb2NrcxgEIAEoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuQWRkQmxvY2tzQ29tbWFuZEgAEj8KDG5vdGVfb3JwaGFucxgHIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuTm90ZU9ycGhhbnNDb21tYW5kSAASRwoQcmVxdWVzdF9kZWxldGlvbhgIIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVxdWVzdERlbGV0aW9uQ29tbWFuZEgAEj8KDGNsYWltX2J1Y2tldBgLIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ2xhaW1CdWNrZXRDb21tYW5kSAASRwoQcmVjb3JkX2RlY2lzaW9ucxgNIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVjb3JkRGVjaXNpb25zQ29tbWFuZEgAQgYKBGJvZHlKBAgDEARKBAgFEAZKBAgGEAdKBAgJEApKBAgKEAsiXQoQQWRkQmxvY2tzQ29tbWFuZBIVCg1wYWNrZWRfYmxvY2tzGAIgAygMEhcKD2ZvcmdvdHRlbl9jb3VudBgDIAEoBBITCgtpc19yZXN0b3JlZBgEIAEoCEoECAEQAiJKChZSZWNvcmREZWNpc2lvbnNDb21tYW5kEjAKCWRlY2lzaW9ucxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24i0w0KCERlY2lzaW9uEjcKB2FkZF9qb2IYASABKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkFkZEpvYkgAEjsKCWxlYXNlX2pvYhgCIAEoCzImLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uTGVhc2VKb2JIABI/CgtyZWxlYXNlX2pvYhgDIAEoCzIoLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uUmVsZWFzZUpvYkgAEjMKCmNhbmNlbF9qb2IYBCABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltSAASQQoMY29tcGxldGVfam9iGAUgASgLMikuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbi5Db21wbGV0ZUpvYkgAEj0KCm5vdGVfYmxvY2sYBiABKAsyJy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLk5vdGVCbG9ja0gAEj0KCmRyb3BfYmxvY2sYByABKAsyJy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkRyb3BCbG9ja0gAEhYKDGVuZF9kZWxldGlvbhgJIAEoBEgAEhoKEGxvd2VyX3dhdGVybWFya3MYCiABKARIABJECg5hZGRfcm9sbHVwX2pvYhgMIAEoCzIqLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uQWRkUm9sbHVwSm9iSAASRQoOZGlzY2FyZF9vYmplY3QYDSABKAsyKy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkRpc2NhcmRPYmplY3RIABIWCgxmb3JnZXRfYmxvY2sYDiABKAlIABIZCg9yZXF1ZXN0X3JlYnVpbGQYDyABKAhIABJFCg5maW5pc2hfcmVidWlsZBgQIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uRmluaXNoUmVidWlsZEgAGmIKDURpc2NhcmRPYmplY3QSLgoGb2JqZWN0GAEgASgLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5PYmplY3RSZWYSDQoFY2F1c2UYAiABKAkSEgoKc3VjY2Vzc29ycxgDIAMoCRpRCg1GaW5pc2hSZWJ1aWxkEhUKDXJlcXVlc3RfY291bnQYASABKA0SEgoKbGFzdF90b2tlbhgCIAEoBBIVCg1oYXNfbGVmdG92ZXJzGAMgASgIGqgBCgZBZGRKb2ISDAoEd29yaxgBIAEoCRIOCgZibG9ja3MYAiADKAkSFAoMb3V0cHV0X2xldmVsGAMgASgNEjYKB3NldGJhY2sYBCABKAsyJS5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLlNldGJhY2sSMgoFbGVhc2UYBSABKAsyIy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkxlYXNlGmwKCExlYXNlSm9iEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRIyCgVsZWFzZRgCIAEoCzIjLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uTGVhc2UahAEKClJlbGVhc2VKb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEhAKCGZhaWx1cmVzGAIgASgNEjYKB3NldGJhY2sYAyABKAsyJS5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLlNldGJhY2saaAoLQ29tcGxldGVKb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEisKB291dHB1dHMYAiADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhGjgKCU5vdGVCbG9jaxINCgVibG9jaxgBIAEoCRIMCgRub3RlGAIgASgJEg4KBnJlYXNvbhgDIAEoCRopCglEcm9wQmxvY2sSDQoFYmxvY2sYASABKAkSDQoFY2F1c2UYAiABKAkaPwoMQWRkUm9sbHVwSm9iEg4KBnRlbmFudBgBIAEoCRINCgVsZXZlbBgCIAEoDRIQCghzdGFydF9tcxgDIAEoBBooCgVMZWFzZRIOCgZ3b3JrZXIYASABKAkSDwoHZW5kc19tcxgCIAEoBBo6CgdTZXRiYWNrEg0KBWNvdW50GAEgASgNEhAKCHVudGlsX21zGAIgASgEEg4KBnJlYXNvbhgDIAEoCUIGCgRraW5kSgQICBAJSgQICxAMIooBChJOb3RlT3JwaGFuc0NvbW1hbmQSMwoHb2JqZWN0cxgBIAMoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuVW5rbm93bk9iamVjdBIWCg5zd2VlcF9iZWdhbl9tcxgCIAEoAxIPCgdpc19sYXN0GAMgASgIEhAKCGdyYWNlX21zGAQgASgDSgQIBRAGIjoKEkNsYWltQnVja2V0Q29tbWFuZBIQCghvd25lcl9pZBgBIAEoCRISCgp0YWtlc19vdmVyGAIgASgIIlEKDVVua25vd25PYmplY3QSDQoFYmxvY2sYASABKAkSDgoGdGVuYW50GAIgASgJEg0KBXNoYXJkGAMgASgNEhIKCnNpemVfYnl0ZXMYBCABKAQi4QIKFlJlcXVlc3REZWxldGlvbkNvbW1hbmQSDgoGdGVuYW50GAEgASgJEjMKCG1hdGNoZXJzGAIgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbE1hdGNoZXISFQoNc3RhcnRfdGltZV9tcxgDIAEoAxITCgtlbmRfdGltZV9tcxgEIAEoAxIUCgxyZXF1ZXN0ZWRfYnkYBSABKAkSDgoGcmVhc29uGAYgASgJEhIKCnJlcXVlc3RfaWQYByABKAwSFAoMbWF4X2luX2ZvcmNlGAggASgNEhcKD3Jlc3RvcmVkX251bWJlchgUIAEoBBIdChVyZXN0b3JlZF9yZXF1ZXN0ZWRfbXMYFSABKAMSGQoRcmVzdG9yZWRfcmVwbGFjZXMYFiABKAQSGQoRcmVzdG9yZWRfZW5kZWRfbXMYFyABKAMSGAoQcmVzdG9yZWRfZ29uZV9tcxgYIAEoA2IGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
  * An entry in the replicated log. Applying a command always has a well-defined result, even if the
@@ -110,11 +110,11 @@ export type AddBlocksCommand = Message<"hearth.metastore.v1.AddBlocksCommand"> &
   forgottenCount: bigint;
 
   /**
-   * As in `AddBlocksRequest.revives`.
+   * Set by a rebuild. The blocks are then registered even if they have tombstones.
    *
-   * @generated from field: bool revives = 4;
+   * @generated from field: bool is_restored = 4;
    */
-  revives: boolean;
+  isRestored: boolean;
 };
 
 /**
@@ -213,16 +213,36 @@ export type Decision = Message<"hearth.metastore.v1.Decision"> & {
     case: "lowerWatermarks";
   } | {
     /**
-     * @generated from field: hearth.metastore.v1.ObjectRef discard_object = 11;
-     */
-    value: ObjectRef;
-    case: "discardObject";
-  } | {
-    /**
      * @generated from field: hearth.metastore.v1.Decision.AddRollupJob add_rollup_job = 12;
      */
     value: Decision_AddRollupJob;
     case: "addRollupJob";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.Decision.DiscardObject discard_object = 13;
+     */
+    value: Decision_DiscardObject;
+    case: "discardObject";
+  } | {
+    /**
+     * The ID of the block.
+     *
+     * @generated from field: string forget_block = 14;
+     */
+    value: string;
+    case: "forgetBlock";
+  } | {
+    /**
+     * @generated from field: bool request_rebuild = 15;
+     */
+    value: boolean;
+    case: "requestRebuild";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.Decision.FinishRebuild finish_rebuild = 16;
+     */
+    value: Decision_FinishRebuild;
+    case: "finishRebuild";
   } | { case: undefined; value?: undefined };
 };
 
@@ -232,6 +252,62 @@ export type Decision = Message<"hearth.metastore.v1.Decision"> & {
  */
 export const DecisionSchema: GenMessage<Decision> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_command, 3);
+
+/**
+ * @generated from message hearth.metastore.v1.Decision.DiscardObject
+ */
+export type Decision_DiscardObject = Message<"hearth.metastore.v1.Decision.DiscardObject"> & {
+  /**
+   * @generated from field: hearth.metastore.v1.ObjectRef object = 1;
+   */
+  object?: ObjectRef | undefined;
+
+  /**
+   * "replaced", "corrupt", "partial" or "unwanted".
+   *
+   * @generated from field: string cause = 2;
+   */
+  cause: string;
+
+  /**
+   * @generated from field: repeated string successors = 3;
+   */
+  successors: string[];
+};
+
+/**
+ * Describes the message hearth.metastore.v1.Decision.DiscardObject.
+ * Use `create(Decision_DiscardObjectSchema)` to create a new message.
+ */
+export const Decision_DiscardObjectSchema: GenMessage<Decision_DiscardObject> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 0);
+
+/**
+ * @generated from message hearth.metastore.v1.Decision.FinishRebuild
+ */
+export type Decision_FinishRebuild = Message<"hearth.metastore.v1.Decision.FinishRebuild"> & {
+  /**
+   * @generated from field: uint32 request_count = 1;
+   */
+  requestCount: number;
+
+  /**
+   * @generated from field: uint64 last_token = 2;
+   */
+  lastToken: bigint;
+
+  /**
+   * @generated from field: bool has_leftovers = 3;
+   */
+  hasLeftovers: boolean;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.Decision.FinishRebuild.
+ * Use `create(Decision_FinishRebuildSchema)` to create a new message.
+ */
+export const Decision_FinishRebuildSchema: GenMessage<Decision_FinishRebuild> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 1);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.AddJob
@@ -270,7 +346,7 @@ export type Decision_AddJob = Message<"hearth.metastore.v1.Decision.AddJob"> & {
  * Use `create(Decision_AddJobSchema)` to create a new message.
  */
 export const Decision_AddJobSchema: GenMessage<Decision_AddJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 0);
+  messageDesc(file_hearth_metastore_v1_command, 3, 2);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.LeaseJob
@@ -292,7 +368,7 @@ export type Decision_LeaseJob = Message<"hearth.metastore.v1.Decision.LeaseJob">
  * Use `create(Decision_LeaseJobSchema)` to create a new message.
  */
 export const Decision_LeaseJobSchema: GenMessage<Decision_LeaseJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 1);
+  messageDesc(file_hearth_metastore_v1_command, 3, 3);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.ReleaseJob
@@ -319,7 +395,7 @@ export type Decision_ReleaseJob = Message<"hearth.metastore.v1.Decision.ReleaseJ
  * Use `create(Decision_ReleaseJobSchema)` to create a new message.
  */
 export const Decision_ReleaseJobSchema: GenMessage<Decision_ReleaseJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 2);
+  messageDesc(file_hearth_metastore_v1_command, 3, 4);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.CompleteJob
@@ -341,7 +417,7 @@ export type Decision_CompleteJob = Message<"hearth.metastore.v1.Decision.Complet
  * Use `create(Decision_CompleteJobSchema)` to create a new message.
  */
 export const Decision_CompleteJobSchema: GenMessage<Decision_CompleteJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 3);
+  messageDesc(file_hearth_metastore_v1_command, 3, 5);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.NoteBlock
@@ -370,7 +446,7 @@ export type Decision_NoteBlock = Message<"hearth.metastore.v1.Decision.NoteBlock
  * Use `create(Decision_NoteBlockSchema)` to create a new message.
  */
 export const Decision_NoteBlockSchema: GenMessage<Decision_NoteBlock> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 4);
+  messageDesc(file_hearth_metastore_v1_command, 3, 6);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.DropBlock
@@ -382,7 +458,7 @@ export type Decision_DropBlock = Message<"hearth.metastore.v1.Decision.DropBlock
   block: string;
 
   /**
-   * "expired", "unwanted", "replaced" or "missing".
+   * "expired" or "unwanted".
    *
    * @generated from field: string cause = 2;
    */
@@ -394,7 +470,7 @@ export type Decision_DropBlock = Message<"hearth.metastore.v1.Decision.DropBlock
  * Use `create(Decision_DropBlockSchema)` to create a new message.
  */
 export const Decision_DropBlockSchema: GenMessage<Decision_DropBlock> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 5);
+  messageDesc(file_hearth_metastore_v1_command, 3, 7);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.AddRollupJob
@@ -423,7 +499,7 @@ export type Decision_AddRollupJob = Message<"hearth.metastore.v1.Decision.AddRol
  * Use `create(Decision_AddRollupJobSchema)` to create a new message.
  */
 export const Decision_AddRollupJobSchema: GenMessage<Decision_AddRollupJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 6);
+  messageDesc(file_hearth_metastore_v1_command, 3, 8);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.Lease
@@ -445,7 +521,7 @@ export type Decision_Lease = Message<"hearth.metastore.v1.Decision.Lease"> & {
  * Use `create(Decision_LeaseSchema)` to create a new message.
  */
 export const Decision_LeaseSchema: GenMessage<Decision_Lease> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 7);
+  messageDesc(file_hearth_metastore_v1_command, 3, 9);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.Setback
@@ -472,7 +548,7 @@ export type Decision_Setback = Message<"hearth.metastore.v1.Decision.Setback"> &
  * Use `create(Decision_SetbackSchema)` to create a new message.
  */
 export const Decision_SetbackSchema: GenMessage<Decision_Setback> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 8);
+  messageDesc(file_hearth_metastore_v1_command, 3, 10);
 
 /**
  * Records the orphans found by a sweep of the bucket. An orphan is an object that is neither in the
@@ -657,6 +733,19 @@ export type RequestDeletionCommand = Message<"hearth.metastore.v1.RequestDeletio
    * @generated from field: uint64 restored_replaces = 22;
    */
   restoredReplaces: bigint;
+
+  /**
+   * When the restored deletion ended, and when its data was gone. Each is 0 if that has not
+   * happened.
+   *
+   * @generated from field: int64 restored_ended_ms = 23;
+   */
+  restoredEndedMs: bigint;
+
+  /**
+   * @generated from field: int64 restored_gone_ms = 24;
+   */
+  restoredGoneMs: bigint;
 };
 
 /**

@@ -1,0 +1,88 @@
+import { defineSettings, setting } from "@hearth/config";
+import { RateLimit } from "@hearth/runtime";
+import {
+  type BlockProblem,
+  maintain,
+  type Maintenance,
+  verifyBucket,
+  type VerifyCounts,
+} from "@hearth/standalone/commands/maintenance";
+import { formatBytes } from "@hearth/wording/numbers";
+import { EXIT } from "../command.ts";
+import type { Terminal } from "../output/terminal.ts";
+import { maintenanceFields, maintenanceSchemas, targetOf } from "../settings/maintenance-settings.ts";
+import { settingsCommand } from "../settings/settings-command.ts";
+
+const schemas = {
+  ...maintenanceSchemas,
+  verify: defineSettings("Verify", {
+    bytesPerSecond: setting.sizeBytes({
+      flag: "rate-limit",
+      default: 50 << 20,
+      doc: "How many bytes to read from the bucket per second, such as 10MiB. 0: no limit.",
+    }),
+  }),
+};
+
+export const run = settingsCommand({
+  description:
+    "Reads every block, and checks it against its checksums and the index. It names the tenants, services and times that are affected. It is safe to run while servers use the bucket.",
+  schemas,
+  relevant: [...maintenanceFields, schemas.verify.fields.bytesPerSecond],
+  examples: [
+    "# The bucket of the server that runs on this machine",
+    "storage verify",
+    "storage verify -rate-limit=10MiB --json",
+  ],
+  notes: [
+    "Exit codes: 0 all blocks are intact, 2 invalid settings, 3 some are corrupt, missing or unreadable.",
+  ],
+  stopMessage: "stopped",
+  run(settings, context) {
+    const work = (maintenance: Maintenance) =>
+      verify(maintenance, settings.verify.bytesPerSecond, context.terminal);
+    return maintain(targetOf(settings, context), context.host.stderr, work, context.stop);
+  },
+});
+
+async function verify(maintenance: Maintenance, bytesPerSecond: number, terminal: Terminal): Promise<number> {
+  const { clock, signal } = maintenance;
+  const index = maintenance.indexPlace === "absent" ? undefined : await maintenance.openIndex();
+  if (!index) terminal.warn("there is no running server and no index, so missing blocks go unnoticed");
+  const progress = terminal.longProgress(clock);
+  const problems: BlockProblem[] = [];
+  const kinds = new Map<BlockProblem["kind"], number>();
+  const observer = {
+    onProgress: ({ blockCount, sizeBytes, totalBytes }: VerifyCounts) =>
+      progress(`checked ${blockCount} blocks, ${formatBytes(sizeBytes)} of ${formatBytes(totalBytes)}`),
+    onProblem(problem: BlockProblem) {
+      kinds.set(problem.kind, (kinds.get(problem.kind) ?? 0) + 1);
+      if (terminal.isJson) problems.push(problem);
+      else terminal.lines.write(describe(problem));
+    },
+  };
+  const limit = new RateLimit(bytesPerSecond || Infinity, clock);
+  const { blockCount, sizeBytes } = await verifyBucket({ ...maintenance, ...observer, index, limit }, signal);
+  // Every bucket has a few unregistered objects at times, such as the output of a running job.
+  const isIntact = [...kinds.keys()].every((kind) => kind === "unregistered");
+  const found = Array.from(kinds, ([kind, count]) => `${count} ${kind}`).join(", ");
+  const verdict = found
+    ? `${found}. See docs/operations/backup-and-recovery.md#damaged-blocks.`
+    : "all are intact.";
+  terminal.result(
+    { isIntact, hasIndex: index !== undefined, blockCount, sizeBytes, problems },
+    `Checked ${blockCount} blocks of ${formatBytes(sizeBytes)}: ${verdict}`,
+  );
+  return isIntact ? EXIT.success : EXIT.failure;
+}
+
+function describe({ kind, key, reason, isRollup, affected }: BlockProblem): string {
+  const timeOf = (timeMs: number): string => new Date(timeMs).toISOString();
+  const lines = affected.map(
+    ({ tenant, service, minTimeMs, maxTimeMs }) =>
+      `tenant ${tenant}, service ${service}, ${timeOf(minTimeMs)} to ${timeOf(maxTimeMs)}`,
+  );
+  if (lines.length === 0) lines.push("cannot tell which profiles it has");
+  if (isRollup) lines.push("this is a rollup, which only repeats other blocks");
+  return `${[`${kind}: ${key}: ${reason}`, ...lines].join("\n  ")}\n`;
+}

@@ -1,0 +1,143 @@
+import type { Client } from "@connectrpc/connect";
+import { type BlockMeta, blockMetaFromWire, type DatasetMeta, isDerived, verifyBlock } from "@hearth/block";
+import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
+import type { IndexService } from "@hearth/proto/hearth/metastore/v1";
+import { type Clock, mapAhead, type Random, type RateLimit, retry } from "@hearth/runtime";
+import { placeFromWire } from "../compaction/decision-codec.ts";
+import { parseBlockKey, readRefusal } from "./judge-object.ts";
+import { listBlockObjects } from "./list-blocks.ts";
+import { OBJECT_RETRIES, OUTAGE_RETRIES } from "./retry-policy.ts";
+
+export interface VerifyDeps {
+  readonly objectStore: Pick<ObjectStore, "getRange" | "list">;
+  /** Without an index, only the checksums are verified. */
+  readonly index: Pick<Client<typeof IndexService>, "getBlocks" | "listBlocks"> | undefined;
+  readonly limit: RateLimit;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly onProgress: (counts: VerifyCounts) => void;
+  readonly onProblem: (problem: BlockProblem) => void;
+}
+
+/** The number and size of the blocks that were checked, and the size of all that were found. */
+export interface VerifyCounts {
+  blockCount: number;
+  sizeBytes: number;
+  totalBytes: number;
+}
+
+export interface BlockProblem {
+  readonly key: string;
+  readonly kind: "corrupt" | "missing" | "unreadable" | "unregistered";
+  readonly reason: string;
+  readonly isRollup: boolean;
+  /** It is empty if neither the object nor the index says what the block holds. */
+  readonly affected: readonly Pick<DatasetMeta, "tenant" | "service" | "minTimeMs" | "maxTimeMs">[];
+}
+
+/** The size of a block's object in the bucket and in the index. At least one is known. */
+interface Sizes {
+  readonly stored?: number;
+  readonly registered?: number;
+}
+
+/** `meta` has only the affected datasets. Without it, the whole block is affected. */
+type Fault = Pick<BlockProblem, "kind" | "reason"> & { readonly meta?: BlockMeta };
+
+/** Each takes up to `VERIFY_READ_BYTES` of memory. */
+const CONCURRENT_BLOCKS = 8;
+
+/**
+ * Checks every block against its checksums and the index. It changes nothing, and compaction may go
+ * on meanwhile. Problems of objects that are about to be removed are not reported.
+ *
+ * @throws if the bucket cannot be listed or the index cannot be read.
+ */
+export async function verifyBucket(deps: VerifyDeps, signal: AbortSignal): Promise<VerifyCounts> {
+  const counts = { blockCount: 0, sizeBytes: 0, totalBytes: 0 };
+  const objects = await registeredObjects(deps, signal);
+  for await (const { key, sizeBytes } of listBlockObjects(deps, signal)) {
+    if (!parseBlockKey(key)) continue;
+    objects.set(key, { ...objects.get(key), stored: sizeBytes });
+    counts.totalBytes += sizeBytes;
+    deps.onProgress(counts);
+  }
+  const check = async ([key, sizes]: [string, Sizes]): Promise<BlockProblem | undefined> => {
+    const fault = await faultOf(deps, key, sizes, signal);
+    counts.blockCount++;
+    counts.sizeBytes += sizes.stored ?? 0;
+    deps.onProgress(counts);
+    return fault && problemOf(deps, key, fault, signal);
+  };
+  for await (const problem of mapAhead(objects, CONCURRENT_BLOCKS, check))
+    if (problem) deps.onProblem(problem);
+  return counts;
+}
+
+async function registeredObjects(deps: VerifyDeps, signal: AbortSignal): Promise<Map<string, Sizes>> {
+  const { index } = deps;
+  const objects = new Map<string, Sizes>();
+  if (!index) return objects;
+  for (let afterBlock = ""; ;) {
+    const request = { afterBlock };
+    const { blocks } = await retry(() => index.listBlocks(request, { signal }), OUTAGE_RETRIES, deps, signal);
+    if (blocks.length === 0) return objects;
+    for (const block of blocks.map(placeFromWire))
+      objects.set(blockObjectKey(block), { registered: block.sizeBytes });
+    afterBlock = blocks.at(-1)!.block;
+  }
+}
+
+async function faultOf(
+  deps: VerifyDeps,
+  key: string,
+  { stored, registered }: Sizes,
+  signal: AbortSignal,
+): Promise<Fault | undefined> {
+  const sizeBytes = stored ?? registered ?? 0;
+  if (sizeBytes !== (registered ?? sizeBytes))
+    return { kind: "corrupt", reason: `it has ${sizeBytes} bytes, but the index expects ${registered}` };
+  const read = async (offset: number, length: number): Promise<Uint8Array> => {
+    await deps.limit.take(length, signal);
+    return retry(
+      () => deps.objectStore.getRange(key, { offset, length }, signal),
+      OBJECT_RETRIES,
+      deps,
+      signal,
+    );
+  };
+  try {
+    const { meta, corrupt } = await verifyBlock({ read }, { id: parseBlockKey(key)!.id, sizeBytes }, signal);
+    if (corrupt.length > 0)
+      return { kind: "corrupt", reason: "checksums do not match", meta: { ...meta, datasets: corrupt } };
+    return deps.index && registered === undefined
+      ? { kind: "unregistered", reason: "it is intact, but not in the index", meta }
+      : undefined;
+  } catch (error) {
+    signal.throwIfAborted();
+    if (error instanceof ObjectNotFoundError) return { kind: "missing", reason: "its object does not exist" };
+    const { kind, reason } = readRefusal(error);
+    return { kind: kind === "damaged" ? "corrupt" : "unreadable", reason };
+  }
+}
+
+/** Asks the index again, because the block may have been registered or merged since we began. */
+async function problemOf(
+  deps: VerifyDeps,
+  key: string,
+  { kind, reason, meta }: Fault,
+  signal: AbortSignal,
+): Promise<BlockProblem | undefined> {
+  const ask = async () => deps.index?.getBlocks({ ids: [parseBlockKey(key)!.id] }, { signal });
+  const { blocks = [], tombstones = [] } = (await retry(ask, OUTAGE_RETRIES, deps, signal)) ?? {};
+  const [registered] = blocks.map(blockMetaFromWire);
+  if (tombstones.length > 0 || kind === (registered ? "unregistered" : "missing")) return undefined;
+  const { level = 0, datasets = [] } = meta ?? registered ?? {};
+  const affected = datasets.map(({ tenant, service, minTimeMs, maxTimeMs }) => ({
+    tenant,
+    service,
+    minTimeMs,
+    maxTimeMs,
+  }));
+  return { key, kind, reason, isRollup: isDerived({ level }), affected };
+}

@@ -1,0 +1,98 @@
+/**
+ * An object is removed only after the blocks that have replaced it, its successors, have been read
+ * back and found intact. A successor that fails this check is quarantined, and a rebuild brings its
+ * sources back. See docs/internals/compaction.md.
+ */
+import type { BlockPlace } from "../block-index/block-place.ts";
+import type { Now } from "../block-index/now.ts";
+import { type Tombstone, waitingIn } from "../block-index/tombstone-records.ts";
+import type { Decision } from "../compaction/decision.ts";
+import { claimOf, type RemovalJob } from "../compaction/job-table.ts";
+import type { MetastoreState } from "../state/metastore-state.ts";
+import { type Failure, setAside } from "./failed-jobs.ts";
+
+type State = Pick<MetastoreState, "index" | "compaction">;
+
+/**
+ * Returns about `count` objects that left the index by the log time `beforeMs` and may be removed,
+ * oldest first. The sources of one merge stay together, so that its outputs are read only once.
+ */
+export function dueRemovals(state: State, count: number, beforeMs: number): string[] {
+  const { notes, tombstones } = state.compaction;
+  const due: string[] = [];
+  /** A block stays until its own sources are gone, because their removal has to verify it. */
+  const needed = new Set<string>();
+  let lastMs: number | undefined;
+  for (const record of tombstones.presentRecords()) {
+    const { sinceMs, successors } = record;
+    if (sinceMs > beforeMs || (due.length >= count && sinceMs !== lastMs)) break;
+    lastMs = sinceMs;
+    const ids = waitingIn(record);
+    const isHeld =
+      (successors.length > 0 && ids.some((id) => needed.has(id))) ||
+      successorsOf(state, [record], { areRegistered: true }).some(({ id }) => notes.isQuarantined(id));
+    const maxCount = successors.length > 0 ? Infinity : Math.max(0, count - due.length);
+    if (!isHeld) due.push(...ids.filter((id) => !needed.has(id)).slice(0, maxCount));
+    for (const id of successors) needed.add(id);
+  }
+  return due;
+}
+
+/**
+ * Returns the blocks that must be intact before `objects` are removed. A successor that has expired
+ * or was deleted is not among them.
+ *
+ * @param options.areRegistered - whether a successor that has been merged in turn gives way to its
+ *   own successors. These are larger, so they cost more to verify.
+ */
+export function successorsOf(
+  { index, compaction }: State,
+  objects: readonly Pick<Tombstone, "successors">[],
+  { areRegistered }: { readonly areRegistered: boolean },
+): BlockPlace[] {
+  const found: BlockPlace[] = [];
+  const ids = new Set([...new Set(objects.map(({ successors }) => successors))].flat());
+  // The loop also visits what it adds.
+  for (const id of ids) {
+    const tombstone = compaction.tombstones.get(id);
+    const isKept = tombstone?.cause === "replaced" && tombstone.removedMs === undefined;
+    const block = isKept && !areRegistered ? tombstone : index.place(id);
+    if (block) found.push(block);
+    else for (const next of tombstone?.successors ?? []) ids.add(next);
+  }
+  return found;
+}
+
+/** Decides what becomes of a removal that has failed. Its faults name successors. */
+export function planFailedRemoval(state: State, job: RemovalJob, failure: Failure, now: Now): Decision[] {
+  const { index, compaction } = state;
+  if (failure.failureClass !== "bad_input")
+    return setAside(job, { ...failure, faults: heldObjects(state, job, failure) }, now);
+  const registered = failure.faults.filter(({ block }) => index.has(block));
+  if (registered.length === 0) return setAside({ ...job, failures: job.failures + 1 }, failure, now);
+  const jobs = new Set([job, ...registered.flatMap(({ block }) => compaction.jobs.ofBlock(block) ?? [])]);
+  return [
+    ...Array.from(jobs, (each): Decision => ({ type: "cancel-job", claim: claimOf(each) })),
+    ...registered.map((fault): Decision => ({ type: "note-block", note: "quarantined", ...fault })),
+  ];
+}
+
+/** Requests a rebuild if the bucket still has sources of any of these faulty blocks. */
+export function planRepair({ compaction }: State, ids: readonly string[]): Decision[] {
+  if (ids.length === 0) return [];
+  const faulty = new Set(ids);
+  const { tombstones } = compaction;
+  const sources = [...tombstones.presentRecords(), ...tombstones.partial()];
+  const hasSources = sources.some(({ successors }) => successors.some((id) => faulty.has(id)));
+  return hasSources ? [{ type: "request-rebuild" }] : [];
+}
+
+/** Returns the objects that wait for unreadable successors, so that the others can go ahead. */
+function heldObjects(state: State, job: RemovalJob, { faults, reason }: Failure): Failure["faults"] {
+  const unreadable = new Set(faults.map(({ block }) => block));
+  const objects = job.blocks.flatMap((id) => state.compaction.tombstones.get(id) ?? []);
+  const options = { areRegistered: job.failures > 0 };
+  return [...Map.groupBy(objects, ({ successors }) => successors).values()]
+    .filter((group) => successorsOf(state, group, options).some(({ id }) => unreadable.has(id)))
+    .flatMap((group) => group.map(({ id }) => ({ block: id, reason })));
+}

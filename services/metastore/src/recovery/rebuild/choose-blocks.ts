@@ -1,0 +1,125 @@
+/**
+ * Decides which of a tenant's blocks belong in the index.
+ *
+ * Besides those, a bucket has the sources of recent merges, and the outputs of jobs that were never
+ * completed. Each block lists the segments that it stems from, so the task is to choose blocks that
+ * have every segment exactly once. We take the output of the latest job first, and skip whatever
+ * overlaps an earlier choice. That is right because a job only reads registered blocks: an older
+ * block that overlaps its output is either part of it, or was never registered.
+ *
+ * Say that a worker stored {a, b} and died, and the next job merged {b, c}. We choose {b, c}, skip
+ * {a, b}, and choose the segment a.
+ */
+import { type BlockMeta, SegmentSet } from "@hearth/block";
+import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
+
+export interface Candidate extends Pick<BlockMeta, "id" | "level" | "origin"> {
+  /**
+   * A `suspect` block is chosen only if it has segments that no other has. A `barred` one is never
+   * chosen, but we want to know whether others replace it.
+   */
+  readonly trust: "sound" | "suspect" | "barred";
+}
+
+/** A candidate that is neither chosen nor replaced has segments that no chosen block has. */
+export interface Choice {
+  readonly chosen: ReadonlySet<string>;
+  /** Maps each block that is not needed to the chosen ones that have its segments. */
+  readonly replaced: ReadonlyMap<string, readonly string[]>;
+  /** These were chosen although they overlap others, because they have no exact lineage. */
+  readonly doubtful: readonly string[];
+}
+
+interface Traced extends Candidate {
+  readonly segments: SegmentSet;
+  isExact: boolean;
+}
+
+/** The result does not depend on the order of the candidates. */
+export function* chooseBlocks(candidates: readonly Candidate[]): Stepwise<Choice> {
+  const all = yield* trace(candidates.toSorted(latestFirst));
+  const eligible = ["sound", "suspect"].flatMap((wanted) => all.filter(({ trust }) => trust === wanted));
+  let best = yield* takeDisjoint(eligible);
+  // If objects were lost or are corrupt, a skipped block may have more than those that we chose.
+  for (const block of eligible) {
+    yield;
+    if (best.covered.contains(block.segments)) continue;
+    const other = yield* takeDisjoint([block, ...best.taken, ...eligible]);
+    if (other.covered.contains(best.covered)) best = other;
+  }
+  const { taken, covered } = best;
+  const doubtful: string[] = [];
+  for (const block of eligible) {
+    if (block.isExact || covered.contains(block.segments)) continue;
+    doubtful.push(block.id);
+    taken.push(block);
+    covered.add(block.segments);
+  }
+  const chosen = new Set(taken.map(({ id }) => id));
+  const merged = taken.filter(({ level }) => level > 0);
+  const replaced = new Map<string, string[]>();
+  for (const { id, level, segments } of all) {
+    yield;
+    if (chosen.has(id) || !covered.contains(segments)) continue;
+    const successors = (level === 0 ? merged : taken).filter((other) => other.segments.overlaps(segments));
+    replaced.set(
+      id,
+      successors.map((other) => other.id),
+    );
+  }
+  return { chosen, replaced, doubtful };
+}
+
+/** Returns the earliest time in the ID of any block that this one is known to stem from. */
+export function oldestMsOf({ id, origin }: Pick<BlockMeta, "id" | "origin">): number {
+  return origin?.lineage?.oldestMs ?? Math.min(...[id, ...(origin?.sources ?? [])].map(ulidTimeMs));
+}
+
+function* takeDisjoint(blocks: readonly Traced[]): Stepwise<{ taken: Traced[]; covered: SegmentSet }> {
+  const taken: Traced[] = [];
+  const covered = new SegmentSet();
+  for (const block of blocks) {
+    yield;
+    if (covered.overlaps(block.segments)) continue;
+    taken.push(block);
+    covered.add(block.segments);
+  }
+  return { taken, covered };
+}
+
+/**
+ * Finds the segments of each block. One from before 0.1.0 names only its direct sources, and counts
+ * as a segment in later lineages. We follow such links as far as the blocks still exist.
+ *
+ * @param candidates - each must come before its sources.
+ */
+function* trace(candidates: readonly Candidate[]): Stepwise<Traced[]> {
+  const traced: Traced[] = [];
+  const named = new SegmentSet();
+  for (const candidate of candidates) {
+    yield;
+    const { id, level, origin } = candidate;
+    const own = SegmentSet.of([id]);
+    const sources = origin?.sources.length ? origin.sources : [id];
+    const segments = origin?.lineage ? SegmentSet.parse(origin.lineage.segments) : SegmentSet.of(sources);
+    const isExact = level === 0 || origin?.lineage !== undefined;
+    for (const later of !isExact && named.contains(own) ? traced : []) {
+      if (!later.segments.contains(own)) continue;
+      later.segments.delete(own).add(segments);
+      later.isExact = false;
+    }
+    named.add(segments);
+    traced.push({ ...candidate, segments, isExact });
+  }
+  return traced;
+}
+
+/** Without tokens, a merge has a higher level than its sources, and a rewrite a later deletion. */
+function latestFirst(a: Candidate, b: Candidate): number {
+  return (
+    (b.origin?.lineage?.token ?? 0) - (a.origin?.lineage?.token ?? 0) ||
+    b.level - a.level ||
+    (b.origin?.deletionsApplied ?? 0) - (a.origin?.deletionsApplied ?? 0) ||
+    (a.id < b.id ? 1 : -1)
+  );
+}

@@ -1,0 +1,322 @@
+import { tierOfLevel } from "@hearth/block";
+import { blockObjectKey } from "@hearth/object-store";
+import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
+import { type BlockPlace, placeOf } from "../../block-index/block-place.ts";
+import type { TombstoneCause } from "../../block-index/tombstone-records.ts";
+import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
+import type { Decision } from "../../compaction/decision.ts";
+import { successorsOf } from "../../planning/removals.ts";
+import type { MetastoreState } from "../../state/metastore-state.ts";
+import { type Candidate, chooseBlocks } from "./choose-blocks.ts";
+import { intactSources, isObsolete, mayOverlap } from "./faulty-blocks.ts";
+import { type FaultyBlock, type FoundBlock, type ShardContent, tenantsOf } from "./read-shard.ts";
+import type { RebuildRun } from "./rebuild-run.ts";
+
+/** The changes that make a shard's index match the bucket. They must be made in this order. */
+export interface ShardPlan {
+  /** A corrupt block gets its tombstone as it leaves, or a repeated rebuild would take it back. */
+  readonly departures: readonly Decision[];
+  readonly additions: readonly Addition[];
+  readonly discards: readonly Decision[];
+}
+
+export interface Addition {
+  readonly block: BlockPlace;
+  /** A segment is registered only for those of its tenants that have no merged block of it. */
+  readonly tenants?: readonly string[];
+}
+
+/** Says for which of its tenants a block was not chosen, and where their profiles are instead. */
+interface Rejection {
+  readonly tenants: Set<string>;
+  readonly successors: Set<string>;
+  /** Whether the successors are known to have all profiles of those tenants. */
+  isReplaced: boolean;
+}
+
+const CONCURRENT_GROUPS = 8;
+
+/** Plans the rebuild of one shard. It reads from the bucket, but changes nothing. */
+export function planShard(
+  run: RebuildRun,
+  content: ShardContent,
+  options: { readonly dropsMissing: boolean },
+): Promise<ShardPlan> {
+  // An object that we cannot read for now may be a source of a missing block.
+  return new ShardPlanner(run, content, options.dropsMissing && !run.hasUnreadable).plan();
+}
+
+class ShardPlanner {
+  readonly #run: RebuildRun;
+  readonly #state: MetastoreState;
+  readonly #content: ShardContent;
+  readonly #dropsMissing: boolean;
+  readonly #segments: ReadonlyMap<string, FoundBlock>;
+  /** The merged blocks that stay registered although we cannot read them, by tenant. */
+  readonly #unread = new Map<string, BlockPlace[]>();
+  /** A block that has no entry here belongs in the index as a whole. */
+  readonly #rejections = new Map<string, Rejection>();
+  readonly #forgotten = new Set<string>();
+  readonly #additions: Addition[] = [];
+  readonly #discards = new Map<string, Decision & { type: "discard-object" }>();
+
+  constructor(run: RebuildRun, content: ShardContent, dropsMissing: boolean) {
+    this.#run = run;
+    this.#state = run.deps.state();
+    this.#content = content;
+    this.#dropsMissing = dropsMissing;
+    this.#segments = new Map(
+      content.blocks.filter(({ level }) => level === 0).map((block) => [block.id, block]),
+    );
+  }
+
+  async plan(): Promise<ShardPlan> {
+    const { blocks, faulty, rollups } = this.#content;
+    const byTenant = await this.#run.compute(groupByTenant(blocks));
+    const corrupt = await this.#planFaulty(byTenant);
+    const choose = ([tenant, group]: Group) => this.#choose(tenant, group);
+    await Array.fromAsync(
+      mapAhead(await this.#run.compute(this.#groups(byTenant)), CONCURRENT_GROUPS, choose),
+    );
+    for (const [block, sources] of corrupt)
+      this.#discard(
+        block,
+        "corrupt",
+        sources.flatMap((id) => this.#homesOf(id, block.tenant)),
+      );
+    await this.#run.compute(this.#planBlocks(new Map(faulty.map((block) => [block.id, block]))));
+    await this.#run.compute(this.#planTombstones());
+    for (const rollup of rollups) this.#discard(rollup, "unwanted", []);
+    const departures = Array.from(this.#forgotten, (block): Decision => {
+      const discard = this.#discards.get(block);
+      return discard?.cause === "corrupt" ? discard : { type: "forget-block", block };
+    });
+    return {
+      departures,
+      additions: this.#additions,
+      discards: [...this.#discards.values()].filter(({ cause }) => cause !== "corrupt"),
+    };
+  }
+
+  /**
+   * Decides on the faulty merged blocks. Returns the corrupt ones that give way to their sources.
+   */
+  async #planFaulty(
+    byTenant: ReadonlyMap<string, readonly FoundBlock[]>,
+  ): Promise<Map<BlockPlace, string[]>> {
+    const corrupt = new Map<BlockPlace, string[]>();
+    const merged = this.#content.faulty.filter(({ level }) => level > 0);
+    for (const [tenant, own] of Map.groupBy(merged, (block) => block.tenant)) {
+      const unknown = byTenant
+        .get(tenant)
+        ?.filter(({ id, level }) => level > 0 && !this.#state.compaction.isKnown(id));
+      for (const block of own) {
+        const sources = !this.#run.hasUnreadable && (await intactSources(this.#run, block));
+        if (sources) this.#noteRestored(block);
+        if (sources && block.refusal) corrupt.set(block, sources);
+        if (sources) this.#forgotten.add(block.id);
+        else this.#planLost(block, await isObsolete(this.#run, block, unknown ?? []));
+        await this.#run.pass();
+      }
+      this.#unread.set(
+        tenant,
+        own.filter(({ id }) => !this.#forgotten.has(id)),
+      );
+    }
+    return corrupt;
+  }
+
+  /** Drops a faulty block that has no sources left, if we may, and otherwise reports it. */
+  #planLost(block: FaultyBlock, isUnneeded: boolean): void {
+    const run = this.#run;
+    const { refusal } = block;
+    if (refusal?.kind === "unreadable") return;
+    const stays = !isUnneeded && (refusal !== undefined || !this.#dropsMissing);
+    if (refusal || stays)
+      run.noteProblem(
+        refusal ?? { key: blockObjectKey(block), kind: "missing", reason: "its object does not exist" },
+      );
+    if (stays) return;
+    if (!isUnneeded) run.report.dropped++;
+    this.#forgotten.add(block.id);
+    // The object may turn up again, or be repaired.
+    run.hasLeftovers = true;
+  }
+
+  /**
+   * Returns the groups of blocks whose segments may overlap, judging by their times. Nearly every
+   * block stands alone, and then needs no decision.
+   */
+  *#groups(byTenant: ReadonlyMap<string, FoundBlock[]>): Stepwise<Group[]> {
+    const groups: Group[] = [];
+    for (const [tenant, blocks] of byTenant) {
+      blocks.sort((a, b) => a.oldestMs - b.oldestMs);
+      let [start, endMs] = [0, 0];
+      for (const [at, block] of blocks.entries()) {
+        yield;
+        endMs = Math.max(endMs, ulidTimeMs(block.id));
+        if ((blocks[at + 1]?.oldestMs ?? Infinity) <= endMs) continue;
+        if (at > start || this.#barredBy(block, tenant).length > 0)
+          groups.push([tenant, blocks.slice(start, at + 1)]);
+        start = at + 1;
+      }
+    }
+    return groups;
+  }
+
+  async #choose(tenant: string, group: readonly FoundBlock[]): Promise<void> {
+    const ids = new Set(group.map(({ id }) => id));
+    const load = (block: FoundBlock) => this.#candidate(block, tenant, ids);
+    const candidates = await Array.fromAsync(mapAhead(group, CONCURRENT_META_READS, load));
+    const { chosen, replaced, doubtful } = await this.#run.compute(chooseBlocks(candidates));
+    for (const block of group) {
+      const { id } = block;
+      const key = blockObjectKey(block);
+      if (doubtful.includes(id))
+        this.#run.noteProblem({
+          key,
+          kind: "doubtful",
+          reason: "other blocks have some of its profiles too",
+        });
+      if (chosen.has(id)) continue;
+      const successors = replaced.get(id) ?? this.#barredBy(block, tenant);
+      if (successors.length === 0)
+        this.#run.noteProblem({
+          key,
+          kind: "overlapping",
+          reason: "a later block has only some of its profiles",
+        });
+      const rejection = this.#rejections.get(id) ?? {
+        tenants: new Set(),
+        successors: new Set(),
+        isReplaced: true,
+      };
+      this.#rejections.set(id, rejection);
+      rejection.tenants.add(tenant);
+      rejection.isReplaced &&= replaced.has(id);
+      for (const successor of successors) rejection.successors.add(successor);
+      await this.#run.pass();
+    }
+  }
+
+  async #candidate(block: FoundBlock, tenant: string, group: ReadonlySet<string>): Promise<Candidate> {
+    const { id, level } = block;
+    const { index, compaction } = this.#state;
+    const origin = level > 0 ? (await this.#run.readAgain(block)).meta.origin : undefined;
+    // A sum may have missed a deletion, which can no longer be applied to its parts.
+    const isSum = (tierOfLevel(level)?.resolutionMs ?? 0) > 0 && !origin?.isRewrite;
+    const isSuspect = index.has(id)
+      ? compaction.notes.isQuarantined(id)
+      : isSum && origin?.sources.every((source) => group.has(source));
+    const trust = this.#barredBy(block, tenant).length > 0 ? "barred" : isSuspect ? "suspect" : "sound";
+    if (!origin) return { id, level, trust };
+    // An output names all sources of its job, also those that have only other tenants.
+    const sources = origin.sources.filter(
+      (source) => this.#segments.get(source)?.tenants?.includes(tenant) ?? true,
+    );
+    return { id, level, trust, origin: { ...origin, sources } };
+  }
+
+  /** Returns the faulty blocks because of which we cannot add a block for a tenant. */
+  #barredBy(block: FoundBlock, tenant: string): string[] {
+    const faulty = this.#unread.get(tenant)?.filter((other) => mayOverlap(block, other)) ?? [];
+    return faulty.length === 0 || this.#registeredTenants(block.id).includes(tenant)
+      ? []
+      : faulty.map(({ id }) => id);
+  }
+
+  *#planBlocks(faulty: ReadonlyMap<string, FaultyBlock>): Stepwise<void> {
+    const { index, compaction } = this.#state;
+    for (const block of this.#content.blocks) {
+      yield;
+      const { id } = block;
+      const rejection = this.#rejections.get(id);
+      const tenants = (block.tenants ?? [block.tenant]).filter((tenant) => !rejection?.tenants.has(tenant));
+      if (rejection && tenants.length === 0) this.#planRejected(block, rejection);
+      else if (faulty.has(id))
+        this.#planLost(faulty.get(id)!, this.#state.deletions.touched.get(id)?.isCovered === true);
+      else {
+        if (rejection) this.#discard(block, "partial", rejection.successors);
+        const mayDiffer = rejection !== undefined || compaction.tombstones.getPartial(id) !== undefined;
+        if (index.has(id) && (!mayDiffer || tenants.join() === this.#registeredTenants(id).join())) continue;
+        if (index.has(id)) this.#forgotten.add(id);
+        this.#additions.push(rejection ? { block, tenants } : { block });
+      }
+    }
+  }
+
+  #planRejected(block: FoundBlock, { isReplaced, successors }: Rejection): void {
+    const { index, compaction } = this.#state;
+    const isCorrupt = compaction.notes.isQuarantined(block.id);
+    if (compaction.tombstones.isPresent(block.id)) return;
+    if (index.has(block.id)) this.#forgotten.add(block.id);
+    if (isReplaced && isCorrupt) this.#noteRestored(block);
+    if (isReplaced) this.#discard(block, isCorrupt ? "corrupt" : "replaced", successors);
+    else this.#run.hasLeftovers = true;
+  }
+
+  /**
+   * Corrects the tombstones whose successors no longer lead to the blocks that have their profiles.
+   */
+  *#planTombstones(): Stepwise<void> {
+    const { compaction } = this.#state;
+    for (const block of this.#content.blocks) {
+      yield;
+      const { id } = block;
+      const rejection = this.#rejections.get(id);
+      if (!rejection || this.#discards.has(id) || !compaction.tombstones.isPresent(id)) continue;
+      const named = successorsOf(this.#state, [compaction.tombstones.get(id)!], { areRegistered: true });
+      const staying = new Set(named.map((other) => other.id).filter((other) => !this.#forgotten.has(other)));
+      if (rejection.isReplaced) {
+        if ([...rejection.successors].some((other) => !staying.has(other)))
+          this.#discard(block, "replaced", rejection.successors);
+      } else if (staying.size < named.length) {
+        this.#forgotten.add(id);
+        this.#run.hasLeftovers = true;
+      }
+    }
+  }
+
+  #discard(block: BlockPlace, cause: TombstoneCause, successors: Iterable<string>): void {
+    if (cause !== "partial") this.#run.report.discarded++;
+    this.#discards.set(block.id, {
+      type: "discard-object",
+      place: placeOf(block),
+      cause,
+      successors: [...successors],
+    });
+  }
+
+  /** Returns the blocks that will be registered with the profiles that a tenant has in a block. */
+  #homesOf(id: string, tenant: string): string[] {
+    const rejection = this.#rejections.get(id);
+    return rejection?.tenants.has(tenant) ? [...rejection.successors] : [id];
+  }
+
+  #registeredTenants(id: string): string[] {
+    return tenantsOf(this.#state.index.summary(id) ?? { datasets: [] });
+  }
+
+  #noteRestored(block: BlockPlace): void {
+    const key = blockObjectKey(block);
+    this.#run.deps.logger.warn(
+      "a block is corrupt or missing, and is replaced with other copies of its profiles",
+      { key },
+    );
+  }
+}
+
+type Group = readonly [tenant: string, blocks: readonly FoundBlock[]];
+
+/** A segment is in the list of each of its tenants. */
+function* groupByTenant(blocks: readonly FoundBlock[]): Stepwise<Map<string, FoundBlock[]>> {
+  const byTenant = new Map<string, FoundBlock[]>();
+  for (const block of blocks) {
+    yield;
+    for (const tenant of block.tenants ?? [block.tenant]) {
+      if (!byTenant.has(tenant)) byTenant.set(tenant, []);
+      byTenant.get(tenant)!.push(block);
+    }
+  }
+  return byTenant;
+}

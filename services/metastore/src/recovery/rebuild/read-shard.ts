@@ -1,0 +1,88 @@
+import { type BlockMeta, isDerived } from "@hearth/block";
+import { mapAhead, ulidTimeMs } from "@hearth/runtime";
+import type { BlockPlace } from "../../block-index/block-place.ts";
+import type { Refusal } from "../../bucket/judge-object.ts";
+import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
+import { oldestMsOf } from "./choose-blocks.ts";
+import type { RebuildRun } from "./rebuild-run.ts";
+
+/** A rebuild holds one of these for each block of a shard, so keep it small. */
+export interface FoundBlock extends BlockPlace {
+  /** The block can only overlap those that have an ID from this time or later. */
+  readonly oldestMs: number;
+  /** The tenants of a segment. */
+  readonly tenants: readonly string[] | undefined;
+}
+
+/** The metadata of a registered block cannot be read. Without a refusal, its object is missing. */
+export interface FaultyBlock extends BlockPlace {
+  readonly refusal: Refusal | undefined;
+}
+
+export interface ShardContent {
+  readonly blocks: FoundBlock[];
+  readonly faulty: FaultyBlock[];
+  /** The rollups that the index doesn't know. They may be outdated, and can be built again. */
+  readonly rollups: BlockPlace[];
+}
+
+/**
+ * Reads the metadata of the blocks in which a shard's index and bucket differ, and of the
+ * registered blocks that may overlap them.
+ */
+export async function readShard(run: RebuildRun, differences: readonly BlockPlace[]): Promise<ShardContent> {
+  const { index } = run.deps.state();
+  const content: ShardContent = { blocks: [], faulty: [], rollups: [] };
+  await readInto(content, run, differences);
+  const { shard } = differences[0]!;
+  const read = new Set(
+    [...content.blocks, ...content.faulty].filter(({ id }) => index.has(id)).map(({ id }) => id),
+  );
+  const sinceMs = content.blocks.reduce((min, { oldestMs }) => Math.min(min, oldestMs), Infinity);
+  const isWanted = (block: BlockPlace) => block.shard === shard && !isDerived(block) && !read.has(block.id);
+  await readInto(content, run, await run.compute(index.findPlaces(sinceMs, isWanted)));
+  return content;
+}
+
+export function tenantsOf({
+  datasets,
+}: {
+  readonly datasets: readonly { readonly tenant: string }[];
+}): string[] {
+  return [...new Set(datasets.map(({ tenant }) => tenant))];
+}
+
+async function readInto(
+  content: ShardContent,
+  run: RebuildRun,
+  blocks: readonly BlockPlace[],
+): Promise<void> {
+  const { index, compaction } = run.deps.state();
+  const read = async (block: BlockPlace) => ({ block, outcome: await run.read(block) });
+  for await (const { block, outcome } of mapAhead(blocks, CONCURRENT_META_READS, read)) {
+    run.report.read++;
+    if (outcome.type === "read") {
+      const found = foundBlock(block, outcome.meta);
+      if (!isDerived(found)) content.blocks.push(found);
+      else if (!index.has(block.id)) content.rollups.push(found);
+      continue;
+    }
+    const refusal = outcome.type === "refused" ? outcome.refusal : undefined;
+    const isRegistered = index.has(block.id);
+    if (isRegistered) content.faulty.push({ ...block, refusal });
+    // A segment needs no metadata to tell what it stems from.
+    if (isRegistered && block.level === 0)
+      content.blocks.push({
+        ...block,
+        oldestMs: ulidTimeMs(block.id),
+        tenants: tenantsOf(index.summary(block.id)!),
+      });
+    if (refusal && (refusal.kind === "unreadable" || !compaction.isKnown(block.id))) run.noteProblem(refusal);
+  }
+}
+
+function foundBlock({ id, tenant, shard, sizeBytes }: BlockPlace, meta: BlockMeta): FoundBlock {
+  const { level } = meta;
+  const tenants = level === 0 ? tenantsOf(meta) : undefined;
+  return { id, tenant, shard, level, sizeBytes, oldestMs: oldestMsOf(meta), tenants };
+}

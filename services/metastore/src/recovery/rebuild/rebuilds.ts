@@ -1,0 +1,105 @@
+import { create } from "@bufbuild/protobuf";
+import { UnavailableError } from "@hearth/errors";
+import {
+  type RebuildIndexRequest,
+  type RebuildIndexResponse,
+  RebuildIndexResponseSchema,
+} from "@hearth/proto/hearth/metastore/v1";
+import { deadline, Semaphore, type TaskGroup, untilAborted } from "@hearth/runtime";
+import type { BucketOwnership } from "../../leader/ownership/bucket-ownership.ts";
+import type { DeletionRegistry } from "../../leader/proposals/deletion-registry.ts";
+import { rebuildIndex } from "./rebuild-index.ts";
+import { RebuildRun, type RebuildDeps } from "./rebuild-run.ts";
+
+export interface RebuildsDeps extends RebuildDeps {
+  readonly ownership: Pick<BucketOwnership, "takeOver">;
+  readonly deletions: Pick<DeletionRegistry, "restore" | "updateRecords">;
+  /** Throws a `NotLeaderError` if this node is not the leader. */
+  readonly expectLeader: () => void;
+  readonly tasks: Pick<TaskGroup, "spawn">;
+}
+
+/**
+ * How long we give the bucket's previous owner to notice a takeover. It did not answer the roll
+ * call, but it may have been frozen, and would then accept blocks that our listing misses.
+ */
+const OWNER_CHANGE_MS = 5_000;
+/**
+ * How long before its registration an object may have been stored. This also allows for a
+ * difference between our clock and the bucket's.
+ */
+const MARGIN_MS = 5 * 60_000;
+/** A request reports the progress after this long. Clients try another node after two seconds. */
+const POLL_MS = 1_000;
+
+/** Runs the leader's rebuilds one after another: those that it needs, and those of an operator. */
+export class Rebuilds {
+  readonly #deps: RebuildsDeps;
+  readonly #lock = new Semaphore(1);
+  #requested: { id: string; report: RebuildIndexResponse; done: Promise<void> } | undefined;
+
+  constructor(deps: RebuildsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Whether a rebuild was requested in the log, and has not finished. */
+  get isPending(): boolean {
+    return this.#deps.state().compaction.isRebuilding;
+  }
+
+  /**
+   * Adds what the index has missed since `completeUntilMs`, or runs a pending rebuild.
+   *
+   * @throws if the bucket or the log fails. The call can be repeated.
+   */
+  async catchUp(completeUntilMs: number, signal: AbortSignal): Promise<void> {
+    const run = new RebuildRun(this.#deps, create(RebuildIndexResponseSchema), signal);
+    const rebuild = () =>
+      rebuildIndex(run, { sinceMs: this.isPending ? 0 : completeUntilMs - MARGIN_MS, dropsMissing: false });
+    await this.#lock.run(rebuild, signal);
+    if (run.hasUnreadable) throw new UnavailableError("some blocks could not be read");
+  }
+
+  /**
+   * Starts an operator's rebuild unless it is running, and returns its progress.
+   *
+   * @throws the error that has ended the rebuild. Repeating the request then starts it again.
+   */
+  async request(
+    { requestId: id, dropMissing }: RebuildIndexRequest,
+    signal: AbortSignal,
+  ): Promise<RebuildIndexResponse> {
+    const { clock, tasks } = this.#deps;
+    if (!this.#requested || (this.#requested.id !== id && this.#requested.report.isDone)) {
+      const report = create(RebuildIndexResponseSchema);
+      const { promise: done, resolve } = Promise.withResolvers<void>();
+      this.#requested = { id, report, done };
+      tasks.spawn("rebuild", (stop) => {
+        resolve(this.#lock.run(() => this.#rebuild(report, dropMissing, stop), stop));
+        return done.catch(() => {}).then(() => void (report.isDone = true));
+      });
+    }
+    const requested = this.#requested;
+    using limit = deadline(POLL_MS, clock, signal);
+    try {
+      await untilAborted(requested.done, limit.signal);
+      // The caller of an earlier request may have given up. Ours then starts with the next call.
+      return { ...requested.report, isDone: requested.id === id };
+    } catch (error) {
+      if (limit.signal.aborted) return { ...requested.report, isDone: false };
+      if (this.#requested === requested) this.#requested = undefined;
+      throw error;
+    }
+  }
+
+  async #rebuild(report: RebuildIndexResponse, dropsMissing: boolean, stop: AbortSignal): Promise<void> {
+    const { clock, deletions, expectLeader, ownership, proposer } = this.#deps;
+    report.tookOver = await ownership.takeOver(stop);
+    expectLeader();
+    if (report.tookOver) await clock.sleep(OWNER_CHANGE_MS, stop);
+    await proposer.record([{ type: "request-rebuild" }], stop);
+    await deletions.restore(stop);
+    await deletions.updateRecords(stop);
+    await rebuildIndex(new RebuildRun(this.#deps, report, stop), { sinceMs: 0, dropsMissing });
+  }
+}

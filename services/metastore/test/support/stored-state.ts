@@ -1,0 +1,158 @@
+import { create } from "@bufbuild/protobuf";
+import type { BlockMeta } from "@hearth/block";
+import { mergedLineage } from "@hearth/block/testing";
+import { blockObjectKey } from "@hearth/object-store";
+import {
+  type Fault,
+  FaultyObjectStore,
+  MemoryObjectStore,
+  type ObjectOperation,
+} from "@hearth/object-store/testing";
+import { type RebuildIndexResponse, RebuildIndexResponseSchema } from "@hearth/proto/hearth/metastore/v1";
+import { HastyClock } from "@hearth/raft-node/testing";
+import { seededRandom } from "@hearth/runtime";
+import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import type { Decision } from "../../src/compaction/decision.ts";
+import { claimOf } from "../../src/compaction/job-table.ts";
+import { BlockRegistry } from "../../src/leader/proposals/block-registry.ts";
+import { DeletionRegistry } from "../../src/leader/proposals/deletion-registry.ts";
+import { metastoreMetrics } from "../../src/metrics/metrics.ts";
+import { rebuildIndex, type RebuildOptions } from "../../src/recovery/rebuild/rebuild-index.ts";
+import { RebuildRun } from "../../src/recovery/rebuild/rebuild-run.ts";
+import type { CommandEnvelope } from "../../src/state/command-codec.ts";
+import { MetastoreState } from "../../src/state/metastore-state.ts";
+import { blockObject, putObjects } from "./block-objects.ts";
+import { dataset, ulidAt } from "./blocks.ts";
+import { DeletingState } from "./deleting-state.ts";
+import { mergedBlocks } from "./merged-blocks.ts";
+
+const { signal } = new AbortController();
+const metrics = metastoreMetrics(new MetricRegistry());
+
+/** A state together with its bucket, and with the parts of a leader that a rebuild needs. */
+export class StoredState extends DeletingState {
+  readonly clock = new HastyClock();
+  readonly random = seededRandom(1);
+  readonly bucket = new MemoryObjectStore({ clock: this.clock });
+  /** The bucket as the leader sees it, through {@link fault}. */
+  readonly objectStore = new FaultyObjectStore(this.bucket, {
+    clock: this.clock,
+    plan: (operation) => this.fault(operation),
+  });
+  fault: (operation: ObjectOperation) => Fault = () => ({});
+  /** The leader loses its office after this many more commands. */
+  commandsLeft = Infinity;
+  #term = 1;
+  readonly #proposer = {
+    propose: async (encode: (envelope: CommandEnvelope) => Uint8Array) =>
+      this.#counted(this.apply(encode(this.envelope))) as never,
+    record: async (decisions: readonly Decision[]) => this.#counted(this.record(decisions)),
+  };
+
+  /** The sorted IDs of the registered blocks. */
+  get ids(): string[] {
+    return idsOf(this.state.index.places());
+  }
+
+  /** Returns the number of a tenant's rows in the index. Each segment has one. */
+  rowCount(tenant = "acme"): number {
+    const datasets = this.ids.flatMap((id) => this.state.index.get(id)!.datasets);
+    return datasets.reduce((sum, one) => sum + (one.tenant === tenant ? one.profileCount : 0), 0);
+  }
+
+  async store(meta: Partial<BlockMeta> & { readonly id: string }): Promise<BlockMeta> {
+    const object = blockObject(meta.id, meta);
+    await putObjects(this.bucket, [object]);
+    return object.meta;
+  }
+
+  /** Stores and registers a segment. */
+  async push(tenants = ["acme"]): Promise<BlockMeta> {
+    const datasets = tenants.map((tenant, at) => dataset({ tenant, offset: 400 * at, profileCount: 1 }));
+    const meta = await this.store({ id: ulidAt(++this.nowMs, this.random), datasets });
+    this.register(meta);
+    return meta;
+  }
+
+  /** Runs a job that merges `sources`, and returns its outputs. */
+  async merge(...sources: BlockMeta[]): Promise<[BlockMeta, ...BlockMeta[]]> {
+    const blocks = idsOf(sources);
+    const lease = { worker: "w", endsMs: ++this.nowMs };
+    this.record([{ type: "add-job", work: "merge", blocks, outputLevel: 0, lease }]);
+    const claim = claimOf(this.state.compaction.jobs.ofBlock(blocks[0]!)!);
+    const outputs: BlockMeta[] = [];
+    for (const output of mergedBlocks(
+      blocks.map((id) => this.state.index.get(id)!),
+      this.random,
+    )) {
+      const own = sources.filter(({ datasets }) => datasets.some(({ tenant }) => tenant === output.tenant));
+      const deletionsApplied = this.state.deletions.table.lastNumber;
+      const origin = { ...output.origin!, deletionsApplied, lineage: mergedLineage(own, claim.token) };
+      outputs.push(await this.store({ ...output, origin }));
+    }
+    this.record([{ type: "complete-job", claim, outputs }]);
+    return outputs as [BlockMeta];
+  }
+
+  async lose(...blocks: BlockMeta[]): Promise<void> {
+    for (const block of blocks) await this.bucket.delete(blockObjectKey(block), signal);
+  }
+
+  async zero(block: BlockMeta): Promise<void> {
+    await this.bucket.put(blockObjectKey(block), new Uint8Array(block.sizeBytes), {}, signal);
+  }
+
+  /** This is what the leader does about a block whose metadata is intact, but whose data is not. */
+  async quarantine({ id }: BlockMeta): Promise<void> {
+    this.record([{ type: "note-block", block: id, note: "quarantined", reason: "a bad crc" }]);
+  }
+
+  loseIndex(): void {
+    this.state = new MetastoreState();
+  }
+
+  /** Returns a copy of the state, which a test can put back later. */
+  copyIndex(): MetastoreState {
+    const { state } = this;
+    this.restart();
+    return state;
+  }
+
+  /** Compares the deletions with their records in the bucket, as a new leader does. */
+  async syncDeletions(): Promise<DeletionRegistry> {
+    const deps = {
+      objectStore: this.bucket,
+      proposer: this.#proposer,
+      stateMachine: this,
+      logger: noopLogger,
+    };
+    const registry = new DeletionRegistry(deps as never);
+    await registry.restore(signal);
+    await registry.updateRecords(signal);
+    return registry;
+  }
+
+  async rebuild(options: Partial<RebuildOptions> = {}): Promise<RebuildIndexResponse> {
+    const { clock, random, objectStore } = this;
+    const shared = { clock, random, objectStore, metrics, state: () => this.state, proposer: this.#proposer };
+    const deps = {
+      ...shared,
+      registry: new BlockRegistry(shared),
+      term: () => this.#term,
+      logger: noopLogger,
+    };
+    const run = new RebuildRun(deps, create(RebuildIndexResponseSchema), signal);
+    await this.syncDeletions();
+    await rebuildIndex(run, { sinceMs: 0, dropsMissing: false, ...options });
+    return run.report;
+  }
+
+  #counted<Result>(result: Result): Result {
+    if (--this.commandsLeft === 0) this.#term++;
+    return result;
+  }
+}
+
+export function idsOf(blocks: Iterable<{ readonly id: string }>): string[] {
+  return Array.from(blocks, ({ id }) => id).sort();
+}

@@ -10,7 +10,7 @@ const MISSED = /could have missed up to [\d.]+% of the total/u;
 browserTest("an estimate states its error everywhere, and exact numbers are a click away", async (ui) => {
   const server = await ui.startServer(ESTIMATING);
   await pushBusyService(server.url);
-  const page = await ui.open("service?service=busy&from=now-30m", { server });
+  const page = await ui.open("service?service=busy&from=now-30m", { server, willRoute: true });
   const bar = page.getByRole("region", { name: "Accuracy" });
   const visit = async (path: string): Promise<void> => {
     await page.goto(`${server.url}/${path}&from=now-30m`);

@@ -101,7 +101,7 @@ browserTest("every verdict is shown for its release, and regressions come first"
 browserTest("the list appears before the missing checks have run, and is then completed", async (ui) => {
   const server = await ui.startServer();
   await pushSmallServices(server.url, VERDICT_SERVICES.slice(0, 1));
-  const page = await ui.open("status", { server });
+  const page = await ui.open("status", { server, willRoute: true });
   const checks = Promise.withResolvers<void>();
   await page.route("**/ListChanges", async (route) => {
     if (route.request().postData()?.includes('"skipChecks":false')) await checks.promise;

@@ -87,7 +87,7 @@ browserTest("the page lists every asset that its view needs before it asks for d
 
 browserTest("a view whose script is gone after an upgrade offers to reload the page", async (ui) => {
   ui.allowErrors(/status of 404/u);
-  const page = await ui.open("");
+  const page = await ui.open("", { willRoute: true });
   await page.route("**/server-view-*.js", (route) => route.fulfill({ status: 404 }), { times: 1 });
   await page.getByRole("link", { name: "Server" }).click();
   expect(await page.innerText("[role=alert]")).toContain("may have been upgraded");

@@ -98,7 +98,7 @@ browserTest("a private repository shows the table until the user signs in", asyn
     "service_repository=https://github.com/acme/private,service_git_ref=v1",
     priceAt(10),
   );
-  const page = await ui.open(PRICE, { server });
+  const page = await ui.open(PRICE, { server, willRoute: true });
   expect(await costlyRows(page)).toEqual(["75.0% 25.0% price.go:10 calls regexp.Compile 50.0%"]);
   await saveScreenshot(page, "lines-private");
 

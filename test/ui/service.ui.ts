@@ -107,7 +107,7 @@ browserTest("an error shows its code and request ID", async (ui) => {
 });
 
 browserTest("the old chart stays while loading, and a newer query aborts the older one", async (ui) => {
-  const page = await ui.open(CHECKOUT);
+  const page = await ui.open(CHECKOUT, { willRoute: true });
   // The handler never responds, so the requests stay pending.
   await page.route("**/SelectSeries", () => undefined);
   await Promise.all([

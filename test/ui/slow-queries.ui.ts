@@ -51,7 +51,7 @@ browserTest("checks wait until the page has loaded", async (ui) => {
 });
 
 browserTest("a slow query shows the time that it has taken, until it ends", async (ui) => {
-  const page = await ui.open("service?service=checkout");
+  const page = await ui.open("service?service=checkout", { willRoute: true });
   const timer = page.getByRole("timer");
   expect(await timer.count()).toBe(0);
   const answer = Promise.withResolvers<void>();

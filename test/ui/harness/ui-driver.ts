@@ -20,6 +20,11 @@ export interface OpenOptions {
   readonly context?: BrowserContextOptions;
   /** Runs before the page loads, for example to intercept requests. */
   readonly prepare?: (page: Page) => unknown;
+  /**
+   * Set this to call `page.route` after the page has loaded. Chromium reports that interception is
+   * on before a loaded page knows of it, so the page's next requests could miss the route.
+   */
+  readonly willRoute?: boolean;
 }
 
 /** Opens pages and servers for one test, and collects the errors that the pages report. */
@@ -79,6 +84,7 @@ export class UiDriver implements AsyncDisposable {
     await context.addInitScript(freezeDate, options.nowUnixMs ?? NOW_UNIX_MS);
     await context.addInitScript(reportCspViolations);
     const page = await context.newPage();
+    if (options.willRoute) await page.route("**", (route) => route.fallback());
     await options.prepare?.(page);
     await page.goto(new URL(path, baseURL).href);
     await settle(page);

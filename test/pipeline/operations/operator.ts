@@ -236,6 +236,8 @@ class Operator {
       await this.#compact();
     }
     await this.#pass(MINUTE_MS);
+    // Until then, a query must find each profile, or else the missing block that had it.
+    if (index === "kept") this.#checkRegistered();
     if (dice.chance(0.3)) site.server.commandsLeft = dice.integer(1, 7);
     let report = await site.rebuild(dice.chance(0.5));
     if (site.server.commandsLeft < 0) {
@@ -326,10 +328,15 @@ class Operator {
   }
 
   async #checkVisible(): Promise<void> {
-    const { bucket, clock, contents, server } = this.#site;
-    const { index, deletions } = server.state;
-    const [missing] = await missingOf(bucket, [...index.places()], signal);
+    const { bucket, server } = this.#site;
+    const [missing] = await missingOf(bucket, [...server.state.index.places()], signal);
     if (missing) throw new Violation("P3", `the registered block ${missing.id} has no object`);
+    this.#checkRegistered();
+  }
+
+  #checkRegistered(): void {
+    const { clock, contents, server } = this.#site;
+    const { index, deletions } = server.state;
     const visible = TENANTS.flatMap((tenant) => {
       const query = { tenants: [tenant], startMs: 0, endMs: Infinity, predicates: [] };
       return atOnce(queryMetadata(index, deletions.scopes, query)).map((found): BlockObject => {

@@ -13,25 +13,26 @@ import type { FoundBlock } from "./read-shard.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
 
 /**
- * Returns whether a block has been merged or deleted, which an older index doesn't know yet.
+ * An older index may not know yet that a block was merged or deleted. Returns the block that has
+ * its profiles now, an empty list if they are not needed, or undefined if they may be lost.
  *
  * @param unknown - the merged blocks of its tenant and shard that the index doesn't know.
  */
-export async function isObsolete(
+export async function unknownSuccessors(
   run: RebuildRun,
   block: BlockPlace,
   unknown: readonly FoundBlock[],
-): Promise<boolean> {
-  if (isDerived(block) || run.deps.state().deletions.touched.get(block.id)?.isCovered) return true;
+): Promise<FoundBlock[] | undefined> {
+  if (isDerived(block) || run.deps.state().deletions.touched.get(block.id)?.isCovered) return [];
   const timeMs = ulidTimeMs(block.id);
   for (const other of unknown.filter((one) => one.oldestMs <= timeMs && maySucceed(one, block))) {
     // After several steps, we can only judge by the times.
-    if (other.level !== block.level + 1) return true;
+    if (other.level !== block.level + 1) return [other];
     const { origin } = (await run.readAgain(other)).meta;
     // The source may be a rewrite of the block, which has the same time.
-    if (origin?.isRewrite || origin?.sources.some((id) => ulidTimeMs(id) === timeMs)) return true;
+    if (origin?.isRewrite || origin?.sources.some((id) => ulidTimeMs(id) === timeMs)) return [other];
   }
-  return false;
+  return undefined;
 }
 
 /**

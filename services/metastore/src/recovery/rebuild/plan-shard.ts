@@ -8,7 +8,7 @@ import type { Decision } from "../../compaction/decision.ts";
 import { successorsOf } from "../../planning/removals.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { type Candidate, chooseBlocks } from "./choose-blocks.ts";
-import { intactSources, isObsolete, mayOverlap } from "./faulty-blocks.ts";
+import { intactSources, mayOverlap, unknownSuccessors } from "./faulty-blocks.ts";
 import { type FaultyBlock, type FoundBlock, type ShardContent, tenantsOf } from "./read-shard.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
 
@@ -16,7 +16,7 @@ import type { RebuildRun } from "./rebuild-run.ts";
 export interface ShardPlan {
   /** A corrupt block gets its tombstone as it leaves, or a repeated rebuild would take it back. */
   readonly departures: readonly Decision[];
-  readonly additions: readonly Addition[];
+  readonly additions: Addition[];
   readonly discards: readonly Decision[];
 }
 
@@ -32,6 +32,13 @@ interface Rejection {
   readonly successors: Set<string>;
   /** Whether the successors are known to have all profiles of those tenants. */
   isReplaced: boolean;
+}
+
+/** The blocks that have the profiles of a faulty one. */
+interface Replacement {
+  readonly blocks: readonly FoundBlock[];
+  /** Their IDs, if they are its sources. */
+  readonly sources?: string[];
 }
 
 const CONCURRENT_GROUPS = 8;
@@ -107,23 +114,60 @@ class ShardPlanner {
     const corrupt = new Map<BlockPlace, string[]>();
     const merged = this.#content.faulty.filter(({ level }) => level > 0);
     for (const [tenant, own] of Map.groupBy(merged, (block) => block.tenant)) {
-      const unknown = byTenant
-        .get(tenant)
-        ?.filter(({ id, level }) => level > 0 && !this.#state.compaction.isKnown(id));
+      const replacements = await this.#findReplacements(own, byTenant.get(tenant) ?? []);
+      await this.#run.compute(this.#dropBarred(tenant, own, replacements));
       for (const block of own) {
-        const sources = !this.#run.hasUnreadable && (await intactSources(this.#run, block));
+        const sources = replacements.get(block)?.sources;
         if (sources) this.#noteRestored(block);
         if (sources && block.refusal) corrupt.set(block, sources);
         if (sources) this.#forgotten.add(block.id);
-        else this.#planLost(block, await isObsolete(this.#run, block, unknown ?? []));
+        else this.#planLost(block, replacements.has(block));
         await this.#run.pass();
       }
-      this.#unread.set(
-        tenant,
-        own.filter(({ id }) => !this.#forgotten.has(id)),
-      );
     }
     return corrupt;
+  }
+
+  async #findReplacements(
+    faulty: readonly FaultyBlock[],
+    found: readonly FoundBlock[],
+  ): Promise<Map<FaultyBlock, Replacement>> {
+    const run = this.#run;
+    const unknown = found.filter(({ id, level }) => level > 0 && !this.#state.compaction.isKnown(id));
+    const replacements = new Map<FaultyBlock, Replacement>();
+    for (const block of faulty.filter(({ refusal }) => refusal?.kind !== "unreadable")) {
+      const sources = !run.hasUnreadable && (await intactSources(run, block));
+      const successors = !sources && (await unknownSuccessors(run, block, unknown));
+      if (sources)
+        replacements.set(block, { sources, blocks: found.filter(({ id }) => sources.includes(id)) });
+      if (successors) replacements.set(block, { blocks: successors });
+      await run.pass();
+    }
+    return replacements;
+  }
+
+  /**
+   * A faulty block that stays can bar the replacement of another. That one must then stay too, or
+   * queries would lack its profiles without a warning.
+   */
+  *#dropBarred(
+    tenant: string,
+    faulty: readonly FaultyBlock[],
+    replacements: Map<FaultyBlock, Replacement>,
+  ): Stepwise<void> {
+    for (let count = Infinity; replacements.size < count;) {
+      count = replacements.size;
+      const staying = faulty.filter((block) => !replacements.has(block) && !this.#mayDrop(block));
+      this.#unread.set(tenant, staying);
+      for (const [block, { blocks }] of replacements) {
+        yield;
+        if (blocks.some((other) => this.#barredBy(other, tenant).length > 0)) replacements.delete(block);
+      }
+    }
+  }
+
+  #mayDrop({ refusal }: FaultyBlock): boolean {
+    return refusal === undefined && this.#dropsMissing;
   }
 
   /** Drops a faulty block that has no sources left, if we may, and otherwise reports it. */
@@ -131,7 +175,7 @@ class ShardPlanner {
     const run = this.#run;
     const { refusal } = block;
     if (refusal?.kind === "unreadable") return;
-    const stays = !isUnneeded && (refusal !== undefined || !this.#dropsMissing);
+    const stays = !isUnneeded && !this.#mayDrop(block);
     if (refusal || stays)
       run.noteProblem(
         refusal ?? { key: blockObjectKey(block), kind: "missing", reason: "its object does not exist" },

@@ -42,15 +42,18 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
   const { clock, logger, state } = run.deps;
   const { report } = run;
   const requests = state().compaction.rebuildRequests;
-  const differences = await findDifferences(run, options);
-  if (requests === 0 && differences.length === 0) return;
+  const differences = Map.groupBy(await findDifferences(run, options), ({ shard }) => shard);
+  if (requests === 0 && differences.size === 0) return;
   // The request in the log makes the next leader go on if we stop halfway.
   if (requests === 0) await run.record([{ type: "request-rebuild" }]);
-  for (const blocks of Map.groupBy(differences, ({ shard }) => shard).values()) {
-    const plan = await planShard(run, await readShard(run, blocks), options);
+  // Lists are emptied as we go, so that their memory is free by the time that the index needs it.
+  const planFor = async (blocks: BlockPlace[]) =>
+    planShard(run, await readShard(run, blocks.splice(0)), options);
+  for (const blocks of differences.values()) {
+    const plan = await planFor(blocks);
     // In this order, no query finds a profile twice, and no intact object is discarded too early.
     await run.record(plan.departures);
-    await register(run, plan.additions);
+    await register(run, drain(plan.additions));
     await run.record(plan.discards);
   }
   report.blockCount = state().index.blockCount;
@@ -114,7 +117,13 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
   );
 }
 
-async function register(run: RebuildRun, additions: readonly Addition[]): Promise<void> {
+/** Yields the items in order, and takes each out of the list. */
+function* drain<Item>(items: Item[]): Generator<Item> {
+  items.reverse();
+  while (items.length > 0) yield items.pop()!;
+}
+
+async function register(run: RebuildRun, additions: Iterable<Addition>): Promise<void> {
   const pack = async ({ block, tenants }: Addition): Promise<Uint8Array> => {
     const { meta } = await run.readAgain(block);
     return packBlockMeta({

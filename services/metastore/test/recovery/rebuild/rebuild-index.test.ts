@@ -189,8 +189,19 @@ describe("an older index whose blocks have been merged since", () => {
   it("needs consent to drop a lost block that only lies between the sources", async () => {
     const { site, middle, merged } = await mergedAround();
     await site.lose(middle);
-    expect((await site.rebuild()).problemCounts).toEqual({ missing: 1 });
+    // The merged block may repeat the lost one, so it cannot replace its missing source yet.
+    expect((await site.rebuild()).problemCounts).toEqual({ missing: 2 });
     expect((await site.rebuild({ dropsMissing: true })).dropped).toBe(1);
     expect(site.ids).toEqual([merged.id]);
   });
+});
+
+it("keeps a missing block while another one bars its sources, so that queries warn", async () => {
+  const [kept, lost] = [await run.push(), await run.push()];
+  const [[first], [second]] = [await run.merge(kept), await run.merge(lost)];
+  await run.lose(lost, first, second);
+  expect((await run.rebuild()).problemCounts).toEqual({ missing: 2 });
+  expect(run.ids).toEqual([first.id, second.id]);
+  expect((await run.rebuild({ dropsMissing: true })).dropped).toBe(1);
+  expect(run.ids).toEqual([kept.id]);
 });

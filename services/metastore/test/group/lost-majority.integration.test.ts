@@ -2,11 +2,21 @@ import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { createClient } from "@connectrpc/connect";
+import { IndexService, MetadataQueryService } from "@hearth/proto/hearth/metastore/v1";
 import { MembershipClient } from "@hearth/raft-node";
+import { inProcessTransport } from "@hearth/rpc";
 import { freePorts } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
-import { type GroupMember, newBucket, startMember, until } from "../support/metastore-group.ts";
+import {
+  type GroupMember,
+  MetastoreGroup,
+  newBucket,
+  startMember,
+  until,
+} from "../support/metastore-group.ts";
+import { requestRebuild } from "../support/rebuild-request.ts";
 
 const WAY_FORWARD = /lost their disks.*rebuild-index/u;
 
@@ -47,4 +57,23 @@ it("a new group forms only when all nodes are empty, and an old directory cannot
   await restart(2, "old");
   await until(async () => /reason="foreign"[^\n]* [1-9]/u.test((await nodes[2]!.registry.expose()).body));
   expect(problemOf(2)).toMatch(WAY_FORWARD);
+}, 90_000);
+
+it("every node answers queries as soon as a rebuild has taken over the bucket", async () => {
+  const bucket = newBucket();
+  {
+    await using lost = await MetastoreGroup.start(1, {}, bucket);
+    await until(async () => lost.members[0]!.metastore.readinessProblem() === undefined);
+  }
+  await using group = await MetastoreGroup.start(3, {}, bucket);
+  const isRefusing = ({ metastore }: GroupMember) =>
+    metastore.readinessProblem()?.includes("another metastore");
+  const transportOf = ({ metastore }: GroupMember) => inProcessTransport(metastore.services, []);
+  await until(async () => group.members.every(isRefusing));
+  const { leader, followers } = await group.settled();
+  await requestRebuild(createClient(IndexService, transportOf(leader)));
+  for (const follower of followers) {
+    const query = createClient(MetadataQueryService, transportOf(follower));
+    await expect(query.queryMetadata({ tenants: ["acme"] })).resolves.toBeDefined();
+  }
 }, 90_000);

@@ -39,11 +39,14 @@ export class MetastoreGroup implements AsyncDisposable {
    *
    * @param more - additional settings to apply to every node.
    */
-  static async start(count: number, more: Partial<MetastoreSettings> = {}): Promise<MetastoreGroup> {
+  static async start(
+    count: number,
+    more: Partial<MetastoreSettings> = {},
+    bucket: ObjectStore = newBucket(),
+  ): Promise<MetastoreGroup> {
     const folder = await mkdtemp(join(tmpdir(), "metastore-group-"));
     const names = (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
     const opened = new AsyncDisposableStack();
-    const bucket = newBucket();
     const members = await Promise.all(
       names.map((name, at) => startMember(join(folder, String(at)), { name, names, more, bucket }, opened)),
     );

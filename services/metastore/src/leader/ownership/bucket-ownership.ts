@@ -95,6 +95,8 @@ export class BucketOwnership {
   readonly #rollCall: RollCall;
   readonly #lock = new Semaphore(1);
   #verdict: Verdict = { type: "unknown", reason: "the owner record has not been read yet" };
+  /** The group's claim when the last successful check began. A takeover replaces it. */
+  #checkedClaim: BucketOwnerClaim | undefined;
 
   constructor(deps: BucketOwnershipDeps, settings: { readonly takeoverWaitMs: number }) {
     this.#deps = deps;
@@ -232,7 +234,8 @@ export class BucketOwnership {
   }
 
   async #expectSlowly(signal: AbortSignal): Promise<void> {
-    if (this.#verdict.type === "unknown") await this.#look(signal);
+    const isOutdated = this.isForeign && this.#checkedClaim !== this.#deps.state().ownerClaim;
+    if (this.#verdict.type === "unknown" || isOutdated) await this.#look(signal);
     const { problem } = this;
     if (problem === undefined) return;
     throw this.#verdict.type === "foreign"
@@ -247,12 +250,14 @@ export class BucketOwnership {
    * @returns whether the bucket owner could be determined.
    */
   async #look(signal: AbortSignal): Promise<boolean> {
+    const { ownerClaim } = this.#deps.state();
     try {
       const verdict = await this.#lock.run(
         () => withTimeLimit(LOOK_LIMIT, this.#deps.clock, (limited) => this.#judge(limited), signal),
         signal,
       );
       this.#note(verdict);
+      this.#checkedClaim = ownerClaim;
       return verdict.type !== "unknown";
     } catch (error) {
       if (signal.aborted) return false;

@@ -1,4 +1,4 @@
-import { MemoryPartSink, mergeBlocks } from "@hearth/block";
+import { MemoryPartSink, mergeBlocks, verifyBlock } from "@hearth/block";
 import { bench, group } from "mitata";
 
 import { Program, segmentsOf, sourceOf } from "./program-segments.ts";
@@ -27,7 +27,7 @@ const never = new AbortController().signal;
 
 /**
  * Measures two compaction jobs: a job that merges 20 segments into a level 1 block, and a
- * small job that merges two level 1 blocks.
+ * small job that merges two level 1 blocks. Their output is verified before their sources go.
  */
 export async function register(): Promise<void> {
   for (const shape of SHAPES) await registerShape(shape);
@@ -46,11 +46,13 @@ async function registerShape({ services, stacks, profiles, samples }: Shape): Pr
   };
   const parts = [segments.slice(0, 10), segments.slice(10)];
   const merged = await Promise.all(parts.map(merge));
+  const output = sourceOf(await merge(merged));
   const of = `${services} service(s), each with ${profiles} profiles of ${2 * samples} samples in a segment`;
 
   group(`merge, ${of}`, () => {
     bench(`${SEGMENTS} segments of ${megabytes(segments)} MB`, () => merge(segments));
     bench(`${merged.length} blocks of level 1 of ${megabytes(merged)} MB`, () => merge(merged));
+    bench("verifying their output", () => verifyBlock(output.reader, output.meta, never));
   });
 }
 

@@ -66,9 +66,11 @@ function usageOf({ pid }: ServerProcess): string {
 
 function fillBucket(): void {
   const random = seededRandom(1);
+  const perTenant = Math.ceil(Number(values.blocks) / TENANTS);
+  // The test server sorts all keys for each page of a listing, which is quick if they are in order.
   for (let number = 0; number < Number(values.blocks); number++) {
-    const tenant = `tenant-${number % TENANTS}`;
-    const maxTimeMs = START_MS - Math.floor(number / TENANTS) * BLOCK_MS;
+    const tenant = `tenant-${Math.floor(number / perTenant)}`;
+    const maxTimeMs = START_MS - (perTenant - (number % perTenant)) * BLOCK_MS;
     const times = { minTimeMs: maxTimeMs - BLOCK_MS + 1, maxTimeMs };
     const datasets = Array.from({ length: Number(values.services) }, (_, at) =>
       dataset({ ...times, tenant, service: `service-${at}`, offset: 400 * at }),

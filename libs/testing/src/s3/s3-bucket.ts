@@ -87,6 +87,9 @@ function elements(fields: Readonly<Record<string, string | undefined>>): string 
     .join("");
 }
 
+/** S3 sorts keys by their bytes in UTF-8, which is the order of their code points. */
 function compare(a: string, b: string): number {
-  return Buffer.compare(Buffer.from(a), Buffer.from(b));
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
 }

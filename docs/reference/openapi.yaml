@@ -4742,6 +4742,12 @@ components:
             $ref: "#/components/schemas/hearth.metastore.v1.TenantTier"
           description: The tiers that are enabled for the tenant or still hold some of its data, ordered by
             level.
+        retentionBytes:
+          type:
+            - string
+            - integer
+          format: uint64
+          description: How many bytes of blocks the tenant may keep. A value of 0 means any amount.
     hearth.metastore.v1.TenantTier:
       type: object
       description: Describes one of a tenant's downsampling tiers, in which profiles are summed over fixed

@@ -79,7 +79,9 @@ describe("a server that lost its metastore's folders", () => {
         exitCode: 0,
         stderr: expect.stringMatching(/^Using the running server/u),
       });
-      expect(result.stdout).toMatch(/The index is rebuilt: ([1-9]\d*) blocks, of which this run added \1\./u);
+      expect(result.stdout).toMatch(
+        /The index is rebuilt: ([1-9]\d*) blocks?, of which this run added \1\./u,
+      );
       expect(await askForAll(server.url)).toEqual(pushed);
     },
     TIMEOUT_MS,

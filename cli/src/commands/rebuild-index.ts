@@ -8,6 +8,7 @@ import {
   type Maintenance,
   OUTAGE_RETRIES,
 } from "@hearth/standalone/commands/maintenance";
+import { plural } from "@hearth/wording/numbers";
 import { EXIT } from "../command.ts";
 import type { Terminal } from "../output/terminal.ts";
 import { maintenanceFields, maintenanceSchemas, targetOf } from "../settings/maintenance-settings.ts";
@@ -87,7 +88,7 @@ async function rebuild(
     const { listed, read, added } = report;
     progress(
       listed === 0
-        ? "waiting for the bucket's previous owner, or for another rebuild"
+        ? "making sure that no other metastore uses the bucket (15 s by default), or waiting for another rebuild"
         : `listed ${listed}, read ${read}, added ${added}`,
     );
   }
@@ -99,7 +100,7 @@ function summaryOf(report: RebuildIndexResponse, isComplete: boolean): string {
   const kinds = Object.entries(others).map(([kind, count]) => `${count} ${kind}`);
   return [
     tookOver && "The metastore now owns the bucket, since no previous owner answered.",
-    `The index is ${isComplete ? "rebuilt" : "only partly rebuilt"}: ${blockCount} blocks, of which this run added ${added}.`,
+    `The index is ${isComplete ? "rebuilt" : "only partly rebuilt"}: ${plural(blockCount, "block")}, of which this run added ${added}.`,
     discarded > 0 && `Discarded: ${discarded}. These objects only repeat others, and will be removed.`,
     dropped > 0 &&
       `Dropped: ${dropped}. The bucket lacks these blocks, so they have left the index. If it is an older copy, the profiles that arrived after it was made are lost.`,

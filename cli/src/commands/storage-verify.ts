@@ -7,7 +7,7 @@ import {
   verifyBucket,
   type VerifyCounts,
 } from "@hearth/standalone/commands/maintenance";
-import { formatBytes } from "@hearth/wording/numbers";
+import { formatBytes, plural } from "@hearth/wording/numbers";
 import { EXIT } from "../command.ts";
 import type { Terminal } from "../output/terminal.ts";
 import { maintenanceFields, maintenanceSchemas, targetOf } from "../settings/maintenance-settings.ts";
@@ -54,7 +54,9 @@ async function verify(maintenance: Maintenance, bytesPerSecond: number, terminal
   const kinds = new Map<BlockProblem["kind"], number>();
   const observer = {
     onProgress: ({ blockCount, sizeBytes, totalBytes }: VerifyCounts) =>
-      progress(`checked ${blockCount} blocks, ${formatBytes(sizeBytes)} of ${formatBytes(totalBytes)}`),
+      progress(
+        `checked ${plural(blockCount, "block")}, ${formatBytes(sizeBytes)} of ${formatBytes(totalBytes)}`,
+      ),
     onProblem(problem: BlockProblem) {
       kinds.set(problem.kind, (kinds.get(problem.kind) ?? 0) + 1);
       if (terminal.isJson) problems.push(problem);
@@ -71,7 +73,7 @@ async function verify(maintenance: Maintenance, bytesPerSecond: number, terminal
     : "all are intact.";
   terminal.result(
     { isIntact, hasIndex: index !== undefined, blockCount, sizeBytes, problems },
-    `Checked ${blockCount} blocks of ${formatBytes(sizeBytes)}: ${verdict}`,
+    `Checked ${plural(blockCount, "block")} of ${formatBytes(sizeBytes)}: ${verdict}`,
   );
   return isIntact ? EXIT.success : EXIT.failure;
 }

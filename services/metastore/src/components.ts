@@ -183,7 +183,13 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     else if (id !== undefined) node.tasks.spawn("expedite segments", (stop) => expediteAt(node, id, stop));
   });
   const { cleanupGraceMs: graceMs, deletionsPerTenant: maxInForce } = settings;
-  const { placement, retentionMsOf, tierAgesMsOf, build = { version: "", revision: "" } } = node;
+  const {
+    placement,
+    retentionMsOf,
+    retentionBytesOf,
+    tierAgesMsOf,
+    build = { version: "", revision: "" },
+  } = node;
   const blockFormat = (): number =>
     writableBlockFormat({
       areNodesCurrent: commandVersion() === STATE_VERSION,
@@ -209,7 +215,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     compactionAdminService({
       reader,
       proposer,
-      settings: { plan, graceMs, retentionMsOf, tierAgesMsOf },
+      settings: { plan, graceMs, retentionMsOf, retentionBytesOf, tierAgesMsOf },
       expediteSegments() {
         expectLeader();
         broker.expediteSegments();

@@ -98,6 +98,7 @@ export class QueryFrontendService implements AsyncDisposable {
   /** Starts the background tasks. */
   start(): void {
     this.#tenantDeletions.register("damagedBlocks", ({ tenant }) => this.#damagedBlocks.forget(tenant));
+    this.#repairs.spawn("damaged blocks", (stop) => this.#damagedBlocks.recheckUntil(stop));
     this.#asyncQueries?.start();
   }
 

@@ -124,6 +124,11 @@ describe("the compaction page", () => {
         '<td class="number">1d</td><td class="number">2026-01-01 00:00:00</td><td class="number">2026-01-01 01:00:00</td>',
     },
     {
+      name: "shows a tenant's limit on size",
+      report: { tenants: [{ tenant: "acme", retentionBytes: 4_000n }], tenantCount: 1 },
+      shows: '<td class="number">4.0 kB</td>',
+    },
+    {
       name: "shows a downsampling job",
       report: { jobs: [{ ...heldJob, level: 3, outputLevel: 5 }], jobCount: 1 },
       shows: "<td>sums level 3 per 5m</td>",

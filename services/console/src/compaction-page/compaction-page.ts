@@ -226,11 +226,17 @@ function tenantCells(tenant: TenantReport): string[] {
     number(bytesText(Number(tenant.sizeBytes))),
     number(timeText(Number(tenant.oldestProfileTimeMs))),
     number(timeText(Number(tenant.newestProfileTimeMs))),
-    number(isUnlimited ? "unlimited" : formatDuration(Number(tenant.retentionMs))),
+    number(retentionText(tenant)),
     number(isUnlimited ? "" : timeText(Number(tenant.expiryBeginsMs))),
     number(isUnlimited ? "" : timeText(Number(tenant.expiryEndsMs))),
     text(tenant.tiers.map(tierText).join("; ")),
   ];
+}
+
+function retentionText({ retentionMs, retentionBytes }: TenantReport): string {
+  const period = retentionMs > 0n && formatDuration(Number(retentionMs));
+  const size = retentionBytes > 0n && bytesText(Number(retentionBytes));
+  return [period, size].filter(Boolean).join(" or ") || "unlimited";
 }
 
 function tierText({ level, afterMs, blockCount, sizeBytes }: TenantTier): string {

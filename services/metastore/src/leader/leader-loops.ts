@@ -71,9 +71,7 @@ type CleanupDeps = HealingDeps & TierDeps & RetentionDeps & Pick<LeaderLoopDeps,
 export async function cleanUp(deps: CleanupDeps, signal: AbortSignal): Promise<boolean> {
   const { logger, metrics } = deps;
   await updateCutoffs(deps, signal);
-  const blockCount = await expireBlocks(deps, signal);
-  metrics.expiredBlocks.inc(blockCount);
-  if (blockCount > 0) logger.info("removed expired blocks from the index", { blockCount });
+  metrics.expiredBlocks.inc(await expireBlocks(deps, signal));
   await heal(deps, signal);
   const planned = await planTiers(deps, signal);
   if (planned.jobCount > 0) logger.info("created jobs to gather or sum past days", planned);

@@ -143,6 +143,7 @@ function tenantToWire({
   tenant,
   stats,
   retentionMs,
+  retentionBytes,
   expiry,
   tiers,
 }: TenantReport): MessageInitShape<typeof TenantReportSchema> {
@@ -153,6 +154,7 @@ function tenantToWire({
     oldestProfileTimeMs: BigInt(stats.minTimeMs),
     newestProfileTimeMs: BigInt(stats.maxTimeMs),
     retentionMs: BigInt(retentionMs),
+    retentionBytes: BigInt(retentionBytes),
     expiryBeginsMs: BigInt(expiry?.beginsMs ?? 0),
     expiryEndsMs: BigInt(expiry?.endsMs ?? 0),
     tiers: tiers.map(({ level, afterMs, blockCount, sizeBytes }) => ({

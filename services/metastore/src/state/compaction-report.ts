@@ -68,6 +68,8 @@ export interface TenantReport {
   readonly stats: TenantStats;
   /** The tenant's retention period, or 0 if its data is kept forever. */
   readonly retentionMs: number;
+  /** The tenant's `retention_size`, or 0 if it has none. */
+  readonly retentionBytes: number;
   /**
    * The times at which the tenant's oldest and newest data will expire, or undefined if its data is
    * kept forever.
@@ -99,6 +101,7 @@ export interface ReportSettings {
   readonly plan: CompactionSettings;
   readonly graceMs: number;
   readonly retentionMsOf: (tenant: string) => number;
+  readonly retentionBytesOf?: ((tenant: string) => number) | undefined;
   readonly tierAgesMsOf: TierAges;
 }
 
@@ -197,11 +200,12 @@ function tombstoneReport({ tombstones }: Compaction, toWall: (logMs: number) => 
 function tenantReport(
   tenant: string,
   { state, tiers }: { state: MetastoreState; tiers: ReadonlyMap<string, Blocks> },
-  { graceMs, retentionMsOf, tierAgesMsOf }: ReportSettings,
+  { graceMs, retentionMsOf, retentionBytesOf, tierAgesMsOf }: ReportSettings,
 ): TenantReport[] {
   const stats = state.index.tenantStats(tenant);
   if (!stats) return [];
   const retentionMs = retentionMsOf(tenant);
+  const retentionBytes = retentionBytesOf?.(tenant) ?? 0;
   const keptMs = retentionMs + graceMs;
   const expiry =
     retentionMs > 0 ? { beginsMs: stats.minTimeMs + keptMs, endsMs: stats.maxTimeMs + keptMs } : undefined;
@@ -211,7 +215,7 @@ function tenantReport(
     const blocks = tiers.get(`${level}/${tenant}`);
     return blocks || afterMs > 0 ? [{ level, afterMs, ...(blocks ?? { blockCount: 0, sizeBytes: 0 }) }] : [];
   });
-  return [{ tenant, stats, retentionMs, expiry, tiers: ofTenant }];
+  return [{ tenant, stats, retentionMs, retentionBytes, expiry, tiers: ofTenant }];
 }
 
 interface Blocks {

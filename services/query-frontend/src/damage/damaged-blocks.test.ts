@@ -50,6 +50,21 @@ describe("DamagedBlocks", () => {
     expect(blocks.list()).toEqual([]);
   });
 
+  it.each([
+    { name: "has left the index", registered: [], want: 0 },
+    { name: "is still registered", registered: [whole], want: 1 },
+    { name: "cannot be looked up", registered: undefined, want: 1 },
+  ])("lists $want blocks soon after the damaged one $name", async ({ registered, want }) => {
+    const { blocks, meet, clock } = damagedBlocks(async () => {
+      if (!registered) throw new UnavailableError("no leader");
+      return create(GetBlocksResponseSchema, { blocks: registered });
+    });
+    await meet();
+    void blocks.recheckUntil(signal);
+    await clock.advance(30_000);
+    expect(blocks.list()).toHaveLength(want);
+  });
+
   it("lists the metadata known to the query when the metastore does not respond", async () => {
     const { blocks, meet } = damagedBlocks(async () => {
       throw new UnavailableError("no leader");

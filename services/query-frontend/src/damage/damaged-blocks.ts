@@ -1,6 +1,6 @@
 import { servicesByTenant } from "@hearth/block/services-by-tenant";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
-import type { Clock } from "@hearth/runtime";
+import { type Clock, withTimeLimit } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import type { MetadataClient } from "../clients.ts";
@@ -33,6 +33,8 @@ const FORGOTTEN_AFTER_MS = 60 * 60_000;
  * wrong with the bucket as a whole.
  */
 const MAX_BLOCKS = 1_000;
+const RECHECK_MS = 10_000;
+const RECHECK_LIMIT = { ms: 10_000, what: "looking up a damaged block" };
 
 /**
  * Tracks the blocks that queries could not read, so that operators can inspect them. Each block is
@@ -82,6 +84,20 @@ export class DamagedBlocks {
     for (const [id, { meta }] of this.#blocks)
       if (meta.datasets.some((dataset) => meta.stringTable[dataset.tenant] === tenant))
         this.#blocks.delete(id);
+  }
+
+  /** Keeps dropping the blocks that have left the index, as they do in a repair or a rebuild. */
+  async recheckUntil(stop: AbortSignal): Promise<void> {
+    const { clock, metadata } = this.#deps;
+    for (;;) {
+      await clock.sleep(RECHECK_MS, stop);
+      for (const { meta } of this.list()) {
+        const lookUp = (signal: AbortSignal) => metadata.getBlocks({ ids: [meta.id] }, signal);
+        const response = await withTimeLimit(RECHECK_LIMIT, clock, lookUp, stop).catch(() => undefined);
+        if (!response) break;
+        if (response.blocks.length === 0) this.#blocks.delete(meta.id);
+      }
+    }
   }
 
   async #wholeMeta(meta: BlockMeta, signal: AbortSignal): Promise<BlockMeta> {

@@ -1,4 +1,5 @@
 import { type Clock, TimeSlicer } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
 import type { AgeLimits, Cutoffs } from "./cutoffs.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
@@ -10,6 +11,7 @@ export interface RetentionDeps extends Pick<AgeLimits, "retentionBytesOf"> {
   readonly state: () => MetastoreState;
   readonly cutoffs: Cutoffs;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
 }
 
@@ -57,6 +59,15 @@ export async function expireBlocks(deps: RetentionDeps, signal: AbortSignal): Pr
         signal,
       );
       total += blocks.length;
+      for (const [tenant, own] of Map.groupBy(blocks, (block) => block.tenant))
+        logExpiry(deps, tenant, own.length);
     }
   }
+}
+
+/** @param tenant - empty for segments, which expire when they have for all of their tenants. */
+function logExpiry({ cutoffs, logger }: RetentionDeps, tenant: string, blockCount: number): void {
+  const isBySize = cutoffs.expiryMs(tenant) > cutoffs.beforeMs("retention_period", tenant);
+  const cause = tenant === "" ? {} : { tenant, limit: isBySize ? "retention_size" : "retention_period" };
+  logger.info("removed expired blocks from the index", { blockCount, ...cause });
 }

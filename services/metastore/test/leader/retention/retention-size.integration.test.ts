@@ -55,6 +55,10 @@ class Leader {
     return new Map(this.cutoffs.heldCounts()).get("retention_size") !== 0;
   }
 
+  get warnings(): unknown[] {
+    return this.log.events.filter(({ level }) => level !== "info");
+  }
+
   get oldestMs(): number {
     return this.run.state.index.tenantStats("acme")!.minTimeMs;
   }
@@ -94,6 +98,11 @@ it("removes the oldest blocks, and builds no rollups for their time again", asyn
   ]);
 });
 
+it("logs whose blocks it removes, and for which limit", async () => {
+  const { log } = await Leader.withLimit(100);
+  expect(log.events.at(-1)?.fields).toEqual({ blockCount: 1, tenant: "acme", limit: "retention_size" });
+});
+
 it.each<{ name: string; loadMb: (day: number, hour: number) => number }>([
   { name: "one block a day", loadMb: (_, hour) => (hour === 23 ? 24 : 0) },
   { name: "idle nights and weekends", loadMb: (day, hour) => (day % 7 < 5 && hour > 15 ? 3 : 0) },
@@ -105,7 +114,7 @@ it.each<{ name: string; loadMb: (day: number, hour: number) => number }>([
     await leader.restart();
     sizes.push(await leader.after(24, (hour) => loadMb(day, hour)));
   }
-  expect([sizes.filter((size) => size < 96 || size > 100), leader.log.events]).toEqual([[], []]);
+  expect([sizes.filter((size) => size < 96 || size > 100), leader.warnings]).toEqual([[], []]);
 });
 
 const SURPRISES: { name: string; limitMb: number; cause: (leader: Leader) => unknown }[] = [
@@ -132,7 +141,7 @@ it.each(SURPRISES)("waits one day after $name, and warns once", async ({ limitMb
   expect([leader.oldestMs, leader.isHeld]).toEqual([oldestMs, true]);
   expect(await leader.after(1, () => 1)).toBeLessThanOrEqual(leader.limitMb);
   expect(await leader.after(100, () => 1)).toBe(leader.limitMb);
-  expect(leader.log.events).toMatchObject([{ level: "warn", fields: { held: "retention_size/acme" } }]);
+  expect(leader.warnings).toMatchObject([{ level: "warn", fields: { held: "retention_size/acme" } }]);
 });
 
 it.each(SURPRISES)(
@@ -154,7 +163,7 @@ it("holds a flood that comes in small steps, but only once", async () => {
   const leader = await Leader.withLimit(100);
   await leader.after(24, () => 8);
   expect(leader.oldestMs).toBeLessThan(START_MS + 60 * HOUR_MS);
-  expect([await leader.after(100, () => 8), leader.log.events.length]).toEqual([25 * 8, 1]);
+  expect([await leader.after(100, () => 8), leader.warnings.length]).toEqual([25 * 8, 1]);
 });
 
 it("gives a second mistake a day of its own", async () => {

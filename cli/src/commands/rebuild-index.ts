@@ -100,7 +100,7 @@ function summaryOf(report: RebuildIndexResponse, isComplete: boolean): string {
   const kinds = Object.entries(others).map(([kind, count]) => `${count} ${kind}`);
   return [
     tookOver && "The metastore now owns the bucket, since no previous owner answered.",
-    `The index is ${isComplete ? "rebuilt" : "only partly rebuilt"}: ${plural(blockCount, "block")}, of which this run added ${added}.`,
+    `The index is ${isComplete ? "rebuilt" : "only partly rebuilt"}: ${plural(blockCount, "block")}, of which this run added ${added.toLocaleString("en-US")}.`,
     discarded > 0 && `Discarded: ${discarded}. These objects only repeat others, and will be removed.`,
     dropped > 0 &&
       `Dropped: ${dropped}. The bucket lacks these blocks, so they have left the index. If it is an older copy, the profiles that arrived after it was made are lost.`,

@@ -20,6 +20,7 @@ it("repeats a run exactly for the same seed", async () => {
 it.each([
   { seed: 48, name: "an older index has a corrupt block that has since been merged" },
   { seed: 433, name: "a leftover that names a corrupt block as its successor is gone" },
+  { seed: 1826, name: "a rebuild stops after it has registered a segment for some tenants" },
 ])("breaks no rule if $name", async ({ seed }) => {
   await expect(operate(new World(seed, drawSwarm(seed)))).resolves.toBeUndefined();
 });

@@ -18,6 +18,8 @@ export interface SeedOutcome {
 }
 
 export interface SeedOptions {
+  /** Runs only one half. Alone, the second makes the same choices, but gives rollups other IDs. */
+  readonly half?: "first" | "second" | undefined;
   /** The parameters for the run. By default, they are generated randomly from the seed. */
   readonly swarm?: Swarm;
   /** Whether to record a trace of the run. Only the most recent lines are kept. */
@@ -50,12 +52,16 @@ export async function runSeed(seed: number, options: SeedOptions = {}): Promise<
   let events = 0;
   let violation: SeedOutcome["violation"];
   try {
-    while (world.queue.nowMs < swarm.hours * HOUR_MS && world.queue.step()) events++;
-    pipeline.calm();
-    events += settle(pipeline);
-    pipeline.judgeEnd();
-    await operate(world);
-    await operateWithSizeLimit(world);
+    if (options.half !== "second") {
+      while (world.queue.nowMs < swarm.hours * HOUR_MS && world.queue.step()) events++;
+      pipeline.calm();
+      events += settle(pipeline);
+      pipeline.judgeEnd();
+    }
+    if (options.half !== "first") {
+      await operate(world);
+      await operateWithSizeLimit(world);
+    }
   } catch (error) {
     violation = described(error as Error, world.queue.nowMs);
   }

@@ -1,13 +1,14 @@
 /**
  * The command-line interface of the pipeline simulator:
  *
- *     npm run simulate:pipeline -- [--seeds 1000] [--first 0]
+ *     npm run simulate:pipeline -- [--seeds 1000] [--first 0] [--half first|second]
  *     npm run simulate:pipeline -- --seed N [--lines 200]
  *     npm run simulate:pipeline -- --planted [--only TEXT]
  *
  * `--seed` replays a single seed. If the run fails, it prints the parameters and trace, and shrinks
  * the failure to a simpler run. `--planted` introduces known bugs one at a time, and reports how
- * many seeds it took to catch each.
+ * many seeds it took to catch each. `--half` runs only that half of each seed, and so cannot require
+ * all scenarios.
  *
  * The exit code is 1 if an invariant was violated, a required scenario occurred too rarely, or a
  * planted bug was not caught.
@@ -23,12 +24,16 @@ const { values } = parseArgs({
   options: {
     seeds: { type: "string", default: "1000" },
     first: { type: "string", default: "0" },
+    half: { type: "string" },
     seed: { type: "string" },
     lines: { type: "string", default: "80" },
     planted: { type: "boolean", default: false },
     only: { type: "string" },
   },
 });
+
+const half = (["first", "second"] as const).find((name) => name === values.half);
+if (half !== values.half) throw new Error("--half must be first or second");
 
 const MAX_FAILURES = 5;
 const PROGRESS_SEEDS = 250;
@@ -42,7 +47,7 @@ async function runMany(first: number, count: number): Promise<void> {
   const before = process.cpuUsage();
   const sums = { events: 0, commands: 0, segments: 0, failures: 0 };
   for (let seed = first; seed < first + count && sums.failures < MAX_FAILURES; seed++) {
-    const { events, commands, segments, violation, seen: seenNow } = await runSeed(seed);
+    const { events, commands, segments, violation, seen: seenNow } = await runSeed(seed, { half });
     sums.events += events;
     sums.commands += commands;
     sums.segments += segments;
@@ -56,7 +61,7 @@ async function runMany(first: number, count: number): Promise<void> {
   }
   const { user, system } = process.cpuUsage(before);
   for (const { sight, have, want } of seen.table(count)) say(`  ${sight}: ${have} (at least ${want})`);
-  const missing = seen.missing(count);
+  const missing = half ? [] : seen.missing(count);
   for (const line of missing) say(`too rare: ${line}`);
   const { events, commands, segments, failures } = sums;
   const rate = Math.round(events / ((user + system) / 1e6));

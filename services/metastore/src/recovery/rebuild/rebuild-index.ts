@@ -33,7 +33,8 @@ const TOKEN_GAP = 1_000_000;
 
 /**
  * Call this on the leader, while compaction is paused. If the index matches the bucket, it costs
- * one listing. If an object cannot be read for now, it does what it can, and stays pending.
+ * one listing, and reads at most the segments and the blocks of their time. If an object cannot be
+ * read for now, it does what it can, and stays pending.
  *
  * @throws {FailedPreconditionError} if a block has a format that this build cannot read.
  * @throws {UnavailableError} if the bucket or the log fails. The call can be repeated.
@@ -110,9 +111,15 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
     .concat(missing, quarantined, missing.length > 0 ? oldSegments : []);
   // An unknown segment cannot bring others back, so an ordinary start need not read them.
   if (sinceMs > 0 && differences.every(({ level }) => level === 0)) return differences;
-  const partial = [...tombstones.partial()].filter(({ id }) => found.has(id) && !notes.isQuarantined(id));
+  // A segment may be registered for only some tenants. Its tombstone says so, unless a rebuild was
+  // interrupted before it could record that.
+  const mayBePartial = ({ id, level }: BlockPlace): boolean =>
+    level === 0 &&
+    found.has(id) &&
+    !notes.isQuarantined(id) &&
+    (sinceMs === 0 || tombstones.getPartial(id) !== undefined);
   return differences.concat(
-    partial,
+    await run.compute(index.findPlaces(0, mayBePartial)),
     buried.filter(({ id }) => tombstones.get(id)?.cause === "replaced"),
   );
 }

@@ -42,7 +42,8 @@ describe("a rebuilt index", () => {
     run.register(...objects.slice(0, count).map(({ meta }) => meta));
     expect(await run.rebuild()).toMatchObject({ listed: 20, added: 20 - count, problems: [] });
     expect(dumpIndex(run.state.index)).toEqual(dumpIndex(written.state.index));
-    expect(await run.rebuild()).toMatchObject({ listed: 20, read: 0 });
+    expect(await run.rebuild()).toMatchObject({ listed: 20, added: 0, discarded: 0 });
+    expect(await run.rebuild({ sinceMs: START_MS })).toMatchObject({ listed: 20, read: 0 });
   });
 
   it.each([

@@ -135,3 +135,15 @@ describe("a rebuild", () => {
     expect(run.ids).toEqual([]);
   });
 });
+
+it("brings back a segment for a second tenant, although the rebuild for the first was interrupted", async () => {
+  const { run, own, other, rowCounts } = await afterMerge();
+  await run.lose(own);
+  run.loseIndex();
+  run.commandsLeft = 2;
+  await expect(run.rebuild()).rejects.toThrow("the leader changed");
+  await run.rebuild();
+  await run.lose(other);
+  await run.rebuild({ dropsMissing: true });
+  expect(rowCounts()).toEqual([2, 2]);
+});

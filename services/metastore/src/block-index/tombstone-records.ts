@@ -31,10 +31,11 @@ export const TOMBSTONE_CAUSES = ["replaced", "corrupt", "partial", "unwanted", "
  * Why an object is to be removed:
  *
  * - `replaced`: its successors have its profiles. If they turn out to be corrupt, it comes back.
- * - `corrupt`: its sources have come back in its place, and are its successors.
+ * - `corrupt`: its sources have come back in its place, and are its successors. It has none if it
+ *   was given up.
  * - `partial`: it is a segment that has come back for only some of its tenants, and the successors
  *   have the profiles of the others. This tombstone takes effect when the segment leaves the index.
- * - `unwanted`: its profiles have expired, or were deleted or given up.
+ * - `unwanted`: its profiles have expired, or were deleted.
  * - `orphan`: it was never registered, so its profiles may be stored nowhere else.
  */
 export type TombstoneCause = (typeof TOMBSTONE_CAUSES)[number];

@@ -78,13 +78,33 @@ export function planFailedRemoval(state: State, job: RemovalJob, failure: Failur
 }
 
 /** Requests a rebuild if the bucket still has sources of any of these faulty blocks. */
-export function planRepair({ compaction }: State, ids: readonly string[]): Decision[] {
+export function planRepair(state: State, ids: readonly string[]): Decision[] {
   if (ids.length === 0) return [];
   const faulty = new Set(ids);
-  const { tombstones } = compaction;
+  const { tombstones } = state.compaction;
   const sources = [...tombstones.presentRecords(), ...tombstones.partial()];
-  const hasSources = sources.some(({ successors }) => successors.some((id) => faulty.has(id)));
+  const hasSources = successorsOf(state, sources, { areRegistered: true }).some(({ id }) => faulty.has(id));
   return hasSources ? [{ type: "request-rebuild" }] : [];
+}
+
+/** Gives up those of the faulty blocks that are registered. Their sources may then come back. */
+export function planGivingUp(state: State, ids: readonly string[]): Decision[] {
+  return [...new Set(ids)].flatMap((id): Decision[] => {
+    const place = state.index.place(id);
+    return place ? [{ type: "discard-object", place, cause: "corrupt", successors: [] }] : [];
+  });
+}
+
+/** Returns whether an object has expired or was deleted, or else all that has replaced it. */
+export function isUnwanted({ compaction }: State, id: string): boolean {
+  const ids = new Set([id]);
+  // The loop also visits what it adds.
+  for (const each of ids) {
+    const tombstone = compaction.tombstones.get(each);
+    if (tombstone?.cause !== "replaced" && tombstone?.cause !== "unwanted") return false;
+    for (const next of tombstone.successors) ids.add(next);
+  }
+  return true;
 }
 
 /** Returns the objects that wait for unreadable successors, so that the others can go ahead. */

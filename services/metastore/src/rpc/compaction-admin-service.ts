@@ -23,8 +23,7 @@ import {
 } from "../state/compaction-report.ts";
 import type { Job } from "../compaction/job-table.ts";
 import type { StateReader } from "../state-reader.ts";
-import type { Decision } from "../compaction/decision.ts";
-import { planRepair } from "../planning/removals.ts";
+import { planGivingUp, planRepair } from "../planning/removals.ts";
 import { planReleases } from "../planning/failed-jobs.ts";
 import { placeToWire } from "../compaction/decision-codec.ts";
 
@@ -73,9 +72,12 @@ async function releaseBlocks(
     throw new InvalidArgumentError("blocks: name the blocks to give up, since their data will be deleted");
   }
   if (givesUp) {
-    const drops = ids.map((block): Decision => ({ type: "drop-block", block, cause: "unwanted" }));
-    const repair = await reader.read(signal, (state) => planRepair(state, ids));
-    return ids.length - (await proposer.record([...drops, ...repair], signal)).skipped.length;
+    const { drops, repair } = await reader.read(signal, (state) => ({
+      drops: planGivingUp(state, ids),
+      repair: planRepair(state, ids),
+    }));
+    await proposer.record([...drops, ...repair], signal);
+    return drops.length;
   }
   const decisions = await reader.read(signal, ({ compaction }) => planReleases(compaction.notes, ids));
   let count = decisions.length;

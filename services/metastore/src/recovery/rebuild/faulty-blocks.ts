@@ -3,14 +3,29 @@
  * without an operator's consent, provided that the index shows in another way that nothing is lost.
  */
 import { isDerived, maySucceed, tierOfLevel } from "@hearth/block";
-import { mapAhead, ulidTimeMs } from "@hearth/runtime";
+import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import type { BlockPlace, BlockSummary } from "../../block-index/block-place.ts";
-import { tombstonesIn } from "../../block-index/tombstone-records.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import { MAX_LEVEL } from "../../compaction/compaction-settings.ts";
 import { chooseBlocks } from "./choose-blocks.ts";
 import type { FoundBlock } from "./read-shard.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
+
+/** Returns the objects that a block has replaced, as far as the index remembers them. */
+export type SourcesOf = (id: string) => readonly BlockPlace[];
+
+export function* indexSources(run: RebuildRun): Stepwise<SourcesOf> {
+  const bySuccessor = new Map<string, BlockPlace[]>();
+  for (const tombstone of run.deps.state().compaction.tombstones.all()) {
+    yield;
+    if (tombstone.cause === "corrupt") continue;
+    for (const id of tombstone.successors) {
+      if (!bySuccessor.has(id)) bySuccessor.set(id, []);
+      bySuccessor.get(id)!.push(tombstone);
+    }
+  }
+  return (id) => bySuccessor.get(id) ?? [];
+}
 
 /**
  * An older index may not know yet that a block was merged or deleted. Returns the block that has
@@ -23,49 +38,75 @@ export async function unknownSuccessors(
   block: BlockPlace,
   unknown: readonly FoundBlock[],
 ): Promise<FoundBlock[] | undefined> {
-  if (isDerived(block) || run.deps.state().deletions.touched.get(block.id)?.isCovered) return [];
+  const { deletions, index } = run.deps.state();
+  if (isDerived(block) || deletions.touched.get(block.id)?.isCovered) return [];
   const timeMs = ulidTimeMs(block.id);
   for (const other of unknown.filter((one) => one.oldestMs <= timeMs && maySucceed(one, block))) {
     // After several steps, we can only judge by the times.
-    if (other.level !== block.level + 1) return [other];
-    const { origin } = (await run.readAgain(other)).meta;
-    // The source may be a rewrite of the block, which has the same time.
-    if (origin?.isRewrite || origin?.sources.some((id) => ulidTimeMs(id) === timeMs)) return [other];
+    if (other.level > block.level + 1) return [other];
+    const { meta } = await run.readAgain(other);
+    // Its source may be a rewrite of the block, which has the same time. One of the same level may
+    // be what the block was rewritten from, but also a merge of fewer sources.
+    const hasAll =
+      other.level > block.level
+        ? meta.origin?.sources.some((id) => ulidTimeMs(id) === timeMs)
+        : rowsOf(meta, block.tenant) >= rowsOf(index.summary(block.id), block.tenant);
+    if (hasAll || meta.origin?.isRewrite) return [other];
   }
   return undefined;
 }
 
 /**
- * Returns the sources that can take the place of a merged block, or undefined unless they have
- * all its rows. A source that is faulty too can be replaced with its own sources.
+ * Nor may it know that a corrupt block gave way to its sources, which were then merged again.
+ * Returns the blocks that have all of their profiles now, or undefined if some may be lost.
  */
-export async function intactSources(run: RebuildRun, block: BlockPlace): Promise<string[] | undefined> {
-  const { index, compaction } = run.deps.state();
-  const { tombstones } = compaction;
-  const rowsOf = ({ datasets }: Pick<BlockSummary, "datasets">): number =>
-    datasets.reduce((sum, { tenant, profileCount }) => sum + (tenant === block.tenant ? profileCount : 0), 0);
-  const wantedRows = rowsOf(index.summary(block.id) ?? { datasets: [] });
+export async function repeatedMerges(
+  run: RebuildRun,
+  sources: readonly BlockPlace[],
+  { found, unknown }: Record<"found" | "unknown", readonly FoundBlock[]>,
+): Promise<FoundBlock[] | undefined> {
+  const blocks = found.filter(({ id }) => sources.some((source) => source.id === id));
+  const gone = sources.filter((source) => !blocks.some(({ id }) => source.id === id));
+  for (const source of gone) {
+    const successors = await unknownSuccessors(run, source, unknown);
+    if (!successors) return undefined;
+    blocks.push(...successors);
+  }
+  return gone.length > 0 ? blocks : undefined;
+}
+
+/**
+ * Returns the sources that can take the place of a merged block, or undefined unless they have
+ * all its rows. A source that is faulty or removed can be replaced with its own sources.
+ */
+export async function intactSources(
+  run: RebuildRun,
+  block: BlockPlace,
+  sourcesOf: SourcesOf,
+): Promise<string[] | undefined> {
+  const { index } = run.deps.state();
+  const wantedRows = rowsOf(index.summary(block.id), block.tenant);
   const isSum = (tierOfLevel(block.level)?.resolutionMs ?? 0) > 0;
   const sources = [];
   // The loop also visits what it adds.
   const faulty = new Map([[block.id, block.level]]);
   for (const [id, level] of faulty) {
-    const records = [...tombstones.presentRecords()].filter(
-      ({ cause, successors }) => cause === "replaced" && successors.includes(id),
-    );
-    const partial = [...tombstones.partial()].filter(({ successors }) => successors.includes(id));
-    const direct = [...tombstonesIn(records), ...partial];
+    const direct = sourcesOf(id);
     // A sum has fewer rows than its sources, so counting them would not show that one is lost.
     if (direct.length === 0 && isSum && level >= MAX_LEVEL) return undefined;
     const read = async (source: BlockPlace) => ({ source, outcome: await run.read(source) });
     for await (const { source, outcome } of mapAhead(direct, CONCURRENT_META_READS, read)) {
       if (outcome.type !== "read") faulty.set(source.id, source.level);
-      else if (rowsOf(outcome.meta) > 0) sources.push({ ...outcome.meta, trust: "sound" as const });
+      else if (rowsOf(outcome.meta, block.tenant) > 0)
+        sources.push({ ...outcome.meta, trust: "sound" as const });
     }
   }
   // After an earlier rebuild, the tombstones may be mere leftovers, or repeat each other.
   const { chosen } = await run.compute(chooseBlocks(sources));
-  const rows = sources.reduce((sum, source) => sum + (chosen.has(source.id) ? rowsOf(source) : 0), 0);
+  const rows = sources.reduce(
+    (sum, source) => sum + (chosen.has(source.id) ? rowsOf(source, block.tenant) : 0),
+    0,
+  );
   return rows > 0 && rows >= wantedRows ? [...chosen] : undefined;
 }
 
@@ -74,4 +115,8 @@ export function mayOverlap(block: FoundBlock, faulty: BlockPlace): boolean {
   return (
     block.oldestMs <= ulidTimeMs(faulty.id) && (block.level <= faulty.level || maySucceed(block, faulty))
   );
+}
+
+function rowsOf(block: Pick<BlockSummary, "datasets"> | undefined, tenant: string): number {
+  return block?.datasets.reduce((sum, one) => sum + (one.tenant === tenant ? one.profileCount : 0), 0) ?? 0;
 }

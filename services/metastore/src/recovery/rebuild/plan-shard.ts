@@ -8,7 +8,14 @@ import type { Decision } from "../../compaction/decision.ts";
 import { successorsOf } from "../../planning/removals.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { type Candidate, chooseBlocks } from "./choose-blocks.ts";
-import { intactSources, mayOverlap, unknownSuccessors } from "./faulty-blocks.ts";
+import {
+  indexSources,
+  intactSources,
+  mayOverlap,
+  repeatedMerges,
+  type SourcesOf,
+  unknownSuccessors,
+} from "./faulty-blocks.ts";
 import { type FaultyBlock, type FoundBlock, type ShardContent, tenantsOf } from "./read-shard.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
 
@@ -78,7 +85,7 @@ class ShardPlanner {
   }
 
   async plan(): Promise<ShardPlan> {
-    const { blocks, faulty, rollups } = this.#content;
+    const { blocks, faulty, unwanted } = this.#content;
     const byTenant = await this.#run.compute(groupByTenant(blocks));
     const corrupt = await this.#planFaulty(byTenant);
     const choose = ([tenant, group]: Group) => this.#choose(tenant, group);
@@ -93,7 +100,7 @@ class ShardPlanner {
       );
     await this.#run.compute(this.#planBlocks(new Map(faulty.map((block) => [block.id, block]))));
     await this.#run.compute(this.#planTombstones());
-    for (const rollup of rollups) this.#discard(rollup, "unwanted", []);
+    for (const block of unwanted) this.#discard(block, "unwanted", []);
     const departures = Array.from(this.#forgotten, (block): Decision => {
       const discard = this.#discards.get(block);
       return discard?.cause === "corrupt" ? discard : { type: "forget-block", block };
@@ -113,8 +120,10 @@ class ShardPlanner {
   ): Promise<Map<BlockPlace, string[]>> {
     const corrupt = new Map<BlockPlace, string[]>();
     const merged = this.#content.faulty.filter(({ level }) => level > 0);
+    if (merged.length === 0) return corrupt;
+    const sourcesOf = await this.#run.compute(indexSources(this.#run));
     for (const [tenant, own] of Map.groupBy(merged, (block) => block.tenant)) {
-      const replacements = await this.#findReplacements(own, byTenant.get(tenant) ?? []);
+      const replacements = await this.#findReplacements(own, byTenant.get(tenant) ?? [], sourcesOf);
       await this.#run.compute(this.#dropBarred(tenant, own, replacements));
       for (const block of own) {
         const sources = replacements.get(block)?.sources;
@@ -131,17 +140,23 @@ class ShardPlanner {
   async #findReplacements(
     faulty: readonly FaultyBlock[],
     found: readonly FoundBlock[],
+    sourcesOf: SourcesOf,
   ): Promise<Map<FaultyBlock, Replacement>> {
     const run = this.#run;
     const unknown = found.filter(({ id, level }) => level > 0 && !this.#state.compaction.isKnown(id));
     const replacements = new Map<FaultyBlock, Replacement>();
     for (const block of faulty.filter(({ refusal }) => refusal?.kind !== "unreadable")) {
-      const sources = !run.hasUnreadable && (await intactSources(run, block));
-      const successors = !sources && (await unknownSuccessors(run, block, unknown));
-      if (sources)
-        replacements.set(block, { sources, blocks: found.filter(({ id }) => sources.includes(id)) });
-      if (successors) replacements.set(block, { blocks: successors });
       await run.pass();
+      const sources = !run.hasUnreadable && (await intactSources(run, block, sourcesOf));
+      if (sources) {
+        const blocks = found.filter(({ id }) => sources.includes(id));
+        // We can register only what was found, and an ordinary start doesn't look for sources.
+        if (blocks.length === sources.length) replacements.set(block, { sources, blocks });
+        continue;
+      }
+      let blocks = await unknownSuccessors(run, block, unknown);
+      if (block.refusal) blocks ??= await repeatedMerges(run, sourcesOf(block.id), { found, unknown });
+      if (blocks) replacements.set(block, { blocks });
     }
     return replacements;
   }

@@ -3,6 +3,7 @@ import { mapAhead, ulidTimeMs } from "@hearth/runtime";
 import type { BlockPlace } from "../../block-index/block-place.ts";
 import type { Refusal } from "../../bucket/judge-object.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
+import { isUnwanted } from "../../planning/removals.ts";
 import { oldestMsOf } from "./choose-blocks.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
 
@@ -22,8 +23,11 @@ export interface FaultyBlock extends BlockPlace {
 export interface ShardContent {
   readonly blocks: FoundBlock[];
   readonly faulty: FaultyBlock[];
-  /** The rollups that the index doesn't know. They may be outdated, and can be built again. */
-  readonly rollups: BlockPlace[];
+  /**
+   * Unknown objects that nobody needs: rollups, which may be outdated and can be built again, and
+   * merges of sources that have all expired or were deleted.
+   */
+  readonly unwanted: BlockPlace[];
 }
 
 /**
@@ -32,7 +36,7 @@ export interface ShardContent {
  */
 export async function readShard(run: RebuildRun, differences: readonly BlockPlace[]): Promise<ShardContent> {
   const { index } = run.deps.state();
-  const content: ShardContent = { blocks: [], faulty: [], rollups: [] };
+  const content: ShardContent = { blocks: [], faulty: [], unwanted: [] };
   await readInto(content, run, differences);
   const { shard } = differences[0]!;
   const read = new Set(
@@ -58,13 +62,17 @@ async function readInto(
   blocks: readonly BlockPlace[],
 ): Promise<void> {
   const { index, compaction } = run.deps.state();
+  const isDropped = (id: string): boolean =>
+    compaction.tombstones.isPresent(id) && isUnwanted({ index, compaction }, id);
   const read = async (block: BlockPlace) => ({ block, outcome: await run.read(block) });
   for await (const { block, outcome } of mapAhead(blocks, CONCURRENT_META_READS, read)) {
     run.report.read++;
     if (outcome.type === "read") {
       const found = foundBlock(block, outcome.meta);
-      if (!isDerived(found)) content.blocks.push(found);
-      else if (!index.has(block.id)) content.rollups.push(found);
+      const sources = outcome.meta.origin?.sources ?? [];
+      const isNeedless = isDerived(found) || (sources.length > 0 && sources.every(isDropped));
+      if (isNeedless && !index.has(block.id)) content.unwanted.push(found);
+      else if (!isDerived(found)) content.blocks.push(found);
       continue;
     }
     const refusal = outcome.type === "refused" ? outcome.refusal : undefined;

@@ -12,6 +12,7 @@ import { parseBlockKey } from "../../bucket/judge-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
 import { missingOf } from "../../bucket/look-up.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
+import { isUnwanted } from "../../planning/removals.ts";
 import { type Addition, planShard } from "./plan-shard.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
 import { readShard } from "./read-shard.ts";
@@ -120,7 +121,9 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
     (sinceMs === 0 || tombstones.getPartial(id) !== undefined);
   return differences.concat(
     await run.compute(index.findPlaces(0, mayBePartial)),
-    buried.filter(({ id }) => tombstones.get(id)?.cause === "replaced"),
+    buried.filter(
+      ({ id }) => tombstones.get(id)?.cause === "replaced" && !isUnwanted({ index, compaction }, id),
+    ),
   );
 }
 

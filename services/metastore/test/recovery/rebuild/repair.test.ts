@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
+import { planGivingUp } from "../../../src/planning/removals.ts";
 import { dropsOf } from "../../support/planned-commands.ts";
 import { idsOf, StoredState } from "../../support/stored-state.ts";
 
@@ -62,7 +63,7 @@ describe.each(["lose", "zero", "quarantine"] as const)(
       await run.lose(sources[0]);
       await run.rebuild();
       expect(run.ids).toEqual(idsOf([own, other]));
-      run.record(dropsOf([own], "unwanted"));
+      run.record(planGivingUp(run.state, [own.id]));
       await run.rebuild();
       expect(rowCounts()).toEqual([1, 2]);
     });
@@ -146,4 +147,16 @@ it("brings back a segment for a second tenant, although the rebuild for the firs
   await run.lose(other);
   await run.rebuild({ dropsMissing: true });
   expect(rowCounts()).toEqual([2, 2]);
+});
+
+it("does not discard a corrupt block at a start that has not looked for its sources", async () => {
+  const run = new StoredState();
+  const [unknown, source] = [await run.push(), await run.push()];
+  run.record([{ type: "forget-block", block: unknown.id }]);
+  const [merged] = await run.merge(source);
+  await run.zero(merged);
+  await run.rebuild({ sinceMs: 1 });
+  expect(run.ids).toContain(merged.id);
+  await run.rebuild();
+  expect(run.ids).toEqual(idsOf([unknown, source]));
 });

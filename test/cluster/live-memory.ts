@@ -9,17 +9,17 @@ export const LIVE_MEMORY_ENV = {
 };
 
 /**
- * Returns the memory that all threads of a server still use after a garbage collection. Resident
+ * Returns the memory that each thread of a server still uses after a garbage collection. Resident
  * memory cannot show a small leak: under load, it rises and falls by 50 MB between collections.
  */
-export async function liveBytes(server: ServerProcess): Promise<number> {
+export async function liveBytes(server: ServerProcess): Promise<Record<string, number>> {
   const lastReport = (): RegExpExecArray | undefined =>
-    Array.from(server.logs.matchAll(/^memory report \d+: (\d+) live bytes$/gmu)).at(-1);
+    Array.from(server.logs.matchAll(/^memory report \d+: (\{.*\})$/gmu)).at(-1);
   const before = lastReport()?.[0];
   process.kill(server.pid, "SIGUSR2");
   await waitUntil(() => lastReport()?.[0] !== before, {
     timeoutMs: 30_000,
     what: () => "the server reports its live memory",
   });
-  return Number(lastReport()![1]);
+  return JSON.parse(lastReport()![1]!) as Record<string, number>;
 }

@@ -1,5 +1,5 @@
 // Preloaded into every thread of a server. On SIGUSR2, all threads collect their garbage, and the
-// process prints how many bytes their objects and buffers still take.
+// process prints how many bytes the objects and buffers of each still take.
 const { setTimeout: sleep } = require("node:timers/promises");
 const { getHeapStatistics, setFlagsFromString } = require("node:v8");
 const { runInNewContext } = require("node:vm");
@@ -23,13 +23,13 @@ async function report(workers) {
   channel.postMessage(null);
   await sleep(COLLECTION_MS);
   collect();
-  const ownHeap = getHeapStatistics();
-  const heaps = await Promise.all(Array.from(workers, (worker) => worker.getHeapStatistics()));
-  const bytes = [ownHeap, ...heaps].reduce(
-    (sum, heap) => sum + heap.used_heap_size + heap.external_memory,
-    0,
-  );
-  process.stderr.write(`memory report ${++reportCount}: ${bytes} live bytes\n`);
+  const bytes = { main: bytesOf(getHeapStatistics()) };
+  for (const worker of workers) bytes[worker.threadId] = bytesOf(await worker.getHeapStatistics());
+  process.stderr.write(`memory report ${++reportCount}: ${JSON.stringify(bytes)}\n`);
+}
+
+function bytesOf(heap) {
+  return heap.used_heap_size + heap.external_memory;
 }
 
 function collect() {

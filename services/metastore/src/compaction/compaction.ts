@@ -111,6 +111,8 @@ export class Compaction {
     if (isRestored && this.#deletions.resumeFor(block.id)) this.notes.set(block.id, { type: "solo" });
     for (const { tenant, minTimeMs, maxTimeMs } of block.datasets)
       this.#dropRollups(tenant, { startMs: minTimeMs, endMs: maxTimeMs + 1 }, now);
+    // A segment that comes back is not new, so it cannot show that a deletion was misdated.
+    if (tombstone) return undefined;
     // Running merges may be applying a deletion that has just been replaced.
     if (this.#deletions.spareLaterProfiles(block, now))
       for (const job of this.jobs.all())

@@ -1,6 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
+import { HOUR_MS } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import { planGivingUp } from "../../../src/planning/removals.ts";
+import { dataset, ulidAt } from "../../support/blocks.ts";
 import { dropsOf } from "../../support/planned-commands.ts";
 import { idsOf, StoredState } from "../../support/stored-state.ts";
 
@@ -159,4 +161,17 @@ it("does not discard a corrupt block at a start that has not looked for its sour
   expect(run.ids).toContain(merged.id);
   await run.rebuild();
   expect(run.ids).toEqual(idsOf([unknown, source]));
+});
+
+it("does not take a segment that comes back for proof that a deletion was misdated", async () => {
+  const run = new StoredState();
+  const datasets = [dataset({ minTimeMs: run.nowMs, maxTimeMs: run.nowMs })];
+  const segment = await run.store({ id: ulidAt(run.nowMs, run.random), datasets });
+  run.register(segment);
+  await run.merge(segment);
+  const number = run.delete();
+  run.nowMs += HOUR_MS;
+  run.clockOffsetMs = -HOUR_MS;
+  run.revive(segment);
+  expect(run.state.deletions.touched.get(segment.id)?.deletions).toEqual([number]);
 });

@@ -169,9 +169,15 @@ function requestHeaders({ header, timeoutMs }: Post, token: CallToken | undefine
     ...tokenHeader(token),
     "content-type": "application/proto",
     "connect-protocol-version": "1",
-    // The Connect protocol limits the timeout to ten digits.
-    "connect-timeout-ms": String(Math.min(9_999_999_999, Math.max(0, Math.ceil(timeoutMs)))),
+    "connect-timeout-ms": timeoutHeader(timeoutMs),
   };
+}
+
+function timeoutHeader(timeoutMs: number): string {
+  // The time left is a difference of floats, whose rounding error must not add a millisecond.
+  const wholeMs = Math.ceil(timeoutMs - 0.001);
+  // The Connect protocol limits the timeout to ten digits.
+  return String(Math.min(9_999_999_999, Math.max(0, wholeMs)));
 }
 
 /** Reads the response body, and fails as soon as it exceeds the limit. */

@@ -124,6 +124,19 @@ describe("a call over the network", () => {
     expect(timeoutMs).toBeLessThanOrEqual(20_000);
   });
 
+  it.each([
+    { timeoutMs: 20_000.000_000_01, want: "20000" },
+    { timeoutMs: 20_000.2, want: "20001" },
+  ])("states a timeout of $timeoutMs ms as $want", async ({ timeoutMs, want }) => {
+    let header: unknown;
+    await using end = await against((request, response) => {
+      header = request.headers["connect-timeout-ms"];
+      response.end();
+    });
+    await end.client.push({}, { timeoutMs });
+    expect(header).toBe(want);
+  });
+
   it("ends when its caller aborts", async () => {
     await using end = await against(() => undefined);
     const call = end.client.push({}, { signal: AbortSignal.abort() });

@@ -7,8 +7,8 @@
  *
  * `--seed` replays a single seed. If the run fails, it prints the parameters and trace, and shrinks
  * the failure to a simpler run. `--planted` introduces known bugs one at a time, and reports how
- * many seeds it took to catch each. `--half` runs only that half of each seed, and so cannot require
- * all scenarios.
+ * many seeds it took to catch each. `--half` runs only that half of each seed, and so cannot
+ * require all scenarios.
  *
  * The exit code is 1 if an invariant was violated, a required scenario occurred too rarely, or a
  * planted bug was not caught.

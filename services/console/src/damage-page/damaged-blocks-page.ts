@@ -1,4 +1,5 @@
 import { servicesByTenant } from "@hearth/block/services-by-tenant";
+import { commandLine } from "@hearth/config";
 import { blockObjectKey } from "@hearth/object-store";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 
@@ -64,7 +65,7 @@ ${reports.length === 0 ? '<p class="facts">Queries found no damaged blocks in th
 <section><h2>How to recover</h2>
 <p>Queries leave out what they cannot read and say so in the response header <code>X-Hearth-Warning</code>.</p>
 <ul>
-<li><strong>If the bucket was restored from a copy,</strong> give nothing up here. Run <code>hearth rebuild-index -after-restore</code>.</li>
+<li><strong>If the bucket was restored from a copy,</strong> give nothing up here. Run <code>${escapeHtml(commandLine("rebuild-index", "-after-restore"))}</code> beside a metastore node.</li>
 <li><strong>If the block was merged a few minutes ago,</strong> wait. Its sources still exist, and take its place when they are due for removal, after 15 minutes by default.</li>
 <li><strong>Restore the object</strong> from a copy of the bucket, or from an older version of it, under the same key. Queries use it again within 15 seconds. If the block is quarantined, release it on the <a href="compaction">compaction page</a>.</li>
 <li><strong>Give it up</strong> if there is no copy. This removes the block from the index and deletes its object, including datasets that are still readable. Its profiles are lost, unless its sources still exist, and the warning ends.</li>

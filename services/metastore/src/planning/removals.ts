@@ -95,7 +95,7 @@ export function planGivingUp(state: State, ids: readonly string[]): Decision[] {
   });
 }
 
-/** Returns whether an object has expired or was deleted, or else all that has replaced it. */
+/** Returns whether an object's profiles were dropped on purpose, in it or in its successors. */
 export function isUnwanted({ compaction }: State, id: string): boolean {
   const ids = new Set([id]);
   // The loop also visits what it adds.

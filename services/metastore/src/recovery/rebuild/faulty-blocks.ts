@@ -57,7 +57,7 @@ export async function unknownSuccessors(
 }
 
 /**
- * Nor may it know that a corrupt block gave way to its sources, which were then merged again.
+ * An older index may have a corrupt block whose sources have since been merged again.
  * Returns the blocks that have all of their profiles now, or undefined if some may be lost.
  */
 export async function repeatedMerges(
@@ -65,7 +65,8 @@ export async function repeatedMerges(
   sources: readonly BlockPlace[],
   { found, unknown }: Record<"found" | "unknown", readonly FoundBlock[]>,
 ): Promise<FoundBlock[] | undefined> {
-  const blocks = found.filter(({ id }) => sources.some((source) => source.id === id));
+  const ids = new Set(sources.map(({ id }) => id));
+  const blocks = found.filter(({ id }) => ids.has(id));
   const gone = sources.filter((source) => !blocks.some(({ id }) => source.id === id));
   for (const source of gone) {
     const successors = await unknownSuccessors(run, source, unknown);

@@ -149,7 +149,8 @@ class ShardPlanner {
       await run.pass();
       const sources = !run.hasUnreadable && (await intactSources(run, block, sourcesOf));
       if (sources) {
-        const blocks = found.filter(({ id }) => sources.includes(id));
+        const ids = new Set(sources);
+        const blocks = found.filter(({ id }) => ids.has(id));
         // We can register only what was found, and an ordinary start doesn't look for sources.
         if (blocks.length === sources.length) replacements.set(block, { sources, blocks });
         continue;

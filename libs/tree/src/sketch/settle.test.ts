@@ -109,6 +109,18 @@ describe("rounds of sketches", () => {
     );
   });
 
+  it("end if more heavy nodes have the same hash than a sketch can hold", () => {
+    // An empty name under the root doesn't change the hash of a path.
+    const stacks = (values: Record<string, bigint>) =>
+      Object.entries(values).map(([path, value]): Stack => [path.split(";"), value]);
+    const side = [
+      [stacks({ ";c;;a": 1000n, "c;": 1000n, "c;a": 1n, ";c;a": 4n }), stacks({ "c;;a": 3n })],
+      [stacks({ "a;a": 4n, c: 1n })],
+    ];
+    const [tree] = inRounds([side], { maxNodes: 5, reportNodes: 1, heldNodes: 2 }).trees;
+    expect(selfByPath(truncateTree(tree!, 5))).toEqual(selfByPath(truncateTree(wholeTree(side), 5)));
+  });
+
   it("find a node that is the lightest in every partial tree, with small reports", () => {
     const part = (n: number): Stack[] => [
       ...times(400, (i): Stack => [[`f${n}.${i}`], 5n]),

@@ -28,6 +28,8 @@ export type Settlement = { readonly pins: Pins } | { readonly trees: readonly Ui
 
 /** Totals are compared as doubles. Those that are this close count as a tie. */
 const TOLERANCE = 2 ** -40;
+/** A slice of this width has a single hash, so a narrower one would have the same children. */
+const MIN_WIDTH = 2 ** -32;
 
 /**
  * Adds up the sketches of a round, and finds out whether they determine the answer.
@@ -130,13 +132,17 @@ function examine(
   const isCandidate = new Uint8Array(lower.length);
   const cleared: number[] = [];
   let [isExact, wasTooWide, tiesLeft] = [true, false, tieCount];
+  // Children with the same hash can crowd each other out of every sketch. The only way to make room
+  // for them is to pin more of them in each round, and to release none meanwhile.
+  const isNarrowest = before.width === MIN_WIDTH;
   for (let node = 0; node < lower.length; node++) {
     if (node > 0 && isCandidate[parent[node]!] === 0) continue;
     // If the parent's children are examined again anyway, a doubtful one need not be pinned.
-    const rank = absent[parent[node]!]! < sought ? upper[node]! : lower[node]!;
-    if (node > 0 && rank < sought && !(lower[node]! >= tied && tiesLeft-- > 0)) continue;
-    isCandidate[node] = 1;
+    const rank = isNarrowest || absent[parent[node]!]! < sought ? upper[node]! : lower[node]!;
     const isPinned = node < before.cleared.length;
+    const isLight = node > 0 && rank < sought && !(lower[node]! >= tied && tiesLeft-- > 0);
+    if (isLight && !(isNarrowest && isPinned)) continue;
+    isCandidate[node] = 1;
     const isClear = absent[node]! < sought;
     const share = isPinned ? before.cleared[node]! + (isClear ? before.width : 0) : Number(isClear);
     cleared.push(share);
@@ -145,6 +151,6 @@ function examine(
   }
   // If a pinned node may still have a heavy absent child, the backends had to fold too much of this
   // slice of its children. The next round then tries a narrower slice.
-  const width = wasTooWide ? before.width / 4 : Math.min(1, 2 * before.width);
+  const width = wasTooWide ? Math.max(MIN_WIDTH, before.width / 4) : Math.min(1, 2 * before.width);
   return { isCandidate, cleared: Float64Array.from(cleared), width, isExact };
 }

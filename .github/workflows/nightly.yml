@@ -45,6 +45,19 @@ jobs:
       - run: npm run tools -- ${{ matrix.suite }}
       - run: npm run suite -- ${{ matrix.suite }} ${{ matrix.options }}
 
+  properties:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    env:
+      PROPERTY_SEED: ${{ github.run_number }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - run: npm run tools -- integration
+      - run: git grep -l 'from "fast-check"' -- '*.test.ts' | xargs npm run jest --
+
   hostile:
     runs-on: ubuntu-24.04
     timeout-minutes: 30

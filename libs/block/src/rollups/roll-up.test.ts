@@ -48,6 +48,20 @@ describe("rollUp", () => {
     expect(await rollupOf([old, BLOCK], PERIOD)).toEqual(rollup);
   });
 
+  it("gives a type with few values about as many picks as the others, as a block does", async () => {
+    const locks = ROWS.filter((_, i) => i % 20 === 0).map((row): RowSketch => ({
+      ...row,
+      labels: { ...row.labels, __profile_type__: "locks" },
+      samples: [["main;lock", 20_000n]],
+    }));
+    const block = downsampledBlock([...ROWS, ...locks], 1, { pageValues: 2048 });
+    for (const stored of [block, await rollupOf([block], PERIOD)]) {
+      // The two types have the same total.
+      const [ofCpu, ofLocks] = (await readCopies(stored!))[0]!.quanta;
+      expect(ofLocks).toBeLessThan(4 * ofCpu!);
+    }
+  });
+
   it("builds nothing for a period between the profiles of a block", async () => {
     expect(await rollupOf([downsampledBlock([rowOf(1, -1), rowOf(2, HOUR_MS)], 1)], PERIOD)).toBeUndefined();
   });

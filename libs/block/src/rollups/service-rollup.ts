@@ -4,7 +4,7 @@ import { SymbolsBuilder } from "@hearth/symbols";
 import { INDEXED_LABELS, PROFILE_TYPE_LABEL } from "../block-meta.ts";
 import type { BlockWriter } from "../block-writer.ts";
 import type { EncodedSection } from "../codec/section-codec.ts";
-import { MAX_PICKS } from "../copies/page-sampler.ts";
+import { MAX_PICKS, pickCountsOf } from "../copies/page-sampler.ts";
 import { PickList } from "../copies/picks.ts";
 import { thin } from "../copies/thin.ts";
 import { encodeCopySections } from "../copies/write-copies.ts";
@@ -27,7 +27,7 @@ import { encodeSeriesSection } from "../sections/series-section.ts";
 /** The finest copy has one pick for this many values. Narrow filters can still read the blocks. */
 const VALUES_PER_PICK = 256;
 /** A busy program may have few values, and must not make the quantum of a whole fleet coarse. */
-const MIN_PICKS = 4096;
+const MIN_TYPE_PICKS = 4096;
 const COPY_RATIO = 3;
 
 /** A label with more values probably has one for each request, and its rows would not add up. */
@@ -108,13 +108,16 @@ export class ServiceRollup {
       .sort(([, a], [, b]) => b.size - a.size);
     const names = varying.map(([name]) => name);
     let droppedCount = varying.filter(([, { size }]) => size > MAX_LABEL_VALUES).length;
-    const maxPicks = Math.min(MAX_PICKS, this.#job.memoryBytes / JOB_BYTES.perPick);
-    const valueCount = [...this.#types.values()].reduce((sum, type) => sum + type.valueCount, 0);
-    const pickCount = Math.min(maxPicks, Math.max(MIN_PICKS, valueCount / VALUES_PER_PICK));
-    let quanta = Array.from(
-      this.#types.values(),
-      (type) => (type.total / type.valueCount) * (valueCount / pickCount),
+    const types = [...this.#types.values()];
+    const pickCounts = pickCountsOf(
+      types.map(({ valueCount }) => valueCount),
+      {
+        valuesPerPick: VALUES_PER_PICK,
+        minPerType: MIN_TYPE_PICKS,
+        maxInAll: Math.min(MAX_PICKS, this.#job.memoryBytes / JOB_BYTES.perPick),
+      },
     );
+    let quanta = types.map(({ total }, i) => total / pickCounts[i]!);
 
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const hours = new RowSummer(HOUR_MS, names.slice(0, droppedCount));

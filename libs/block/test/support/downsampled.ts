@@ -52,6 +52,8 @@ export async function readSums(block: StoredBlock, kind: SummedKind): Promise<Su
 
 export interface ReadCopy {
   readonly quantum: number;
+  /** The quantum of each profile type, of which `quantum` is the first. */
+  readonly quanta: readonly number[];
   readonly stacktraceCount: number;
   /** Adds up the samples whose stacks start with `prefix`. */
   readonly sumOf: (prefix: string) => number;
@@ -72,7 +74,8 @@ export async function readCopies(block: StoredBlock): Promise<ReadCopy[]> {
     const stacks = Array.from(stacktrace.subarray(0, count), (stack) => stackOf(symbols, stack));
     const sumOf = (prefix: string): number =>
       stacks.reduce((sum, stack, i) => sum + (stack.startsWith(prefix) ? value.low[i]! : 0), 0);
-    return { quantum: copy.types[0]!.quantum, stacktraceCount: copy.stacktraceCount, sumOf };
+    const quanta = copy.types.map(({ quantum }) => quantum);
+    return { quantum: quanta[0]!, quanta, stacktraceCount: copy.stacktraceCount, sumOf };
   });
   return Promise.all(copies);
 }

@@ -5396,6 +5396,12 @@ components:
           description: The exact total of the selected profiles, before any filter by function. For a
             comparison, the two fields are those of the side whose error is larger in relation to
             its total.
+        errorPercent:
+          type: number
+          format: double
+          description: The error that `X-Hearth-Warning` states, in percent of the value. It is that of a
+            value with 1% of the stacks that pass the filters, or of an average point in a chart's
+            smallest series.
     hearth.v1.Finding:
       type: object
       description: The result of comparing two sets of profiles per function, with the load taken out. See

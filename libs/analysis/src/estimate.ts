@@ -7,6 +7,7 @@
 export interface Estimate {
   readonly quantum: number;
   readonly total: number;
+  readonly errorPercent?: number;
 }
 
 /** The warning about an estimate starts with these words. It comes last, and has no semicolon. */
@@ -16,9 +17,4 @@ export const ESTIMATE_WARNING_START = "this answer is an estimate";
 export function errorOf(value: number, quantum: number): number {
   // With fewer than three picks, the square root would promise too much.
   return Math.max(2 * Math.sqrt(value * quantum), 3 * quantum);
-}
-
-/** Returns the error of a value that has `share` of the total, as a fraction of that value. */
-export function relativeErrorOf(share: number, { quantum, total }: Estimate): number {
-  return errorOf(share * total, quantum) / (share * total);
 }

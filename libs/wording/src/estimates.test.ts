@@ -5,9 +5,9 @@ import { changedCalls } from "./changed-calls.ts";
 import { splitWarning } from "./estimates.ts";
 import { comparedQuantum } from "./scaling.ts";
 
-const SENTENCE =
-  "this answer is an estimate from a part of the samples: the total of the profiles is exact, and a value with 1% of it is within +/-2.3% (quantum=1280000000), send the header X-Hearth-Exact: true for exact numbers";
-const estimate = { quantum: 1_280_000_000, errorPercent: 2.3 };
+const claim = "the total of the selected stacks is within 0.3%, and a value with 1% of it is within";
+const SENTENCE = `this answer is an estimate from a part of the samples: ${claim} +/-2.3% (quantum=1280000000), send the header X-Hearth-Exact: true for exact numbers`;
+const estimate = { quantum: 1_280_000_000, claim, errorPercent: 2.3 };
 
 it.each([
   { name: "no header", header: null, want: { warning: "" } },

@@ -2,7 +2,9 @@ import { errorOf, ESTIMATE_WARNING_START, type Estimate } from "@hearth/analysis
 
 /** An estimate as the warning header states it. Unlike a body, every kind of answer has that. */
 export interface StatedEstimate extends Pick<Estimate, "quantum"> {
-  /** How far a value with 1% of the total may be off, in percent of that value. */
+  /** Says which value the error is about, in words that the percentage completes. */
+  readonly claim: string;
+  /** How far that value may be off, in percent of it. */
   readonly errorPercent: number;
 }
 
@@ -10,9 +12,10 @@ export interface StatedEstimate extends Pick<Estimate, "quantum"> {
 export function splitWarning(header: string | null): { warning: string; estimate?: StatedEstimate } {
   const sentences = (header ?? "").split("; ");
   const last = sentences.pop()!;
-  const found = last.startsWith(ESTIMATE_WARNING_START) && /-([\d.e+]+)% \(quantum=([\d.e+]+)/u.exec(last);
+  const found =
+    last.startsWith(ESTIMATE_WARNING_START) && /: (.+) \+\/-([\d.e+]+)% \(quantum=([\d.e+]+)/u.exec(last);
   if (!found) return { warning: header ?? "" };
-  const estimate = { quantum: Number(found[2]), errorPercent: Number(found[1]) };
+  const estimate = { quantum: Number(found[3]), claim: found[1]!, errorPercent: Number(found[2]) };
   return { warning: sentences.join("; "), estimate };
 }
 
@@ -21,8 +24,8 @@ export function roughest(estimates: readonly StatedEstimate[]): StatedEstimate |
   return estimates.toSorted((a, b) => b.errorPercent - a.errorPercent)[0];
 }
 
-export function describeEstimate({ errorPercent }: StatedEstimate): string {
-  return `Estimated from a part of the samples. The total of all stacks is exact, and a value with 1% of it is within ±${errorPercent}%.`;
+export function describeEstimate({ claim, errorPercent }: StatedEstimate): string {
+  return `Estimated from a part of the samples. ${claim[0]!.toUpperCase()}${claim.slice(1)} ±${errorPercent}%.`;
 }
 
 /** Says how large something may be although an estimate does not have it. */

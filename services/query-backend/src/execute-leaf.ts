@@ -134,9 +134,11 @@ async function attempt(
     if (accumulators.every((accumulator) => accumulator.hasGivenUp?.())) break;
   }
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
+  const reports = accumulators.map((accumulator) => accumulator.report());
+  const shown = sums.usage.quantum > 0 && accumulators.flatMap((accumulator) => accumulator.shown?.() ?? []);
   return {
-    reports: accumulators.map((accumulator) => accumulator.report()),
-    usage: { ...sums.usage, fetchedBytes },
+    reports,
+    usage: { ...sums.usage, fetchedBytes, ...(shown && { shown }) },
     omissions: omissions.all,
     unusableRollups,
   };

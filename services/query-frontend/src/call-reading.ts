@@ -1,8 +1,10 @@
 import { create, toJsonString } from "@bufbuild/protobuf";
-import { type Estimate, ESTIMATE_WARNING_START, relativeErrorOf } from "@hearth/analysis/estimate";
+import { errorOf, type Estimate, ESTIMATE_WARNING_START } from "@hearth/analysis/estimate";
 import { InvalidArgumentError } from "@hearth/errors";
 import { ExplanationSchema, type PlanExplanation } from "@hearth/proto/hearth/v1";
 import type { Clock } from "@hearth/runtime";
+
+import type { ShownValues } from "./shown-values.ts";
 
 export const EXPLANATION_HEADER = "x-hearth-explanation";
 
@@ -20,8 +22,9 @@ export class CallReading {
   /** The ID under which the client asks for the progress, or an empty string. */
   readonly id: string;
   readonly progress = { readCount: 0, finishedCount: 0 };
-  /** The coarsest estimate that went into the answer. */
-  estimate: Estimate | undefined;
+  /** The coarsest estimate that went into the answer, and the largest error of what it shows. */
+  #estimate: Estimate | undefined;
+  #stated: StatedError | undefined;
   /** Undefined unless the client has asked for an explanation. */
   readonly plans: PlanExplanation[] | undefined;
   readonly #clock: Clock;
@@ -40,25 +43,32 @@ export class CallReading {
     this.#startMs = clock.monotonicMs();
   }
 
-  noteEstimate(next: Estimate): void {
-    const { quantum = 0, total = 1 } = this.estimate ?? {};
-    if (next.total > 0 && next.quantum / next.total > quantum / total) this.estimate = next;
+  get estimate(): Estimate | undefined {
+    return this.#estimate && { ...this.#estimate, errorPercent: this.#stated!.percent };
+  }
+
+  noteEstimate(next: Estimate, shown?: ShownValues): void {
+    if (next.total === 0 || next.quantum === 0) return;
+    const { quantum = 0, total = 1 } = this.#estimate ?? {};
+    if (next.quantum / next.total > quantum / total) this.#estimate = next;
+    const stated = statedErrorOf(next, shown);
+    if (stated.percent > (this.#stated?.percent ?? 0)) this.#stated = stated;
   }
 
   /** Returns the estimate so far, and forgets it. */
   takeEstimate(): Estimate | undefined {
     const { estimate } = this;
-    this.estimate = undefined;
+    this.#estimate = this.#stated = undefined;
     return estimate;
   }
 
   /** The sentence for the warning header, if the answer is an estimate. */
   get warning(): string | undefined {
-    if (!this.estimate) return undefined;
-    const percent = Math.ceil(1000 * relativeErrorOf(0.01, this.estimate)) / 10;
+    if (!this.#stated) return undefined;
+    const { claim, percent } = this.#stated;
     return (
-      `${ESTIMATE_WARNING_START} from a part of the samples: the total of the profiles is exact, and a value with 1% of it ` +
-      `is within +/-${percent}% (quantum=${this.estimate.quantum}), send the header X-Hearth-Exact: true for exact numbers`
+      `${ESTIMATE_WARNING_START} from a part of the samples: ${claim} +/-${percent}% ` +
+      `(quantum=${this.#estimate!.quantum}), send the header X-Hearth-Exact: true for exact numbers`
     );
   }
 
@@ -71,6 +81,26 @@ export class CallReading {
     const elapsedMs = Math.round(this.#clock.monotonicMs() - this.#startMs);
     return toJsonString(ExplanationSchema, create(ExplanationSchema, { plans, elapsedMs }));
   }
+}
+
+interface StatedError {
+  /** The words before the percentage. Our clients show them too. */
+  readonly claim: string;
+  readonly percent: number;
+}
+
+function statedErrorOf({ quantum, total }: Estimate, shown: ShownValues | undefined): StatedError {
+  const percentOf = (value: number): number => Math.ceil((1000 * errorOf(value, quantum)) / value) / 10;
+  const value = shown?.leastFound ?? total;
+  if (value === 0)
+    return { claim: "none of them passed the filter, so the result may be off by", percent: 100 };
+  if (shown?.isChart)
+    return { claim: "an average point of the smallest series is within", percent: percentOf(value) };
+  const whole = shown ? `the selected stacks is within ${percentOf(value)}%` : "all stacks is exact";
+  return {
+    claim: `the total of ${whole}, and a value with 1% of it is within`,
+    percent: percentOf(value / 100),
+  };
 }
 
 /** A misspelled value must not silently get an estimate. */

@@ -321,4 +321,14 @@ export interface LeafUsage {
   total: number;
   quantum: number;
   readonly datasets: Record<string, number>;
+  readonly shown?: ShownSum[];
+}
+
+/** See `ShownSum` in `query.proto`. */
+export interface ShownSum {
+  readonly total: number;
+  readonly key?: number;
+  readonly firstBucket?: number;
+  readonly lastBucket?: number;
+  readonly rowCount?: number;
 }

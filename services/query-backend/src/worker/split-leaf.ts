@@ -98,6 +98,7 @@ export function joinResponses(
       total: usages.reduce((sum, { total }) => sum + total, 0),
       quantum: Math.max(...usages.map(({ quantum }) => quantum)),
       datasets,
+      shown: usages.flatMap(({ shown }) => shown),
     },
     omissions: omissions.sort((a, b) => a.block - b.block || a.dataset - b.dataset),
     unusableRollups: Object.assign({}, ...shares.map(({ response }) => response.unusableRollups)),

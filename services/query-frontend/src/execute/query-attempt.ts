@@ -41,12 +41,13 @@ import {
 import { withServiceName } from "../query-errors.ts";
 import { isInScope, leafRange, outerRange, type QueryScope, wireRange } from "../plan/query-scope.ts";
 import { PlanExplanationSchema, type PlanExplanation } from "@hearth/proto/hearth/v1";
-import type { Estimate } from "@hearth/analysis/estimate";
+import { errorOf, type Estimate } from "@hearth/analysis/estimate";
 import { SURVEYED_QUANTA, type TimeSpan } from "@hearth/block";
 import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
 import { type PlannedLeaf, layOutExact } from "../plan/lay-out.ts";
 import { type PlannerDeps, type ReadPlan, planWithinBudget } from "../plan/plan-within-budget.ts";
-import { sum } from "../plan/choose-quantum.ts";
+import { sum, wantedPicksOf } from "../plan/choose-quantum.ts";
+import { type ShownValues, shownValuesOf } from "../shown-values.ts";
 
 /** Runs queries over a fixed set of blocks. */
 export interface PlanReader {
@@ -58,6 +59,10 @@ export interface PlanReader {
   mostStacks(): number;
   /** @param maxQuantum - makes an estimate out of a plan that would be exact. */
   read(query: Query, maxQuantum?: number): Promise<Report[]>;
+  /** After a read of an estimate with a filter by function, this returns what it has found. */
+  shown(): ShownValues | undefined;
+  /** Returns a finer plan, if the last read has found too few picks and more are affordable. */
+  refined(): Promise<PlanReader | undefined>;
 }
 
 export type LeafEstimate = Estimate & Pick<PlannedLeaf, "fromMs" | "beforeMs">;
@@ -152,11 +157,19 @@ export class QueryAttempt {
 
   /** @throws {RollupsUnusable} here or from any read. */
   async openPlan(scope: QueryScope): Promise<PlanReader> {
-    const { reading } = this.#terms;
     const note = create(PlanExplanationSchema);
     const plan = await this.#timed("planningMs", note, () => this.#plan(scope, note));
+    return this.#readerOf(plan, note);
+  }
+
+  /** @param shownShare - the share of the total that passes the filters, if that is known. */
+  #readerOf(plan: ReadPlan, note: PlanExplanation, shownShare = 1): PlanReader {
+    const { reading } = this.#terms;
+    const { scope } = plan;
+    let shown: ShownValues | undefined;
     const [earlier, estimates] = [new Map<string, string>(), [] as LeafEstimate[]];
-    const read = async (query: Query, maxQuantum = 0): Promise<Report[]> => {
+    const read = async (query: Query, unfilteredQuantum = 0): Promise<Report[]> => {
+      const maxQuantum = shownShare * unfilteredQuantum;
       if (!note.query) reading?.plans?.push(note);
       note.query ||= query.case!;
       const own =
@@ -168,7 +181,8 @@ export class QueryAttempt {
         const { total = 0, quantum = 0 } = responses[leaf]!.usage ?? {};
         estimates[leaf] = { fromMs, beforeMs, total, quantum: Math.ceil(quantum) };
       }
-      reading?.noteEstimate(joinEstimates(estimates));
+      const sums = responses.map(({ usage }) => usage?.shown ?? []);
+      shown = await this.#inTimeSlices(shownValuesOf(sums, scope.tolerance?.maxSeries));
       return responses.flatMap(({ reports }) => reports);
     };
     const isEstimate = Boolean(plan.downsampling?.maxQuantum);
@@ -178,7 +192,25 @@ export class QueryAttempt {
       estimates,
       mostStacks: () => (isEstimate ? 0 : mostStacksOf(plan.leaves)),
       read,
+      shown: () => shown,
+      refined: async () => shown && this.#refined(plan, joinEstimates(estimates), shown),
     };
+  }
+
+  async #refined(
+    plan: ReadPlan,
+    { quantum, total }: Estimate,
+    { least }: ShownValues,
+  ): Promise<PlanReader | undefined> {
+    const { tolerance } = plan.scope;
+    if (!tolerance || least >= quantum * wantedPicksOf(tolerance)) return undefined;
+    // There is no third read, so we allow for the first having found too much.
+    const shown = Math.max(0, least - errorOf(least, quantum));
+    const note = create(PlanExplanationSchema);
+    const finer = await this.#timed("planningMs", note, async () => plan.refine?.(shown) ?? plan);
+    note.reason = finer.reason;
+    const isFiner = (finer.downsampling?.maxQuantum ?? 0) < quantum;
+    return isFiner ? this.#readerOf(finer, note, shown / (total || 1)) : undefined;
   }
 
   async labels(scope: QueryScope, query: LabelQuery, labelCache: LabelCache): Promise<string[]> {

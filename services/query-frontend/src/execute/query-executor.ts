@@ -13,6 +13,7 @@ import { type QueryScope, wireRange } from "../plan/query-scope.ts";
 import { RunningQueries } from "./running-queries.ts";
 import {
   FramesRenamed,
+  joinEstimates,
   type PlanReader,
   type Query,
   QueryAttempt,
@@ -34,6 +35,8 @@ const NO_PLAN: PlanReader = {
   estimates: [],
   mostStacks: () => 0,
   read: async () => [],
+  shown: () => undefined,
+  refined: async () => undefined,
 };
 
 /** Makes a query that depends on the plan, for example to divide a limit among the leaves. */
@@ -79,7 +82,8 @@ export class QueryExecutor {
   /**
    * Like {@link run}, for work that takes several reads. All reads of a scope see the same
    * profiles, whatever is pushed or compacted meanwhile. They share one time limit, and a retry
-   * repeats all.
+   * repeats all. Only a read can tell how much a filter by function leaves of an estimate. If that
+   * is too little, `work` runs once more with finer plans.
    *
    * @param scopes - a scope that is undefined has no blocks.
    */
@@ -89,8 +93,14 @@ export class QueryExecutor {
     work: (plans: PlanReader[], signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     return this.#withReplanning(context, async (attempt) => {
-      const plans = scopes.map(async (scope) => (scope ? attempt.openPlan(scope) : NO_PLAN));
-      return work(await Promise.all(plans), attempt.signal);
+      const first = await Promise.all(
+        scopes.map(async (scope) => (scope ? attempt.openPlan(scope) : NO_PLAN)),
+      );
+      let result = await work(first, attempt.signal);
+      const plans = await Promise.all(first.map(async (plan) => (await plan.refined()) ?? plan));
+      if (plans.some((plan, i) => plan !== first[i])) result = await work(plans, attempt.signal);
+      for (const plan of plans) context.reading?.noteEstimate(joinEstimates(plan.estimates), plan.shown());
+      return result;
     });
   }
 

@@ -17,45 +17,48 @@ export interface QuantumChoice {
   readonly costMs: number;
   /** Whether it gives the accuracy that we aim for. */
   readonly isAccurate: boolean;
+  /** Whether it gives at least `minPickCount`. */
+  readonly isUsable: boolean;
 }
 
 /**
  * The number of picks that an estimate aims for. A function with 1% of a graph then has 850 picks,
- * and an error of 2 / √850, or 7%. In one step of a series it has 420, and an error of 10%.
+ * and an error of 2 / √850, or 7%. A point of a chart has an error of 10%.
  */
-const WANTED_PICKS = { graph: 85_000, step: 42_000 };
+const WANTED_PICKS = { graph: 85_000, point: 420 };
 
 /** A query may take this many times its budget in order to reach that accuracy. */
 export const MAX_OVERDRAFT = 3;
 
 /** Whatever the budget, copies may cost this much if `minPickCount` needs them. */
-const STRETCHED_BUDGET_MS = 1_000;
+export const STRETCHED_BUDGET_MS = 1_000;
 
 /**
  * Chooses the limit on the quantum, and with it the copies that backends read. No answer is cheaper
  * than one from the coarsest copies, so only the cost beyond theirs counts against the budget.
  * docs/internals/long-ranges.md#the-budget has an example.
+ *
+ * @param shown - the least value that the answer shows, if a first read has measured it. Until
+ *   then, we assume a graph of all stacks, or the chart of a function with 1%.
  */
 export function chooseQuantum(
   surveys: readonly LeafSurvey[],
-  {
-    exactShare = 1,
-    share = 1 / 2,
-    steps,
-    pickCount: ofGraph = WANTED_PICKS.graph,
-    minPickCount = 0,
-  }: Tolerance,
+  tolerance: Tolerance,
   budgetMs: number,
+  shown?: number,
 ): QuantumChoice {
-  const total = sum(surveys.map((survey) => survey.total));
+  const { exactShare = 1, share = 1 / 2, steps, minPickCount = 0 } = tolerance;
   const { startMs, endMs } = surveyedRange(surveys);
-  const pickCount = steps ? WANTED_PICKS.step * Math.max(1, (endMs - startMs) / steps.stepMs) : ofGraph;
+  const assumedShare = steps ? 0.01 / Math.max(1, (endMs - startMs) / steps.stepMs) : 1;
+  const total = shown ?? assumedShare * sum(surveys.map((survey) => survey.total));
+  const pickCount = wantedPicksOf(tolerance);
   // It would be no use to read some datasets more finely than a rollup among them allows.
   const finest = Math.max(...surveys.map(({ finestQuantum }) => finestQuantum));
   const choices = SURVEYED_QUANTA.map((maxQuantum, i) => ({
     maxQuantum,
     costMs: sum(surveys.map(({ costsMs, refinement }) => costsMs[Math.max(0, i - refinement)]!)),
     isAccurate: maxQuantum * pickCount <= total,
+    isUsable: maxQuantum * minPickCount <= total,
   })).filter(({ maxQuantum }) => maxQuantum >= finest);
 
   const within = (limitMs: number): number =>
@@ -72,11 +75,16 @@ export function chooseQuantum(
   // `minPickCount` may demand a finer choice still. That must cost less than an exact answer, and
   // fit the stretched budget.
   const needed = Math.max(
-    choices.findLastIndex(({ maxQuantum }) => maxQuantum * minPickCount <= total),
+    choices.findLastIndex(({ isUsable }) => isUsable),
     choices.findIndex(({ costMs }) => costMs < exactMs),
     within(STRETCHED_BUDGET_MS),
   );
   return choices[Math.min(affordable, needed)]!;
+}
+
+/** Returns how many picks a graph should have, or each point of a chart. */
+export function wantedPicksOf({ steps, pickCount = WANTED_PICKS.graph }: Tolerance): number {
+  return steps ? WANTED_PICKS.point : pickCount;
 }
 
 /** Returns the times of the first and last selected profile. */

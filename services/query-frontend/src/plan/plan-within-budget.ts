@@ -1,13 +1,20 @@
 /**
  * Decides which data a query reads: all of it if that fits the budget, and otherwise the finest
- * downsampled data that does. Only metadata and rows go into the decision, never a clock or the
- * load, so the same question about the same data gets the same answer.
+ * downsampled data that does. Only stored data goes into the decision, never a clock or the load,
+ * so the same question about the same data gets the same answer.
  */
 import { isDerived, rowsCostMs, samplesCostMs, type TimeSpan } from "@hearth/block";
 import { SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { Stepwise } from "@hearth/runtime";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
-import { chooseQuantum, type LeafSurvey, sum, surveyedRange, MAX_OVERDRAFT } from "./choose-quantum.ts";
+import {
+  chooseQuantum,
+  type LeafSurvey,
+  sum,
+  surveyedRange,
+  MAX_OVERDRAFT,
+  STRETCHED_BUDGET_MS,
+} from "./choose-quantum.ts";
 import { layOutDownsampled, layOutExact, type Layout, rollupWindowOf } from "./lay-out.ts";
 import type { PlanBounds } from "./plan-query.ts";
 import type { PlannedBlock } from "./planned-blocks.ts";
@@ -21,6 +28,8 @@ export interface ReadPlan extends Layout {
   readonly downsampling?: { readonly maxQuantum: number; readonly minutes: boolean; readonly hours: boolean };
   /** Tells people why this data was chosen. */
   readonly reason: string;
+  /** Plans an estimate again, for an answer that has turned out to show a value this small. */
+  readonly refine?: (shown: number) => Promise<ReadPlan>;
 }
 
 export interface PlannerDeps {
@@ -80,22 +89,35 @@ async function planFrom(
   const exactMs = sum(surveys.map(({ exactCostMs }) => exactCostMs));
   const narrow = narrowed(scope, surveys);
   if (exactMs <= limitMs) return exact(weighed(exactMs), narrow);
-  const { maxQuantum, costMs, isAccurate } = chooseQuantum(surveys, tolerance, budgetMs);
-  if (!hasRollups && costMs >= exactMs) return exact("no copy that is fine enough would save much");
 
-  if (
-    hasRollups &&
-    !isAccurate &&
-    SURVEY_SHARE * (await inTimeSlices(costOf(blocks, narrow, "totals"))) <= budgetMs
-  ) {
-    const finer = await planFrom(await deps.findBlocks(narrow), narrow, deps);
-    if (finer.downsampling ? finer.downsampling.maxQuantum < maxQuantum : exactMs <= MAX_OVERDRAFT * budgetMs)
-      return finer;
-  }
-  return planOf(
-    maxQuantum,
-    `An estimate from copies that take about ${Math.ceil(costMs)} ms, because ${weighed(exactMs)}.`,
-  );
+  let ofBlocks: ReadPlan | undefined;
+  const choose = async (shown?: number): Promise<ReadPlan> => {
+    if (shown !== undefined && exactMs <= MAX_OVERDRAFT * limitMs)
+      return exact("the filter leaves too few samples for an estimate", narrow);
+    const { maxQuantum, costMs, isAccurate, isUsable } = chooseQuantum(surveys, tolerance, budgetMs, shown);
+    if (!hasRollups && costMs >= exactMs) return exact("no copy that is fine enough would save much");
+
+    const surveyLimitMs = isUsable ? budgetMs : Math.max(budgetMs, STRETCHED_BUDGET_MS);
+    if (
+      hasRollups &&
+      !isAccurate &&
+      SURVEY_SHARE * (await inTimeSlices(costOf(blocks, narrow, "totals"))) <= surveyLimitMs
+    ) {
+      ofBlocks ??= await planFrom(await deps.findBlocks(narrow), narrow, deps);
+      const finer = shown !== undefined && ofBlocks.refine ? await ofBlocks.refine(shown) : ofBlocks;
+      if (
+        finer.downsampling ? finer.downsampling.maxQuantum < maxQuantum : exactMs <= MAX_OVERDRAFT * budgetMs
+      )
+        return finer;
+    }
+    const kind = shown === undefined ? "An estimate" : "A finer estimate of what the filter leaves,";
+    return planOf(
+      maxQuantum,
+      `${kind} from copies that take about ${Math.ceil(costMs)} ms, because ${weighed(exactMs)}.`,
+    );
+  };
+  const plan = await choose();
+  return plan.downsampling ? { ...plan, refine: choose } : plan;
 }
 
 /** Predicts the cost of an exact answer. A rollup has the counts of the data that it repeats. */

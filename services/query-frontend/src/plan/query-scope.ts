@@ -46,6 +46,8 @@ export interface Tolerance {
   readonly pickCount?: number;
   /** With fewer picks the answer is of no use, so a small budget is stretched to get them. */
   readonly minPickCount?: number;
+  /** If above 0, the answer keeps only this many of the largest series. */
+  readonly maxSeries?: number;
   /** If the answer is a time series, its steps. They start at multiples of their length. */
   readonly steps?: TimeSpan & { readonly stepMs: number };
 }

@@ -1,6 +1,7 @@
+import { type ExactColumn, WORD } from "@hearth/columns";
 import { frameTests, type StackTest } from "./frame-filter.ts";
 import { FunctionMarks } from "./function-marks.ts";
-import type { SampleSelector } from "../leaf-request.ts";
+import type { SampleSelector, ShownSum } from "../leaf-request.ts";
 import { selectProfiles } from "./select-rows.ts";
 import { idPredicate, type SamplePredicate, seriesWithIds } from "./select-samples.ts";
 import { type Needs, readsSamples, type Selection } from "../selection.ts";
@@ -25,6 +26,7 @@ export class SampleFilter {
   readonly #tests: StackTest[] = [];
   /** All pages of a dataset have the same stack traces. */
   readonly #kept = new WeakMap<object, Uint8Array>();
+  #passedTotal = 0;
 
   constructor(selector: SampleSelector, tables: SharedTables) {
     const { spanIds, traceIds, callSite, withFunctions, withoutFunctions, frameFilter } = selector;
@@ -43,6 +45,17 @@ export class SampleFilter {
     if (frameFilter) this.#tests.push(...frameTests(frameFilter, tables));
     this.needs = { samples: hasSpans, calls: this.#tests.length > 0 };
     this.dropsSamples = readsSamples(this.needs);
+  }
+
+  /** Counts sums of samples that passed. They may come from a cache, so the query must tell us. */
+  countPassed({ low, high }: ExactColumn): void {
+    if (!this.dropsSamples) return;
+    for (let i = 0; i < low.length; i++) this.#passedTotal += low[i]! + WORD * (high?.[i] ?? 0);
+  }
+
+  /** See `Accumulator.shown`. */
+  shown(): ShownSum[] {
+    return this.dropsSamples ? [{ total: this.#passedTotal }] : [];
   }
 
   /** Returns the selected rows that belong to the wanted profiles. */

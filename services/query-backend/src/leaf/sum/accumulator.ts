@@ -1,5 +1,5 @@
 import type { Reducer } from "./dataset-results.ts";
-import type { LeafReport } from "../leaf-request.ts";
+import type { LeafReport, ShownSum } from "../leaf-request.ts";
 import type { Needs, Selection } from "../selection.ts";
 
 /** Collects the result of one query over several datasets. */
@@ -17,4 +17,6 @@ export interface Accumulator {
   /** Tells whether the query has exceeded a limit, so that further datasets would be of no use. */
   hasGivenUp?(): boolean;
   report(): LeafReport;
+  /** Called after `report` for an estimate. See `Usage.shown` in `query.proto`. */
+  shown?(): ShownSum[];
 }

@@ -72,7 +72,7 @@ export class LeafSums {
     usage.datasets[kind] = (usage.datasets[kind] ?? 0) + 1;
     usage.profileCount += selected.length;
     usage.quantum = Math.max(usage.quantum, draw?.quantum ?? 0);
-    if (copies)
+    if (copies || readsSamples(this.#plan.needs))
       for (const row of selected)
         usage.total += rows!.total.low[row]! + WORD * (rows!.total.high?.[row] ?? 0);
   }

@@ -21,6 +21,7 @@ export function cellsAccumulator(query: CellsQuery, { tables, symbols }: LeafTab
     needs: { ...filter.needs, rows: true, symbols: true, chooseRows: query.sample && sampler(query.sample) },
     add: (selection) => sums.add(selection),
     endDataset: () => sums.endDataset(),
+    shown: () => filter.shown(),
     report: () => ({ type: "cells", cells: sums.report() }),
   };
 }
@@ -184,6 +185,7 @@ class CellSums {
       }
       firstSample[number + 1] = start + sums.count;
     }
+    this.#filter.countPassed(total);
     const profileCounts = new Uint32Array(cells.length);
     for (const [set, cell] of this.#cellOfSet.entries())
       profileCounts[cell]! += this.#profiles.profilesIn(set);

@@ -45,6 +45,7 @@ export function linesAccumulator(query: LinesQuery, { tables, symbols }: LeafTab
       for (const [table, sums] of parts)
         if (table !== symbols || sums.count > tables.limits.heldNodes) reduce(table, sums);
     },
+    shown: () => [...results.values()].map(({ functionTotal }) => ({ total: functionTotal })),
     report() {
       for (const [table, sums] of parts) reduce(table, sums);
       return { type: "lines", groups: [...results.values()] };

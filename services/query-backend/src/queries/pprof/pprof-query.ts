@@ -42,6 +42,7 @@ export function pprofAccumulator(query: PprofQuery, { tables, symbols: shared }:
     }),
     add(_, sums) {
       hasDatasets = true;
+      filter.countPassed(sums);
       if ("symbols" in sums) return addToResult(shortened(sums));
       ofShared.reserve(shared.count);
       return ofShared.addTaken(sums);
@@ -62,6 +63,7 @@ export function pprofAccumulator(query: PprofQuery, { tables, symbols: shared }:
       return 0;
     },
     hasGivenUp: () => result.stacktraceCount > maxStacks,
+    shown: () => filter.shown(),
     report() {
       if (!hasDatasets) return { ...tooLarge, exceededStacks: 0 };
       const columns = result.stacktraceCount > maxStacks ? undefined : columnsOf(total());

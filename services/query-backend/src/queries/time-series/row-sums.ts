@@ -9,15 +9,8 @@ import type { Numbered, Selection } from "../../leaf/selection.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
 import { Subtrees } from "../../leaf/stacks/subtrees.ts";
 import { type ObservedDataset, rowValue, valueAt } from "./observations.ts";
+import { type RowSums, ShownSeries } from "./shown-series.ts";
 import type { TimeSeriesSum } from "./time-series-query.ts";
-
-/** What a time series query takes from the samples of each row. */
-interface RowSums {
-  readonly rows: Uint32Array;
-  readonly totals: Float64Array;
-  /** For each row in turn, the sum of each of the query's functions. */
-  readonly byFunction: Float64Array;
-}
 
 /** One number for each stack trace. As bytes, they stay in the processor's cache. */
 type Marks = Int32Array | Uint8Array;
@@ -29,6 +22,7 @@ type Marker = (calls: Numbered<CallTree>) => Marks;
  */
 export class RowReducer implements Reducer<RowSums[]> {
   readonly identity: unknown;
+  readonly shown: ShownSeries;
   readonly #target: TimeSeriesSum;
   readonly #filter: SampleFilter;
   readonly #functionCount: number;
@@ -37,12 +31,9 @@ export class RowReducer implements Reducer<RowSums[]> {
   readonly #marks = new WeakMap<object, Marks>();
   readonly #pages: RowSums[] = [];
 
-  constructor(
-    target: TimeSeriesSum,
-    { functions = [], rules }: TimeSeriesQuery,
-    filter: SampleFilter,
-    tables: SharedTables,
-  ) {
+  constructor(target: TimeSeriesSum, query: TimeSeriesQuery, filter: SampleFilter, tables: SharedTables) {
+    const { functions = [], rules } = query;
+    this.shown = new ShownSeries(query, filter.dropsSamples);
     this.identity = ["rows", filter.selector, functions, rules];
     this.#target = target;
     this.#filter = filter;
@@ -60,7 +51,9 @@ export class RowReducer implements Reducer<RowSums[]> {
     return this.#pages.splice(0);
   }
 
-  add({ index, rows: stored, resolutionMs }: Selection, pages: RowSums[]): number {
+  add(selection: Selection, pages: RowSums[]): number {
+    const { index, rows: stored, resolutionMs, copies } = selection;
+    if (copies) this.shown.add(selection, pages);
     const low = new Float64Array(stored!.count);
     const dataset = {
       index,

@@ -34,6 +34,7 @@ export function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTabl
       );
       return 0;
     },
+    shown: () => reducer.shown.report(),
     report: () => ({ type: "timeSeries", series: sum.report() }),
   };
 }

@@ -58,7 +58,8 @@ export class PartialTrees implements Reducer<TakenSums | PartialTree> {
   }
 
   add(dataset: Pick<Selection, "service">, result: TakenSums | PartialTree): number {
-    const { maxWaiting } = this.#options;
+    const { maxWaiting, filter } = this.#options;
+    filter.countPassed("frames" in result ? result.self : result);
     const service = this.#serviceOf(dataset);
     if ("frames" in result) {
       this.#addLarge(result, service);

@@ -50,6 +50,7 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
       buildsOwnCalls: !filter.needs.calls,
     },
     reducer: partials,
+    shown: () => filter.shown(),
     report() {
       const last = view === "names" && !totals && !byService ? partials.takeSmall("") : undefined;
       const whole = last && sketch.asSketch(nameView(last));

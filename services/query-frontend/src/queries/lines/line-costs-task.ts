@@ -10,6 +10,9 @@ import { type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
 import { sampleTolerance } from "../../plan/query-scope.ts";
 
+/** A function has few lines. With these picks, one with a tenth of its cost is within 7%. */
+const TOLERANCE = { pickCount: 8_500 };
+
 /** Fetches the inputs of `GetLineCosts`. The usage tells which version is the newest. */
 export async function fetchLineCostsTask(
   frontend: QueryFrontend,
@@ -40,7 +43,7 @@ async function fetchLines(
       range,
       matchers: [...matchers, NOT_STRIPPED],
       sections: SAMPLE_SECTIONS,
-      tolerance: sampleTolerance(selector),
+      tolerance: sampleTolerance(selector, TOLERANCE),
     },
     { case: "lines", value: { selector: selector ?? {}, groupBy, functionName } },
     call,

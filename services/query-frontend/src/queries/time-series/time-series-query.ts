@@ -110,7 +110,7 @@ export function distinctGroupLabels(names: readonly string[]): string[] {
 }
 
 function toleranceOf(
-  { range, stepMs, exemplars, callSite, frameFilter, aggregation }: TimeSeriesQuery,
+  { range, stepMs, exemplars, callSite, frameFilter, aggregation, limit }: TimeSeriesQuery,
   { wantsOwnCharts }: QueryCall,
 ): Tolerance | undefined {
   if (exemplars) return undefined;
@@ -120,7 +120,7 @@ function toleranceOf(
   // A mean counts only the profiles that have a selected sample, and a copy cannot tell which do.
   const isMean = aggregation === "average" || aggregation === "perInstance";
   if (callSite.length > 0 || frameFilter)
-    return isMean ? undefined : sampleTolerance(undefined, { hours, steps });
+    return isMean ? undefined : sampleTolerance(undefined, { hours, steps, maxSeries: limit });
   // A sum cannot tell exactly how much of its last profile reaches into the next step.
   return wantsOwnCharts && hours ? { reads: "totals", hours } : undefined;
 }

@@ -1,0 +1,81 @@
+import { crc32 } from "node:zlib";
+import { LabelSetTable } from "@hearth/labels/sets";
+import type { ShownSum, TimeSeriesQuery } from "../../leaf/leaf-request.ts";
+import type { Selection } from "../../leaf/selection.ts";
+import { timeBucket } from "./points.ts";
+
+/** The frontend adds these up on its main thread, and nobody can tell more apart in a chart. */
+const MAX_SERIES = 1000;
+
+/** What a time series query takes from the samples of each row. */
+export interface RowSums {
+  readonly rows: Uint32Array;
+  readonly totals: Float64Array;
+  /** For each row in turn, the sum of each of the query's functions. */
+  readonly byFunction: Float64Array;
+}
+
+interface Group {
+  firstMs: number;
+  lastMs: number;
+  rowCount: number;
+  /** The sum of each followed function, and then that of all samples that pass the filter. */
+  readonly totals: number[];
+}
+
+/**
+ * Measures how much an estimate has found for each series of a chart. Its points cannot tell that:
+ * they may be weighted by time, and a series without picks has none.
+ */
+export class ShownSeries {
+  readonly #query: TimeSeriesQuery;
+  readonly #isFiltered: boolean;
+  readonly #labelSets = new LabelSetTable();
+  readonly #groups = new Map<number, Group>();
+
+  constructor(query: TimeSeriesQuery, isFiltered: boolean) {
+    this.#query = query;
+    this.#isFiltered = isFiltered;
+  }
+
+  add({ index, rows: stored }: Selection, pages: readonly RowSums[]): void {
+    const { series, timeMs } = stored!;
+    const groupOf = this.#labelSets.numberer(index, this.#query.groupBy);
+    const count = this.#query.functions?.length ?? 0;
+    for (const { rows, totals, byFunction } of pages) {
+      for (let i = 0; i < rows.length; i++) {
+        const group = this.#open(groupOf(series[rows[i]!]!), count);
+        group.firstMs = Math.min(group.firstMs, timeMs[rows[i]!]!);
+        group.lastMs = Math.max(group.lastMs, timeMs[rows[i]!]!);
+        group.rowCount++;
+        for (let at = 0; at < count; at++) group.totals[at]! += byFunction[i * count + at]!;
+        group.totals[count]! += totals[i]!;
+      }
+    }
+  }
+
+  report(): ShownSum[] {
+    const all = [...this.#groups].flatMap(([number, group]) => {
+      // Without a filter, the sum of all samples is exact.
+      const estimated = this.#isFiltered ? group.totals : group.totals.slice(0, -1);
+      return estimated.map((total, position) => ({ number, group, total, position }));
+    });
+    const largest = all.sort((a, b) => b.total - a.total).slice(0, MAX_SERIES);
+    return largest.map(({ number, group, total, position }) => ({
+      total,
+      key: crc32(JSON.stringify([this.#labelSets.labelsOf(number), position])),
+      firstBucket: timeBucket(group.firstMs, this.#query),
+      lastBucket: timeBucket(group.lastMs, this.#query),
+      rowCount: group.rowCount,
+    }));
+  }
+
+  #open(number: number, functionCount: number): Group {
+    let group = this.#groups.get(number);
+    if (!group) {
+      const totals = Array<number>(functionCount + 1).fill(0);
+      this.#groups.set(number, (group = { firstMs: Infinity, lastMs: -Infinity, rowCount: 0, totals }));
+    }
+    return group;
+  }
+}

@@ -1,0 +1,48 @@
+import type { ShownSum } from "@hearth/proto/hearth/query/v1";
+import type { Stepwise } from "@hearth/runtime";
+
+/** What an estimate has found after filters by function and grouping. */
+export interface ShownValues {
+  readonly isChart: boolean;
+  /** The total of a graph, or the average point of a chart's smallest series. It may be 0. */
+  readonly least: number;
+  /** The same without the series that have no picks, or 0 if none has any. */
+  readonly leastFound: number;
+}
+
+/**
+ * Adds up what the leaves have found. Returns undefined if the query has no filter by function.
+ *
+ * @param maxSeries - how many of the largest series the answer keeps, or 0 for all.
+ */
+export function* shownValuesOf(
+  leaves: readonly (readonly ShownSum[])[],
+  maxSeries = 0,
+): Stepwise<ShownValues | undefined> {
+  const byKey = new Map<number, Omit<ShownSum, "$typeName" | "key">>();
+  for (const sums of leaves) {
+    for (const sum of sums) {
+      const known = byKey.get(sum.key) ?? { ...sum, total: 0, rowCount: 0 };
+      byKey.set(sum.key, {
+        total: known.total + sum.total,
+        rowCount: known.rowCount + sum.rowCount,
+        firstBucket: Math.min(known.firstBucket, sum.firstBucket),
+        lastBucket: Math.max(known.lastBucket, sum.lastBucket),
+      });
+    }
+    yield;
+  }
+  if (byKey.size === 0) return undefined;
+  const kept = [...byKey.values()].sort((a, b) => b.total - a.total).slice(0, maxSeries || undefined);
+  // However short the steps are, a point rests on the picks of at least one whole row.
+  const values = Float64Array.from(
+    kept,
+    ({ total, rowCount, firstBucket, lastBucket }) =>
+      total / Math.min(rowCount || 1, lastBucket + 1 - firstBucket),
+  ).sort();
+  return {
+    isChart: kept[0]!.rowCount > 0,
+    least: values[0]!,
+    leastFound: values.find((value) => value > 0) ?? 0,
+  };
+}

@@ -1,4 +1,4 @@
-import { ExactSums, exactToBigInt, LARGEST, type ExactColumn } from "@hearth/columns";
+import { ExactSums, exactToBigInt, LARGEST, type ExactColumn, WORD } from "@hearth/columns";
 
 import { addDistance, addFrom, type BarRows, type Extents, largest, placeAbove, placeAfter } from "./bars.ts";
 import { isAtLeast, kthLargest, ZERO, type ExactValue } from "./kth-largest.ts";
@@ -20,6 +20,9 @@ export interface DiffFlameGraph extends BarRows {
   readonly leftTicks: bigint;
   readonly rightTicks: bigint;
 }
+
+/** A node is drawn only if it reaches its side's total on the left or on the right. */
+export type MinTotals = readonly [left: number, right: number];
 
 const VALUES = 7;
 
@@ -49,9 +52,14 @@ interface Side {
  *
  * @param maxNodes - the number of nodes to keep. A value below 1 keeps all nodes.
  */
-export function diffFlameGraph(left: Tree, right: Tree, maxNodes: number): DiffFlameGraph {
+export function diffFlameGraph(
+  left: Tree,
+  right: Tree,
+  maxNodes: number,
+  minTotals: MinTotals = [0, 0],
+): DiffFlameGraph {
   const aligned = align(left, right);
-  return new DiffDrawing(aligned, diffThreshold(aligned, maxNodes)).draw();
+  return new DiffDrawing(aligned, diffThreshold(aligned, maxNodes), minTotals).draw();
 }
 
 function align(left: Tree, right: Tree): AlignedTrees {
@@ -140,13 +148,15 @@ class SideBars implements Extents {
 class DiffDrawing {
   readonly #aligned: AlignedTrees;
   readonly #threshold: ExactValue;
+  readonly #minTotals: readonly ExactValue[];
   readonly #names: NameList;
   /** The node that each bar represents. Bars are numbered row by row. */
   readonly #node: Uint32Array;
   readonly #sides: readonly [left: SideBars, right: SideBars];
   #barCount = 0;
 
-  constructor(aligned: AlignedTrees, threshold: ExactValue) {
+  constructor(aligned: AlignedTrees, threshold: ExactValue, minTotals: MinTotals) {
+    this.#minTotals = minTotals.map((total) => ({ low: total % WORD, high: Math.floor(total / WORD) }));
     this.#aligned = aligned;
     this.#threshold = threshold;
     this.#names = new NameList(aligned.nodes.names);
@@ -240,6 +250,11 @@ class DiffDrawing {
   #stays(node: number): boolean {
     const { nodes, left, right } = this.#aligned;
     if (nodes.name[node] === FOLDED) return false;
+    if (
+      !isAtLeast(left.total, node, this.#minTotals[0]!) &&
+      !isAtLeast(right.total, node, this.#minTotals[1]!)
+    )
+      return false;
     return isAtLeast(left.total, node, this.#threshold) || isAtLeast(right.total, node, this.#threshold);
   }
 }

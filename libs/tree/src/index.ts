@@ -1,5 +1,5 @@
 export type { BarRows } from "./bars.ts";
-export { diffFlameGraph, type DiffFlameGraph } from "./diff-flame-graph.ts";
+export { diffFlameGraph, type MinTotals, type DiffFlameGraph } from "./diff-flame-graph.ts";
 export { flameGraph, type FlameGraph } from "./flame-graph.ts";
 export { frameKeys, splitFrameKeys } from "./frame-keys.ts";
 export { GrowableSums } from "./growable-sums.ts";

@@ -10,6 +10,7 @@ import { type EncodedAnswer, encodeMessage } from "@hearth/formats/output/messag
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
+import type { MinTotals } from "@hearth/tree";
 
 import { encodeBinariesAnswer } from "./pprof/binaries-answer.ts";
 import { encodeGroupTotalsAnswer } from "./time-series/group-totals-answer.ts";
@@ -47,6 +48,7 @@ interface TreesInput {
 interface DiffInput {
   readonly left: EncodedTrees;
   readonly right: EncodedTrees;
+  readonly minTotals?: MinTotals;
   readonly maxNodes: number;
   readonly format: Encoding;
 }
@@ -67,8 +69,8 @@ const TASKS = {
     expansion: namesCost,
   }),
   diff: task({
-    encode: ({ left, right, maxNodes, format }: DiffInput, limit) =>
-      drawDiff(left, right, maxNodes, format, limit),
+    encode: ({ left, right, maxNodes, format, minTotals }: DiffInput, limit) =>
+      drawDiff(left, right, maxNodes, format, limit, minTotals),
     buffers: ({ left, right }) => [...left, ...right],
   }),
   stacktracesJson: task({

@@ -8,6 +8,7 @@ import {
   encodePyroscopeTree,
   flameGraph,
   MAX_NAME_BYTES,
+  type MinTotals,
   TreeBuilder,
   truncateTree,
   type Tree,
@@ -62,12 +63,14 @@ export function drawDiff(
   maxNodes: number,
   format: Encoding,
   limit: ResponseLimit,
+  minTotals?: MinTotals,
 ): EncodedAnswer {
   const sums = [mergeTrees(left), mergeTrees(right)] as const;
   const { total, maxSelf, leftTicks, rightTicks, ...bars } = diffFlameGraph(
     sums[0].tree,
     sums[1].tree,
     maxNodes,
+    minTotals,
   );
   const members = [
     ["total", total],

@@ -11,6 +11,7 @@ import { type EncodedAnswer, encodeJson } from "@hearth/formats/output/message";
 import type { ProfileType } from "@hearth/labels";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
 import type { ResponseLimit } from "@hearth/runtime";
+import type { MinTotals } from "@hearth/tree";
 
 import { MAX_GROUPS, timeline, type TimelineGrid } from "../time-series/timeline.ts";
 import type { EncodedTimeSeries } from "../time-series/series-answer.ts";
@@ -31,6 +32,7 @@ export interface RenderDiffInput {
   readonly profileType: ProfileType;
   readonly left: EncodedTrees;
   readonly right: EncodedTrees;
+  readonly minTotals?: MinTotals;
   /** The maximum number of nodes in the combined graph, or 0 for no limit. */
   readonly maxNodes: number;
 }
@@ -49,10 +51,10 @@ export function encodeRender(input: RenderInput, limit: ResponseLimit): EncodedA
 
 /** Merges the partial results into the JSON response body for `/pyroscope/render-diff`. */
 export function encodeRenderDiff(
-  { profileType, left, right, maxNodes }: RenderDiffInput,
+  { profileType, left, right, maxNodes, minTotals }: RenderDiffInput,
   limit: ResponseLimit,
 ): EncodedAnswer {
-  const drawn = drawDiff(left, right, maxNodes, "binary", limit);
+  const drawn = drawDiff(left, right, maxNodes, "binary", limit, minTotals);
   const graph = fromBinary(FlameGraphDiffSchema, drawn.bytes);
   return { bytes: encodeJson(doubleFlamebearer(profileType, graph), limit), isCut: drawn.isCut };
 }

@@ -1,6 +1,17 @@
+import type { Estimate } from "@hearth/analysis/estimate";
+import type { MinTotals } from "@hearth/tree";
+
+import { joinEstimates } from "../../execute/query-attempt.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { readTrees, type TreeSelection } from "../rounds/tree-reader.ts";
+
+/** Two equal values with this many picks each differ by over 20% in about 5% of cases. */
+const MIN_FRAME_PICKS = 200;
+/** However few the picks are, a frame that grows from 1% to 2% of all stacks must stay visible. */
+const MAX_FOLDED_SHARE = 0.015;
+/** Even on a small budget, a frame with 1% should have enough picks. */
+const DIFF_TOLERANCE = { minPickCount: 100 * MIN_FRAME_PICKS };
 
 export interface TreeQuery extends TreeSelection {
   /** The maximum number of nodes in the final result, or 0 for no limit. */
@@ -27,9 +38,20 @@ export async function fetchDiffTrees(
   frontend: QueryFrontend,
   query: { readonly sides: readonly [TreeSelection, TreeSelection]; readonly maxNodes: number },
   call: MergeCall,
-): Promise<Record<"left" | "right", readonly Uint8Array[]>> {
-  const { trees } = await readTrees(frontend, query, call, (reader) =>
-    reader.top({ maxNodes: query.maxNodes }),
-  );
-  return { left: trees[0]!, right: trees[1]! };
+): Promise<Record<"left" | "right", readonly Uint8Array[]> & { minTotals: MinTotals }> {
+  return readTrees(frontend, { ...query, tolerance: DIFF_TOLERANCE }, call, async (reader) => {
+    const { trees } = await reader.top({ maxNodes: query.maxNodes });
+    const minTotals = minTotalsOf(reader.plans.map(({ estimates }) => joinEstimates(estimates)));
+    return { left: trees[0]!, right: trees[1]!, minTotals };
+  });
+}
+
+/**
+ * Grafana cannot show an error, and would color the noise of small frames as a change. It compares
+ * shares of the totals, so the coarser side decides for both which share is too small.
+ */
+function minTotalsOf(sides: readonly Estimate[]): MinTotals {
+  const pickShare = Math.max(...sides.map(({ quantum, total }) => total && quantum / total));
+  const share = Math.min(MAX_FOLDED_SHARE, MIN_FRAME_PICKS * pickShare);
+  return [share * sides[0]!.total, share * sides[1]!.total];
 }

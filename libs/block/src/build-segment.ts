@@ -1,7 +1,7 @@
 import { Arena, type Memory } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { compareLabels } from "@hearth/labels";
-import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
+import { decodeProfileColumns, type ProfileColumns, ProfileMerger } from "@hearth/profile";
 import type { BlockMeta } from "./block-meta.ts";
 import { packBlockMeta } from "./codec/packed-meta.ts";
 import { BlockWriter } from "./block-writer.ts";
@@ -9,6 +9,8 @@ import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { BLOCK_FORMATS } from "./format-versions.ts";
 import { indexedLabelSets, segmentNamesProblem } from "./indexed-labels.ts";
 import { MemoryPartSink } from "./part-sink.ts";
+import { HOUR_MS } from "./periods.ts";
+import { splitAtGaps } from "./split-at-gaps.ts";
 
 /**
  * With more batches of one service than this, merging them at once takes less CPU time in all than
@@ -62,7 +64,7 @@ export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): B
   for (const [index, dataset] of input.datasets.entries()) {
     try {
       arena.reset();
-      addDataset(writer, dataset, arena);
+      addService(writer, dataset, input.datasets.length, arena);
     } catch (error) {
       failures.push({ dataset: index, message: error instanceof Error ? error.message : String(error) });
     }
@@ -73,9 +75,10 @@ export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): B
   return { bytes: sink.build(), meta: encodeBlockMeta(meta), packedMeta: packBlockMeta(meta), failures };
 }
 
-function addDataset(
+function addService(
   writer: BlockWriter,
   { tenant, service, batches: encodedBatches }: SegmentDataset,
+  serviceCount: number,
   memory: Memory,
 ): void {
   const batches = encodedBatches
@@ -87,6 +90,29 @@ function addDataset(
   const labelSets = indexedLabelSets({ series: parts.flatMap(({ series }) => series) }).sort(compareLabels);
   const problem = segmentNamesProblem({ service, labelSets });
   if (problem !== undefined) throw new InvalidArgumentError(problem);
-  if (batches.length <= MAX_LOG_BATCHES) writer.addLog({ tenant, service, labelSets }, batches, memory);
-  else writer.addDataset(tenant, service, ProfileMerger.merge(parts, memory), memory);
+  const hours = new Set<number>();
+  for (const { rows } of parts) for (const timeMs of rows.timeMs) hours.add(timeMs - (timeMs % HOUR_MS));
+  const groups = splitAtGaps([...hours], (ms) => ({ minTimeMs: ms, maxTimeMs: ms }), {
+    periodMs: HOUR_MS,
+    serviceCount,
+  });
+  if (groups.length === 1 && batches.length <= MAX_LOG_BATCHES)
+    return writer.addLog({ tenant, service, labelSets }, batches, memory);
+  for (const columns of groups.map((own) => mergeHours(parts, new Set(own), memory)))
+    writer.addDataset(tenant, service, columns, memory);
+}
+
+/** Merges the rows of some hours. A collector's batch may have those of hosts with other clocks. */
+function mergeHours(
+  parts: readonly ProfileColumns[],
+  hours: ReadonlySet<number>,
+  memory: Memory,
+): ProfileColumns {
+  const merger = new ProfileMerger(memory);
+  for (const part of parts) {
+    const isExcluded = Uint8Array.from(part.rows.timeMs, (ms) => Number(!hours.has(ms - (ms % HOUR_MS))));
+    const count = isExcluded.reduce((sum, flag) => sum + flag, 0);
+    if (count < part.rows.count) merger.add(part, { isExcluded, count });
+  }
+  return merger.build();
 }

@@ -1,6 +1,8 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { isUlid } from "@hearth/runtime";
 import type { BlockMeta, DatasetMeta } from "../block-meta.ts";
+import { DAY_MS, HOUR_MS } from "../periods.ts";
+import { splitAtGaps } from "../split-at-gaps.ts";
 import { type Tier, tierOfLevel } from "../tiers.ts";
 
 /**
@@ -25,7 +27,7 @@ export interface MergePlan {
 
 export interface PlannedOutput {
   readonly tenant: string;
-  /** The datasets that the output block will contain, sorted by service. */
+  /** The datasets that the output block will contain, sorted by service and time. */
   readonly datasets: readonly PlannedDataset[];
 }
 
@@ -61,15 +63,21 @@ export function planMerge(blocks: readonly BlockMeta[], isRewrite = false, outpu
   const sourceDatasets = sorted.flatMap(({ id, datasets }) =>
     datasets.filter(({ profileCount }) => profileCount > 0).map((dataset) => ({ block: id, dataset })),
   );
-  const outputs = grouped(sourceDatasets, ({ dataset }) => dataset.tenant).map(([tenant, ofTenant]) => ({
-    tenant,
-    datasets: grouped(ofTenant, ({ dataset }) => dataset.service).map(([service, ofService]) => ({
-      service,
-      sourceDatasets: ofService,
-    })),
-  }));
-  const sources = sorted.map(({ id }) => id);
   const tier = tierOfLevel(outputLevel);
+  // A tier stores the symbols of a day once, even for a job that runs only every few hours.
+  const periodMs = tier ? DAY_MS : HOUR_MS;
+  const outputs = grouped(sourceDatasets, ({ dataset }) => dataset.tenant).map(([tenant, ofTenant]) => {
+    const services = grouped(ofTenant, ({ dataset }) => dataset.service);
+    const options = { periodMs, serviceCount: services.length };
+    const datasets = services.flatMap(([service, ofService]) =>
+      splitAtGaps(ofService, ({ dataset }) => dataset, options).map((own) => ({
+        service,
+        sourceDatasets: own,
+      })),
+    );
+    return { tenant, datasets };
+  });
+  const sources = sorted.map(({ id }) => id);
   const ownOrNext = isRewrite ? level : level + 1;
   return { sources, shard, level: tier?.level ?? ownOrNext, ...(tier && { tier }), isRewrite, outputs };
 }

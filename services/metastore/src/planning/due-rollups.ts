@@ -2,9 +2,19 @@
  * Plans a rollup for the longest period that is over and has none. The plan depends only on the
  * index, so new, changed and restored data are all treated alike.
  */
-import { DAY_MS, dayOf, HOUR_MS, isDerived, ROLLUPS, type RollupPeriod, rollupPeriodOf } from "@hearth/block";
+import {
+  DAY_MS,
+  dayOf,
+  HOUR_MS,
+  ROLLUPS,
+  type RollupPeriod,
+  rollupPeriodOf,
+  type TimeSpan,
+} from "@hearth/block";
 import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import type { BlockPlace } from "../block-index/block-place.ts";
+import { datasetSizeOf } from "../block-index/block-record.ts";
+import type { Partition } from "../block-index/partition.ts";
 import { findRows } from "../block-index/found-rows.ts";
 import type { Decision } from "../compaction/decision.ts";
 import { isRollupJob } from "../compaction/job-table.ts";
@@ -26,12 +36,15 @@ interface Candidate {
   readonly hours: ReadonlyMap<number, number>;
 }
 
+type StoredSpan = TimeSpan & { readonly sizeBytes: number };
+
 /** Profiles get this long to arrive after the end of their period. */
 const SETTLE_MS = 15 * 60_000;
+const LONG_BLOCK_MS = 4 * HOUR_MS;
 const LONE_SEGMENT_MS = 60_000;
 /** A job's metadata travels in one message. Larger periods get shorter rollups. */
 export const ROLLUP_LIMITS = { jobs: 100, blocks: 5_000, datasets: 20_000 };
-/** A block that spans more has a wrong clock in it, and counts only for its first and last day. */
+/** A dataset that spans more has a wrong clock, and counts only for its first and last day. */
 const MAX_SPAN_DAYS = 100;
 
 /** Returns the decisions, newest day first. The state may change between the steps. */
@@ -68,17 +81,12 @@ function* openDays(
   for (const { partition, rows } of findRows(index.partitionsOverlapping(past), past)) {
     for (const row of rows) {
       yield;
-      const [startMs, endMs] = [partition.minTimeOf(row), partition.maxTimeOf(row) + 1];
-      const [first, last] = [dayOf(startMs), dayOf(endMs - 1)];
-      for (let day = first; day <= last; day += last - first > MAX_SPAN_DAYS ? last - first : 1) {
-        const block = !done.has(day) && partition.place(row);
-        if (!block || block.level === 0 || isDerived(block)) continue;
-        const hours = days.get(day) ?? new Map<number, number>();
-        days.set(day, hours);
-        for (let ms = day * DAY_MS; ms < (day + 1) * DAY_MS; ms += HOUR_MS) {
-          const share = (Math.min(endMs, ms + HOUR_MS) - Math.max(startMs, ms)) / (endMs - startMs);
-          if (share > 0) hours.set(ms, (hours.get(ms) ?? 0) + Math.ceil(share * block.sizeBytes));
-        }
+      if (partition.levelOf(row) === 0 || partition.isDerived(row)) continue;
+      const day = dayOf(partition.minTimeOf(row));
+      if (done.has(day) && day === dayOf(partition.maxTimeOf(row))) continue;
+      for (const span of storedSpans(partition, row)) {
+        spreadBytes(span, days, done);
+        yield;
       }
     }
   }
@@ -88,6 +96,39 @@ function* openDays(
     hours,
   }));
   return all.filter((day) => bytesOf(day) >= plan.minBytes);
+}
+
+/** A late profile stretches its block over days, so a long block counts by its datasets. */
+function storedSpans(partition: Partition, row: number): StoredSpan[] {
+  const [startMs, endMs] = [partition.minTimeOf(row), partition.maxTimeOf(row) + 1];
+  if (endMs - startMs <= LONG_BLOCK_MS)
+    return [{ startMs, endMs, sizeBytes: partition.place(row).sizeBytes }];
+  const spans: StoredSpan[] = [];
+  const sizes: number[] = [];
+  partition.forEachDataset(row, (_, numbers) => sizes.push(datasetSizeOf(numbers)));
+  partition.forEachDataset(row, (_, numbers, position) => {
+    const { minTimeMs, maxTimeMs } = partition.datasetTimes(row, numbers);
+    spans.push({ startMs: minTimeMs, endMs: maxTimeMs + 1, sizeBytes: sizes[position]! });
+  });
+  return spans;
+}
+
+/** Adds bytes to the hours of their days, except for the days that are `done`. */
+function spreadBytes(
+  { startMs, endMs, sizeBytes }: StoredSpan,
+  days: Map<number, Map<number, number>>,
+  done: ReadonlySet<number>,
+): void {
+  const [first, last] = [dayOf(startMs), dayOf(endMs - 1)];
+  for (let day = first; day <= last; day += last - first > MAX_SPAN_DAYS ? last - first : 1) {
+    if (done.has(day)) continue;
+    const hours = days.get(day) ?? new Map<number, number>();
+    days.set(day, hours);
+    for (let ms = day * DAY_MS; ms < (day + 1) * DAY_MS; ms += HOUR_MS) {
+      const share = (Math.min(endMs, ms + HOUR_MS) - Math.max(startMs, ms)) / (endMs - startMs);
+      if (share > 0) hours.set(ms, (hours.get(ms) ?? 0) + Math.ceil(share * sizeBytes));
+    }
+  }
 }
 
 /** Decides on a period, or has the shorter periods in it judged instead. */

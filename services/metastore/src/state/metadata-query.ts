@@ -86,21 +86,27 @@ function* matchBlocks(
   const kinds = new KindMatcher(query);
   const { maxMemoryBytes = Infinity } = query;
   let totalBytes = 0;
-  const isWindowed = query.rollups && new Set(query.tenants).size === 1;
-  const lists = isWindowed ? [...found] : found;
-  const rollups = yield* servingRollups(isWindowed ? lists : [], kinds, query);
-  const served = [...rollups.values()].sort((a, b) => a.startMs - b.startMs);
+  const lists = query.rollups ? [...found] : found;
+  const rollups = yield* servingRollups(query.rollups ? lists : [], kinds, query);
+  const served = Map.groupBy(
+    [...rollups.values()].sort((a, b) => a.startMs - b.startMs),
+    ({ tenant }) => tenant,
+  );
   for (const { partition, shard, rows } of lists) {
     for (const row of rows) {
       yield;
       const level = partition.levelOf(row);
       const isRollup = isDerived({ level });
-      if (isRollup ? !rollups.has(partition.idOf(row)) : isServed(partition, row, served, query)) continue;
+      if (isRollup && !rollups.has(partition.idOf(row))) continue;
+      // This spares us a look at the datasets of most blocks in a long range.
+      const times = { minTimeMs: partition.minTimeOf(row), maxTimeMs: partition.maxTimeOf(row) };
+      if (!isRollup && query.tenants.every((tenant) => isServed(times, served.get(tenant), query))) continue;
       const { selection, hidden, deletions, memoryBytes, hasEbpf } = selectDatasets(
         { partition, row },
         kinds,
         isRollup ? ROLLUP_SCOPES : scopes,
         query,
+        isRollup ? undefined : served,
       );
       if (selection === "") continue;
       if ((totalBytes += memoryBytes) > maxMemoryBytes) {
@@ -119,13 +125,15 @@ function* matchBlocks(
   return blocks;
 }
 
+type ServedSpan = SearchRange & { readonly tenant: string };
+
 /** Returns the time that each rollup in the response serves, by the rollup's ID. */
 function* servingRollups(
   found: Iterable<ShardRows>,
   kinds: KindMatcher,
   query: MetadataQuery,
-): Stepwise<Map<string, SearchRange>> {
-  const serving = new Map<string, SearchRange>();
+): Stepwise<Map<string, ServedSpan>> {
+  const serving = new Map<string, ServedSpan>();
   for (const { partition, rows } of found) {
     for (const row of rows) {
       yield;
@@ -134,22 +142,22 @@ function* servingRollups(
       const startMs = Math.max(period.startMs, query.rollups.startMs);
       const endMs = Math.min(period.endMs, query.rollups.endMs);
       if (startMs < endMs && selectDatasets({ partition, row }, kinds, ROLLUP_SCOPES, query).selection !== "")
-        serving.set(partition.idOf(row), { startMs, endMs });
+        serving.set(partition.idOf(row), { tenant: partition.place(row).tenant, startMs, endMs });
     }
   }
   return serving;
 }
 
-/** Tells whether the ascending spans in `served` cover all of a block's time within `range`. */
+/** Tells whether the ascending spans in `served` cover all of some times within `range`. */
 function isServed(
-  partition: Partition,
-  row: number,
-  served: readonly SearchRange[],
+  { minTimeMs, maxTimeMs }: { minTimeMs: number; maxTimeMs: number },
+  served: readonly SearchRange[] | undefined,
   range: SearchRange,
 ): boolean {
-  let untilMs = Math.max(partition.minTimeOf(row), range.startMs);
+  if (!served) return false;
+  let untilMs = Math.max(minTimeMs, range.startMs);
   for (const { startMs, endMs } of served) if (startMs <= untilMs && untilMs < endMs) untilMs = endMs;
-  return served.length > 0 && (untilMs > partition.maxTimeOf(row) || untilMs >= range.endMs);
+  return untilMs > maxTimeMs || untilMs >= range.endMs;
 }
 
 /** The result of querying the index for label sets. */
@@ -287,7 +295,9 @@ class KindMatcher {
   #matchesAll(labels: Labels): boolean {
     return this.#predicates.every((predicate) => {
       const label = labels.find(({ name }) => name === predicate.name);
-      return label === undefined || predicate.matches(label.value);
+      if (label) return predicate.matches(label.value);
+      // Of this label, the index stores just one value. A set without it has no eBPF profiles.
+      return !(predicate.name === EBPF.name && predicate.operator === "=" && predicate.matches(EBPF.value));
     });
   }
 }
@@ -301,8 +311,8 @@ interface DatasetSelection {
    */
   readonly selection: string;
   /**
-   * The positions of the datasets that match the query but have been completely deleted, or
-   * undefined if there are none.
+   * The positions of the datasets that match the query but have been completely deleted or are
+   * served by rollups, or undefined if there are none.
    */
   readonly hidden: ReadonlySet<number> | undefined;
   /** The deletions that may affect rows in the selected datasets. */
@@ -318,6 +328,7 @@ function selectDatasets(
   kinds: KindMatcher,
   scopes: KindScopes,
   range: SearchRange,
+  served?: ReadonlyMap<string, readonly SearchRange[]>,
 ): DatasetSelection {
   const { partition, row } = at;
   const isInside = partition.rowIsInside(row, range);
@@ -331,10 +342,13 @@ function selectDatasets(
     (kind, numbers, here) => {
       const match = kinds.match(partition.vocabulary.kind(kind))!;
       const isDeletable = scopes.ofKind(partition, kind).length > 0;
-      const times = isInside && !isDeletable ? undefined : partition.datasetTimes(row, numbers);
+      const times =
+        isInside && !isDeletable && !served?.size ? undefined : partition.datasetTimes(row, numbers);
       if (times && !isInside && !overlaps(times, range)) return;
       const scope = isDeletable && times ? datasetScope(scopes, at, kind, times) : undefined;
-      if (scope && (scope.isCovered || match.sets?.every((set) => scope.coveredSets[set] === 1))) {
+      const isDeleted =
+        scope && (scope.isCovered || match.sets?.every((set) => scope.coveredSets[set] === 1));
+      if (isDeleted || (times && isServed(times, served?.get(match.kind.tenant), range))) {
         (hidden ??= new Set()).add(here);
         return;
       }

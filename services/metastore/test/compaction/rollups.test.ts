@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { type BlockMeta, blockMetaFromWire, HOUR_MS } from "@hearth/block";
 import { invariant } from "@hearth/errors";
+import { createMatcher } from "@hearth/labels";
 import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { claimOf, isRollupJob, type JobClaim } from "../../src/compaction/job-table.ts";
@@ -85,6 +86,14 @@ describe("planning", () => {
     {
       name: "counts a block by its share",
       blocks: [blockOf(-1, 3, { sizeBytes: 4e6 })],
+      plan: { minBytes: 2e6 },
+      want: ["0-24"],
+    },
+    {
+      name: "counts no bytes between a late profile and the others",
+      blocks: [
+        blockOf(1, 2, { sizeBytes: 4e6, datasets: [data(-200, -199), { ...data(1, 2), sizeBytes: 3e6 }] }),
+      ],
       plan: { minBytes: 2e6 },
       want: ["0-24"],
     },
@@ -270,6 +279,7 @@ describe("a rollup", () => {
 
 describe("a query", () => {
   const [across, edge] = [blockOf(23, 25), blockOf(27, 29)];
+  const other = blockOf(1, 2, { tenant: "b", datasets: [data(1, 2, "b")] });
   const [day, morning] = [blockOf(1, 24, { level: 10 }), blockOf(24, 28, { level: 9 })];
   it.each([
     { name: "without a window gets no rollup", query: {}, want: [A, across, edge] },
@@ -286,11 +296,25 @@ describe("a query", () => {
     },
     { name: "can refuse a rollup", query: windowOf(0, 48, day), want: [A, across, morning, edge] },
     {
-      name: "of two tenants gets no rollup",
+      name: "of two tenants gets the blocks of the one without rollups",
       query: { ...windowOf(0, 48), tenants: ["acme", "b"] },
-      want: [A, across, edge],
+      want: [day, morning, edge, other],
+    },
+    {
+      name: "for eBPF profiles gets no block without them",
+      query: { predicates: [createMatcher({ name: "profiler", operator: "=", value: "ebpf" })] },
+      want: [],
     },
   ])("$name", ({ query, want }) => {
-    expect(new Run([A, across, edge], 29).build(morning, day).found(query)).toEqual(idsOf(...want));
+    const run = new Run([A, across, edge], 29).build(morning, day);
+    run.register(other);
+    expect(run.found(query)).toEqual(idsOf(...want));
+  });
+
+  it("gets no served block that a late profile has stretched", () => {
+    const stretched = blockOf(1, 2, { datasets: [data(-200, -199), data(1, 2)] });
+    expect(new Run([stretched, B]).build(ROLLUP).found({ ...windowOf(0, 48), startMs: at(-1) })).toEqual(
+      idsOf(ROLLUP),
+    );
   });
 });

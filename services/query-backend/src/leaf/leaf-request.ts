@@ -44,7 +44,7 @@ export interface Downsampling {
   readonly maxQuantum: number;
   readonly minutes: boolean;
   readonly hours: boolean;
-  readonly rolledUp?: readonly TimeSpan[];
+  readonly rolledUp?: readonly (TimeSpan & { readonly tenant?: string })[];
 }
 
 /** See `SurveyReport` in `query.proto`. */

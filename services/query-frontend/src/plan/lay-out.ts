@@ -20,7 +20,7 @@ export interface Layout {
   readonly leaves: readonly PlannedLeaf[];
   readonly readBytes: number;
   /** See `Downsampling` in `query.proto`. */
-  readonly rolledUp?: TimeSpan[];
+  readonly rolledUp?: (TimeSpan & { readonly tenant: string })[];
 }
 
 /**
@@ -80,8 +80,9 @@ export function* layOutDownsampled(
       leaves.push({ ...clipped(leaf, span), refinement });
   }
   const rolledUp = rollups
-    .map(({ meta, minTimeMs }) => rollupPeriodOf(meta.level, minTimeMs)!)
-    .map(({ startMs, endMs }) => ({
+    .map(({ meta, minTimeMs }) => ({ meta, ...rollupPeriodOf(meta.level, minTimeMs)! }))
+    .map(({ meta, startMs, endMs }) => ({
+      tenant: meta.stringTable[meta.tenant] ?? "",
       startMs: Math.max(startMs, window.startMs),
       endMs: Math.min(endMs, window.endMs),
     }));

@@ -67,7 +67,8 @@ export function ownRows(
   { downsampling }: LeafRequest,
 ): Uint32Array {
   const spans = downsampling?.rolledUp?.filter(
-    ({ startMs, endMs }) => startMs <= meta.maxTimeMs && endMs > meta.minTimeMs,
+    ({ tenant, startMs, endMs }) =>
+      (!tenant || tenant === meta.tenant) && startMs <= meta.maxTimeMs && endMs > meta.minTimeMs,
   );
   if (!spans || (spans.length === 0 && !isRollup)) return selected;
   let count = 0;

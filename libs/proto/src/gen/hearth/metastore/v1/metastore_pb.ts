@@ -1473,8 +1473,7 @@ export type QueryMetadataRequest = Message<"hearth.metastore.v1.QueryMetadataReq
   maxMemoryBytes: bigint;
 
   /**
-   * If set, the response has rollups in place of the blocks that they repeat. It has no effect on a
-   * query of several tenants.
+   * If set, the response has rollups in place of the blocks that they repeat.
    *
    * @generated from field: hearth.metastore.v1.RollupWindow rollups = 8;
    */
@@ -1490,8 +1489,8 @@ export const QueryMetadataRequestSchema: GenMessage<QueryMetadataRequest> = /*@_
 
 /**
  * The time in which a query can use rollups. Each rollup in the response serves the part of its
- * period that lies in the window, and no two serve the same time. Another block is left out if all
- * of its time within the query's range is served.
+ * period that lies in the window, and no two serve the same time of a tenant. Another dataset is
+ * left out if all of its time within the query's range is served.
  *
  * @generated from message hearth.metastore.v1.RollupWindow
  */

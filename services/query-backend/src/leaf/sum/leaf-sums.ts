@@ -27,7 +27,11 @@ export class LeafSums {
     this.#accumulators = accumulators;
     this.#plan = plan;
     this.#sources = sources;
-    this.#repeats = new RepeatFilter(plan.needs.rows ? sources.map(({ meta }) => meta) : []);
+    // Nothing else is read for the time of a rollup, so it has no time in common with any dataset.
+    const metas = sources.map(({ meta, isRollup }) =>
+      isRollup ? { ...meta, minTimeMs: Infinity, maxTimeMs: -Infinity } : meta,
+    );
+    this.#repeats = new RepeatFilter(plan.needs.rows ? metas : []);
   }
 
   /**
@@ -40,7 +44,9 @@ export class LeafSums {
     const { needs, results, stacks } = this.#plan;
     const { index, rows, selected: withRepeats } = read.selection;
     const selected =
-      rows && needs.rows ? this.#repeats.newRows(position, index, rows, withRepeats) : withRepeats;
+      rows && needs.rows && !source.isRollup
+        ? this.#repeats.newRows(position, index, rows, withRepeats)
+        : withRepeats;
     const selection = { ...read.selection, selected };
     this.#count(source, selection, read);
     if (read.minutes) for (const accumulator of this.#accumulators) accumulator.add?.(read.minutes);

@@ -3,6 +3,7 @@ import { create } from "@bufbuild/protobuf";
 import {
   type BlockMeta,
   blockMetaToWire,
+  type DatasetMeta,
   isDerived,
   type RollupPeriod,
   rollupPeriodOf,
@@ -56,9 +57,13 @@ export function findBlocks(
 ): QueryMetadataResponse {
   const range = { startMs: Number(startTimeMs), endMs: Number(endTimeMs) + 1 };
   const named = matchers.filter(({ name, type }) => name === "service_name" && type === MatchType.EQUAL);
+  const wantsEbpf = matchers.some(({ name, type }) => name === "profiler" && type === MatchType.EQUAL);
   const matching = stored.flatMap(({ meta }) => {
     const datasets = meta.datasets.filter(
-      (own) => touches(own, range) && named.every(({ value }) => value === own.service),
+      (own) =>
+        touches(own, range) &&
+        named.every(({ value }) => value === own.service) &&
+        (!wantsEbpf || hasEbpf(own)),
     );
     return datasets.length > 0 ? { ...meta, datasets } : [];
   });
@@ -72,11 +77,17 @@ export function findBlocks(
   });
   const blocks = matching.filter((meta) => {
     let untilMs = Math.max(meta.minTimeMs, range.startMs);
-    for (const { startMs, endMs } of serving) if (startMs <= untilMs && untilMs < endMs) untilMs = endMs;
+    for (const {
+      meta: { tenant },
+      startMs,
+      endMs,
+    } of serving)
+      if (tenant === meta.tenant && startMs <= untilMs && untilMs < endMs) untilMs = endMs;
     return !isDerived(meta) && untilMs <= meta.maxTimeMs && untilMs < range.endMs;
   });
   return create(QueryMetadataResponseSchema, {
     blocks: [...blocks, ...serving.map(({ meta }) => meta)].map((meta) => blockMetaToWire(meta)),
+    hasEbpf: matching.some(({ datasets }) => datasets.some(hasEbpf)),
     deletions: deletions.map((deletion) => deletionToWire(deletion)),
     blockDeletions: blocks.map((_, block) => ({ block, deletions: [...deletions.keys()] })),
   });
@@ -86,6 +97,10 @@ async function storedBlock({ rows, ...options }: BlockSketch, number: number): P
   if (options.level === 0) return logSegment(rows, number);
   if (!tierOfLevel(options.level)) return downsampledBlock(rows, number, options);
   return (await mergedOnce([downsampledBlock(rows, number, { isOld: true })], options.level))[0]!;
+}
+
+function hasEbpf({ labelSets }: DatasetMeta): boolean {
+  return labelSets.flat().some(({ name }) => name === "profiler");
 }
 
 function touches(

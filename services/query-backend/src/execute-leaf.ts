@@ -70,10 +70,12 @@ export async function executeLeaf(
 ): Promise<LeafAnswer> {
   // If a copy is unreadable, we start again and read that block's full samples instead. Nothing is
   // lost then, so we report damage only if the samples are unreadable too.
+  let fetchedBytes = 0;
   for (const faultyCopies = new Set<string>(); ;) {
     const knownCount = faultyCopies.size;
     const answer = await attempt(request, deps, faultyCopies, signal);
-    if (faultyCopies.size === knownCount) return answer;
+    fetchedBytes += answer.usage.fetchedBytes;
+    if (faultyCopies.size === knownCount) return { ...answer, usage: { ...answer.usage, fetchedBytes } };
   }
 }
 

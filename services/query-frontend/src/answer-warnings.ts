@@ -62,4 +62,6 @@ export interface QueryContext {
   readonly sources?: SourcePreference | undefined;
   /** Only the calls of clients have this. Without it, every row and sample is read. */
   readonly reading?: CallReading | undefined;
+  /** Work without a `reading` of its own is explained here, to the call that has started it. */
+  readonly plans?: CallReading["plans"];
 }

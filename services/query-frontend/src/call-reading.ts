@@ -1,7 +1,7 @@
 import { create, toJsonString } from "@bufbuild/protobuf";
 import { errorOf, type Estimate, ESTIMATE_WARNING_START } from "@hearth/analysis/estimate";
 import { InvalidArgumentError } from "@hearth/errors";
-import { ExplanationSchema, type PlanExplanation } from "@hearth/proto/hearth/v1";
+import { ExplanationSchema, type PlanExplanation, PlanExplanationSchema } from "@hearth/proto/hearth/v1";
 import type { Clock } from "@hearth/runtime";
 
 import type { ShownValues } from "./shown-values.ts";
@@ -78,6 +78,7 @@ export class CallReading {
     const byTime = this.plans.toSorted((a, b) => b.planningMs + b.readingMs - a.planningMs - a.readingMs);
     const slowest = new Set(byTime.slice(0, MAX_EXPLAINED_PLANS));
     const plans = this.plans.filter((plan) => slowest.has(plan));
+    if (byTime.length > plans.length) plans.push(sumOfPlans(byTime.slice(plans.length)));
     const elapsedMs = Math.round(this.#clock.monotonicMs() - this.#startMs);
     return toJsonString(ExplanationSchema, create(ExplanationSchema, { plans, elapsedMs }));
   }
@@ -101,6 +102,18 @@ function statedErrorOf({ quantum, total }: Estimate, shown: ShownValues | undefi
     claim: `the total of ${whole}, and a value with 1% of it is within`,
     percent: percentOf(value / 100),
   };
+}
+
+function sumOfPlans(plans: readonly PlanExplanation[]): PlanExplanation {
+  const reason = `The sum of the faster plans, ${plans.length} in all.`;
+  const sum = create(PlanExplanationSchema, { query: "other", reason });
+  for (const plan of plans) {
+    for (const field of ["planningMs", "readingMs", "readCount", "fetchedBytes"] as const)
+      sum[field] += plan[field];
+    for (const [kind, count] of Object.entries(plan.datasets))
+      sum.datasets[kind] = (sum.datasets[kind] ?? 0) + count;
+  }
+  return sum;
 }
 
 /** A misspelled value must not silently get an estimate. */

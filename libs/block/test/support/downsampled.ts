@@ -25,13 +25,13 @@ import { readDataset } from "./read-dataset.ts";
 export function downsampledBlock(
   rows: readonly RowSketch[],
   number: number,
-  { level = 1, shard = 1, isOld = false, pageValues = 1024 } = {},
+  { tenant = "acme", level = 1, shard = 1, isOld = false, pageValues = 1024 } = {},
 ): StoredBlock {
   const [sink, least] = [new MemoryPartSink(), isOld ? Infinity : 0];
   const options = { pageValues, downsampledFrom: { values: least, rows: least } };
-  const writer = new BlockWriter({ tenant: "acme", shard, level, createdBy: "" }, sink, options);
+  const writer = new BlockWriter({ tenant, shard, level, createdBy: "" }, sink, options);
   for (const [service, own] of Map.groupBy(rows, ({ labels }) => labels["service_name"]!))
-    writer.addDataset("acme", service, ProfileMerger.merge([buildProfileColumns(own)]));
+    writer.addDataset(tenant, service, ProfileMerger.merge([buildProfileColumns(own)]));
   return { meta: writer.finish(blockId(number)), bytes: sink.build() };
 }
 

@@ -155,10 +155,14 @@ function checkMemory(): void {
 
 /**
  * Sorting or searching the list of functions asks the backends the same again, and the totals by
- * service are most of its cost. So we cache those responses. Returns undefined for all others.
+ * service are most of its cost. Likewise, the queries of a page all search for the same overlaps.
+ * So we cache those responses. Returns undefined for all others.
  */
 function responseKeyOf(request: InvokeRequest, blockNumbers: Uint32Array): string | undefined {
-  if (!request.queries.every(({ query }) => query.case === "tree" && query.value.byService)) return undefined;
+  const isRepeated = request.queries.every(({ query }) =>
+    query.case === "usage" ? query.value.asRecordings : query.case === "tree" && query.value.byService,
+  );
+  if (!isRepeated) return undefined;
   const rest = toBinary(InvokeRequestSchema, { ...request, blocks: [] });
   return `response/${hash("sha256", rest)}/${hash("sha256", blockNumbers)}`;
 }

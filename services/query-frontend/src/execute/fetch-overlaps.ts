@@ -1,16 +1,18 @@
+import { HOUR_MS } from "@hearth/block";
 import { EBPF } from "@hearth/labels/identity";
 
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { Report } from "@hearth/proto/hearth/query/v1";
 
 import type { QueryContext } from "../answer-warnings.ts";
-import { TIME_SERIES_SECTIONS } from "../plan/planned-blocks.ts";
+import { type PlannedBlock, TIME_SERIES_SECTIONS } from "../plan/planned-blocks.ts";
 import { type Matcher, PROFILE_TYPE_LABEL } from "../request/selectors.ts";
 import type { QueryScope } from "../plan/query-scope.ts";
+import type { QueryRange } from "../request/time-range.ts";
 import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
 import { OVERLAP_GROUPS } from "../merge/overlaps/match-recorders.ts";
 
-type Selection = Pick<QueryScope, "tenants" | "range" | "matchers">;
+type Selection = Pick<QueryScope, "tenants" | "range" | "matchers" | "tolerance">;
 
 export interface OverlapDeps {
   readonly merger: {
@@ -19,6 +21,8 @@ export interface OverlapDeps {
       call: QueryContext & Pick<Selection, "tenants">,
     ): Promise<Overlap[]>;
   };
+  /** If present, it limits the search to the time in which the metadata has eBPF profiles. */
+  readonly findBlocks?: (scope: QueryScope) => Promise<readonly PlannedBlock[]>;
   readonly read: (
     scope: QueryScope,
     query: { case: "usage"; value: { stepMs: number; groupBy: string[]; asRecordings: true } },
@@ -27,6 +31,8 @@ export interface OverlapDeps {
 
 /** A short range may fall between two profiles of the other source, so we look a little further. */
 const SEARCH_MARGIN_MS = 60_000;
+/** A longer search begins at a whole hour, which rollups serve for less than a part of it costs. */
+const LONG_SEARCH_MS = 3 * HOUR_MS;
 /** The Node.js SDK has a period type of its own, so CPU time is more than one profile type. */
 const CPU_TIME: Matcher = {
   name: PROFILE_TYPE_LABEL,
@@ -36,24 +42,52 @@ const CPU_TIME: Matcher = {
 
 /** Finds the selected eBPF profiles that other selected profiles repeat. It reads no samples. */
 export async function fetchOverlaps(
-  { tenants, range, matchers }: Selection,
+  { tenants, range, matchers, tolerance }: Selection,
   context: QueryContext,
-  { merger, read }: OverlapDeps,
+  { merger, findBlocks, read }: OverlapDeps,
 ): Promise<Overlap[]> {
-  const [startMs, endMs] = [Math.max(0, range.startMs - SEARCH_MARGIN_MS), range.endMs + SEARCH_MARGIN_MS];
   const programs = matchers.filter(({ name }) => name !== PROFILE_TYPE_LABEL && name !== "__name__");
+  const scopeOf = (source: keyof typeof OVERLAP_GROUPS, times: QueryRange): QueryScope => ({
+    tenants,
+    range: searchedRange(times),
+    matchers: [
+      ...programs,
+      CPU_TIME,
+      { ...EBPF, type: source === "ebpf" ? MatchType.EQUAL : MatchType.NOT_EQUAL },
+    ],
+    sections: TIME_SERIES_SECTIONS,
+    wholeSums: true,
+    // Only the sums of hours tell pods apart. Most of the budget is left to the query itself.
+    tolerance: tolerance && { reads: "totals", hours: true, exactShare: tolerance.exactShare ?? 1 / 4 },
+  });
+  const blocks = await findBlocks?.(scopeOf("ebpf", range));
+  const times = blocks ? timesOf(blocks, range) : range;
+  if (!times) return [];
   const usageOf = async (source: keyof typeof OVERLAP_GROUPS): Promise<Uint8Array[]> => {
-    const ofSource = { ...EBPF, type: source === "ebpf" ? MatchType.EQUAL : MatchType.NOT_EQUAL };
-    const scope = { tenants, range: { startMs, endMs }, matchers: [...programs, CPU_TIME, ofSource] };
+    const scope = scopeOf(source, times);
+    const stepMs = scope.range.endMs + 1 - scope.range.startMs;
     const groupBy = [...OVERLAP_GROUPS[source]];
-    const reports = await read(
-      { ...scope, sections: TIME_SERIES_SECTIONS, wholeSums: true },
-      { case: "usage", value: { stepMs: endMs + 1 - startMs, groupBy, asRecordings: true } },
-    );
+    const reports = await read(scope, { case: "usage", value: { stepMs, groupBy, asRecordings: true } });
     return reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : []));
   };
   // The metastore knows if there is no other source, so this usually reads nothing.
   const preferred = await usageOf("preferred");
   if (preferred.length === 0) return [];
   return merger.overlaps({ preferred, ebpf: await usageOf("ebpf") }, { ...context, tenants });
+}
+
+function searchedRange({ startMs, endMs }: QueryRange): QueryRange {
+  const earlierMs = Math.max(0, startMs - SEARCH_MARGIN_MS);
+  if (endMs - startMs < LONG_SEARCH_MS) return { startMs: earlierMs, endMs: endMs + SEARCH_MARGIN_MS };
+  // The margin must not reach into one more hour, which only blocks could serve.
+  const hourEndMs = endMs - (endMs % HOUR_MS) + HOUR_MS - 1;
+  return { startMs: earlierMs - (earlierMs % HOUR_MS), endMs: Math.min(endMs + SEARCH_MARGIN_MS, hourEndMs) };
+}
+
+/** Returns the part of a range from the first to the last profile of some blocks. */
+function timesOf(blocks: readonly PlannedBlock[], { startMs, endMs }: QueryRange): QueryRange | undefined {
+  if (blocks.length === 0) return undefined;
+  const firstMs = blocks.reduce((ms, { minTimeMs }) => Math.min(ms, minTimeMs), endMs);
+  const lastMs = blocks.reduce((ms, { maxTimeMs }) => Math.max(ms, maxTimeMs), startMs);
+  return { startMs: Math.max(startMs, firstMs), endMs: Math.min(endMs, lastMs) };
 }

@@ -25,7 +25,7 @@ export function* hideOverlaps(
   }
   const hidden: PlannedBlock[] = [];
   for (const block of blocks) {
-    const own = block.services
+    const own = [...new Set(block.services)]
       .flatMap((service) => byService.get(service) ?? [])
       .filter(({ startTimeMs, endTimeMs }) => startTimeMs <= block.maxTimeMs && endTimeMs > block.minTimeMs);
     hidden.push(own.length > 0 ? { ...block, deletions: [...block.deletions, ...own] } : block);

@@ -44,7 +44,7 @@ import { PlanExplanationSchema, type PlanExplanation } from "@hearth/proto/heart
 import { errorOf, type Estimate } from "@hearth/analysis/estimate";
 import { SURVEYED_QUANTA, type TimeSpan } from "@hearth/block";
 import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
-import { type PlannedLeaf, layOutExact } from "../plan/lay-out.ts";
+import { type PlannedLeaf, layOutExact, rollupWindowOf } from "../plan/lay-out.ts";
 import { type PlannerDeps, type ReadPlan, planWithinBudget } from "../plan/plan-within-budget.ts";
 import { sum, wantedPicksOf } from "../plan/choose-quantum.ts";
 import { type ShownValues, shownValuesOf } from "../shown-values.ts";
@@ -157,20 +157,25 @@ export class QueryAttempt {
 
   /** @throws {RollupsUnusable} here or from any read. */
   async openPlan(scope: QueryScope): Promise<PlanReader> {
-    const note = create(PlanExplanationSchema);
-    const plan = await this.#timed("planningMs", note, () => this.#plan(scope, note));
+    const { reading } = this.#terms;
+    const { allowEstimates } = this.#deps.limitsFor(scope.tenants);
+    const isTolerant =
+      reading && !reading.wantsExact && (allowEstimates || scope.tolerance?.reads === "totals");
+    const allowed = isTolerant ? scope : { ...scope, tolerance: undefined };
+    const note = this.#addNote();
+    const plan = await this.#timed("planningMs", note, () =>
+      this.#plan(allowed, note, this.#preferredFinder(allowed)),
+    );
     return this.#readerOf(plan, note);
   }
 
   /** @param shownShare - the share of the total that passes the filters, if that is known. */
   #readerOf(plan: ReadPlan, note: PlanExplanation, shownShare = 1): PlanReader {
-    const { reading } = this.#terms;
     const { scope } = plan;
     let shown: ShownValues | undefined;
     const [earlier, estimates] = [new Map<string, string>(), [] as LeafEstimate[]];
     const read = async (query: Query, unfilteredQuantum = 0): Promise<Report[]> => {
       const maxQuantum = shownShare * unfilteredQuantum;
-      if (!note.query) reading?.plans?.push(note);
       note.query ||= query.case!;
       const own =
         maxQuantum > 0 ? { downsampling: { maxQuantum, minutes: false, hours: false }, ...plan } : plan;
@@ -210,7 +215,9 @@ export class QueryAttempt {
     const finer = await this.#timed("planningMs", note, async () => plan.refine?.(shown) ?? plan);
     note.reason = finer.reason;
     const isFiner = (finer.downsampling?.maxQuantum ?? 0) < quantum;
-    return isFiner ? this.#readerOf(finer, note, shown / (total || 1)) : undefined;
+    if (!isFiner) return undefined;
+    this.#terms.reading?.plans?.push(note);
+    return this.#readerOf(finer, note, shown / (total || 1));
   }
 
   async labels(scope: QueryScope, query: LabelQuery, labelCache: LabelCache): Promise<string[]> {
@@ -218,7 +225,11 @@ export class QueryAttempt {
     const { known, unknown } = cache.lookUp((await this.#findBlocks(scope)).blocks);
     if (unknown.length === 0) return joinLabelLists([cache.union(known, [])], this.#deps.clock);
     const plan = await this.#inTimeSlices(planBlocks(unknown, this.#settings));
-    const responses = await this.#read(query, { ...plan, scope, reason: "" });
+    const note = this.#addNote(query.case);
+    const reason = (note.reason = "Exact, from the blocks whose labels are not cached.");
+    const responses = await this.#timed("readingMs", note, () =>
+      this.#read(query, { ...plan, scope, reason }, note),
+    );
     const uncached: string[][] = [];
     const fresh = responses.flatMap(({ reports, omissions }, leaf) => {
       const incomplete = new Set(omissions.map(({ block }) => block));
@@ -234,15 +245,22 @@ export class QueryAttempt {
     return joinLabelLists([cache.union(known, fresh), services ?? [], ...uncached], this.#deps.clock);
   }
 
-  async #plan(scope: QueryScope, note: PlanExplanation): Promise<ReadPlan> {
-    const { reading } = this.#terms;
-    const { allowEstimates, timeBudgetMs } = this.#deps.limitsFor(scope.tenants);
-    const isTolerant =
-      reading && !reading.wantsExact && (allowEstimates || scope.tolerance?.reads === "totals");
-    const plan = await planWithinBudget(isTolerant ? scope : { ...scope, tolerance: undefined }, {
+  /** Adds an entry to the call's explanation. It stays there if the attempt fails. */
+  #addNote(query = ""): PlanExplanation {
+    const note = create(PlanExplanationSchema, { query, reason: "Given up while planning." });
+    (this.#terms.reading ?? this.#terms).plans?.push(note);
+    return note;
+  }
+
+  async #plan(
+    scope: QueryScope,
+    note: PlanExplanation,
+    findBlocks: PlannerDeps["findBlocks"],
+  ): Promise<ReadPlan> {
+    const plan = await planWithinBudget(scope, {
       bounds: this.#settings,
-      budgetMs: timeBudgetMs,
-      findBlocks: this.#preferredFinder(scope),
+      budgetMs: this.#deps.limitsFor(scope.tenants).timeBudgetMs,
+      findBlocks,
       inTimeSlices: (steps) => this.#inTimeSlices(steps),
       survey: async (draft) => {
         const responses = await this.#read({ case: "survey", value: {} }, draft, note);
@@ -316,8 +334,18 @@ export class QueryAttempt {
   #preferredFinder(whole: QueryScope): PlannerDeps["findBlocks"] {
     const { sources } = this.#terms;
     const known = new Map<string, Overlap[]>();
-    const read: OverlapDeps["read"] = async (own, query) =>
-      (await this.#read(query, await this.planExact(own))).flatMap(({ reports }) => reports);
+    const findAll: PlannerDeps["findBlocks"] = async (own, window) =>
+      (await this.#findBlocks(own, window)).blocks;
+    const deps: OverlapDeps = {
+      merger: this.#deps.merger,
+      findBlocks: (own) => findAll(own, rollupWindowOf(own)),
+      read: async (own, query) => {
+        const note = this.#addNote("overlaps");
+        const plan = await this.#timed("planningMs", note, () => this.#plan(own, note, findAll));
+        const responses = await this.#timed("readingMs", note, () => this.#read(query, plan, note));
+        return responses.flatMap(({ reports }) => reports);
+      },
+    };
     return async (scope, window) => {
       const found = await this.#findBlocks(scope, window);
       let { blocks } = found;
@@ -325,11 +353,7 @@ export class QueryAttempt {
       if (!sources || scope.sections === LABEL_SECTIONS || !found.hasEbpf) return blocks;
       for (const tenant of scope.tenants) {
         const overlaps =
-          known.get(tenant) ??
-          (await fetchOverlaps({ ...whole, tenants: [tenant] }, this.#terms, {
-            merger: this.#deps.merger,
-            read,
-          }));
+          known.get(tenant) ?? (await fetchOverlaps({ ...whole, tenants: [tenant] }, this.#terms, deps));
         known.set(tenant, overlaps);
         blocks = await this.#inTimeSlices(hideOverlaps(blocks, { tenant, overlaps }, sources));
       }
@@ -354,7 +378,7 @@ export class QueryAttempt {
   }
 
   /** Sends every leaf of the plan to a backend. If one fails, the others are canceled. */
-  async #read(query: Query, plan: ReadPlan, note?: PlanExplanation): Promise<InvokeResponse[]> {
+  async #read(query: Query, plan: ReadPlan, note: PlanExplanation): Promise<InvokeResponse[]> {
     const { signal, warnings, usedIndexes, reading } = this.#terms;
     const limit = new ResponseLimit(this.#settings.maxResponseBytes);
     let receivedBytes = 0;
@@ -366,6 +390,7 @@ export class QueryAttempt {
       const invoke = () => this.#deps.backend.invoke(this.#requestOf(query, plan, leaf), stop.signal);
       const response = await slots.run(() => withServiceName("query backend", invoke()), stop.signal);
       if (reading) reading.progress.finishedCount++;
+      this.#countRead(plan, response, note);
       const sizeBytes = sizeOf(response.reports);
       limit.check((receivedBytes += sizeBytes) / PARTIAL_RESULTS_FACTOR);
       held.add(sizeBytes);
@@ -376,7 +401,8 @@ export class QueryAttempt {
     };
     try {
       const responses = await Promise.all(plan.leaves.map(readLeaf));
-      this.#countRead(plan, responses, note);
+      const fetchedBytes = sum(responses.map(({ usage }) => Number(usage?.fetchedBytes ?? 0n)));
+      if (fetchedBytes > 0) this.#deps.metrics.estimationAccuracy.observe(plan.readBytes / fetchedBytes);
       const unusable = responses.flatMap(({ unusableRollups }) => Object.keys(unusableRollups));
       if (unusable.length > 0) throw new RollupsUnusable(unusable);
       return responses;
@@ -429,16 +455,14 @@ export class QueryAttempt {
     reportIncomplete(omissionWarning(blocks), this.#deps.limitsFor(scope.tenants), this.#terms.warnings);
   }
 
-  #countRead(plan: ReadPlan, responses: readonly InvokeResponse[], note: PlanExplanation | undefined): void {
-    const fetchedBytes = sum(responses.map(({ usage }) => Number(usage?.fetchedBytes ?? 0n)));
+  #countRead(plan: ReadPlan, { usage }: InvokeResponse, note: PlanExplanation): void {
+    const fetchedBytes = Number(usage?.fetchedBytes ?? 0n);
     this.#countFetched(plan.scope.tenants, "object_storage", fetchedBytes);
-    if (fetchedBytes > 0) this.#deps.metrics.estimationAccuracy.observe(plan.readBytes / fetchedBytes);
-    if (!note) return;
-    note.readCount += responses.length;
+    note.readCount++;
     note.fetchedBytes += fetchedBytes;
     // A survey only looks at the datasets.
     if (!note.query) return;
-    for (const [kind, count] of responses.flatMap(({ usage }) => Object.entries(usage?.datasets ?? {})))
+    for (const [kind, count] of Object.entries(usage?.datasets ?? {}))
       note.datasets[kind] = (note.datasets[kind] ?? 0) + count;
   }
 

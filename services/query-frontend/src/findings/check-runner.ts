@@ -6,7 +6,7 @@ import { allowance, backoffMs, OwnerSemaphore, RecentMap, throwIfAborted } from 
 import type { Logger } from "@hearth/telemetry";
 import type { FindingEntry, StoredFindings, TenantAcceptances } from "@hearth/tenant-store";
 
-import { AnswerWarnings } from "../answer-warnings.ts";
+import { AnswerWarnings, type QueryContext } from "../answer-warnings.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import { SourcePreference } from "../source-preference.ts";
@@ -99,7 +99,12 @@ export class CheckRunner implements AsyncDisposable {
     return frontend.clock.monotonicMs() - failedMs < RETRY_AFTER_MS;
   }
 
-  run(frontend: QueryFrontend, context: CheckContext, due: DueCheck): Promise<CheckResult> {
+  run(
+    frontend: QueryFrontend,
+    context: CheckContext,
+    due: DueCheck,
+    plans?: QueryContext["plans"],
+  ): Promise<CheckResult> {
     const key = hashOf([context, due.serviceName, due.profileTypeId, due.check]);
     // The check may have finished since the caller asked for the recent results.
     const finished = this.#results.peek(scopeKey(context))?.find(({ checkKey }) => checkKey === key);
@@ -107,7 +112,11 @@ export class CheckRunner implements AsyncDisposable {
     const running =
       this.#running.get(key) ??
       this.#slots
-        .run(context.tenants.join("|"), () => this.#run(frontend, context, due, key), this.#stop.signal)
+        .run(
+          context.tenants.join("|"),
+          () => this.#run(frontend, context, due, key, plans),
+          this.#stop.signal,
+        )
         .finally(() => this.#running.delete(key));
     // All callers may have stopped waiting before the check fails.
     running.catch(() => undefined);
@@ -125,6 +134,7 @@ export class CheckRunner implements AsyncDisposable {
     context: CheckContext,
     due: DueCheck,
     checkKey: string,
+    plans: QueryContext["plans"],
   ): Promise<CheckResult> {
     const { clock } = frontend;
     const { tenants, prefixes, lastDeletion } = context;
@@ -133,6 +143,7 @@ export class CheckRunner implements AsyncDisposable {
       signal: this.#stop.signal,
       warnings: new AnswerWarnings(),
       sources: new SourcePreference(),
+      plans,
     };
     const { type } = due.check;
     const ownCode = ownCodeHash(prefixes);

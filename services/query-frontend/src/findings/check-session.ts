@@ -239,7 +239,12 @@ export class CheckSession {
       const key = JSON.stringify([due.serviceName, due.profileTypeId, due.check]);
       if (this.#tried.has(key)) continue;
       this.#tried.add(key);
-      const running = this.#frontend.checks.run(this.#frontend, this.#opening.context, due);
+      const running = this.#frontend.checks.run(
+        this.#frontend,
+        this.#opening.context,
+        due,
+        this.#call.reading?.plans,
+      );
       const result = await untilAborted(running, signal).catch(() => undefined);
       if (!result) continue;
       this.#known.set(entryKey(result), result);

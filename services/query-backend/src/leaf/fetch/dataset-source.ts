@@ -205,8 +205,16 @@ export class DatasetSource {
     { rows, selected }: Omit<SamplePage, "samples">,
     signal: AbortSignal,
   ): Promise<SamplePage> {
-    const read = (reader: RangeReader) => fetchPicks(copy, { rows, reader, block: this.blockId }, signal);
-    return pageOfPicks(await this.#readTwice(itemKey(this.#block, this.meta, "picks"), read), rows, selected);
+    // Overlaps may have reduced the totals of a rollup's rows, but its picks fit the stored ones.
+    const stored = this.isRollup ? (await this.sums("hours", signal)).rows : rows;
+    const read = (reader: RangeReader) =>
+      fetchPicks(copy, { rows: stored, reader, block: this.blockId }, signal);
+    const picks = await this.#readTwice(itemKey(this.#block, this.meta, "picks"), read);
+    for (const row of selected)
+      picks.frameless[row] &&= Math.round(
+        picks.frameless[row] * (rows.total.low[row]! / stored.total.low[row]!),
+      );
+    return pageOfPicks(picks, rows, selected);
   }
 
   async #logRows(signal: AbortSignal): Promise<{ index: SeriesIndex; rows: RowColumns }> {

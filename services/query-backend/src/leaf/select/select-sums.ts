@@ -13,6 +13,7 @@ import { selectRows, ownRows } from "./select-rows.ts";
 import type { Selection } from "../selection.ts";
 import { deletionsTouching } from "./deleted-series.ts";
 import { isFault } from "../fetch/known-faults.ts";
+import { visibleSums } from "./visible-sums.ts";
 
 /** A rollup lacks a detail that the query needs, so the frontend must read its blocks instead. */
 export class UnsuitableRollup extends Error {}
@@ -81,20 +82,23 @@ export class SumSelector {
     const { meta, blockPosition: block } = source;
     const { downsampling, matchers, deletions } = this.#request;
     if (!downsampling?.[kind] || !hasSection(meta, kind)) return undefined;
-    if (deletionsTouching(meta, deletions.get(block) ?? []).length > 0) return undefined;
-    const { index: stored, rows, droppedLabels } = await source.sums(kind, signal);
+    const touching = deletionsTouching(meta, deletions.get(block) ?? []);
+    if (touching.some(({ number }) => number > 0)) return undefined;
+    const sums = await source.sums(kind, signal);
+    const { index: stored, rows, droppedLabels } = sums;
     if (droppedLabels.some(this.#needsLabel)) return undefined;
     const index = namedAsAsked(stored, matchers);
     const series = selectSeries(index, matchers);
     const selected = ownRows(rows, selectRows(rows, series, index.count, range), source, this.#request);
+    const visible = await visibleSums({ ...sums, selected }, touching, source, signal);
+    if (!visible) return undefined;
     return {
       block,
       service: meta.service,
       resolutionMs: SUMMED_INTERVALS_MS[kind],
       index,
       series,
-      rows,
-      selected,
+      ...visible,
     };
   }
 

@@ -69,8 +69,8 @@ export class DatasetResults {
    * if the dataset is too small for caching its result.
    */
   lookUp(
-    { meta, blockPosition, namingKey, draw }: DatasetSource,
-    { series, selected }: Selection,
+    { meta, blockPosition, namingKey, draw, isRollup }: DatasetSource,
+    { series, rows, selected }: Selection,
   ): ResultSlot | undefined {
     if (meta.profileCount < MIN_PROFILES && meta.sampleCount < MIN_SAMPLES) return undefined;
     const { blocks, startMs, endMs } = this.#request;
@@ -83,7 +83,8 @@ export class DatasetResults {
       meta,
       `result/${this.#queryKey}/${crc32(series)}/${cuts}/${namingKey}/${draw?.quantum}/${draw?.copy?.types[0]?.picks.offset}`,
     );
-    const checksum = crc32(selected);
+    // Overlaps can also change the totals of a rollup's rows.
+    const checksum = crc32(selected, isRollup ? crc32(rows!.total.low) : 0);
     const known = this.#cache.find(key) as Result | undefined;
     return {
       key,

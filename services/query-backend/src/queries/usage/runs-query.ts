@@ -1,14 +1,18 @@
 import { joinRuns, limitGaps, PAUSE_MS, type Run } from "@hearth/analysis/usage";
 import { LabelSetTable } from "@hearth/labels/sets";
-import { ProfileCounter, profilesInRow } from "@hearth/profile";
+import { meanDurationMs, ProfileCounter, profilesInRow, type RowColumns } from "@hearth/profile";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { UsageQuery } from "../../leaf/leaf-request.ts";
 import { valueAt } from "../time-series/observations.ts";
 
 interface Group {
   total: number;
-  /** Maps the time of each profile that is not summed to its stated duration, or to 0. */
-  readonly durationsMs: Map<number, number>;
+  /** The runs of the profiles that state a duration, and of the sums in rollups. */
+  readonly runs: { startMs: number; endMs: number; share: number }[];
+  /** The longest duration of a profile in `runs`. */
+  intervalMs: number;
+  /** The times of the single profiles that state no duration. */
+  readonly unstatedMs: Set<number>;
   /** For each tier's resolution, this maps the start of a bucket to the time recorded in it. */
   readonly buckets: Map<number, Map<number, number>>;
 }
@@ -17,6 +21,8 @@ interface Group {
 const UNSTATED_MS = { min: 15_000, max: 60_000 };
 /** This limits the size of a report, however often its programs were idle. */
 const MAX_GAPS = 10_000;
+/** The pauses between profiles add up, so a sum that is filled this far counts as having no gap. */
+const GAPLESS_SHARE = 0.9;
 
 /** Finds the times at which each group of series was recorded. It reads no samples. */
 export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
@@ -32,13 +38,22 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
       const numbers: number[] = [];
       for (const row of selected) {
         const number = (numbers[rows.series[row]!] ??= numberOf(rows.series[row]!));
-        if (!groups.has(number)) groups.set(number, { total: 0, durationsMs: new Map(), buckets: new Map() });
+        if (!groups.has(number))
+          groups.set(number, {
+            total: 0,
+            runs: [],
+            intervalMs: 0,
+            unstatedMs: new Set(),
+            buckets: new Map(),
+          });
         const group = groups.get(number)!;
         group.total += valueAt(rows.total, row);
         const timeMs = rows.timeMs[row]!;
         const durationMs = rows.durationNanos[row]! / 1e6 / profilesInRow(rows, row);
-        if (!resolutionMs)
-          group.durationsMs.set(timeMs, Math.max(durationMs, group.durationsMs.get(timeMs) ?? 0));
+        if (rows.firstTimeMs || !resolutionMs) group.intervalMs = Math.max(group.intervalMs, durationMs);
+        if (rows.firstTimeMs) addSum(group, rows, row);
+        else if (!resolutionMs && durationMs > 0) addRun(group, timeMs, timeMs + Math.ceil(durationMs));
+        else if (!resolutionMs) group.unstatedMs.add(timeMs);
         // Sample labels split a sum into several rows, of which only the first may count.
         else if (sums.add(rows, row, number) === sumCount) {
           sumCount++;
@@ -52,10 +67,10 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
     },
     report() {
       const runs = limitGaps(Array.from(groups.values(), runsOf), MAX_GAPS);
-      const recordings = Array.from(groups, ([number, { total, durationsMs }], i) => ({
+      const recordings = Array.from(groups, ([number, { total, intervalMs }], i) => ({
         labels: Object.fromEntries(labelSets.labelsOf(number).map(({ name, value }) => [name, value])),
         total,
-        intervalMs: [...durationsMs.values()].reduce((a, b) => Math.max(a, b), 0),
+        intervalMs,
         runs: runs[i]!,
       }));
       return { type: "usage", usage: { groups: [], tallies: [], valueCount: 0, recordings } };
@@ -63,20 +78,42 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
   };
 }
 
-function runsOf({ durationsMs, buckets }: Group): Run[] {
-  const timesMs = new Float64Array(durationsMs.keys()).sort();
+/** The rows of a series are in order of time, so most only extend the last run. */
+function addRun({ runs }: Group, startMs: number, endMs: number): void {
+  const last = runs.at(-1);
+  if (last && startMs >= last.startMs && startMs <= last.endMs + PAUSE_MS)
+    last.endMs = Math.max(last.endMs, endMs);
+  else runs.push({ startMs, endMs, share: 1 });
+}
+
+/**
+ * A sum tells how long it was not recorded, but not when. We put that gap into its middle, so that
+ * the right amount of another source's profiles fills it.
+ */
+function addSum(group: Group, rows: RowColumns, row: number): void {
+  const durationMs = meanDurationMs(rows, row) || UNSTATED_MS.max;
+  const startMs = rows.firstTimeMs![row]!;
+  const endMs = rows.timeMs[row]! + durationMs;
+  const filledMs = durationMs * rows.summed!.setProfiles[row]!;
+  if (filledMs >= GAPLESS_SHARE * (endMs - startMs)) return addRun(group, startMs, endMs);
+  addRun(group, startMs, startMs + Math.ceil(filledMs / 2));
+  addRun(group, endMs - Math.ceil(filledMs / 2), endMs);
+}
+
+function runsOf(group: Group): Run[] {
+  const timesMs = new Float64Array(group.unstatedMs).sort();
   let unstatedMs = UNSTATED_MS.min;
   const runs = Array.from(timesMs, (startMs, i) => {
     const untilNextMs = (timesMs[i + 1] ?? Infinity) - startMs;
     if (untilNextMs <= UNSTATED_MS.max + PAUSE_MS) unstatedMs = untilNextMs;
-    return { startMs, endMs: startMs + Math.ceil(durationsMs.get(startMs) || unstatedMs), share: 1 };
+    return { startMs, endMs: startMs + unstatedMs, share: 1 };
   });
-  for (const [resolutionMs, filled] of buckets) {
+  for (const [resolutionMs, filled] of group.buckets) {
     for (const [startMs, filledMs] of filled) {
       // Shares are rounded, so that the buckets of a steady program join into one run.
       const share = Math.ceil((10 * filledMs) / resolutionMs) / 10;
       runs.push({ startMs, endMs: startMs + resolutionMs, share: share > 0.7 ? 1 : share });
     }
   }
-  return joinRuns(runs);
+  return joinRuns(runs.concat(group.runs));
 }

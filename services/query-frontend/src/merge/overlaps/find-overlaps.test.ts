@@ -52,7 +52,7 @@ describe("findOverlaps", () => {
       name: "an SDK without a pod label covers the service",
       ebpf: [inPod("a"), inPod("b")],
       preferred: [{ labels: {} }],
-      want: ["web app whole"],
+      want: ["web whole"],
     },
     {
       name: "an SDK of another service covers nothing",
@@ -70,7 +70,7 @@ describe("findOverlaps", () => {
       name: "the scraper covers its pod under another name",
       ebpf: [inPod("a")],
       preferred: [{ labels: { service_name: "shop/app", namespace: "shop", pod: "a", container: "app" } }],
-      want: ["web app whole"],
+      want: ["web whole"],
     },
     {
       name: "only the pods that have an SDK are covered",
@@ -88,7 +88,7 @@ describe("findOverlaps", () => {
       name: "a host name that is no pod says nothing",
       ebpf: [inPod("a")],
       preferred: [{ labels: { hostname: "node-1" } }],
-      want: ["web app whole"],
+      want: ["web whole"],
     },
     {
       name: "a sidecar stays",

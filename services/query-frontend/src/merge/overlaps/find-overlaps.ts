@@ -84,7 +84,13 @@ function coverOf(recorder: Recorder, sources: readonly Recorder[]) {
 function conditionsFor(all: readonly ReturnType<typeof coverOf>[]): Condition[] {
   const names = [...new Set(all.flatMap(({ labels }) => Object.keys(labels)))];
   const name = WHERE_LABELS.find((each) => names.includes(each)) ?? "";
-  const placeNames = names.filter((each) => each !== name);
+  const follows = (pod: (typeof all)[number], times: readonly Run[]): boolean =>
+    recordedMs(pod.runs, times) === recordedMs(pod.runs, pod.times);
+  // Sums of minutes have no hosts or executables, so we name those only if they make a difference.
+  const allTimes = joinRuns(all.flatMap((pod) => pod.times));
+  const placeNames = all.every((pod) => follows(pod, allTimes))
+    ? ["service_name"]
+    : names.filter((each) => each !== name);
   const pick = ({ labels }: Recorder, wanted: readonly string[]): Record<string, string> =>
     Object.fromEntries(wanted.map((each) => [each, labels[each] ?? ""]));
   return [...Map.groupBy(all, (pod) => JSON.stringify(pick(pod, placeNames))).values()].flatMap((pods) => {
@@ -100,7 +106,7 @@ function conditionsFor(all: readonly ReturnType<typeof coverOf>[]): Condition[] 
     // Usually most pods are covered whenever any pod is, and one condition then selects them.
     const times = joinRuns(pods.flatMap((pod) => pod.times));
     const { usual = [], others = [] } = Object.groupBy(pods, (pod) =>
-      recordedMs(pod.runs, times) === recordedMs(pod.runs, pod.times) ? "usual" : "others",
+      follows(pod, times) ? "usual" : "others",
     );
     const covered = usual.filter(({ share }) => share > 0);
     if (covered.length * names.length <= others.length * times.length) return oneByOne(pods);

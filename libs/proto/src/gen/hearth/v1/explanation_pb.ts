@@ -20,8 +20,9 @@ export const file_hearth_v1_explanation: GenFile = /*@__PURE__*/
  */
 export type Explanation = Message<"hearth.v1.Explanation"> & {
   /**
-   * A call may need several plans, such as one for each side of a comparison. Only the six slowest
-   * are listed, in the order in which they began.
+   * A call may need several plans, such as one for each side of a comparison. The six slowest are
+   * listed in the order in which they began, and then the sum of all others. Attempts that failed
+   * are included, so the bytes add up to all that backends have reported for the call.
    *
    * @generated from field: repeated hearth.v1.PlanExplanation plans = 1;
    */
@@ -48,6 +49,7 @@ export const ExplanationSchema: GenMessage<Explanation> = /*@__PURE__*/
 export type PlanExplanation = Message<"hearth.v1.PlanExplanation"> & {
   /**
    * The kind of the first question that the backends were asked, such as "tree" or "usage".
+   * "overlaps" is a search for repeated eBPF profiles, and part of another plan's planning time.
    *
    * @generated from field: string query = 1;
    */

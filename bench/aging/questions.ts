@@ -13,6 +13,9 @@ interface History {
   readonly functions?: readonly { readonly points: readonly number[]; readonly errors?: readonly number[] }[];
 }
 
+/** Grafana's ranges start at any time, so its steps cut the minutes and hours of our sums. */
+const UNALIGNED_MS = 7321;
+
 /** Returns the calls about the half-open range by name. */
 export function callsAbout(
   start: number,
@@ -66,23 +69,39 @@ export function agingQuestions(bucket: AgedBucket, { startMs, endMs }: TimeSpan)
   const calls = callsAbout(startMs, endMs, bucket);
   const cpuMs = bucket.pods * bucket.cores * (endMs - Math.max(startMs, bucket.startMs));
   const flame = wholeFlameGraph(calls["flame"]!, cpuMs);
+  const query = { ...calls["flame"]![1], start: startMs };
   return {
     ...Object.fromEntries(Object.entries(calls).map(([name, call]) => [name, plainQuestion(call)])),
     flame,
     again: flame,
     chart: plainQuestion(calls["chart"]!, { accept: CLIENT_ACCEPT }),
+    grafana: grafanaChart({ ...query, step: 7200 }),
+    "grafana-pods": grafanaChart({ ...query, step: 7200, groupBy: ["pod"] }),
+    "grafana-pods-10m": grafanaChart({ ...query, step: 600, groupBy: ["pod"] }),
     history: async (send) => describeBand(await send(calls["history"]!)),
     difference: (send) => describeDifference(send, calls["flame"]!),
   };
 }
 
 /** Asks for a flame graph, whose total must be `cpuMs`. */
-export function wholeFlameGraph(call: Call, cpuMs: number): Question {
+export function wholeFlameGraph(call: Call, cpuMs: number, headers?: object): Question {
   return async (send) => {
-    const total = BigInt((await send<FlameAnswer>(call)).flamegraph?.total ?? 0);
+    const total = BigInt((await send<FlameAnswer>(call, headers)).flamegraph?.total ?? 0);
     const expected = BigInt(Math.round(cpuMs)) * 1_000_000n;
     if (total !== expected) throw new Error(`wrong total: actual=${total} expected=${expected}`);
     return "";
+  };
+}
+
+/** Asks for a chart as Grafana does, without our options in the `Accept` header. */
+export function grafanaChart(request: { start: number; step: number; groupBy?: string[] }): Question {
+  return async (send) => {
+    const { series = [] } = await send<{ series?: { points: unknown[] }[] }>([
+      `${QUERIER}/SelectSeries`,
+      { ...request, start: request.start + UNALIGNED_MS },
+    ]);
+    if (series.length === 0) throw new Error("the chart is empty");
+    return `${series.length} series with ${series.flatMap(({ points }) => points).length} points`;
   };
 }
 

@@ -16,6 +16,12 @@
  * questions are pod, slot (one pod at any time), details (of a function, in Drilldown), pprof,
  * series, chart, labels, history, top, findings, and difference (from the exact flame graph).
  *
+ * Grafana's charts are grafana and grafana-pods, in steps of two hours, and grafana-pods-10m. Over
+ * 30 days, the first two should cost no more than flame:
+ *
+ *   npm run bench -- aging --days 30 --compact --fresh --hours 720 --ask flame,grafana,grafana-pods
+ *   npm run bench -- aging --days 30 --compact --fresh --hours 168 --ask flame,grafana-pods-10m
+ *
  * `--compact` first lets compaction finish, which builds the rollups. `--fresh` starts the server
  * again for each question, and `--repeat` prints the median of several runs. `--exact` forbids
  * estimates, and `--explain` prints what each query has read. `--dir` keeps the data, and a later

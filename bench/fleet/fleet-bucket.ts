@@ -4,12 +4,12 @@ import type { ProfileColumns } from "@hearth/profile";
 import { systemClock } from "@hearth/runtime";
 
 import { describeSizes, RepeatedBlock } from "../aging/repeated-block.ts";
-import { fleetColumns, type FleetService } from "./fleet-columns.ts";
+import { fleetColumns, type FleetService, type ProfileShape } from "./fleet-columns.ts";
 
 /** With fewer series, a rollup needs more picks than the copies have, and reads the samples. */
 const MANY_SERIES = 30;
 
-export interface FleetShape {
+export interface FleetShape extends ProfileShape {
   readonly tenant: string;
   readonly services: number;
   readonly cores: number;
@@ -18,7 +18,6 @@ export interface FleetShape {
   readonly hours: number;
   /** Older blocks have holes in place of the samples of large services. */
   readonly fullHours: number;
-  readonly spanShare: number;
 }
 
 export interface FleetBucket extends TimeSpan {
@@ -35,7 +34,7 @@ export function writeFleetBucket(folder: string, shape: FleetShape): FleetBucket
   let spanId: string | undefined;
   function* datasets(): Generator<[string, ProfileColumns]> {
     for (const service of services) {
-      const columns = fleetColumns(service, { startMs: endMs - lengthMs, endMs }, shape.spanShare);
+      const columns = fleetColumns(service, { startMs: endMs - lengthMs, endMs }, shape);
       spanId ??= firstSpanOf(columns);
       yield [service.name, columns];
     }

@@ -3,7 +3,8 @@ import { randomBytes } from "node:crypto";
 
 import type { TimeSpan } from "@hearth/block";
 import { parseProfileType } from "@hearth/labels";
-import { type ProfileColumns, type Series, seriesOf } from "@hearth/profile";
+import { EBPF } from "@hearth/labels/identity";
+import { type ProfileColumns, ProfileMerger, type Series, seriesOf } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 import { seededRandom } from "@hearth/runtime";
 
@@ -31,11 +32,17 @@ const CPU_TYPES = [CPU, "process_cpu:samples:count:cpu:nanoseconds"];
 const HEAP_VALUE = 2 ** 20;
 const SAMPLES_PER_SPAN = 3;
 
-/** @param spanShare - the share of CPU samples that have a span ID. */
+export interface ProfileShape {
+  /** The share of CPU samples that have a span ID. */
+  readonly spanShare: number;
+  /** Whether an eBPF profiler repeats the CPU profiles of every pod. */
+  readonly hasEbpf: boolean;
+}
+
 export function fleetColumns(
   service: FleetService,
   { startMs, endMs }: TimeSpan,
-  spanShare: number,
+  { spanShare, hasEbpf }: ProfileShape,
 ): ProfileColumns {
   const { number, name, pods } = service;
   const program = new AgingService({ pods, cores: 1, releaseHours: Infinity, startMs });
@@ -46,15 +53,27 @@ export function fleetColumns(
     pod: podNames[i % pods]!,
   }));
   const cpu = agedColumns(program, heads);
-  return {
-    ...withHeap(spanShare > 0 ? withSpans(cpu, spanShare) : cpu),
-    series: [...HEAP_TYPES, ...CPU_TYPES].flatMap((type) =>
+  const seriesOfPods = (types: readonly string[], more = {}): Series[] =>
+    types.flatMap((type) =>
       podNames.map((pod, slot) =>
-        seriesOfPod(type, { service_name: name, pod, region: `region-${slot % 3}` }),
+        seriesOfPod(type, { service_name: name, pod, region: `region-${slot % 3}`, ...more }),
       ),
-    ),
-    symbols: withOwnCode(cpu.symbols, `app${number}`),
+    );
+  const symbols = withOwnCode(cpu.symbols, `app${number}`);
+  const sdk = {
+    ...withHeap(spanShare > 0 ? withSpans(cpu, spanShare) : cpu),
+    series: seriesOfPods([...HEAP_TYPES, ...CPU_TYPES]),
+    symbols,
   };
+  if (!hasEbpf) return sdk;
+  const rows = { ...cpu.rows, profileId: cpu.rows.profileId.map((byte) => byte ^ 0x55) };
+  const series = seriesOfPods(CPU_TYPES, { [EBPF.name]: EBPF.value, "process.executable.name": name });
+  const merger = new ProfileMerger();
+  merger.add(sdk);
+  // The profiler's samples are stored only as CPU time, and not as counts too.
+  const isExcluded = new Uint8Array(rows.count).fill(1, rows.count / 2);
+  merger.add({ ...cpu, rows, series, symbols }, { isExcluded, count: rows.count / 2 });
+  return merger.build();
 }
 
 function seriesOfPod(typeId: string, own: Readonly<Record<string, string>>): Series {

@@ -4,7 +4,7 @@ import { LANGUAGE_LABELS } from "@hearth/wording/names";
 
 import { ANALYSIS, CPU, QUERIER } from "../aging/ask.ts";
 import type { Question, Send } from "../aging/measure.ts";
-import { wholeFlameGraph } from "../aging/questions.ts";
+import { grafanaChart, wholeFlameGraph } from "../aging/questions.ts";
 import type { FleetBucket } from "./fleet-bucket.ts";
 
 const UNKNOWN_SPAN = "0123456789abcdef";
@@ -39,7 +39,9 @@ export function fleetQuestions(
     flame: wholeFlameGraph(
       [`${QUERIER}/SelectMergeStacktraces`, all],
       bucket.cores * (end - Math.max(start, bucket.startMs)),
+      { accept: "*/*; prefer-sdk=true" },
     ),
+    grafana: grafanaChart({ ...all, groupBy: ["service_name"], step: Math.max(15, (end - start) / 720_000) }),
     span: (send) => searchSpan(send, range, bucket.spanId ?? UNKNOWN_SPAN),
     "no-span": (send) => searchSpan(send, range, UNKNOWN_SPAN),
   };

@@ -5,6 +5,7 @@
  *   npm run bench -- fleet write BUCKET [DATA]
  *
  *   DATA: [--services 50] [--cores 500] [--minutes 12] [--hours 50] [--full-hours 5] [--spans 0]
+ *     [--ebpf]
  *   OPTIONS: --dir, --compact, --memory-limit, --fresh, --repeat, --exact, --explain and --flag,
  *     as for `aging`
  *
@@ -12,12 +13,16 @@
  * `--spans` is the share of CPU samples with a span ID. To save disk space, blocks older than
  * `--full-hours` have holes in place of most samples, and whatever needs those fails.
  *
+ * With `--ebpf`, an eBPF profiler records every pod beside its SDK. `start` should then cost at
+ * most 1.5 times as much.
+ *
  * `ask` prints the costs of each question about the last hours that `--ranges` lists:
  *
  *   start      all queries that the start page needs to appear, which skip pending checks
  *   checks     the queries with which it then runs those checks, whose results are stored
  *   functions  the Functions tab
  *   flame      the flame graph of all services
+ *   grafana    Grafana's chart by service, which should cost no more than `flame`
  *   span       a search for a span that one profile in every block has, if there are spans
  *   no-span    a search for a span that does not exist
  *
@@ -42,6 +47,7 @@ const { values, positionals } = parseArgs({
     hours: { type: "string", default: "50" },
     "full-hours": { type: "string", default: "5" },
     spans: { type: "string", default: "0" },
+    ebpf: { type: "boolean", default: false },
     ranges: { type: "string", default: "3,24" },
     ask: { type: "string", default: "start,functions,flame" },
   },
@@ -54,6 +60,7 @@ const shape = {
   hours: Number(values.hours),
   fullHours: Number(values["full-hours"]),
   spanShare: Number(values.spans),
+  hasEbpf: values.ebpf,
 };
 
 if (mode === "ask") await askAll();

@@ -15,7 +15,6 @@ export default {
   extensionsToTreatAsEsm: [".ts"],
   testEnvironment: "<rootDir>/test/support/environment.mjs",
   resolver: "<rootDir>/test/support/resolver.cjs",
-  moduleNameMapper: { "^fast-check$": "<rootDir>/test/support/fast-check.mjs" },
   testEnvironmentOptions: { customExportConditions: ["node", "node-addons"] },
   transform: {
     "\\.ts$": [

@@ -34,7 +34,7 @@ const LAYOUTS: Readonly<Record<string, CellsQuery>> = {
 
 const TOP_FUNCTIONS = {
   profileTypeId: "process_cpu:cpu:nanoseconds:cpu:nanoseconds",
-  rangeMs: 3_600_000,
+  divisorMs: 3_600_000,
   measure: "own",
   maxFunctions: 100,
   search: "",
@@ -73,7 +73,7 @@ export async function register(): Promise<void> {
           indexServices({ tree, cells: fleet }, []),
           ([service, index]) => [service, totalsOf(index, sumFunctions(index, index.tree.self))] as const,
         );
-        return reportTopFunctions([[TOP_FUNCTIONS.profileTypeId, services]], [], TOP_FUNCTIONS);
+        return reportTopFunctions([[TOP_FUNCTIONS.profileTypeId, services]], TOP_FUNCTIONS);
       });
     },
   );

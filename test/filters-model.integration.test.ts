@@ -250,14 +250,10 @@ function model(scenario: Scenario): { recorded: Sample[]; kept: Sample[] } {
 function levels(scenario: Scenario, samples: readonly Sample[]): number[] {
   const { stepMs, type } = scenario;
   const { recorded } = model(scenario);
-  // The time before the first profile and after the last one does not lower a rate.
-  const timesMs = recorded.map(({ timeMs }) => timeMs - START_MS);
-  const [fromMs, untilMs] = [Math.min(...timesMs), Math.max(...timesMs) + INTERVAL_MS];
   return Array.from({ length: LENGTH_MS / stepMs }, (_, step) => {
     const isInStep = ({ timeMs }: Sample): boolean => Math.floor((timeMs - START_MS) / stepMs) === step;
     const count = countProfiles(recorded.filter(isInStep));
-    const seconds = (Math.min(untilMs, (step + 1) * stepMs) - Math.max(fromMs, step * stepMs)) / 1000;
-    return count === 0 ? -1 : sum(samples.filter(isInStep)) / (type === HEAP ? count : seconds);
+    return count === 0 ? -1 : sum(samples.filter(isInStep)) / (type === HEAP ? count : stepMs / 1000);
   });
 }
 

@@ -3,7 +3,7 @@ import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire } from "@hearth/block";
 import { InvokeRequestSchema } from "@hearth/proto/hearth/query/v1";
 import { HeatmapQueryType } from "@hearth/proto/querier/v1";
-import { type Exemplar, ExemplarType } from "@hearth/proto/types/v1";
+import { type Exemplar, ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import type { RowSketch } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 import { ResponseLimit } from "@hearth/runtime";
@@ -82,7 +82,9 @@ it("heatmaps and exemplars agree with a slow model, however the profiles are sto
     );
     expect(cells.sort()).toEqual(modelCells(points).sort());
 
-    const examples = (await client.selectSeries(request)).series.flatMap(({ labels, points: all }) =>
+    const examples = (
+      await client.selectSeries({ ...request, aggregation: TimeSeriesAggregationType.SUM })
+    ).series.flatMap(({ labels, points: all }) =>
       all.flatMap(({ timestamp, exemplars }) =>
         exemplars.map((one) => `${text(labels)} ${timestamp} ${described(one)}`),
       ),

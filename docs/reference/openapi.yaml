@@ -88,7 +88,8 @@ tags:
 
       Times are Unix milliseconds. A range includes its start and excludes its end. A change is a
       fraction, so 0.46 means 46% more. A level is the value per second. For gauges, such as the
-      live heap, the level is the mean value per instance.
+      live heap, the level is the mean value per instance. A profile counts by the part of its
+      interval that lies in the range, except in lookups by ID. See docs/concepts/charts.md.
   - name: hearth.v1.BinariesService
     description: Tells which native binaries appear in profiles without function names. Query frontends
       serve this API to clients. See docs/guides/debug-files.md.
@@ -2277,7 +2278,8 @@ paths:
         - hearth.v1.AnalysisService
       summary: GetGroupTotals
       description: Returns the total of each group of profiles, such as the CPU time of one function in
-        each pod. Recording rules are evaluated with this method.
+        each pod. For a gauge, it is the mean of all instances together, as in a chart with a single
+        step. Recording rules are evaluated with this method.
       parameters:
         - $ref: "#/components/parameters/Tenant"
         - $ref: "#/components/parameters/Exact"
@@ -5693,6 +5695,11 @@ components:
           type: boolean
           description: True if eBPF profiles were left out because an SDK or the scraper recorded the same
             program.
+        ratesFromMs:
+          type: number
+          format: double
+          description: The start of the range, or the tenant's first profile if that is later. Levels leave
+            out the time before it, and so should the first step of a chart.
     hearth.v1.GetLimitsRequest:
       type: object
       properties: {}
@@ -6750,11 +6757,12 @@ components:
         level:
           type: number
           format: double
-          description: The level while the service sent profiles, or 0 if it sent none in this period.
+          description: The level in the requested range, as in `GetLabelTotals`.
         previousLevel:
           type: number
           format: double
-          description: These three fields are unset if there is too little earlier data to compare with.
+          description: These three fields compare the times in which the service ran. They are unset if there
+            is too little earlier data.
         periodChange:
           type: number
           format: double
@@ -6803,8 +6811,7 @@ components:
         activeMs:
           type: number
           format: double
-          description: For how long the service sent profiles in this period. `level` is the mean during that
-            time.
+          description: For how long the service sent profiles in this period.
     hearth.v1.ServiceFinding:
       type: object
       description: A stored finding with the verdict "slower" or "leak".

@@ -159,7 +159,8 @@ describe("the cells of a comparison", () => {
   }
 
   it("become coarser instead of failing if there are too many", async () => {
-    const { a } = await compare(await limitedTo(1));
+    // One of the two is the weighted sum.
+    const { a } = await compare(await limitedTo(2));
     expect(a.cells).toMatchObject([{ profileCount: 2, values: Float64Array.of(2) }]);
   });
 

@@ -126,7 +126,10 @@ describe("ListTopFunctions", () => {
       // One pod runs all the time, and another one half of the time. Each holds 1 GB.
       const minutesOf = (pod: string, count: number) =>
         Array.from({ length: count }, (_, i) =>
-          profile(i, i, [HEAP, "shop", pod], [["main.run", 2n ** 30n]]),
+          profile(i, i, [HEAP, "shop", pod], [["main.run", 2n ** 30n]]).map((row) => ({
+            ...row,
+            durationMs: 0,
+          })),
         );
       // One read must see two profiles of a pod to know their interval.
       const test = await frontendOver(

@@ -45,10 +45,10 @@ function sendersOf(
   });
 }
 
-/** A sum holds whole profiles, so it may be off by one if its interval is not a multiple. */
-function toleranceOf({ interval }: Fleet, tiers: readonly number[]): number {
+/** A sum of several workers may be off by one profile, unless their interval divides its bucket. */
+function toleranceOf({ interval, workers }: Fleet, tiers: readonly number[]): number {
   const resolution = tiers.includes(6) ? HOUR : tiers.includes(5) ? 300 : 0;
-  return resolution % interval === 0 ? 1e-6 : 1 / Math.floor(resolution / interval);
+  return workers === 1 || resolution % interval === 0 ? 1e-6 : 1 / Math.floor(resolution / interval);
 }
 
 describe("steady usage gives a flat chart for any step, interval, number of workers and tier", () => {
@@ -91,7 +91,7 @@ describe("steady usage gives a flat chart for any step, interval, number of work
             duration: states || isAmbiguous ? fleet.interval : 0,
           });
           const test = await store(senders, storage);
-          const tolerance = fleet.workers === 1 ? 1e-6 : toleranceOf(fleet, storage.tiers);
+          const tolerance = toleranceOf(fleet, storage.tiers);
           expect(errorOf(await chart(test, HEAP, zoom), 500 * senders.length)).toBeLessThan(tolerance);
           expect(errorOf(await chart(test, HEAP, { ...zoom, isOwn: true }), 500)).toBeLessThan(0.001);
         },
@@ -137,7 +137,7 @@ describe("one profile of 60 at second 15", () => {
   it.each([
     { name: "is spread over its duration", type: CPU, want: [_, 15, 30, 15, _] },
     { name: "stays without a duration", type: CPU, duration: 0, want: unspread },
-    { name: "stays if its type is unknown", type: "a:b:c:d:e", want: unspread },
+    { name: "is spread if its type is unknown", type: "a:b:c:d:e", want: [_, 15, 30, 15, _] },
     { name: "stays for an explicit sum", type: CPU, more: { aggregation: SUM }, want: unspread },
     { name: "stays for an explicit average", type: HEAP, more: { aggregation: AVERAGE }, want: unspread },
     { name: "stays with series_as_pyroscope", type: HEAP, seriesAsPyroscope: true, want: unspread },
@@ -224,7 +224,7 @@ describe.each([{ tiers: [] }, { tiers: [5] }, { tiers: [5, 6] }])("a heap in the
     );
     const request = { start: BigInt(timeMsOf(0)), end: BigInt(timeMsOf(2 * HOUR)), profileTypeId: HEAP };
     const client = clientOf(AnalysisService, test);
-    expect((await client.listTopFunctions(request)).totalAmount).toBeCloseTo(2000);
+    expect((await client.listTopFunctions(request)).totalAmount).toBeCloseTo(2000, 0);
     const intervalMs = [10_000, 300_000, 3_600_000][storage.tiers.length];
     expect((await client.getLabelTotals(request)).profileTypes).toMatchObject([{ intervalMs, level: 500 }]);
   });

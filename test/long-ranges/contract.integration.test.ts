@@ -118,7 +118,12 @@ describe("an estimate", () => {
         stepMs: BigInt(HOUR_MS),
         filter: { withFunctions: ["f1"] },
       };
-      const { analysis } = open(fleet.stored.map((block) => damaged(block, ["samples"])));
+      // The range cuts the last profiles of its last hour, so a rollup cannot serve that one.
+      const { analysis } = open(
+        fleet.stored.map((block) =>
+          block.meta.maxTimeMs < FIRST_MS + 6 * HOUR_MS ? damaged(block, ["samples"]) : block,
+        ),
+      );
       expect((await analysis[method](request)).estimate?.quantum).toBeGreaterThan(0);
     },
   );
@@ -175,7 +180,7 @@ describe("an answer is exact", () => {
   const bySpan = { ...own, filter: { spanIds } };
   const series = { ...querierRequestOf(ALL, 0), step: 3600 };
   const stackTraceSelector = { callSite: [{ name: "main" }, { name: "f4" }] };
-  const { AVERAGE } = TimeSeriesAggregationType;
+  const { AVERAGE, SUM } = TimeSeriesAggregationType;
   const calls: Record<string, (world: World, options: CallOptions) => Promise<unknown>> = {
     "a span's graph": ({ querier }, options) =>
       querier.selectMergeSpanProfile({ ...querierRequestOf(ALL, 9), spanSelector: spanIds }, options),
@@ -191,7 +196,8 @@ describe("an answer is exact", () => {
       analysis.listProfiles({ ...own, filter: { withFunctions: ["f1"] } }, options),
     "a recording rule": ({ analysis }, options) =>
       analysis.getGroupTotals({ ...own, filter: { withFunctions: ["f1"] } }, options),
-    "Grafana's series of totals": ({ querier }, options) => querier.selectSeries(series, options),
+    "a series of sums": ({ querier }, options) =>
+      querier.selectSeries({ ...series, aggregation: SUM }, options),
     "the mean of the profiles that have a call site": ({ querier }, options) =>
       querier.selectSeries({ ...series, stackTraceSelector, aggregation: AVERAGE }, options),
     "the mean of the instances that have a call site": ({ querier }, options) =>

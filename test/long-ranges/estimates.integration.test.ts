@@ -46,6 +46,9 @@ const OWN_CHARTS = { accept: "*/*; hearth-charts=true" };
 /** These follow from the times between profiles, which sums and single rows measure differently. */
 const MEASURED = { level: 0.03, previousLevel: 0.03, coveredMs: 0.03, activeMs: 0.03, intervalMs: Infinity };
 
+/** A chart of samples reads a rollup for its last hour too, and spreads its sums evenly. */
+const SHARED_HOUR = { "": 0.01 };
+
 let fleets: Fleet[];
 beforeAll(async () => {
   const kinds = [{ isMessy: true }, { isMessy: true }, { tier: 5 }];
@@ -85,7 +88,31 @@ function trialOf(seed: number) {
     openWorld(fleet.stored, { ...cluster, ...changes }, () => now);
   const rowsOf = (own: Selection): RowSketch[] => selectRows(fleet, now, own);
   const [nodes, otherNodes] = [nodesOfRows(rowsOf(selection)), nodesOfRows(rowsOf(other))];
-  return { ...open(), open, oneOf, selection, other, rowsOf, nodes, otherNodes, hasTier };
+  const weightedOf = ({ range, ...rest }: Selection) =>
+    nodesOfRows(
+      weighted(rowsOf({ ...rest, range: { ...range, startMs: range.startMs - MINUTE_MS + 1 } }), range, type),
+    );
+  // Gauges are scaled by their number of profiles, and a tier cannot tell its last profile's part.
+  const slack = type === HEAP ? 0.01 : hasTier ? 0.002 : 1e-9;
+  return { ...open(), weightedOf, slack, open, oneOf, selection, other, rowsOf, nodes, otherNodes, hasTier };
+}
+
+/** Scales profiles of a minute to their part in a range. A gauge's weights have the mean 1. */
+function weighted(
+  rows: readonly RowSketch[],
+  { startMs, endMs }: Selection["range"],
+  type: string,
+): RowSketch[] {
+  const partsMs = rows.map(({ timeMs }) => Math.min(endMs, timeMs + MINUTE_MS) - Math.max(startMs, timeMs));
+  const unitMs = type === HEAP ? sum(partsMs) / rows.length : MINUTE_MS;
+  return rows.map((row, i) => {
+    let rest = 0.5;
+    const samples = row.samples.map(([stack, value]) => {
+      rest = (rest % 1) + (Number(value) * partsMs[i]!) / unitMs;
+      return [stack, BigInt(Math.floor(rest))] as const;
+    });
+    return { ...row, samples };
+  });
 }
 
 interface Trial extends ReturnType<typeof trialOf> {
@@ -177,33 +204,39 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
     }));
 
   it("in analyses", () =>
-    holds(async ({ analysis, selection, nodes, ask, note }) => {
+    holds(async ({ analysis, selection, weightedOf, slack, ask, note }) => {
+      const nodes = weightedOf(selection);
       const { answer, quantum } = await ask((options) =>
         analysis.analyzeProfile(requestOf(selection), options),
       );
-      expect([answer.total, answer.estimate?.quantum ?? 0]).toEqual([nodes.get(""), quantum]);
+      expect(differences(answer.total, nodes.get(""), { "": slack })).toEqual([]);
+      expect(answer.estimate?.quantum ?? 0).toBe(quantum);
       for (const { name, total } of answer.functions)
         note(total, totalOf(nodes, name), errorOf(total, quantum));
     }));
 
   it("in lines", () =>
-    holds(async ({ analysis, selection, nodes, ask, note }) => {
+    holds(async ({ analysis, selection, weightedOf, slack, ask, note }) => {
+      const nodes = weightedOf(selection);
       const call = (options: CallOptions) =>
         analysis.getLineCosts({ ...requestOf(selection), functionName: "f1" }, options);
       const { answer, quantum } = await ask(call);
       const found = sum(answer.versions.map(({ functionTotal }) => functionTotal));
       note(found, totalOf(nodes, "f1"), errorOf(found, quantum));
-      const totalsOf = ({ versions }: typeof answer) =>
-        versions.map((own) => [own.version, own.profileTotal]);
-      expect(totalsOf(await call({ headers: EXACT }))).toEqual(expect.arrayContaining(totalsOf(answer)));
+      const { versions } = await call({ headers: EXACT });
+      for (const { version, profileTotal } of answer.versions) {
+        const exact = versions.find((each) => each.version === version);
+        expect(differences(profileTotal, exact?.profileTotal, { "": slack })).toEqual([]);
+      }
     }));
 
   it("in comparisons", () =>
-    holds(async ({ analysis, selection, other, nodes, otherNodes, ask, note }) => {
+    holds(async ({ analysis, selection, other, weightedOf, slack, ask, note }) => {
+      const [nodes, otherNodes] = [weightedOf(selection), weightedOf(other)];
       const request = { profileTypeId: selection.type!, a: requestOf(selection), b: requestOf(other) };
       const { answer } = await ask((options) => analysis.compareProfiles(request, options));
       const exact = await analysis.compareProfiles(request, { headers: EXACT });
-      expect(differences([answer.a, answer.b], [exact.a, exact.b], MEASURED)).toEqual([]);
+      expect(differences([answer.a, answer.b], [exact.a, exact.b], { ...MEASURED, "": slack })).toEqual([]);
       const { quantum = 0, total = 1 } = answer.estimate ?? {};
       for (const { name, totalA, totalB } of answer.functions) {
         note(totalA, totalOf(nodes, name), errorOf(totalA, (quantum / total) * answer.a!.total));
@@ -221,12 +254,12 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
     }));
 
   it("in histories", () =>
-    holds(async ({ analysis, selection, nodes, hasTier, oneOf, ask, note }) => {
+    holds(async ({ analysis, selection, weightedOf, hasTier, oneOf, ask, note }) => {
       const stepMs = BigInt(oneOf(10, 60, 60, 120) * MINUTE_MS);
       const request = { ...requestOf(selection), stepMs, functionNames: ["main", "f1"] };
       const { answer } = await ask((options) => analysis.getFunctionHistory(request, options));
       const exact = await analysis.getFunctionHistory(request, { headers: EXACT });
-      expect(answer.functions[0]!.total).toBe(nodes.get(""));
+      expect(differences(answer.functions[0]!.total, weightedOf(selection).get(""), SHARED_HOUR)).toEqual([]);
       // A rollup knows when the profiles in a tier began, and the exact answer takes whole steps.
       if (hasTier) return;
       // A last step may have only the end of one profile, for which a sum has the mean of its hour.
@@ -240,10 +273,11 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
     }));
 
   it("in histories of the largest functions", () =>
-    holds(async ({ analysis, selection, nodes, ask }) => {
+    holds(async ({ analysis, selection, weightedOf, ask }) => {
       const request = { ...requestOf(selection), stepMs: BigInt(HOUR_MS), maxFunctions: 20 };
       const { answer } = await ask((options) => analysis.getFunctionHistory(request, options));
-      expect(sum(answer.functions.map(({ total }) => total))).toBe(nodes.get(""));
+      const found = sum(answer.functions.map(({ total }) => total));
+      expect(differences(found, weightedOf(selection).get(""), SHARED_HOUR)).toEqual([]);
     }));
 
   it("in series of a call site", () =>
@@ -297,7 +331,12 @@ describe("summed rows agree with single ones", () => {
         // A tier has only the time of the last profile in each sum.
         const firstMs = hasTier ? (5 * MINUTE_MS) / FIRST_MS : 0;
         expect(
-          differences(answer, await call({ headers: EXACT }), { ...MEASURED, firstMs, lastMs: 0 }),
+          differences(answer, await call({ headers: EXACT }), {
+            ...MEASURED,
+            ...(selection.type === HEAP && { total: 0.01, profileCount: 0.01 }),
+            firstMs,
+            lastMs: 0,
+          }),
         ).toEqual([]);
         expect(warning).toBe("");
       },

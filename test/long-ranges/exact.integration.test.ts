@@ -163,8 +163,8 @@ describe("with tiny pages and budgets, the answer equals that of the whole tree"
 
   it("for top functions", () =>
     holds(anySelection, async (selection, { analysis, stacksOf, prefixes }) => {
-      const { functions } = await analysis.listTopFunctions(requestOf(selection));
-      const nanos = 1e6 * (selection.range.endMs - selection.range.startMs);
+      const { functions, totalAmount } = await analysis.listTopFunctions(requestOf(selection));
+      const nanos = totalOf(stacksOf(selection)) / totalAmount;
       const found = functions.flatMap(({ name, services }) =>
         services.map(({ serviceName, amount }) => `${serviceName} ${name} ${Math.round(amount * nanos)}`),
       );

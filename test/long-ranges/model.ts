@@ -64,6 +64,8 @@ export const anyLayout: fc.Arbitrary<Pushed & Cluster> = fc
         samples,
         id: 3 * i + n,
         timeMs: START_MS + block * BLOCK_MS + offsetMs,
+        // No range cuts these profiles, so all values are exact.
+        durationMs: 1,
       }));
       blocks[block]!.rows.push(...rows);
       if (isRepeated) blocks[block + 1]!.rows.push(rows[0]!);

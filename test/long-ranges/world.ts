@@ -87,6 +87,8 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
   }));
   test.metastore.queryMetadata = async (request) =>
     findBlocks(blocks, create(QueryMetadataRequestSchema, request), now().deletions);
+  const oldestMs = Math.min(Number.MAX_SAFE_INTEGER, ...blocks.map(({ meta }) => meta.minTimeMs));
+  test.metastore.tenant = { dataIngested: true, oldestProfileTimeMs: BigInt(oldestMs) };
   let [isLarge, turn] = [false, 0];
   const unusableRollups: Record<string, boolean> = {};
   const execute = async (request: InvokeRequest, signal: AbortSignal) => {
@@ -141,7 +143,7 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
 }
 
 function enlarged(report: LeafReport & { type: "usage" }): LeafReport {
-  const groups = report.usage.groups.map((group) => ({ ...group, profileCount: 300 }));
+  const groups = report.usage.groups.map((group) => ({ ...group, wholeCount: 300 }));
   return { type: "usage", usage: { ...report.usage, groups, valueCount: 700_000 } };
 }
 

@@ -235,9 +235,9 @@ describe("the list of services", () => {
 
   it("compares only services that have earlier data", () => {
     expect(summarizeChange(overviewOf({ a: {} }), CPU, "3 h")).toBe("");
-    expect(summarizeChange(overviewOf({ a: {}, b: { previousLevel: 3e9 } }), CPU, "3 h")).toBe(
-      "2.00 cores less than in the previous 3 h, not counting 1 service without earlier data",
-    );
+    expect(
+      summarizeChange(overviewOf({ a: {}, b: { previousLevel: 3e9, periodChange: -2 / 3 } }), CPU, "3 h"),
+    ).toBe("2.00 cores less than in the previous 3 h, not counting 1 service without earlier data");
   });
 });
 

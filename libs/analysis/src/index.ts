@@ -71,7 +71,7 @@ export type { Origin } from "./names/known-code.ts";
 export type { OwnCode } from "./names/own-code.ts";
 export { stepFor } from "./usage/chart-step.ts";
 export { coverageOf, levelsOf } from "./usage/coverage.ts";
-export { isGauge, isRate } from "@hearth/labels/known-types";
+export { isGauge } from "@hearth/labels/known-types";
 export { isWaiting } from "./usage/waiting.ts";
 export {
   reportLabelTotals,

@@ -3,7 +3,7 @@ import { expect, it } from "@jest/globals";
 import { reportHistory } from "../src/index.ts";
 
 const grid = { startMs: 0, stepMs: 60_000, stepCount: 2 };
-const whole = { grid, startMs: 0, endMs: 120_000, intervalMs: 15_000 };
+const whole = { grid, startMs: 0, endMs: 120_000, gaugeUnitMs: 15_000 };
 
 // The service always uses 1 per second, so each of its profiles holds 15.
 it.each([

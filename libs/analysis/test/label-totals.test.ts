@@ -16,7 +16,7 @@ it("a gauge's samples without a label have their own level, even if every profil
     firstMs: 0,
     lastMs: 15_000,
   };
-  const options = { grid, profileTypeId, maxValues: 10 };
+  const options = { grid, profileTypeId, maxValues: 10, divisorMs: 30_000 };
   expect(reportLabelTotals(new Map([[profileTypeId, [usage]]]), [tally], options)).toMatchObject({
     profileTypes: [{ level: 130 }],
     labels: [

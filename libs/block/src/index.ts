@@ -87,3 +87,6 @@ export {
 } from "./sums/summed-section.ts";
 
 export { rowsCostMs, samplesCostMs, SURVEYED_QUANTA } from "./read-cost.ts";
+export { HOLD_CLASS_MS } from "./sums/summed-rows.ts";
+export { typedRows } from "./typed-rows.ts";
+export { seedOf } from "./copies/picks.ts";

@@ -26,7 +26,7 @@ import { mergeByCause } from "./checks/same-cause.ts";
 import type { ScanIntervals } from "./checks/scans.ts";
 import { classifySpikes, findSpikes, spikeEvents } from "./changes/spikes.ts";
 import { type Timeline, timelineOf, without } from "./changes/timeline.ts";
-import { notability, totalOf } from "./ranking.ts";
+import { notability } from "./ranking.ts";
 import { isRegression } from "./verdicts.ts";
 
 export interface ChangeOptions extends ScanIntervals, DriftOptions {
@@ -49,6 +49,8 @@ export interface ChangeOptions extends ScanIntervals, DriftOptions {
   readonly includePoints: boolean;
   /** Whether heaps are listed like CPU time. Otherwise, they are listed only with a regression. */
   readonly listsHeaps?: boolean;
+  /** Gives the level that a service has on all other pages. By default, it is that while it ran. */
+  readonly shownLevelOf?: ((subject: Subject) => number) | undefined;
 }
 
 export interface ChangeReview {
@@ -112,7 +114,7 @@ export function reportChanges(
     .sort(
       (a, b) =>
         byImportance(leadOf(a), leadOf(b), orderOf(a) - orderOf(b)) ||
-        totalOf(b) - totalOf(a) ||
+        b.level - a.level ||
         compareText(a.serviceName, b.serviceName),
     );
   const due = reviews
@@ -189,7 +191,7 @@ function reviewFleet(
       const changes: ServiceChanges = {
         serviceName: service.serviceName,
         profileTypeId: service.profileTypeId,
-        level: service.level,
+        level: options.shownLevelOf?.(service) ?? service.level,
         activeMs: service.activeMs,
         ...periodChanges(service, ratio ?? 1),
         ...history,

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "@jest/globals";
 
-import { idPattern, isGauge, isRate, KNOWN_TYPES } from "./known-types.ts";
+import { idPattern, isGauge, knownType, KNOWN_TYPES } from "./known-types.ts";
 
 it.each([
   ["process_cpu:cpu:nanoseconds:cpu:nanoseconds", "rate"],
@@ -22,7 +22,7 @@ it.each([
   ["process_cpu:constructor:count::", "unknown"],
   ["", "unknown"],
 ])("classifies %s as %s", (id, want) => {
-  expect([isRate(id), isGauge(id)]).toEqual([want === "rate", want === "gauge"]);
+  expect([Boolean(knownType(id)) && !isGauge(id), isGauge(id)]).toEqual([want === "rate", want === "gauge"]);
 });
 
 it("has each spelling once", () => {

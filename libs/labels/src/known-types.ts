@@ -113,12 +113,6 @@ export function isPartialHeap(profileTypeId: string): boolean {
   return isGauge(profileTypeId) && knownType(profileTypeId)?.scaling !== "sender";
 }
 
-/** Tells whether the stored values are known to build up during each profile's duration. */
-export function isRate(profileTypeId: string): boolean {
-  const nature = knownType(profileTypeId)?.nature;
-  return nature === "rate" || nature === "total";
-}
-
 /**
  * Returns the profile name that goes with a type's values. The ID may start with another one: for
  * example, the .NET SDK sends its locks and allocations as `process_cpu`.

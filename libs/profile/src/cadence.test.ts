@@ -13,7 +13,6 @@ interface Uploads {
   readonly phasesMs: readonly number[];
   readonly jitterMs?: number;
   readonly lostShare?: number;
-  readonly statedMs?: number;
 }
 
 function timesOf({ intervalMs, phasesMs, jitterMs = 0, lostShare = 0 }: Uploads): Float64Array {
@@ -28,11 +27,8 @@ function timesOf({ intervalMs, phasesMs, jitterMs = 0, lostShare = 0 }: Uploads)
 }
 
 /** Returns the mean number of profiles that hold in each step, apart from the first and last. */
-function holding(timesMs: Float64Array, stepMs: number, statedMs = 0): number[] {
-  const dueMs = dueTimes(
-    timesMs,
-    timesMs.map(() => statedMs),
-  )!;
+function holding(timesMs: Float64Array, stepMs: number): number[] {
+  const dueMs = dueTimes(timesMs)!;
   return Array.from({ length: HOUR_MS / stepMs - 2 }, (_, step) => {
     const [fromMs, toMs] = [(step + 1) * stepMs, (step + 2) * stepMs];
     const overlapsMs = timesMs.map((timeMs, i) =>
@@ -51,8 +47,6 @@ it.each<[string, Uploads]>([
   ["a fast process", { intervalMs: 1000, phasesMs: [0], jitterMs: 100 }],
   ["a slow process", { intervalMs: 300_000, phasesMs: [0] }],
   ["an unpunctual process", { intervalMs: 15_000, phasesMs: [0], jitterMs: 5000 }],
-  ["a process that states too short a duration", { intervalMs: 30_000, phasesMs: [0], statedMs: 10_000 }],
-  ["a process that states its age", { intervalMs: 15_000, phasesMs: [0], statedMs: HOUR_MS }],
   ["forked workers", { intervalMs: 10_000, phasesMs: apart(4, 3), jitterMs: 50 }],
   ["many forked workers", { intervalMs: 10_000, phasesMs: apart(64, 50), jitterMs: 50 }],
   ["forked workers that lose uploads", { intervalMs: 10_000, phasesMs: apart(8, 3), lostShare: 0.02 }],
@@ -61,16 +55,8 @@ it.each<[string, Uploads]>([
   ["five replicas that lose uploads", { intervalMs: 15_000, phasesMs: anywhere(5), lostShare: 0.02 }],
   ["twenty replicas", { intervalMs: 15_000, phasesMs: anywhere(20), jitterMs: 200 }],
   ["a hundred replicas", { intervalMs: 15_000, phasesMs: anywhere(100), jitterMs: 50 }],
-  [
-    "workers that take turns and state a duration",
-    { intervalMs: 10_000, phasesMs: apart(4, 2500), statedMs: 10_000 },
-  ],
-  [
-    "300 replicas that state a duration",
-    { intervalMs: 15_000, phasesMs: anywhere(300), jitterMs: 500, statedMs: 15_000 },
-  ],
 ])("as many profiles hold as there are senders: %s", (_, uploads) => {
-  const counts = holding(timesOf(uploads), uploads.lostShare ? 600_000 : 15_000, uploads.statedMs);
+  const counts = holding(timesOf(uploads), uploads.lostShare ? 600_000 : 15_000);
   expect(Math.min(...counts) / uploads.phasesMs.length).toBeGreaterThan(0.95);
   expect(Math.max(...counts) / uploads.phasesMs.length).toBeLessThan(1.05);
 });

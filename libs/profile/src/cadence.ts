@@ -3,9 +3,8 @@
  *
  * That is not simply the time of the next profile, because several processes may share their
  * labels. Profiles at 0, 1, 2, 10, 11, 12 and 20 seconds come from three workers that each upload
- * every 10 seconds. We learn that from the duration that the profiles state, or else from the way
- * in which their times repeat. Workers that state no duration and take turns at exactly even
- * distances cannot be told from one process that uploads more often.
+ * every 10 seconds. We learn that from the way in which their times repeat. Workers that take turns
+ * at exactly even distances cannot be told from one process that uploads more often.
  *
  * All times are in ascending order. The file imports nothing, because the browser loads it too.
  */
@@ -13,12 +12,16 @@
 /** Most SDKs upload at this interval. We assume it if the profiles reveal none. */
 export const DEFAULT_INTERVAL_MS = 15_000;
 /** No process uploads faster. Profiles that are closer together form a burst of several workers. */
-export const MIN_INTERVAL_MS = 500;
-/** A longer pause is an absence, and a longer duration is probably the age of the process. */
-const MAX_INTERVAL_MS = 65 * 60_000;
+const MIN_INTERVAL_MS = 500;
+/** No profile covers more time, so a query need not look further beyond its range. */
+export const MAX_HOLD_MS = 60 * 60_000;
+/** A longer pause is an absence. */
+const MAX_INTERVAL_MS = MAX_HOLD_MS + 5 * 60_000;
 
+/** Whoever divides a service's profiles by time should leave this much, to reveal their cadence. */
+export const MIN_CADENCE_MS = 10 * 60_000;
 /** Intervals and workers change, so we measure windows of at least this length and size. */
-const WINDOW = { lengthMs: 10 * 60_000, profiles: 12 };
+const WINDOW = { lengthMs: MIN_CADENCE_MS, profiles: 12 };
 /** These limits bound the search for workers that upload at different moments. */
 const SEARCH = { workers: 128, intervalMs: 125_000, profiles: 512 };
 /** By default, no SDK uploads more often than every 10 seconds. */
@@ -38,17 +41,21 @@ interface Cadence {
 /** Returns the interval of the latest profiles, or undefined if they are too few to tell. */
 export function latestInterval(timesMs: Float64Array): number | undefined {
   const [start] = windowsOf(timesMs).at(-1) ?? [];
-  return cadenceOf(timesMs.subarray(start), 0)?.intervalMs;
+  return cadenceOf(timesMs.subarray(start))?.intervalMs;
+}
+
+/** Tells whether profiles came at three or more moments. Two uploads don't promise a third. */
+export function hasCadence(timesMs: Float64Array): boolean {
+  return burstEnd(timesMs, burstEnd(timesMs, 0)) < timesMs.length;
 }
 
 /**
  * Returns the time until which each profile holds. That is the time of its sender's next profile,
  * or one interval later if that profile is missing.
  *
- * @param durationsMs - the duration that each profile states, or 0.
  * @returns undefined if the profiles reveal no interval.
  */
-export function dueTimes(timesMs: Float64Array, durationsMs: Float64Array): Float64Array | undefined {
+export function dueTimes(timesMs: Float64Array): Float64Array | undefined {
   const windows = windowsOf(timesMs);
   const cadences: (Cadence | undefined)[] = [];
   let workers = 0;
@@ -57,10 +64,7 @@ export function dueTimes(timesMs: Float64Array, durationsMs: Float64Array): Floa
     const last = cadences.at(-1);
     if (last && repeats(timesMs, [start, end], workers, last.intervalMs)) cadences.push(last);
     else {
-      const found = cadenceOf(
-        timesMs.subarray(start, end + 1),
-        commonDuration(durationsMs.subarray(start, end)),
-      );
+      const found = cadenceOf(timesMs.subarray(start, end + 1));
       workers = Math.round(
         ((found?.intervalMs ?? 0) * (end - start - 1)) / (timesMs[end - 1]! - timesMs[start]!),
       );
@@ -104,12 +108,8 @@ function repeats(timesMs: Float64Array, [start, end]: Window, workers: number, i
   return true;
 }
 
-function cadenceOf(timesMs: Float64Array, statedMs: number): Cadence | undefined {
+function cadenceOf(timesMs: Float64Array): Cadence | undefined {
   const bursts = burstCadence(timesMs);
-  // A recording may be shorter than its interval, but one process never makes two at a time.
-  const statedRatio = statedMs / (bursts?.intervalMs ?? MIN_INTERVAL_MS);
-  if (statedRatio > (bursts && bursts.misfit < MISFIT.good ? 1.2 : 0.9))
-    return { intervalMs: statedMs, isStaggered: true, misfit: 0 };
   if (bursts && bursts.misfit < (isUsual(bursts.intervalMs) ? MISFIT.good : MISFIT.exact)) return bursts;
   return staggeredCadence(timesMs.subarray(0, SEARCH.profiles), bursts) ?? bursts;
 }
@@ -204,13 +204,6 @@ function burstEnd(timesMs: Float64Array, start: number, limit = timesMs.length):
   let end = start + 1;
   while (end < limit && timesMs[end]! - timesMs[end - 1]! < MIN_INTERVAL_MS) end++;
   return end;
-}
-
-/** Returns the duration that most profiles state, or 0 if there is none that is credible. */
-function commonDuration(durationsMs: Float64Array): number {
-  const typicalMs = typicalOf(durationsMs);
-  if (typicalMs < MIN_INTERVAL_MS || typicalMs > WINDOW.lengthMs) return 0;
-  return countNear(durationsMs, typicalMs, 0.1) > durationsMs.length / 2 ? typicalMs : 0;
 }
 
 /** Returns the median. If most values agree with the first one, we take that and save the sort. */

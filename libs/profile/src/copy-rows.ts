@@ -31,12 +31,14 @@ export function copyRows(sources: readonly RowColumns[], rowOrder: RowOrder, mem
   const firstSample = memory.uint32(count + 1);
   const period = memory.float64(count);
   const durationNanos = memory.float64(count);
+  const firstTimeMs = sources.some((from) => from.firstTimeMs) && memory.float64(count);
   for (let to = 0; to < count; to++) {
     const index = order[to]!;
     const from = sources[kept.source[index]!]!;
     const row = kept.row[index]!;
     series[to] = rank[kept.series[index]!]!;
     timeMs[to] = from.timeMs[row]!;
+    if (firstTimeMs) firstTimeMs[to] = (from.firstTimeMs ?? from.timeMs)[row]!;
     timeRestNanos[to] = from.timeRestNanos[row]!;
     for (let i = 0; i < 16; i++) profileId[to * 16 + i] = from.profileId[row * 16 + i]!;
     total.copy(to, from.total, row);
@@ -54,6 +56,7 @@ export function copyRows(sources: readonly RowColumns[], rowOrder: RowOrder, mem
     firstSample,
     period,
     durationNanos,
+    ...(firstTimeMs && { firstTimeMs }),
     ...(sources.some(({ summed }) => summed) && { summed: copyCounts(sources, rowOrder, memory) }),
   };
 }

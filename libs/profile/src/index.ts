@@ -36,4 +36,5 @@ export { sumRows } from "./sum-rows.ts";
 export { excessiveTypeText, MAX_PROFILE_TYPES_BYTES } from "./type-text.ts";
 export { xxHash64 } from "./xx-hash.ts";
 export { plainBuildId, withSourceVersion } from "./source-version.ts";
-export { Holds, meanDurationMs, type SourceHolds } from "./holds.ts";
+export { Holds } from "./holds.ts";
+export { Intervals, meanDurationMs, type TypedRows, withFirstTimes } from "./intervals.ts";

@@ -61,8 +61,8 @@ export interface RowColumns {
   /** Absent if no row is a sum of several profiles. */
   readonly summed?: SummedCounts;
   /**
-   * Only the summed rows of minutes and hours have the time of their first profile. Their `timeMs`
-   * is that of the last one, and their duration is the sum of the profiles' holds.
+   * Only rows that were summed over time have the time of their first profile. Their `timeMs` is
+   * that of the last one, and their duration is the sum of the profiles' holds.
    */
   readonly firstTimeMs?: Float64Array;
 }

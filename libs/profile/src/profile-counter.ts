@@ -110,6 +110,11 @@ export class SharedProfiles {
     if (a !== b) this.#parents[Math.max(a, b)] = Math.min(a, b) + 1;
   }
 
+  /** Keeps the links, but lets sets be numbered from 0 again. */
+  forgetSets(): void {
+    this.#firstItems = new Uint32Array(0);
+  }
+
   /** Returns the lowest item that is linked to `item`, which may be the item itself. */
   rootOf(item: number): number {
     const parents = this.#parents;

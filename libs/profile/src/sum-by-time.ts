@@ -1,7 +1,8 @@
-import { copied, grown, heap, type Memory, ExactSums } from "@hearth/columns";
+import { grown, heap, type Memory, ExactSums } from "@hearth/columns";
 import { labelValue } from "@hearth/labels";
-import { isGauge } from "@hearth/labels/known-types";
+import { MAX_HOLD_MS } from "./cadence.ts";
 import { Holds } from "./holds.ts";
+import { Intervals } from "./intervals.ts";
 import type { ProfileRows, RowColumns, SampleColumns } from "./profile-columns.ts";
 import { profilesInRow } from "./profile-counter.ts";
 import { sumRowColumns } from "./row-sums.ts";
@@ -19,9 +20,9 @@ export interface TimeSumSettings {
  * `resolutionMs` long and start at multiples of `resolutionMs`. Samples with the same stack trace
  * are added up, and span and trace IDs are always dropped.
  *
- * Each output row takes the latest timestamp, the total duration and the largest period of its
- * input rows, and records how many profiles it stands for. Its profile ID is derived from the input
- * IDs; see `sumRowColumns`. For a gauge, the duration is the sum of the profiles' holds.
+ * Each output row takes the first and the latest timestamp of its input rows, their largest period,
+ * and the sum of their holds as its duration. It records how many profiles it stands for. Its
+ * profile ID is derived from the input IDs; see `sumRowColumns`.
  *
  * A busy service has too many values in a bucket to hold them all. So the caller goes through the
  * {@link batches}: it adds the samples of a batch's rows in any order, and then takes their sums.
@@ -57,11 +58,17 @@ export class TimeSums {
       target.fill(to, firstRow[to], firstRow[to + 1]);
       timeFrom[to] = firstRow[to + 1]! - 1;
     }
+    const firstTimeMs = memory.float64(timeFrom.length).fill(Infinity);
+    for (let row = 0; row < rows.count; row++)
+      firstTimeMs[target[row]!] = Math.min(
+        firstTimeMs[target[row]!]!,
+        (rows.firstTimeMs ?? rows.timeMs)[row]!,
+      );
     const periodOf = (row: number): number => Math.floor(rows.timeMs[row]! / resolutionMs);
     const held = { series: input.series, rows: { ...rows, durationNanos: withHolds(input, memory) } };
     const sums = sumRowColumns(held, { target, timeFrom, periodOf }, memory);
     const series = timeFrom.map((row) => rows.series[row]!);
-    this.rows = { ...sums, series, firstSample: memory.uint32(firstRow.length) };
+    this.rows = { ...sums, series, firstTimeMs, firstSample: memory.uint32(firstRow.length) };
     this.#sums = new StacktraceSums(stacktraceCount, memory);
     const count = (this.#batchValues = Math.min(batchValues, rows.firstSample[rows.count]!));
     this.#held = { stacktrace: memory.uint32(count), value: { low: memory.float64(count), high: undefined } };
@@ -122,30 +129,19 @@ export class TimeSums {
 }
 
 /**
- * Returns the durations of the rows, in which those of gauges are replaced by their holds. Once the
- * times are summed away, nothing else could tell four workers from one that uploads more often.
+ * Returns the holds of the rows as durations. Once the times are summed away, nothing else could
+ * tell four workers from one that uploads more often.
  */
 function withHolds({ series, rows }: ProfileRows, memory: Memory): Float64Array {
   const types = series.map(({ labels }) => labelValue(labels, "__profile_type__"));
-  const gauges = new Map([...new Set(types)].filter(isGauge).map((type) => [type, [] as number[]]));
-  if (gauges.size === 0) return rows.durationNanos;
-  for (let row = 0; row < rows.count; row++) gauges.get(types[rows.series[row]!]!)?.push(row);
-  const durationNanos = copied(rows.durationNanos, memory);
-  for (const added of gauges.values()) {
-    const holds = new Holds();
-    holds.add(rows, Uint32Array.from(added), (number) => number);
-    for (const { rows: own, profileOf, holdsMs } of holds.sources()) {
-      // Earlier sums keep their holds, and late profiles that join them are taken to be alike.
-      const sum = added[own.find((row) => holds.profilesAt(row) > 1) ?? -1];
-      for (let i = 0; i < own.length; i++) {
-        const row = added[own[i]!]!;
-        if (sum === undefined) durationNanos[row] = holdsMs[profileOf?.[i] ?? i]! * 1e6;
-        else {
-          const share = profilesInRow(rows, row) / profilesInRow(rows, sum);
-          durationNanos[row] ||= Math.round(share * rows.durationNanos[sum]!);
-        }
-      }
-    }
+  const dataset = { rows, types, fingerprints: series.map(({ fingerprint }) => fingerprint) };
+  const unstated = new Intervals(dataset).unstated(rows.series.map((_, row) => row));
+  const inferredMs = new Holds().add(dataset, unstated)();
+  const durationNanos = memory.float64(rows.count);
+  for (let row = 0; row < rows.count; row++) {
+    const factor = 1e6 * profilesInRow(rows, row);
+    durationNanos[row] =
+      factor * inferredMs[row]! || Math.min(rows.durationNanos[row]!, factor * MAX_HOLD_MS);
   }
   return durationNanos;
 }

@@ -4,7 +4,7 @@
  *
  * - `allow-utf8-labelnames`: it accepts label names that do not match `[a-zA-Z_][a-zA-Z0-9_]*`.
  * - `prefer-sdk`: it wants no eBPF profiles of programs that an SDK or the scraper has recorded.
- * - `hearth-charts`: it wants all time series spread over time, and gauges per instance.
+ * - `hearth-charts`: it wants gauges per instance, and no effect of `series_as_pyroscope`.
  */
 export function acceptsOption(
   header: Headers,

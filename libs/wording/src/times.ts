@@ -36,7 +36,7 @@ export function formatAgo(elapsedMs: number): string {
   return `${formatDuration(Math.max(0, elapsedMs))} ago`;
 }
 
-/** Says for how long a service ran, as in "for 5 s", or returns "" if it ran most of the time. */
+/** Says for how long a service ran, as in "(ran 5 s)", or returns "" if it mostly did. */
 export function describeActivity(activeMs: number, spanMs: number): string {
-  return activeMs > 0 && activeMs < spanMs / 2 ? `for ${formatDuration(Math.max(1000, activeMs))}` : "";
+  return activeMs > 0 && activeMs < spanMs / 2 ? `(ran ${formatDuration(Math.max(1000, activeMs))})` : "";
 }

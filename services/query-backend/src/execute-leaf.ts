@@ -1,8 +1,8 @@
-import { isLog, type RangeReader } from "@hearth/block";
+import { type DatasetMeta, isLog, type RangeReader } from "@hearth/block";
 import { DataLossError, InvalidArgumentError } from "@hearth/errors";
 import { mapAhead, throwIfAborted, type TimeSlicer } from "@hearth/runtime";
 import { accumulatorOf } from "./queries/accumulators.ts";
-import { readRows } from "./leaf/sum/dataset-reads.ts";
+import { type Postponed, readRows } from "./leaf/sum/dataset-reads.ts";
 import { DatasetResults } from "./leaf/sum/dataset-results.ts";
 import { DatasetSource, itemKey } from "./leaf/fetch/dataset-source.ts";
 import { DatasetStacks } from "./leaf/stacks/dataset-stacks.ts";
@@ -88,14 +88,13 @@ async function attempt(
 ): Promise<LeafAnswer> {
   const { tables, slicer } = deps;
   const leafTables = { tables, calls: tables.calls(), symbols: tables.symbols() };
-  const accumulators = request.queries.map((query) =>
-    accumulatorOf(query, leafTables, request.blocks.length),
-  );
+  const accumulators = request.queries.map((query) => accumulatorOf(query, leafTables, request));
   const needs = combinedNeeds(
     accumulators.map((accumulator) => accumulator.needs),
     request,
   );
-  const { sources, readers } = openBlocks(request, needs, deps);
+  const first = openBlocks(request, needs, deps);
+  const { sources } = first;
 
   // Cached results are used only if the leaf has a single query, which is what frontends send. With
   // several, we could skip a dataset's samples only if each of them had a cached result.
@@ -108,6 +107,7 @@ async function attempt(
     faultyCopies,
     stacks: new DatasetStacks(leafTables, needs),
     sums: new SumSelector(request, sources),
+    postponed: new Map<DatasetMeta, Postponed>(),
   };
   const sums = new LeafSums(accumulators, sources, plan);
   const omissions = new Omissions(request.omit, deps.faults);
@@ -118,23 +118,30 @@ async function attempt(
     else if (source.draw?.copy && error instanceof DataLossError) faultyCopies.add(source.blockId);
     else omissions.add(source, error);
   };
-  const prefetchAfter = segmentPrefetcher(request, readers, deps, signal);
-
   const readAhead = deps.readAhead * (request.downsampling && !readsSamples(needs) ? SUMS_AHEAD : 1);
-  const steps = mapAhead(sources.entries(), readAhead, async ([position, source]) => {
-    prefetchAfter(source.blockPosition);
-    const omit = (error: unknown): undefined => skip(source, error);
-    const read = await readRows(source, plan, signal).catch(omit);
-    return { source, add: () => read && sums.addRows(position, read, signal).catch(omit) };
-  });
-  for await (const { source, add } of steps) {
-    await slicer.pass();
-    throwIfAborted(signal);
-    await add();
-    source.release();
-    deps.checkMemory?.();
-    if (accumulators.every((accumulator) => accumulator.hasGivenUp?.())) break;
-  }
+  const addAll = async (opened: OpenBlocks): Promise<void> => {
+    const prefetchAfter = segmentPrefetcher(request, opened.readers, deps, signal);
+    const steps = mapAhead(opened.sources.entries(), readAhead, async ([position, source]) => {
+      prefetchAfter(source.blockPosition);
+      const omit = (error: unknown): undefined => skip(source, error);
+      const read = await readRows(source, plan, signal).catch(omit);
+      return { source, add: () => read && sums.addRows(position, source, read, signal).catch(omit) };
+    });
+    for await (const { source, add } of steps) {
+      await slicer.pass();
+      throwIfAborted(signal);
+      await add();
+      source.release();
+      deps.checkMemory?.();
+      if (accumulators.every((accumulator) => accumulator.hasGivenUp?.())) break;
+    }
+  };
+  await addAll(first);
+  // The cadence of a series is known only now. Its datasets are read again, usually from the cache,
+  // because keeping them all would take memory in proportion to the range.
+  const second = plan.postponed.size > 0 ? openBlocks(request, needs, deps, plan.postponed) : undefined;
+  if (second) await addAll(second);
+  const readers = [...first.readers, ...(second?.readers ?? [])];
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
   const reports = accumulators.map((accumulator) => accumulator.report());
   const shown = sums.usage.quantum > 0 && accumulators.flatMap((accumulator) => accumulator.shown?.() ?? []);
@@ -146,17 +153,26 @@ async function attempt(
   };
 }
 
+interface OpenBlocks {
+  readonly sources: readonly DatasetSource[];
+  readonly readers: readonly RunReader[];
+}
+
+/** @param only - the datasets to open. By default, all are. */
 function openBlocks(
   request: LeafRequest,
   needs: Needs,
   { openBlock, cache, faults, namer }: LeafDeps,
-): { readonly sources: readonly DatasetSource[]; readonly readers: readonly RunReader[] } {
+  only?: ReadonlyMap<DatasetMeta, unknown>,
+): OpenBlocks {
   const budget = new RunBudget();
   const sources: DatasetSource[] = [];
   const readers = request.blocks.map((block, position) => {
     const wanted = (): Run[] =>
-      wantedRuns(block, { ...request, needs }, (dataset, { kind }) =>
-        cache.has(itemKey(block, dataset, kind)),
+      wantedRuns(
+        block,
+        { ...request, needs },
+        (dataset, { kind }) => only?.has(dataset) === false || cache.has(itemKey(block, dataset, kind)),
       );
     const reader = new RunReader(openBlock(block), wanted, budget);
     for (const [dataset, { tenant }] of block.datasets.entries()) {
@@ -169,7 +185,7 @@ function openBlocks(
     }
     return reader;
   });
-  return { sources, readers };
+  return { sources: sources.filter(({ meta }) => only?.has(meta) ?? true), readers };
 }
 
 /**

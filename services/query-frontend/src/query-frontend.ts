@@ -36,7 +36,7 @@ export interface QueryCall extends QueryContext {
   /** The tenants to query, sorted and without duplicates. There is always at least one. */
   readonly tenants: readonly string[];
   readonly acceptsUtf8LabelNames: boolean;
-  /** Whether the caller wants time series as our own UI draws them. */
+  /** Whether the caller wants gauges per instance, whatever `series_as_pyroscope` says. */
   readonly wantsOwnCharts?: boolean;
   /** Who is calling. It is known only for RPCs, and only with authentication. */
   readonly identity?: Identity | undefined;

@@ -181,27 +181,23 @@ describe("SelectSeries", () => {
 
   it("merges points, whose time is the end of their step", async () => {
     answerInTwoReads(seriesReport(part("a", 0n, 5)), seriesReport(part("a", 0n, 2), part("b", 40n, 1)));
-    const { series } = await client.selectSeries(request);
+    const { series } = await client.selectSeries({ ...request, aggregation: TimeSeriesAggregationType.SUM });
     expect(series).toMatchObject([
       { labels: [{ name: "pod", value: "a" }], points: [{ value: 7, timestamp: times.start }] },
       { labels: [{ name: "pod", value: "b" }], points: [{ value: 1, timestamp: times.end }] },
     ]);
   });
 
-  it("looks for sums in whole hours, but reads other blocks only as far as profiles can reach", async () => {
-    const lookbackMs = times.start - 915_000n;
-    test.metastore.blocks = [
-      [
-        blockMeta(),
-        blockMeta({ id: "01J2VJQPYDC160REPAD2VN88XP", minTimeMs: lookbackMs - 1n, maxTimeMs: lookbackMs }),
-      ],
-    ];
+  it("looks as far beyond its steps as a profile can reach", async () => {
     await client.selectSeries(request);
-    expect(test.metastore.queries).toMatchObject([
-      { startTimeMs: times.start - 3_600_000n, endTimeMs: times.start + 3_599_999n },
-    ]);
+    const range = { startTimeMs: times.start - 3_615_000n, endTimeMs: times.end + 3_600_000n };
+    expect(test.metastore.queries).toMatchObject([range]);
+    const weighting = { startMs: Number(times.start) - 15_000, endMs: END_MS };
     expect(test.backend.requests).toMatchObject([
-      { startTimeMs: lookbackMs + 1n, endTimeMs: times.end, blocks: [{ id: blockMeta().id }] },
+      {
+        endTimeMs: times.end,
+        weighting: { ...weighting, readStartMs: range.startTimeMs, readEndMs: range.endTimeMs },
+      },
     ]);
   });
 
@@ -225,7 +221,7 @@ describe("SelectSeries", () => {
     { name: "nothing if the range ends with a step", endMs: END_MS, readUntilMs: END_MS },
   ])("drops $name", async ({ endMs, readUntilMs }) => {
     await client.selectSeries({ ...request, end: BigInt(endMs) });
-    expect(test.backend.requests).toMatchObject([{ endTimeMs: BigInt(readUntilMs) }]);
+    expect(test.backend.requests).toMatchObject([{ weighting: { endMs: readUntilMs } }]);
   });
 
   it("averages over profiles if requested", async () => {

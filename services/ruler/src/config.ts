@@ -35,7 +35,7 @@ export const rulerSettings = defineSettings(
       flag: "ruler.evaluation-interval",
       default: "1m",
       min: "1s",
-      doc: "Length of the windows of profile time that recording rules sum. Each window yields one sample per series.",
+      doc: "Length of the windows of profile time that recording rules measure. Each window yields one sample per series.",
     }),
     maxCatchUpMs: setting.durationMs({
       flag: "ruler.max-catch-up",

@@ -11,7 +11,7 @@ import type { RecordingRule } from "@hearth/tenant-store/rules";
 import type { RulerLimits, RulerSettings } from "./config.ts";
 import { definitionOf } from "./definition.ts";
 import type { RulerMetrics } from "./metrics.ts";
-import type { Evaluation, RuleProgress, Window } from "./progress.ts";
+import type { Evaluation, RuleProgress, WatchedWindow, Window } from "./progress.ts";
 import { MAX_SAMPLE_BYTES, samplesOf, type Group } from "./samples.ts";
 
 export interface EvaluatorSettings extends Pick<RulerSettings, "intervalMs" | "tenantLabel"> {
@@ -35,8 +35,10 @@ export interface EvaluationTask {
 
 /** Problems are stored with each rule, so they are shortened to this many characters. */
 const MAX_PROBLEM_LENGTH = 400;
-/** Sums of large doubles depend slightly on the order in which backends add them. */
-const ROUNDING = 1e-9;
+/** A total can grow by this share without any late profile, when inferred holds are corrected. */
+const ROUNDING = 1e-4;
+/** By default, older profiles are rejected. */
+const MAX_WATCH_MS = 60 * 60_000;
 
 /** Evaluates rules with the public query API, which drops duplicates and honors deletions. */
 export class Evaluator {
@@ -90,12 +92,22 @@ export class Evaluator {
         `the samples are too large: limit_bytes=${MAX_SAMPLE_BYTES} for all of a tenant's rules, and half of that for the label values of one rule (not configurable); group by fewer labels`,
       );
     }
-    const late = await this.#findLateProfiles(task, stop);
+    const { late, older } = await this.#findLateProfiles(task, stop);
+    const evaluatedMs = this.#deps.clock.nowMs();
+    // While catching up, the next window is evaluated in a moment, which is too soon for a check.
+    const dueMs = evaluatedMs + this.#settings.intervalMs / 4;
+    const latest = {
+      ...task.window,
+      definition: definitionOf(rule),
+      total: totalOf(first.groups),
+      evaluatedMs,
+      dueMs,
+    };
     const isIncomplete = warning !== undefined;
     return {
       type: "samples",
       samples,
-      definition: definitionOf(rule),
+      watched: [...older, latest],
       warning: warning ?? late,
       isIncomplete,
     };
@@ -123,23 +135,39 @@ export class Evaluator {
     return names.filter((name) => lacking.includes(withoutDots(name)) && !rule.groupBy.includes(name));
   }
 
-  /** Repeats the previous window's query, and returns a warning if its total has grown since. */
-  async #findLateProfiles(task: EvaluationTask, stop: AbortSignal): Promise<string | undefined> {
+  /**
+   * Repeats the query of earlier windows, and warns if a total has grown. Each window is checked
+   * once. That would miss uploads that are always several windows late, so one `older` window is
+   * also checked whenever its age has doubled.
+   */
+  async #findLateProfiles(
+    task: EvaluationTask,
+    stop: AbortSignal,
+  ): Promise<{ late?: string; older: WatchedWindow[] }> {
     const { tenant, rule, previous } = task;
-    const { source, samples, endMs } = previous;
     const { clock, logger, metrics } = this.#deps;
-    if (source?.definition !== definitionOf(rule)) return undefined;
-    // While catching up, the previous window was evaluated only a moment ago.
-    if (clock.nowMs() - source.evaluatedMs < this.#settings.intervalMs / 4) return undefined;
-    const again = { tenant, rule: { ...rule, groupBy: [] }, window: { startMs: source.startMs, endMs } };
-    // The check is only advice, so its failure must not hold up the rule.
-    const answer = await this.#query(again, stop).catch(() => throwIfAborted(stop));
-    const total = answer?.groups[0]?.total ?? 0;
-    const recorded = samples.reduce((sum, { value }) => sum + value, 0);
-    if (total - recorded <= Math.abs(total) * ROUNDING || answer === undefined) return undefined;
-    metrics.lateWindows.inc();
-    logger.warn("profiles arrived too late for a recording rule", { tenant, rule: rule.id, recorded, total });
-    return `profiles arrived after the window that ended at ${new Date(endMs).toISOString()} was recorded; raise ruler_evaluation_delay (-ruler.evaluation-delay)`;
+    const nowMs = clock.nowMs();
+    const watched = (previous.watched ?? []).filter(({ definition }) => definition === definitionOf(rule));
+    for (const window of watched.filter(({ dueMs }) => dueMs <= nowMs)) {
+      // The check is only advice, so its failure must not hold up the rule.
+      const answer = await this.#query({ tenant, rule, window }, stop).catch(() => throwIfAborted(stop));
+      const [recorded, total] = [window.total, totalOf(answer?.groups ?? [])];
+      if (total - recorded <= total * ROUNDING) continue;
+      metrics.lateWindows.inc();
+      logger.warn("profiles arrived too late for a recording rule", {
+        tenant,
+        rule: rule.id,
+        recorded,
+        total,
+      });
+      const late = `profiles arrived after the window that ended at ${new Date(window.endMs).toISOString()} was recorded; raise ruler_evaluation_delay (-ruler.evaluation-delay)`;
+      return { late, older: [] };
+    }
+    const older = watched.find(({ evaluatedMs }) => nowMs - evaluatedMs < MAX_WATCH_MS);
+    if (!older) return { older: [] };
+    return {
+      older: [older.dueMs <= nowMs ? { ...older, dueMs: nowMs + (nowMs - older.evaluatedMs) } : older],
+    };
   }
 
   async #query(
@@ -171,4 +199,8 @@ export class Evaluator {
       );
     return { groups, isTruncated, warning };
   }
+}
+
+function totalOf(groups: readonly Group[]): number {
+  return groups.reduce((sum, { total }) => sum + total, 0);
 }

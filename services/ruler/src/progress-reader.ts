@@ -1,4 +1,3 @@
-import { isGauge } from "@hearth/labels/known-types";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { ListRuleStatusesResponseSchema } from "@hearth/proto/hearth/v1";
 import { ruleMessage, TenantRules, type TenantRulesDeps } from "@hearth/tenant-store/rules";
@@ -62,7 +61,7 @@ export class ProgressReader {
           seriesCount: success?.seriesCount ?? 0,
           lastError: error?.text ?? "",
           lastErrorMs: error?.timeMs ?? 0,
-          warning: warning && nowMs - warning.timeMs < WARNING_MS ? warning.text : caveatOf(rule.profileType),
+          warning: warning && nowMs - warning.timeMs < WARNING_MS ? warning.text : "",
         };
       }),
       isEnabled: enabled,
@@ -91,11 +90,4 @@ function stateOf(rule: RuleProgress | undefined, definition: string, timing: Tim
   if (rule?.failure) return "failing";
   if (rule && timing.nowMs - dueSinceMs(rule, timing) > BEHIND_INTERVALS * timing.intervalMs) return "behind";
   return rule?.success ? "ok" : "waiting";
-}
-
-/** Rules record sums, as Pyroscope's do, although the sum of a level depends on the upload rate. */
-function caveatOf(profileTypeId: string): string {
-  return isGauge(profileTypeId)
-    ? "the rule adds up snapshots; divide its metric by the number of profiles that an instance sends per window"
-    : "";
 }

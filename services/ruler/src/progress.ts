@@ -21,6 +21,16 @@ const sampleSchema = z.object({
 
 const noteSchema = z.object({ text: z.string(), timeMs: z.number() });
 
+/** A recorded window whose query is repeated, to find late profiles. */
+const watchedSchema = z.object({
+  definition: z.string(),
+  startMs: z.number(),
+  endMs: z.number(),
+  total: z.number(),
+  evaluatedMs: z.number(),
+  dueMs: z.number(),
+});
+
 const ruleSchema = z.object({
   id: z.string(),
   /** Everything before this time has been evaluated or given up. It is the time of `samples`. */
@@ -28,8 +38,8 @@ const ruleSchema = z.object({
   samples: z.array(sampleSchema),
   /** True while the receiver has not answered for `samples`. */
   isPending: z.boolean(),
-  /** Describes the query behind `samples`, so that it can be repeated to find late profiles. */
-  source: z.object({ definition: z.string(), startMs: z.number(), evaluatedMs: z.number() }).optional(),
+  /** The latest window, and possibly an older one before it. */
+  watched: z.array(watchedSchema).optional(),
   /** Since this time, all answers to the rule's queries have been incomplete. */
   incompleteSinceMs: z.number().optional(),
   /** Names the stage at which the last attempt failed, if it did. */
@@ -52,6 +62,7 @@ export const progressSchema = z.object({
 });
 
 export type Sample = z.infer<typeof sampleSchema>;
+export type WatchedWindow = z.infer<typeof watchedSchema>;
 export type RuleProgress = z.infer<typeof ruleSchema>;
 export type Progress = z.infer<typeof progressSchema>;
 
@@ -92,7 +103,7 @@ export type Evaluation =
   | {
       readonly type: "samples";
       readonly samples: Sample[];
-      readonly definition: string;
+      readonly watched: WatchedWindow[];
       readonly warning: string | undefined;
       /** Whether the query has warned about its answer, for example because it left out a block. */
       readonly isIncomplete: boolean;
@@ -176,14 +187,14 @@ export function afterEvaluation(
   { timing, hasReceiver }: { readonly timing: Timing; readonly hasReceiver: boolean },
 ): RuleProgress {
   const { nowMs } = timing;
-  const { startMs, endMs } = nextWindow(rule, timing);
+  const { endMs } = nextWindow(rule, timing);
   if (evaluation.type === "overran") return afterOverrun({ ...rule, overruns }, evaluation, nowMs);
   if (evaluation.type !== "samples") {
     const error = { text: evaluation.problem, timeMs: nowMs };
     if (evaluation.type === "failed") return { ...rule, failure: "query", error };
-    return { ...rule, endMs, samples: [], source: undefined, failure: "window", error };
+    return { ...rule, endMs, samples: [], failure: "window", error };
   }
-  const { samples, definition, warning, isIncomplete } = evaluation;
+  const { samples, watched, warning, isIncomplete } = evaluation;
   const incompleteSinceMs = isIncomplete ? (rule.incompleteSinceMs ?? nowMs) : undefined;
   // A sample cannot be corrected later. Still, the window must not grow too old while it waits.
   const hasTime = endMs >= oldestEndMs({ ...timing, nowMs: nowMs + 2 * timing.intervalMs });
@@ -196,7 +207,7 @@ export function afterEvaluation(
     endMs,
     samples,
     incompleteSinceMs,
-    source: { definition, startMs, evaluatedMs: nowMs },
+    watched,
     warning: warning === undefined ? rule.warning : { text: warning, timeMs: nowMs },
   };
   return hasReceiver && samples.length > 0 ? { ...evaluated, isPending: true } : succeeded(evaluated);
@@ -245,7 +256,6 @@ function skipOldWindows(rule: RuleProgress, timing: Timing): { rule: RuleProgres
       endMs,
       samples: [],
       isPending: false,
-      source: undefined,
       warning: { text, timeMs: nowMs },
     },
     missedCount: Math.ceil((endMs - rule.endMs) / intervalMs) + Number(rule.isPending),

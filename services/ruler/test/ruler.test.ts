@@ -100,8 +100,19 @@ describe("a window", () => {
     await cluster.runFor(0.2);
     expect(minutesOf(cluster)).toEqual([1, 2]);
     await cluster.runFor(0.8);
-    // The second query looks for late profiles in the previous window.
-    expect(cluster.calls.filter((call) => call.startsWith("query"))).toHaveLength(2);
+    // Two more queries look for late profiles, in the previous window and in an older one.
+    expect(cluster.calls.filter((call) => call.startsWith("query"))).toHaveLength(3);
+  });
+
+  it("warns of uploads that are always many windows late", async () => {
+    await using cluster = await clusterWithRule();
+    const ruler = cluster.start();
+    for (let minute = 0; minute < 20; minute++) {
+      const timeMs = cluster.clock.nowMs() - 10 * MINUTE_MS;
+      cluster.profiles.push({ tenant: "acme", timeMs, labels: { pod: "late" }, value: 60 });
+      await cluster.runFor(1);
+    }
+    expect(await ruler.metric("late_windows_total")).toBeGreaterThan(0);
   });
 
   it("is delivered by another ruler within one more window if its ruler has died", async () => {
@@ -389,13 +400,4 @@ it("records again once a clock that was a year ahead is corrected", async () => 
   await cluster.runFor(6);
   expect(minutesOf(cluster)).toEqual(expect.arrayContaining([3, 4, 5]));
   expect(cluster.receiver.violations).toEqual([]);
-});
-
-it("warns that a rule for a level adds up snapshots", async () => {
-  await using cluster = await clusterWithRule();
-  await cluster.addRule("acme", { id: "heap", profileType: "memory:inuse_space:bytes:space:bytes" });
-  expect(await cluster.statuses("acme")).toMatchObject([
-    { warning: "" },
-    { warning: expect.stringContaining("snapshots") },
-  ]);
 });

@@ -17,7 +17,7 @@ import { targetsOf } from "../src/targets/target.ts";
 import { INTERVAL_MS, jobsOf, ONLY_MEMORY, respond, World } from "./world.ts";
 
 const CPU = ["cpu", "nanoseconds"] as const;
-const TASK = { maxSizeBytes: 100_000, timeMs: 1000, encoding: "", previous: undefined };
+const TASK = { maxSizeBytes: 100_000, timeMs: 1000, intervalMs: 500, encoding: "", previous: undefined };
 
 /** Scrapes one profile of one program, and returns the first value of all that were stored. */
 async function scrape(world: World, name: string, program: Get, slotCount: number, keys = {}) {

@@ -19,6 +19,7 @@ const MEMORY = [
 const TASK = {
   maxSizeBytes: 100_000,
   timeMs: 1000,
+  intervalMs: 500,
   encoding: "",
   answer: "totals",
   previous: undefined,
@@ -280,4 +281,17 @@ describe("an annotated pod", () => {
   ])("has the version $version with $pod", ({ pod, version }) => {
     expect(labelsOf(targetsFor(CPU, pod)[0]!)["version"]).toBe(version);
   });
+});
+
+it("a delta covers the time before its scrape, and follows the first scrape without a gap", () => {
+  let previous: TimedBaseline | undefined;
+  const intervals = [1000, 1500, 2500].map((timeMs) => {
+    const body = new Uint8Array(buildPprof({ sampleTypes: MEMORY, samples: [] }));
+    const result = prepareScrape({ ...TASK, timeMs, body, previous });
+    if (result.type === "refused") throw new Error(result.problem.message);
+    previous = result.baseline;
+    const { timeNanos, durationNanos } = decodePprof(gunzipSync(result.profile!));
+    return `${timeNanos / 1_000_000n}+${durationNanos / 1_000_000n}`;
+  });
+  expect(intervals).toEqual(["500+500", "1000+500", "1500+1000"]);
 });

@@ -27,8 +27,8 @@ export interface ChartRequest {
   /** The label that splits the chart, or "" for a single series. */
   readonly splitBy: string;
   readonly intervalMs: number;
-  /** How much of the selection's time range is covered by profiles. */
-  readonly coveredMs: number;
+  /** See `GetLabelTotalsResponse`. */
+  readonly ratesFromMs: number;
   readonly nowMs: number;
 }
 
@@ -54,7 +54,7 @@ export async function fetchChart(request: ChartRequest, signal: AbortSignal): Pr
  * shows, so that the caller can tell whether the chart needs an "Others" series.
  */
 async function fetchLevels(
-  { selection, coveredMs }: ChartRequest,
+  { selection, ratesFromMs }: ChartRequest,
   grid: TimeGrid,
   groupBy: readonly string[],
   signal: AbortSignal,
@@ -63,9 +63,6 @@ async function fetchLevels(
   const { startMs, stepMs, stepCount } = grid;
   // SelectSeries identifies each step by its last millisecond.
   const start = startMs + stepMs - 1;
-  // Without an aggregation, the server spreads profiles over time. A single short recording would
-  // then fill none of its steps, and show too low a rate in each.
-  const isBrief = !isGauge && coveredMs <= stepMs;
   const request = {
     ...selectionFields(selection),
     start,
@@ -73,15 +70,18 @@ async function fetchLevels(
     step: stepMs / 1000,
     groupBy,
     limit: isGauge || isVersion(groupBy[0]) ? MAX_CANDIDATES : MAX_SERIES + 1,
-    ...(isBrief && { aggregation: "TIME_SERIES_AGGREGATION_TYPE_SUM" }),
   };
   const { series = [] } = await querier("selectSeries", request, signal);
 
-  const seconds = Math.min(stepMs, coveredMs) / 1000;
+  // A range within one step gets that whole step, which the start of the range must not shorten.
+  const firstMs = ratesFromMs > selection.fromMs ? ratesFromMs : 0;
+  const secondsUntil = (lastMs: number): number => Math.min(stepMs, lastMs + 1 - firstMs) / 1000;
   return series.map(({ labels, points = [] }) => {
     const levels = emptyLevels(grid);
     for (const { timestamp, value = 0 } of points)
-      levels[Math.round((Number(timestamp) - start) / stepMs)] = isGauge ? value : value / seconds;
+      levels[Math.round((Number(timestamp) - start) / stepMs)] = isGauge
+        ? value
+        : value / secondsUntil(Number(timestamp));
     return { name: labels?.[0]?.value ?? NO_VALUE, levels };
   });
 }

@@ -59,7 +59,7 @@ export async function fetchNarrowedChart(
     Promise.all(splitBy ? whole.series.map(fetchPart) : []),
   ]);
   const series = splitBy ? parts : [{ name: type.name, color: "var(--series-0)", ...overall }];
-  return { grid, series, overall: overall.levels, splitBy, whole: whole.overall };
+  return { grid, series, overall: blankedLike(whole, overall.levels), splitBy, whole: whole.overall };
 }
 
 /** Splits a chart by the functions that cost the most. */
@@ -74,11 +74,16 @@ export async function fetchTopChart(
   return {
     grid,
     series: topSeries(grid, history),
-    overall: levelsOn(grid, history, history.totalPoints),
+    overall: blankedLike(whole, levelsOn(grid, history, history.totalPoints)),
     splitBy: "",
     addsUp: true,
     ...(selection.filter && { whole: whole.overall }),
   };
+}
+
+/** Leaves out the steps in which the service starts or stops, as its whole chart does. */
+function blankedLike({ overall }: ChartData, levels: readonly number[]): number[] {
+  return levels.map((level, step) => (Number.isNaN(overall[step]) ? NaN : level));
 }
 
 function fetchHistory(

@@ -117,7 +117,7 @@ function useChart({ data: totals, isLoading }: Query<Totals>, by: string): Query
     selection: totals.selection,
     splitBy: splitLabel(by, totals.labels),
     intervalMs: totals.usage.intervalMs,
-    coveredMs: totals.usage.coveredMs,
+    ratesFromMs: totals.ratesFromMs ?? 0,
   };
   const query = useQuery(request && ["chart", request], async (signal) => {
     const { splitBy, selection } = request!;

@@ -14,8 +14,6 @@ import { analysis } from "../api/analysis.ts";
 import { fetchLabelSets } from "../api/label-sets.ts";
 import { buildOverview, describeServices, type Overview, type ServiceInfo } from "./overview.ts";
 
-const MAX_LABEL_VALUES = 10_000;
-
 export interface LoadedOverview extends Overview {
   readonly type: ProfileType;
   /** The types to offer, with only one of each group of equivalent types. */
@@ -66,31 +64,13 @@ export async function fetchOverview(
   };
 }
 
-/**
- * Fetches the change report for one profile type. For a gauge, each service's level is replaced
- * with the level from GetLabelTotals. ListChanges averages a gauge over time, while GetLabelTotals,
- * which the Service view uses, averages over profiles. Without the replacement, the two views would
- * show different numbers for the same service.
- */
-async function fetchReport(
+function fetchReport(
   profileTypeId: string,
   { range, skipChecks }: ReportOptions,
   signal: AbortSignal,
 ): Promise<ChangeReport> {
   const request = { profileTypeId, labelSelector: "{}", start: range.fromMs, end: range.toMs };
-  const [report, totals] = await Promise.all([
-    analysis("listChanges", { ...request, includePoints: true, skipChecks }, signal),
-    profileType(profileTypeId).isGauge
-      ? analysis("getLabelTotals", { ...request, maxValues: MAX_LABEL_VALUES }, signal)
-      : undefined,
-  ]);
-  const values = totals?.labels.find(({ name }) => name === "service_name")?.values;
-  const levels = new Map(values?.map(({ value, level }) => [value, level]));
-  const services = report.services.map((each) => ({
-    ...each,
-    level: levels.get(each.serviceName) ?? each.level,
-  }));
-  return { ...report, services };
+  return analysis("listChanges", { ...request, includePoints: true, skipChecks }, signal);
 }
 
 async function fetchServices(range: TimeRange, signal: AbortSignal): Promise<ServiceInfo[]> {

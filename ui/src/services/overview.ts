@@ -1,5 +1,5 @@
 import type { ChangeReport, Finding, ServiceChanges } from "@hearth/findings";
-import { notability, totalOf } from "@hearth/findings/ranking";
+import { notability } from "@hearth/findings/ranking";
 import { isOpen } from "@hearth/findings/verdicts";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
 import { compareNames, languageOf, shortServiceName } from "@hearth/wording/names";
@@ -148,7 +148,7 @@ export function sortRows(rows: readonly ServiceRow[], order: string): ServiceRow
     compareNames(shortServiceName(a.serviceName), shortServiceName(b.serviceName)),
   );
   if (order === "name") return byName;
-  const byUse = byName.sort((a, b) => totalOf(b) - totalOf(a));
+  const byUse = byName.sort((a, b) => b.level - a.level);
   if (order === "level") return byUse;
   const isNotable = notability(rows);
   const { notable = [], rest = [] } = Object.groupBy(byUse, (row) =>

@@ -1,7 +1,5 @@
-import { meanLevel, spanOf, totalOf } from "@hearth/findings/ranking";
 import { shortServiceName } from "@hearth/wording/names";
 import { formatChange, plural } from "@hearth/wording/numbers";
-import { describeActivity } from "@hearth/wording/times";
 import type { VNode } from "preact";
 
 import { navigate } from "../address/router.ts";
@@ -28,14 +26,10 @@ export function ShareBar({
   readonly search: string;
 }): VNode {
   const pointed = useStore(pointedService);
-  const total = rows.reduce((sum, row) => sum + totalOf(row), 0);
-  const spanMs = spanOf(rows);
-  // The level of a service that ran briefly would not fit its narrow segment, or the page's total.
-  const levelOf = (row: (typeof rows)[number]): number =>
-    describeActivity(row.activeMs, spanMs) ? meanLevel([row], spanMs) : row.level;
+  const total = rows.reduce((sum, row) => sum + row.level, 0);
   const { wide = [], narrow = [] } = Object.groupBy(
     sortRows(rows, "level").filter(({ level }) => level > 0),
-    (row) => (totalOf(row) / total < MIN_SHARE ? "narrow" : "wide"),
+    (row) => (row.level / total < MIN_SHARE ? "narrow" : "wide"),
   );
   return (
     <div aria-hidden="true">
@@ -44,14 +38,14 @@ export function ShareBar({
           <div
             key={row.serviceName}
             class={row.serviceName === pointed ? "pointed" : undefined}
-            title={`${row.serviceName}: ${type.formatLevel(levelOf(row))}`}
-            style={{ width: `${(totalOf(row) / total) * 100}%`, background: heatColor(heatOf(row)) }}
+            title={`${row.serviceName}: ${type.formatLevel(row.level)}`}
+            style={{ width: `${(row.level / total) * 100}%`, background: heatColor(heatOf(row)) }}
             data-dimmed={!matchesSearch(row, search) || undefined}
             onClick={() => navigate(serviceLink(row))}
           >
             <b>{shortServiceName(row.serviceName)}</b>
             <small>
-              {type.formatShortLevel(levelOf(row))}
+              {type.formatShortLevel(row.level)}
               {heatOf(row) !== 0 && row.events.every((event) => event.type === "spike") && (
                 <span>{formatChange(row.periodChange ?? 0)}</span>
               )}

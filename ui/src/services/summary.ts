@@ -1,4 +1,3 @@
-import { meanLevel, spanOf } from "@hearth/findings/ranking";
 import { plural } from "@hearth/wording/numbers";
 import type { ProfileType } from "@hearth/wording/profile-types";
 
@@ -18,7 +17,7 @@ export function summarizeLevel({ rows }: Overview, type: ProfileType): string {
   const services = plural(count, "service");
   // Each gauge is a mean per instance, so the sum over services would mean nothing.
   if (type.isGauge) return `${type.name} per instance in ${services}`;
-  const total = type.formatLevel(meanLevel(rows, spanOf(rows)));
+  const total = type.formatLevel(sumOf(rows, "level"));
   if (type.levelUnit === "cores") return `${services} ${count === 1 ? "uses" : "use"} ${total}`;
   return `${type.name}: ${total} in ${services}`;
 }
@@ -33,7 +32,7 @@ export function summarizeChange({ rows, fleetChange }: Overview, type: ProfileTy
   const comparable = rows.filter(({ previousLevel }) => previousLevel !== undefined);
   if (comparable.length === 0) return "";
   const previous = sumOf(comparable, "previousLevel");
-  const difference = sumOf(comparable, "level") - previous;
+  const difference = comparable.reduce((sum, row) => sum + row.previousLevel! * (row.periodChange ?? 0), 0);
   const amount =
     Math.abs(difference) <= previous * 0.01
       ? "About the same as"

@@ -16,6 +16,8 @@ export const ENDPOINT_LABELS: readonly string[] = [
 
 /** In a report of a query backend, this label holds the slot of a cell. */
 export const SLOT_LABEL = "__slot__";
+/** Marks the cell that has the weighted sum of all profiles. See `CellsQuery` in `query.proto`. */
+export const WEIGHTED_SLOT = -1;
 export const SLOT_COUNT = 8;
 
 const MINUTE_MS = 60_000;

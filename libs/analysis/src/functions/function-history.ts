@@ -11,7 +11,6 @@ export interface StepSums {
   readonly totals: Float64Array;
   readonly functions: readonly {
     readonly name: string;
-    readonly total: number;
     readonly sums: Float64Array;
   }[];
 }
@@ -19,11 +18,11 @@ export interface StepSums {
 /** Holds the inputs for turning sums into levels. */
 export interface HistoryTimes {
   readonly grid: TimeGrid;
-  /** The half-open range with profiles. It may cover only a part of the first and last step. */
+  /** The half-open range, from the tenant's first profile on. It may cut its first and last step. */
   readonly startMs: number;
   readonly endMs: number;
-  /** The usual time between two profiles of one process. */
-  readonly intervalMs: number;
+  /** The unit of a gauge's totals and quanta. See `gaugeUnitOf`. */
+  readonly gaugeUnitMs: number;
 }
 
 /** The samples in `[fromMs, beforeMs)` are an estimate with this quantum. */
@@ -52,12 +51,13 @@ export function reportHistory(
   estimates: readonly EstimatedTime[] = [],
 ): HistoryReport {
   const { startMs, stepMs } = times.grid;
+  const unit = isGauge ? times.gaugeUnitMs : 1;
   const quanta = steps.totals.map((_, step) => {
     const own = estimates.filter(
       ({ fromMs, beforeMs }) => fromMs < startMs + (step + 1) * stepMs && beforeMs > startMs + step * stepMs,
     );
     // A pick of a gauge is multiplied by its hold, like all values.
-    return Math.max(0, ...own.map(({ quantum }) => quantum)) * (isGauge ? times.intervalMs : 1);
+    return Math.max(0, ...own.map(({ quantum }) => quantum)) * unit;
   });
   const errorsOf = (sums: Float64Array): number[] =>
     levels(sums.map((sum, step) => errorOf(sum, quanta[step]!))).map((error) => Math.max(0, error));
@@ -69,9 +69,9 @@ export function reportHistory(
     startMs,
     stepMs,
     isGauge,
-    functions: steps.functions.map(({ name, total, sums }) => ({
+    functions: steps.functions.map(({ name, sums }) => ({
       name,
-      total,
+      total: Math.round(sums.reduce((total, sum) => total + sum, 0) / unit),
       points: levels(sums),
       ...(estimates.length > 0 && { errors: errorsOf(sums) }),
     })),

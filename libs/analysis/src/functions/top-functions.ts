@@ -2,7 +2,7 @@ import { isGauge } from "@hearth/labels/known-types";
 
 import { compareText } from "../compare-text.ts";
 import type { Origin } from "../names/known-code.ts";
-import type { LabeledUsage } from "../usage/usage.ts";
+import { GAUGE_UNIT_MS } from "../usage/range-level.ts";
 import { type FunctionTotals, ownValues } from "./function-totals.ts";
 import type { ServiceTotals } from "./totals-codec.ts";
 
@@ -41,8 +41,8 @@ export interface Prices {
 export interface TopFunctionsOptions {
   /** The profile type, or one of the types if these differ only in their period. */
   readonly profileTypeId: string;
-  /** The length of the time range. */
-  readonly rangeMs: number;
+  /** See `RangeTerms`. */
+  readonly divisorMs: number;
   /** See `ListTopFunctionsRequest.measure`. */
   readonly measure: "own" | "self" | "total";
   readonly maxFunctions: number;
@@ -75,18 +75,15 @@ const GB = 2 ** 30;
  * Ranks the functions of many services.
  *
  * @param byType - the totals of each service, for each profile type.
- * @param usage - the usage by `service_name`, which only gauges need.
  */
 export function reportTopFunctions(
   byType: readonly TypeTotals[],
-  usage: readonly LabeledUsage[],
   options: TopFunctionsOptions,
 ): TopFunctions {
-  const { unit, scaleOf } = amountsOf(usage, options);
+  const { unit, scale } = amountsOf(options);
   const rows = new Map<string, Row>();
   let totalAmount = 0;
   for (const { serviceName, profileTypeId, totals } of largestTypes(byType)) {
-    const scale = scaleOf(serviceName);
     totalAmount += totals.total * scale;
     const own = ownValues(totals);
     for (const row of totals.functions) {
@@ -112,27 +109,15 @@ export function reportTopFunctions(
   };
 }
 
-/** Returns the unit of amounts, and the factor that turns a service's values into amounts. */
-function amountsOf(
-  usage: readonly LabeledUsage[],
-  { profileTypeId, rangeMs }: TopFunctionsOptions,
-): { unit: TopFunctions["unit"]; scaleOf: (service: string) => number } {
+/** Returns the unit of amounts, and the factor that turns values into amounts. */
+function amountsOf({ profileTypeId, divisorMs }: TopFunctionsOptions): {
+  unit: TopFunctions["unit"];
+  scale: number;
+} {
   if (/^(?:process_cpu|wall):cpu:nanoseconds:/u.test(profileTypeId))
-    return { unit: "cores", scaleOf: () => 1 / (rangeMs * 1e6) };
-  if (!isGauge(profileTypeId)) return { unit: "", scaleOf: () => 1000 / rangeMs };
-  // A profile of a gauge stands for the time until the next one.
-  const intervalsMs = new Map<string, number>();
-  for (const [service, parts] of Map.groupBy(usage, ({ labels }) => labels["service_name"] ?? "")) {
-    const held = parts.reduce(
-      (sum, part) => sum + part.total * (part.unsummedIntervalMs || part.intervalMs),
-      0,
-    );
-    intervalsMs.set(service, held / parts.reduce((sum, { total }) => sum + total, 0) || 0);
-  }
-  return {
-    unit: profileTypeId.split(":")[2] === "bytes" ? "bytes" : "",
-    scaleOf: (service) => Math.min(1, (intervalsMs.get(service) ?? 0) / rangeMs),
-  };
+    return { unit: "cores", scale: 1 / (divisorMs * 1e6) };
+  if (!isGauge(profileTypeId)) return { unit: "", scale: 1000 / divisorMs };
+  return { unit: profileTypeId.split(":")[2] === "bytes" ? "bytes" : "", scale: GAUGE_UNIT_MS / divisorMs };
 }
 
 /** Two profilers may measure the same service, whose CPU time must not count twice. */

@@ -10,11 +10,15 @@ const MIN_GAP_INTERVALS = 3;
 
 /** Measures the time from the first profile to the end of the last one, without the gaps. */
 export function coverageOf(usage: Usage, grid: TimeGrid): Coverage {
-  const { profileCount, firstMs, lastMs, intervalMs } = usage;
+  const { firstMs, endMs, intervalMs } = usage;
+  const profileCount = Math.round(usage.wholeCount);
   if (profileCount === 0) return { profileCount, coveredMs: 0 };
-  const spanMs = Math.min(lastMs + intervalMs - firstMs, grid.stepCount * grid.stepMs);
+  const spanMs = Math.min(endMs - firstMs, grid.stepCount * grid.stepMs);
   const gapSteps = gapsOf(usage, grid).reduce((sum, [start, end]) => sum + end - start, 0);
-  return { profileCount, coveredMs: Math.max(intervalMs, Math.round(spanMs - gapSteps * grid.stepMs)) };
+  return {
+    profileCount,
+    coveredMs: Math.max(Math.min(intervalMs, spanMs), Math.round(spanMs - gapSteps * grid.stepMs)),
+  };
 }
 
 /**

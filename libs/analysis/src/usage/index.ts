@@ -6,7 +6,6 @@ export {
   measureUsage,
   mergeUsage,
   spreadOverSteps,
-  type SumExtent,
   tallyOf,
   type Coverage,
   type LabeledUsage,
@@ -16,7 +15,8 @@ export {
   type TimeGrid,
   type Usage,
 } from "./usage.ts";
-export { stepFor } from "./chart-step.ts";
-export { isGauge, isRate } from "@hearth/labels/known-types";
+export { GAUGE_UNIT_MS, gaugeUnitOf, rangeLevelOf } from "./range-level.ts";
+export { MAX_CHART_STEPS, stepFor } from "./chart-step.ts";
+export { isGauge } from "@hearth/labels/known-types";
 export { isWaiting } from "./waiting.ts";
 export { instanceKey, joinInstances, sampleInstances } from "./instances.ts";

@@ -1,14 +1,13 @@
 import { isGauge } from "@hearth/labels/known-types";
 
+import { GAUGE_UNIT_MS, gaugeUnitOf, rangeLevelOf, type RangeTerms } from "./range-level.ts";
 import {
   addTally,
   type Coverage,
   emptyTally,
   type LabelTally,
-  levelOf,
   mergeUsage,
   type Tally,
-  type TimeGrid,
   type Usage,
 } from "./usage.ts";
 
@@ -20,6 +19,7 @@ export interface LabelTotalsReport {
   readonly profileTypes: readonly ProfileTypeUsage[];
   readonly labels: readonly LabelTotals[];
   readonly omitsEbpf?: boolean;
+  readonly ratesFromMs?: number;
 }
 
 export interface ProfileTypeUsage extends Coverage {
@@ -44,29 +44,43 @@ export interface LabelValueTotal {
   readonly lastMs: number;
 }
 
-export interface LabelTotalsOptions {
-  readonly grid: TimeGrid;
+export interface LabelTotalsOptions extends RangeTerms {
   /** The profile type that the tallies belong to. */
   readonly profileTypeId: string;
+  /** The usage of that type with more detail in time, which is then used for its level. */
+  readonly course?: readonly Usage[] | undefined;
   readonly maxValues: number;
 }
+
+/** Weighted counts are fractions, so their sums can be off by this share. */
+const ROUNDING = 1e-9;
 
 /** Merges partial results, in which a profile type or label value may appear several times. */
 export function reportLabelTotals(
   usageByType: ReadonlyMap<string, readonly Usage[]>,
   tallies: readonly LabelTally[],
-  { grid, profileTypeId, maxValues }: LabelTotalsOptions,
+  options: LabelTotalsOptions,
 ): LabelTotalsReport {
-  const profileTypes = Array.from(usageByType, ([id, parts]) => typeUsage(id, mergeUsage(parts, grid), grid));
+  const { grid, profileTypeId, maxValues } = options;
+  const profileTypes = Array.from(usageByType, ([id, parts]) =>
+    typeUsage(id, mergeUsage(parts, grid), options),
+  );
   profileTypes.sort((a, b) => compareText(a.profileTypeId, b.profileTypeId));
   const all = mergeUsage(usageByType.get(profileTypeId) ?? [], grid);
-  const type = typeUsage(profileTypeId, all, grid);
+  const type = typeUsage(profileTypeId, all, options);
   const labels = Array.from(
     Map.groupBy(tallies, ({ name }) => name),
     ([name, parts]) => {
       const values = valueTallies(parts, all).map(([value, { total, profileCount, firstMs, lastMs }]) => {
-        const level = levelOf(total, { profileCount, coveredMs: type.coveredMs }, type.isGauge);
-        return { value, total, level, firstMs, lastMs };
+        const isPart = !type.isGauge || profileCount > (1 - ROUNDING) * all.profileCount;
+        const level = isPart ? total && (type.level * total) / all.total : total / profileCount;
+        return {
+          value,
+          total: shownTotal(total, all, type.isGauge),
+          level,
+          firstMs,
+          lastMs: Math.max(firstMs, lastMs),
+        };
       });
       values.sort((a, b) => b.level - a.level || compareText(a.value, b.value));
       return { name, values: values.slice(0, maxValues), valueCount: values.length };
@@ -75,18 +89,25 @@ export function reportLabelTotals(
   return { profileTypes, labels: labels.sort((a, b) => compareText(a.name, b.name)) };
 }
 
-function typeUsage(profileTypeId: string, usage: Usage, grid: TimeGrid): ProfileTypeUsage {
+function typeUsage(profileTypeId: string, given: Usage, terms: LabelTotalsOptions): ProfileTypeUsage {
+  const usage =
+    terms.course && profileTypeId === terms.profileTypeId ? mergeUsage(terms.course, terms.grid) : given;
   const { total, intervalMs } = usage;
-  const coverage = coverageOf(usage, grid);
+  const coverage = coverageOf(usage, terms.grid);
   const gauge = isGauge(profileTypeId);
   return {
     profileTypeId,
     isGauge: gauge,
-    total,
-    level: levelOf(total, coverage, gauge),
+    total: shownTotal(total, usage, gauge),
+    level: rangeLevelOf(usage, terms, gauge),
     ...coverage,
     intervalMs,
   };
+}
+
+/** Returns the total that the flame graph has for a part of `all`. */
+function shownTotal(total: number, all: Usage, gauge: boolean): number {
+  return Math.round(gauge ? (total * GAUGE_UNIT_MS) / gaugeUnitOf(all) : total);
 }
 
 /** Sums the tallies of one label by value. The profiles without the label get the empty value. */
@@ -96,7 +117,7 @@ function valueTallies(parts: readonly LabelTally[], all: Tally): [string, Tally]
   const labeled = parts.reduce(addTally, emptyTally());
   const sharedCount = parts.reduce((sum, part) => sum + part.sharedCount, 0);
   const profileCount = all.profileCount - (labeled.profileCount - sharedCount);
-  if (profileCount > 0)
+  if (profileCount > ROUNDING * all.profileCount)
     byValue.set("", { ...all, profileCount, total: Math.max(0, all.total - labeled.total) });
   return [...byValue];
 }

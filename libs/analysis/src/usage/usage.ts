@@ -7,7 +7,10 @@ export interface TimeGrid {
   readonly stepCount: number;
 }
 
-/** The sum of some profiles' totals, and the times of the first and last of these profiles. */
+/**
+ * The sum of some profiles' totals, their number, and the times of the first and last of them. In a
+ * weighted query, each profile counts with its weight, and `firstMs` is never before the range.
+ */
 export interface Tally {
   total: number;
   profileCount: number;
@@ -30,10 +33,10 @@ export interface LabelTally extends Tally {
 export interface Usage extends Readonly<Tally> {
   /** The usual time between two profiles of one process, or between two sums. */
   readonly intervalMs: number;
-  /** For a gauge, the mean time that one original profile stands for, weighted by the totals. */
-  readonly unsummedIntervalMs?: number;
-  /** Whether some of the profiles were downsampled. */
-  readonly hasSums?: boolean;
+  /** The end of the profiled time. */
+  readonly endMs: number;
+  /** The number of profiles, whatever their weights. */
+  readonly wholeCount: number;
   /** The value in each step of the grid. */
   readonly sums: readonly number[];
   /** The number of profiles in each step. A profile can be divided among several steps. */
@@ -50,16 +53,15 @@ export interface SeriesProfiles {
   readonly totals: readonly number[];
   /** How many profiles each entry stands for. By default, each stands for one. */
   readonly profileCounts?: readonly number[];
-  /** The interval that each entry was summed over, or 0. By default, none is a sum. */
-  readonly resolutionsMs?: readonly number[];
-  /** The sums of a rollup have these instead of a resolution. */
-  readonly extents?: readonly (SumExtent | undefined)[];
-}
-
-/** A sum stands for the time from its first profile until one hold after its last. */
-export interface SumExtent {
-  readonly firstMs: number;
-  readonly holdMs: number;
+  /** The time of each entry's first profile. By default, it is its timestamp. */
+  readonly firstsMs?: readonly number[];
+  /** The time in which each entry counts. By default, it begins at its timestamp. */
+  readonly startsMs?: readonly number[];
+  readonly endsMs?: readonly number[];
+  /** For a sum, the interval to report, since its times don't reveal one. Otherwise, 0. */
+  readonly sumIntervalsMs?: readonly number[];
+  /** The factor for each entry's number of profiles. Its total has been multiplied already. */
+  readonly weights?: readonly number[] | undefined;
 }
 
 export interface Coverage {
@@ -80,38 +82,50 @@ export function addTally(sum: Tally, part: Readonly<Tally>): Tally {
   return sum;
 }
 
-export function tallyOf({ timesMs, totals, profileCounts, extents }: SeriesProfiles): Tally {
+export function tallyOf(series: SeriesProfiles): Tally {
+  const { timesMs, totals, firstsMs = timesMs } = series;
   return {
     total: totals.reduce((sum, total) => sum + total, 0),
-    profileCount: profileCounts?.reduce((sum, count) => sum + count, 0) ?? totals.length,
-    firstMs: timesMs.reduce((first, timeMs, i) => Math.min(first, extents?.[i]?.firstMs ?? timeMs), Infinity),
+    profileCount: totals.reduce((sum, _, i) => sum + weightedCount(series, i), 0),
+    firstMs: firstsMs.reduce((first, timeMs) => Math.min(first, timeMs), Infinity),
     lastMs: timesMs.reduce((last, timeMs) => Math.max(last, timeMs), -Infinity),
   };
 }
 
 /**
- * Sums profiles on a grid. Each profile is spread over one profile interval, and each sum over its
- * own. Otherwise, a steady service would zigzag whenever the step is not a multiple of these.
+ * Sums profiles on a grid. Verdicts are about the profiled time, which includes the usual pause
+ * between two recordings. So unless profiles are weighted, each also fills that pause. Otherwise,
+ * recording 10 seconds of every 5 minutes would look like a row of spikes.
  *
- * @param durationMs - the duration that the profiles state, or 0. It serves as the interval if no
- *   series has two profiles.
+ * @param holdMs - the longest hold of a profile, or 0. It serves as the interval if no series has
+ *   two profiles.
  */
-export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, durationMs = 0): Usage {
-  const intervalMs = usualInterval(series) ?? (durationMs >= 1 ? durationMs : DEFAULT_INTERVAL_MS);
-
+export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, holdMs = 0): Usage {
+  const intervalMs = usualInterval(series) ?? (holdMs || DEFAULT_INTERVAL_MS);
   const steps = { grid, sums: zeros(grid), counts: zeros(grid) };
-  for (const { timesMs, totals, profileCounts, resolutionsMs, extents } of series) {
+  const gridEndMs = Math.round(grid.startMs + grid.stepCount * grid.stepMs);
+  let [endMs, wholeCount] = [-Infinity, 0];
+  for (const one of series) {
+    const { timesMs, totals, profileCounts, startsMs = timesMs, endsMs, sumIntervalsMs, weights } = one;
     for (let i = 0; i < timesMs.length; i++) {
-      const [timeMs, resolutionMs, extent] = [timesMs[i]!, resolutionsMs?.[i] ?? 0, extents?.[i]];
-      const startMs = extent?.firstMs ?? timeMs - (resolutionMs && timeMs % resolutionMs);
-      const widthMs = extent ? timeMs + extent.holdMs - startMs : resolutionMs || intervalMs;
-      spreadOverSteps(steps, { startMs, widthMs, total: totals[i]!, count: profileCounts?.[i] ?? 1 });
+      const startMs = startsMs[i]!;
+      const untilMs = endsMs?.[i] ?? startMs + (holdMs || 1);
+      const pauseMs = sumIntervalsMs?.[i] ? 0 : Math.max(0, intervalMs - (holdMs || 1));
+      const widthMs = Math.max(untilMs - startMs, weights || sumIntervalsMs?.[i] ? 0 : intervalMs);
+      spreadOverSteps(steps, { startMs, widthMs, total: totals[i]!, count: weightedCount(one, i) });
+      endMs = Math.max(endMs, untilMs === gridEndMs ? untilMs : untilMs + pauseMs);
+      wholeCount += profileCounts?.[i] ?? 1;
     }
   }
   const { sums, counts } = steps;
-  const tally = series.map(tallyOf).reduce(addTally, emptyTally());
-  const hasSums = series.some(({ resolutionsMs }) => resolutionsMs?.some(Boolean));
-  return { ...tally, intervalMs, sums, counts, ...(hasSums && { hasSums }) };
+  return {
+    ...series.map(tallyOf).reduce(addTally, emptyTally()),
+    intervalMs,
+    endMs,
+    wholeCount,
+    sums,
+    counts,
+  };
 }
 
 /** Divides a total and a number of profiles among the steps of the time that they stand for. */
@@ -143,10 +157,12 @@ export function mergeUsage(parts: readonly Usage[], grid: TimeGrid): Usage {
   }
   const [largest] = parts.toSorted((a, b) => b.profileCount - a.profileCount);
   const intervalMs = largest?.intervalMs ?? DEFAULT_INTERVAL_MS;
-  return { ...parts.reduce(addTally, emptyTally()), intervalMs, sums, counts };
+  const endMs = parts.reduce((latest, part) => Math.max(latest, part.endMs), -Infinity);
+  const wholeCount = parts.reduce((sum, part) => sum + part.wholeCount, 0);
+  return { ...parts.reduce(addTally, emptyTally()), intervalMs, endMs, wholeCount, sums, counts };
 }
 
-/** Returns the value per second, or the value per profile for a gauge. */
+/** Returns the level of a file or a verdict: per profiled second, or per profile for a gauge. */
 export function levelOf(total: number, { profileCount, coveredMs }: Coverage, isGauge: boolean): number {
   const divisor = isGauge ? profileCount : coveredMs / 1000;
   return divisor > 0 ? total / divisor : 0;
@@ -154,16 +170,20 @@ export function levelOf(total: number, { profileCount, coveredMs }: Coverage, is
 
 /** Returns the median interval of the series, in which those with few profiles count less. */
 function usualInterval(series: readonly SeriesProfiles[]): number | undefined {
-  const measured = series.flatMap(({ timesMs, resolutionsMs, extents }) => {
-    const extent = extents?.findLast(Boolean);
-    if (extent) return [{ ms: extent.holdMs, weight: timesMs.length }];
-    const unsummed = resolutionsMs ? timesMs.filter((_, i) => resolutionsMs[i] === 0) : timesMs;
+  const measured = series.flatMap(({ timesMs, sumIntervalsMs }) => {
+    const unsummed = sumIntervalsMs ? timesMs.filter((_, i) => sumIntervalsMs[i] === 0) : timesMs;
     const ms =
-      unsummed.length > 1 ? latestInterval(new Float64Array(unsummed).sort()) : resolutionsMs?.at(-1);
+      unsummed.length > 1
+        ? latestInterval(new Float64Array(unsummed).sort())
+        : sumIntervalsMs?.findLast(Boolean);
     return ms ? [{ ms, weight: timesMs.length }] : [];
   });
   let left = measured.reduce((sum, { weight }) => sum + weight, 0) / 2;
   return measured.sort((a, b) => a.ms - b.ms).find(({ weight }) => (left -= weight) < 0)?.ms;
+}
+
+function weightedCount({ profileCounts, weights }: SeriesProfiles, i: number): number {
+  return (profileCounts?.[i] ?? 1) * (weights?.[i] ?? 1);
 }
 
 function zeros({ stepCount }: TimeGrid): number[] {

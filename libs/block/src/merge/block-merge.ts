@@ -1,9 +1,16 @@
 import { Arena, heap, type Memory } from "@hearth/columns";
 import { compileDeletion, type CompiledDeletion, type DataDeletion } from "../deletions/data-deletion.ts";
 import { DataLossError, invariant } from "@hearth/errors";
-import { copyOfRows, type SamplePage } from "@hearth/profile";
+import { labelValue } from "@hearth/labels";
+import { copyOfRows, type SamplePage, withFirstTimes } from "@hearth/profile";
 import { releaseBytes, throwIfAborted } from "@hearth/runtime";
-import { isLog, type BlockMeta, type DatasetMeta, type SectionKind } from "../block-meta.ts";
+import {
+  type BlockMeta,
+  type DatasetMeta,
+  isLog,
+  PROFILE_TYPE_LABEL,
+  type SectionKind,
+} from "../block-meta.ts";
 import { BlockWriter, SETTLED_LEVEL, type OpenDataset } from "../block-writer.ts";
 import { openSections, type RangeReader, sectionOf } from "../dataset-reader.ts";
 import { decodeDataset } from "../decode-dataset.ts";
@@ -13,6 +20,7 @@ import type { PartSink } from "../part-sink.ts";
 import { readSamplePages, type PageSource } from "../read-sample-pages.ts";
 import { decodeLogBatches } from "../sections/log-sections.ts";
 import { PAGE_VALUES } from "../sections/samples-writer.ts";
+import { tierOfLevel } from "../tiers.ts";
 import { DatasetMerge, type MergeChunk } from "./dataset-merge.ts";
 import { deletedRows } from "./deleted-rows.ts";
 import { faultOf, FaultySourcesError, type SourceFault } from "./faulty-sources-error.ts";
@@ -148,6 +156,7 @@ export class BlockMerge<Sink extends PartSink> {
   readonly #scratch = new Arena();
   readonly #pageValues: number;
   readonly #signal: AbortSignal;
+  readonly #levels: ReadonlyMap<string, number>;
   readonly #readers: ReadonlyMap<string, SourceReader>;
   readonly #reads: SourceDatasetReads;
   /**
@@ -181,6 +190,7 @@ export class BlockMerge<Sink extends PartSink> {
     this.#signal = signal;
     this.#pageValues = input.pageValues ?? PAGE_VALUES;
     const heldBytes = HELD_SAMPLE_BYTES / (plan.level >= SETTLED_LEVEL ? sources.length : maxReads);
+    this.#levels = new Map(input.sources.map(({ meta }) => [meta.id, meta.level]));
     this.#readers = new Map(
       sources.map(({ meta, reader }) => [meta.id, new SourceReader(meta, reader, heldBytes)]),
     );
@@ -339,7 +349,12 @@ export class BlockMerge<Sink extends PartSink> {
     const reader = held ? readerOfCopy(held, sectionOf(dataset, "samples", block).offset) : direct;
     const stacktraceCount = symbols.stacktraces.parent.length;
     const source = { block, meta: dataset, stored, stacktraceCount, reader, direct, arena: this.#pageArena };
-    return [{ series, rows: stored.rows, symbols, pages: (selected) => this.#pages(source, selected) }];
+    const rows = withFirstTimes({
+      rows: stored.rows,
+      types: series.map(({ labels }) => labelValue(labels, PROFILE_TYPE_LABEL)),
+      resolutionMs: tierOfLevel(this.#levels.get(block)!)?.resolutionMs,
+    });
+    return [{ series, rows, symbols, pages: (selected) => this.#pages(source, selected) }];
   }
 
   async *#pages(source: PageSource, selected: Uint32Array): AsyncGenerator<SamplePage> {

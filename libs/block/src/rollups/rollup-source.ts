@@ -15,6 +15,7 @@ import { decodeSeriesSection } from "../sections/series-section.ts";
 import { decodeSymbols } from "../sections/symbols-section.ts";
 import type { TimeSpan } from "../periods.ts";
 import { MAX_PICKS } from "../copies/page-sampler.ts";
+import { tierOfLevel } from "../tiers.ts";
 
 /** A dataset in one of the blocks that a rollup is made from. */
 export interface RollupSource {
@@ -28,6 +29,7 @@ export interface SourceRows extends StoredRows {
   readonly index: SeriesIndex;
   /** The rows that lie in the rollup's period. */
   readonly selected: Uint32Array;
+  readonly resolutionMs: number | undefined;
   readonly typeOf: (row: number) => string;
 }
 
@@ -67,6 +69,7 @@ export function readSourceRows(
       ...stored,
       index,
       selected,
+      resolutionMs: tierOfLevel(source.level)?.resolutionMs,
       typeOf: (row) => types?.values[types.valueOf[series[row]!]! - 1] ?? "",
     };
   });

@@ -1,17 +1,18 @@
 import { heap, WORD } from "@hearth/columns";
 import { labelValue } from "@hearth/labels";
+import { Holds, Intervals } from "@hearth/profile";
 import { SymbolsBuilder } from "@hearth/symbols";
 import { INDEXED_LABELS, PROFILE_TYPE_LABEL } from "../block-meta.ts";
 import type { BlockWriter } from "../block-writer.ts";
 import type { EncodedSection } from "../codec/section-codec.ts";
 import { MAX_PICKS, pickCountsOf } from "../copies/page-sampler.ts";
-import { PickList } from "../copies/picks.ts";
+import { PickList, sequence } from "../copies/picks.ts";
 import { thin } from "../copies/thin.ts";
 import { encodeCopySections } from "../copies/write-copies.ts";
 import { depthFirst } from "../depth-first.ts";
 import { RepeatFilter } from "../repeat-filter.ts";
-import { tierOfLevel } from "../tiers.ts";
 import { HOUR_MS, MINUTE_MS, type TimeSpan } from "../periods.ts";
+import { typedRows } from "../typed-rows.ts";
 import {
   readSourcePicks,
   readSourceRows,
@@ -36,6 +37,7 @@ const MAX_LABEL_VALUES = 10_000;
 /** These divide a job's memory, of which each pick and each stack trace need about half as much. */
 const JOB_BYTES = { perPick: 256, perStack: 160 };
 const ROWS_SHARE = 1 / 4;
+const UNSTATED_ROW_BYTES = 64;
 const MAX_ATTEMPTS = 8;
 
 /** The dataset's counts have 32 bits. */
@@ -57,6 +59,9 @@ export class ServiceRollup {
    */
   readonly #counts = { seriesCount: 0, profileCount: 0, sampleCount: 0, stacktraceCount: 0, symbolBytes: 0 };
   readonly #times = { minTimeMs: Infinity, maxTimeMs: 0 };
+  readonly #holds = new Holds();
+  readonly #inferred = new Map<RollupSource, () => Uint32Array>();
+  #unstatedCount = 0;
 
   /** @param sources - sorted by their start. */
   constructor(
@@ -70,13 +75,25 @@ export class ServiceRollup {
   }
 
   async writeTo(writer: BlockWriter): Promise<void> {
-    for (const source of this.#sources)
-      this.#count(source, await readSourceRows(source, this.#job.period, this.#signal));
+    for (const source of this.#sources) {
+      const rows = await readSourceRows(source, this.#job.period, this.#signal);
+      this.#count(source, rows);
+      this.#collectUnstated(source, rows);
+    }
     if (this.#counts.profileCount === 0) return;
     const { tenant, service } = this.#sources[0]!.meta;
     const all = this.#sources.flatMap(({ meta }) => meta.labelSets);
     const labelSets = [...new Map(all.map((labels) => [JSON.stringify(labels), labels])).values()];
     writer.addEncoded({ tenant, service, labelSets, ...this.#times, ...this.#counts }, await this.#encode());
+  }
+
+  /** Holds are inferred from all sources together. Those that don't fit infer theirs alone. */
+  #collectUnstated(source: RollupSource, part: SourceRows): void {
+    const typed = typedRows(part);
+    const unstated = new Intervals(typed).unstated(sequence(part.rows.count));
+    this.#unstatedCount += unstated.length;
+    if (this.#unstatedCount * UNSTATED_ROW_BYTES <= ROWS_SHARE * this.#job.memoryBytes)
+      this.#inferred.set(source, this.#holds.add(typed, unstated));
   }
 
   #count({ meta }: RollupSource, { index, rows, selected, typeOf }: SourceRows): void {
@@ -148,7 +165,7 @@ export class ServiceRollup {
         selected: repeats.newRows(position, stored.index, stored.rows, stored.selected),
       };
       if (part.selected.length === 0) continue;
-      const measured = measureRows(part, tierOfLevel(source.level)?.resolutionMs ?? 0);
+      const measured = measureRows(part, this.#inferred.get(source)?.());
       const keys = hours.add(measured);
       minutes.add(measured);
       if (hours.sizeBytes + minutes.sizeBytes > ROWS_SHARE * memoryBytes) return "too many rows";

@@ -56,6 +56,8 @@ export function encodeProfiles(stored: StoredRows): Uint8Array {
     { name: "duration_ns", data: rows.durationNanos, encoding: "RLE_DICTIONARY" },
   ];
   if (rows.total.high) columns.push({ name: "total_high", data: rows.total.high, encoding: "PLAIN" });
+  const spansMs = rows.firstTimeMs?.map((firstMs, row) => rows.timeMs[row]! - firstMs);
+  if (spansMs) columns.push({ name: "span_ms", data: new Int32Array(spansMs), encoding: "PLAIN" });
   if (rows.summed) {
     columns.push(
       { name: "row_profiles", data: asInt32(rows.summed.rowProfiles), encoding: "RLE_DICTIONARY" },
@@ -95,10 +97,13 @@ export function decodeProfiles(bytes: Uint8Array, counts: { series: number; samp
   const firstSample = new Uint32Array(count + 1);
   firstSample.set(int32(columns, "first_sample"));
   firstSample[count] = counts.samples;
+  const timeMs = float64(columns, "time_ms");
+  const spansMs = columns.has("span_ms") && int32(columns, "span_ms");
   const rows: RowColumns = {
     count,
     series: asUint32(int32(columns, "series")),
-    timeMs: float64(columns, "time_ms"),
+    timeMs,
+    ...(spansMs && { firstTimeMs: timeMs.map((lastMs, row) => lastMs - spansMs[row]!) }),
     timeRestNanos: asUint32(int32(columns, "time_rest_ns")),
     profileId: joinIds(columns, "profile_id", 4),
     total: {

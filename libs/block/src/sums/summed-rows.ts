@@ -1,13 +1,13 @@
 /**
  * Sums the rows of a service by minute or by hour, without the labels that would keep them apart.
- * Unlike the rows of tiers, these sums record their first and last profile, and their holds, so a
- * chart can place each over exactly the time that it stands for.
+ * A sum records its first and last profile and their holds, from which `Intervals` places it.
  */
 import { ExactSums, WORD } from "@hearth/columns";
 import { fingerprint, labelsOf, type SeriesIndex } from "@hearth/labels";
 import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import {
   Holds,
+  Intervals,
   ProfileCounter,
   type ProfileRows,
   profilesInRow,
@@ -15,19 +15,22 @@ import {
   type Series,
   seriesKey,
   SharedProfiles,
+  type TypedRows,
 } from "@hearth/profile";
+import { MAX_HOLD_MS } from "@hearth/profile/cadence";
 import { PairInterner } from "@hearth/symbols";
 import { PROFILE_TYPE_LABEL } from "../block-meta.ts";
 import { sequence } from "../copies/picks.ts";
+import { MINUTE_MS } from "../periods.ts";
+import { typedRows } from "../typed-rows.ts";
 
 /** Some rows of a dataset, and the time that each stands for. */
 export interface MeasuredRows {
   readonly index: SeriesIndex;
   readonly rows: RowColumns;
   readonly selected: Uint32Array;
-  /** These three are indexed by row. `sets` has the row's set in `profiles`. */
-  readonly startsMs: Float64Array;
-  readonly holdsMs: Float64Array;
+  readonly intervals: Intervals;
+  /** The set that each row has in `profiles`. */
   readonly sets: Uint32Array;
   readonly profiles: ProfileCounter;
 }
@@ -50,6 +53,8 @@ interface Sum {
   /** Here, a profile counts once for each of its rows. */
   rowProfiles: number;
   heldMs: number;
+  /** For a gauge, the sum of each value times its hold. */
+  area: number;
   /** Here, a profile counts in only one of the sums that it went into. */
   ownProfiles: number;
 }
@@ -60,28 +65,30 @@ export function isProgramLabel(name: string): boolean {
   return PROGRAM_LABELS.includes(name) || VERSION_LABELS.includes(name);
 }
 
-/** @param resolutionMs - the interval that a tier has summed the rows over, or 0. */
+/**
+ * Profiles share a sum only if their holds differ by less than this. Otherwise, a recording of 40
+ * minutes would be drawn within the minute of an agent's uploads. No usual upload interval is close
+ * to a multiple of it, so jitter doesn't split sums.
+ */
+export const HOLD_CLASS_MS = 22_000;
+const HOLD_CLASS_COUNT = Math.ceil(MAX_HOLD_MS / HOLD_CLASS_MS);
+
+/**
+ * @param dataset.resolutionMs - the interval that a tier has summed the rows over, if any.
+ * @param inferredMs - see `Holds`. By default, they are inferred from these rows alone.
+ */
 export function measureRows(
-  { index, rows, selected }: Pick<MeasuredRows, "index" | "rows" | "selected">,
-  resolutionMs: number,
+  dataset: Pick<MeasuredRows, "index" | "rows" | "selected"> & Pick<TypedRows, "resolutionMs">,
+  inferredMs?: Uint32Array,
 ): MeasuredRows {
+  const { index, selected } = dataset;
+  const typed = typedRows(dataset);
+  const { rows } = typed;
+  inferredMs ??= new Holds().add(typed, new Intervals(typed).unstated(selected))();
   const typeOf = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL)?.valueOf;
-  const [startsMs, holdsMs] = [new Float64Array(rows.count), new Float64Array(rows.count)];
   const [sets, profiles] = [new Uint32Array(rows.count), new ProfileCounter()];
-  for (const [type, own] of Map.groupBy(selected, (row) => typeOf?.[rows.series[row]!] ?? 0)) {
-    const holds = new Holds();
-    holds.add(rows, new Uint32Array(own), (series) => series, resolutionMs);
-    for (const source of holds.sources()) {
-      for (let i = 0; i < source.rows.length; i++) {
-        const row = own[source.rows[i]!]!;
-        const profile = source.profileOf?.[i] ?? i;
-        startsMs[row] = Math.min(rows.timeMs[row]!, Math.floor(source.startsMs[profile]!));
-        holdsMs[row] = source.holdsMs[profile]!;
-        sets[row] = profiles.add(rows, row, type);
-      }
-    }
-  }
-  return { index, rows, selected, startsMs, holdsMs, sets, profiles };
+  for (const row of selected) sets[row] = profiles.add(rows, row, typeOf?.[rows.series[row]!] ?? 0);
+  return { index, rows, selected, intervals: new Intervals(typed, inferredMs), sets, profiles };
 }
 
 /** Adds up rows by series and interval. */
@@ -105,20 +112,23 @@ export class RowSummer {
   }
 
   /** Returns the number of the sum that each selected row went into, indexed by row. */
-  add({ index, rows, selected, startsMs, holdsMs, sets, profiles }: MeasuredRows): Uint32Array {
+  add({ index, rows, selected, intervals, sets, profiles }: MeasuredRows): Uint32Array {
     const seriesOf = this.#seriesIn(index);
     const [keys, firstKeys] = [new Uint32Array(rows.count), new Int32Array(rows.count).fill(-1)];
     for (const row of selected) {
       const series = seriesOf(rows.series[row]!);
-      const key = (keys[row] = this.#keys.intern(series, (rows.timeMs[row]! / this.#intervalMs) >>> 0));
+      const { holdMs, isGauge } = intervals.at(row);
+      const kind = series * HOLD_CLASS_COUNT + Math.floor(holdMs / HOLD_CLASS_MS);
+      const key = (keys[row] = this.#keys.intern(kind, (rows.timeMs[row]! / this.#intervalMs) >>> 0));
       const sum = (this.#sums[key] ??= emptySum(series));
-      sum.firstMs = Math.min(sum.firstMs, startsMs[row]!);
+      sum.firstMs = Math.min(sum.firstMs, (rows.firstTimeMs ?? rows.timeMs)[row]!);
       sum.lastMs = Math.max(sum.lastMs, rows.timeMs[row]!);
       const low = sum.low + rows.total.low[row]!;
       sum.low = low < WORD ? low : low - WORD;
       sum.high += (rows.total.high?.[row] ?? 0) + Number(low >= WORD);
       sum.rowProfiles += profilesInRow(rows, row);
-      sum.heldMs += profilesInRow(rows, row) * holdsMs[row]!;
+      sum.heldMs += profilesInRow(rows, row) * holdMs;
+      if (isGauge) sum.area += holdMs * rows.total.low[row]!;
       const set = sets[row]!;
       if (firstKeys[set]! < 0) {
         firstKeys[set] = key;
@@ -141,9 +151,9 @@ export class RowSummer {
     const [sums, roots] = [Array.from(keys, (key) => all[key]!), keys.map((key) => this.#shared.rootOf(key))];
 
     const [total, sizes] = [new ExactSums(sums.length), new Uint32Array(sums.length)];
-    for (const [row, { low, high, ownProfiles }] of sums.entries()) {
-      total.add(row, low, high);
-      sizes[roots[row]!]! += ownProfiles;
+    for (const [row, sum] of sums.entries()) {
+      total.add(row, this.#intervalMs === MINUTE_MS ? weightedLow(sum) : sum.low, sum.high);
+      sizes[roots[row]!]! += sum.ownProfiles;
     }
     const setProfiles = roots.map((root) => sizes[root]!);
     const rowProfiles = setProfiles.map((size, row) => Math.min(size, sums[row]!.rowProfiles));
@@ -198,6 +208,14 @@ export function emptyColumns(
   };
 }
 
+/**
+ * A minute mixes instances, and readers know only their mean hold. So the values of a gauge are
+ * weighted by their holds, or an instance that uploads more often would count too much.
+ */
+function weightedLow({ low, high, area, heldMs, rowProfiles }: Sum): number {
+  return area > 0 && high === 0 ? Math.min(WORD - 1, Math.round(area / (heldMs / rowProfiles))) : low;
+}
+
 function emptySum(series: number): Sum {
   return {
     series,
@@ -207,6 +225,7 @@ function emptySum(series: number): Sum {
     high: 0,
     rowProfiles: 0,
     heldMs: 0,
+    area: 0,
     ownProfiles: 0,
   };
 }

@@ -1,14 +1,23 @@
 /** The sections `minutes` and `hours`, which have the same encoding. */
 import { DataLossError } from "@hearth/errors";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
-import { meanDurationMs, type ProfileRows, type RowColumns } from "@hearth/profile";
+import { Intervals, meanDurationMs, type ProfileRows, type RowColumns } from "@hearth/profile";
+import { MIN_CADENCE_MS } from "@hearth/profile/cadence";
 import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 import type { EncodedSection } from "../codec/section-codec.ts";
 import { sequence, sumOf } from "../copies/picks.ts";
 import { decodeSeriesSection, encodeSeriesSection } from "../sections/series-section.ts";
 import { tierOfLevel } from "../tiers.ts";
 import { HOUR_MS, MINUTE_MS } from "../periods.ts";
-import { type BuiltSums, emptyColumns, isProgramLabel, measureRows, RowSummer } from "./summed-rows.ts";
+import { typedRows } from "../typed-rows.ts";
+import {
+  type BuiltSums,
+  emptyColumns,
+  HOLD_CLASS_MS,
+  isProgramLabel,
+  measureRows,
+  RowSummer,
+} from "./summed-rows.ts";
 
 export const SUMMED_INTERVALS_MS = { minutes: MINUTE_MS, hours: HOUR_MS } as const;
 
@@ -60,17 +69,24 @@ export function marksIntersect(a: Float64Array, b: Float64Array): boolean {
 /** Returns the `minutes` of a dataset in a block of `level`, unless they would save too little. */
 export function encodeMinutes({ series, rows }: ProfileRows, level: number): EncodedSection[] {
   const index = buildSeriesIndex(series);
+  const dataset = {
+    index,
+    rows,
+    selected: sequence(rows.count),
+    resolutionMs: tierOfLevel(level)?.resolutionMs,
+  };
+  const minTimeMs = rows.timeMs.reduce((a, b) => Math.min(a, b));
+  const isShort = rows.timeMs.every((timeMs) => timeMs < minTimeMs + MIN_CADENCE_MS);
+  // The sums would store holds that only the neighboring blocks can reveal.
+  if (isShort && new Intervals(typedRows(dataset)).unstated(dataset.selected).length > 0) return [];
   const varying = index.columns.filter(({ values, valueOf }) => values.length > 1 || valueOf.includes(0));
   const summer = new RowSummer(
     MINUTE_MS,
     varying.map(({ name }) => name).filter((name) => !isProgramLabel(name)),
   );
-  summer.add(
-    measureRows({ index, rows, selected: sequence(rows.count) }, tierOfLevel(level)?.resolutionMs ?? 0),
-  );
+  summer.add(measureRows(dataset));
   const sums = summer.build();
   if (2 * sums.rows.count > rows.count) return [];
-  const minTimeMs = rows.timeMs.reduce((a, b) => Math.min(a, b));
   return [encodeSummedRows(sums, { kind: "minutes", minTimeMs }, profileMarks(rows))];
 }
 
@@ -148,6 +164,7 @@ export function decodeSummedRows(bytes: Uint8Array, { kind, minTimeMs }: SummedP
     rows.durationNanos[row]! *= 1e6 * summed.rowProfiles[row]!;
     // As in a tier, rows have the same ID if they have profiles in common.
     ids[4 * row] = timeMs[row]! / SUMMED_INTERVALS_MS[kind];
+    ids[4 * row + 1] = meanDurationMs(rows, row) / HOLD_CLASS_MS;
     ids[4 * row + 2] = fingerprints[2 * linkedSeries[row]!]!;
     ids[4 * row + 3] = fingerprints[2 * linkedSeries[row]! + 1]!;
   }

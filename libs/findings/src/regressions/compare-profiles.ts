@@ -27,7 +27,7 @@ import type { Estimate } from "@hearth/analysis/estimate";
 
 import { attribute } from "./attribution.ts";
 import type { Build } from "./builds.ts";
-import { mapSides, type Sides } from "./cell-table.ts";
+import { mapSides, type Sides, totalOf } from "./cell-table.ts";
 import { type FindingOptions, findingOf } from "./compare-cells.ts";
 import type { Finding } from "./finding.ts";
 import { measure } from "./measure.ts";
@@ -36,12 +36,21 @@ import { NO_ROW_CHANGES, type RowChange, type RowChanges, rowChangesOf } from ".
 /** Two profiles that share one call tree. Each side has its own cells. */
 export interface ComparedProfiles {
   readonly tree: LineTree;
-  readonly a: Coverage & { readonly cells: readonly Cell[] };
-  readonly b: Coverage & { readonly cells: readonly Cell[] };
+  readonly a: ComparedCells;
+  readonly b: ComparedCells;
   readonly isGauge: boolean;
   /** If the cells are a sample, the starts of all time buckets in which each side has profiles. */
   readonly sampledBucketsMs?: Sides<readonly number[]>;
   readonly builds?: Sides<Build>;
+}
+
+interface ComparedCells extends Coverage {
+  /** Whole profiles, for the statistics. */
+  readonly cells: readonly Cell[];
+  /** If a range cuts profiles, these have the amounts that lie in it. */
+  readonly weighted?: readonly Cell[];
+  /** The headline of a range, before any filter by function. Files have none. */
+  readonly shown?: { readonly total: number; readonly level: number };
 }
 
 /**
@@ -150,23 +159,31 @@ export function compareStatistics(sides: ComparedProfiles, options: ComparisonOp
   const cells = mapSides(sides, (side) => side.cells);
   const attribution = attribute(tree, [...cells.a, ...cells.b], options, cells.a);
   const { functions, index } = attribution;
-  const sums = mapSides(cells, (side) =>
-    sumFunctions(index, selfByFunctionNode(functions, sumCells(tree, side))),
+  const sums = mapSides(sides, (side) =>
+    sumFunctions(index, selfByFunctionNode(functions, sumCells(tree, side.weighted ?? side.cells))),
   );
   const { a, b } = mapSides(sums, (side, key) => sideOf(side, sides[key], isGauge));
   const hasBothSides = a.total > 0 && b.total > 0;
   const share = hasBothSides ? a.total / b.total : 1;
-  const rate = a.level > 0 && b.level > 0 ? (share * b.level) / a.level : 1;
-  const totalChange = rate / share - 1;
-  const measurement = hasBothSides ? measure(attribution, cells, totalChange, sampledBucketsMs) : undefined;
+  const ratioOf = (levels: Sides<number>): number => (levels.a > 0 && levels.b > 0 ? levels.b / levels.a : 1);
+  // The verdict is about the code, so time in which a side didn't run must not count for it.
+  const profiled = mapSides({ a, b }, (side) => (isGauge ? side.level : levelOf(side.total, side, false)));
+  const [shownRatio, profiledRatio] = [ratioOf({ a: a.level, b: b.level }), ratioOf(profiled)];
+  const totalChange = profiledRatio - 1;
+  const hasCells = hasBothSides && [cells.a, cells.b].every((side) => totalOf(side) > 0);
+  const measurement = hasCells ? measure(attribution, cells, totalChange, sampledBucketsMs) : undefined;
   const finding =
     measurement &&
-    findingOf(measurement, { ...cells, tree, isGauge }, { ...options, totalChange, level: a.level, builds });
-  const loadChange = finding?.loadChange ?? 0;
+    findingOf(
+      measurement,
+      { ...cells, tree, isGauge },
+      { ...options, totalChange, level: profiled.a, builds },
+    );
+  const loadRatio = 1 + (finding?.loadChange ?? 0);
   const overall = {
-    scales: { work: rate / (1 + loadChange), rate, share },
-    totalChange,
-    loadChange,
+    scales: { work: (share * profiledRatio) / loadRatio, rate: share * shownRatio, share },
+    totalChange: shownRatio - 1,
+    loadChange: (loadRatio * shownRatio) / profiledRatio - 1,
     sameWorkChange: isGauge ? totalChange : (finding?.change ?? 0),
     unchangedShare: measurement?.tests.unchangedShare ?? 0,
     ...(finding && { finding: { ...finding, ...(sampledBucketsMs && { isSampled: true }) } }),
@@ -177,11 +194,12 @@ export function compareStatistics(sides: ComparedProfiles, options: ComparisonOp
 
 function sideOf(
   { total, matched }: Pick<FunctionSums, "total" | "matched">,
-  coverage: Coverage,
+  side: ComparedCells,
   isGauge: boolean,
 ): Omit<ComparedSide, "selfByOwner"> {
-  const { profileCount, coveredMs } = coverage;
-  return { total, level: levelOf(total, coverage, isGauge), profileCount, coveredMs, matched };
+  const { profileCount, coveredMs, shown } = side;
+  const level = shown?.total ? shown.level * (total / shown.total) : levelOf(total, side, isGauge);
+  return { total, level, profileCount, coveredMs, matched };
 }
 
 function listsOf(

@@ -33,7 +33,7 @@ export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>
   });
   const heapsB = heapsOf(rows.b);
   const oldHeap = median(
-    cells.a.length > 0 ? heapsOf(rows.a) : heapsB.slice(0, Math.ceil(heapsB.length / 4)),
+    cells.a.length > 0 ? instanceHeapsOf(rows.a) : heapsB.slice(0, Math.ceil(heapsB.length / 4)),
   );
   if (!(oldHeap > 0)) return undefined;
   // Callees count, because inlining moves a leak from one function to another as it runs.
@@ -67,6 +67,13 @@ export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>
     changeHigh: Math.max(...leak.growths),
   };
   return { cause, oldHeap };
+}
+
+/** With two instances of different sizes, one more row would tip the median of all rows. */
+function instanceHeapsOf(side: SideRows): number[] {
+  return Array.from(Map.groupBy(heapsOf(side), (_, row) => side.slots[row]).values(), (heaps) =>
+    median(heaps),
+  );
 }
 
 function heapsOf({ rows }: SideRows): number[] {

@@ -106,6 +106,23 @@ describe("a profile sent to /ingest", () => {
   });
 
   it.each([
+    { name: "before its start", fromMs: 5211, untilMs: 0, endMs: 7211 },
+    { name: "within it", fromMs: 14_211, untilMs: 15_000, endMs: 16_211 },
+    { name: "its start", fromMs: 0, untilMs: 0, endMs: 2000 },
+  ])("lets a flush of the Go SDK last until its stamp, if until is $name", ({ fromMs, untilMs, endMs }) => {
+    const at = (ms: number): bigint => fromNanos - (fromNanos % 1_000_000_000n) + BigInt(ms * 1e6);
+    const body = buildPprof({
+      ...sketch,
+      sampleTypes: [["alloc_space", "bytes"]],
+      timeNanos: at(endMs),
+      durationNanos: 0n,
+    });
+    const ingest = { ...hints("gospy"), fromNanos: at(fromMs), untilNanos: at(untilMs) };
+    const { rows } = prepared(body, { labels, ingest }).services[0]!.profile;
+    expect([rows.timeMs[0], rows.durationNanos[0]]).toEqual([Number(at(fromMs) / 1_000_000n), 2e9]);
+  });
+
+  it.each([
     { spyName: "rbspy", want: "lib/a.py work;/app/main.py main" },
     { spyName: "scripting", want: "lib/a.py work;/app/main.py main" },
     { spyName: "pyspy", want: "lib/a.py work;main" },

@@ -44,8 +44,9 @@ export class CopyChoice {
   constructor(
     copies: readonly Copy[],
     { meta, isRollup, rows, selected }: DatasetSelection,
-    { startMs, endMs, downsampling }: LeafRequest,
+    request: LeafRequest,
   ) {
+    const { startMs, endMs } = request.weighting ?? request;
     for (const row of selected) {
       this.firstMs = Math.min(this.firstMs, (rows.firstTimeMs ?? rows.timeMs)[row]!);
       this.lastMs = Math.max(this.lastMs, rows.timeMs[row]!);
@@ -54,7 +55,9 @@ export class CopyChoice {
     const isCut =
       meta.minTimeMs < startMs ||
       meta.maxTimeMs > endMs ||
-      downsampling?.rolledUp?.some((span) => span.startMs <= meta.maxTimeMs && span.endMs > meta.minTimeMs);
+      request.downsampling?.rolledUp?.some(
+        (span) => span.startMs <= meta.maxTimeMs && span.endMs > meta.minTimeMs,
+      );
     this.#fineness = isCut && !isRollup ? CUT_FINENESS : 1;
 
     const share = selected.length / rows.count;

@@ -61,15 +61,12 @@ function queriesFor(ids: Partial<SampleSelector>): LeafQuery[] {
     { type: "profiles", selector, maxProfiles: 10 },
     { ...SERIES, selector },
     { ...SERIES, selector, functions: ["a"] },
-    { ...SERIES, selector, spread: { kind: "rate", startMs: 0, endMs: 9000 } },
-    { ...SERIES, selector, spread: { kind: "gauge", startMs: 0, endMs: 9000 } },
     {
       type: "usage",
       selector,
       grid: { startMs: 0, stepMs: 1000, stepCount: 9 },
       groupBy: [],
       talliedType: "cpu",
-      measuresHolds: true,
     },
     { type: "lines", selector, groupBy: [], functionName: "a" },
     { ...STEPS, ...cells, type: "cells", selector },
@@ -77,7 +74,13 @@ function queriesFor(ids: Partial<SampleSelector>): LeafQuery[] {
 }
 
 async function answers(block: StoredBlock, queries: readonly LeafQuery[]): Promise<unknown[]> {
-  const all = await Promise.all(queries.map((query) => runQueries([block], { queries: [query] })));
+  const weighting = { startMs: 0, endMs: 9000, gaugeUnitMs: 1 };
+  const all = await Promise.all([
+    ...queries.map((query) => runQueries([block], { queries: [query] })),
+    ...queries
+      .filter(({ type }) => type === "timeSeries")
+      .map((query) => runQueries([block], { queries: [query], weighting })),
+  ]);
   return all.flatMap(({ reports }) => reports.map(comparable));
 }
 

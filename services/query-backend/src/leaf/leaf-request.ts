@@ -37,6 +37,14 @@ export interface LeafRequest {
    */
   readonly omit: "nothing" | "damaged" | "damaged-or-missing";
   readonly downsampling?: Downsampling | undefined;
+  readonly weighting?: Weighting | undefined;
+}
+
+/** See `Weighting` in `query.proto`. */
+export interface Weighting extends TimeSpan {
+  readonly gaugeUnitMs: number;
+  readonly nowMs?: number | undefined;
+  readonly includesEnd?: boolean;
 }
 
 /** See `Downsampling` in `query.proto`. */
@@ -107,14 +115,6 @@ export interface TimeSeriesQuery {
   readonly functions?: readonly string[];
   /** With these, a stack counts only toward the function of its call pair. */
   readonly rules?: PairRules | undefined;
-  readonly spread?: Spread | undefined;
-}
-
-/** See `Spread` in `query.proto`. */
-export interface Spread {
-  readonly kind: "statedRate" | "rate" | "gauge";
-  readonly startMs: number;
-  readonly endMs: number;
 }
 
 export interface ProfilesQuery {
@@ -172,8 +172,6 @@ export interface UsageQuery {
   readonly groupBy: readonly string[];
   /** The ID of the profile type whose label values are tallied, or an empty string for none. */
   readonly talliedType: string;
-  /** Whether to measure `unsummedIntervalMs`. The query must select a single gauge. */
-  readonly measuresHolds?: boolean;
   readonly byInstance?: boolean;
   /** If set, only the selected samples are measured, in the profiles that have any. */
   readonly selector?: SampleSelector;
@@ -296,9 +294,8 @@ export interface TimeSeries {
   readonly exemplars: readonly Exemplar[];
   /** For each point in turn, the sum of the stacks that contain each of the query's functions. */
   readonly functionSums?: readonly number[];
-  /** Only spread queries have these two. See `TimeSeries` in `query.proto`. */
+  /** Only weighted gauges have these. See `TimeSeries` in `query.proto`. */
   readonly presentMs?: readonly number[];
-  readonly functionTotals?: readonly number[];
 }
 
 export interface Exemplar {

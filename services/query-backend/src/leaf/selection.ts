@@ -1,5 +1,5 @@
 import type { SeriesIndex } from "@hearth/labels";
-import type { RowColumns, SampleColumns } from "@hearth/profile";
+import type { Intervals, RowColumns, SampleColumns } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 import type { CallTree } from "./call-table.ts";
 import type { CopyChoice } from "./copy-choice.ts";
@@ -13,9 +13,7 @@ import type { IdLookup } from "./id-lookup.ts";
 export interface Needs {
   readonly rows?: boolean;
   /** Thins out the selected rows before anything else is read. */
-  readonly chooseRows?:
-    | ((rows: RowColumns, selected: Uint32Array, resolutionMs: number) => Uint32Array)
-    | undefined;
+  readonly chooseRows?: ((rows: RowColumns, selected: Uint32Array) => Uint32Array) | undefined;
   /** The IDs that the query looks for. */
   readonly ids?: IdLookup | undefined;
   /** Whether the query reads samples. This is implied by `calls` and by `symbols`. */
@@ -55,6 +53,7 @@ export interface Selection {
   readonly service: string;
   /** The interval that the rows were summed over, or 0. */
   readonly resolutionMs?: number | undefined;
+  readonly isRollup?: boolean;
   readonly index: SeriesIndex;
   /** The indexes of the matching series, in ascending order. */
   readonly series: Uint32Array;
@@ -64,6 +63,10 @@ export interface Selection {
    * range, in ascending order. Duplicate profiles are excluded.
    */
   readonly selected: Uint32Array;
+  /** Present if the request has a weighting. */
+  readonly intervals?: Intervals | undefined;
+  /** The factor for each selected row's values, indexed by row. Absent if all factors are 1. */
+  readonly weights?: Float64Array | undefined;
   /** Present if the leaf may read copies. */
   readonly copies?: CopyChoice | undefined;
   readonly samples?: SampleColumns;

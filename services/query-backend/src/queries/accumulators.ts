@@ -1,6 +1,6 @@
 import { assertNever } from "@hearth/errors";
 import type { Accumulator } from "../leaf/sum/accumulator.ts";
-import type { LeafQuery } from "../leaf/leaf-request.ts";
+import type { LeafQuery, LeafRequest } from "../leaf/leaf-request.ts";
 import { cellsAccumulator } from "./cells/cells-query.ts";
 import { labelNamesAccumulator, labelValuesAccumulator, seriesAccumulator } from "./labels/label-queries.ts";
 import { linesAccumulator } from "./lines/lines-query.ts";
@@ -13,34 +13,34 @@ import { usageAccumulator } from "./usage/usage-query.ts";
 import { surveyAccumulator } from "./survey-query.ts";
 import type { LeafTables } from "../leaf/stacks/shared-tables.ts";
 
-/**
- * Creates the accumulator for the given type of query.
- *
- * @param blockCount - the number of blocks in the request.
- */
-export function accumulatorOf(query: LeafQuery, leafTables: LeafTables, blockCount: number): Accumulator {
+/** Creates the accumulator for the given type of query. */
+export function accumulatorOf(
+  query: LeafQuery,
+  leafTables: LeafTables,
+  { blocks, weighting }: LeafRequest,
+): Accumulator {
   const { tables } = leafTables;
   switch (query.type) {
     case "labelNames":
-      return labelNamesAccumulator(blockCount);
+      return labelNamesAccumulator(blocks.length);
     case "labelValues":
-      return labelValuesAccumulator(query.name, blockCount);
+      return labelValuesAccumulator(query.name, blocks.length);
     case "series":
       return seriesAccumulator(query.labelNames);
     case "timeSeries":
-      return timeSeriesAccumulator(query, tables);
+      return timeSeriesAccumulator(query, tables, weighting);
     case "heatmap":
       return heatmapAccumulator(query);
     case "tree":
       return treeAccumulator(query, leafTables);
     case "usage":
-      return usageAccumulator(query, tables);
+      return usageAccumulator(query, tables, weighting);
     case "profiles":
       return profilesAccumulator(query, tables);
     case "pprof":
       return pprofAccumulator(query, leafTables);
     case "cells":
-      return cellsAccumulator(query, leafTables);
+      return cellsAccumulator(query, leafTables, weighting);
     case "lines":
       return linesAccumulator(query, leafTables);
     case "survey":

@@ -25,7 +25,6 @@ import {
   type SampleSelector as WireSelector,
   type TreeQuery as WireTreeQuery,
   type UsageQuery as WireUsageQuery,
-  type Spread as WireSpread,
 } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 import type { LeafAnswer } from "../execute-leaf.ts";
@@ -38,7 +37,6 @@ import type {
   SampleSelector,
   TreeQuery,
   UsageReport,
-  Spread,
 } from "../leaf/leaf-request.ts";
 import { encodeTimeSeries } from "../queries/time-series/encode-time-series.ts";
 
@@ -52,14 +50,15 @@ export function leafRequestFromWire(wire: InvokeRequest): LeafRequest {
   if (wire.queries.length === 0) throw new InvalidArgumentError("no query provided");
   return {
     tenants: wire.tenants,
-    startMs: Number(wire.startTimeMs),
+    startMs: Number(wire.weighting?.readStartMs ?? wire.startTimeMs),
     // If `wholeEndMs` is set, the query must include every row within the final millisecond. We
     // signal this to the leaf by giving `endMs` a fractional part.
-    endMs: Number(wire.endTimeMs) + (wire.wholeEndMs ? 0.5 : 0),
+    endMs: Number(wire.weighting?.readEndMs ?? wire.endTimeMs) + (wire.wholeEndMs ? 0.5 : 0),
     matchers: createMatchers(wire.matchers.map(conditionFromWire), MatchingLimit.workerThread),
     queries: wire.queries.map(queryFromWire),
     blocks: wire.blocks.map(blockMetaFromWire),
     downsampling: wire.downsampling,
+    weighting: wire.weighting,
     omit: ALLOWED_OMISSIONS[wire.allowedOmissions] ?? "nothing",
     deletions: deletionsOfBlock(
       wire.blockDeletions,
@@ -129,7 +128,6 @@ function queryFromWire({ query }: Query): LeafQuery {
           query.value.pairRules ? Infinity : MAX_MARKED_GROUPS,
         ),
         rules: query.value.pairRules ? rulesFromWire(query.value.pairRules) : undefined,
-        spread: query.value.spread && spreadFromWire(query.value.spread),
       };
     case "heatmap":
       return {
@@ -196,7 +194,7 @@ function rulesFromWire(json: string): PairRules {
 }
 
 function usageQueryFromWire(wire: WireUsageQuery): LeafQuery {
-  const { startMs, stepMs, stepCount, groupBy, talliedType, measuresHolds, asRecordings, byInstance } = wire;
+  const { startMs, stepMs, stepCount, groupBy, talliedType, asRecordings, byInstance } = wire;
   if (!(stepMs > 0)) throw new InvalidArgumentError(`step_ms must be positive: got ${stepMs}`);
   const selector = selectorFromWire(wire.selector);
   return {
@@ -204,7 +202,6 @@ function usageQueryFromWire(wire: WireUsageQuery): LeafQuery {
     grid: { startMs, stepMs, stepCount },
     groupBy,
     talliedType,
-    measuresHolds,
     asRecordings,
     byInstance,
     selector,
@@ -286,12 +283,6 @@ function reportToWire(report: LeafReport, limit: ResponseLimit): MessageInitShap
     default:
       return assertNever(report);
   }
-}
-
-function spreadFromWire({ kind: number, startMs, endMs }: WireSpread): Spread {
-  const kind = (["statedRate", "rate", "gauge"] as const)[number];
-  if (!kind) throw new InvalidArgumentError(`unknown kind of spread: kind=${number}`);
-  return { kind, startMs, endMs };
 }
 
 function encodeUsage({ groups, tallies, valueCount, recordings = [] }: UsageReport): Uint8Array<ArrayBuffer> {

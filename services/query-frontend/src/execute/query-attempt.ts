@@ -39,7 +39,7 @@ import {
   type PlannedBlock,
 } from "../plan/planned-blocks.ts";
 import { withServiceName } from "../query-errors.ts";
-import { isInScope, leafRange, outerRange, type QueryScope, wireRange } from "../plan/query-scope.ts";
+import { isInScope, leafTimes, outerRange, type QueryScope, wireRange } from "../plan/query-scope.ts";
 import { PlanExplanationSchema, type PlanExplanation } from "@hearth/proto/hearth/v1";
 import { errorOf, type Estimate } from "@hearth/analysis/estimate";
 import { SURVEYED_QUANTA, type TimeSpan } from "@hearth/block";
@@ -333,7 +333,7 @@ export class QueryAttempt {
   /** The blocks that it finds hide repeated eBPF profiles, if the caller prefers other sources. */
   #preferredFinder(whole: QueryScope): PlannerDeps["findBlocks"] {
     const { sources } = this.#terms;
-    const known = new Map<string, Overlap[]>();
+    const known = sources?.overlaps ?? new Map<string, Overlap[]>();
     const findAll: PlannerDeps["findBlocks"] = async (own, window) =>
       (await this.#findBlocks(own, window)).blocks;
     const deps: OverlapDeps = {
@@ -426,7 +426,7 @@ export class QueryAttempt {
     const maxQuantum = (downsampling?.maxQuantum ?? 0) / SURVEYED_QUANTA[leaf.refinement ?? 0]!;
     return {
       tenants: [...scope.tenants],
-      ...leafRange(scope, leaf),
+      ...leafTimes(scope, leaf),
       matchers: [...scope.matchers],
       queries: [{ query }],
       blocks: leaf.blocks.map(({ meta }) => meta),

@@ -8,6 +8,7 @@ import { writtenAnswer } from "@hearth/rpc";
 import { type Encoding, throwIfAborted } from "@hearth/runtime";
 
 import { fetchUsage } from "../queries/usage/usage-query.ts";
+import { fetchDivisor } from "../queries/weighting.ts";
 import { SourcePreference } from "../source-preference.ts";
 import { CheckSession } from "./check-session.ts";
 import { type ChangesRequest, planReview } from "./review-task.ts";
@@ -42,15 +43,23 @@ export async function encodeChanges(
   format: Encoding,
   call: QueryCall,
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const { query, options } = planReview(frontend, request, call);
+  const { query, shownQuery, options } = planReview(frontend, request, call);
   frontend.merger.warmUpAnalysis();
-  const sources = new SourcePreference(options.serviceName);
-  const [usage, session] = await Promise.all([
+  const sources = new SourcePreference(options.serviceName, { searchesOnce: true });
+  const [usage, { divisorMs }, session] = await Promise.all([
     fetchUsage(frontend, query, { ...call, sources }),
+    fetchDivisor(frontend, shownQuery.range, call),
     CheckSession.open(frontend, options.matchers, call),
   ]);
   const { replaced } = sources;
-  const taskOf = (scans: ScanIntervals) => ({ usage, replaced, options: { ...options, ...scans }, format });
+  const shown = { ...(await fetchUsage(frontend, shownQuery, { ...call, sources })), divisorMs };
+  const taskOf = (scans: ScanIntervals) => ({
+    usage,
+    shown,
+    replaced,
+    options: { ...options, ...scans },
+    format,
+  });
   const [focused, fleet] = [taskOf(FOCUSED_SCANS), taskOf(FLEET_SCANS)];
   const isNamed = options.serviceName !== "";
   const first = await session.review(isNamed ? focused : fleet);

@@ -1,4 +1,4 @@
-import type { TimeGrid } from "@hearth/analysis/usage";
+import { isGauge, MAX_CHART_STEPS, type TimeGrid } from "@hearth/analysis/usage";
 import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import type { ScanIntervals } from "@hearth/findings";
 import { CHECKED_TYPES } from "@hearth/findings/checked-types";
@@ -6,9 +6,10 @@ import { formatProfileType, isClassicLabelName } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ListChangesRequest } from "@hearth/proto/hearth/v1";
 
-import { halfOpenRange, type UsageQuery } from "../queries/usage/usage-query.ts";
+import { gridOver, halfOpenRange, type UsageQuery } from "../queries/usage/usage-query.ts";
 import type { ReviewTask } from "../merge/findings/findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
+import { weighted } from "../queries/weighting.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import {
   labelMatchers,
@@ -45,8 +46,14 @@ const OPERATORS: Readonly<Partial<Record<MatchType, string>>> = {
  * Plans the query for the totals, which cover the requested period and the history before it. The
  * query length limit applies to the period and to the history separately. For a short period, we
  * fetch as much data as for the default period, so that zooming in does not alter the events.
+ *
+ * `shownQuery` measures the levels of exactly the requested period, as all other pages do.
  */
-export function planReview(frontend: QueryFrontend, request: ChangesRequest, call: MergeCall): ReviewPlan {
+export function planReview(
+  frontend: QueryFrontend,
+  request: ChangesRequest,
+  call: MergeCall,
+): ReviewPlan & { readonly shownQuery: UsageQuery } {
   const { maxQueryLengthMs, maxQueryLookbackMs } = frontend.limitsFor(call.tenants);
   const nowMs = Math.floor(frontend.clock.nowMs());
   const chosenType = request.profileTypeId && formatProfileType(parseProfileType(request.profileTypeId));
@@ -64,17 +71,21 @@ export function planReview(frontend: QueryFrontend, request: ChangesRequest, cal
   const { grid, periodSteps } = planGrid(period ?? { startMs: nowMs, endMs: nowMs }, defaultPeriodMs);
   const oldestMs = maxQueryLookbackMs > 0 ? nowMs - maxQueryLookbackMs : -Number.MAX_SAFE_INTEGER;
   const { serviceName = "", includePoints = false, maxServices = 0, listsHeaps = false } = request;
+  const matchers = [...selected, { name: PROFILE_TYPE_LABEL, ...types }];
+  const typeLabels = chosenType ? [] : [PROFILE_TYPE_LABEL];
   return {
+    shownQuery: weighted(frontend, {
+      range: period,
+      matchers,
+      // Only the level of a gauge depends on its course.
+      grid: gridOver(period, listsHeaps || isGauge(chosenType ?? "") ? MAX_CHART_STEPS : 1),
+      groupBy: [SERVICE_NAME_LABEL, ...typeLabels],
+    }),
     query: {
       range: period && { ...period, startMs: Math.max(grid.startMs, oldestMs) },
-      matchers: [...selected, { name: PROFILE_TYPE_LABEL, ...types }],
+      matchers,
       grid,
-      groupBy: [
-        SERVICE_NAME_LABEL,
-        ...PROGRAM_LABELS,
-        ...VERSION_LABELS,
-        ...(chosenType ? [] : [PROFILE_TYPE_LABEL]),
-      ],
+      groupBy: [SERVICE_NAME_LABEL, ...PROGRAM_LABELS, ...VERSION_LABELS, ...typeLabels],
     },
     options: {
       periodSteps,

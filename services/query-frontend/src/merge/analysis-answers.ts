@@ -77,7 +77,7 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
       return [
         method.listTopFunctions.output,
         {
-          ...reportTopFunctions(byType, decodeUsage(task.usage).groups, task.options),
+          ...reportTopFunctions(byType, task.options),
           omitsEbpf: task.omitsEbpf,
         },
       ];
@@ -88,8 +88,13 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
       return [
         method.getLabelTotals.output,
         {
-          ...reportLabelTotals(byType, tallies, { ...task, grid: task.usage.grid }),
+          ...reportLabelTotals(byType, tallies, {
+            ...task,
+            grid: task.usage.grid,
+            course: task.course && decodeUsage(task.course).groups,
+          }),
           omitsEbpf: task.omitsEbpf,
+          ratesFromMs: task.ratesFromMs,
         },
       ];
     }

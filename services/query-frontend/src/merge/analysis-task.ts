@@ -33,7 +33,6 @@ type AnalysisInputs =
   | {
       readonly type: "top-functions";
       readonly byType: ReadonlyMap<string, FunctionData>;
-      readonly usage: UsageReports;
       readonly prefixes: readonly string[];
       readonly omitsEbpf: boolean;
       readonly options: TopFunctionsOptions;
@@ -42,6 +41,10 @@ type AnalysisInputs =
       readonly type: "label-totals";
       readonly profileTypeId: string;
       readonly usage: UsageReports;
+      /** See `LabelTotalsOptions`. */
+      readonly course: UsageReports | undefined;
+      readonly ratesFromMs: number;
+      readonly divisorMs: number;
       readonly maxValues: number;
       readonly omitsEbpf: boolean;
     }
@@ -56,8 +59,7 @@ export function analysisBuffers(task: AnalysisTask): readonly Uint8Array[] {
       ...(task.whole ? functionBuffers(task.whole) : []),
     ];
   if (task.type === "profile") return functionBuffers(task.data);
-  if (task.type === "top-functions")
-    return [...[...task.byType.values()].flatMap(functionBuffers), ...task.usage.reports];
+  if (task.type === "top-functions") return [...task.byType.values()].flatMap(functionBuffers);
   if ("reports" in task) return task.reports;
   return task.usage.reports;
 }

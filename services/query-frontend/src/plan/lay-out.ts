@@ -34,10 +34,17 @@ const USUAL_PICKS_SHARE = 1 / 16;
  */
 const MIN_STEP_SHARE = 1 / 64;
 
+/**
+ * The last profiles of an hour usually reach at most this far into the next. If the range ends
+ * there, a sum cannot tell how much of it lies beyond.
+ */
+const USUAL_REACH_MS = 2 * 60_000;
+
 /** Returns the whole hours, or the whole steps of a series, that rollups may serve. */
-export function rollupWindowOf({ range, tolerance }: QueryScope): TimeSpan | undefined {
+export function rollupWindowOf({ range, tolerance, weighting }: QueryScope): TimeSpan | undefined {
   if (!tolerance?.hours && !tolerance?.minutes) return undefined;
-  const { startMs, endMs, stepMs } = tolerance.steps ?? { ...range, endMs: range.endMs + 1, stepMs: HOUR_MS };
+  const untilMs = range.endMs + 1 - (weighting ? USUAL_REACH_MS : 0);
+  const { startMs, endMs, stepMs } = tolerance.steps ?? { ...range, endMs: untilMs, stepMs: HOUR_MS };
   const window = {
     startMs: Math.ceil(Math.max(0, startMs) / stepMs) * stepMs,
     endMs: Math.floor(endMs / stepMs) * stepMs,
@@ -51,7 +58,10 @@ export function* layOutExact(
   scope: QueryScope,
   bounds: PlanBounds,
 ): Stepwise<Layout> {
-  const { leaves, readBytes } = yield* planQuery(blocks, boundsOf(scope, bounds));
+  const { leaves, readBytes } = yield* planQuery(
+    blocks.map((block) => withLikelyBytes(block, scope)),
+    boundsOf(scope, bounds),
+  );
   return { leaves: leaves.filter((leaf) => hasTime(leaf, scope)), readBytes };
 }
 
@@ -115,6 +125,13 @@ function downsampledBytes(dataset: Dataset, { tolerance, sections }: QueryScope)
   if (tolerance?.reads === "totals") return (tolerance.minutes && bytesOf(SectionKind.MINUTES)) || rowBytes;
   const pickBytes = Math.ceil(USUAL_PICKS_SHARE * bytesOf(SectionKind.PICKS));
   return pickBytes > 0 ? rowBytes + pickBytes : sectionBytes(dataset, sections);
+}
+
+/** Of a block outside the range, a weighted query rarely reads more than the rows. */
+function withLikelyBytes(block: PlannedBlock, { weighting }: QueryScope): PlannedBlock {
+  if (!weighting || (block.maxTimeMs >= weighting.startMs && block.minTimeMs < weighting.endMs)) return block;
+  const rowBytes = sum(block.meta.datasets.map((dataset) => sectionBytes(dataset, TIME_SERIES_SECTIONS)));
+  return { ...block, readBytes: Math.min(block.readBytes, rowBytes) };
 }
 
 function clipped(leaf: PlannedLeaf, { startMs, endMs }: TimeSpan): PlannedLeaf {

@@ -1,4 +1,5 @@
 import { tierOfLevel, TIERS, type TimeSpan, isDerived } from "@hearth/block";
+import { MAX_HOLD_MS, MIN_CADENCE_MS } from "@hearth/profile/cadence";
 import type { SectionKind } from "@hearth/proto/hearth/block/v1";
 
 import type { PlanBounds, QueryLeaf } from "./plan-query.ts";
@@ -21,8 +22,17 @@ export interface QueryScope {
   readonly maxLeaves?: number;
   /** Whether a summed row is read if its interval touches the range, even if its time does not. */
   readonly wholeSums?: boolean;
-  /** Whether backends keep all rows of a leaf, to measure the intervals between profiles. */
+  /** If unset, profiles count whole, by their timestamp. */
+  readonly weighting?: Weighting | undefined;
+  /** Whether backends probably keep all rows of a leaf, to infer their holds. */
   readonly keepsRows?: boolean;
+}
+
+/** See `Weighting` in `query.proto`. */
+export interface Weighting extends TimeSpan {
+  readonly gaugeUnitMs: number;
+  readonly nowMs?: number;
+  readonly includesEnd?: boolean;
 }
 
 /** Describes the downsampled data that can answer a query. */
@@ -69,27 +79,41 @@ export function selectsIds({ spanIds, traceIds, profileIds }: IdSelector = {}): 
   return [spanIds, traceIds, profileIds].some((ids) => ids?.length);
 }
 
-/** Leaves that keep their rows are this many times smaller, but span at least this long. */
-const KEEPING_LEAF = { divisor: 8, minLeafMs: 30 * 60_000 };
+/** Leaves that keep their rows are this many times smaller. */
+const KEEPING_DIVISOR = 8;
 
-export function boundsOf(scope: QueryScope, usual: PlanBounds): PlanBounds {
-  const bounds = { ...usual, maxLeaves: Math.min(usual.maxLeaves, scope.maxLeaves ?? Infinity) };
-  if (!scope.keepsRows) return bounds;
-  const { divisor, minLeafMs } = KEEPING_LEAF;
+export function boundsOf(
+  { maxLeaves = Infinity, keepsRows, weighting }: QueryScope,
+  usual: PlanBounds,
+): PlanBounds {
+  const divisor = keepsRows ? KEEPING_DIVISOR : 1;
   return {
-    ...bounds,
+    ...usual,
+    maxLeaves: Math.min(usual.maxLeaves, maxLeaves),
     leafBytes: usual.leafBytes / divisor,
     blockCostBytes: usual.blockCostBytes / divisor,
-    minLeafMs,
+    ...(weighting && { minLeafMs: MIN_CADENCE_MS }),
   };
 }
 
 /** Returns the times of the rows that are read from blocks of a level, by default of any level. */
-export function outerRange({ range, wholeSums }: QueryScope, level = TIERS.at(-1)!.level): QueryRange {
+export function outerRange(
+  { range, wholeSums, weighting }: QueryScope,
+  level = TIERS.at(-1)!.level,
+): QueryRange {
+  if (weighting) return withMargins(range);
   const resolutionMs = wholeSums && tierOfLevel(level)?.resolutionMs;
   if (!resolutionMs) return range;
   const floor = (timeMs: number): number => Math.floor(timeMs / resolutionMs) * resolutionMs;
   return { startMs: floor(range.startMs), endMs: floor(range.endMs) + resolutionMs - 1 };
+}
+
+/**
+ * Returns the timestamps that matter for a weighted range. Earlier profiles can reach into it. So
+ * can later sums, which have the time of their last profile.
+ */
+export function withMargins({ startMs, endMs }: QueryRange): QueryRange {
+  return { startMs: startMs - MAX_HOLD_MS, endMs: endMs + MAX_HOLD_MS };
 }
 
 /** Tells whether a block that the metastore has found in the {@link outerRange} must be read. */
@@ -110,6 +134,16 @@ export function leafRange(
   const { startMs, endMs } = outerRange(scope, level);
   const range = { startMs: Math.max(startMs, fromMs), endMs: Math.min(endMs, beforeMs - 1) };
   return { ...wireRange(range), wholeEndMs: true };
+}
+
+/** Returns the fields of a leaf's request that say which times it reads, and how they count. */
+export function leafTimes(
+  { weighting, ...plain }: QueryScope,
+  leaf: QueryLeaf<PlannedBlock>,
+): ReturnType<typeof leafRange> & { weighting?: Weighting & Record<"readStartMs" | "readEndMs", bigint> } {
+  if (!weighting) return leafRange(plain, leaf);
+  const { startTimeMs: readStartMs, endTimeMs: readEndMs } = leafRange({ ...plain, weighting }, leaf);
+  return { ...leafRange(plain, leaf), weighting: { ...weighting, readStartMs, readEndMs } };
 }
 
 export function wireRange({ startMs, endMs }: QueryRange): { startTimeMs: bigint; endTimeMs: bigint } {

@@ -5,6 +5,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { allowedMaxNodes } from "@hearth/limits";
 import { AnalysisOptionsSchema, type SampleFilter } from "@hearth/proto/hearth/v1";
 
+import type { Weighting } from "../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { filteredSelection, type SampleSelector } from "../request/sample-filter.ts";
 import { type Matcher, profileSelection } from "../request/selectors.ts";
@@ -16,6 +17,7 @@ export interface SampleSelection {
   readonly range: QueryRange | undefined;
   readonly matchers: readonly Matcher[];
   readonly selector?: SampleSelector | undefined;
+  readonly weighting?: Weighting | undefined;
 }
 
 const DEFAULT_MAX_ROWS = 2000;

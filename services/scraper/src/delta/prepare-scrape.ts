@@ -11,8 +11,9 @@ import { undoEncoding } from "./undo-encoding.ts";
 
 export interface ScrapeTask extends Download {
   readonly maxSizeBytes: number;
-  /** The start of the slot, in whole Unix milliseconds. It becomes the time of the profile. */
+  /** The start of the slot, in whole Unix milliseconds. */
   readonly timeMs: number;
+  readonly intervalMs: number;
   /** Tells how the values must be read; see `Answer`. */
   readonly answer: Recording | "totals" | "deltas";
   readonly previous: TimedBaseline | undefined;
@@ -33,6 +34,9 @@ export type PreparedScrape =
       readonly outcome?: Subtraction["outcome"];
     };
 
+/** A delta over a longer outage is stored as this long, or it could be rejected as too old. */
+const MAX_GAP_MS = 10 * 60_000;
+
 /** Turns a response into the profile to push. It is CPU-bound, so call it in a worker thread. */
 export function prepareScrape(task: ScrapeTask): PreparedScrape {
   try {
@@ -49,24 +53,31 @@ export function prepareScrape(task: ScrapeTask): PreparedScrape {
 }
 
 function prepare(task: ScrapeTask): PreparedScrape {
-  const { maxSizeBytes, timeMs, answer, previous } = task;
+  const { maxSizeBytes, timeMs, intervalMs, answer, previous } = task;
   const bytes = gunzipBounded(undoEncoding(task.body, task.encoding, maxSizeBytes), { maxSizeBytes });
   const pprof = decodePprof(bytes);
   if (pprof.sampleTypes.length === 0) throw new InvalidArgumentError("it has no sample types");
   // The copy has a buffer of its own, which can be transferred.
-  const encode = (samples: NewSamples | undefined, durationMs: number | undefined) =>
-    new Uint8Array(gzipSync(rewritePprof(bytes, { timeMs, durationMs, samples }), { level: 1 }));
+  const encode = (samples: NewSamples | undefined, startMs: number, durationMs: number) => {
+    const dropsTypes = (samples?.columns.length ?? Infinity) < pprof.sampleTypes.length;
+    return new Uint8Array(
+      gzipSync(rewritePprof(bytes, { timeMs: startMs, durationMs, dropsTypes, samples }), { level: 1 }),
+    );
+  };
   if (typeof answer === "object") {
     const scaled = scaleRecording(pprof, answer);
-    return { type: "prepared", profile: encode(scaled, scaled.durationMs) };
+    return { type: "prepared", profile: encode(scaled, timeMs, scaled.durationMs) };
   }
   const samples = subtract(pprof, previous);
-  if (!samples) return { type: "prepared", profile: encode(undefined, undefined) };
+  if (!samples) return { type: "prepared", profile: encode(undefined, timeMs, intervalMs) };
   const { columns, baseline, outcome } = samples;
-  const durationMs = outcome === "delta" ? timeMs - previous!.timeMs : undefined;
+  // A delta has built up before the scrape. The live heap shares its time, even in a first scrape,
+  // which would otherwise cover the same time as the second.
+  const durationMs =
+    outcome === "delta" ? Math.min(timeMs - previous!.timeMs, Math.max(intervalMs, MAX_GAP_MS)) : intervalMs;
   return {
     type: "prepared",
-    profile: columns.length === 0 ? undefined : encode(samples, durationMs),
+    profile: columns.length === 0 ? undefined : encode(samples, timeMs - durationMs, durationMs),
     baseline: { ...(answer === "deltas" ? zeroBaseline(baseline) : baseline), timeMs },
     outcome,
   };

@@ -9,8 +9,9 @@ export interface NewSamples {
 
 export interface PprofChanges {
   readonly timeMs: number;
-  /** If this is absent, the profile keeps its duration. */
-  readonly durationMs?: number | undefined;
+  readonly durationMs: number;
+  /** Whether `samples` lacks some sample types, one of which may be the default. */
+  readonly dropsTypes: boolean;
   /** If this is absent, the profile keeps its samples. */
   readonly samples?: NewSamples | undefined;
 }
@@ -25,12 +26,13 @@ const WIRE_TYPE = { varint: 0, bytes: 2 };
  *
  * @param bytes - a profile that `decodePprof` has accepted.
  */
-export function rewritePprof(bytes: Uint8Array, { timeMs, durationMs, samples }: PprofChanges): Uint8Array {
+export function rewritePprof(
+  bytes: Uint8Array,
+  { timeMs, durationMs, dropsTypes, samples }: PprofChanges,
+): Uint8Array {
   const reader = new WireReader(bytes);
   const out = new WireWriter(bytes.length + 64);
-  const replaced = [FIELD.time, ...(durationMs === undefined ? [] : [FIELD.duration])];
-  // The default may be one of the sample types that are left out.
-  if (samples && durationMs === undefined) replaced.push(FIELD.defaultSampleType);
+  const replaced = new Set([FIELD.time, FIELD.duration, ...(dropsTypes ? [FIELD.defaultSampleType] : [])]);
   let [column, sample] = [0, 0];
   while (reader.position < bytes.length) {
     const tag = reader.uint32();
@@ -41,11 +43,11 @@ export function rewritePprof(bytes: Uint8Array, { timeMs, durationMs, samples }:
       writeSample(reader, samples.values.subarray(sample * width, ++sample * width), out);
     } else if (isChanging && field === FIELD.sampleType && !samples.columns.includes(column++))
       reader.skip(tag, bytes.length);
-    else if (replaced.includes(field)) reader.skip(tag, bytes.length);
+    else if (replaced.has(field)) reader.skip(tag, bytes.length);
     else copyField(reader, tag, out);
   }
   out.int64(FIELD.time, BigInt(timeMs) * 1_000_000n);
-  out.int64(FIELD.duration, BigInt(durationMs ?? 0) * 1_000_000n);
+  out.int64(FIELD.duration, BigInt(durationMs) * 1_000_000n);
   return out.finish();
 }
 

@@ -145,7 +145,7 @@ export class TargetLoop {
     const maySpan = !isReplicated && answer === "totals";
     const hasGap = !maySpan && (this.#baseline?.timeMs ?? Infinity) < slotMs - intervalMs;
     const previous = hasGap ? undefined : this.#baseline;
-    const task = { ...response, maxSizeBytes: maxProfileBytes, timeMs: slotMs, answer, previous };
+    const task = { ...response, maxSizeBytes: maxProfileBytes, timeMs: slotMs, intervalMs, answer, previous };
     const result = await prepare(task, this.owner, memory.signal);
     if (result.type === "refused") throw new ScrapeError(result.problem);
     if (result.outcome !== undefined && result.outcome !== "delta")

@@ -11,6 +11,9 @@ import type { PrepareInput } from "./prepare-input.ts";
 import { sampleTypeNames } from "./sample-types.ts";
 
 const SPIES_THAT_STAMP_THE_END = new Set(["gospy", "nodespy"]);
+const NANOS_PER_SECOND = 1_000_000_000n;
+/** The Go SDK rounds to its upload interval, which is rarely longer than this. */
+const MAX_ROUNDING_NANOS = 300n * NANOS_PER_SECOND;
 
 export interface CoveredTime {
   readonly timeNanos: bigint;
@@ -22,11 +25,13 @@ export function coveredTime(profile: WorkingProfile, { ingest, limits }: Prepare
   const { timeNanos, durationNanos } = profile.pprof;
   if (ingest === undefined) return { timeNanos, durationNanos };
   const stated = { timeNanos: timeOrFrom(timeNanos, ingest), durationNanos };
-  const { spyName, fromNanos, untilNanos = 0n } = ingest;
+  const { spyName, fromNanos } = ingest;
+  const untilNanos =
+    durationNanos === 0n && isGoFlush(timeNanos, ingest) ? timeNanos : (ingest.untilNanos ?? 0n);
   const windowNanos = untilNanos - fromNanos;
   if (limits.keepsStatedTimes || fromNanos === 0n || windowNanos <= 0n) return stated;
-  // A snapshot belongs to the moment at which it was taken. The window is its sender's interval,
-  // from which charts learn how many replicas share its labels.
+  // A snapshot belongs to the moment at which it was taken. It holds for as long as the window,
+  // which is its sender's interval.
   if (sampleTypeNames(profile).every((type) => knownSampleType(type)?.nature === "gauge"))
     return { ...stated, durationNanos: durationNanos || windowNanos };
 
@@ -36,4 +41,18 @@ export function coveredTime(profile: WorkingProfile, { ingest, limits }: Prepare
   return isEnd || stated.timeNanos === fromNanos
     ? { timeNanos: fromNanos, durationNanos: windowNanos }
     : stated;
+}
+
+/**
+ * When a program ends, the Go SDK rounds `until` down, even to before `from`. The profile's stamp
+ * is the true end. A window with two round ends is taken as it is, since it may be a regular upload.
+ */
+function isGoFlush(
+  timeNanos: bigint,
+  { spyName, fromNanos, untilNanos = 0n }: NonNullable<PrepareInput["ingest"]>,
+): boolean {
+  const isRound = (nanos: bigint): boolean => nanos % NANOS_PER_SECOND === 0n;
+  if (spyName !== "gospy" || !isRound(untilNanos) || (isRound(fromNanos) && fromNanos < untilNanos))
+    return false;
+  return timeNanos > untilNanos && timeNanos - untilNanos < MAX_ROUNDING_NANOS;
 }

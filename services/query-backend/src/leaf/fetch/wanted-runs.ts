@@ -1,18 +1,19 @@
 import {
   type BlockMeta,
   type DatasetMeta,
+  hasSection,
   INDEXED_LABELS,
   isLog,
+  MINUTE_MS,
   type Section,
   type SectionKind,
-  hasSection,
 } from "@hearth/block";
 import type { LeafRequest } from "../leaf-request.ts";
 import { type Needs, readsSamples } from "../selection.ts";
 import { type Run, runsOf } from "./run-reader.ts";
 import { hasFewPages } from "./sample-pages.ts";
 
-export interface RunRequest extends Pick<LeafRequest, "matchers" | "downsampling"> {
+export interface RunRequest extends Pick<LeafRequest, "matchers" | "downsampling" | "weighting"> {
   readonly needs: Needs;
 }
 
@@ -48,14 +49,21 @@ function mustMatch({ matchers }: RunRequest): boolean {
   return matchers.every(({ name }) => INDEXED_LABELS.includes(name));
 }
 
-function wantedKinds(dataset: DatasetMeta, { needs, downsampling }: RunRequest): ReadonlySet<SectionKind> {
-  const readsStacks = readsSamples(needs);
+function wantedKinds(
+  dataset: DatasetMeta,
+  { needs, downsampling, weighting }: RunRequest,
+): ReadonlySet<SectionKind> {
+  // Outside the weighted range, the rows usually show that no samples are needed.
+  const isOutside =
+    weighting && (dataset.maxTimeMs < weighting.startMs - MINUTE_MS || dataset.minTimeMs > weighting.endMs);
+  const readsStacks = readsSamples(needs) && !isOutside;
   // A log is small, so one request for all of it is better than looking at its series first.
   if (isLog(dataset)) return new Set(readsStacks ? ["rows", "batches"] : ["rows"]);
   const kinds = new Set<SectionKind>(["series"]);
   if (downsampling?.minutes && hasSection(dataset, "minutes")) return new Set(["minutes"]);
   if (!needs.rows) return kinds;
   kinds.add("profiles").add("hours");
+  if (isOutside) return kinds;
   if (downsampling?.maxQuantum && hasSection(dataset, "copies")) return kinds.add("copies");
   if (needs.ids && hasSection(dataset, "ids")) return kinds;
   if (readsStacks && hasFewPages(dataset)) kinds.add("samples");

@@ -1,12 +1,13 @@
 import {
   hasSection,
+  HOLD_CLASS_MS,
   marksIntersect,
   MINUTE_MS,
   SUMMED_INTERVALS_MS,
   type SummedKind,
-  type TimeSpan,
 } from "@hearth/block";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
+import { meanDurationMs } from "@hearth/profile";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { LeafQuery, LeafRequest } from "../leaf-request.ts";
 import { selectRows, ownRows } from "./select-rows.ts";
@@ -17,6 +18,12 @@ import { visibleSums } from "./visible-sums.ts";
 
 /** A rollup lacks a detail that the query needs, so the frontend must read its blocks instead. */
 export class UnsuitableRollup extends Error {}
+
+export interface WholeMinutes {
+  readonly sums: Selection;
+  /** See {@link minuteOf}. */
+  readonly cut: ReadonlySet<number>;
+}
 
 /** Selects summed rows in place of single ones, wherever they give the same totals. */
 export class SumSelector {
@@ -45,27 +52,23 @@ export class SumSelector {
     const { rows, selected, series } = selection;
     const isPresent = new Uint8Array(selection.index.count);
     for (let i = 0; i < selected.length; i++) isPresent[rows!.series[selected[i]!]!] = 1;
-    return { ...selection, series: series.filter((one) => isPresent[one]) };
+    return { ...selection, isRollup: true, series: series.filter((one) => isPresent[one]) };
   }
 
   /**
-   * Selects the minutes of a block's dataset that lie wholly within the range.
+   * Selects the minutes of a block's dataset that the range doesn't cut.
    *
-   * @returns them and their time, or undefined if single rows must be read throughout.
+   * @returns them and the numbers of the cut minutes, or undefined if single rows must be read
+   *   throughout.
    */
-  async ofBlock(
-    source: DatasetSource,
-    signal: AbortSignal,
-  ): Promise<(TimeSpan & { sums: Selection }) | undefined> {
-    const range = this.#request;
-    const { minTimeMs, maxTimeMs } = source.meta;
-    const startMs =
-      minTimeMs >= range.startMs ? range.startMs : Math.ceil(range.startMs / MINUTE_MS) * MINUTE_MS;
-    const beforeMs = Math.ceil(range.endMs);
-    const endMs = maxTimeMs < range.endMs ? Infinity : beforeMs - (beforeMs % MINUTE_MS);
+  async ofBlock(source: DatasetSource, signal: AbortSignal): Promise<WholeMinutes | undefined> {
+    const { startMs, endMs } = this.#request;
+    const range = { startMs: minuteOf(startMs) * MINUTE_MS, endMs: (minuteOf(endMs) + 1) * MINUTE_MS - 1 };
     try {
-      const sums = await this.#select(source, "minutes", { startMs, endMs: endMs - 1 }, signal);
-      return sums && !(await this.#mayHaveDuplicates(source, signal)) ? { sums, startMs, endMs } : undefined;
+      const sums = await this.#select(source, "minutes", range, signal);
+      return sums && !(await this.#mayHaveDuplicates(source, signal))
+        ? wholeMinutes(sums, this.#request)
+        : undefined;
     } catch (error) {
       // We can read the single rows instead, and report damage only if they are unreadable too.
       if (!isFault(error)) throw error;
@@ -105,11 +108,32 @@ export class SumSelector {
   async #mayHaveDuplicates(source: DatasetSource, signal: AbortSignal): Promise<boolean> {
     const { minTimeMs, maxTimeMs } = source.meta;
     for (const other of this.#byService.get(serviceOf(source))!) {
-      if (other === source || other.meta.minTimeMs > maxTimeMs || other.meta.maxTimeMs < minTimeMs) continue;
+      if (other.meta === source.meta || other.meta.minTimeMs > maxTimeMs || other.meta.maxTimeMs < minTimeMs)
+        continue;
       if (marksIntersect(await source.marks(signal), await other.marks(signal))) return true;
     }
     return false;
   }
+}
+
+export function minuteOf(timeMs: number): number {
+  return Math.floor(timeMs / MINUTE_MS);
+}
+
+function wholeMinutes(sums: Selection, { startMs, endMs, weighting }: LeafRequest): WholeMinutes {
+  const rows = sums.rows!;
+  const cut = new Set<number>();
+  const touching = sums.selected.filter((row) => {
+    const [firstMs, lastMs] = [rows.firstTimeMs![row]!, rows.timeMs[row]!];
+    const reachMs = lastMs + meanDurationMs(rows, row) + HOLD_CLASS_MS;
+    if (lastMs < startMs || firstMs > endMs) return false;
+    if (weighting && (reachMs <= weighting.startMs || firstMs > weighting.endMs)) return false;
+    const isInside = !weighting || (firstMs > weighting.startMs && reachMs <= weighting.endMs);
+    if (!isInside || firstMs < startMs || lastMs >= endMs) cut.add(minuteOf(lastMs));
+    return true;
+  });
+  const selected = cut.size > 0 ? touching.filter((row) => !cut.has(minuteOf(rows.timeMs[row]!))) : touching;
+  return { sums: { ...sums, selected }, cut };
 }
 
 function serviceOf({ meta }: DatasetSource): string {

@@ -1,6 +1,7 @@
-import { tierOfLevel, type TimeSpan, thinPage } from "@hearth/block";
+import { type DatasetMeta, thinPage, tierOfLevel, typedRows } from "@hearth/block";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
-import type { RowColumns } from "@hearth/profile";
+import { Intervals, type RowColumns } from "@hearth/profile";
+import { weighRows } from "../select/weights.ts";
 import type { DatasetResults, ResultSlot } from "./dataset-results.ts";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { DatasetStacks } from "../stacks/dataset-stacks.ts";
@@ -9,7 +10,7 @@ import type { LeafRequest } from "../leaf-request.ts";
 import { selectRows, ownRows } from "../select/select-rows.ts";
 import { type Needs, readsSamples, type Selection } from "../selection.ts";
 import { CopyChoice } from "../copy-choice.ts";
-import { type SumSelector, UnsuitableRollup } from "../select/select-sums.ts";
+import { minuteOf, type SumSelector, UnsuitableRollup } from "../select/select-sums.ts";
 import { isFault } from "../fetch/known-faults.ts";
 
 export interface ReadPlan {
@@ -20,6 +21,7 @@ export interface ReadPlan {
   /** The IDs of the blocks whose copies have turned out to be unreadable. */
   readonly faultyCopies: ReadonlySet<string>;
   readonly results: DatasetResults | undefined;
+  readonly postponed: Map<DatasetMeta, Postponed>;
 }
 
 /** These rows are read ahead. Repeated profiles are dropped later, when the dataset is summed. */
@@ -30,6 +32,16 @@ export interface SelectedRows {
   readonly slot?: ResultSlot | undefined;
   /** Present for a small dataset whose result is not cached. */
   readonly pages?: AsyncIterable<Selection>;
+  /** The rows whose holds must be inferred. If there are any, `selection` is not weighted yet. */
+  readonly unstated?: Uint32Array;
+}
+
+/** What the first pass of a leaf has found out about a dataset with unstated rows. */
+export interface Postponed {
+  /** The selected rows, without repeated profiles. */
+  readonly selected: Uint32Array;
+  /** See `Holds.add`. */
+  readonly inferredMs: () => Uint32Array;
 }
 
 const NO_ROWS = new Uint32Array(0);
@@ -44,16 +56,46 @@ export async function readRows(
   plan: ReadPlan,
   signal: AbortSignal,
 ): Promise<SelectedRows | undefined> {
-  const { request, needs, stacks, sums } = plan;
+  const { request, needs, sums } = plan;
   if (needs.ids) await source.findIds(needs.ids.lists, signal);
   if (source.lacksIds && needs.ids?.otherwise === "nothing") return undefined;
   const summed = request.downsampling?.minutes && !source.isRollup && (await sums.ofBlock(source, signal));
-  if (summed) return needs.rows ? withCutMinutes(source, summed, plan, signal) : { selection: summed.sums };
+  const minutes = summed ? weighed(summed.sums, request) : undefined;
+  if (minutes && !needs.rows) return { selection: minutes };
+  const needsMore = !summed || summed.cut.size > 0;
+  const all =
+    needsMore &&
+    (await (source.isRollup ? sums.ofRollup(source, signal) : selectSingleRows(source, plan, signal)));
+  if (!all) return minutes && { minutes, selection: { ...minutes, selected: NO_ROWS } };
+  const { rows } = all;
+  if (!rows) return { selection: all };
 
-  let selection = await (source.isRollup
-    ? sums.ofRollup(source, signal)
-    : selectSingleRows(source, plan, signal));
-  if (!selection || selection.selected.length === 0) return selection && { selection };
+  const known = plan.postponed.get(source.meta);
+  let selected = known?.selected ?? needs.chooseRows?.(rows, all.selected) ?? all.selected;
+  if (summed) selected = selected.filter((row) => summed.cut.has(minuteOf(rows.timeMs[row]!)));
+  if (request.weighting && !known) {
+    const unstated = new Intervals(typedRows({ ...all, rows })).unstated(all.selected);
+    if (unstated.length > 0) return { selection: { ...all, selected }, unstated };
+  }
+  const selection = weighed({ ...all, selected }, request, known?.inferredMs());
+  return minutes ? { minutes, selection } : chooseSamples(source, selection, plan, signal);
+}
+
+function weighed(selection: Selection, { weighting }: LeafRequest, inferredMs?: Uint32Array): Selection {
+  if (!weighting) return selection;
+  const intervals = new Intervals(typedRows({ ...selection, rows: selection.rows! }), inferredMs);
+  return weighRows(selection, intervals, weighting);
+}
+
+/** Chooses the copy to read. The samples of a small dataset are read ahead too. */
+async function chooseSamples(
+  source: DatasetSource,
+  selection: Selection,
+  plan: ReadPlan,
+  signal: AbortSignal,
+): Promise<SelectedRows> {
+  const { request, needs, stacks } = plan;
+  if (selection.selected.length === 0) return { selection };
   if (request.downsampling?.maxQuantum) {
     const copies = await choiceOf(source, selection, plan, signal);
     if (readsSamples(needs)) source.draw = copies.choose(request.downsampling.maxQuantum);
@@ -85,23 +127,7 @@ async function selectSingleRows(
 
   const rows = await loadRows();
   const inRange = ownRows(rows, selectRows(rows, series, index.count, request), source, request);
-  const visible = spans ? visibleRows(rows, inRange, spans) : inRange;
-  return { ...head, rows, selected: needs.chooseRows?.(rows, visible, resolutionMs) ?? visible };
-}
-
-/** Adds the single rows of the minutes in which the range begins and ends. */
-async function withCutMinutes(
-  source: DatasetSource,
-  { sums, startMs, endMs }: TimeSpan & { sums: Selection },
-  plan: ReadPlan,
-  signal: AbortSignal,
-): Promise<SelectedRows> {
-  const isCut = plan.request.startMs < startMs || plan.request.endMs >= endMs;
-  const single = isCut && (await selectSingleRows(source, plan, signal));
-  if (!single) return { minutes: sums, selection: { ...sums, selected: NO_ROWS } };
-  const { timeMs } = single.rows!;
-  const selected = single.selected.filter((row) => timeMs[row]! < startMs || timeMs[row]! >= endMs);
-  return { minutes: sums, selection: { ...single, selected } };
+  return { ...head, rows, selected: spans ? visibleRows(rows, inRange, spans) : inRange };
 }
 
 async function choiceOf(

@@ -3,9 +3,10 @@
  * same result as before. We cache what a query has taken from the samples of each dataset.
  *
  * Such a result depends only on the dataset, its copy, its debug information, the query and which
- * rows were summed. Selectors, deletions and repeated profiles do nothing but choose those rows. So
- * we still choose the rows for every query, which is cheap, and use a result only if it was made
- * from exactly the same ones. A cached answer can therefore never differ from an uncached one.
+ * rows were summed with which weights. Ranges, selectors, deletions and repeated profiles do
+ * nothing but choose those. So we still choose them for every query, which is cheap, and use a
+ * result only if it was made from exactly the same ones. A cached answer can therefore never differ
+ * from an uncached one.
  */
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
@@ -36,6 +37,7 @@ export interface Reducer<Value extends object = object> {
 interface Result {
   /** The rows that were summed. */
   readonly rows: Uint32Array;
+  readonly weights: Float64Array;
   /** The checksum of the rows including repeats, which predicts whether `rows` will fit. */
   readonly checksum: number;
   readonly value: object;
@@ -70,14 +72,15 @@ export class DatasetResults {
    */
   lookUp(
     { meta, blockPosition, namingKey, draw, isRollup }: DatasetSource,
-    { series, rows, selected }: Selection,
+    { series, rows, selected, weights }: Selection,
   ): ResultSlot | undefined {
     if (meta.profileCount < MIN_PROFILES && meta.sampleCount < MIN_SAMPLES) return undefined;
-    const { blocks, startMs, endMs } = this.#request;
+    const { blocks, weighting } = this.#request;
+    const { startMs, endMs } = weighting ?? this.#request;
     const block = blocks[blockPosition]!;
     // The range cuts the datasets at its edges in a new place with each refresh. The key leaves out
     // that place, so that such a result replaces the previous one instead of piling up.
-    const cuts = [meta.minTimeMs < startMs, meta.maxTimeMs >= endMs].join();
+    const cuts = [meta.minTimeMs < startMs, meta.maxTimeMs >= endMs, Boolean(weights)].join();
     const key = itemKey(
       block,
       meta,
@@ -96,18 +99,31 @@ export class DatasetResults {
   }
 
   /** Returns the result that was found, if it is the one for these rows. */
-  resultFor({ found }: ResultSlot, selected: Uint32Array): object | undefined {
-    return found && Buffer.compare(bytesOf(found.rows), bytesOf(selected)) === 0 ? found.value : undefined;
+  resultFor({ found }: ResultSlot, selection: Selection): object | undefined {
+    const fits =
+      found && isEqual(found.rows, selection.selected) && isEqual(found.weights, weightsOf(selection));
+    return fits ? found.value : undefined;
   }
 
-  keep({ key, checksum, level }: ResultSlot, selected: Uint32Array, result: object): void {
+  keep({ key, checksum, level }: ResultSlot, selection: Selection, result: object): void {
     if (this.#reducer.isCached?.(result) === false) return;
-    const value: Result = { rows: selected.slice(), checksum, value: result };
+    const value: Result = {
+      rows: selection.selected.slice(),
+      weights: weightsOf(selection),
+      checksum,
+      value: result,
+    };
     const sizeBytes = estimateSizeBytes(value);
     this.#cache.set(key, { value, sizeBytes, isBulk: sizeBytes > SMALL_RESULT_BYTES, level });
   }
 }
 
-function bytesOf({ buffer, byteOffset, byteLength }: Uint32Array): Uint8Array {
-  return new Uint8Array(buffer, byteOffset, byteLength);
+function weightsOf({ selected, weights }: Selection): Float64Array {
+  return weights ? new Float64Array(selected).map((row) => weights[row]!) : new Float64Array(0);
+}
+
+function isEqual(a: ArrayBufferView, b: ArrayBufferView): boolean {
+  const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
+    Buffer.from(buffer, byteOffset, byteLength);
+  return bytesOf(a).equals(bytesOf(b));
 }

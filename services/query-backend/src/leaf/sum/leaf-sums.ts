@@ -1,5 +1,6 @@
+import { Holds } from "@hearth/profile";
 import { throwIfAborted } from "@hearth/runtime";
-import { RepeatFilter } from "@hearth/block";
+import { type DatasetMeta, RepeatFilter, typedRows } from "@hearth/block";
 import { WORD } from "@hearth/columns";
 import type { Accumulator } from "./accumulator.ts";
 import { findResult, readPages, type ReadPlan, type SelectedRows } from "./dataset-reads.ts";
@@ -20,13 +21,12 @@ export class LeafSums {
   };
   readonly #accumulators: readonly Accumulator[];
   readonly #plan: ReadPlan;
-  readonly #sources: readonly DatasetSource[];
   readonly #repeats: RepeatFilter;
+  readonly #holdsByService = new Map<string, Holds>();
 
   constructor(accumulators: readonly Accumulator[], sources: readonly DatasetSource[], plan: ReadPlan) {
     this.#accumulators = accumulators;
     this.#plan = plan;
-    this.#sources = sources;
     // Nothing else is read for the time of a rollup, so it has no time in common with any dataset.
     const metas = sources.map(({ meta, isRollup }) =>
       isRollup ? { ...meta, minTimeMs: Infinity, maxTimeMs: -Infinity } : meta,
@@ -35,18 +35,28 @@ export class LeafSums {
   }
 
   /**
-   * Adds the dataset at `position` among the leaf's sources.
+   * Adds the dataset at `position` among the leaf's sources. If it has unstated rows, it is
+   * postponed, and must be read and added again after all others.
    *
    * @throws the error of a page that cannot be read. The pages before it have then been added.
    */
-  async addRows(position: number, read: SelectedRows, signal: AbortSignal): Promise<void> {
-    const source = this.#sources[position]!;
-    const { needs, results, stacks } = this.#plan;
+  async addRows(
+    position: number,
+    source: DatasetSource,
+    read: SelectedRows,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { needs, results, stacks, postponed } = this.#plan;
     const { index, rows, selected: withRepeats } = read.selection;
     const selected =
-      rows && needs.rows && !source.isRollup
+      rows && needs.rows && !source.isRollup && !postponed.has(source.meta)
         ? this.#repeats.newRows(position, index, rows, withRepeats)
         : withRepeats;
+    if (read.unstated) {
+      const inferredMs = this.#holdsOf(source.meta).add(typedRows({ index, rows: rows! }), read.unstated);
+      postponed.set(source.meta, { selected, inferredMs });
+      return;
+    }
     const selection = { ...read.selection, selected };
     this.#count(source, selection, read);
     if (read.minutes) for (const accumulator of this.#accumulators) accumulator.add?.(read.minutes);
@@ -55,7 +65,7 @@ export class LeafSums {
       return;
     }
     const slot = "slot" in read ? read.slot : await findResult(source, read.selection, this.#plan, signal);
-    const cached = slot && results!.resultFor(slot, selected);
+    const cached = slot && results!.resultFor(slot, selection);
     if (cached) {
       this.usage.sampleCount += this.#accumulators[0]!.reducer!.add(selection, cached);
       return;
@@ -64,12 +74,17 @@ export class LeafSums {
     const pages = isReadAhead ? read.pages : readPages(source, selection, stacks, signal);
     const [result] = await this.#addPages(selection, pages, signal);
     // If the frames could not be named, the result must not be cached as if they had been.
-    if (result && slot?.namingKey === source.namingKey) results!.keep(slot, selected, result);
+    if (result && slot?.namingKey === source.namingKey) results!.keep(slot, selection, result);
+  }
+
+  #holdsOf({ tenant, service }: DatasetMeta): Holds {
+    const key = `${tenant}/${service}`;
+    return this.#holdsByService.get(key) ?? this.#holdsByService.set(key, new Holds()).get(key)!;
   }
 
   #count(
     { blockPosition, isRollup, draw }: DatasetSource,
-    { rows, selected, copies }: Selection,
+    { rows, selected, copies, weights }: Selection,
     { minutes }: SelectedRows,
   ): void {
     const { usage } = this;
@@ -77,10 +92,14 @@ export class LeafSums {
     const kind = isRollup ? "rollups" : (draw?.copy ?? minutes) ? "copies" : whole;
     usage.datasets[kind] = (usage.datasets[kind] ?? 0) + 1;
     usage.profileCount += selected.length;
-    usage.quantum = Math.max(usage.quantum, draw?.quantum ?? 0);
-    if (copies || readsSamples(this.#plan.needs))
-      for (const row of selected)
-        usage.total += rows!.total.low[row]! + WORD * (rows!.total.high?.[row] ?? 0);
+    const isSurvey = !readsSamples(this.#plan.needs);
+    if (isSurvey && !copies) return;
+    for (const row of selected) {
+      // A survey's total is compared with the quanta of the stored values.
+      const weight = isSurvey ? 1 : (weights?.[row] ?? 1);
+      usage.total += weight * (rows!.total.low[row]! + WORD * (rows!.total.high?.[row] ?? 0));
+      usage.quantum = Math.max(usage.quantum, weight * (draw?.quantum ?? 0));
+    }
   }
 
   /** Returns the result of each query that has a reducer. */

@@ -1,12 +1,13 @@
 import { isSampled, type ProfileSample } from "@hearth/analysis";
-import { InstanceSlots, SLOT_LABEL } from "@hearth/analysis/cell-layout";
+import { InstanceSlots, SLOT_LABEL, WEIGHTED_SLOT } from "@hearth/analysis/cell-layout";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { ExactSums, LARGEST_HIGH, WORD } from "@hearth/columns";
 import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
-import { encodeProfileColumns, ProfileCounter } from "@hearth/profile";
+import { encodeProfileColumns, type Intervals, ProfileCounter } from "@hearth/profile";
 import { pickSymbols } from "@hearth/symbols";
+import { CountedTime, weighSamples } from "../../leaf/select/weights.ts";
 import { GroupSums, type StackPage, stackPageOf } from "../../leaf/sum/group-sums.ts";
-import type { CellsQuery, CellsReport, LabelSet } from "../../leaf/leaf-request.ts";
+import type { CellsQuery, CellsReport, LabelSet, Weighting } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Needs, Selection } from "../../leaf/selection.ts";
 import type { SharedSymbols } from "../../leaf/stacks/shared-symbols.ts";
@@ -14,9 +15,13 @@ import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
 /** Sums samples by cell and stack trace. See `CellsQuery` in `query.proto`. */
-export function cellsAccumulator(query: CellsQuery, { tables, symbols }: LeafTables): Accumulator {
+export function cellsAccumulator(
+  query: CellsQuery,
+  { tables, symbols }: LeafTables,
+  weighting?: Weighting,
+): Accumulator {
   const filter = new SampleFilter(query.selector, tables);
-  const sums = new CellSums(query, symbols, filter);
+  const sums = new CellSums(query, symbols, filter, weighting);
   return {
     needs: { ...filter.needs, rows: true, symbols: true, chooseRows: query.sample && sampler(query.sample) },
     add: (selection) => sums.add(selection),
@@ -29,6 +34,16 @@ export function cellsAccumulator(query: CellsQuery, { tables, symbols }: LeafTab
 function sampler(sample: ProfileSample): Needs["chooseRows"] {
   return ({ timeMs, profileId }, selected) =>
     selected.filter((row) => isSampled(sample, timeMs[row]!, profileId, 16 * row));
+}
+
+/** Keeps the rows whose middle is in the range, and those that fill most of a short range. */
+function mostlyWithin(intervals: Intervals, selected: Uint32Array, range: Weighting): Uint32Array {
+  const counted = new CountedTime(intervals, range);
+  return selected.filter((row) => {
+    const { startMs, endMs } = counted.at(row);
+    const middleMs = (intervals.startMs + intervals.endMs) / 2;
+    return (startMs <= middleMs && middleMs < endMs) || 2 * (endMs - startMs) > range.endMs - range.startMs;
+  });
 }
 
 /** The series that have the same grouping labels and slot. */
@@ -48,6 +63,7 @@ class CellSums {
   readonly #query: CellsQuery;
   readonly #symbols: SharedSymbols;
   readonly #filter: SampleFilter;
+  readonly #weighting: Weighting | undefined;
   readonly #optionalValues: ReadonlyMap<string, Set<string>>;
   readonly #keys = new LabelSetKeys();
   readonly #slots = new InstanceSlots();
@@ -63,7 +79,13 @@ class CellSums {
   #own: { readonly table: StackPage["table"]; readonly sums: GroupSums } | undefined;
   #hasCrowdedLabel = false;
 
-  constructor(query: CellsQuery, symbols: SharedSymbols, filter: SampleFilter) {
+  constructor(
+    query: CellsQuery,
+    symbols: SharedSymbols,
+    filter: SampleFilter,
+    weighting: Weighting | undefined,
+  ) {
+    this.#weighting = weighting;
     this.#filter = filter;
     this.#query = query;
     this.#symbols = symbols;
@@ -73,7 +95,12 @@ class CellSums {
   /** Adds the samples that pass the filter, and returns how many were read. */
   add(selection: Selection): number {
     const page = stackPageOf(selection, this.#filter);
-    return page ? this.#addRows(selection.index, page, this.#filter.rows(selection)) : 0;
+    if (!page) return 0;
+    const [weighting, selected] = [this.#weighting, this.#filter.rows(selection)];
+    if (!weighting) return this.#addRows(selection.index, page, selected);
+    if (!this.#query.sample)
+      this.#addWeighted({ ...page, samples: weighSamples(selection).samples! }, selected);
+    return this.#addRows(selection.index, page, mostlyWithin(selection.intervals!, selected, weighting));
   }
 
   /** Of a dataset's own table, only the stack traces that have a sum are kept. */
@@ -97,8 +124,8 @@ class CellSums {
   }
 
   #addRows(index: SeriesIndex, page: StackPage, selected: Uint32Array): number {
-    const { rows, table } = page;
-    const sums = page.isShared ? this.#sums : (this.#own ??= { table, sums: new GroupSums() }).sums;
+    const { rows } = page;
+    const sums = this.#sumsOf(page);
     const places = new Map<number, { group: Group | undefined; service: number }>();
     let sampleCount = 0;
     for (const row of selected) {
@@ -116,6 +143,16 @@ class CellSums {
     return sampleCount;
   }
 
+  #addWeighted(page: StackPage, selected: Uint32Array): void {
+    if (selected.length === 0 || this.#isOverLimit()) return;
+    const { number } = this.#cellOf(this.#groupWith([{ name: SLOT_LABEL, value: String(WEIGHTED_SLOT) }]), 0);
+    for (const row of selected) this.#sumsOf(page).addRow(number, page, row);
+  }
+
+  #sumsOf({ table, isShared }: StackPage): GroupSums {
+    return isShared ? this.#sums : (this.#own ??= { table, sums: new GroupSums() }).sums;
+  }
+
   #isOverLimit(): boolean {
     const { maxCells, maxSums } = this.#query;
     const sumCount = Math.max(this.#sums.count, this.#own?.sums.count ?? 0);
@@ -124,7 +161,7 @@ class CellSums {
 
   #bucketOf(timeMs: number): number {
     const { stepMs } = this.#query;
-    return stepMs === 0 ? 0 : Math.floor(timeMs / stepMs) * stepMs;
+    return stepMs === 0 ? 0 : Math.floor(Math.max(timeMs, this.#weighting?.startMs ?? 0) / stepMs) * stepMs;
   }
 
   /**
@@ -139,7 +176,10 @@ class CellSums {
       if (values.add(value).size > this.#query.maxOptionalValues) this.#hasCrowdedLabel = true;
     }
     if (this.#isOverLimit()) return undefined;
-    const labels = this.#query.bySlot ? [...own, this.#slotLabel(index, series)] : own;
+    return this.#groupWith(this.#query.bySlot ? [...own, this.#slotLabel(index, series)] : own);
+  }
+
+  #groupWith(labels: LabelSet): Group {
     const key = this.#keys.of(labels);
     let group = this.#groups.get(key);
     if (!group) this.#groups.set(key, (group = { number: this.#groups.size, labels, cells: new Map() }));
@@ -185,7 +225,9 @@ class CellSums {
       }
       firstSample[number + 1] = start + sums.count;
     }
-    this.#filter.countPassed(total);
+    // The weighted cell is always the first, and repeats the others.
+    const isWeighted = this.#weighting && !this.#query.sample;
+    this.#filter.countPassed(isWeighted ? { low: total.low.subarray(0, 1), high: total.high } : total);
     const profileCounts = new Uint32Array(cells.length);
     for (const [set, cell] of this.#cellOfSet.entries())
       profileCounts[cell]! += this.#profiles.profilesIn(set);

@@ -1,6 +1,7 @@
 import { addLineSums, type LineSums, LineTreeBuilder, sumLines } from "@hearth/analysis";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { pickSymbols } from "@hearth/symbols";
+import { weighSamples } from "../../leaf/select/weights.ts";
 import { GroupSums, type StackPage, stackPageOf } from "../../leaf/sum/group-sums.ts";
 import type { LinesQuery } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
@@ -32,7 +33,7 @@ export function linesAccumulator(query: LinesQuery, { tables, symbols }: LeafTab
   return {
     needs: { ...filter.needs, rows: true, symbols: true },
     add(selection) {
-      const page = stackPageOf(selection, filter);
+      const page = stackPageOf(weighSamples(selection), filter);
       if (!page) return 0;
       const sums = parts.get(page.table) ?? parts.set(page.table, new GroupSums()).get(page.table)!;
       const groupOf = groups.numberer(selection.index, query.groupBy);

@@ -26,7 +26,6 @@ export function encodeTimeSeries(all: Iterable<TimeSeries>, limit: ResponseLimit
     for (const exemplar of exemplars) writer.bytes(FIELDS.exemplars.number, encodeExemplar(exemplar));
     writer.doubles(FIELDS.functionSum.number, functionSums);
     writer.doubles(FIELDS.presentMs.number, series.presentMs ?? []);
-    writer.doubles(FIELDS.functionTotal.number, series.functionTotals ?? []);
     writer.end(start);
   }
   limit.check(writer.sizeBytes);

@@ -8,7 +8,7 @@ import { grown, WORD, type ExactColumn } from "@hearth/columns";
 import { ResourceExhaustedError } from "@hearth/errors";
 import type { SeriesIndex } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
-import type { RowColumns, SampleColumns } from "@hearth/profile";
+import type { Intervals, RowColumns, SampleColumns } from "@hearth/profile";
 import { allowance } from "@hearth/runtime";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { Exemplar, LabelSet, ObservationKind } from "../../leaf/leaf-request.ts";
@@ -29,6 +29,9 @@ export interface ObservedDataset {
   readonly rows: RowColumns;
   /** The interval that the rows were summed over, if they were. */
   readonly resolutionMs?: number | undefined;
+  readonly isRollup?: boolean | undefined;
+  /** Present if the request has a weighting. */
+  readonly intervals?: Intervals | undefined;
   /** The samples, which are required when observing spans or when `includes` is set. */
   readonly samples: SampleColumns | undefined;
   readonly includes: SamplePredicate;

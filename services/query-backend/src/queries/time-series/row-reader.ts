@@ -14,10 +14,10 @@ export function rowReader(
   return {
     needs: { ...filter.needs, rows: true },
     add(selection) {
-      const { index, rows, samples, resolutionMs } = selection;
+      const { index, rows, samples, resolutionMs, isRollup, intervals } = selection;
       if (rows)
         target.add(
-          { index, rows, samples, resolutionMs, includes: filter.samples(selection) },
+          { index, rows, samples, resolutionMs, isRollup, intervals, includes: filter.samples(selection) },
           filter.rows(selection),
         );
       return 0;

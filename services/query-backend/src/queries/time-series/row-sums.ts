@@ -52,13 +52,14 @@ export class RowReducer implements Reducer<RowSums[]> {
   }
 
   add(selection: Selection, pages: RowSums[]): number {
-    const { index, rows: stored, resolutionMs, copies } = selection;
+    const { index, rows: stored, resolutionMs, intervals, copies } = selection;
     if (copies) this.shown.add(selection, pages);
     const low = new Float64Array(stored!.count);
     const dataset = {
       index,
       rows: { ...stored!, total: { low, high: undefined } },
       resolutionMs,
+      intervals,
       samples: undefined,
       includes: undefined,
     };

@@ -38,7 +38,7 @@ export class ShownSeries {
     this.#isFiltered = isFiltered;
   }
 
-  add({ index, rows: stored }: Selection, pages: readonly RowSums[]): void {
+  add({ index, rows: stored, weights }: Selection, pages: readonly RowSums[]): void {
     const { series, timeMs } = stored!;
     const groupOf = this.#labelSets.numberer(index, this.#query.groupBy);
     const count = this.#query.functions?.length ?? 0;
@@ -48,8 +48,9 @@ export class ShownSeries {
         group.firstMs = Math.min(group.firstMs, timeMs[rows[i]!]!);
         group.lastMs = Math.max(group.lastMs, timeMs[rows[i]!]!);
         group.rowCount++;
-        for (let at = 0; at < count; at++) group.totals[at]! += byFunction[i * count + at]!;
-        group.totals[count]! += totals[i]!;
+        const weight = weights?.[rows[i]!] ?? 1;
+        for (let at = 0; at < count; at++) group.totals[at]! += weight * byFunction[i * count + at]!;
+        group.totals[count]! += weight * totals[i]!;
       }
     }
   }

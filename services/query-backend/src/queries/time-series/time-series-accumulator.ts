@@ -1,13 +1,16 @@
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
-import type { TimeSeriesQuery } from "../../leaf/leaf-request.ts";
+import type { TimeSeriesQuery, Weighting } from "../../leaf/leaf-request.ts";
 import { ALL_SAMPLES, SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
 import { RowReducer } from "./row-sums.ts";
-import { rowsInReach } from "./spreader.ts";
 import { TimeSeriesSum } from "./time-series-query.ts";
 
-export function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTables): Accumulator {
-  const sum = new TimeSeriesSum(query);
+export function timeSeriesAccumulator(
+  query: TimeSeriesQuery,
+  tables: SharedTables,
+  weighting?: Weighting,
+): Accumulator {
+  const sum = new TimeSeriesSum(query, weighting);
   const { callSite, frameFilter } = query;
   const filter = new SampleFilter(query.selector ?? { ...ALL_SAMPLES, callSite, frameFilter }, tables);
   const hasFunctions = Boolean(query.functions?.length);
@@ -18,15 +21,12 @@ export function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTabl
       rows: true,
       samples: filter.dropsSamples || readsSpans,
       calls: filter.needs.calls || hasFunctions,
-      // This only saves reading the samples of rows that would add nothing.
-      chooseRows:
-        query.spread && (filter.dropsSamples || hasFunctions) ? rowsInReach(query.spread) : undefined,
     },
     ...((filter.dropsSamples || hasFunctions) && !readsSpans && { reducer }),
     add(selection) {
-      const { index, rows, samples, resolutionMs, selected } = selection;
+      const { index, rows, samples, resolutionMs, intervals, selected } = selection;
       if (!rows || selected.length === 0) return 0;
-      const dataset = { index, rows, samples, resolutionMs, includes: filter.samples(selection) };
+      const dataset = { index, rows, samples, resolutionMs, intervals, includes: filter.samples(selection) };
       sum.add(
         dataset,
         filter.rows(selection),

@@ -1,7 +1,7 @@
 import { LabelSetTable, largestSeries } from "@hearth/labels/sets";
 import { ProfileCounter } from "@hearth/profile";
 import { PairInterner } from "@hearth/symbols";
-import type { TimeSeries, TimeSeriesQuery } from "../../leaf/leaf-request.ts";
+import type { TimeSeries, TimeSeriesQuery, Weighting } from "../../leaf/leaf-request.ts";
 import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
 import { Points } from "./points.ts";
 import { Spreader } from "./spreader.ts";
@@ -27,10 +27,10 @@ export class TimeSeriesSum {
   /** The point that each set of `#profiles` belongs to. */
   readonly #pointOfSet: number[] = [];
 
-  constructor(query: TimeSeriesQuery) {
+  constructor(query: TimeSeriesQuery, weighting?: Weighting) {
     this.#query = query;
     this.#points = new Points(query);
-    this.#spreader = query.spread && new Spreader(query, query.spread, this.#points);
+    this.#spreader = weighting && new Spreader(query, weighting, this.#points);
     if (query.exemplars) this.#candidates = new Observations(query.exemplars, query.groupBy);
   }
 
@@ -66,7 +66,7 @@ export class TimeSeriesSum {
 
   *report(): Generator<TimeSeries> {
     const all = this.#points;
-    this.#spreader?.finish();
+    const presentMsOf = this.#spreader?.presence.byGroup();
     const exemplars = this.#chooseExemplars();
     for (const [set, point] of this.#pointOfSet.entries())
       all.counts[point]! += this.#profiles.profilesIn(set);
@@ -80,7 +80,7 @@ export class TimeSeriesSum {
         buckets: points.map(bucketOf),
         sums: points.map((point) => all.sums[point]!),
         counts: points.map((point) => Math.round(all.counts[point]!)),
-        ...this.#spreader?.reportOf(group),
+        ...(presentMsOf && { presentMs: presentMsOf(group) }),
         ...(all.functionCount > 0 && {
           functionSums: points.flatMap((point) => [...all.functionSumsOf(point)]),
         }),

@@ -2,6 +2,7 @@ import { type ExactColumn, ExactSums } from "@hearth/columns";
 import { type Symbols, withAncestors } from "@hearth/symbols";
 import { GrowableSums } from "@hearth/tree";
 import { CallTable, type CallTree, NO_ID } from "../../leaf/call-table.ts";
+import { weighSamples } from "../../leaf/select/weights.ts";
 import type { Reducer } from "../../leaf/sum/dataset-results.ts";
 import type { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import { SampleSums, type TakenSums } from "../../leaf/sum/sample-sums.ts";
@@ -48,7 +49,7 @@ export class PartialTrees implements Reducer<TakenSums | PartialTree> {
   }
 
   read(page: Selection): void {
-    this.#sums.addPage(page, page.calls ?? page.stacks!, this.#options.filter);
+    this.#sums.addPage(weighSamples(page), page.calls ?? page.stacks!, this.#options.filter);
   }
 
   take({ calls, stacks }: Pick<Selection, "calls" | "stacks">): TakenSums | PartialTree {

@@ -5,9 +5,11 @@ import {
   type Tally,
   type TimeGrid,
 } from "@hearth/analysis/usage";
-import { meanDurationMs, profilesInRow } from "@hearth/profile";
+import { profilesInRow } from "@hearth/profile";
 import { LabelSetTable } from "@hearth/labels/sets";
+import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
 import type { UsageQuery } from "../../leaf/leaf-request.ts";
+import type { CountedTime } from "../../leaf/select/weights.ts";
 import { checkGroupCount, mainLabels, MAX_SUBGROUPS } from "../time-series/group-series.ts";
 import { type ObservedDataset, valueAt } from "../time-series/observations.ts";
 
@@ -15,9 +17,10 @@ interface Group extends Tally {
   readonly grid: TimeGrid;
   readonly sums: number[];
   readonly counts: number[];
-  /** The holds of all profiles, added up plainly and weighted by the totals. */
+  endMs: number;
+  wholeCount: number;
+  /** The sum of the holds of all profiles. */
   heldMs: number;
-  weightedHeldMs: number;
 }
 
 /** Measures sums of minutes. They already know their profiles and holds, so none has to be kept. */
@@ -31,7 +34,7 @@ export class MinuteUsage {
     this.#query = query;
   }
 
-  add({ index, rows }: ObservedDataset, selected: Uint32Array): void {
+  add({ index, rows }: ObservedDataset, selected: Uint32Array, counted: CountedTime): void {
     const labelsOf = this.#labelSets.numberer(index, this.#query.groupBy);
     const mainOf = this.#labelSets.numberer(index, mainLabels(this.#query.groupBy));
     const groups: Group[] = [];
@@ -39,26 +42,25 @@ export class MinuteUsage {
       const row = selected[i]!;
       const series = rows.series[row]!;
       const group = (groups[series] ??= this.#groupOf(labelsOf(series), mainOf(series)));
-      const startMs = rows.firstTimeMs![row]!;
-      const holdMs = meanDurationMs(rows, row);
-      const total = valueAt(rows.total, row);
-      const count = profilesInRow(rows, row);
-      spreadOverSteps(group, { startMs, widthMs: rows.timeMs[row]! + holdMs - startMs, total, count });
+      const { firstMs, startMs, endMs, weight } = counted.at(row);
+      const total = weight * valueAt(rows.total, row);
+      const count = weight * profilesInRow(rows, row);
+      spreadOverSteps(group, { startMs, widthMs: endMs - startMs, total, count });
       group.total += total;
       group.profileCount += count;
-      group.firstMs = Math.min(group.firstMs, startMs);
+      group.firstMs = Math.min(group.firstMs, firstMs);
       group.lastMs = Math.max(group.lastMs, rows.timeMs[row]!);
-      group.heldMs += holdMs * count;
-      group.weightedHeldMs += holdMs * total;
+      group.endMs = Math.max(group.endMs, endMs);
+      group.wholeCount += profilesInRow(rows, row);
+      group.heldMs += profilesInRow(rows, row) * counted.intervals.holdMs;
     }
   }
 
   report(): LabeledUsage[] {
-    return Array.from(this.#groups, ([number, { grid: _grid, heldMs, weightedHeldMs, ...usage }]) => ({
+    return Array.from(this.#groups, ([number, { grid: _grid, heldMs, ...usage }]) => ({
       ...usage,
       labels: Object.fromEntries(this.#labelSets.labelsOf(number).map(({ name, value }) => [name, value])),
-      intervalMs: Math.round(heldMs / usage.profileCount),
-      ...(this.#query.measuresHolds && { unsummedIntervalMs: weightedHeldMs / usage.total || 0 }),
+      intervalMs: Math.round(heldMs / usage.wholeCount) || DEFAULT_INTERVAL_MS,
     }));
   }
 
@@ -70,7 +72,15 @@ export class MinuteUsage {
     checkGroupCount(this.#groups.size + 1, this.#query);
     const { grid } = this.#query;
     const zeros = Array<number>(grid.stepCount).fill(0);
-    const group = { ...emptyTally(), grid, sums: zeros, counts: [...zeros], heldMs: 0, weightedHeldMs: 0 };
+    const group = {
+      ...emptyTally(),
+      grid,
+      sums: zeros,
+      counts: [...zeros],
+      heldMs: 0,
+      endMs: -Infinity,
+      wholeCount: 0,
+    };
     this.#groups.set(labels, group);
     return group;
   }

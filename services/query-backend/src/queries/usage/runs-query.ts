@@ -32,7 +32,7 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
   let sumCount = 0;
   return {
     needs: { rows: true },
-    add({ index, rows, selected, resolutionMs }) {
+    add({ index, rows, selected, resolutionMs, isRollup }) {
       if (!rows) return 0;
       const numberOf = labelSets.numberer(index, groupBy);
       const numbers: number[] = [];
@@ -50,8 +50,8 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
         group.total += valueAt(rows.total, row);
         const timeMs = rows.timeMs[row]!;
         const durationMs = rows.durationNanos[row]! / 1e6 / profilesInRow(rows, row);
-        if (rows.firstTimeMs || !resolutionMs) group.intervalMs = Math.max(group.intervalMs, durationMs);
-        if (rows.firstTimeMs) addSum(group, rows, row);
+        if (isRollup || !resolutionMs) group.intervalMs = Math.max(group.intervalMs, durationMs);
+        if (isRollup) addSum(group, rows, row);
         else if (!resolutionMs && durationMs > 0) addRun(group, timeMs, timeMs + Math.ceil(durationMs));
         else if (!resolutionMs) group.unstatedMs.add(timeMs);
         // Sample labels split a sum into several rows, of which only the first may count.

@@ -3,16 +3,17 @@ import {
   emptyTally,
   type LabelTally,
   measureUsage,
-  type SumExtent,
   type SeriesProfiles,
   tallyOf,
 } from "@hearth/analysis/usage";
-import { PROFILE_TYPE_LABEL, MINUTE_MS } from "@hearth/block";
+import { MINUTE_MS, PROFILE_TYPE_LABEL, typedRows } from "@hearth/block";
 import { checkLabelListSize, labelListEntrySize, namedAsAsked } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
-import { Holds, meanDurationMs, ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
+import { Intervals, ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
+import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
+import { CountedTime } from "../../leaf/select/weights.ts";
 import { groupSeries, checkGroupCount } from "../time-series/group-series.ts";
-import type { LabelSet, UsageQuery, UsageReport } from "../../leaf/leaf-request.ts";
+import type { LabelSet, UsageQuery, UsageReport, Weighting } from "../../leaf/leaf-request.ts";
 import { type ObservedDataset, rowValue } from "../time-series/observations.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
@@ -21,22 +22,28 @@ import { runsAccumulator } from "./runs-query.ts";
 import { InstanceGroups } from "./instance-groups.ts";
 import { MinuteUsage } from "./minute-usage.ts";
 
-export function usageAccumulator(query: UsageQuery, tables: SharedTables): Accumulator {
+export function usageAccumulator(
+  query: UsageQuery,
+  tables: SharedTables,
+  weighting?: Weighting,
+): Accumulator {
   if (query.asRecordings) return runsAccumulator(query);
-  const sum = new UsageSum(query);
+  const sum = new UsageSum(query, weighting);
   return {
     ...rowReader(sum, query.selector, tables),
     report: () => ({ type: "usage", usage: sum.report() }),
   };
 }
 
-/** Some rows, as parallel arrays. */
+/** Some rows, as parallel arrays. See `SeriesProfiles`. */
 interface Rows {
   readonly timesMs: number[];
   readonly totals: number[];
-  readonly resolutionsMs: number[];
-  /** Only the hours of rollups have an entry here. */
-  readonly extents: (SumExtent | undefined)[];
+  readonly firstsMs: number[];
+  readonly startsMs: number[];
+  readonly endsMs: number[];
+  readonly sumIntervalsMs: number[];
+  readonly weights: number[];
   /** Each row's set in the `ProfileCounter`, and its `profilesInRow`. */
   readonly sets: number[];
   readonly inRows: number[];
@@ -46,7 +53,7 @@ interface Series {
   readonly number: number;
   /** The labels to group by. The series of a group share this array. */
   readonly labels: LabelSet;
-  readonly durationMs: number;
+  longestHoldMs: number;
   /** Stands for the series' service and profile type. */
   readonly scope: number;
   /** The number of its public labels in the `LabelSetTable`, if the series is tallied. */
@@ -75,45 +82,50 @@ export class UsageSum {
   readonly #nextRows: number[] = [];
   readonly #profiles = new ProfileCounter();
   readonly #shared = new SharedProfiles();
-  readonly #holds = new Holds();
+  readonly #weighting: Weighting | undefined;
   readonly #minutes: MinuteUsage;
   readonly #instances: InstanceGroups | undefined;
   readonly #tallies = new Map<string, LabelTally>();
   #talliesSize = 0;
   #valueCount = 0;
 
-  constructor(query: UsageQuery) {
+  constructor(query: UsageQuery, weighting?: Weighting) {
+    this.#weighting = weighting;
     this.#query = query;
     this.#minutes = new MinuteUsage(query);
     this.#instances = query.byInstance ? new InstanceGroups() : undefined;
   }
 
   add(dataset: ObservedDataset, selected: Uint32Array): void {
-    const { rows, includes, resolutionMs = 0 } = dataset;
-    if (resolutionMs === MINUTE_MS) return this.#minutes.add(dataset, selected);
+    const { rows, includes, resolutionMs = 0, isRollup } = dataset;
+    const intervals = dataset.intervals ?? new Intervals(typedRows(dataset));
+    const counted = new CountedTime(intervals, this.#weighting);
+    if (resolutionMs === MINUTE_MS) return this.#minutes.add(dataset, selected, counted);
     const seriesOf = this.#seriesIn(dataset);
     const known: (Series | undefined)[] = [];
     for (const row of selected) {
       const total = rowValue(dataset, row);
-      if (includes && total === 0 && !this.#query.measuresHolds) continue;
+      if (includes && total === 0) continue;
       const series = (known[rows.series[row]!] ??= seriesOf(row));
       const set = this.#profiles.add(rows, row, series.scope);
       this.#shared.link(series.number, set);
       const position = this.#nextRows.push(NO_ROW) - 1;
       if (position !== series.firstRow) this.#nextRows[series.lastRow] = position;
       series.lastRow = position;
+      const { firstMs, startMs, endMs, weight } = counted.at(row);
+      series.longestHoldMs = Math.max(series.longestHoldMs, intervals.holdMs);
       this.#rows.timesMs.push(rows.timeMs[row]!);
-      this.#rows.totals.push(total);
-      this.#rows.resolutionsMs.push(rows.firstTimeMs ? 0 : resolutionMs);
-      if (rows.firstTimeMs)
-        this.#rows.extents[position] = { firstMs: rows.firstTimeMs[row]!, holdMs: meanDurationMs(rows, row) };
-
+      this.#rows.totals.push(weight * total);
+      this.#rows.firstsMs.push(firstMs);
+      this.#rows.startsMs.push(startMs);
+      this.#rows.endsMs.push(endMs);
+      // Behind a rollup are single profiles, but a tier has nothing finer than its sums.
+      this.#rows.sumIntervalsMs.push(isRollup ? intervals.holdMs || DEFAULT_INTERVAL_MS : resolutionMs);
+      this.#rows.weights.push(weight);
       this.#rows.sets.push(set);
       this.#rows.inRows.push(profilesInRow(rows, row));
       this.#valueCount += rows.firstSample[row + 1]! - rows.firstSample[row]!;
     }
-    if (this.#query.measuresHolds)
-      this.#holds.add(rows, selected, (series) => known[series]!.number, resolutionMs);
   }
 
   report(): UsageReport {
@@ -121,17 +133,11 @@ export class UsageSum {
     const all = [...this.#series.values()];
     const byGroup = this.#instances?.group(all) ?? groupSeries(all, groupBy);
     checkGroupCount(byGroup.size, this.#query);
-    const holdsMs = this.#holds.byRow();
     const groups = Array.from(byGroup, ([key, series]) => {
       const sources = this.#sourcesOf(series).map((source) => this.#shareOf(this.#rowsOf(source)));
       const labels = JSON.parse(key) as Record<string, string>;
-      const usage = measureUsage(sources, grid, series[0]!.durationMs);
-      if (!this.#query.measuresHolds) return { labels, ...usage };
-      return {
-        labels,
-        ...usage,
-        unsummedIntervalMs: this.#weightedTotal(series, holdsMs) / usage.total || 0,
-      };
+      const holdMs = series.reduce((longest, { longestHoldMs }) => Math.max(longest, longestHoldMs), 0);
+      return { labels, ...measureUsage(sources, grid, holdMs) };
     });
     for (const source of this.#sourcesOf(all.filter(({ tallied }) => tallied !== undefined)))
       this.#tallySource(source);
@@ -140,14 +146,6 @@ export class UsageSum {
       tallies: [...this.#tallies.values()],
       valueCount: this.#valueCount,
     };
-  }
-
-  #weightedTotal(series: readonly Series[], weights: Float64Array): number {
-    let sum = 0;
-    for (const { firstRow } of series)
-      for (let row = firstRow; row !== NO_ROW; row = this.#nextRows[row]!)
-        sum += weights[row]! * this.#rows.totals[row]!;
-    return sum;
   }
 
   /** Returns a function that finds or creates the series of a row. */
@@ -174,7 +172,7 @@ export class UsageSum {
       const series = {
         number: this.#series.size,
         labels: instanceOf?.(position) ?? this.#groupLabels.get(group)!,
-        durationMs: meanDurationMs(rows, row),
+        longestHoldMs: 0,
         scope: scopeOf(position),
         tallied: isTallied(types?.values[types.valueOf[position]! - 1]) ? allOf(position) : undefined,
         firstRow: this.#nextRows.length,
@@ -187,7 +185,7 @@ export class UsageSum {
 
   /** Returns the rows of some series, in which those that belong to the same set are summed. */
   #rowsOf(series: readonly Series[]): Rows {
-    const { timesMs, totals, resolutionsMs, extents, sets, inRows } = this.#rows;
+    const { timesMs, totals, firstsMs, startsMs, endsMs, sumIntervalsMs, weights, sets, inRows } = this.#rows;
     const parts = series.map(({ firstRow }) => {
       const own = [firstRow];
       for (let row = this.#nextRows[firstRow]!; row !== NO_ROW; row = this.#nextRows[row]!) own.push(row);
@@ -195,8 +193,11 @@ export class UsageSum {
       return {
         timesMs: pick(timesMs),
         totals: pick(totals),
-        resolutionsMs: pick(resolutionsMs),
-        extents: extents.length > 0 ? pick(extents) : [],
+        firstsMs: pick(firstsMs),
+        startsMs: pick(startsMs),
+        endsMs: pick(endsMs),
+        sumIntervalsMs: pick(sumIntervalsMs),
+        weights: pick(weights),
         sets: pick(sets),
         inRows: pick(inRows),
       };
@@ -217,7 +218,7 @@ export class UsageSum {
     const profileCounts = sets.map(
       (set, i) => profiles.profilesIn(set) * (inRows[i]! / profiles.addedTo(set)),
     );
-    return { ...rest, profileCounts };
+    return { ...rest, profileCounts, weights: this.#weighting && rest.weights };
   }
 
   #tallySource(source: readonly Series[]): void {
@@ -245,7 +246,7 @@ export class UsageSum {
       taken.set(set, (taken.get(set) ?? 0) + own);
       const count = profiles.profilesIn(set, own);
       const nowhereElse = profiles.profilesIn(set, left) - profiles.profilesIn(set, left - own);
-      tally.sharedCount += count - nowhereElse;
+      tally.sharedCount += rest.weights[i]! * (count - nowhereElse);
       return count;
     });
     addTally(tally, tallyOf({ ...rest, profileCounts }));
@@ -263,7 +264,17 @@ export class UsageSum {
 }
 
 function noRows(): Rows {
-  return { timesMs: [], totals: [], resolutionsMs: [], extents: [], sets: [], inRows: [] };
+  return {
+    timesMs: [],
+    totals: [],
+    firstsMs: [],
+    startsMs: [],
+    endsMs: [],
+    sumIntervalsMs: [],
+    weights: [],
+    sets: [],
+    inRows: [],
+  };
 }
 
 /** Sums the rows that belong to the same set. Each sum takes the latest time of its rows. */
@@ -271,15 +282,27 @@ function joinRows(parts: readonly Rows[]): Rows {
   if (parts.length === 1) return parts[0]!;
   const joined = noRows();
   const positions = new Map<number, number>();
-  for (const { timesMs, totals, resolutionsMs, extents, sets, inRows } of parts) {
+  for (const {
+    timesMs,
+    totals,
+    firstsMs,
+    startsMs,
+    endsMs,
+    sumIntervalsMs,
+    weights,
+    sets,
+    inRows,
+  } of parts) {
     for (const [i, set] of sets.entries()) {
       let at = positions.get(set);
       if (at === undefined) positions.set(set, (at = joined.sets.push(set) - 1));
       joined.timesMs[at] = Math.max(joined.timesMs[at] ?? -Infinity, timesMs[i]!);
       joined.totals[at] = (joined.totals[at] ?? 0) + totals[i]!;
-      joined.resolutionsMs[at] = resolutionsMs[i]!;
-      const extent = extents[i];
-      if (extent && extent.firstMs < (joined.extents[at]?.firstMs ?? Infinity)) joined.extents[at] = extent;
+      joined.firstsMs[at] = firstsMs[i]!;
+      joined.startsMs[at] = startsMs[i]!;
+      joined.endsMs[at] = endsMs[i]!;
+      joined.sumIntervalsMs[at] = sumIntervalsMs[i]!;
+      joined.weights[at] = weights[i]!;
       joined.inRows[at] = (joined.inRows[at] ?? 0) + inRows[i]!;
     }
   }

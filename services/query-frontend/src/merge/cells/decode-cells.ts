@@ -1,5 +1,5 @@
 import { type Cell, type CellProfile, type LineTree, LineTreeBuilder } from "@hearth/analysis";
-import { finalSlots, SLOT_LABEL } from "@hearth/analysis/cell-layout";
+import { finalSlots, SLOT_LABEL, WEIGHTED_SLOT } from "@hearth/analysis/cell-layout";
 import { WORD } from "@hearth/columns";
 import { decodeProfileColumns, type ProfileColumns, profilesInRow } from "@hearth/profile";
 
@@ -20,13 +20,24 @@ export function decodeCells(reports: EncodedCells): CellProfile {
   return { tree, cells: sides[0]! };
 }
 
-/** Like {@link decodeCells}, for several selections that share one tree. */
-export function decodeCellsOfSides(encoded: readonly EncodedCells[]): { tree: LineTree; sides: Cell[][] } {
+/**
+ * Like {@link decodeCells}, for several selections that share one tree. `weighted` has the cells of
+ * each side with the {@link WEIGHTED_SLOT}.
+ */
+export function decodeCellsOfSides(encoded: readonly EncodedCells[]): {
+  tree: LineTree;
+  sides: Cell[][];
+  weighted: Cell[][];
+} {
   const builder = new LineTreeBuilder();
-  const sides = encoded.map((reports) =>
-    joinPartialCells(reports.flatMap((report) => partialCellsOf(decodeProfileColumns(report), builder))),
+  const all = encoded.map((reports) =>
+    reports.flatMap((report) => partialCellsOf(decodeProfileColumns(report), builder)),
   );
-  return { tree: builder.build(), sides };
+  return {
+    tree: builder.build(),
+    sides: all.map((cells) => joinPartialCells(cells.filter(({ slot }) => slot !== WEIGHTED_SLOT))),
+    weighted: all.map((cells) => cells.filter(({ slot }) => slot === WEIGHTED_SLOT)),
+  };
 }
 
 function partialCellsOf(

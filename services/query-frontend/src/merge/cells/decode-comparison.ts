@@ -1,6 +1,6 @@
 import { type Cell, coverageOf, isGauge } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
-import { mergeUsage, type TimeGrid, type Usage } from "@hearth/analysis/usage";
+import { mergeUsage, rangeLevelOf, type TimeGrid, type Usage } from "@hearth/analysis/usage";
 import { buildOf, type ComparedProfiles } from "@hearth/findings";
 
 import type { ReducedFunctions } from "../functions/function-data.ts";
@@ -24,18 +24,27 @@ export interface ComparisonInputs {
   readonly stepMs: number;
   /** The sums of all profiles, if a side is large and the caller needs them. */
   readonly whole: ReducedFunctions | undefined;
+  /** The time that each side's rates are divided by. By default, it is the profiled time. */
+  readonly divisorsMs?: readonly (number | undefined)[];
   readonly a: CellsAndUsage;
   readonly b: CellsAndUsage;
 }
 
 /** Turns the result of `fetchComparison` into the input of `compareProfiles`. */
 export function decodeComparison(inputs: ComparisonInputs): ComparedProfiles {
-  const { tree, sides } = decodeCellsOfSides([inputs.a.cells, inputs.b.cells]);
+  const { tree, sides, weighted } = decodeCellsOfSides([inputs.a.cells, inputs.b.cells]);
   const [a, b] = [inputs.a, inputs.b].map(({ usage, sampledTotal, quantum }, i) => {
     const whole = mergeUsage(decodeUsage(usage).groups, usage.grid);
     const cells = sampledTotal === undefined ? sides[i]! : scaledTo(sampledTotal, sides[i]!);
+    const coverage = coverageOf(whole, usage.grid);
+    const divisorMs = inputs.divisorsMs?.[i] ?? coverage.coveredMs;
     return {
-      ...coverageOf(whole, usage.grid),
+      ...coverage,
+      ...(weighted[i]!.length > 0 && { weighted: weighted[i]! }),
+      shown: {
+        total: whole.total,
+        level: rangeLevelOf(whole, { ...usage, divisorMs }, isGauge(inputs.profileTypeId)),
+      },
       cells: quantum ? cells.map((cell) => ({ ...cell, quantum })) : cells,
       bucketsMs: bucketsOf(whole, usage.grid, inputs.stepMs),
     };

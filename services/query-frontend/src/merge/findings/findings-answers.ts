@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { isGauge, joinInstances } from "@hearth/analysis/usage";
+import { isGauge, joinInstances, mergeUsage, rangeLevelOf } from "@hearth/analysis/usage";
 import {
   type ChangeReport,
   type CheckRecord,
@@ -43,7 +43,7 @@ export function review(task: ReviewTask, limit: ResponseLimit): Review {
   const acceptedVersions = (name: string) => new Set(accepted.get(name)?.map(({ version }) => version));
   const { report, due, regressions, latestReleaseMs } = reportChanges(
     decodeUsage(usage).groups,
-    { ...options, grid: usage.grid, maxServices: 0, acceptedVersions },
+    { ...options, grid: usage.grid, maxServices: 0, acceptedVersions, shownLevelOf: shownLevels(task) },
     recordsOf,
   );
   const replacedEbpf = Array.from(task.replaced ?? [], ([serviceName, preferredService]) => ({
@@ -68,6 +68,19 @@ export function review(task: ReviewTask, limit: ResponseLimit): Review {
       ...subject,
       records: records.map((record) => encodeRecord(subject, record)),
     })),
+  };
+}
+
+function shownLevels({ shown, options }: ReviewTask): ((subject: Subject) => number) | undefined {
+  if (!shown) return undefined;
+  const parts = Map.groupBy(
+    decodeUsage(shown).groups,
+    ({ labels }) =>
+      `${labels["__profile_type__"] ?? options.profileTypeId} ${labels[SERVICE_NAME_LABEL] ?? ""}`,
+  );
+  return ({ serviceName, profileTypeId }) => {
+    const usage = mergeUsage(parts.get(`${profileTypeId} ${serviceName}`) ?? [], shown.grid);
+    return rangeLevelOf(usage, shown, isGauge(profileTypeId));
   };
 }
 

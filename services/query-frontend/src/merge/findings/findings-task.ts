@@ -24,6 +24,8 @@ export type EncodedRecord = Omit<FindingEntry, "lastDeletion" | "createdMs" | "o
 /** Plans the checks of all services, and reports on them as far as the results are known. */
 export interface ReviewTask {
   readonly usage: UsageReports;
+  /** The weighted usage of the requested range, by service and profile type. */
+  readonly shown?: UsageReports & { readonly divisorMs: number };
   /** See `SourcePreference.replaced`. */
   readonly replaced?: ReadonlyMap<string, string>;
   readonly options: Omit<ChangeOptions, "grid">;

@@ -10,10 +10,9 @@ export function decodeHistory(
 ): StepSums {
   const hasProfiles = new Uint8Array(stepCount);
   const [instanceMs, totals] = [new Float64Array(stepCount), new Float64Array(stepCount)];
-  const functions = names.map((name) => ({ name, total: 0, sums: new Float64Array(stepCount) }));
+  const functions = names.map((name) => ({ name, sums: new Float64Array(stepCount) }));
   const series = reports.flatMap((report) => fromBinary(TimeSeriesReportSchema, report).series);
-  for (const { bucket, sum, count, functionSum, functionTotal } of series) {
-    for (const [i, total] of functionTotal.entries()) functions[i]!.total += total;
+  for (const { bucket, sum, count, functionSum } of series) {
     for (const [point, step] of bucket.map(Number).entries()) {
       hasProfiles[step] = 1;
       instanceMs[step]! += Number(count[point]);

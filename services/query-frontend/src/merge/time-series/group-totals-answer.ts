@@ -4,7 +4,7 @@ import { GetGroupTotalsResponseSchema, GroupTotalSchema } from "@hearth/proto/he
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
 import type { EncodedTimeSeries } from "./series-answer.ts";
-import { mergeTimeSeries } from "./time-series.ts";
+import { mergeTimeSeries, type TimeSeriesOptions } from "./time-series.ts";
 
 /** The answer is kept small, because the ruler decodes it on the main thread. */
 const MAX_ANSWER_BYTES = 512 * 1024;
@@ -14,6 +14,7 @@ const ENTRY_BYTES = 16;
 export interface GroupTotalsInput {
   /** Every series in these reports has a single point. */
   readonly reports: EncodedTimeSeries;
+  readonly step: Pick<TimeSeriesOptions, "originMs" | "stepMs" | "aggregation">;
   readonly groupBy: readonly string[];
   /** The maximum number of groups, or 0 for no limit. */
   readonly maxGroups: number;
@@ -23,11 +24,11 @@ export interface GroupTotalsInput {
 
 /** Merges time series into an encoded `hearth.v1.GetGroupTotalsResponse`. */
 export function encodeGroupTotalsAnswer(
-  { reports, groupBy, maxGroups, isProvisional, format }: GroupTotalsInput,
+  { reports, step, groupBy, maxGroups, isProvisional, format }: GroupTotalsInput,
   limit: ResponseLimit,
 ): EncodedAnswer {
   const maxCount = maxGroups || MAX_ANSWER_BYTES / ENTRY_BYTES;
-  const options = { originMs: 0, stepMs: 1, aggregation: "sum", limit: maxCount + 1, groupBy } as const;
+  const options = { ...step, limit: maxCount + 1, groupBy };
   const { series, isCut } = mergeTimeSeries(reports, options, limit);
   const answer = create(GetGroupTotalsResponseSchema, { isProvisional });
   let sizeBytes = 0;

@@ -6,6 +6,8 @@ import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 export interface UsageReports {
   readonly reports: readonly Uint8Array[];
   readonly grid: TimeGrid;
+  /** That of the query's weighting, if it had one. */
+  readonly gaugeUnitMs?: number | undefined;
 }
 
 export function decodeUsage({ reports }: Pick<UsageReports, "reports">): {

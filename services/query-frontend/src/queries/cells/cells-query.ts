@@ -53,11 +53,11 @@ const MAX_SAMPLE_LEAVES = 3;
 /** Fetches the usage of the profiles that the cells of a selection stand for. */
 export function fetchCellUsage(
   frontend: QueryFrontend,
-  { range, matchers, selector }: SampleSelection,
+  { range, matchers, selector, weighting }: SampleSelection,
   call: MergeCall,
   layout: Pick<UsageQuery, "grid" | "groupBy" | "countsValues" | "byInstance"> = {},
 ): Promise<UsageReports> {
-  const query = { range, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
+  const query = { range, weighting, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
   return fetchUsage(frontend, { ...query, ...layout }, call);
 }
 
@@ -75,7 +75,11 @@ export function sampleOf(
   const { groups, valueCount } = decodeUsage(usage);
   const whole = mergeUsage(groups, usage.grid);
   const total = filteredTotal ?? whole.total;
-  const size = { ...whole, valueCount: valueCount * (total / (whole.total || 1)) };
+  const size = {
+    ...whole,
+    profileCount: whole.wholeCount,
+    valueCount: valueCount * (total / (whole.total || 1)),
+  };
   return { sample: planSample(size, stepMs), total };
 }
 
@@ -138,10 +142,12 @@ async function fetchReports(
 }
 
 export function cellScopeOf(
-  { range, matchers }: SampleSelection,
+  { range, matchers, weighting }: SampleSelection,
   { tenants }: MergeCall,
 ): QueryScope | undefined {
-  return range && { tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS };
+  return (
+    range && { tenants, range, weighting, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS }
+  );
 }
 
 function tooManyStacks(maxSums: number): Error {

@@ -9,6 +9,7 @@ import type { QueryFrontend } from "../../query-frontend.ts";
 import { fetchReducedFunctions } from "../functions/functions-query.ts";
 import type { SampleSelection } from "../analysis-request.ts";
 import { oneStep } from "../usage/usage-query.ts";
+import { fetchWeighted } from "../weighting.ts";
 import {
   fetchCells,
   fetchCellUsage,
@@ -41,9 +42,13 @@ export interface ComparisonQuery {
  */
 export async function fetchComparison(
   frontend: QueryFrontend,
-  { profileTypeId, a, b, options }: ComparisonQuery,
+  { profileTypeId, options, ...asked }: ComparisonQuery,
   call: MergeCall,
 ): Promise<ComparisonInputs> {
+  const [a, b] = await Promise.all([
+    fetchWeighted(frontend, asked.a, profileTypeId, call),
+    fetchWeighted(frontend, asked.b, profileTypeId, call),
+  ]);
   const rangeMs = Math.max(lengthOf(a), lengthOf(b));
   const buckets = { stepMs: cellStepMs(rangeMs, isGauge(profileTypeId)), maxStepMs: rangeMs / 2 };
   const fetchBuilds = (side: SampleSelection) =>

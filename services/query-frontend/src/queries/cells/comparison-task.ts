@@ -9,10 +9,12 @@ import {
 } from "@hearth/proto/hearth/v1";
 
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
+import { selectsIds } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import type { Matcher } from "../../request/selectors.ts";
-import { optionsOf, selectionOf } from "../analysis-request.ts";
+import { optionsOf, type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
+import { fetchDivisor } from "../weighting.ts";
 import { fetchComparison } from "./comparison-query.ts";
 
 /** Fetches the inputs of `CompareProfiles`. The query limits apply to each side separately. */
@@ -31,10 +33,19 @@ export async function fetchComparisonTask(
   const a = selectionOf(frontend, { ...request.a, profileTypeId, filter }, call);
   const b = selectionOf(frontend, { ...request.b, profileTypeId, filter }, call);
   const options = { ...asked, prefixes: await fetchOwnCodePrefixes(frontend, call) };
-  const inputs = await fetchComparison(frontend, { profileTypeId, a, b, options }, call);
+  // A version is compared over the time in which it ran.
+  const divisorOf = async ({ range, matchers, selector }: SampleSelection) =>
+    matchers.some(({ name = "" }) => VERSION_LABELS.includes(name)) || selectsIds(selector)
+      ? undefined
+      : (await fetchDivisor(frontend, range, call)).divisorMs;
+  const [inputs, ...divisorsMs] = await Promise.all([
+    fetchComparison(frontend, { profileTypeId, a, b, options }, call),
+    divisorOf(a),
+    divisorOf(b),
+  ]);
   const selections = { a: selectionJson(request.a), b: selectionJson(request.b) };
   const version = newVersionOf(a.matchers, b.matchers);
-  return { type: "comparison", ...inputs, selections, options: { ...options, version } };
+  return { type: "comparison", ...inputs, divisorsMs, selections, options: { ...options, version } };
 }
 
 function selectionJson(selection: ComparedSelection): JsonValue {

@@ -1,13 +1,11 @@
 import type { HistoryTimes } from "@hearth/analysis";
-import { isGauge, mergeUsage, stepFor } from "@hearth/analysis/usage";
+import { gaugeUnitOf, stepFor } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
-import { Spread_Kind } from "@hearth/proto/hearth/query/v1";
 import type { GetFunctionHistoryRequest } from "@hearth/proto/hearth/v1";
 import { HOUR_MS } from "@hearth/block";
 
 import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
-import { decodeUsage } from "../../merge/usage/decode-usage.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
 import {
@@ -18,10 +16,10 @@ import {
 } from "../../request/sample-filter.ts";
 import { NOT_STRIPPED, profileSelection } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
+import { fetchDivisor, fetchTotalUsage, weighted, weightingOf } from "../weighting.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
-import { spreadScope } from "../time-series/spread.ts";
-import { fetchUsage, halfOpenRange } from "../usage/usage-query.ts";
+import { halfOpenRange } from "../usage/usage-query.ts";
 import type { LeafEstimate } from "../../execute/query-attempt.ts";
 import { sampleTolerance } from "../../plan/query-scope.ts";
 
@@ -64,8 +62,7 @@ export async function fetchHistoryTask(
     names.length > 0
       ? { names }
       : await fetchLargest(frontend, selection, maxFunctions || DEFAULT_TOP_FUNCTIONS, call);
-  const kind = isGauge(profileTypeId) ? Spread_Kind.GAUGE : Spread_Kind.RATE;
-  const sums = await fetchFunctionSums(frontend, selection, { ...followed, times, kind }, call);
+  const sums = await fetchFunctionSums(frontend, selection, { ...followed, times }, call);
   return { type: "history", profileTypeId, times, names: followed.names, ...sums };
 }
 
@@ -79,13 +76,13 @@ async function fetchLargest(
   const prefixes = await fetchOwnCodePrefixes(frontend, call);
   const data = await fetchFunctions(
     frontend,
-    { sides: [selection], prefixes, omitGraph: true, tolerance: FOR_RANKING },
+    { sides: [weighted(frontend, selection)], prefixes, omitGraph: true, tolerance: FOR_RANKING },
     call,
   );
   return frontend.merger.largest({ data, prefixes, count }, call);
 }
 
-/** Measures when profiles were recorded, and lays out steps like those of the UI's chart. */
+/** Lays out steps like those of the UI's chart. */
 async function fetchTimes(
   frontend: QueryFrontend,
   { range, matchers, selector }: Selection,
@@ -93,37 +90,24 @@ async function fetchTimes(
   call: QueryCall,
 ): Promise<HistoryTimes> {
   const [startMs, endMs] = range ? [range.startMs, range.endMs + 1] : [0, 0];
-  // With a single step, the reports are small enough to decode on the main thread.
-  const whole = { startMs, stepMs: endMs - startMs, stepCount: 1 };
-  const query = { range, grid: whole, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
-  const { groups } = decodeUsage(await fetchUsage(frontend, query, call));
-  const { firstMs, lastMs, intervalMs } = mergeUsage(groups, whole);
-  const stepMs = wantedStepMs || stepFor(endMs - startMs, intervalMs);
+  const weighting = range && weightingOf(range);
+  const query = { range, weighting, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
+  const [usage, { ratesFromMs }] = await Promise.all([
+    fetchTotalUsage(frontend, query, call),
+    fetchDivisor(frontend, range, call),
+  ]);
+  const stepMs = wantedStepMs || stepFor(endMs - startMs, usage.intervalMs);
   if (range) checkPointCount(range, stepMs, frontend.settings.maxPointsPerSeries);
   const [first, end] = [Math.floor(startMs / stepMs), Math.ceil(endMs / stepMs)];
   const grid = { startMs: first * stepMs, stepMs, stepCount: end - first };
-  // The steps in which the profiles begin and end would otherwise seem to have a lower rate.
-  const hasSums = groups.some((group) => group.hasSums);
-  if (hasSums || firstMs > lastMs) return { grid, startMs, endMs, intervalMs };
-  const isContinued = firstMs < startMs + intervalMs && stepMs < intervalMs;
-  return {
-    grid,
-    intervalMs,
-    startMs: isContinued ? startMs : firstMs,
-    endMs: Math.min(endMs, Math.ceil(lastMs + intervalMs)),
-  };
+  return { grid, startMs: ratesFromMs, endMs, gaugeUnitMs: gaugeUnitOf(usage) };
 }
 
 /** Fetches encoded `TimeSeriesReport` messages, in which bucket `i` is step `i` of the grid. */
 async function fetchFunctionSums(
   frontend: QueryFrontend,
   { range, matchers, selector }: Selection,
-  {
-    names,
-    pairRules = "",
-    kind,
-    times: { grid, startMs, endMs },
-  }: Followed & { times: HistoryTimes; kind: Spread_Kind },
+  { names, pairRules = "", times: { grid, startMs, endMs, gaugeUnitMs } }: Followed & { times: HistoryTimes },
   call: QueryCall,
 ): Promise<{ reports: Uint8Array[]; estimates: LeafEstimate[] }> {
   if (!range) return { reports: [], estimates: [] };
@@ -133,12 +117,12 @@ async function fetchFunctionSums(
     selector: selector ?? {},
     functions: names,
     pairRules,
-    spread: { kind, startMs, endMs },
   };
   const steps = { startMs, endMs, stepMs: grid.stepMs };
   const scope = {
     tenants: call.tenants,
-    ...spreadScope(query.spread),
+    range,
+    weighting: { startMs, endMs, gaugeUnitMs },
     matchers: [...matchers, NOT_STRIPPED],
     sections: SAMPLE_SECTIONS,
     tolerance: sampleTolerance(selector, { hours: grid.stepMs % HOUR_MS === 0, steps }),

@@ -1,5 +1,4 @@
 import type { Estimate } from "@hearth/analysis/estimate";
-import { isGauge } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, formatProfileType } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
@@ -7,22 +6,21 @@ import type { ListTopFunctionsRequest } from "@hearth/proto/hearth/v1";
 
 import { joinEstimates } from "../../execute/query-attempt.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
-import type { QueryScope } from "../../plan/query-scope.ts";
+import { type QueryScope, withMargins } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import {
   labelMatchers,
   type Matcher,
-  NOT_STRIPPED,
   PROFILE_TYPE_LABEL,
   profileSelection,
-  SERVICE_NAME_LABEL,
 } from "../../request/selectors.ts";
 import { fetchLabelValues } from "../labels/label-queries.ts";
 import type { FunctionData } from "../../merge/functions/function-data.ts";
+import { fetchDivisor, weighted } from "../weighting.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { checkSearch } from "../analysis-request.ts";
-import { fetchUsage, halfOpenRange, oneStep } from "../usage/usage-query.ts";
+import { halfOpenRange } from "../usage/usage-query.ts";
 
 /** The types of CPU time differ only in their period, which is wall time for Node.js. */
 const CPU_TIME = "process_cpu:cpu:nanoseconds:";
@@ -41,23 +39,21 @@ export async function fetchTopFunctionsTask(
   const listed = listOptionsOf(request);
   const { profileTypeId, matchers } = typeSelectionOf(request);
   const range = halfOpenRange(frontend, request, call);
-  const usageQuery = {
-    range: isGauge(profileTypeId) ? range : undefined,
-    matchers: [...matchers, NOT_STRIPPED],
-    grid: oneStep(range),
-    groupBy: [SERVICE_NAME_LABEL],
-    measuresHolds: true,
-  };
-  const [types, usage, prefixes] = await Promise.all([
-    request.profileTypeId || !range ? [profileTypeId] : fetchTypes(frontend, { range, matchers }, call),
-    fetchUsage(frontend, usageQuery, call),
+  const [types, { divisorMs }, prefixes] = await Promise.all([
+    request.profileTypeId || !range
+      ? [profileTypeId]
+      : fetchTypes(frontend, { range: withMargins(range), matchers }, call),
+    fetchDivisor(frontend, range, call),
     fetchOwnCodePrefixes(frontend, call),
   ]);
   const byType = new Map<string, FunctionData>();
   const estimates: Estimate[] = [];
   for (const value of new Set(types.toSorted())) {
     const sides = [
-      { range, matchers: [...matchers, { name: PROFILE_TYPE_LABEL, value, type: MatchType.EQUAL }] },
+      weighted(frontend, {
+        range,
+        matchers: [...matchers, { name: PROFILE_TYPE_LABEL, value, type: MatchType.EQUAL }],
+      }),
     ];
     byType.set(
       value,
@@ -72,9 +68,6 @@ export async function fetchTopFunctionsTask(
   }
   // The list adds up the types, so a tiny one must not decide its error.
   call.reading?.noteEstimate(joinEstimates(estimates));
-  // The part of the range that lies in the future would lower the means.
-  const elapsedMs = frontend.clock.nowMs() - usage.grid.startMs;
-  const rangeMs = Math.min(usage.grid.stepMs, elapsedMs > 0 ? elapsedMs : Infinity);
   const {
     pricePerCoreHour: perCoreHour,
     pricePerGbHour: perGbHour,
@@ -84,10 +77,9 @@ export async function fetchTopFunctionsTask(
   return {
     type: "top-functions",
     byType,
-    usage,
     prefixes,
     omitsEbpf: Boolean(call.sources?.replaced.size),
-    options: { ...listed, profileTypeId, rangeMs, prices },
+    options: { ...listed, profileTypeId, divisorMs, prices },
   };
 }
 

@@ -9,6 +9,7 @@ import { NOT_STRIPPED } from "../../request/selectors.ts";
 import { type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
 import { sampleTolerance } from "../../plan/query-scope.ts";
+import { fetchWeighted } from "../weighting.ts";
 
 /** A function has few lines. With these picks, one with a tenth of its cost is within 7%. */
 const TOLERANCE = { pickCount: 8_500 };
@@ -20,18 +21,23 @@ export async function fetchLineCostsTask(
   call: QueryCall,
 ): Promise<AnalysisTask> {
   if (request.functionName === "") throw new InvalidArgumentError("function_name is required");
-  const selection = selectionOf(frontend, request, call);
-  const { range, matchers } = selection;
+  const selection = await fetchWeighted(
+    frontend,
+    selectionOf(frontend, request, call),
+    request.profileTypeId,
+    call,
+  );
+  const { range, matchers, weighting } = selection;
   const [reports, usage] = await Promise.all([
     fetchLines(frontend, selection, request.functionName, call),
-    fetchUsage(frontend, { range, matchers, grid: oneStep(range), groupBy: VERSION_LABELS }, call),
+    fetchUsage(frontend, { range, matchers, weighting, grid: oneStep(range), groupBy: VERSION_LABELS }, call),
   ]);
   return { type: "line-costs", reports, usage };
 }
 
 async function fetchLines(
   { executor }: QueryFrontend,
-  { range, matchers, selector }: SampleSelection,
+  { range, matchers, selector, weighting }: SampleSelection,
   functionName: string,
   call: QueryCall,
 ): Promise<Uint8Array[]> {
@@ -41,6 +47,7 @@ async function fetchLines(
     {
       tenants: call.tenants,
       range,
+      weighting,
       matchers: [...matchers, NOT_STRIPPED],
       sections: SAMPLE_SECTIONS,
       tolerance: sampleTolerance(selector, TOLERANCE),

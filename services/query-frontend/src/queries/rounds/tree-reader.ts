@@ -8,7 +8,7 @@ import type { QueryFrontend } from "../../query-frontend.ts";
 import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
 import type { PlanReader } from "../../execute/query-attempt.ts";
-import { sampleTolerance, type Tolerance } from "../../plan/query-scope.ts";
+import { sampleTolerance, type Tolerance, type Weighting } from "../../plan/query-scope.ts";
 
 /** Selects samples. Profiles whose stacks were stripped by sampling are always left out. */
 export interface TreeSelection {
@@ -16,6 +16,7 @@ export interface TreeSelection {
   readonly range: QueryRange | undefined;
   readonly matchers: readonly Matcher[];
   readonly selector?: MessageInitShape<typeof SampleSelectorSchema> | undefined;
+  readonly weighting?: Weighting | undefined;
 }
 
 /** The question that every side is asked. See `TreeQuery` in `query.proto`. */
@@ -53,10 +54,11 @@ export function readTrees<T>(
   const leafNodes = Math.max(MIN_LEAF_NODES, 2 * SKETCH_MARGIN * maxNodes);
   const maxLeaves = Math.max(MIN_LEAVES, Math.ceil(roundNodesOf(frontend) / sides.length / leafNodes));
   const scopes = sides.map(
-    ({ range, matchers, selector }) =>
+    ({ range, matchers, selector, weighting }) =>
       range && {
         tenants: call.tenants,
         range,
+        weighting,
         matchers: [...matchers, NOT_STRIPPED],
         sections: SAMPLE_SECTIONS,
         tolerance: sampleTolerance(selector, tolerance),

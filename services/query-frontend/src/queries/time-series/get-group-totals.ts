@@ -1,16 +1,19 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { isGauge } from "@hearth/analysis/usage";
 import { type GetGroupTotalsRequest, GetGroupTotalsResponseSchema } from "@hearth/proto/hearth/v1";
 import { writtenAnswer } from "@hearth/rpc";
 
+import { selectsIds } from "../../plan/query-scope.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";
 import { UNREGISTERED_WARNING } from "../../answer-warnings.ts";
 import { SAMPLE_SECTIONS, TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
+import { weightingOf } from "../weighting.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { filteredSelection } from "../../request/sample-filter.ts";
 import { labelMatchers, NOT_STRIPPED, profileSelection } from "../../request/selectors.ts";
 
-/** Sums the samples of each group of profiles, as a time series query with a single point. */
+/** Returns what the chart of each group would show if the range were a single step. */
 export async function getGroupTotals(
   frontend: QueryFrontend,
   request: GetGroupTotalsRequest,
@@ -27,19 +30,22 @@ export async function getGroupTotals(
   const range = halfOpenRange(frontend, request, call);
   if (!range) return {};
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
+  const weighting = selectsIds(selector) ? undefined : weightingOf(range);
+  const aggregation = weighting && isGauge(request.profileTypeId) ? "allInstances" : "sum";
+  const step = { originMs: range.endMs, stepMs: range.endMs + 1 - range.startMs, aggregation } as const;
   const reports = await frontend.executor.run(
     {
       tenants: call.tenants,
       range,
+      weighting,
       matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
       sections: selector ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
     },
     {
       case: "timeSeries",
-      // The first bucket has no lower bound, so it holds the whole range.
       value: {
-        originMs: BigInt(range.endMs + 1),
-        stepMs: 1n,
+        originMs: BigInt(step.originMs),
+        stepMs: BigInt(step.stepMs),
         groupBy,
         sumsOnly: true,
         ...(selector && { selector }),
@@ -49,6 +55,7 @@ export async function getGroupTotals(
   );
   const parts = {
     reports: reports.flatMap(({ report }) => (report.case === "timeSeries" ? [report.value] : [])),
+    step,
     groupBy: request.groupBy,
     maxGroups: request.maxGroups,
     isProvisional: call.warnings.has(UNREGISTERED_WARNING),

@@ -1,7 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { formatProfileType } from "@hearth/labels";
-import { isGauge, isRate } from "@hearth/labels/known-types";
-import { Spread_Kind } from "@hearth/proto/hearth/query/v1";
+import { isGauge } from "@hearth/labels/known-types";
 import { type SelectSeriesRequest, SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { writtenAnswer } from "@hearth/rpc";
@@ -57,12 +56,10 @@ function defaultMethod(
   typeId: string,
   seriesAsPyroscope: boolean,
   { wantsOwnCharts }: QueryCall,
-): Pick<TimeSeriesQuery, "aggregation" | "spreadKind"> {
+): Pick<TimeSeriesQuery, "aggregation" | "spreads"> {
   if (seriesAsPyroscope && !wantsOwnCharts) return { aggregation: "sum" };
-  if (isGauge(typeId))
-    return { aggregation: wantsOwnCharts ? "perInstance" : "allInstances", spreadKind: Spread_Kind.GAUGE };
-  if (wantsOwnCharts) return { aggregation: "sum", spreadKind: Spread_Kind.RATE };
-  return { aggregation: "sum", ...(isRate(typeId) && { spreadKind: Spread_Kind.STATED_RATE }) };
+  const ofGauges = wantsOwnCharts ? "perInstance" : "allInstances";
+  return { aggregation: isGauge(typeId) ? ofGauges : "sum", spreads: true };
 }
 
 function exemplarKind(type: ExemplarType): TimeSeriesQuery["exemplars"] {

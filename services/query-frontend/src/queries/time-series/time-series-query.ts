@@ -1,7 +1,8 @@
+import { GAUGE_UNIT_MS } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
-import type { Spread_Kind } from "@hearth/proto/hearth/query/v1";
+import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import type { StackFrameFilter } from "@hearth/proto/types/v1";
-import { HOUR_MS } from "@hearth/block";
+import { HOUR_MS, MINUTE_MS } from "@hearth/block";
 
 import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { TimeSeriesInput } from "../../merge/time-series/series-answer.ts";
@@ -10,8 +11,7 @@ import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
 import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
-import { spreadScope } from "./spread.ts";
-import { type Tolerance, sampleTolerance } from "../../plan/query-scope.ts";
+import { sampleTolerance, type Tolerance, type Weighting } from "../../plan/query-scope.ts";
 
 /**
  * The maximum number of `group_by` labels. We limit them because each label has to be looked up in
@@ -26,8 +26,8 @@ export interface TimeSeriesQuery {
   readonly stepMs: number;
   readonly groupBy: readonly string[];
   readonly aggregation: Aggregation;
-  /** If set, each profile is divided among the steps of the time that it stands for. */
-  readonly spreadKind?: Spread_Kind;
+  /** Whether each profile is divided among the steps of its interval. */
+  readonly spreads?: boolean;
   /**
    * A stack prefix, given as function names starting from the root. Only stacks that begin with
    * this prefix are counted. An empty list matches all stacks.
@@ -60,17 +60,15 @@ export async function fetchTimeSeries(
   checkPointCount(range, stepMs, frontend.settings.maxPointsPerSeries);
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
   const readsSamples = callSite.length > 0 || frameFilter !== undefined || exemplars === "span";
-  const spread =
-    query.spreadKind === undefined
-      ? undefined
-      : { kind: query.spreadKind, startMs: range.startMs - stepMs + 1, endMs: range.endMs + 1 };
+  const weighting = query.spreads ? stepsOf(query) : undefined;
   const reports = await frontend.executor.run(
     {
       tenants: call.tenants,
       range: { startMs: range.startMs - stepMs, endMs: range.endMs },
-      ...(spread && spreadScope(spread)),
+      weighting,
+      keepsRows: aggregation === "perInstance" || aggregation === "allInstances",
       matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
-      tolerance: toleranceOf(query, call),
+      tolerance: toleranceOf(query),
       sections: readsSamples ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
     },
     (leafCount) => ({
@@ -86,8 +84,7 @@ export async function fetchTimeSeries(
         // Only a backend that sees all profiles can tell which series have the largest sums.
         maxSeries:
           leafCount === 1 && aggregation === "sum" && limit > 0 ? Math.min(limit, MAX_UINT32) : maxReported,
-        sumsOnly: aggregation === "sum",
-        spread,
+        sumsOnly: aggregation === "sum" || aggregation === "allInstances",
       },
     }),
     call,
@@ -109,10 +106,24 @@ export function distinctGroupLabels(names: readonly string[]): string[] {
   );
 }
 
-function toleranceOf(
-  { range, stepMs, exemplars, callSite, frameFilter, aggregation, limit }: TimeSeriesQuery,
-  { wantsOwnCharts }: QueryCall,
-): Tolerance | undefined {
+/**
+ * Returns the time of all steps. A point includes the millisecond of its timestamp, so with
+ * Grafana's round timestamps, a profile that begins there would leave a sliver in the step before.
+ * For rates, we therefore let steps end at their timestamp, unless the next millisecond is round.
+ */
+function stepsOf({ range, stepMs, aggregation }: TimeSeriesQuery): Weighting {
+  const includesEnd = aggregation === "sum" && (range.startMs + 1) % 1000 !== 0;
+  const shiftMs = includesEnd ? 0 : 1;
+  return {
+    startMs: range.startMs - stepMs + shiftMs,
+    endMs: range.endMs + shiftMs,
+    gaugeUnitMs: GAUGE_UNIT_MS,
+    includesEnd,
+  };
+}
+
+function toleranceOf(query: TimeSeriesQuery): Tolerance | undefined {
+  const { range, stepMs, exemplars, callSite, frameFilter, aggregation, spreads } = query;
   if (exemplars) return undefined;
   // A step ends at a full hour in Grafana, and a millisecond before it in our own charts.
   const hours = stepMs % HOUR_MS === 0 && (range.startMs + 1) % HOUR_MS <= 1;
@@ -120,7 +131,11 @@ function toleranceOf(
   // A mean counts only the profiles that have a selected sample, and a copy cannot tell which do.
   const isMean = aggregation === "average" || aggregation === "perInstance";
   if (callSite.length > 0 || frameFilter)
-    return isMean ? undefined : sampleTolerance(undefined, { hours, steps, maxSeries: limit });
-  // A sum cannot tell exactly how much of its last profile reaches into the next step.
-  return wantsOwnCharts && hours ? { reads: "totals", hours } : undefined;
+    return isMean ? undefined : sampleTolerance(undefined, { hours, steps, maxSeries: query.limit });
+  // Sums by minute don't tell instances apart, and finding that out would take a whole read.
+  const names = new Set([...query.groupBy, ...query.matchers.map(({ name }) => name)]);
+  const minutes = stepMs >= MINUTE_MS && !INSTANCE_LABELS.some((name) => names.has(name));
+  return spreads && (minutes || stepMs >= HOUR_MS)
+    ? { reads: "totals", minutes, hours: stepMs >= HOUR_MS }
+    : undefined;
 }

@@ -1,11 +1,14 @@
+import { isGauge } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import { formatProfileType } from "@hearth/labels";
+import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { GetLabelTotalsRequest } from "@hearth/proto/hearth/v1";
 
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { filteredSelection } from "../../request/sample-filter.ts";
 import { labelMatchers, parseProfileType, PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
+import { fetchDivisor, weighted } from "../weighting.ts";
 import { fetchUsage, halfOpenRange } from "./usage-query.ts";
 
 const DEFAULT_MAX_VALUES = 100;
@@ -27,11 +30,25 @@ export async function fetchLabelTotalsTask(
     groupBy: [PROFILE_TYPE_LABEL],
     talliedType: profileTypeId,
   };
-  const usage = await fetchUsage(frontend, query, call);
+  const ofType = { name: PROFILE_TYPE_LABEL, type: MatchType.EQUAL, value: profileTypeId };
+  const [usage, course, divisor] = await Promise.all([
+    fetchUsage(frontend, weighted(frontend, query), call),
+    // Only sums by hour have all labels, but the mean of a gauge's chart needs those by minute.
+    isGauge(profileTypeId)
+      ? fetchUsage(
+          frontend,
+          weighted(frontend, { ...query, matchers: [...query.matchers, ofType], talliedType: "" }),
+          call,
+        )
+      : undefined,
+    fetchDivisor(frontend, query.range, call),
+  ]);
   return {
     type: "label-totals",
     profileTypeId,
     usage,
+    course,
+    ...divisor,
     maxValues: request.maxValues || DEFAULT_MAX_VALUES,
     omitsEbpf: Boolean(call.sources?.replaced.size),
   };

@@ -1,5 +1,5 @@
-import type { TimeGrid } from "@hearth/analysis/usage";
-import { HOUR_MS } from "@hearth/block";
+import { MAX_CHART_STEPS, type TimeGrid } from "@hearth/analysis/usage";
+import { HOUR_MS, MINUTE_MS } from "@hearth/block";
 
 import { sectionsFor, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";
@@ -8,9 +8,9 @@ import type { SampleSelector } from "../../request/sample-filter.ts";
 import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
 import { queriedRange, type RequestedTimes, type QueryRange } from "../../request/time-range.ts";
 import type { UsageReports } from "../../merge/usage/decode-usage.ts";
-import { type Tolerance, selectsIds } from "../../plan/query-scope.ts";
+import { type QueryScope, selectsIds, type Tolerance } from "../../plan/query-scope.ts";
 
-export interface UsageQuery {
+export interface UsageQuery extends Pick<QueryScope, "weighting" | "wholeSums"> {
   /** Undefined if there is nothing to read. */
   readonly range: QueryRange | undefined;
   readonly matchers: readonly Matcher[];
@@ -19,7 +19,6 @@ export interface UsageQuery {
   readonly groupBy?: readonly string[];
   readonly talliedType?: string;
   /** See `UsageQuery` in `query.proto`. */
-  readonly measuresHolds?: boolean;
   readonly byInstance?: boolean;
   /** Only single rows tell how many values there are. */
   readonly countsValues?: boolean;
@@ -57,7 +56,8 @@ export async function fetchUsage(
     groupBy = [],
     talliedType = "",
     selector,
-    measuresHolds = false,
+    weighting,
+    wholeSums = false,
     byInstance = false,
   } = query;
   if (!range) return { reports: [], grid };
@@ -69,34 +69,41 @@ export async function fetchUsage(
       range,
       matchers,
       sections: sectionsFor(selector),
-      keepsRows: measuresHolds,
+      weighting,
+      wholeSums,
       ...(byInstance && { maxLeaves: MAX_INSTANCE_LEAVES }),
       tolerance: toleranceOf(query, grid),
     },
     {
       case: "usage",
-      value: { ...grid, groupBy: [...groupBy], talliedType, selector, measuresHolds, byInstance },
+      value: { ...grid, groupBy: [...groupBy], talliedType, selector, byInstance },
     },
     call,
   );
-  return { reports: reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : [])), grid };
+  const encoded = reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : []));
+  return { reports: encoded, grid, gaugeUnitMs: weighting?.gaugeUnitMs };
 }
 
 /** Returns a grid with a single step, for callers that need only totals, times and intervals. */
-export function oneStep({ startMs, endMs }: QueryRange = { startMs: 0, endMs: 0 }): TimeGrid {
-  return { startMs, stepMs: endMs + 1 - startMs, stepCount: 1 };
+export function oneStep(range: QueryRange | undefined): TimeGrid {
+  return gridOver(range, 1);
 }
 
-function gridOver({ startMs, endMs }: QueryRange = { startMs: 0, endMs: 0 }): TimeGrid {
-  return { startMs, stepMs: (endMs + 1 - startMs) / DEFAULT_STEP_COUNT, stepCount: DEFAULT_STEP_COUNT };
+export function gridOver(
+  { startMs, endMs }: QueryRange = { startMs: 0, endMs: 0 },
+  stepCount = DEFAULT_STEP_COUNT,
+): TimeGrid {
+  return { startMs, stepMs: (endMs + 1 - startMs) / stepCount, stepCount };
 }
 
 function toleranceOf(
-  { selector, byInstance, countsValues, talliedType, grid: given }: UsageQuery,
-  { stepMs }: TimeGrid,
+  { selector, byInstance, countsValues, talliedType, weighting, grid: given }: UsageQuery,
+  { stepMs, stepCount }: TimeGrid,
 ): Tolerance | undefined {
   if (countsValues || byInstance || selectsIds(selector) || sectionsFor(selector) === SAMPLE_SECTIONS)
     return undefined;
+  // The mean of a chart needs as much detail as the chart.
+  if (weighting && stepCount > 1 && stepCount * stepMs < MAX_CHART_STEPS * MINUTE_MS) return undefined;
   // The default steps serve to find pauses. Sums of hours hide short ones, and are a last resort.
   if (!given && stepMs < HOUR_MS) return { reads: "totals", minutes: !talliedType, hours: true };
   return { reads: "totals", minutes: !talliedType, hours: stepMs >= HOUR_MS, exactShare: 1 / 16 };

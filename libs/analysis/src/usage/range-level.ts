@@ -1,0 +1,50 @@
+/* Turns the weighted usage of a range into the numbers that pages show. */
+import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
+import { MAX_CHART_STEPS } from "./chart-step.ts";
+import type { TimeGrid, Usage } from "./usage.ts";
+
+/** Unless a query names another unit, a gauge's profile that holds this long has the weight 1. */
+export const GAUGE_UNIT_MS: number = DEFAULT_INTERVAL_MS;
+
+/** From this many profiles on, a unit is rounded, so that a refresh can use cached results. */
+const MANY_PROFILES = 100;
+
+export interface RangeTerms {
+  readonly grid: TimeGrid;
+  /** The time that rates are divided by. See docs/concepts/charts.md#rates. */
+  readonly divisorMs: number;
+  /** The unit in which the usage was weighted. */
+  readonly gaugeUnitMs?: number | undefined;
+}
+
+/** Returns the value per second. For a gauge, it returns the mean of its chart per instance. */
+export function rangeLevelOf(
+  { total, sums, counts }: Usage,
+  { grid, divisorMs, gaugeUnitMs = GAUGE_UNIT_MS }: RangeTerms,
+  isGauge: boolean,
+): number {
+  if (!isGauge) return total && total / (divisorMs / 1000);
+  let [mean, presentMs] = [0, 0];
+  // If instances come and go, the mean depends a little on the steps, so we use those of a chart.
+  const points = Map.groupBy(counts.keys(), (step) =>
+    Math.floor(((step + 0.5) * MAX_CHART_STEPS) / grid.stepCount),
+  );
+  for (const steps of points.values()) {
+    const sumOf = (values: readonly number[]): number => steps.reduce((sum, step) => sum + values[step]!, 0);
+    const ownMs = Math.min(steps.length * grid.stepMs, sumOf(counts) * gaugeUnitMs);
+    if (ownMs === 0) continue;
+    presentMs += ownMs;
+    mean += (sumOf(sums) / sumOf(counts) - mean) * (ownMs / presentMs);
+  }
+  // A steady 100 must not come out as 99.99999999999999.
+  return Number(mean.toPrecision(12));
+}
+
+/**
+ * Returns the unit in which a gauge's profiles have the weight 1 on average. In it, a single
+ * snapshot keeps its values, and steady uploads simply add up.
+ */
+export function gaugeUnitOf({ profileCount, wholeCount }: Usage): number {
+  const meanMs = (GAUGE_UNIT_MS * profileCount) / wholeCount || GAUGE_UNIT_MS;
+  return Number(meanMs.toPrecision(wholeCount < MANY_PROFILES ? 12 : 3));
+}

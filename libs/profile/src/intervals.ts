@@ -1,0 +1,163 @@
+/*
+ * Every profile covers an interval of time. Charts, ranges, rules and downsampling all take it from
+ * this file, which is why they agree. See docs/concepts/charts.md.
+ *
+ * The length of a profile's interval is its hold. It is the duration that the profile states, or
+ * else what `Holds` infers from the profiles around it.
+ */
+import { isGauge } from "@hearth/labels/known-types";
+import { MAX_HOLD_MS } from "./cadence.ts";
+import type { RowColumns } from "./profile-columns.ts";
+import { ProfileCounter, profilesInRow } from "./profile-counter.ts";
+
+export interface TypedRows {
+  readonly rows: RowColumns;
+  /** The profile type of each series. */
+  readonly types: readonly string[];
+  /** The length of the time buckets that the rows were summed over, if they were. */
+  readonly resolutionMs?: number | undefined;
+}
+
+/** If a snapshot states a longer duration, that is probably the age of its process. */
+const MAX_GAUGE_DURATION_MS = 10 * 60_000;
+
+/** Returns the mean duration of the profiles in a row, in whole milliseconds up to the cap. */
+export function meanDurationMs(rows: RowColumns, row: number): number {
+  const durationMs = rows.durationNanos[row]! / (1e6 * profilesInRow(rows, row));
+  return durationMs < MAX_HOLD_MS ? (durationMs + 0.5) | 0 : MAX_HOLD_MS;
+}
+
+/** Reads the intervals of a dataset's rows. It is a cursor, so that a row costs no allocation. */
+export class Intervals {
+  /** The current row covers `[startMs, endMs)`, which is never empty. */
+  startMs = NaN;
+  endMs = NaN;
+  /** The time of the row's first profile. A sum may be placed a little later. */
+  firstMs = NaN;
+  /** The mean hold of the row's profiles. With 0, a profile counts whole at its timestamp. */
+  holdMs = 0;
+  isGauge = false;
+  readonly #dataset: TypedRows;
+  readonly #inferredMs: Uint32Array | undefined;
+  #type = "";
+  #setTimes: SetTimes | undefined;
+
+  /** @param inferredMs - the result of `Holds` for the {@link unstated} rows. */
+  constructor(dataset: TypedRows, inferredMs?: Uint32Array) {
+    this.#dataset = dataset;
+    this.#inferredMs = inferredMs;
+  }
+
+  /** Returns the rows whose hold must be inferred. A sum has stored that of its profiles. */
+  unstated(selected: Uint32Array): Uint32Array {
+    const { rows, resolutionMs } = this.#dataset;
+    if (resolutionMs) return new Uint32Array(0);
+    const found: number[] = [];
+    for (let i = 0; i < selected.length; i++) {
+      const row = selected[i]!;
+      const durationMs = meanDurationMs(rows, row);
+      if (durationMs > 0 && (durationMs <= MAX_GAUGE_DURATION_MS || !this.at(row).isGauge)) continue;
+      if (!rows.firstTimeMs || rows.firstTimeMs[row] === rows.timeMs[row]) found.push(row);
+    }
+    return new Uint32Array(found);
+  }
+
+  at(row: number): this {
+    const { rows, types } = this.#dataset;
+    const type = types[rows.series[row]!]!;
+    if (type !== this.#type) this.isGauge = isGauge((this.#type = type));
+    this.holdMs = this.#inferredMs?.[row] || meanDurationMs(rows, row);
+    this.startMs = this.firstMs = rows.timeMs[row]!;
+    this.endMs = this.startMs + (this.holdMs || 1);
+    if (rows.firstTimeMs && rows.summed) this.#placeSum(row);
+    return this;
+  }
+
+  /** A sum covers the time from its first profile until one hold after its last. */
+  #placeSum(row: number): void {
+    const { rows, resolutionMs = Infinity } = this.#dataset;
+    const holdMs = this.holdMs || 1;
+    const count = rows.summed!.setProfiles[row]!;
+    const times = this.#timesOf(row);
+    this.startMs = this.firstMs = times.firstTimeMs![row]!;
+    this.endMs = times.timeMs[row]! + holdMs;
+    if (count * holdMs <= this.endMs - this.startMs) {
+      // Spreading a gauge over the pauses between its profiles would lower its level.
+      if (this.isGauge) this.#keepMiddle(count * holdMs);
+    } else if (holdMs <= (1 + JITTER) * resolutionMs) {
+      // Uploads every 15 s from many pods span up to 75 s of each minute, and thin out toward both
+      // ends. Overlapping sums would make a chart zigzag, so neighbors meet halfway. Where the
+      // neighbor is in another dataset, keeping the middle 60 s comes to about the same.
+      if (count > Math.ceil(resolutionMs / holdMs))
+        this.#keepMiddle(holdMs * Math.ceil(resolutionMs / holdMs - JITTER));
+      this.startMs = this.#seamBefore(row) ?? this.startMs;
+      this.endMs = Math.max(this.startMs + 1, this.#seamBefore(row + 1) ?? this.endMs);
+    }
+  }
+
+  #keepMiddle(lengthMs: number): void {
+    this.startMs += Math.max(0, Math.floor((this.endMs - this.startMs - lengthMs) / 2));
+    this.endMs = Math.min(this.endMs, this.startMs + lengthMs);
+  }
+
+  /** If a sum continues the one in the row before, returns the middle of the time that both have. */
+  #seamBefore(row: number): number | undefined {
+    const { rows } = this.#dataset;
+    if (row === 0 || row === rows.count || rows.series[row] !== rows.series[row - 1]) return undefined;
+    const holdMs = meanDurationMs(rows, row - 1);
+    const firstMs = this.#timesOf(row).firstTimeMs![row]!;
+    const commonMs = this.#timesOf(row - 1).timeMs[row - 1]! + holdMs - firstMs;
+    const isAlike = Math.abs(meanDurationMs(rows, row) - holdMs) <= JITTER * holdMs;
+    return isAlike && commonMs >= 0 && commonMs < holdMs ? firstMs + Math.floor(commonMs / 2) : undefined;
+  }
+
+  /** A sample label that only some profiles of a sum have is spread over the time of all of them. */
+  #timesOf(row: number): SetTimes {
+    const { rows } = this.#dataset;
+    const isPartial = profilesInRow(rows, row) < rows.summed!.setProfiles[row]!;
+    return isPartial ? (this.#setTimes ??= setTimesOf(this.#dataset)) : rows;
+  }
+}
+
+/** Times that differ by up to this share of a hold count as equal. */
+const JITTER = 0.1;
+
+/** For each row, the times of the first and last profile in its set. See `ProfileCounter`. */
+type SetTimes = Pick<RowColumns, "firstTimeMs" | "timeMs">;
+
+function setTimesOf({ rows, types }: TypedRows): SetTimes {
+  const scopes = new Map(types.map((type, series) => [type, series]));
+  const profiles = new ProfileCounter();
+  const sets = rows.series.map((series, row) => profiles.add(rows, row, scopes.get(types[series]!)!));
+  const [firstMs, lastMs] = [new Float64Array(rows.count).fill(Infinity), new Float64Array(rows.count)];
+  for (let row = 0; row < rows.count; row++) {
+    const set = sets[row]!;
+    firstMs[set] = Math.min(firstMs[set]!, rows.firstTimeMs![row]!);
+    lastMs[set] = Math.max(lastMs[set]!, rows.timeMs[row]!);
+  }
+  return {
+    firstTimeMs: firstMs.map((_, row) => firstMs[sets[row]!]!),
+    timeMs: lastMs.map((_, row) => lastMs[sets[row]!]!),
+  };
+}
+
+/**
+ * Completes the rows of a tier that was written before 0.1.0, whose sums lack the time of their
+ * first profile, and may lack holds. We assume that they fill their bucket. Other rows stay as they
+ * are.
+ */
+export function withFirstTimes({ rows, types, resolutionMs }: TypedRows): RowColumns {
+  if (!resolutionMs || rows.firstTimeMs) return rows;
+  const completed = { ...rows, firstTimeMs: rows.timeMs.slice(), durationNanos: rows.durationNanos.slice() };
+  const gauges = types.map(isGauge);
+  for (let row = 0; row < rows.count; row++) {
+    const count = rows.summed?.setProfiles[row] ?? 1;
+    completed.durationNanos[row] ||= Math.round((1e6 * resolutionMs * profilesInRow(rows, row)) / count);
+    const holdMs = meanDurationMs(completed, row) || 1;
+    const earlierCount = Math.floor((rows.timeMs[row]! % resolutionMs) / holdMs);
+    // The holds of a gauge had no pauses between them, so they tell when it began.
+    const mostCount = count === 1 || gauges[rows.series[row]!] ? count - 1 : Infinity;
+    completed.firstTimeMs[row]! -= holdMs * Math.min(earlierCount, mostCount);
+  }
+  return completed;
+}

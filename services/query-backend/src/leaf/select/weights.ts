@@ -1,0 +1,86 @@
+/* Counts profiles by the part of their interval that a range has. See docs/concepts/charts.md. */
+import { seedOf, type TimeSpan } from "@hearth/block";
+import { LARGEST_HIGH, WORD } from "@hearth/columns";
+import type { Intervals } from "@hearth/profile";
+import type { Weighting } from "../leaf-request.ts";
+import type { Selection } from "../selection.ts";
+
+/** Reads which part of each row's interval counts. Like `Intervals`, it is a cursor. */
+export class CountedTime implements TimeSpan {
+  /** The row counts in `[startMs, endMs)`, or not at all if that is empty. */
+  startMs = NaN;
+  endMs = NaN;
+  /** The time of the row's first profile, or the start of the range if that is later. */
+  firstMs = NaN;
+  /** The factor for the row's values and for its number of profiles. */
+  weight = NaN;
+  readonly intervals: Intervals;
+  readonly #weighting: Weighting | undefined;
+
+  /** Without a weighting, every row counts whole. */
+  constructor(intervals: Intervals, weighting: Weighting | undefined) {
+    this.intervals = intervals;
+    this.#weighting = weighting;
+  }
+
+  at(row: number): this {
+    const { startMs, endMs, holdMs, isGauge } = this.intervals.at(row);
+    const weighting = this.#weighting;
+    const range = weighting ?? this.intervals;
+    const shiftMs = holdMs === 0 && weighting?.includesEnd ? 1 : 0;
+    const isUnfinished = !isGauge && startMs < range.endMs && endMs > (weighting?.nowMs ?? Infinity);
+    this.startMs = Math.max(startMs - shiftMs, range.startMs);
+    this.endMs = isUnfinished ? endMs : Math.min(endMs - shiftMs, range.endMs);
+    this.firstMs = Math.max(this.intervals.firstMs, weighting?.startMs ?? -Infinity);
+    const share = Math.max(0, this.endMs - this.startMs) / (endMs - startMs);
+    this.weight = weighting && isGauge ? (share * holdMs) / weighting.gaugeUnitMs : share;
+    return this;
+  }
+}
+
+/** Narrows a selection to the rows that reach into the weighted range, and adds their weights. */
+export function weighRows(selection: Selection, intervals: Intervals, weighting: Weighting): Selection {
+  const { rows, selected: candidates } = selection;
+  const counted = new CountedTime(intervals, weighting);
+  const selected = new Uint32Array(candidates.length);
+  let weights: Float64Array | undefined;
+  let count = 0;
+  for (let i = 0; i < candidates.length; i++) {
+    const row = candidates[i]!;
+    const { weight } = counted.at(row);
+    // A profile that begins at the end of a chart can still be the exemplar of its last point.
+    if (weight === 0 && !(weighting.includesEnd && intervals.startMs === weighting.endMs)) continue;
+    selected[count++] = row;
+    if (weight !== 1) (weights ??= new Float64Array(rows!.count).fill(1))[row] = weight;
+  }
+  return { ...selection, selected: selected.subarray(0, count), intervals, weights };
+}
+
+/**
+ * Multiplies the samples of a page by the weights of their rows. Values must stay whole numbers, so
+ * they are rounded at random, but alike in every query. Half of a profile then keeps half of its
+ * stacks with the value 1, instead of all or none.
+ */
+export function weighSamples(page: Selection): Selection {
+  const { rows, samples, selected, weights } = page;
+  if (!rows || !samples || !weights || selected.every((row) => weights[row] === 1)) return page;
+  const low = samples.value.low.slice();
+  let high = samples.value.high?.slice();
+  for (const row of selected) {
+    const weight = weights[row]!;
+    if (weight === 1) continue;
+    const [start, end] = [rows.firstSample[row]!, rows.firstSample[row + 1]!];
+    // Each value passes its rounding error on to the next, so the row's total is off by under 1.
+    let rest = (seedOf(rows, row, rows.profileId[16 * row + 15]!) >>> 0) / 2 ** 32;
+    for (let i = start; i < end; i++) {
+      const exact = weight * (low[i]! + (high ? WORD * high[i]! : 0));
+      rest += exact - Math.floor(exact);
+      const value = Math.floor(exact) + Math.floor(rest);
+      rest -= Math.floor(rest);
+      low[i] = value < WORD ? value : value % WORD;
+      if (high || value >= WORD)
+        (high ??= new Float64Array(low.length))[i] = Math.min(LARGEST_HIGH, Math.floor(value / WORD));
+    }
+  }
+  return { ...page, samples: { ...samples, value: { low, high } } };
+}

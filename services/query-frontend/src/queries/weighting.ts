@@ -1,0 +1,134 @@
+/* Says how Hearth's own views count the profiles of a range. See docs/concepts/charts.md. */
+import {
+  GAUGE_UNIT_MS,
+  gaugeUnitOf,
+  isGauge,
+  MAX_CHART_STEPS,
+  mergeUsage,
+  type Usage,
+} from "@hearth/analysis/usage";
+import { tierOfLevel } from "@hearth/block";
+import { MAX_HOLD_MS } from "@hearth/profile/cadence";
+
+import { AnswerWarnings } from "../answer-warnings.ts";
+import type { MergeCall } from "../merge/merger.ts";
+import { decodeUsage } from "../merge/usage/decode-usage.ts";
+import { TIME_SERIES_SECTIONS } from "../plan/planned-blocks.ts";
+import { selectsIds, type Weighting } from "../plan/query-scope.ts";
+import { queryError } from "../query-errors.ts";
+import type { QueryFrontend } from "../query-frontend.ts";
+import type { QueryRange } from "../request/time-range.ts";
+import type { SampleSelection } from "./analysis-request.ts";
+import { fetchUsage, gridOver, oneStep, type UsageQuery } from "./usage/usage-query.ts";
+
+/** A range that ends at most this long ago was meant to end now. */
+const PRESENT_MS = 60_000;
+
+/** The start and the length of the time that rates are divided by. */
+type Divisor = Record<"ratesFromMs" | "divisorMs", number>;
+
+/** Counts the part of each profile that lies in the range. */
+export function weightingOf({ startMs, endMs }: QueryRange): Weighting {
+  return { startMs, endMs: endMs + 1, gaugeUnitMs: GAUGE_UNIT_MS };
+}
+
+/**
+ * Adds the weighting of our own views to a selection, unless it is a lookup by ID. A file without a
+ * time is stored as if it began at its upload, so a range that ends now also gets the rest of it.
+ */
+export function weighted<Selection extends SampleSelection>(
+  { clock }: QueryFrontend,
+  selection: Selection,
+): Selection & SampleSelection {
+  const { range, selector } = selection;
+  if (!range || selectsIds(selector)) return selection;
+  const nowMs = clock.nowMs();
+  return { ...selection, weighting: { ...weightingOf(range), ...(endsNow(range, nowMs) && { nowMs }) } };
+}
+
+/** Like {@link weighted}, for an answer with totals. For a gauge, it finds `gaugeUnitOf` first. */
+export async function fetchWeighted(
+  frontend: QueryFrontend,
+  plain: SampleSelection,
+  profileTypeId: string,
+  call: MergeCall,
+): Promise<SampleSelection> {
+  const selection = weighted(frontend, plain);
+  const { range, matchers, weighting } = selection;
+  if (!weighting || !isGauge(profileTypeId)) return selection;
+  // With the steps of a chart, it reads the same rows or sums as the headline does.
+  const grid = gridOver(range, MAX_CHART_STEPS);
+  const usage = await fetchTotalUsage(frontend, { range, matchers, weighting, grid }, call);
+  return { ...selection, weighting: { ...weighting, gaugeUnitMs: gaugeUnitOf(usage) } };
+}
+
+/**
+ * Returns the time that the rates of a range are divided by: its part between the first profile of
+ * the tenants and now. It doesn't depend on what is selected, so parts add up to their total.
+ */
+export async function fetchDivisor(
+  frontend: QueryFrontend,
+  range: QueryRange | undefined,
+  call: MergeCall,
+): Promise<Divisor> {
+  if (!range) return { ratesFromMs: 0, divisorMs: Infinity };
+  const nowMs = frontend.clock.nowMs();
+  let [startMs, endMs] = [range.startMs, Math.min(range.endMs + 1, nowMs)];
+  const oldestMs = await fetchOldestMs(frontend, call);
+  if (oldestMs >= startMs && oldestMs <= range.endMs + MAX_HOLD_MS) {
+    const first = await fetchFirstProfiles(frontend, oldestMs, call);
+    startMs = Math.max(startMs, Math.min(oldestMs, first?.firstMs ?? Infinity));
+    // A file of 30 s that was uploaded a second ago counts whole, and has not used 30 cores.
+    if (first && first.endMs > nowMs && endsNow(range, nowMs)) endMs = first.endMs;
+  }
+  if (endMs <= startMs) [startMs, endMs] = [range.startMs, range.endMs + 1];
+  return { ratesFromMs: startMs, divisorMs: endMs - startMs };
+}
+
+/** Fetches the usage of one group, which is small enough to decode on the main thread. */
+export async function fetchTotalUsage(
+  frontend: QueryFrontend,
+  query: UsageQuery,
+  call: MergeCall,
+): Promise<Usage> {
+  const { grid = oneStep(query.range) } = query;
+  return mergeUsage(decodeUsage(await fetchUsage(frontend, { ...query, grid }, call)).groups, grid);
+}
+
+function endsNow({ endMs }: QueryRange, nowMs: number): boolean {
+  return endMs >= nowMs - PRESENT_MS;
+}
+
+async function fetchOldestMs({ metadata }: QueryFrontend, { tenants, signal }: MergeCall): Promise<number> {
+  try {
+    const all = await Promise.all(tenants.map((tenant) => metadata.getTenant({ tenant }, signal)));
+    return Math.min(
+      ...all.map((stats) => (stats.dataIngested ? Number(stats.oldestProfileTimeMs) : Infinity)),
+    );
+  } catch (error) {
+    throw queryError(error, signal);
+  }
+}
+
+/**
+ * The metastore knows only timestamps. We read the oldest rows if they may be unfinished, or are
+ * sums, which have the time of their last profile. Otherwise, this returns undefined.
+ */
+async function fetchFirstProfiles(
+  frontend: QueryFrontend,
+  oldestMs: number,
+  call: MergeCall,
+): Promise<Usage | undefined> {
+  const query = { range: { startMs: oldestMs, endMs: oldestMs }, matchers: [], wholeSums: true };
+  // These rows may be those of any service, so what happens to them is no news for the caller.
+  const quiet = { ...call, sources: undefined, warnings: new AnswerWarnings() };
+  if (oldestMs < frontend.clock.nowMs() - MAX_HOLD_MS) {
+    const { leaves } = await frontend.executor.plan(
+      { ...query, tenants: call.tenants, sections: TIME_SERIES_SECTIONS },
+      quiet,
+    );
+    if (!leaves.some(({ blocks }) => blocks.some(({ meta }) => tierOfLevel(meta.level)?.resolutionMs)))
+      return undefined;
+  }
+  return fetchTotalUsage(frontend, query, quiet);
+}

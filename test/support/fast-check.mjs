@@ -4,6 +4,6 @@ import fc from "fast-check";
 
 const seed = Number(process.env.PROPERTY_SEED ?? 1);
 if (!Number.isInteger(seed)) throw new Error("PROPERTY_SEED must be an integer");
-fc.configureGlobal({ seed, endOnFailure: !!process.env.NOSHRINK });
+fc.configureGlobal({ seed });
 
 export default fc;

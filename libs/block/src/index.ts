@@ -51,7 +51,7 @@ export { MemoryPartSink, type PartSink } from "./part-sink.ts";
 export { type PageSource, readSamplePages } from "./read-sample-pages.ts";
 export { ANY_SPAN, fetchPagesWithIds } from "./sections/ids-section.ts";
 export { decodeLogBatches, decodeLogRows } from "./sections/log-sections.ts";
-export { decodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
+export { decodeProfiles, decodeTotals, type StoredRows } from "./sections/profiles-section.ts";
 export { decodeSamples, NO_LINES } from "./sections/samples-section.ts";
 export { PAGE_VALUES } from "./sections/samples-writer.ts";
 export { decodeSeriesSection } from "./sections/series-section.ts";

@@ -63,17 +63,21 @@ export class RepeatFilter {
     const view = new DataView(key.buffer);
     key[SERVICE_WORD] = service;
     let series = -1;
-    return selected.filter((row) => {
+    const kept = new Uint32Array(selected.length);
+    let count = 0;
+    for (let i = 0; i < selected.length; i++) {
+      const row = (kept[count++] = selected[i]!);
       const timeMs = rows.timeMs[row]!;
-      if (timeMs > earlierMaxMs && timeMs < laterMinMs) return true;
+      if (timeMs > earlierMaxMs && timeMs < laterMinMs) continue;
       // Rows are sorted by series, and a `bigint` is too slow to convert for each row.
       if (rows.series[row] !== series)
         view.setBigUint64(4 * SERIES_WORD, index.fingerprints[(series = rows.series[row]!)]!);
       view.setFloat64(0, timeMs);
-      for (let i = 0; i < 16; i++) view.setUint8(4 * ID_WORD + i, rows.profileId[16 * row + i]!);
+      for (let at = 0; at < 16; at++) view.setUint8(4 * ID_WORD + at, rows.profileId[16 * row + at]!);
       key[REST_WORD] = rows.timeRestNanos[row]!;
-      return this.#isNew(key, timeMs >= laterMinMs);
-    });
+      if (!this.#isNew(key, timeMs >= laterMinMs)) count--;
+    }
+    return kept.subarray(0, count);
   }
 
   #isNew(key: Int32Array, remembers: boolean): boolean {

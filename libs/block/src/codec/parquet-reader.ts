@@ -13,15 +13,22 @@ type ColumnChunk = NonNullable<FileMetaData["row_groups"][number]["columns"][num
 /**
  * Reads the columns of a Parquet file written by `encodeParquet`.
  *
+ * @param skipped - the names of columns that are not needed.
  * @throws {DataLossError} if the file is damaged or does not have the expected structure.
  */
-export function decodeParquet(bytes: Uint8Array, section: string): ParquetColumns {
+export function decodeParquet(
+  bytes: Uint8Array,
+  section: string,
+  skipped: readonly string[] = [],
+): ParquetColumns {
   try {
     const metadata = parquetMetadata(toArrayBuffer(bytes));
     checkShape(metadata);
-    const columns = allocateColumns(metadata, bytes.length);
-    for (const { meta_data: chunk } of metadata.row_groups[0]?.columns ?? [])
-      readChunk(bytes, chunk!, columns.get(chunk!.path_in_schema[0]!)!);
+    const columns = allocateColumns(metadata, bytes.length, skipped);
+    for (const { meta_data: chunk } of metadata.row_groups[0]?.columns ?? []) {
+      const column = columns.get(chunk!.path_in_schema[0]!);
+      if (column) readChunk(bytes, chunk!, column);
+    }
     return columns;
   } catch (error) {
     throw new DataLossError(`block: cannot read Parquet file: section=${section}`, { cause: error });
@@ -87,7 +94,11 @@ function checkShape({ schema, row_groups: groups, num_rows: rowCount }: FileMeta
   if (!isWhole) throw new DataLossError("columns do not match the schema");
 }
 
-function allocateColumns(metadata: FileMetaData, sizeBytes: number): Map<string, ColumnValues> {
+function allocateColumns(
+  metadata: FileMetaData,
+  sizeBytes: number,
+  skipped: readonly string[],
+): Map<string, ColumnValues> {
   const rowCount = Number(metadata.num_rows);
   // Check the row count before allocating memory for it. Every file has a column that takes at
   // least one byte per row, and Zstandard compresses by a factor of at most 2^15. A file that
@@ -99,6 +110,7 @@ function allocateColumns(metadata: FileMetaData, sizeBytes: number): Map<string,
     if (repetition !== "REQUIRED") throw new DataLossError(`column must be required: column=${name}`);
     if (type !== "INT32" && type !== "DOUBLE")
       throw new DataLossError(`unsupported column type: column=${name} type=${type}`);
+    if (skipped.includes(name)) continue;
     columns.set(name, type === "INT32" ? new Int32Array(rowCount) : new Float64Array(rowCount));
   }
   return columns;

@@ -97,29 +97,7 @@ export function decodeProfiles(bytes: Uint8Array, counts: { series: number; samp
   const firstSample = new Uint32Array(count + 1);
   firstSample.set(int32(columns, "first_sample"));
   firstSample[count] = counts.samples;
-  const timeMs = float64(columns, "time_ms");
-  const spansMs = columns.has("span_ms") && int32(columns, "span_ms");
-  const rows: RowColumns = {
-    count,
-    series: asUint32(int32(columns, "series")),
-    timeMs,
-    ...(spansMs && { firstTimeMs: timeMs.map((lastMs, row) => lastMs - spansMs[row]!) }),
-    timeRestNanos: asUint32(int32(columns, "time_rest_ns")),
-    profileId: joinIds(columns, "profile_id", 4),
-    total: {
-      low: float64(columns, "total"),
-      high: columns.has("total_high") ? float64(columns, "total_high") : undefined,
-    },
-    firstSample,
-    period: float64(columns, "period"),
-    durationNanos: float64(columns, "duration_ns"),
-    ...(columns.has("row_profiles") && {
-      summed: {
-        rowProfiles: asUint32(int32(columns, "row_profiles")),
-        setProfiles: asUint32(int32(columns, "set_profiles")),
-      },
-    }),
-  };
+  const rows = rowsOf(columns, firstSample, float64(columns, "period"));
   const valueLine = asUint32(int32(columns, "value_line"));
   const places: RowPlaces = {
     page: columns.has("page") ? asUint32(int32(columns, "page")) : undefined,
@@ -130,6 +108,55 @@ export function decodeProfiles(bytes: Uint8Array, counts: { series: number; samp
   checkRows(rows, counts.series);
   checkUnits(places);
   return { rows, places, pages: pagesOf(rows, places, columns) };
+}
+
+/**
+ * Like {@link decodeProfiles}, for a reader that needs no samples. It skips half of the columns, so
+ * its rows seem to have no samples and no period.
+ */
+export function decodeTotals(bytes: Uint8Array, seriesCount: number): RowColumns {
+  const columns = decodeParquet(bytes, "profiles", SAMPLE_COLUMNS);
+  const zeros = new Float64Array(int32(columns, "series").length + 1);
+  const rows = rowsOf(columns, new Uint32Array(zeros.buffer, 0, zeros.length), zeros.subarray(1));
+  checkRows(rows, seriesCount);
+  return rows;
+}
+
+const SAMPLE_COLUMNS = [
+  "first_sample",
+  "period",
+  "value_line",
+  "stack_line",
+  "unit",
+  "page",
+  "page_size",
+  "page_crc",
+];
+
+function rowsOf(columns: ParquetColumns, firstSample: Uint32Array, period: Float64Array): RowColumns {
+  const timeMs = float64(columns, "time_ms");
+  const spansMs = columns.has("span_ms") && int32(columns, "span_ms");
+  return {
+    count: timeMs.length,
+    series: asUint32(int32(columns, "series")),
+    timeMs,
+    ...(spansMs && { firstTimeMs: timeMs.map((lastMs, row) => lastMs - spansMs[row]!) }),
+    timeRestNanos: asUint32(int32(columns, "time_rest_ns")),
+    profileId: joinIds(columns, "profile_id", 4),
+    total: {
+      low: float64(columns, "total"),
+      high: columns.has("total_high") ? float64(columns, "total_high") : undefined,
+    },
+    firstSample,
+    period,
+    durationNanos: float64(columns, "duration_ns"),
+    ...(columns.has("row_profiles") && {
+      summed: {
+        rowProfiles: asUint32(int32(columns, "row_profiles")),
+        setProfiles: asUint32(int32(columns, "set_profiles")),
+      },
+    }),
+  };
 }
 
 /** Gathers what the rows say about their pages. A page ends with the last line that a row uses. */

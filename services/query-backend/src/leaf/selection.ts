@@ -7,11 +7,13 @@ import type { IdLookup } from "./id-lookup.ts";
 
 /**
  * Specifies what a query needs to read from a dataset, besides the series. A leaf can answer
- * several queries in one pass. `chooseRows`, `ids` and `buildsOwnCalls` would affect the other
- * queries, so they apply only if it has just one.
+ * several queries in one pass. `onlyTotals`, `chooseRows`, `ids` and `buildsOwnCalls` would affect
+ * the other queries, so they apply only if it has just one.
  */
 export interface Needs {
   readonly rows?: boolean;
+  /** Whether the query is a chart for which `DatasetSource.totals` will do, without `weights`. */
+  readonly onlyTotals?: boolean;
   /** Thins out the selected rows before anything else is read. */
   readonly chooseRows?: ((rows: RowColumns, selected: Uint32Array) => Uint32Array) | undefined;
   /** The IDs that the query looks for. */

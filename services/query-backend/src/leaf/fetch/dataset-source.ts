@@ -1,30 +1,31 @@
 import {
+  type BlockMeta,
+  type Copy,
+  type DatasetMeta,
+  decodeCopies,
   decodeLogBatches,
   decodeLogRows,
   decodeNames,
   decodeProfiles,
   decodeSamples,
   decodeSeriesSection,
+  decodeSummedRows,
   decodeSymbols,
+  decodeTotals,
+  fetchPagesWithIds,
+  fetchPicks,
   fetchSections,
+  hasSection,
+  isDerived,
   isLog,
-  type BlockMeta,
-  type DatasetMeta,
+  NO_LINES,
+  pageOfPicks,
+  profileMarks,
   type RangeReader,
   type SectionKind,
   type StoredRows,
-  type Copy,
   type SummedKind,
   type SummedRows,
-  decodeCopies,
-  decodeSummedRows,
-  fetchPagesWithIds,
-  fetchPicks,
-  NO_LINES,
-  hasSection,
-  isDerived,
-  pageOfPicks,
-  profileMarks,
 } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
 import {
@@ -176,6 +177,14 @@ export class DatasetSource {
 
   async rows(signal: AbortSignal): Promise<RowColumns> {
     return (await (isLog(this.meta) ? this.#logRows(signal) : this.#storedRows(signal))).rows;
+  }
+
+  /** Like {@link rows}, but cheaper. The rows may lack their periods and numbers of samples. */
+  totals(signal: AbortSignal): Promise<RowColumns> {
+    if (isLog(this.meta) || this.#cache.has(itemKey(this.#block, this.meta, "profiles")))
+      return this.rows(signal);
+    const decode = (sections: Sections) => decodeTotals(sections.get("profiles")!, this.meta.seriesCount);
+    return this.#item("totals", ["profiles"], decode, signal);
   }
 
   sums(kind: SummedKind, signal: AbortSignal): Promise<SummedRows> {

@@ -38,8 +38,12 @@ export class CountedTime implements TimeSpan {
   }
 }
 
-/** Narrows a selection to the rows that reach into the weighted range, and adds their weights. */
-export function weighRows(selection: Selection, intervals: Intervals, weighting: Weighting): Selection {
+/** Returns the selected rows that reach into the weighted range, and their weights. */
+export function weighRows(
+  selection: Selection,
+  intervals: Intervals,
+  weighting: Weighting,
+): Pick<Selection, "selected" | "weights"> {
   const { rows, selected: candidates } = selection;
   const counted = new CountedTime(intervals, weighting);
   const selected = new Uint32Array(candidates.length);
@@ -53,7 +57,7 @@ export function weighRows(selection: Selection, intervals: Intervals, weighting:
     selected[count++] = row;
     if (weight !== 1) (weights ??= new Float64Array(rows!.count).fill(1))[row] = weight;
   }
-  return { ...selection, selected: selected.subarray(0, count), intervals, weights };
+  return { selected: selected.subarray(0, count), weights };
 }
 
 /**

@@ -60,7 +60,7 @@ export async function readRows(
   if (needs.ids) await source.findIds(needs.ids.lists, signal);
   if (source.lacksIds && needs.ids?.otherwise === "nothing") return undefined;
   const summed = request.downsampling?.minutes && !source.isRollup && (await sums.ofBlock(source, signal));
-  const minutes = summed ? weighed(summed.sums, request) : undefined;
+  const minutes = summed ? weighed(summed.sums, plan) : undefined;
   if (minutes && !needs.rows) return { selection: minutes };
   const needsMore = !summed || summed.cut.size > 0;
   const all =
@@ -77,14 +77,19 @@ export async function readRows(
     const unstated = new Intervals(typedRows({ ...all, rows })).unstated(all.selected);
     if (unstated.length > 0) return { selection: { ...all, selected }, unstated };
   }
-  const selection = weighed({ ...all, selected }, request, known?.inferredMs());
+  const selection = weighed({ ...all, selected }, plan, known?.inferredMs());
   return minutes ? { minutes, selection } : chooseSamples(source, selection, plan, signal);
 }
 
-function weighed(selection: Selection, { weighting }: LeafRequest, inferredMs?: Uint32Array): Selection {
+function weighed(
+  selection: Selection,
+  { request: { weighting }, needs }: ReadPlan,
+  inferredMs?: Uint32Array,
+): Selection {
   if (!weighting) return selection;
   const intervals = new Intervals(typedRows({ ...selection, rows: selection.rows! }), inferredMs);
-  return weighRows(selection, intervals, weighting);
+  // A chart of totals weights each row for each step anyway.
+  return { ...selection, intervals, ...(!needs.onlyTotals && weighRows(selection, intervals, weighting)) };
 }
 
 /** Chooses the copy to read. The samples of a small dataset are read ahead too. */
@@ -117,7 +122,9 @@ async function selectSingleRows(
   const index = namedAsAsked(stored, request.matchers);
   const matching = selectSeries(index, request.matchers);
   const spans = deletedSpansOf(stored, meta, request.deletions.get(block) ?? []);
-  const loadRows = (): Promise<RowColumns> => source.rows(signal);
+  // Whoever accepts sums instead of rows doesn't ask for more than their totals.
+  const onlyTotals = needs.onlyTotals || (request.downsampling?.maxQuantum === 0 && !readsSamples(needs));
+  const loadRows = (): Promise<RowColumns> => (onlyTotals ? source.totals(signal) : source.rows(signal));
   const series = spans ? await visibleSeries(matching, spans, meta, loadRows) : matching;
   if (series.length === 0) return undefined;
   const resolutionMs = tierOfLevel(request.blocks[block]!.level)?.resolutionMs ?? 0;

@@ -19,6 +19,7 @@ export function timeSeriesAccumulator(
   return {
     needs: {
       rows: true,
+      onlyTotals: !filter.dropsSamples && !readsSpans && !hasFunctions,
       samples: filter.dropsSamples || readsSpans,
       calls: filter.needs.calls || hasFunctions,
     },

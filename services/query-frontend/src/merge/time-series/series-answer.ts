@@ -1,4 +1,4 @@
-import { create, type MessageInitShape, toJsonString } from "@bufbuild/protobuf";
+import { create, type MessageInitShape, toJson } from "@bufbuild/protobuf";
 import { LARGEST } from "@hearth/columns";
 import { WireWriter } from "@hearth/columns/protobuf";
 import { type EncodedAnswer, encodeJsonList, encodeMessage } from "@hearth/formats/output/message";
@@ -8,6 +8,7 @@ import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import {
   type MergedExemplar,
+  type MergedPoint,
   type MergedSeries,
   mergeTimeSeries,
   type TimeSeriesOptions,
@@ -42,10 +43,19 @@ export function encodeSeriesAnswer(
 
 function* jsonOf(series: Iterable<MergedSeries>, limit: ResponseLimit): Generator<string> {
   for (const one of series) {
-    const message = create(SeriesSchema, wireSeries(one));
+    // The generated code is slow for the thousands of points in a chart.
+    const isPlain = one.points.length > 0 && one.points.every(isPlainPoint);
+    const message = create(SeriesSchema, wireSeries(isPlain ? { ...one, points: [] } : one));
     limit.checkValue(message, "json");
-    yield toJsonString(SeriesSchema, message);
+    const points =
+      isPlain && one.points.map(({ value, timestampMs }) => ({ value, timestamp: String(timestampMs) }));
+    yield JSON.stringify({ ...(toJson(SeriesSchema, message) as object), ...(points && { points }) });
   }
+}
+
+/** JSON omits zeros, and has special forms for infinite values. */
+function isPlainPoint({ value, timestampMs, annotations, exemplars }: MergedPoint): boolean {
+  return value > 0 && value < Infinity && timestampMs > 0 && annotations.length + exemplars.length === 0;
 }
 
 function wireSeries({ labels, points }: MergedSeries): MessageInitShape<typeof SeriesSchema> {

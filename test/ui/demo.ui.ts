@@ -23,6 +23,12 @@ browserTest("the demo shows the slow release once it is ready, and cleans up aft
   const dir = /data in (.+)/u.exec(output)?.[1] ?? "";
   expect(existsSync(dir)).toBe(true);
 
+  // On a busy machine, the first checks of the whole shop take longer than a page may.
+  await eventually(async () => {
+    const request = { method: "POST", headers: { "content-type": "application/json" }, body: "{}" };
+    const response = await fetch(`${url}/hearth.v1.AnalysisService/ListChanges`, request);
+    expect(await response.json()).toMatchObject({ pendingChecks: 0 });
+  }, READY_TIMEOUT_MS);
   const page = await ui.open("", { server: { url }, nowUnixMs: Date.now() });
   expect(await page.locator("tbody").innerText()).toMatch(/checkout.*2\.14\.0 needs/su);
   await page.close();

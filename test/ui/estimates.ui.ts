@@ -4,7 +4,7 @@ import { ESTIMATING, pushBusyService } from "./harness/busy-service.ts";
 import { accessibilityFindings, browserTest, NOW_UNIX_MS, saveScreenshot, settle } from "./harness/index.ts";
 import { choose, paramOf, press } from "./page-actions.ts";
 
-const STATED = /Estimated from a part of the samples\. .* within ±[\d.]+%/u;
+const STATED = /Estimated from a part of the samples\. .* (?:within|off by) ±[\d.]+%/u;
 const MISSED = /could have missed up to [\d.]+% of the total/u;
 
 browserTest("an estimate states its error everywhere, and exact numbers are a click away", async (ui) => {

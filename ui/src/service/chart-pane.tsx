@@ -98,11 +98,11 @@ function headlineOf({
   if (id) return [type.formatTotal(type.isGauge ? usage.level : usage.total), `in this ${idNoun(id)}`];
   const scope = type.isGauge ? "per instance, on average" : "for all instances, on average";
   if (!chart?.whole) return [type.formatLevel(usage.level), scope];
-  const level = meanWithin(chart.grid, chart.overall, window);
-  const share = formatShare(level / meanWithin(chart.grid, chart.whole, window));
+  const part = meanWithin(chart.grid, chart.overall, window) / meanWithin(chart.grid, chart.whole, window);
+  const share = formatShare(part);
   const { functionName } = chart;
   return [
-    chart.type.formatLevel(level),
+    type.formatLevel(part * usage.level),
     <>
       {type.isGauge && "per instance "}in{" "}
       {functionName ? (

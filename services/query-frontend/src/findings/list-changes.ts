@@ -8,7 +8,7 @@ import { writtenAnswer } from "@hearth/rpc";
 import { type Encoding, throwIfAborted } from "@hearth/runtime";
 
 import { fetchUsage } from "../queries/usage/usage-query.ts";
-import { fetchDivisor } from "../queries/weighting.ts";
+import { fetchDivisor } from "../queries/usage/weighting.ts";
 import { SourcePreference } from "../source-preference.ts";
 import { CheckSession } from "./check-session.ts";
 import { type ChangesRequest, planReview } from "./review-task.ts";

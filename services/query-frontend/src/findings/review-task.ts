@@ -9,7 +9,7 @@ import type { ListChangesRequest } from "@hearth/proto/hearth/v1";
 import { gridOver, halfOpenRange, type UsageQuery } from "../queries/usage/usage-query.ts";
 import type { ReviewTask } from "../merge/findings/findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
-import { weighted } from "../queries/weighting.ts";
+import { weighted } from "../queries/usage/weighting.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import {
   labelMatchers,

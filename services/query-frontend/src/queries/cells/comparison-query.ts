@@ -9,7 +9,7 @@ import type { QueryFrontend } from "../../query-frontend.ts";
 import { fetchReducedFunctions } from "../functions/functions-query.ts";
 import type { SampleSelection } from "../analysis-request.ts";
 import { oneStep } from "../usage/usage-query.ts";
-import { fetchWeighted } from "../weighting.ts";
+import { fetchWeighted } from "../usage/weighting.ts";
 import {
   fetchCells,
   fetchCellUsage,

@@ -14,7 +14,7 @@ import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import type { Matcher } from "../../request/selectors.ts";
 import { optionsOf, type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
-import { fetchDivisor } from "../weighting.ts";
+import { fetchDivisor } from "../usage/weighting.ts";
 import { fetchComparison } from "./comparison-query.ts";
 
 /** Fetches the inputs of `CompareProfiles`. The query limits apply to each side separately. */

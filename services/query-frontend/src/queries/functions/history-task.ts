@@ -16,7 +16,7 @@ import {
 } from "../../request/sample-filter.ts";
 import { NOT_STRIPPED, profileSelection } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
-import { fetchDivisor, fetchTotalUsage, weighted, weightingOf } from "../weighting.ts";
+import { fetchDivisor, fetchTotalUsage, weighted, weightingOf } from "../usage/weighting.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";

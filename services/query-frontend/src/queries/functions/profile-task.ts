@@ -3,7 +3,7 @@ import type { AnalyzeProfileRequest } from "@hearth/proto/hearth/v1";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { optionsOf, selectionOf } from "../analysis-request.ts";
-import { fetchWeighted } from "../weighting.ts";
+import { fetchWeighted } from "../usage/weighting.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 

@@ -16,7 +16,7 @@ import {
 } from "../../request/selectors.ts";
 import { fetchLabelValues } from "../labels/label-queries.ts";
 import type { FunctionData } from "../../merge/functions/function-data.ts";
-import { fetchDivisor, weighted } from "../weighting.ts";
+import { fetchDivisor, weighted } from "../usage/weighting.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { checkSearch } from "../analysis-request.ts";

@@ -9,7 +9,7 @@ import { NOT_STRIPPED } from "../../request/selectors.ts";
 import { type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
 import { sampleTolerance } from "../../plan/query-scope.ts";
-import { fetchWeighted } from "../weighting.ts";
+import { fetchWeighted } from "../usage/weighting.ts";
 
 /** A function has few lines. With these picks, one with a tenth of its cost is within 7%. */
 const TOLERANCE = { pickCount: 8_500 };

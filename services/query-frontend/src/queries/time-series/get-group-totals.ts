@@ -7,7 +7,7 @@ import { selectsIds } from "../../plan/query-scope.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";
 import { UNREGISTERED_WARNING } from "../../answer-warnings.ts";
 import { SAMPLE_SECTIONS, TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
-import { weightingOf } from "../weighting.ts";
+import { weightingOf } from "../usage/weighting.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { filteredSelection } from "../../request/sample-filter.ts";

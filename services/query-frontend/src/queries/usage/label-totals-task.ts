@@ -8,7 +8,7 @@ import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { filteredSelection } from "../../request/sample-filter.ts";
 import { labelMatchers, parseProfileType, PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
-import { fetchDivisor, weighted } from "../weighting.ts";
+import { fetchDivisor, weighted } from "./weighting.ts";
 import { fetchUsage, halfOpenRange } from "./usage-query.ts";
 
 const DEFAULT_MAX_VALUES = 100;

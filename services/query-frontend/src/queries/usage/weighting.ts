@@ -10,16 +10,16 @@ import {
 import { tierOfLevel } from "@hearth/block";
 import { MAX_HOLD_MS } from "@hearth/profile/cadence";
 
-import { AnswerWarnings } from "../answer-warnings.ts";
-import type { MergeCall } from "../merge/merger.ts";
-import { decodeUsage } from "../merge/usage/decode-usage.ts";
-import { TIME_SERIES_SECTIONS } from "../plan/planned-blocks.ts";
-import { selectsIds, type Weighting } from "../plan/query-scope.ts";
-import { queryError } from "../query-errors.ts";
-import type { QueryFrontend } from "../query-frontend.ts";
-import type { QueryRange } from "../request/time-range.ts";
-import type { SampleSelection } from "./analysis-request.ts";
-import { fetchUsage, gridOver, oneStep, type UsageQuery } from "./usage/usage-query.ts";
+import { AnswerWarnings } from "../../answer-warnings.ts";
+import type { MergeCall } from "../../merge/merger.ts";
+import { decodeUsage } from "../../merge/usage/decode-usage.ts";
+import { TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
+import { selectsIds, type Weighting } from "../../plan/query-scope.ts";
+import { queryError } from "../../query-errors.ts";
+import type { QueryFrontend } from "../../query-frontend.ts";
+import type { QueryRange } from "../../request/time-range.ts";
+import type { SampleSelection } from "../analysis-request.ts";
+import { fetchUsage, gridOver, oneStep, type UsageQuery } from "./usage-query.ts";
 
 /** A range that ends at most this long ago was meant to end now. */
 const PRESENT_MS = 60_000;

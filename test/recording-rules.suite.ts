@@ -130,6 +130,8 @@ describe("a real Prometheus behind TLS and a token, and two rulers", () => {
       periodType: ["cpu", "nanoseconds"],
       period: 1,
       timeNanos: BigInt(timeMs) * 1_000_000n,
+      // Such a short profile lies in one window.
+      durationNanos: 1_000_000n,
       samples: [
         { stack: ["idle", "main"], values: [1000] },
         // The function calls itself, and the last pod never runs it.

@@ -77,7 +77,8 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
     "/hearth.v1.ClusterService",
     "/grpc.health.v1.Health",
     "process-context.ts",
-    // It lives for one query.
+    // These live for one query.
+    "leaf-sums.ts",
     "query-attempt.ts",
   ],
 };

@@ -100,7 +100,7 @@ export class Intervals {
     this.endMs = Math.min(this.endMs, this.startMs + lengthMs);
   }
 
-  /** If a sum continues the one in the row before, returns the middle of the time that both have. */
+  /** If a sum continues the one in the row before, returns the middle of their common time. */
   #seamBefore(row: number): number | undefined {
     const { rows } = this.#dataset;
     if (row === 0 || row === rows.count || rows.series[row] !== rows.series[row - 1]) return undefined;
@@ -111,7 +111,7 @@ export class Intervals {
     return isAlike && commonMs >= 0 && commonMs < holdMs ? firstMs + Math.floor(commonMs / 2) : undefined;
   }
 
-  /** A sample label that only some profiles of a sum have is spread over the time of all of them. */
+  /** A sample label that only some profiles of a sum have is spread over the whole sum. */
   #timesOf(row: number): SetTimes {
     const { rows } = this.#dataset;
     const isPartial = profilesInRow(rows, row) < rows.summed!.setProfiles[row]!;

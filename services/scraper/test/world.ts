@@ -109,7 +109,7 @@ export class World {
         this.stored.set(id, {
           tenant,
           instance: labelValue(labels, "instance"),
-          endMs: Number(timeNanos / 1_000_000n),
+          endMs: Number((timeNanos + durationNanos) / 1_000_000n),
           durationMs: Number(durationNanos / 1_000_000n),
           bytes: values.value.low[0]!,
         });

@@ -18,7 +18,7 @@ export interface StepSums {
 /** Holds the inputs for turning sums into levels. */
 export interface HistoryTimes {
   readonly grid: TimeGrid;
-  /** The half-open range, from the tenant's first profile on. It may cut its first and last step. */
+  /** The half-open range, from the tenant's first profile on. It may cut steps. */
   readonly startMs: number;
   readonly endMs: number;
   /** The unit of a gauge's totals and quanta. See `gaugeUnitOf`. */

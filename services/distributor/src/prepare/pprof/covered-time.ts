@@ -45,7 +45,7 @@ export function coveredTime(profile: WorkingProfile, { ingest, limits }: Prepare
 
 /**
  * When a program ends, the Go SDK rounds `until` down, even to before `from`. The profile's stamp
- * is the true end. A window with two round ends is taken as it is, since it may be a regular upload.
+ * is the true end. A window with two round ends stays as it is, since it may be a regular upload.
  */
 function isGoFlush(
   timeNanos: bigint,

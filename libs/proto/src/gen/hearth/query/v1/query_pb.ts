@@ -572,7 +572,7 @@ export type Weighting = Message<"hearth.query.v1.Weighting"> & {
   includesEnd: boolean;
 
   /**
-   * The timestamps of the rows to look at, in place of the request's range. That one has no margins,
+   * The timestamps of the rows to look at, in place of the request's range. That has no margins,
    * so an older backend, which ignores this message, counts the range's profiles by timestamp.
    *
    * @generated from field: int64 read_start_ms = 6;

@@ -13,7 +13,8 @@ export function splitWarning(header: string | null): { warning: string; estimate
   const sentences = (header ?? "").split("; ");
   const last = sentences.pop()!;
   const found =
-    last.startsWith(ESTIMATE_WARNING_START) && /: (.+) \+\/-([\d.e+]+)% \(quantum=([\d.e+]+)/u.exec(last);
+    last.startsWith(ESTIMATE_WARNING_START) &&
+    /^[^:]*: ([^+]+) \+\/-([\d.e+]+)% \(quantum=([\d.e+]+)/u.exec(last);
   if (!found) return { warning: header ?? "" };
   const estimate = { quantum: Number(found[3]), claim: found[1]!, errorPercent: Number(found[2]) };
   return { warning: sentences.join("; "), estimate };

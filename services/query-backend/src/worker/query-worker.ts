@@ -163,7 +163,9 @@ function responseKeyOf(request: InvokeRequest, blockNumbers: Uint32Array): strin
     query.case === "usage" ? query.value.asRecordings : query.case === "tree" && query.value.byService,
   );
   if (!isRepeated) return undefined;
-  const rest = toBinary(InvokeRequestSchema, { ...request, blocks: [] });
+  // The present only decides about unfinished profiles, and sorting a list should not change it.
+  const weighting = request.weighting && { ...request.weighting, nowMs: 0 };
+  const rest = toBinary(InvokeRequestSchema, { ...request, blocks: [], ...(weighting && { weighting }) });
   return `response/${hash("sha256", rest)}/${hash("sha256", blockNumbers)}`;
 }
 

@@ -18,7 +18,6 @@ import { selectsIds, type Weighting } from "../../plan/query-scope.ts";
 import { queryError } from "../../query-errors.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import type { QueryRange } from "../../request/time-range.ts";
-import type { SampleSelection } from "../analysis-request.ts";
 import { fetchUsage, gridOver, oneStep, type UsageQuery } from "./usage-query.ts";
 
 /** A range that ends at most this long ago was meant to end now. */
@@ -36,10 +35,10 @@ export function weightingOf({ startMs, endMs }: QueryRange): Weighting {
  * Adds the weighting of our own views to a selection, unless it is a lookup by ID. A file without a
  * time is stored as if it began at its upload, so a range that ends now also gets the rest of it.
  */
-export function weighted<Selection extends SampleSelection>(
+export function weighted<Selection extends UsageQuery>(
   { clock }: QueryFrontend,
   selection: Selection,
-): Selection & SampleSelection {
+): Selection {
   const { range, selector } = selection;
   if (!range || selectsIds(selector)) return selection;
   const nowMs = clock.nowMs();
@@ -47,12 +46,12 @@ export function weighted<Selection extends SampleSelection>(
 }
 
 /** Like {@link weighted}, for an answer with totals. For a gauge, it finds `gaugeUnitOf` first. */
-export async function fetchWeighted(
+export async function fetchWeighted<Selection extends UsageQuery>(
   frontend: QueryFrontend,
-  plain: SampleSelection,
+  plain: Selection,
   profileTypeId: string,
   call: MergeCall,
-): Promise<SampleSelection> {
+): Promise<Selection> {
   const selection = weighted(frontend, plain);
   const { range, matchers, weighting } = selection;
   if (!weighting || !isGauge(profileTypeId)) return selection;

@@ -304,9 +304,10 @@ describe("a real Prometheus behind TLS and a token, and two rulers", () => {
       });
       await until("Prometheus scrapes", async () => (await scraper.byPod("up"))[""] === 1);
       const pod = 'a"\\ü';
-      const nowMs = Date.now();
+      // Each profile lasts until the next, and so fills exactly one window.
+      const startMs = Math.ceil(Date.now() / WINDOW_MS) * WINDOW_MS;
       for (const window of [1, 2, 3])
-        await new Tenant(server.url, "anonymous").push("scraped", pod, nowMs + window * WINDOW_MS);
+        await new Tenant(server.url, "anonymous").push("scraped", pod, startMs + window * WINDOW_MS);
       await until(
         "the scraped samples are complete",
         async () => (await scraper.totals("profiles_recorded_cpu"))[pod] === 21,

@@ -305,7 +305,7 @@ describe("a real Prometheus behind TLS and a token, and two rulers", () => {
       await until("Prometheus scrapes", async () => (await scraper.byPod("up"))[""] === 1);
       const pod = 'a"\\ü';
       // Each profile lasts until the next, and so fills exactly one window.
-      const startMs = Math.ceil(Date.now() / WINDOW_MS) * WINDOW_MS;
+      const startMs = Math.ceil(systemClock.nowMs() / WINDOW_MS) * WINDOW_MS;
       for (const window of [1, 2, 3])
         await new Tenant(server.url, "anonymous").push("scraped", pod, startMs + window * WINDOW_MS);
       await until(

@@ -1,7 +1,7 @@
 import type { ShownSum } from "@hearth/proto/hearth/query/v1";
 import type { Stepwise } from "@hearth/runtime";
 
-/** What an estimate has found after filters by function and grouping. */
+/** These values tell how much of an estimate remains after filters by function and grouping. */
 export interface ShownValues {
   readonly isChart: boolean;
   /** The total of a graph, or the average point of a chart's smallest series. It may be 0. */

@@ -296,7 +296,7 @@ class KindMatcher {
     return this.#predicates.every((predicate) => {
       const label = labels.find(({ name }) => name === predicate.name);
       if (label) return predicate.matches(label.value);
-      // Of this label, the index stores just one value. A set without it has no eBPF profiles.
+      // The index stores this label only for eBPF profiles, so a set without it has none.
       return !(predicate.name === EBPF.name && predicate.operator === "=" && predicate.matches(EBPF.value));
     });
   }

@@ -127,7 +127,7 @@ function downsampledBytes(dataset: Dataset, { tolerance, sections }: QueryScope)
   return pickBytes > 0 ? rowBytes + pickBytes : sectionBytes(dataset, sections);
 }
 
-/** Of a block outside the range, a weighted query rarely reads more than the rows. */
+/** A weighted query rarely needs the samples of a block outside its range. */
 function withLikelyBytes(block: PlannedBlock, { weighting }: QueryScope): PlannedBlock {
   if (!weighting || (block.maxTimeMs >= weighting.startMs && block.minTimeMs < weighting.endMs)) return block;
   const rowBytes = sum(block.meta.datasets.map((dataset) => sectionBytes(dataset, TIME_SERIES_SECTIONS)));

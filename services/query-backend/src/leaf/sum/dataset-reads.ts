@@ -36,7 +36,7 @@ export interface SelectedRows {
   readonly unstated?: Uint32Array;
 }
 
-/** What the first pass of a leaf has found out about a dataset with unstated rows. */
+/** A leaf keeps this for its second pass over a dataset whose rows state no duration. */
 export interface Postponed {
   /** The selected rows, without repeated profiles. */
   readonly selected: Uint32Array;

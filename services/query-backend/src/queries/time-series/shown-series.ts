@@ -7,7 +7,7 @@ import { timeBucket } from "./points.ts";
 /** The frontend adds these up on its main thread, and nobody can tell more apart in a chart. */
 const MAX_SERIES = 1000;
 
-/** What a time series query takes from the samples of each row. */
+/** A time series query reduces the samples of each row to these sums. */
 export interface RowSums {
   readonly rows: Uint32Array;
   readonly totals: Float64Array;

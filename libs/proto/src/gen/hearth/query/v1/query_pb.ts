@@ -2053,7 +2053,7 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
   datasets: { [key: string]: number };
 
   /**
-   * What an estimate has left of `total` after filters by function and grouping. It is empty if the
+   * This much of `total` remains after filters by function and grouping. It is empty if the
    * query has no such filter. Of very many series, it has only the largest.
    *
    * @generated from field: repeated hearth.query.v1.ShownSum shown = 30;

@@ -20,11 +20,13 @@ const folder = temporaryFolder("cli");
 let server: TestServer;
 
 beforeAll(async () => {
-  server = await startServer([
-    ...longPushTimeouts,
-    "-querier.max-query-length=1d",
-    "-query-frontend.change-check-interval=0",
-  ]);
+  // The shop's last profiles reach beyond the commands' range. For a minute after its end, they
+  // would count whole, and the output would depend on how fast the test runs.
+  const clockUnixMs = Date.parse(RANGE.to) + 2 * 60_000;
+  server = await startServer(
+    [...longPushTimeouts, "-querier.max-query-length=1d", "-query-frontend.change-check-interval=0"],
+    { clockUnixMs },
+  );
   await pushShop(server.url);
 }, TIMEOUT_MS);
 

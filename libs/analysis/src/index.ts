@@ -13,7 +13,6 @@ export { analyzeProfile, analyzeTotals, type ProfileAnalysis } from "./functions
 export { buildGraphs, FOLDED_NAME, graphOfTop } from "./functions/build-graphs.ts";
 export {
   reportHistory,
-  type FunctionHistory,
   type HistoryReport,
   type EstimatedTime,
   type HistoryTimes,
@@ -41,7 +40,7 @@ export {
   totalsOf,
   TotalsSum,
 } from "./functions/function-totals.ts";
-export { OTHER_NAME, ROOT_NAME, type Graph, type Graphs } from "./functions/graph.ts";
+export { OTHER_NAME, type Graph, type Graphs } from "./functions/graph.ts";
 export { reportLineCosts, type LineCosts, type VersionLines } from "./functions/line-costs.ts";
 export { addLineSums, type LineCost, type LineSums, sumLines } from "./functions/line-sums.ts";
 export type { AnalysisOptions } from "./functions/options.ts";
@@ -49,7 +48,6 @@ export { byCallPair, byName, topRows } from "./functions/rows.ts";
 export { indexServices, rememberingParser } from "./functions/split-tree.ts";
 export {
   reportTopFunctions,
-  type TopFunction,
   type TopFunctions,
   type TopFunctionsOptions,
 } from "./functions/top-functions.ts";

@@ -1,4 +1,4 @@
-export { Auth, type GuardedAction } from "./auth.ts";
+export { Auth } from "./auth.ts";
 export { AuthFiles } from "./auth-files.ts";
 export { AuditLog, isAudited } from "./observation/audit-log.ts";
 export type { RefusedSender } from "./observation/refused-pushes.ts";
@@ -6,8 +6,8 @@ export { InternalToken } from "./secrets/internal-token.ts";
 export { seal, unseal } from "./secrets/seal.ts";
 export { Secrets } from "./secrets/secrets.ts";
 export { encodeSession, type Session, SESSION_COOKIE } from "./sessions/session.ts";
-export { authSettings, type AuthSettings } from "./settings.ts";
-export { type AuthFile, entryProblems, parseAuthFile, type TokenEntry } from "./tokens/auth-file.ts";
-export { hashToken, maskTokens, newToken, shortHash } from "./tokens/token.ts";
+export { authSettings } from "./settings.ts";
+export { entryProblems, parseAuthFile, type TokenEntry } from "./tokens/auth-file.ts";
+export { hashToken, newToken, shortHash } from "./tokens/token.ts";
 export { findToken, withEntry, withHash, withoutToken } from "./tokens/token-edits.ts";
 export { updateAuthFile } from "./tokens/update-auth-file.ts";

@@ -50,10 +50,6 @@ export class RepeatFilter {
     }
   }
 
-  get rememberedCount(): number {
-    return this.#table.count;
-  }
-
   /** Returns the rows in `selected` that no dataset before the one at `position` had. */
   newRows(position: number, index: SeriesIndex, rows: RowColumns, selected: Uint32Array): Uint32Array {
     const { service, earlierMaxMs, laterMinMs } = this.#neighbors[position]!;

@@ -10,7 +10,7 @@ export {
   WORD,
   type ExactColumn,
 } from "./exact/exact-column.ts";
-export { fitTotal, type Fitted } from "./exact/fit-total.ts";
+export { fitTotal } from "./exact/fit-total.ts";
 export {
   MAX_VARINT_BYTES,
   MAX_VARINT32_BYTES,

@@ -1,6 +1,6 @@
-export { buildCatalog, type AllSettings, type Catalog, type Entry, type Schemas } from "./catalog.ts";
+export { buildCatalog, type AllSettings, type Schemas } from "./catalog.ts";
 export { commandForThisServer, commandLine, programName, shellWord } from "./command-line.ts";
-export { judgeYamlPath, type CompatVerdict } from "./compat-flags.ts";
+export { judgeYamlPath } from "./compat-flags.ts";
 export { referenceInFile, referenceInValue } from "./expand-variables.ts";
 export { fileProblem } from "./file-problem.ts";
 export { formatDuration, parseDuration } from "./duration.ts";
@@ -8,7 +8,7 @@ export { loadSettings, SettingsError, sourceSettings, type LoadInput, type LoadO
 export { modulesText } from "./modules.ts";
 export { settingsReference } from "./reference.ts";
 export { type FileSource, ReloadingFile } from "./reloading-file.ts";
-export { changedSettings, renderSettings, settingsObject, type RenderMode } from "./render.ts";
+export { changedSettings, renderSettings } from "./render.ts";
 export {
   defaultsOf,
   defineSettings,
@@ -17,7 +17,6 @@ export {
   type Fields,
   type Setting,
   type SettingsOf,
-  type SettingsSchema,
   type Values,
 } from "./setting.ts";
 export { type AdminServerSettings } from "./schemas/admin-server.ts";

@@ -1,7 +1,7 @@
 export { checkElf } from "./elf/check-elf.ts";
 export { Detail, detailOf } from "./elf/detail.ts";
 export { checkElfStart, readBuildIds, readElf } from "./elf/elf-file.ts";
-export { INDEX_VERSION, readIndexHeader, type IndexHeader } from "./format/index-header.ts";
-export { readIndexPage, type IndexPage } from "./format/index-page.ts";
+export { INDEX_VERSION, readIndexHeader } from "./format/index-header.ts";
+export { readIndexPage } from "./format/index-page.ts";
 export type { RangeSource } from "./range-source.ts";
 export { symbolize, type SymbolIndex } from "./symbolize.ts";

@@ -1,9 +1,7 @@
 export {
   type ChangeEvent,
   type ChangeReport,
-  type CheckedFinding,
   type ComparedSelection,
-  type MeasuredPeriod,
   type RecentRelease,
   type Release,
   type ServiceChanges,
@@ -11,7 +9,6 @@ export {
 } from "./changes/change-report.ts";
 export { reportChanges, type ChangeOptions, type ChangeReview } from "./report-changes.ts";
 export type {
-  Check,
   CheckRecord,
   Comparison as PlannedComparison,
   DueCheck,
@@ -28,26 +25,13 @@ export { finishScan, type ScanIntervals } from "./checks/scans.ts";
 export {
   compareProfiles,
   compareStatistics,
-  type ComparedCallPair,
-  type ComparedFunction,
-  type ComparedSide,
   type ComparedProfiles,
   type Comparison,
   type Normalization,
 } from "./regressions/compare-profiles.ts";
 export { buildOf } from "./regressions/builds.ts";
 export type { Acceptance, Estimate, Finding, FindingCause } from "./regressions/finding.ts";
-export {
-  compareCells,
-  NO_SAMPLES,
-  tooEarly,
-  type ComparedCells,
-  type FindingOptions,
-} from "./regressions/compare-cells.ts";
-export {
-  findLastingChange,
-  type LastingChange,
-  type LastingChangeOptions,
-} from "./regressions/lasting-change.ts";
+export { compareCells, NO_SAMPLES, tooEarly, type FindingOptions } from "./regressions/compare-cells.ts";
+export { findLastingChange } from "./regressions/lasting-change.ts";
 export { judgeFixedWork, type FixedWorkVerdict } from "./regressions/fixed-work.ts";
 export { chooseSides, type ChosenSides, type SidesQuestion } from "./sides/choose-sides.ts";

@@ -6,13 +6,8 @@ export { SamplesBuilder } from "./parsed/samples-builder.ts";
 export { splitKindSuffix } from "./parsed/stated-kind.ts";
 export { toPprof } from "./parsed/to-pprof.ts";
 export { parseRecording, RECORDING_FORMATS } from "./parsers/parsers.ts";
-export {
-  readProfileFile,
-  type ProfileFile,
-  type ProfilePart,
-  type ReadOptions,
-} from "./read-profile-file.ts";
+export { readProfileFile, type ProfileFile, type ProfilePart } from "./read-profile-file.ts";
 export { jsonMemoryProblem } from "./reading/json.ts";
 export { cpuTime, memoryBytes } from "./reading/profiles.ts";
-export { callTreesOf, type CallTrees, type TypedCallTree } from "./stacks/call-trees.ts";
-export { measurementsOf, type Measurement, type MeasurementOptions } from "./stacks/measurements.ts";
+export { type TypedCallTree } from "./stacks/call-trees.ts";
+export { measurementsOf, type Measurement } from "./stacks/measurements.ts";

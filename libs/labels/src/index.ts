@@ -1,6 +1,6 @@
 export { compareBytes, sortByBytes } from "./compare-bytes.ts";
 export { fingerprint } from "./fingerprint.ts";
-export { fitLabels, type FitOptions, type FittedLabels } from "./fit-labels.ts";
+export { fitLabels, type FittedLabels } from "./fit-labels.ts";
 export { briefQuote, goQuote } from "./go-quote.ts";
 export {
   compareLabels,
@@ -23,26 +23,19 @@ export {
   type MatchOperator,
 } from "./matcher.ts";
 export { MatcherBudget, MatchingLimit } from "./matcher-budget.ts";
-export { compilePattern, compileSearch, type TextPredicate } from "./pattern.ts";
+export { compilePattern, compileSearch } from "./pattern.ts";
 export { formatProfileType, parseProfileType, storedTypeName, type ProfileType } from "./profile-type.ts";
 export {
   createRelabeler,
   withDefaultRules,
   type DefaultRulesPosition,
-  type RelabelAction,
   type Relabeler,
   type RelabelRule,
 } from "./relabel.ts";
 export { parseSelector } from "./selector.ts";
 export { asProfileType, parseUserSelector, profileTypeOrNone } from "./user-selector.ts";
 export { reduceSessionId, SESSION_LABEL } from "./session-id.ts";
-export {
-  isLabelViolation,
-  sanitizeLabels,
-  validateLabels,
-  type LabelLimits,
-  type LabelViolation,
-} from "./validate-labels.ts";
+export { isLabelViolation, sanitizeLabels, validateLabels, type LabelLimits } from "./validate-labels.ts";
 export { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "./label-list.ts";
 export { LabelSetKeys } from "./label-set-keys.ts";
 export {

@@ -1,14 +1,7 @@
 export { accessSteps, checkReadAccess } from "./access-check.ts";
 export { ignoresCase } from "./filesystem/bucket-folder.ts";
-export {
-  FilesystemObjectStore,
-  type FilesystemObjectStoreDeps,
-} from "./filesystem/filesystem-object-store.ts";
-export {
-  InstrumentedObjectStore,
-  objectStoreMetrics,
-  type ObjectStoreMetrics,
-} from "./instrumented-object-store.ts";
+export { FilesystemObjectStore } from "./filesystem/filesystem-object-store.ts";
+export { InstrumentedObjectStore, objectStoreMetrics } from "./instrumented-object-store.ts";
 export { compareKeys } from "./key.ts";
 export {
   ASYNC_QUERIES_PREFIX,
@@ -49,7 +42,6 @@ export {
   type BuildLocation,
   type DocumentName,
   type LetterKey,
-  type ParsedKey,
   type TenantFolder,
 } from "./object-keys.ts";
 export { type ObjectContent } from "./object-content.ts";
@@ -64,7 +56,6 @@ export {
   type ListOptions,
   type ObjectInfo,
   type ObjectStore,
-  type PutOptions,
 } from "./object-store.ts";
 export { bucketLocation, openObjectStore } from "./open-object-store.ts";
 export { StorageError } from "./remote/storage-error.ts";

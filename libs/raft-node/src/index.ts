@@ -1,14 +1,5 @@
-export {
-  KvLockedError,
-  KvUnreadableError,
-  KvWriteError,
-  type KvEntry,
-  type KvRange,
-  type KvScan,
-  type KvStore,
-  type KvWrite,
-} from "./kv-store/kv-store.ts";
-export { openLevelStore, type LevelStoreOptions } from "./kv-store/level-store.ts";
+export { KvLockedError, type KvStore } from "./kv-store/kv-store.ts";
+export { openLevelStore } from "./kv-store/level-store.ts";
 export { ANY_TERM } from "./admin/check-term.ts";
 export type { Build } from "./admin/node-info.ts";
 export { raftNodeService } from "./admin/raft-node-service.ts";

@@ -8,15 +8,8 @@ export {
   timeLimitMs,
   type Tenants,
 } from "./call-context.ts";
-export {
-  callMetricsInterceptor,
-  outcomeOf,
-  requestMetrics,
-  RPC_METHOD,
-  type RequestMetrics,
-} from "./call-metrics.ts";
+export { outcomeOf, requestMetrics, type RequestMetrics } from "./call-metrics.ts";
 export { acceptAnyUtf8, binaryOptions, jsonOptions } from "./codec-options.ts";
-export { deadlineInterceptor } from "./deadline-interceptor.ts";
 export { errorInfoOf, rejectionIn, statusOf } from "./error-info.ts";
 export { errorInterceptor } from "./error-interceptor.ts";
 export {
@@ -30,8 +23,8 @@ export { gzipCompression, statedSize } from "./gzip.ts";
 export { type CallToken, INTERNAL_CHALLENGE, INTERNAL_TOKEN_HEADER } from "./call-token.ts";
 export { http2Transport, type Http2TransportSettings } from "./http2-transport.ts";
 export { inProcessTransport } from "./in-process-transport.ts";
-export { decodeRetryInfo, encodeRetryInfo, RETRY_INFO_TYPE } from "./retry-info.ts";
-export { serverInterceptors, type ServerInterceptorOptions } from "./server-interceptors.ts";
+export { decodeRetryInfo } from "./retry-info.ts";
+export { serverInterceptors } from "./server-interceptors.ts";
 export {
   implement,
   implementOnDemand,
@@ -43,15 +36,10 @@ export {
   type ServiceRegistration,
 } from "./service-registration.ts";
 export { serveOnSocket } from "./socket-server.ts";
-export { receivedMessageInterceptor, receivedMessageKey, type ReceivedMessage } from "./received-message.ts";
+export { receivedMessageInterceptor, receivedMessageKey } from "./received-message.ts";
 export { needsTenant, requestGate, type AdmitCall } from "./request-gate.ts";
 export { unaryMethods, type UnaryMethod } from "./unary-methods.ts";
-export {
-  undiciTransport,
-  type ClientTls,
-  type ClosableTransport,
-  type UndiciTransportSettings,
-} from "./undici-transport.ts";
+export { undiciTransport, type ClientTls, type ClosableTransport } from "./undici-transport.ts";
 export { acceptsOption } from "./accept-options.ts";
 export { type AnswerForm, answerFormKey, encodedMessage, writtenAnswer } from "./answer-form.ts";
 export { sentMessageKey, unknownFieldsOf } from "./unknown-fields.ts";

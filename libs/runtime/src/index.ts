@@ -20,6 +20,6 @@ export { Semaphore } from "./semaphore.ts";
 export { Sleeper } from "./sleeper.ts";
 export { TaskGroup } from "./task-group.ts";
 export { withTimeLimit } from "./time-limit.ts";
-export { TokenBucket, TokenBuckets, type TokenRate } from "./token-bucket.ts";
+export { TokenBucket, TokenBuckets } from "./token-bucket.ts";
 export { atOnce, nextRound, noteAccepted, type Stepwise, TimeSlicer } from "./time-slicer.ts";
 export { UlidFactory, base32Value, isUlid, ulidFrom, ulidTimeMs } from "./ulid.ts";

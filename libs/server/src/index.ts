@@ -20,17 +20,12 @@ export { readTlsFiles, type TlsPaths } from "./tls/pem-files.ts";
 export type { RequestFailure } from "./observation/connect-failure.ts";
 export { noteFailure, type RequestObserver } from "./observation/observed-requests.ts";
 export { onlyReads, type OperatorAccess } from "./access/operator-access.ts";
-export { operationsRoutes, type ConfigPages, type OperationsDeps } from "./operations/operations-routes.ts";
+export { operationsRoutes } from "./operations/operations-routes.ts";
 export { HttpRefusal, plainErrorHandler, sendPlainError } from "./routing/plain-errors.ts";
 export { countWork } from "./limits/request-memory.ts";
 export { readBody } from "./limits/read-body.ts";
 export { replaceReadTimeout } from "./connections/read-timeout.ts";
-export {
-  Readiness,
-  type CheckResult,
-  type ReadinessCheck,
-  type ReadinessScope,
-} from "./operations/readiness.ts";
+export { Readiness, type ReadinessCheck, type ReadinessScope } from "./operations/readiness.ts";
 export { acceptsEncoding } from "./routing/response-gzip.ts";
 export { loggingOutages } from "./observation/outage-log.ts";
 export { accessOnAdminPort, accessOnClientPort, movedServices } from "./access/admin-server.ts";

@@ -1,5 +1,5 @@
 export { addressName, binaryName, frameName } from "./address-name.ts";
-export { checkBelow, checkParents, checkSymbols } from "./check-symbols.ts";
+export { checkSymbols } from "./check-symbols.ts";
 export { ALL_MAPPING_FLAGS } from "./columns.ts";
 export type {
   FunctionColumns,

@@ -1,8 +1,7 @@
 export { BoundedLabel } from "./bounded-label.ts";
 export { buckets, linearBuckets } from "./buckets.ts";
 export { buildInfoAnswer, registerBuildInfo, type BuildInfo } from "./build-info.ts";
-export { type LogContext, type LogFormat } from "./log-line.ts";
-export { noopLogger, type LogEvent, type LogFields, type Logger, type LogLevel } from "./logger.ts";
+export { noopLogger, type LogEvent, type LogFields, type Logger } from "./logger.ts";
 export {
   counter,
   gauge,
@@ -11,10 +10,8 @@ export {
   type MetricSelector,
   unprefixed,
   type Counter,
-  type Exposition,
   type Gauge,
   type Histogram,
-  type MetricSpec,
 } from "./metrics.ts";
 export {
   activeTraceId,
@@ -22,9 +19,8 @@ export {
   traceHeaders,
   withRequestSpan,
   withSpan,
-  type RequestOrigin,
   type RequestSpan,
 } from "./spans.ts";
 export { startTracing } from "./tracing.ts";
-export { planTracing, type SamplerPlan, type TracingPlan } from "./tracing-plan.ts";
+export { planTracing, type TracingPlan } from "./tracing-plan.ts";
 export { createLogger, type LogSink, type RootLogger } from "./winston-logger.ts";

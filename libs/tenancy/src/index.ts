@@ -1,7 +1,6 @@
-export { Caller, type CallerSettings, type CallingRequest } from "./caller.ts";
+export { Caller, type CallerSettings } from "./caller.ts";
 export {
   CLUSTER_ROLES,
-  type CredentialsProblem,
   type Grant,
   type Identity,
   identityName,

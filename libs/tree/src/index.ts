@@ -3,7 +3,7 @@ export { diffFlameGraph, type MinTotals, type DiffFlameGraph } from "./diff-flam
 export { flameGraph, type FlameGraph } from "./flame-graph.ts";
 export { frameKeys, splitFrameKeys } from "./frame-keys.ts";
 export { GrowableSums } from "./growable-sums.ts";
-export { isAtLeast, kthLargest, type ExactValue } from "./kth-largest.ts";
+export { isAtLeast, kthLargest } from "./kth-largest.ts";
 export { encodePyroscopeTree, MAX_NAME_BYTES, repeatedNameBytes } from "./pyroscope-tree.ts";
 export { type Round, settle, type Settlement } from "./sketch/settle.ts";
 export { SKETCH_MARGIN, SketchBuilder, type SketchInput } from "./sketch/sketch-builder.ts";

@@ -1,3 +1,2 @@
-export type { JobSource } from "./compaction-worker.ts";
-export { compactionWorkerSettings, type CompactionWorkerSettings } from "./config.ts";
-export { CompactionWorkerService, type CompactionWorkerServiceDeps } from "./service.ts";
+export { compactionWorkerSettings } from "./config.ts";
+export { CompactionWorkerService } from "./service.ts";

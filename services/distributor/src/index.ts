@@ -4,4 +4,4 @@ export { distributorSettings, type DistributorSettings } from "./config.ts";
 export { adaptationLimitsOf, PlacementRouter } from "./deliver/placement-router.ts";
 export { followRulesUntil } from "./deliver/placement-rules.ts";
 export type { KnownWriter, Router, SegmentWriterClient, ShardWriters } from "./deliver/writer-client.ts";
-export { DistributorService, type DistributorServiceDeps } from "./service.ts";
+export { DistributorService } from "./service.ts";

@@ -2,7 +2,6 @@ export { metastoreSettings, type MetastoreSettings } from "./config.ts";
 export type { MetastoreServiceDeps } from "./components.ts";
 export { metastoreReadinessChecks } from "./readiness-checks.ts";
 export { MetastoreService } from "./service.ts";
-export type { LogRole, LogStatus } from "@hearth/raft-node";
 export { expectReadableBucket } from "./bucket/check-formats.ts";
 export { expectReadableFiles } from "./version-mark.ts";
 export { OUTAGE_RETRIES } from "./bucket/retry-policy.ts";

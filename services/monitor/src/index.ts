@@ -1,2 +1,2 @@
-export { alertSettings, monitorSettings, type MonitorSettings } from "./config.ts";
+export { alertSettings, monitorSettings } from "./config.ts";
 export { MonitorService } from "./service.ts";

@@ -1,2 +1,2 @@
-export { queryBackendSettings, type QueryBackendSettings } from "./config.ts";
-export { QueryBackendService, type QueryBackendServiceDeps } from "./service.ts";
+export { queryBackendSettings } from "./config.ts";
+export { QueryBackendService } from "./service.ts";

@@ -1,3 +1,2 @@
-export { segmentWriterSettings, type SegmentWriterSettings } from "./config.ts";
-export type { BlockIndex } from "./registration/block-registrar.ts";
-export { SegmentWriterService, type SegmentWriterServiceDeps } from "./service.ts";
+export { segmentWriterSettings } from "./config.ts";
+export { SegmentWriterService } from "./service.ts";

@@ -1,3 +1,3 @@
 export { clientFeatures } from "./client-features.ts";
 export { vcsSettings } from "./config.ts";
-export { TenantApiService, type TenantApiDeps } from "./service.ts";
+export { TenantApiService } from "./service.ts";

@@ -1,2 +1,2 @@
-export { createDemangler, DEMANGLER_FILE, type Demangler } from "../names/demangler.ts";
+export { createDemangler, DEMANGLER_FILE } from "../names/demangler.ts";
 export { buildIndex, type BuiltIndex, type IndexOptions } from "./build-index.ts";

@@ -7,25 +7,10 @@ export { isUnknownService } from "./convert/service-name.ts";
 export { buildServices, type ServiceColumns } from "./convert/build-services.ts";
 export {
   MAX_REJECTIONS,
-  type ConvertCounts,
   type ConvertedExport,
   type ConvertedProfile,
   type ConvertLimits,
-  type PrepareLabels,
   type ProfileRejection,
   type SkippedProfile,
 } from "./convert/converted-export.ts";
-export {
-  OUT_OF_RANGE,
-  type OtlpAttribute,
-  type OtlpAttributeValue,
-  type OtlpDictionary,
-  type OtlpExport,
-  type OtlpLimits,
-  type OtlpLink,
-  type OtlpProfile,
-  type OtlpResource,
-  type OtlpSamples,
-  type OtlpScope,
-  type OtlpValueType,
-} from "./export/otlp-export.ts";
+export { OUT_OF_RANGE, type OtlpExport } from "./export/otlp-export.ts";

@@ -8,11 +8,7 @@ export {
   type SegmentWriterMember,
 } from "./clients.ts";
 export { Connection } from "./connection.ts";
-export {
-  defaultGroupTransportSettings,
-  GroupTransport,
-  type GroupTransportSettings,
-} from "./group-transport.ts";
+export { GroupTransport } from "./group-transport.ts";
 export { MetastoreGroup } from "./metastore-group.ts";
-export { defaultPoolSettings, ServicePool, type PoolDeps, type PoolSettings } from "./service-pool.ts";
+export { defaultPoolSettings, ServicePool } from "./service-pool.ts";
 export { parseTarget, type Target } from "./target.ts";

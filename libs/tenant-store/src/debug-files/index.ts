@@ -1,5 +1,5 @@
-export { DebugInfoStore, MAX_UPLOAD_MS, type Claim } from "./debug-info-store.ts";
-export { sweepTenant, tenantsWithDebugInfo, usePrecisionMs, type SweepRules } from "./sweep.ts";
+export { DebugInfoStore, MAX_UPLOAD_MS } from "./debug-info-store.ts";
+export { sweepTenant, tenantsWithDebugInfo, usePrecisionMs } from "./sweep.ts";
 export { FolderReader, type Content, type IndexLocation } from "./build-folder.ts";
 export {
   joinIndexIds,

@@ -1,8 +1,2 @@
-export { drawDiff, drawFlameGraph, type EncodedTrees, encodeMergedTree, sumTrees } from "./flame-graphs.ts";
-export {
-  doubleFlamebearer,
-  type Flamebearer,
-  singleFlamebearer,
-  type Timeline,
-  type Timelines,
-} from "./flamebearer.ts";
+export { drawDiff, drawFlameGraph, type EncodedTrees, encodeMergedTree } from "./flame-graphs.ts";
+export { doubleFlamebearer, singleFlamebearer, type Timeline, type Timelines } from "./flamebearer.ts";

@@ -1,1 +1,1 @@
-export { type StackFormat, type StackProfile, writeStacks } from "./write-stacks.ts";
+export { type StackFormat, writeStacks } from "./write-stacks.ts";

@@ -7,10 +7,4 @@ export {
   type Relabeling,
 } from "./prepare-input.ts";
 export { preparePprof } from "./prepare-pprof.ts";
-export type {
-  PrepareCounts,
-  PreparedProfile,
-  PrepareOutcome,
-  RejectedProfile,
-  ServiceProfile,
-} from "./prepared-profile.ts";
+export type { PrepareCounts, PreparedProfile, RejectedProfile } from "./prepared-profile.ts";

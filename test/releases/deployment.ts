@@ -10,7 +10,7 @@ const BUILD_TIMEOUT_MS = 10 * 60_000;
 
 /** One build of a service, ready to start. */
 export interface Deployment {
-  readonly service: Service;
+  readonly service: Pick<Service, "name" | "start" | "endpoints">;
   readonly dir: string;
   readonly installedDir: string;
 }

@@ -19,7 +19,7 @@ const TICK_MS = 10;
 /** A running process of a service. */
 export class Instance implements AsyncDisposable {
   readonly #child: ChildProcess;
-  readonly #port: number;
+  readonly port: number;
   // The timeout closes idle connections before the server does, which would fail a request.
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 4, timeout: 3000 });
   #output = "";
@@ -52,7 +52,7 @@ export class Instance implements AsyncDisposable {
   }
 
   private constructor(deployment: Deployment, options: { pod: string; profilesUrl: string; port: number }) {
-    this.#port = options.port;
+    this.port = options.port;
     this.#child = spawn("sh", ["-c", `exec ${deployment.service.start}`], {
       cwd: deployment.dir,
       env: {
@@ -70,19 +70,19 @@ export class Instance implements AsyncDisposable {
         .on("data", (text: string) => (this.#output = lastLines(this.#output + text) + "\n"));
   }
 
-  /** @throws unless the service answers with a success. */
-  async send({ path, body }: Request): Promise<void> {
+  /** @throws unless the service answers with a success, or with the expected status. */
+  async send({ path, body, expectedStatus }: Request): Promise<void> {
     const call = request({
       host: "127.0.0.1",
-      port: this.#port,
+      port: this.port,
       agent: this.#agent,
       path,
       method: body === undefined ? "GET" : "POST",
       headers: { "Content-Type": "application/json", "X-Api-Key": "public-key" },
-    }).end(JSON.stringify(body));
+    }).end(typeof body === "string" ? body : JSON.stringify(body));
     const [response] = (await once(call, "response")) as [IncomingMessage];
     await finished(response.resume());
-    if ((response.statusCode ?? 0) >= 300)
+    if ((response.statusCode ?? 0) >= 300 && response.statusCode !== expectedStatus)
       throw new Error(`${path}: status ${response.statusCode}\n${this.#output}`);
     this.#answeredCount++;
   }

@@ -7,17 +7,19 @@ import { pick, type Request, type Service } from "./service.ts";
 /** The mean rate of a run, and the rate within a run, both differ by up to this fraction. */
 const SWING = 0.25;
 
+type Load = Pick<Service, "endpoints" | "requestsPerSecond" | "warmUpRequests">;
+
 /** Decides which requests an instance gets, and when. Equal arguments give equal traffic. */
 export class Traffic {
   readonly #random: Random;
-  readonly #service: Service;
+  readonly #service: Load;
   /** Holds each endpoint as many times as its weight says. */
   readonly #endpoints: Service["endpoints"];
   readonly #meanRate: number;
   readonly #periodMs: number;
   readonly #phase: number;
 
-  constructor(service: Service, run: Pick<Run, "seed" | "trafficFactors" | "loadFactor">, podIndex: number) {
+  constructor(service: Load, run: Pick<Run, "seed" | "trafficFactors" | "loadFactor">, podIndex: number) {
     this.#service = service;
     this.#endpoints = service.endpoints.flatMap((endpoint) =>
       Array.from({ length: endpoint.weight * (run.trafficFactors?.[endpoint.name] ?? 1) }, () => endpoint),

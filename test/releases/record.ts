@@ -35,7 +35,9 @@ export async function record(
   await using cleanup = new AsyncDisposableStack();
   const pods = await allOrFirstError(
     deployments.flatMap((deployment) =>
-      Array.from({ length: POD_COUNT }, (_, index) => startPod(deployment, { run, index, cleanup }, signal)),
+      Array.from({ length: POD_COUNT }, (_, index) =>
+        startPod(deployment, { service, run, index, cleanup }, signal),
+      ),
     ),
   );
   // The first upload that is kept reaches back into this time, but not into the warm-up.
@@ -65,13 +67,18 @@ interface Pod {
 
 async function startPod(
   deployment: Deployment,
-  { run, index, cleanup }: { run: Run; index: number; cleanup: AsyncDisposableStack },
+  {
+    service,
+    run,
+    index,
+    cleanup,
+  }: { service: Service; run: Run; index: number; cleanup: AsyncDisposableStack },
   signal: AbortSignal,
 ): Promise<Pod> {
-  const pod = `${deployment.service.name}-${run.seed.toString(36)}-${index}`;
+  const pod = `${service.name}-${run.seed.toString(36)}-${index}`;
   const proxy = cleanup.use(await startUploadProxy(pod));
   const instance = cleanup.use(await Instance.start(deployment, { pod, profilesUrl: proxy.url }, signal));
-  const traffic = new Traffic(deployment.service, run, index);
+  const traffic = new Traffic(service, run, index);
   await traffic.warmUp(instance, signal);
   return { instance, traffic, uploads: proxy.uploads };
 }

@@ -32,7 +32,7 @@ export interface Clip {
 
 export interface ReplayLabels {
   readonly service_name: string;
-  readonly version: string;
+  readonly version?: string;
 }
 
 export interface HttpRequest {

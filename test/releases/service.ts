@@ -29,10 +29,13 @@ export interface Endpoint {
   readonly request: (random: Random) => Request;
 }
 
-/** A request with a body is a POST of JSON, and any other is a GET. */
+/** A request with a body is a POST, and any other is a GET. */
 export interface Request {
   readonly path: string;
+  /** A string is sent as it is, and anything else as JSON. */
   readonly body?: unknown;
+  /** An error status that does not count as a failure. */
+  readonly expectedStatus?: number;
 }
 
 /** An edit of one function, which a release brings along. */

@@ -102,7 +102,7 @@ async function ingestClip({ pod, url, headers, bodyBase64 }: Upload): Promise<Up
     request(timeMs, { service_name, version }) {
       const path = `/ingest?${new URLSearchParams({
         ...query,
-        name: name.replace(/^[^{]*\{/u, `${service_name}{version=${version},`),
+        name: name.replace(/^[^{]*\{/u, `${service_name}{${version ? `version=${version},` : ""}`),
         from: String(timeMs),
         until: String(timeMs + durationMs),
       }).toString()}`;
@@ -130,6 +130,6 @@ function toMs(time: string): number {
   return time.length > 10 ? Number(BigInt(time) / NANOS_PER_MS) : Number(time) * 1000;
 }
 
-function uncompressed(bytes: Uint8Array): Uint8Array {
+export function uncompressed(bytes: Uint8Array): Uint8Array {
   return isGzip(bytes) ? gunzipSync(bytes) : bytes;
 }

@@ -1,0 +1,60 @@
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+
+import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
+
+import { ask } from "../releases/replay.ts";
+import { goldenFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { INCIDENTS } from "./incidents.ts";
+import { readRecording } from "./recording.ts";
+import { replayIncidents } from "./replay.ts";
+import { trueAmountOf } from "./true-amount.ts";
+
+const END_UNIX_MS = Date.UTC(2026, 0, 1, 12);
+const TIMEOUT_MS = 180_000;
+
+const { signal } = new AbortController();
+const folder = temporaryFolder("incidents");
+let server: ServerProcess;
+
+beforeAll(async () => {
+  server = await ServerProcess.start({ dir: folder.path, flags: [...goldenFlags, ...longPushTimeouts] });
+}, TIMEOUT_MS);
+
+afterAll(async () => {
+  await server[Symbol.asyncDispose]();
+  folder.remove();
+});
+
+describe.each([...INCIDENTS])("the recording of $service", (incident) => {
+  it("has the true amount that the table states", () => {
+    const amount = trueAmountOf(incident, readRecording(incident.service).readings);
+    expect(Number(amount.toPrecision(3))).toBe(incident.trueAmount.value);
+  });
+
+  it(
+    "has the guilty function under the stated labels, at the stated time",
+    async () => {
+      const target = { url: server.url, tenant: incident.service };
+      const startUnixMs = await replayIncidents(
+        target,
+        { endUnixMs: END_UNIX_MS, incidents: [incident] },
+        signal,
+      );
+      const labels = Object.entries({ service_name: incident.service, ...incident.labels });
+      const call = {
+        method: "querier.v1.QuerierService/SelectMergeStacktraces",
+        request: {
+          profileTypeID: incident.profileType,
+          labelSelector: `{${labels.map(([name, value]) => `${name}="${value}"`).join()}}`,
+          start: startUnixMs + incident.startMs,
+          end: startUnixMs + incident.endMs,
+        },
+        response: SelectMergeStacktracesResponseSchema,
+      };
+      const { flamegraph } = await ask(target, call, signal);
+      expect(flamegraph?.names).toContainEqual(expect.stringContaining(incident.functions[0]!));
+    },
+    TIMEOUT_MS,
+  );
+});

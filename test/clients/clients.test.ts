@@ -83,6 +83,23 @@ describe("senders", () => {
     expect(options.filter((option) => !source.includes(option))).toEqual([]);
   });
 
+  it.each([
+    ["go", "go/main.go"],
+    ["java", "java/Main.java"],
+    ["js", "node/main.js"],
+    ["python", "python/main.py"],
+  ])("run the %s code of the guide on slow endpoints", (language, file) => {
+    const [guide = "", program = ""] = [
+      "../../docs/guides/slow-endpoint.md",
+      `endpoints/programs/${file}`,
+    ].map((path) => readFileSync(join(import.meta.dirname, path), "utf8").replaceAll(/^[ \t]+/gmu, ""));
+    const paragraphs = [...guide.matchAll(/^```(\w+)\n([^`]+)\n```/gmu)].flatMap(([, name, code = ""]) =>
+      name === language ? code.split("\n\n") : [],
+    );
+    expect(paragraphs).not.toEqual([]);
+    expect(paragraphs.filter((paragraph) => !program.includes(paragraph))).toEqual([]);
+  });
+
   it("include the manual's Java snippet, redirected to the test's server", () => {
     const commands = [expect.stringMatching(/=\$SERVER_URL.*-jar app\.jar$/su)];
     expect(selectSenders(["java-manual"])).toMatchObject([{ commands }]);

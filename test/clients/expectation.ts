@@ -16,6 +16,8 @@ export interface Expectation {
    * may be as high as the elapsed time.
    */
   readonly countsWaiting?: boolean;
+  /** Raises the upper limit by this much, since an amount of 0 would have no tolerance. */
+  readonly allowance?: number;
 }
 
 /** Describes a finished run of a sender. */
@@ -37,8 +39,10 @@ export interface Verdict {
  */
 export function judge(expectation: Expectation, rows: readonly string[], run: Run): Verdict {
   const [, type, unit] = expectation.profileType.split(":");
-  const format = (value: number): string =>
-    unit === "bytes" ? `${(value / 2 ** 20).toFixed(0)} MiB` : `${(value / 1e9).toFixed(2)} s`;
+  const format = (value: number): string => {
+    if (unit === "count") return String(value);
+    return unit === "bytes" ? `${(value / 2 ** 20).toFixed(0)} MiB` : `${(value / 1e9).toFixed(2)} s`;
+  };
   const nodes = rows.map(parseRow).filter(({ total }) => total > 0);
   if (nodes.length === 0)
     return {
@@ -51,7 +55,9 @@ export function judge(expectation: Expectation, rows: readonly string[], run: Ru
     .reduce((sum, { total }) => sum + total, 0);
   const amount = amountOf(expectation, run);
   const min = amount * (1 - TOLERANCE);
-  const max = Math.max(amount, expectation.countsWaiting ? elapsedNanos(run) : 0) * (1 + TOLERANCE);
+  const max =
+    Math.max(amount, expectation.countsWaiting ? elapsedNanos(run) : 0) * (1 + TOLERANCE) +
+    (expectation.allowance ?? 0);
   if (found >= min && found <= max) return { isMet: true, message: `${type} ${format(found)}` };
 
   const largest = nodes.sort((a, b) => b.self - a.self).slice(0, SHOWN_NODES);

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { CALIBRATIONS, type Calibration } from "./calibration/calibrations.ts";
+import { ENDPOINT_SENDERS } from "./endpoints/senders.ts";
 import { exampleCommands } from "./example-commands.ts";
 import type { Expectation } from "./expectation.ts";
 import type { Installation } from "./installation.ts";
@@ -226,6 +227,7 @@ export const SENDERS: readonly (Sender | Calibration)[] = [
     commands: ["./program file", 'sh "$PRINTED/profilecli-upload.sh"'],
     expectations: [{ ...GO_CPU, labels: {} }],
   },
+  ...ENDPOINT_SENDERS,
   ...CALIBRATIONS,
 ];
 

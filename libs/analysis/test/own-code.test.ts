@@ -312,3 +312,18 @@ describe("an anonymous function", () => {
     expect(pairOf(analyzeProfile(treeOf({ [stack]: 1 })))).toBe(pair);
   });
 });
+
+describe.each(["", "/build/shop-1.2/obj/src/"])("a Go program that was built in the GOPATH %j", (root) => {
+  const frameIn = (path: string): string => `${path}.F@@${root}${path}/a.go`;
+  const [router, cart, sdk] = ["r.io/web", "github.com/acme/shop/cart", "github.com/aws/sdk/s3"].map(frameIn);
+
+  it("owns only the project of main", () => {
+    const main = `main.main@@${root}github.com/acme/shop/cmd/main.go`;
+    expect(originsOf([main, router, cart, sdk].join(";"))).toBe("own library own library");
+  });
+
+  it("is found by its position if main has no samples", () => {
+    const stacks = { [`${router};${cart};${sdk}`]: 6, [`${router};${cart};sort.Sort`]: 4 };
+    expect(guessOf(stacks)).toEqual(["github.com/acme/shop/cart."]);
+  });
+});

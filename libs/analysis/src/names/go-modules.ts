@@ -10,6 +10,17 @@ const MAJOR_VERSION = /\/v(?:[2-9]|[1-9]\d{1,3})(?![^/.])|(?<=gopkg\.in\/[\w/-]{
 const VERSIONED_MODULE =
   /^((?:github\.com|gitlab\.com|bitbucket\.org|codeberg\.org)\/[^/]+\/[^/]+|[^/.]+\.[^/]+\/[^/]+|[^/]+)(?:\/|\.|%2e)v\d+(?![^/.])/u;
 
+const PROJECT =
+  /(?:^|\/src\/)((?:github\.com|gitlab\.com|bitbucket\.org|codeberg\.org)\/[^/]+\/[^/]+|[\w-]+\.[a-z][a-z.-]*)\//u;
+
+/**
+ * Returns the project of a file that lies at its import path, as in a GOPATH, or else "". A project
+ * is a repository on a public host, or all the code of any other host.
+ */
+export function gopathProjectOf(file: string): string {
+  return PROJECT.exec(file.slice(0, 600))?.[1] ?? "";
+}
+
 /** Drops all that may be a major version from the path of a package or a folder. */
 export function withoutMajorVersions(path: string): string {
   return path.replaceAll(MAJOR_VERSION, "");

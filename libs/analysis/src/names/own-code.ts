@@ -9,7 +9,7 @@ import { type CallNodes, type WeightedCallTree, nodeTotals } from "../weighted-c
 import { findApplication } from "./application.ts";
 import { codePrefixesOf, commonPrefixes, type Mark, markOf } from "./code-prefixes.ts";
 import { type FunctionName, parseFunctionName } from "./function-name.ts";
-import { withoutMajorVersions } from "./go-modules.ts";
+import { gopathProjectOf, withoutMajorVersions } from "./go-modules.ts";
 import { isPopularLibrary, knownOrigin, type Origin, sharedLibraryOrigin } from "./known-code.ts";
 import { fileRank, installedPackageOf, stablePath } from "./source-path.ts";
 
@@ -49,6 +49,8 @@ interface Program {
   readonly hasShortPaths: boolean;
   /** After `go install`, the main module has a version in its path, like its dependencies. */
   readonly mainModule: string;
+  /** If Go's paths don't mark dependencies, this is the application's project. */
+  readonly gopathProject: string;
   readonly goPackages: readonly (readonly [string, Origin])[];
 }
 
@@ -87,7 +89,7 @@ export function findOrigins(
   for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
   const sourceAt = sourcesIn(tree, parse);
   const sources = tree.names.map((_, i) => sourceAt(i, used[i] === 1));
-  const program = programOf(sources);
+  const program = programOf(tree, totals, sources);
   const functions = describe(sources, { prefixes, program });
   const guess = { prefixes, program, ...chooseRule(tree, totals, functions, program) };
   const guessed = functions.map(guesserOf(guess));
@@ -121,7 +123,7 @@ export function originsByGuess(
   const sourceAt = sourcesIn(tree, parse);
   const sources = wanted.map((i) => sourceAt(i, true));
   const { program } = guess;
-  const goPackages = [...goPackageOrigins(sources, program.mainModule), ...program.goPackages];
+  const goPackages = [...goPackageOrigins(sources, program), ...program.goPackages];
   const guessedOrigin = guesserOf(guess);
   return describe(sources, { ...guess, program: { ...program, goPackages } }).map((each) => ({
     origin: markedOrigin(each, guessedOrigin(each)),
@@ -228,16 +230,47 @@ function sourcesIn(
   };
 }
 
-function programOf(sources: readonly Source[]): Program {
-  const mainModule = moduleFolderOf(goPackageSources(sources).get("main")?.file ?? "");
+function programOf(tree: WeightedCallTree, totals: Float64Array, sources: readonly Source[]): Program {
+  const packages = goPackageSources(sources);
+  const mainModule = moduleFolderOf(packages.get("main")?.file ?? "");
+  const gopathProject = findGopathProject(tree, totals, sources, packages);
   return {
     isManaged: sources.some(({ name }) => !isNative(name) && revealsLanguage(name)),
     isJava: sources.some(({ name }) => name.syntax === "java"),
     isGo: sources.some(({ name }) => name.package === "runtime" || name.package === "main"),
     hasShortPaths: !sources.some(({ name }) => FULL_PYTHON_PATH.test(name.file)),
     mainModule,
-    goPackages: [...goPackageOrigins(sources, mainModule)],
+    gopathProject,
+    goPackages: [...goPackageOrigins(sources, { mainModule, gopathProject })],
   };
+}
+
+/**
+ * Debian and other distributions build in a GOPATH, where dependencies have no version in their
+ * paths. The application is then the project of `main`. Many profiles have no sample in `main`, so
+ * there the position in the stacks decides.
+ */
+function findGopathProject(
+  tree: WeightedCallTree,
+  totals: Float64Array,
+  sources: readonly Source[],
+  packages: ReadonlyMap<string, Source>,
+): string {
+  const projects = new Map<string, string>();
+  for (const [path, { name, file }] of packages) {
+    const origin = knownOrigin(name, file);
+    if (origin === "library") return "";
+    const project = origin === "own" ? gopathProjectOf(file) : "";
+    if (project !== "") projects.set(path, project);
+  }
+  if (projects.size === 0 || projects.has("main")) return projects.get("main") ?? "";
+  const members = sources.map(({ name }) => ({
+    organization: projects.get(name.package) ?? "",
+    package: name.package,
+    isPopular: isPopularLibrary(name),
+  }));
+  const [best = ""] = findApplication(tree, totals, members).own;
+  return best;
 }
 
 function describe(
@@ -276,11 +309,16 @@ function describe(
 }
 
 /** Decides for whole packages, because some functions of a package have no real file. */
-function goPackageOrigins(sources: readonly Source[], mainModule: string): Map<string, Origin> {
+function goPackageOrigins(
+  sources: readonly Source[],
+  { mainModule, gopathProject }: Pick<Program, "mainModule" | "gopathProject">,
+): Map<string, Origin> {
   return new Map(
     Array.from(goPackageSources(sources).values(), ({ name, file }) => {
       const isOwn = mainModule !== "" && moduleFolderOf(file) === mainModule;
-      return [name.package, isOwn ? "own" : (knownOrigin(name, file) ?? "library")];
+      const origin = isOwn ? "own" : (knownOrigin(name, file) ?? "library");
+      const project = gopathProject && gopathProjectOf(file);
+      return [name.package, project && project !== gopathProject ? foreign(origin) : origin];
     }),
   );
 }

@@ -327,3 +327,34 @@ describe.each(["", "/build/shop-1.2/obj/src/"])("a Go program that was built in 
     expect(guessOf(stacks)).toEqual(["github.com/acme/shop/cart."]);
   });
 });
+
+describe("a middleware", () => {
+  const callerOf = (stack: string): string =>
+    analyzeProfile(treeOf({ [stack]: 1 }), { prefixes: ["+com.acme.", "-org."] }).calls[0]!.caller;
+  const DJANGO = "site-packages/django";
+  const CHAIN = "node_modules/rare/a.js:proceed";
+
+  it.each([
+    `/app/wsgi.py:label;${DJANGO}/core/handlers/wsgi.py:WSGIHandler.__call__;${DJANGO}/shortcuts.py:render`,
+    "/app/run.py:<module>;site-packages/uvicorn/main.py:run;site-packages/starlette/applications.py:__call__",
+    "main.label;runtime/pprof.Do;net/http.HandlerFunc.ServeHTTP;net/http.serveFile",
+    "com/acme/Auth.doFilter;org/web/Chain.doFilter;org/json/Writer.write",
+    "app.js:label;node_modules/express/lib/router/index.js:next;node_modules/db/a.js:find",
+    `${CHAIN};app.js:label;${CHAIN};app.js:log;${CHAIN};node_modules/db/a.js:find`,
+  ])("is not charged for the framework in %s", (stack) => {
+    expect(callerOf(stack)).toBe("");
+  });
+
+  it.each([
+    ["main.auth", "net/http.HandlerFunc.ServeHTTP;main.auth;crypto/sha256.Sum256"],
+    ["main.buy", "main.auth;net/http.HandlerFunc.ServeHTTP;main.buy;sort.Sort"],
+    ["main.API.ServeHTTP", "main.auth;main.API.ServeHTTP;sort.Sort"],
+    [
+      "/app/a.py:view",
+      `${DJANGO}/core/handlers/base.py:get_response;/app/a.py:view;${DJANGO}/shortcuts.py:render`,
+    ],
+    ["a.js:row", "a.js:table;node_modules/_/a.js:map;a.js:row;node_modules/_/a.js:map"],
+  ])("leaves %s its own calls", (caller, stack) => {
+    expect(callerOf(stack)).toBe(caller);
+  });
+});

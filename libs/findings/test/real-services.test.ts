@@ -71,7 +71,7 @@ describe("real services", () => {
     ["flask", "files", ["/app/"], 0.88, "orders.py:validate"],
     ["django", "files", ["/opt/releases/app/django/"], 0.93, "sla.py:deadline"],
     ["javalin", "position", ["com.acme."], 0.76, "App.validate"],
-    ["spring", "position", ["dev.larkbank."], 0.66, "ApiKeyFilter.doFilterInternal"],
+    ["spring", "position", ["dev.larkbank."], 0.42, "ForecastService.simulate"],
   ])("%s has its own code found by %s", (service, rule, inferredPrefixes, share, hottest) => {
     const { ownCode, calls, total } = analyze(SERVICES[service]!);
     const own = calls.filter(({ caller }) => caller !== "");

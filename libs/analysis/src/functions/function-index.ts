@@ -15,7 +15,7 @@ import { ownCallers } from "./own-callers.ts";
 
 /** The last own function on a stack, and the function that it called. */
 export interface CallPair {
-  /** Empty if the stack has no own code. */
+  /** Empty if the stack has no own code, apart from middleware that has passed the request on. */
   readonly caller: string;
   /** Empty if the value was measured in the caller itself. */
   readonly callee: string;
@@ -146,7 +146,7 @@ export function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPair
   };
   const isOwn = origins.map((origin) => origin === "own");
   const isStart = names.map((text) => THREAD_STARTS.has(text));
-  const usesLeaves = known.usesLeaves ?? hasLittleOwnCode(tree, isOwn);
+  const usesLeaves = known.usesLeaves ?? hasLittleOwnCode(tree, callers);
   const pairOf = new Uint32Array(parent.length);
   // Most lookups are for a function by itself, so these bypass the hash table.
   const pairOfCaller = new Int32Array(names.length).fill(-1);
@@ -156,15 +156,18 @@ export function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPair
       const caller = name[callers[node]!]!;
       if (pairOfCaller[caller] === -1) pairOfCaller[caller] = pair(caller, NO_NAME);
       pairOf[node] = pairOfCaller[caller]!;
-    } else if (above === 0 || (callers[node] === 0 && (usesLeaves || isStart[name[above]!])))
+    } else if (
+      above === 0 ||
+      (callers[node] === 0 && (usesLeaves || callers[above] !== 0 || isStart[name[above]!]))
+    )
       pairOf[node] = pair(NO_NAME, name[node]!);
     else pairOf[node] = isOwn[name[above]!] ? pair(name[callers[above]!]!, name[node]!) : pairOf[above]!;
   }
   return { pairs, pairOf, usesLeaves };
 }
 
-function hasLittleOwnCode(tree: WeightedCallTree, isOwn: readonly boolean[]): boolean {
-  const belowOwn = atOrBelow(tree, isOwn);
+function hasLittleOwnCode(tree: WeightedCallTree, callers: Uint32Array): boolean {
+  const belowOwn = new Uint8Array(callers.length).map((_, node) => Number(callers[node] !== 0));
   const ownValue = sumWhere(tree.self, belowOwn, 1);
   return ownValue < MIN_OWN_SHARE * (ownValue + sumWhere(tree.self, belowOwn, 0));
 }

@@ -1,15 +1,21 @@
+import { isDispatcher } from "../names/dispatchers.ts";
 import type { FunctionName } from "../names/function-name.ts";
 import type { CodeOrigins } from "../names/own-code.ts";
 import type { CallNodes } from "../weighted-call-tree.ts";
 
 /** The search for an anonymous function's container ends after this many own functions. */
 const MAX_HOPS = 16;
+/** A chain of middleware repeats its functions within this many frames. */
+const MAX_CHAIN_PERIOD = 8;
 
 /**
  * Returns, for each node, the node of the own function that its self value counts toward, or 0 if
  * its stack has no own code. That is the deepest own frame, unless it is anonymous. An anonymous
  * function counts toward the nearest named own caller that can contain it: one in the same file,
  * or for a Java lambda the method in its name. Without such a caller, it counts as itself.
+ *
+ * Own frames that have passed a request on to a framework are ignored from there on. Only the stack
+ * itself decides, so the parts of a profile add up, and a spike cannot change the result.
  */
 export function ownCallers(
   { names, parent, name }: CallNodes,
@@ -24,12 +30,21 @@ export function ownCallers(
   // The nearest named own frame, and the library that called the stack's first own frame.
   const named = new Uint32Array(parent.length);
   const framework = new Uint32Array(parent.length);
+  const dispatches = names.map((text, i) => isOwn[i] === 0 && isDispatcher(text));
+  // In an unknown framework, a middleware calls the very function that has led to own code.
+  const reenters = (node: number): boolean => {
+    if (libraryOf[name[node]!] === 0 || isOwn[name[parent[node]!]!] === 0) return false;
+    for (let hops = 0, at = parent[node]!; hops < MAX_CHAIN_PERIOD && at !== 0; hops++, at = parent[at]!)
+      if (name[at] === name[node] && callers[at] === 0) return true;
+    return false;
+  };
   for (let node = 1; node < parent.length; node++) {
     const above = parent[node]!;
     const current = name[node]!;
     callers[node] = callers[above]!;
     named[node] = named[above]!;
     framework[node] = framework[above]!;
+    if (dispatches[current] || reenters(node)) callers[node] = named[node] = 0;
     if (libraryOf[current] !== 0) {
       if (callers[above] === 0) framework[node] = libraryOf[current]!;
       // A middleware has handed the request back, so it doesn't contain the handler that follows.

@@ -147,3 +147,17 @@ browserTest("a zoomed graph offers the way back, and the function's callers", as
   await choose(page, "Whole graph");
   expect([paramOf(page, "fn"), paramOf(page, "focus")]).toEqual([null, null]);
 });
+
+browserTest("a match is taken out of its chain, and scrolled into view", async (ui) => {
+  const server = await ui.startServer();
+  await push(server.url, `${Array.from({ length: 90 }, (_, i) => `main.step${i}`).join(";")} 100`);
+  const page = await ui.open("service?service=app&find=step70", { server });
+  await graph(page).focus();
+  await press(page, "ArrowDown", "ArrowDown");
+  expect(await spoken(page)).toMatch(/^main.step70,/u);
+
+  await choose(page, "Unfold chains");
+  const { x, y, height } = (await page.locator(".flame").boundingBox())!;
+  await page.mouse.move(x + 100, y + height / 2 + 10);
+  expect(await page.locator(".frame-details").innerText()).toContain("main.step70");
+});

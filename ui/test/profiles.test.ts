@@ -12,10 +12,10 @@ import { CallTreeBuilder } from "@hearth/analysis/testing";
 import { releasePair, timePairs } from "../src/compare/pairs.ts";
 import { profilecliCommand } from "../src/export/commands.ts";
 import { toCsv } from "../src/export/csv.ts";
+import { withChains } from "../src/flame/chains.ts";
 import { findFocus, focusId } from "../src/flame/focus-id.ts";
-import { frameTree, pathOf, ROOT, truncatedWeight, type FrameTree } from "../src/flame/frame-tree.ts";
-import { withFrameworkPaths } from "../src/flame/framework-frames.ts";
-import { barAt, barOf, layOut } from "../src/flame/layout.ts";
+import { frameTree, nameOf, pathOf, ROOT, truncatedWeight, type FrameTree } from "../src/flame/frame-tree.ts";
+import { barAt, layOut } from "../src/flame/layout.ts";
 import { heatOf } from "../src/flame/scene.ts";
 import { loadFocus } from "../src/profile/load-focus.ts";
 
@@ -38,7 +38,7 @@ describe("the flame graph", () => {
       fc.property(anyTree, fc.nat(), fc.boolean(), (calls, pick, folds) => {
         const plain = framesOf(calls);
         const owners = plain.names.map((name) => (name === "b" ? "own" : "library"));
-        const tree = folds ? withFrameworkPaths({ ...plain, owners }) : plain;
+        const tree = folds ? withChains({ ...plain, owners }) : plain;
         const stacksOf = (frames: FrameTree): string[] =>
           Array.from(frames.self, (self, frame) => `${pathOf(frames, frame).join(";")} ${self}`).sort();
         expect(stacksOf(tree)).toEqual(stacksOf(plain));
@@ -63,24 +63,22 @@ describe("the flame graph", () => {
     );
   });
 
-  it("folds a framework with branches into one row, and keeps the branches below it", () => {
+  it.each([
+    { name: "wrappers of any owner", stacks: { "a;main.b;c;main.d;main.e": 9 }, bars: "a+3 main.e" },
+    { name: "past small branches", stacks: { "a;b;c;d": 95, "a;b;a": 5 }, bars: "a+2 d a" },
+    { name: "no frame that divides", stacks: { "a;b;c;d": 6, "a;b;e": 4 }, bars: "a b c d e" },
+    { name: "no frame that works", stacks: { "a;b;c;d": 6, "a;b": 4 }, bars: "a b c d" },
+    { name: "around the last own frame", stacks: { "a;b;c;main.d;e;f;g;h": 9 }, bars: "a+2 main.d e+2 h" },
+  ])("folds $name", ({ stacks, bars }) => {
     const builder = new CallTreeBuilder();
-    const framework = Array.from({ length: 25 }, (_, i) => `node_modules/web/a.js:step${i}`);
-    for (let depth = 1; depth <= 25; depth++) builder.addStack([...framework.slice(0, depth), ":log"], 1);
-    builder.addStack([...framework, "shop.js:buy"], 5);
-    const tree = withFrameworkPaths(framesOf(builder.build()));
-    const rowsOf = (canFold: boolean): number[] => {
-      const layout = layOut(tree, {
-        widthPx: 1000,
-        focus: ROOT,
-        canFold: (frame) => canFold && tree.owners[tree.name[frame]!] !== "own",
-      });
-      return [layout.row[barOf(layout, findFocus(tree, "~shop.js:buy")!)!]!, layout.rowCount];
-    };
-    expect([rowsOf(true), rowsOf(false)]).toEqual([
-      [2, 3],
-      [26, 27],
-    ]);
+    for (const [stack, value] of Object.entries(stacks)) builder.addStack(stack.split(";"), value);
+    const tree = withChains(framesOf(builder.build(), { prefixes: ["main."] }));
+    const { first, last, barCount } = layOut(tree, { widthPx: 1000, focus: ROOT, canFold: () => true });
+    const labels = Array.from(
+      first,
+      (frame, bar) => nameOf(tree, frame) + (last[bar] === frame ? "" : `+${last[bar]! - frame}`),
+    );
+    expect(labels.slice(1, barCount).join(" ")).toBe(bars);
   });
 
   it("loads any outermost call into a truncated graph without changing the totals", async () => {

@@ -112,6 +112,7 @@ function Result({
         </div>
         <GraphPane
           analysis={analysis}
+          causes={result.finding?.causes.map(({ functionName }) => functionName)}
           scale={scaling.scale}
           quantum={scaling.quantum}
           lines={<ComparedLines sides={sides} finding={result.finding} />}

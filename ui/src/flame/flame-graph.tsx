@@ -5,15 +5,20 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useSize } from "../browser/layout.ts";
 import { FlameCanvas } from "./flame-canvas.tsx";
 import { type FrameActions, FlameControls } from "./flame-controls.tsx";
-import { isOther } from "./frame-tree.ts";
-import { barTopPx, sceneHeightPx } from "./scene.ts";
+import { isOther, ROOT } from "./frame-tree.ts";
+import { widestBar } from "./layout.ts";
+import { barTopPx, type Scene, sceneHeightPx } from "./scene.ts";
 import { type SceneInputs, useScene } from "./use-scene.ts";
 import "./flame-graph.css";
 
 const TITLES = { profile: "Flame graph", callers: "Callers", callees: "Callees" } as const;
+/** A bar counts as in view if this many rows fit below its top, so that its callees show too. */
+const CONTEXT_ROWS = 4;
 
 export interface FlameGraphProps extends SceneInputs, FrameActions {
   readonly format: Format;
+  /** Turning this off forgets which chains the user has unfolded. */
+  readonly isFolded: boolean;
   /**
    * Called when the user clicks an `other` bar, which stands for frames that the server left out.
    * `parent` is the parent of those frames.
@@ -37,6 +42,16 @@ export function FlameGraph(props: FlameGraphProps): VNode {
     const top = barTopPx(scene, scene.layout.focusBar) - size.height * (scene.growsUp ? 0.6 : 0.4);
     scroller.current?.scrollTo({ top });
   }, [tree.names, props.isFolded, focus, size.width > 0]);
+
+  useLayoutEffect(() => {
+    // The graphs of callers and callees stay at the function that the user has chosen.
+    if (props.kind !== "profile") return;
+    const bar = wantedBar(scene, focus === ROOT ? props.causes : []);
+    if (bar === undefined || !scroller.current) return;
+    const offsetPx = barTopPx(scene, bar) - scroller.current.scrollTop;
+    if (offsetPx < 0 || offsetPx + CONTEXT_ROWS * scene.rowHeightPx > size.height)
+      scroller.current.scrollBy({ top: offsetPx - size.height / 2 });
+  }, [tree.names, props.isFolded, props.search, props.causes, focus === ROOT, size.height]);
 
   const activate = (bar: number): void => {
     const frame = scene.layout.first[bar]!;
@@ -65,4 +80,12 @@ export function FlameGraph(props: FlameGraphProps): VNode {
       )}
     </div>
   );
+}
+
+/** Returns the widest match, or else the widest bar of the first cause that has one. */
+function wantedBar({ layout, isMatch }: Scene, causes: readonly string[]): number | undefined {
+  if (isMatch) return widestBar(layout, isMatch);
+  return causes
+    .map((cause) => widestBar(layout, (name) => layout.tree.names[name] === cause))
+    .find((bar) => bar !== undefined);
 }

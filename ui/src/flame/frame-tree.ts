@@ -19,8 +19,8 @@ export interface FrameTree extends Values, Pick<Graph, "names" | "owners"> {
   readonly baseline: Values | undefined;
   /** If the values are estimates, this is the most that one sample stands for. */
   readonly quantum?: number | undefined;
-  /** Flags the frames that continue their parent's path through a framework, toward own code. */
-  readonly leadsOn?: Uint8Array;
+  /** Flags the frames that may be folded. Each passes nearly all its weight to the next frame. */
+  readonly isFoldable?: readonly boolean[];
 }
 
 /** @param top - the node that becomes the root. All later nodes must be its descendants. */
@@ -66,6 +66,17 @@ export function scaleTree(tree: FrameTree, factor: number): FrameTree {
   if (factor === 1) return tree;
   const scale = (value: number): number => value * factor;
   return { ...tree, self: tree.self.map(scale), total: tree.total.map(scale) };
+}
+
+/** Returns a test for the name indexes that match a search, or undefined without a search. */
+export function searchTest(
+  { names }: FrameTree,
+  search: string,
+): ((nameIndex: number) => boolean) | undefined {
+  if (search === "") return undefined;
+  const text = search.toLowerCase();
+  const matches = names.map((name, index) => index > OTHER_NAME && name.toLowerCase().includes(text));
+  return (nameIndex) => matches[nameIndex]!;
 }
 
 export function nameOf(tree: FrameTree, frame: number): string {

@@ -1,10 +1,10 @@
-import { childrenOf, type FrameTree, isOther, largestOf, ROOT, weightOf } from "./frame-tree.ts";
+import { childrenOf, type FrameTree, largestOf, ROOT, weightOf } from "./frame-tree.ts";
 
 /** Bars narrower than this share a pixel with their neighbors. */
 const MIN_BAR_PX = 0.6;
 const MIN_CHAIN_LENGTH = 3;
 /** The last frame of a folded chain keeps at least this share of the first frame's weight. */
-const MIN_CHAIN_SHARE = 0.97;
+const MIN_CHAIN_SHARE = 0.8;
 
 export interface LayoutOptions {
   readonly widthPx: number;
@@ -103,6 +103,16 @@ export function barHasName(layout: Layout, bar: number, test: (nameIndex: number
   return false;
 }
 
+/** Returns the widest bar at or below the focus that has a name index that passes `test`. */
+export function widestBar(layout: Layout, test: (nameIndex: number) => boolean): number | undefined {
+  let widest: number | undefined;
+  for (let bar = layout.focusBar; bar < layout.barCount; bar++) {
+    const isWider = widest === undefined || layout.width[bar]! > layout.width[widest]!;
+    if (isWider && barHasName(layout, bar, test)) widest = bar;
+  }
+  return widest;
+}
+
 export type Direction = "parent" | "child" | "left" | "right";
 
 /** Returns the bar that an arrow key leads to. At the edge of the graph, that is `bar` itself. */
@@ -123,17 +133,11 @@ export function neighborOf(layout: Layout, bar: number, direction: Direction): n
 
 /** Returns the last frame of the chain that starts at `start`, or `start` if nothing folds. */
 function chainEnd(tree: FrameTree, start: number, { focus, canFold }: LayoutOptions): number {
-  const end = tree.end[start]!;
   const minWeight = weightOf(tree, start) * MIN_CHAIN_SHARE;
   let next = start;
-  // Extend the chain while the next frame's subtree ends where the first frame's does. Such a frame
-  // is the only child of the frame before it. A path through a framework may have branches, but a
-  // chain above the focus must lead to the focus.
-  const continues = (frame: number): boolean =>
-    (tree.end[frame] === end && tree.parent[frame] === frame - 1 && weightOf(tree, frame) >= minWeight) ||
-    (tree.leadsOn?.[frame] === 1 && (start >= focus || tree.end[frame]! > focus));
-  while (next < end && (next === start || continues(next))) {
-    if (next === ROOT || next === focus || isOther(tree, next) || !canFold(next)) break;
+  while (tree.isFoldable?.[next] && next !== focus && weightOf(tree, next) >= minWeight && canFold(next)) {
+    // A chain may have branches, but above the focus it must lead to the focus.
+    if (start < focus && tree.end[next]! <= focus) break;
     next++;
   }
   return next - start < MIN_CHAIN_LENGTH ? start : next - 1;

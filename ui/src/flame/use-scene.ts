@@ -1,9 +1,8 @@
-import { OTHER_NAME } from "@hearth/analysis";
 import { useLayoutEffect, useMemo } from "preact/hooks";
 
 import { useMediaQuery } from "../browser/layout.ts";
 import { useStore } from "../browser/store.ts";
-import { type FrameTree, nameOf } from "./frame-tree.ts";
+import { type FrameTree, nameOf, searchTest } from "./frame-tree.ts";
 import { FunctionStyles } from "./function-styles.ts";
 import { layOut } from "./layout.ts";
 import { usePalette } from "./origin-swatch.tsx";
@@ -19,23 +18,24 @@ export interface SceneInputs extends Pick<Scene, "rootLabel" | "whole"> {
   readonly kind: "profile" | "callers" | "callees";
   readonly focus: number;
   readonly search: string;
-  /** Whether runs of frames that are not own code are drawn as one bar. */
-  readonly isFolded: boolean;
+  /** The functions that explain a change, the most important first. They are never folded. */
+  readonly causes: readonly string[];
 }
 
 /** @param unfolded - the functions whose chains the user has unfolded. */
 export function useScene(inputs: SceneInputs, widthPx: number, unfolded: ReadonlySet<string>): Scene {
-  const { tree, kind, focus, search, isFolded, rootLabel, whole } = inputs;
+  const { tree, kind, focus, search, causes, rootLabel, whole } = inputs;
   const palette = usePalette();
   const rowHeightPx = useMediaQuery("(pointer: coarse)") ? 26 : 20;
   const marked = useStore(pointedInList);
   const styles = useMemo(() => new FunctionStyles(tree, palette), [tree.names, palette]);
+  const isMatch = useMemo(() => searchTest(tree, search), [tree.names, search]);
   const layout = useMemo(() => {
+    const kept = new Set([...unfolded, ...causes]);
     const canFold = (frame: number): boolean =>
-      isFolded && tree.owners[tree.name[frame]!] !== "own" && !unfolded.has(nameOf(tree, frame));
+      !kept.has(nameOf(tree, frame)) && !isMatch?.(tree.name[frame]!);
     return layOut(tree, { widthPx: widthPx || HIDDEN_WIDTH_PX, focus, canFold });
-  }, [tree, isFolded, focus, widthPx, unfolded]);
-  const isMatch = useMemo(() => searchTest(tree.names, search.toLowerCase()), [tree.names, search]);
+  }, [tree, focus, widthPx, unfolded, causes, isMatch]);
   const scene = useMemo((): Scene => {
     const isMarked = marked === undefined ? undefined : (name: number) => tree.names[name] === marked;
     return {
@@ -55,12 +55,4 @@ export function useScene(inputs: SceneInputs, widthPx: number, unfolded: Readonl
     return () => void visibleScenes.delete(scene);
   }, [scene]);
   return scene;
-}
-
-function searchTest(names: readonly string[], lowercaseText: string): Scene["isMatch"] {
-  if (lowercaseText === "") return undefined;
-  const matches = names.map(
-    (name, index) => index > OTHER_NAME && name.toLowerCase().includes(lowercaseText),
-  );
-  return (nameIndex) => matches[nameIndex]!;
 }

@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";
 
-/** Tells whether the flame graph folds the frames of frameworks, which it does by default. */
+/** Tells whether the flame graph folds chains of calls, which it does by default. */
 export function useIsFolded(): boolean {
   return useAddress().get("frames") !== "all";
 }
@@ -12,10 +12,10 @@ export function FoldToggle(): VNode {
   return (
     <button
       class="button fold-toggle"
-      title={isFolded ? "Show each frame of frameworks and libraries" : "Bring your code to the top"}
+      title={isFolded ? "Give each frame its own row" : "Draw calls that only pass their cost on as one row"}
       onClick={() => setParams({ frames: isFolded ? "all" : "" }, { replace: true })}
     >
-      {isFolded ? "Unfold" : "Fold"} frameworks
+      {isFolded ? "Unfold" : "Fold"} chains
     </button>
   );
 }

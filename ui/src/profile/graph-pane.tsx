@@ -11,6 +11,7 @@ import { Icon } from "../controls/icon.tsx";
 import { MenuButton } from "../controls/menu.tsx";
 import { EmptyState, ErrorState, Missed, Pane } from "../controls/pane.tsx";
 import { showToast } from "../controls/toast.tsx";
+import { withChains } from "../flame/chains.ts";
 import { FlameGraph } from "../flame/flame-graph.tsx";
 import { findFocus, focusedName, focusId } from "../flame/focus-id.ts";
 import {
@@ -22,7 +23,6 @@ import {
   scaleTree,
   truncatedWeight,
 } from "../flame/frame-tree.ts";
-import { withFrameworkPaths } from "../flame/framework-frames.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { FoldToggle, useIsFolded } from "./fold-toggle.tsx";
 import { loadFocus } from "./load-focus.ts";
@@ -46,6 +46,11 @@ export interface GraphPaneProps {
   /** In a comparison, the factor by which side B's values are multiplied. */
   readonly scale?: number;
   readonly quantum: FrameTree["quantum"];
+  /**
+   * The names of the functions that explain a change, the most important first. The graph never
+   * hides them, and scrolls to the first one.
+   */
+  readonly causes?: readonly string[] | undefined;
   /** The selected function's lines. A local file has none. */
   readonly lines?: VNode | undefined;
 }
@@ -194,9 +199,11 @@ function LinkedGraph(
 ): VNode {
   const { analysis, kind, quantum, scale = 1 } = props;
   const isFolded = useIsFolded() && kind === "profile";
+  // A new array with the same names must not scroll the graph again.
+  const causes = useMemo(() => props.causes ?? [], [props.causes?.join("\n")]);
   const tree = useMemo(() => {
     const scaled = scaleTree(props.tree, scale);
-    return { ...(isFolded ? withFrameworkPaths(scaled) : scaled), quantum };
+    return { ...(isFolded ? withChains(scaled) : scaled), quantum };
   }, [props.tree, scale, quantum, isFolded]);
   const parameter = useAddress().get("focus");
   const prefix = kind === "callers" ? CALLERS_PREFIX : "";
@@ -215,6 +222,7 @@ function LinkedGraph(
       {...props}
       tree={tree}
       focus={focus}
+      causes={causes}
       isFolded={isFolded}
       search={useSearchText()}
       whole={wholeOf(analysis)}

@@ -1,0 +1,50 @@
+/*
+ * Most rows of a real flame graph only pass their width on to one callee. The layout draws a chain
+ * of such frames as one bar, which leaves the frames in which the cost divides or is spent.
+ */
+import { childrenOf, frameTree, type FrameTree, isOther, ROOT, weightOf } from "./frame-tree.ts";
+
+/** A frame can be folded if one of its callees has at least this share of its weight. */
+const MIN_PASSED_SHARE = 0.9;
+
+/**
+ * Returns the same tree with {@link FrameTree.isFoldable} set. The layout needs the frames of a
+ * chain next to each other, so the callee that continues a chain comes before its siblings.
+ */
+export function withChains(tree: FrameTree): FrameTree {
+  const { parent } = tree;
+  const nextOf = chainLinks(tree);
+  const order: number[] = [];
+  const position = new Uint32Array(parent.length);
+  const waiting = [ROOT];
+  for (let frame = waiting.pop(); frame !== undefined; frame = waiting.pop()) {
+    position[frame] = order.push(frame) - 1;
+    for (const child of childrenOf(tree, frame).reverse()) if (child !== nextOf[frame]) waiting.push(child);
+    if (nextOf[frame] !== ROOT) waiting.push(nextOf[frame]!);
+  }
+  const reordered = frameTree({
+    names: tree.names,
+    owners: tree.owners,
+    name: order.map((frame) => tree.name[frame]!),
+    parent: order.map((frame) => position[parent[frame]!]!),
+    self: order.map((frame) => (tree.baseline ?? tree).self[frame]!),
+    selfB: tree.baseline ? order.map((frame) => tree.self[frame]!) : [],
+  });
+  return { ...reordered, isFoldable: order.map((frame) => nextOf[frame] !== ROOT) };
+}
+
+/** Returns the callee that continues each frame's chain, or the root if the frame needs a bar. */
+function chainLinks(tree: FrameTree): Uint32Array {
+  const nextOf = new Uint32Array(tree.parent.length);
+  const ownWeightBelow = new Float64Array(nextOf.length);
+  for (let frame = nextOf.length - 1; frame > ROOT; frame--) {
+    const [above, weight] = [tree.parent[frame]!, weightOf(tree, frame)];
+    const isOwn = tree.owners[tree.name[frame]!] === "own";
+    // The last own function of a stack is the one that the user can change, however thin it is.
+    if (isOwn && ownWeightBelow[frame]! < weight / 2) nextOf[frame] = ROOT;
+    ownWeightBelow[above]! += isOwn ? weight : ownWeightBelow[frame]!;
+    if (above !== ROOT && !isOther(tree, frame) && weight >= MIN_PASSED_SHARE * weightOf(tree, above))
+      nextOf[above] = frame;
+  }
+  return nextOf;
+}

@@ -161,3 +161,12 @@ browserTest("a match is taken out of its chain, and scrolled into view", async (
   await page.mouse.move(x + 100, y + height / 2 + 10);
   expect(await page.locator(".frame-details").innerText()).toContain("main.step70");
 });
+
+browserTest("a name that is too long for the list keeps its method", async (ui) => {
+  const server = await ui.startServer();
+  await push(server.url, `main.(*${"long".repeat(30)}).append 100`);
+  const page = await ui.open("service?service=app&list=all", { server });
+  const cell = (await page.locator(".function-name").boundingBox())!;
+  const name = (await page.locator(".function-name bdi").boundingBox())!;
+  expect(name.x + name.width).toBeCloseTo(cell.x + cell.width, 0);
+});

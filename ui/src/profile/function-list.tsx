@@ -46,14 +46,14 @@ export function FunctionList(props: FunctionListProps): VNode {
           />
         </span>
         {list === "calls" ? (
-          <span>Total</span>
+          <span>Share</span>
         ) : (
           <ChoiceButtons parameter="sort" value={sort} labels={{ self: "Self", total: "Total" }} />
         )}
       </div>
       <p class="list-caption quiet">
         {list === "calls"
-          ? `Your code uses ${formatShare(selfByOwner.own / total)} itself, and ${own.text} with its calls. Total includes the call under the name.`
+          ? `Your code uses ${formatShare(selfByOwner.own / total)} itself, and ${own.text} with its calls. Each row is what a function spends in one call, or in itself.`
           : "Self is the function alone. Total includes its calls."}
         {versionCount > 1 && <b> Covers {versionCount} versions together.</b>}
       </p>

@@ -6,9 +6,11 @@ import { OriginSwatch } from "../flame/origin-swatch.tsx";
 export function FunctionName({ name, origin }: { name: string; origin: Origin }): VNode {
   const parsed = parseFunctionName(name);
   return (
-    <span class="function-name cut" title={name}>
+    <span class="function-name" title={name}>
       <OriginSwatch origin={origin} packageName={parsed.package} />
-      {parsed.short}{" "}
+      <span class="cut">
+        <bdi>{parsed.short}</bdi>{" "}
+      </span>
     </span>
   );
 }

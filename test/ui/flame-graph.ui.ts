@@ -170,3 +170,20 @@ browserTest("a name that is too long for the list keeps its method", async (ui) 
   const name = (await page.locator(".function-name bdi").boundingBox())!;
   expect(name.x + name.width).toBeCloseTo(cell.x + cell.width, 0);
 });
+
+browserTest("idle frames are set aside until the user asks or searches for them", async (ui) => {
+  const server = await ui.startServer();
+  await push(server.url, ":(idle):0 70\na.js:buy:1 30");
+  const widest = async (page: Page): Promise<string | null> => {
+    await graph(page).focus();
+    await press(page, "ArrowDown");
+    return spoken(page);
+  };
+  const page = await ui.open("service?service=app", { server });
+  expect(await widest(page)).toMatch(/buy.*30.0%/u);
+  expect(await page.locator(".graph-pane").innerText()).toContain("70.0% in idle frames");
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await choose(page, "Show idle frames");
+  expect(await widest(page)).toContain("(idle)");
+  expect(await widest(await ui.open("service?service=app&find=idle", { server }))).toContain("(idle)");
+});

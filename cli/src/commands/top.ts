@@ -13,21 +13,23 @@ import {
 interface Flags extends SourceFlags {
   readonly functions?: boolean;
   readonly total?: boolean;
+  readonly idle?: boolean;
   readonly search?: string;
   readonly callers?: string;
   readonly lines?: string;
   readonly limit: number;
 }
 
-const LIST_FLAGS = ["functions", "total", "search"];
+const LIST_FLAGS = ["functions", "total", "idle", "search"];
 
 export const run = defineCommand<Flags>({
   description:
-    "Ranks code by what it uses. By default, each row is one of your own functions together with what it calls, and the rows add up to the total.",
+    "Ranks code by what it uses. By default, each row is one of your own functions together with what it calls, and the rows and the idle frames add up to the total.",
   arguments: [sourceArgument()],
   options: [
     new Option("--functions", "rank all functions by what they use themselves"),
     new Option("--total", "rank all functions including their callees"),
+    new Option("--idle", "also list the frames in which threads wait for work"),
     new Option("--search <text>", "list only names that contain this text"),
     new Option("--callers <function>", "list a function's callers and callees").conflicts(LIST_FLAGS),
     new Option("--lines <function>", "list a function's source lines").conflicts([...LIST_FLAGS, "callers"]),
@@ -42,7 +44,7 @@ export const run = defineCommand<Flags>({
   ],
   notes: [SOURCE_NOTE, "A function may be given by any part of its name that only it has."],
   async run([name = ""], flags, context) {
-    const { callers, lines, search, limit } = flags;
+    const { callers, lines, search, limit, idle } = flags;
     const sources = new Sources(flags, context);
     const source = await sources.open(name);
     const functionName = callers ?? lines;
@@ -54,7 +56,13 @@ export const run = defineCommand<Flags>({
       return;
     }
     const list = flags.total ? "total" : flags.functions ? "self" : "calls";
-    const report = await reportTop(source, { list, search, limit, showsLines: source instanceof FileSource });
+    const report = await reportTop(source, {
+      list,
+      search,
+      limit,
+      idle,
+      showsLines: source instanceof FileSource,
+    });
     await context.terminal.show(report);
     if (report.lead && name !== "-") sources.suggestLines(name, report.lead);
   },

@@ -65,6 +65,7 @@ export {
   selfByFunctionNode,
   type FunctionTree,
 } from "./names/identify-functions.ts";
+export { idleFrames, isIdleFrame } from "./names/idle-frames.ts";
 export type { Origin } from "./names/known-code.ts";
 export type { OwnCode } from "./names/own-code.ts";
 export { stepFor } from "./usage/chart-step.ts";

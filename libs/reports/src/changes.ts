@@ -38,7 +38,7 @@ import {
 import { times, type Server } from "./server.ts";
 import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import { nameTypes } from "./sources/type-names.ts";
-import { callTable, withPositions } from "./top.ts";
+import { callTable, readLists, withPositions } from "./top.ts";
 
 /** The number of events that the report on one service describes. */
 const MAX_EVENTS = 3;
@@ -122,13 +122,15 @@ export async function explainService(server: Server, selection: Selection): Prom
     const leadSource = withMatchers(serviceName, String(sides["b"] ?? ""));
     return { blocks, link: server.link("compare", params), lead, leadSource, data };
   }
-  const { total, callCount, calls: top } = await source.analyze({ maxRows: TOP_CALLS });
-  const calls = await withPositions(source, top);
+  const { analysis, notes } = await readLists(source, { limit: TOP_CALLS });
+  const { total, callCount } = analysis;
+  const calls = await withPositions(source, analysis.calls.slice(0, TOP_CALLS));
   blocks.push(
     paragraph(
       `No ${events.some(({ finding }) => finding?.acceptance) ? "other" : "current"} regression was found. This code uses the most:`,
     ),
     callTable(source, { calls, total, callCount }),
+    ...notes,
   );
   return {
     blocks,

@@ -1,4 +1,5 @@
-import type { CallPair, CallPairTotal, LineCost } from "@hearth/analysis";
+import type { CallPair, CallPairTotal, LineCost, ProfileAnalysis } from "@hearth/analysis";
+import { withoutIdleRows } from "@hearth/wording/idle";
 import { formatShare } from "@hearth/wording/numbers";
 
 import {
@@ -16,11 +17,16 @@ import {
 import { NoDataError, quote, unlessMissed } from "./sources/no-data.ts";
 import type { Source } from "./sources/source.ts";
 
+/** The idle time is summed from the call pairs, so even a short list reads this many. */
+const MIN_READ_ROWS = 500;
+
 export interface TopOptions {
   /** Call pairs, or functions by their self value or by their total. */
   readonly list: "calls" | "self" | "total";
   readonly search?: string | undefined;
   readonly limit: number;
+  /** Whether idle frames are listed too. A search always lists them. */
+  readonly idle?: boolean | undefined;
   /** Whether call pairs get their lines. On a server, that takes a query for each. */
   readonly showsLines?: boolean;
 }
@@ -34,13 +40,13 @@ export type Position = Pick<LineCost, "file" | "line">;
  */
 export async function reportTop(source: Source, options: TopOptions): Promise<Report> {
   const { list, search = "", limit, showsLines } = options;
-  const analysis = await source.analyze({ maxRows: 2 * limit, search });
+  const { analysis, notes } = await readLists(source, options);
   const { total, matched, functionCount, callCount } = analysis;
   if (functionCount === 0)
     throw new NoDataError(
       `no function of ${quote(source.name)} contains ${quote(search)}${unlessMissed(analysis.estimate)}`,
     );
-  const blocks: Block[] = [paragraph(source.caption)];
+  const blocks: Block[] = [paragraph(source.caption), ...notes];
   if (search !== "")
     blocks.push(
       paragraph(
@@ -71,6 +77,17 @@ export async function reportTop(source: Source, options: TopOptions): Promise<Re
   }));
   blocks.push(table("function", [">Self", ">", ">Total", ">", "Function"], rows, functionCount));
   return { blocks, link, lead: functions[0]!.name, data: { ...source.facts, functions, functionCount } };
+}
+
+/** Reads at least `limit` rows of each list, with a note if idle frames were set aside. */
+export async function readLists(
+  source: Source,
+  { search = "", limit, idle }: Pick<TopOptions, "search" | "limit" | "idle">,
+): Promise<{ analysis: ProfileAnalysis; notes: Block[] }> {
+  const all = await source.analyze({ maxRows: MIN_READ_ROWS + 2 * limit, search });
+  if (idle || search !== "") return { analysis: all, notes: [] };
+  const { analysis, note } = withoutIdleRows(all);
+  return { analysis, notes: note === "" ? [] : [paragraph(note, "quiet")] };
 }
 
 export function callTable(

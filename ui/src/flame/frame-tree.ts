@@ -1,4 +1,4 @@
-import { type Graph, OTHER_NAME } from "@hearth/analysis";
+import { type Graph, nodeTotals, OTHER_NAME } from "@hearth/analysis";
 
 export const ROOT = 0;
 
@@ -30,12 +30,8 @@ export function frameTree(graph: Graph, top = ROOT): FrameTree {
   for (let frame = end.length - 1; frame > ROOT; frame--) {
     end[parent[frame]!] = Math.max(end[parent[frame]!]!, end[frame]!);
   }
-  const valuesOf = (column: readonly number[]): Values => {
-    const self = new Float64Array(column).subarray(top);
-    const total = self.slice();
-    for (let frame = total.length - 1; frame > ROOT; frame--) total[parent[frame]!]! += total[frame]!;
-    return { self, total };
-  };
+  const sideOf = (column: readonly number[]): Values =>
+    valuesOf(parent, new Float64Array(column).subarray(top));
   const isComparison = graph.selfB.length > 0;
   return {
     names: graph.names,
@@ -43,9 +39,13 @@ export function frameTree(graph: Graph, top = ROOT): FrameTree {
     name: new Uint32Array(graph.name).subarray(top),
     parent,
     end,
-    ...valuesOf(isComparison ? graph.selfB : graph.self),
-    baseline: isComparison ? valuesOf(graph.self) : undefined,
+    ...sideOf(isComparison ? graph.selfB : graph.self),
+    baseline: isComparison ? sideOf(graph.self) : undefined,
   };
+}
+
+export function valuesOf(parent: Uint32Array, self: Float64Array): Values {
+  return { self, total: nodeTotals(parent, self) };
 }
 
 /**

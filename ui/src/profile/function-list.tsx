@@ -1,4 +1,5 @@
 import type { Origin, ProfileAnalysis } from "@hearth/analysis";
+import { withoutIdleRows } from "@hearth/wording/idle";
 import { type Format, formatShare } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
@@ -9,6 +10,7 @@ import { MenuItem } from "../controls/menu.tsx";
 import { copyText } from "../controls/toast.tsx";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { CallName, FunctionName, subjectOf } from "./function-names.tsx";
+import { IdleNote, useShowsIdle } from "./idle-note.tsx";
 import { OwnCodeItems } from "../own-code/own-code-items.tsx";
 import { FunctionMenuItems } from "./stack-filter-controls.tsx";
 import { ownShareOf } from "./own-share.ts";
@@ -31,6 +33,9 @@ export function FunctionList(props: FunctionListProps): VNode {
   const { get } = useAddress();
   const { versionCount = 1 } = props;
   const { total, selfByOwner } = props.analysis.result;
+  const busy = useMemo(() => withoutIdleRows(props.analysis.result), [props.analysis]);
+  const isSearch = props.listed !== props.analysis.result;
+  const listed = useShowsIdle() || isSearch ? props.listed : busy.analysis;
   const own = ownShareOf(props.analysis.result);
   const opensOnCalls = own.least >= MIN_OWN_SHARE && props.listed.calls.some((call) => call.caller);
   const list = get("list", opensOnCalls ? "calls" : "all");
@@ -57,7 +62,8 @@ export function FunctionList(props: FunctionListProps): VNode {
           : "Self is the function alone. Total includes its calls."}
         {versionCount > 1 && <b> Covers {versionCount} versions together.</b>}
       </p>
-      {list === "calls" ? <Calls {...props} /> : <Functions {...props} sort={sort} />}
+      {busy.note && !isSearch && <IdleNote note={busy.note} />}
+      {list === "calls" ? <Calls {...props} /> : <Functions {...props} listed={listed} sort={sort} />}
     </section>
   );
 }

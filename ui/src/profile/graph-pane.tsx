@@ -21,10 +21,14 @@ import {
   nameOf,
   ROOT,
   scaleTree,
+  searchTest,
   truncatedWeight,
+  weightOf,
 } from "../flame/frame-tree.ts";
+import { withoutIdle } from "../flame/idle-stacks.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { FoldToggle, useIsFolded } from "./fold-toggle.tsx";
+import { IdleNote, useShowsIdle } from "./idle-note.tsx";
 import { loadFocus } from "./load-focus.ts";
 import type { Graphs } from "./source.ts";
 import { FunctionMenuItems, StackFilterItems } from "./stack-filter-controls.tsx";
@@ -86,10 +90,22 @@ function WholeGraph(props: GraphPaneProps): VNode {
     }),
   );
   const tree = detail.data?.serial === serial ? detail.data.tree : initial;
+  const search = useSearchText();
+  const busy = useMemo(() => {
+    const isMatch = searchTest(tree, search);
+    const causes = new Set(props.causes);
+    return withoutIdle(tree, (name) => isMatch?.(name) || causes.has(tree.names[name]!));
+  }, [tree, search, props.causes?.join("\n")]);
+  // A link can zoom in on an idle frame.
+  const isFocusIdle = useMemo(() => weightOf(busy.tree, findFocus(tree, id) ?? ROOT) === 0, [busy, id]);
+  const shown = useShowsIdle() || isFocusIdle ? tree : busy.tree;
+  // An exported picture has no note, so its root says that something is missing.
+  const rootLabel = shown === tree ? props.rootLabel : `${props.rootLabel} · idle frames not drawn`;
   return (
     <div class="fill" aria-busy={detail.isLoading}>
       {detail.error && <ErrorState error={detail.error} onRetry={detail.retry} />}
-      <LinkedGraph {...props} tree={tree} kind="profile" />
+      {busy.note && !isFocusIdle && <IdleNote note={busy.note} />}
+      <LinkedGraph {...props} tree={shown} rootLabel={rootLabel} kind="profile" />
       <div class="zoom-actions">
         <FoldToggle />
         {id !== "" && (

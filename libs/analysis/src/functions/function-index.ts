@@ -8,6 +8,7 @@ import {
   outermostCalls,
 } from "../weighted-call-tree.ts";
 import { parseFunctionName } from "../names/function-name.ts";
+import { idleFrames } from "../names/idle-frames.ts";
 import type { Origin } from "../names/known-code.ts";
 import { findOrigins, type CodeOrigins } from "../names/own-code.ts";
 import type { AnalysisOptions } from "./options.ts";
@@ -41,6 +42,8 @@ export interface CallPairs {
   readonly pairs: readonly CallPair[];
   /** The index of the call pair that gets each node's self value. */
   readonly pairOf: Uint32Array;
+  /** See {@link idleFrames}. An idle stack is listed under that frame, with no caller. */
+  readonly idleFrameOf: Uint32Array;
   /** Whether stacks without own code count toward their leaves. See {@link MIN_OWN_SHARE}. */
   readonly usesLeaves: boolean;
 }
@@ -146,6 +149,10 @@ export function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPair
   };
   const isOwn = origins.map((origin) => origin === "own");
   const isStart = names.map((text) => THREAD_STARTS.has(text));
+  const idleFrameOf = idleFrames(tree, origins);
+  // The work that a loop runs must not be listed under the loop, where it would count as idle.
+  const startsPair = (above: number): boolean =>
+    callers[above] !== 0 || idleFrameOf[above] !== 0 || isStart[name[above]!]!;
   const usesLeaves = known.usesLeaves ?? hasLittleOwnCode(tree, callers);
   const pairOf = new Uint32Array(parent.length);
   // Most lookups are for a function by itself, so these bypass the hash table.
@@ -156,14 +163,13 @@ export function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPair
       const caller = name[callers[node]!]!;
       if (pairOfCaller[caller] === -1) pairOfCaller[caller] = pair(caller, NO_NAME);
       pairOf[node] = pairOfCaller[caller]!;
-    } else if (
-      above === 0 ||
-      (callers[node] === 0 && (usesLeaves || callers[above] !== 0 || isStart[name[above]!]))
-    )
+    } else if (above === 0 || (callers[node] === 0 && (usesLeaves || startsPair(above))))
       pairOf[node] = pair(NO_NAME, name[node]!);
     else pairOf[node] = isOwn[name[above]!] ? pair(name[callers[above]!]!, name[node]!) : pairOf[above]!;
   }
-  return { pairs, pairOf, usesLeaves };
+  for (let node = 1; node < parent.length; node++)
+    if (idleFrameOf[node] !== 0) pairOf[node] = pair(NO_NAME, name[idleFrameOf[node]!]!);
+  return { pairs, pairOf, idleFrameOf, usesLeaves };
 }
 
 function hasLittleOwnCode(tree: WeightedCallTree, callers: Uint32Array): boolean {

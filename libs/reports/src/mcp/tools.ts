@@ -97,6 +97,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
         .describe(
           "calls: own functions with what they call. self, total: all functions, without or with their callees.",
         ),
+      idle: z.boolean().optional().describe("Also lists the frames in which threads wait for work."),
       limit,
       exact,
       ...SCOPE,

@@ -1,0 +1,24 @@
+import type { VNode } from "preact";
+
+import { setParams, useAddress } from "../address/router.ts";
+
+/** Tells whether the user has asked for the idle frames, which are set aside by default. */
+export function useShowsIdle(): boolean {
+  return useAddress().get("idle") === "show";
+}
+
+/** @param note - says what is set aside by default. */
+export function IdleNote({ note }: { readonly note: string }): VNode {
+  const showsIdle = useShowsIdle();
+  return (
+    <p class="idle-note list-caption quiet">
+      {!showsIdle && note}{" "}
+      <button
+        class="link"
+        onClick={() => setParams({ idle: showsIdle ? "" : "show", focus: "" }, { replace: true })}
+      >
+        {showsIdle ? "Set idle frames aside" : "Show idle frames"}
+      </button>
+    </p>
+  );
+}

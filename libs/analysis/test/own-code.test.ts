@@ -337,6 +337,7 @@ describe("a middleware", () => {
   it.each([
     `/app/wsgi.py:label;${DJANGO}/core/handlers/wsgi.py:WSGIHandler.__call__;${DJANGO}/shortcuts.py:render`,
     "/app/run.py:<module>;site-packages/uvicorn/main.py:run;site-packages/starlette/applications.py:__call__",
+    "site-packages/waitress/task.py:execute;/app/a.py:label;site-packages/bottle.py:Bottle.__call__",
     "main.label;runtime/pprof.Do;net/http.HandlerFunc.ServeHTTP;net/http.serveFile",
     "com/acme/Auth.doFilter;org/web/Chain.doFilter;org/json/Writer.write",
     "app.js:label;node_modules/express/lib/router/index.js:next;node_modules/db/a.js:find",
@@ -347,6 +348,7 @@ describe("a middleware", () => {
 
   it.each([
     ["main.auth", "net/http.HandlerFunc.ServeHTTP;main.auth;crypto/sha256.Sum256"],
+    ["main.forward", "main.forward;net/http/httputil.(*ReverseProxy).ServeHTTP"],
     ["main.buy", "main.auth;net/http.HandlerFunc.ServeHTTP;main.buy;sort.Sort"],
     ["main.API.ServeHTTP", "main.auth;main.API.ServeHTTP;sort.Sort"],
     [

@@ -1,4 +1,4 @@
-import { isDispatcher } from "../names/dispatchers.ts";
+import { isDispatcher, wrapsApplication } from "../names/dispatchers.ts";
 import type { FunctionName } from "../names/function-name.ts";
 import type { CodeOrigins } from "../names/own-code.ts";
 import type { CallNodes } from "../weighted-call-tree.ts";
@@ -6,7 +6,7 @@ import type { CallNodes } from "../weighted-call-tree.ts";
 /** The search for an anonymous function's container ends after this many own functions. */
 const MAX_HOPS = 16;
 /** A chain of middleware repeats its functions within this many frames. */
-const MAX_CHAIN_PERIOD = 8;
+const MAX_CHAIN_PERIOD = 5;
 
 /**
  * Returns, for each node, the node of the own function that its self value counts toward, or 0 if
@@ -27,16 +27,21 @@ export function ownCallers(
   const isOwn = Uint8Array.from(origins, (origin) => Number(origin === "own"));
   const libraryOf = numberLibraries({ origins, parsedNames });
   const callers = new Uint32Array(parent.length);
-  // The nearest named own frame, and the library that called the stack's first own frame.
+  // The nearest named own frame, and the library frame that called the stack's first own frame.
   const named = new Uint32Array(parent.length);
   const framework = new Uint32Array(parent.length);
   const dispatches = names.map((text, i) => isOwn[i] === 0 && isDispatcher(text));
-  // In an unknown framework, a middleware calls the very function that has led to own code.
-  const reenters = (node: number): boolean => {
+  // An unknown framework is recognized by the frames that have led to the middleware. Usually, the
+  // middleware calls one of their functions again.
+  const passesOn = (node: number): boolean => {
     if (libraryOf[name[node]!] === 0 || isOwn[name[parent[node]!]!] === 0) return false;
-    for (let hops = 0, at = parent[node]!; hops < MAX_CHAIN_PERIOD && at !== 0; hops++, at = parent[at]!)
-      if (name[at] === name[node] && callers[at] === 0) return true;
-    return false;
+    const entry = framework[node]!;
+    for (let hops = 0, at = entry; hops < MAX_CHAIN_PERIOD && at !== 0; hops++, at = parent[at]!)
+      if (name[at] === name[node]) return true;
+    return (
+      entry !== 0 &&
+      wrapsApplication({ library: parsedNames[name[entry]!]!.package, callee: names[name[node]!]! })
+    );
   };
   for (let node = 1; node < parent.length; node++) {
     const above = parent[node]!;
@@ -44,11 +49,12 @@ export function ownCallers(
     callers[node] = callers[above]!;
     named[node] = named[above]!;
     framework[node] = framework[above]!;
-    if (dispatches[current] || reenters(node)) callers[node] = named[node] = 0;
+    if (dispatches[current] || passesOn(node)) callers[node] = named[node] = 0;
     if (libraryOf[current] !== 0) {
-      if (callers[above] === 0) framework[node] = libraryOf[current]!;
+      if (callers[node] === 0) framework[node] = node;
       // A middleware has handed the request back, so it doesn't contain the handler that follows.
-      else if (framework[node] === libraryOf[current]) named[node] = 0;
+      else if (framework[node] !== 0 && libraryOf[name[framework[node]!]!] === libraryOf[current])
+        named[node] = 0;
     }
     if (isOwn[current] === 0) continue;
     const contains = containerOf[current];

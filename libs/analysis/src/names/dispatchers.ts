@@ -5,8 +5,9 @@
  */
 
 const DISPATCHERS = [
-  // Go has `http.Handler`, the contexts of Gin and Fiber, and gRPC's interceptors.
-  /\.ServeHTTP$|(?:Context|Ctx)\)\.Next$|grpc\.getChain(?:Unary|Stream)Handler$/u,
+  // Go has `http.Handler`, the contexts of Gin and Fiber, and gRPC's interceptors. A reverse proxy
+  // is no framework, but the work of the handler that calls it.
+  /(?<!Proxy\))\.ServeHTTP$|(?:Context|Ctx)\)\.Next$|grpc\.getChain(?:Unary|Stream)Handler$/u,
   // Java has servlets, Tomcat's valves, Jetty's handlers and WebFlux.
   /(?:\.doFilter|Servlet\.service|Valve\.invoke|Handler\$?Wrapper\.handle|WebFilterChain\.filter)\b/u,
   // Python has WSGI and ASGI. Some profilers report no classes, so files count too.
@@ -20,7 +21,17 @@ const DISPATCHERS = [
 ];
 const DISPATCHER = new RegExp(DISPATCHERS.map(({ source }) => source).join("|"), "u");
 
+const PYTHON_SERVER = /^(?:cheroot|daphne|granian|gunicorn|hypercorn|uvicorn|waitress|werkzeug)$/u;
+
 /** Tells whether a function identity is one through which a web framework passes a request on. */
 export function isDispatcher(name: string): boolean {
   return DISPATCHER.test(name);
+}
+
+/**
+ * Tells whether own code that a library has called passes the request on by calling `callee`. What
+ * a Python server calls directly is a wrapper if it calls another application, of any framework.
+ */
+export function wrapsApplication({ library, callee }: { library: string; callee: string }): boolean {
+  return callee.endsWith("__call__") && PYTHON_SERVER.test(library);
 }

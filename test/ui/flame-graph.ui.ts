@@ -118,15 +118,17 @@ browserTest("a window changes the graph and the list", async (ui) => {
 });
 
 browserTest("the pointer shows details, zooms, and opens a menu", async (ui) => {
-  const page = await ui.open("service?service=checkout");
-  const position = { x: 300, y: 50 };
+  const server = await ui.startServer();
+  await push(server.url, STACKS);
+  const page = await ui.open("service?service=app", { server });
+  const position = { x: 100, y: 50 };
   await graph(page).hover({ position });
-  expect(await page.locator(".frame-details").innerText()).toMatch(/Recoverer.*Your code.*Total/su);
+  expect(await page.locator(".frame-details").innerText()).toMatch(/main.walk.*Your code.*Total/su);
   await graph(page).click({ position });
-  expect(paramOf(page, "focus")).toContain("Recoverer");
+  expect(paramOf(page, "focus")).toContain("main.walk");
   await graph(page).click({ position, button: "right" });
   await choose(page, /Callers and callees/u);
-  expect(paramOf(page, "fn")).toContain("Recoverer");
+  expect(paramOf(page, "fn")).toContain("main.walk");
   expect(await accessibilityFindings(page)).toEqual([]);
   await saveScreenshot(page, "flame-callers");
 });

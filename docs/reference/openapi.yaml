@@ -4961,6 +4961,15 @@ components:
         estimate:
           $ref: "#/components/schemas/hearth.v1.Estimate"
           description: Absent if the answer is exact.
+        libraries:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.LibraryTotal"
+          description: Sorted by value. The values of all libraries add up to `total`. A search matches their
+            names.
+        libraryCount:
+          type: integer
+          minimum: 0
     hearth.v1.Arrival:
       type: object
       description: The profiles in a request that have the same service and outcome. When a service runs
@@ -5084,7 +5093,7 @@ components:
       properties:
         caller:
           type: string
-          description: Empty if the stack has no own code.
+          description: Empty if the stack has no own code, apart from middleware that has passed the request on.
         callee:
           type: string
           description: Empty if the value was measured in the caller itself.
@@ -5853,6 +5862,18 @@ components:
           description: The version on each side. Empty unless the paths of the source files reveal it.
         newVersion:
           type: string
+    hearth.v1.LibraryTotal:
+      type: object
+      description: What a library uses, with its calls of the standard library and the runtime.
+      properties:
+        name:
+          type: string
+          description: A module or package, an idle frame, or a name in parentheses, such as "(your code)".
+        owner:
+          type: string
+        value:
+          type: number
+          format: double
     hearth.v1.Limit:
       type: object
       properties:
@@ -6216,7 +6237,8 @@ components:
         measure:
           type: string
           description: '"own" (the default) counts each stack toward its deepest own function, "self" toward
-            its last function, and "total" toward every function on it.'
+            its last function, and "total" toward every function on it. "library" lists libraries
+            instead of functions, as `AnalyzeProfile` does.'
         maxFunctions:
           type: integer
           minimum: 0

@@ -193,7 +193,7 @@ describe("ListTopFunctions", () => {
   });
 
   it.each([
-    { request: { measure: "mean" }, error: 'measure must be "own", "self" or "total"' },
+    { request: { measure: "mean" }, error: 'measure must be "own", "self", "total" or "library"' },
     { request: { maxFunctions: 10_001 }, error: "max_functions must be at most 10000" },
     { request: { search: "x".repeat(1025) }, error: "search is too long" },
   ])("says that $error", async ({ request, error }) => {

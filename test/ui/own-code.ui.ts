@@ -85,3 +85,14 @@ browserTest("a local file has the same identities and owners", async (ui) => {
   await graph(page).waitFor();
   expect(await page.locator(".function-rows").innerText()).toMatch(/^buy\s+in the function itself\s+30.0%$/u);
 });
+
+browserTest("the libraries of all services lead to one service, and to their functions", async (ui) => {
+  const server = await ui.startServer();
+  await push(server.url);
+  const page = await ui.open("functions?list=library", { server });
+  await page.getByRole("link", { name: "net.shared" }).click();
+  await choose(page, /^net.shared 10.0%/u);
+  await eventually(async () =>
+    expect(await page.locator(".function-rows").innerText()).toMatch(/^Money.add/u),
+  );
+});

@@ -18,6 +18,10 @@ describe("top", () => {
     expect(output).not.toContain("(idle)");
   });
 
+  it("ranks libraries", async () => {
+    expect(await top(NODE, "--libraries")).toMatch(/LIBRARY\n *40.0%.* db\n$/u);
+  });
+
   it.each([
     { name: "on request", stacks: NODE, flags: ["--idle"] },
     { name: "in a search", stacks: NODE, flags: ["--search", "idle"] },

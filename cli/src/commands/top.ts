@@ -13,6 +13,7 @@ import {
 interface Flags extends SourceFlags {
   readonly functions?: boolean;
   readonly total?: boolean;
+  readonly libraries?: boolean;
   readonly idle?: boolean;
   readonly search?: string;
   readonly callers?: string;
@@ -20,7 +21,7 @@ interface Flags extends SourceFlags {
   readonly limit: number;
 }
 
-const LIST_FLAGS = ["functions", "total", "idle", "search"];
+const LIST_FLAGS = ["functions", "total", "libraries", "idle", "search"];
 
 export const run = defineCommand<Flags>({
   description:
@@ -29,6 +30,7 @@ export const run = defineCommand<Flags>({
   options: [
     new Option("--functions", "rank all functions by what they use themselves"),
     new Option("--total", "rank all functions including their callees"),
+    new Option("--libraries", "rank libraries instead of functions").conflicts(["functions", "total"]),
     new Option("--idle", "also list the frames in which threads wait for work"),
     new Option("--search <text>", "list only names that contain this text"),
     new Option("--callers <function>", "list a function's callers and callees").conflicts(LIST_FLAGS),
@@ -55,7 +57,7 @@ export const run = defineCommand<Flags>({
       );
       return;
     }
-    const list = flags.total ? "total" : flags.functions ? "self" : "calls";
+    const list = flags.libraries ? "libraries" : flags.total ? "total" : flags.functions ? "self" : "calls";
     const report = await reportTop(source, {
       list,
       search,

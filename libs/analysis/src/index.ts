@@ -41,6 +41,7 @@ export {
   TotalsSum,
 } from "./functions/function-totals.ts";
 export { OTHER_NAME, type Graph, type Graphs } from "./functions/graph.ts";
+export type { LibraryTotal } from "./functions/library-totals.ts";
 export { reportLineCosts, type LineCosts, type VersionLines } from "./functions/line-costs.ts";
 export { addLineSums, type LineCost, type LineSums, sumLines } from "./functions/line-sums.ts";
 export type { AnalysisOptions } from "./functions/options.ts";

@@ -87,6 +87,19 @@ describe("analyzeProfile", () => {
     ]);
   });
 
+  it.each([
+    ["main.f;github.com/aws/sdk/service/s3.Put;encoding/xml.Marshal;runtime.mallocgc", "github.com/aws/sdk"],
+    ["r.io/web.Serve;main.f;encoding/json.Marshal;reflect.ValueOf", "encoding/json"],
+    ["r.io/web.Serve;main.f;runtime.mallocgc", "(your code)"],
+    ["runtime.gcBgMarkWorker;runtime.gcDrain", "(runtime)"],
+    ["com/acme/A.f;com/fasterxml/jackson/core/Parser.next", "com.fasterxml.jackson"],
+    ["a.js:f;node_modules/web/a.js:send;node_modules/@a/etag/lib/b.js:hash", "@a/etag"],
+    ["/a.py:f;lib/python3/difflib.py:ratio", "difflib"],
+  ])("counts %s toward the library %s", (stack, name) => {
+    const { libraries } = analyzeProfile(treeOf({ [stack]: 3 }), { prefixes: ["main.", "com.acme."] });
+    expect(libraries).toMatchObject([{ name, value: 3 }]);
+  });
+
   it("handles stacks that are deeper than the JavaScript stack", () => {
     expect(analyzeProfile(treeOf({ [`${"a;".repeat(15_000)}a`]: 1 })).functions).toMatchObject([
       { total: 1 },

@@ -21,8 +21,8 @@ import type { Source } from "./sources/source.ts";
 const MIN_READ_ROWS = 500;
 
 export interface TopOptions {
-  /** Call pairs, or functions by their self value or by their total. */
-  readonly list: "calls" | "self" | "total";
+  /** Call pairs, libraries, or functions by their self value or by their total. */
+  readonly list: "calls" | "libraries" | "self" | "total";
   readonly search?: string | undefined;
   readonly limit: number;
   /** Whether idle frames are listed too. A search always lists them. */
@@ -42,11 +42,19 @@ export async function reportTop(source: Source, options: TopOptions): Promise<Re
   const { list, search = "", limit, showsLines } = options;
   const { analysis, notes } = await readLists(source, options);
   const { total, matched, functionCount, callCount } = analysis;
-  if (functionCount === 0)
+  const [noun, count] =
+    list === "libraries" ? ["library", analysis.libraryCount] : ["function", functionCount];
+  if (count === 0)
     throw new NoDataError(
-      `no function of ${quote(source.name)} contains ${quote(search)}${unlessMissed(analysis.estimate)}`,
+      `no ${noun} of ${quote(source.name)} contains ${quote(search)}${unlessMissed(analysis.estimate)}`,
     );
   const blocks: Block[] = [paragraph(source.caption), ...notes];
+  if (list === "libraries") {
+    const libraries = analysis.libraries.slice(0, limit);
+    blocks.push(libraryTable(source, { ...analysis, libraries }));
+    const data = { ...source.facts, libraries, libraryCount: count };
+    return { blocks, link: source.link({ find: search, list }), data };
+  }
   if (search !== "")
     blocks.push(
       paragraph(
@@ -130,4 +138,12 @@ export async function withPositions<Call extends Pick<CallPair, "caller" | "call
     );
     return { ...call, file: best?.file ?? "", line: best?.line ?? 0 };
   });
+}
+
+function libraryTable(source: Source, { libraries, libraryCount, total }: ProfileAnalysis): Block {
+  const rows = libraries.map((each) => ({
+    cells: [formatShare(each.value / total), source.format(each.value), value(each.name)],
+    share: each.value / total,
+  }));
+  return table("row", [">Share", `>${source.type.name}`, "Library"], rows, libraryCount);
 }

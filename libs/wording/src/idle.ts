@@ -22,7 +22,7 @@ export function describeIdle(
   const threads = shareOf(frames.filter(({ name }) => name.includes("Non JS threads")));
   const parts = [
     share > threads && `${formatShare(share - threads)} in idle frames`,
-    threads > 0 && `${formatShare(threads)} on Node.js's helper threads, which have no stacks`,
+    threads > 0 && `${formatShare(threads)} on Node.js's helper threads`,
   ];
   return `Set aside, but included in totals: ${parts.filter(Boolean).join(" and ")}.`;
 }
@@ -42,6 +42,8 @@ export function withoutIdleRows(analysis: ProfileAnalysis): { analysis: ProfileA
     functionCount: analysis.functionCount - names.size,
     calls: analysis.calls.filter(({ caller, callee }) => caller !== "" || !names.has(callee)),
     callCount: analysis.callCount - idle.length,
+    libraries: analysis.libraries.filter(({ name }) => !names.has(name)),
+    libraryCount: analysis.libraryCount - names.size,
   };
   return { analysis: { ...analysis, ...lists }, note };
 }

@@ -1,6 +1,9 @@
 /** The name that is shown for profiles that lack a label. */
 export const NO_VALUE = "(not set)";
 
+export const LIBRARIES_EXPLANATION =
+  "Each library includes what it calls in the standard library and the runtime, but not other libraries or your code.";
+
 /** The labels in which SDKs name themselves. Newer SDKs may set only the scope. */
 export const LANGUAGE_LABELS = ["pyroscope_spy", "otel.scope.name", "otel_scope_name"];
 

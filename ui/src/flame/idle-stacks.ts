@@ -14,7 +14,7 @@ export function withoutIdle(
   isKept: (nameIndex: number) => boolean,
 ): { tree: FrameTree; note: string } {
   const { parent, self, baseline } = tree;
-  const idleFrameOf = idleFrames(tree, tree.owners);
+  const idleFrameOf = idleFrames(tree);
   const isBelowKept = new Uint8Array(parent.length);
   const frames = [];
   for (let frame = 1; frame < parent.length; frame++) {

@@ -15,6 +15,7 @@ const MAX_SERVICES = 3;
 
 export interface TopFunctions extends Ranking {
   readonly type: ProfileType;
+  readonly measure: string;
 }
 
 export function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
@@ -22,11 +23,18 @@ export function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
   const format = amountFormat(unit, type);
   const hasCosts = top.totalMonthlyCost !== undefined;
   const largest = functions[0]?.amount ?? 0;
+  const isLibrary = top.measure === "library";
+  const linkOf = (fn: string, { serviceName, profileTypeId = "" }: Json<ServiceAmount> = {}): string =>
+    linkTo("service", {
+      service: serviceName,
+      type: typeParam(profileTypeId),
+      ...(isLibrary ? { list: "libraries" } : { fn }),
+    });
   return (
     <table class="plain top-functions">
       <thead>
         <tr>
-          <th>Function</th>
+          <th>{isLibrary ? "Library" : "Function"}</th>
           <th class="num column-amount">{type.name}</th>
           <th class="num hide-phone">Share</th>
           {hasCosts && <th class="num column-cost">Per month</th>}
@@ -36,12 +44,15 @@ export function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
       <tbody>
         {functions.map(
           ({ name = "", owner, amount = 0, monthlyCost = 0, services = [], serviceCount = 0 }) => {
-            const parsed = parseFunctionName(name);
+            const parsed =
+              isLibrary && owner !== "runtime"
+                ? { short: name, package: "", file: "" }
+                : parseFunctionName(name);
             const moreCount = serviceCount - Math.min(services.length, MAX_SERVICES);
             return (
               <tr key={name}>
                 <td>
-                  <a class="cut" title={name} href={linkToFunction(name, services[0])}>
+                  <a class="cut" title={name} href={linkOf(name, services[0])}>
                     <OriginSwatch origin={owner as Origin} packageName={parsed.package} />
                     <b>{parsed.short}</b>{" "}
                     <span class="quiet hide-phone">
@@ -66,11 +77,7 @@ export function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
                   {services.slice(0, MAX_SERVICES).map((service, index) => (
                     <>
                       {index > 0 && ", "}
-                      <a
-                        class="link"
-                        title={format(service.amount ?? 0)}
-                        href={linkToFunction(name, service)}
-                      >
+                      <a class="link" title={format(service.amount ?? 0)} href={linkOf(name, service)}>
                         {shortServiceName(service.serviceName ?? "")}
                       </a>
                     </>
@@ -84,8 +91,4 @@ export function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
       </tbody>
     </table>
   );
-}
-
-function linkToFunction(fn: string, { serviceName, profileTypeId = "" }: Json<ServiceAmount> = {}): string {
-  return linkTo("service", { service: serviceName, type: typeParam(profileTypeId), fn });
 }

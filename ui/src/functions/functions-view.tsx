@@ -1,3 +1,4 @@
+import { LIBRARIES_EXPLANATION } from "@hearth/wording/names";
 import {
   CPU_TYPE_ID,
   isEquivalentType,
@@ -25,9 +26,10 @@ import { combineRankings } from "./combine-rankings.ts";
 import { FunctionTable, type TopFunctions } from "./function-table.tsx";
 import "./functions.css";
 
-const MEASURES = { own: "Your code", self: "Self", total: "Total" };
+const MEASURES = { own: "Your code", library: "Libraries", self: "Self", total: "Total" };
 const EXPLANATIONS = {
   own: "Each function includes the libraries that it calls, but not your other functions.",
+  library: LIBRARIES_EXPLANATION,
   self: "Each function counts alone, without the functions that it calls.",
   total: "Each function includes everything that it calls, so the rows overlap.",
 };
@@ -39,7 +41,6 @@ const PRICE_FLAGS: Readonly<Record<string, string>> = {
 
 interface Loaded extends TopFunctions {
   readonly search: string;
-  readonly measure: string;
 }
 
 /** Ranks the functions of all services together. */
@@ -47,7 +48,7 @@ export function FunctionsView(): VNode {
   const { get } = useAddress();
   const range = useTimeRange();
   const list = get("list");
-  const measure = list === "self" || list === "total" ? list : "own";
+  const measure = list === "self" || list === "total" || list === "library" ? list : "own";
   const { search, isTyping } = useSettledSearch();
   const typeId = get("type", CPU_TYPE_ID);
   const types = useQuery(["all types", range], async (signal) => {

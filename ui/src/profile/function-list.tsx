@@ -1,5 +1,6 @@
-import type { Origin, ProfileAnalysis } from "@hearth/analysis";
+import type { LibraryTotal, Origin, ProfileAnalysis } from "@hearth/analysis";
 import { withoutIdleRows } from "@hearth/wording/idle";
+import { LIBRARIES_EXPLANATION } from "@hearth/wording/names";
 import { type Format, formatShare } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
@@ -8,6 +9,7 @@ import { currentAddress, setParams, useAddress } from "../address/router.ts";
 import { useMediaQuery } from "../browser/layout.ts";
 import { MenuItem } from "../controls/menu.tsx";
 import { copyText } from "../controls/toast.tsx";
+import { OriginSwatch } from "../flame/origin-swatch.tsx";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { CallName, FunctionName, subjectOf } from "./function-names.tsx";
 import { IdleNote, useShowsIdle } from "./idle-note.tsx";
@@ -47,10 +49,10 @@ export function FunctionList(props: FunctionListProps): VNode {
           <ChoiceButtons
             parameter="list"
             value={list}
-            labels={{ calls: "Your code", all: "All functions" }}
+            labels={{ calls: "Your code", libraries: "Libraries", all: "All functions" }}
           />
         </span>
-        {list === "calls" ? (
+        {list === "calls" || list === "libraries" ? (
           <span>Share</span>
         ) : (
           <ChoiceButtons parameter="sort" value={sort} labels={{ self: "Self", total: "Total" }} />
@@ -58,12 +60,20 @@ export function FunctionList(props: FunctionListProps): VNode {
       </div>
       <p class="list-caption quiet">
         {list === "calls"
-          ? `Your code uses ${formatShare(selfByOwner.own / total)} itself, and ${own.text} with its calls. Each row is what a function spends in one call, or in itself.`
-          : "Self is the function alone. Total includes its calls."}
+          ? `Your code uses ${formatShare(selfByOwner.own / total)} itself, and ${own.text} with its calls. A function has a row for itself, and one for each library function that it calls.`
+          : list === "libraries"
+            ? LIBRARIES_EXPLANATION
+            : "Self is the function alone. Total includes its calls."}
         {versionCount > 1 && <b> Covers {versionCount} versions together.</b>}
       </p>
       {busy.note && !isSearch && <IdleNote note={busy.note} />}
-      {list === "calls" ? <Calls {...props} /> : <Functions {...props} listed={listed} sort={sort} />}
+      {list === "calls" ? (
+        <Calls {...props} />
+      ) : list === "libraries" ? (
+        <Libraries {...props} listed={listed} />
+      ) : (
+        <Functions {...props} listed={listed} sort={sort} />
+      )}
     </section>
   );
 }
@@ -112,6 +122,36 @@ function Functions({
           <FunctionName name={row.name} origin={row.owner} />
           <Amount label="self" value={row.self} largest={functions[0]!.self} total={total} format={format} />
           <Amount label="total" value={row.total} largest={total} total={total} format={format} />
+        </>
+      )}
+    </VirtualList>
+  );
+}
+
+function Libraries({ analysis, listed, format }: FunctionListProps): VNode {
+  const { libraries, libraryCount, total } = listed;
+  const showFunctions = ({ name, owner }: LibraryTotal): void => {
+    // Most Java profilers write packages with slashes.
+    const path = name.replaceAll(".", "/");
+    const find = analysis.tree.names.some((each) => each.startsWith(path)) ? path : name;
+    setParams({ list: owner === "own" ? "calls" : "all", find: name.startsWith("(") ? "" : find });
+  };
+  return (
+    <VirtualList
+      rows={libraries}
+      omittedCount={libraryCount - libraries.length}
+      rowHeightPx={useMediaQuery("(pointer: coarse)") ? 36 : 24}
+      onSelect={showFunctions}
+    >
+      {({ name, owner, value }) => (
+        <>
+          <span class="function-name" title={name}>
+            <OriginSwatch origin={owner} packageName={name} />
+            <span class="cut">
+              <bdi>{name}</bdi>{" "}
+            </span>
+          </span>
+          <Amount value={value} largest={libraries[0]!.value} total={total} format={format} />
         </>
       )}
     </VirtualList>

@@ -20,7 +20,7 @@ export interface VirtualListProps<Row> {
   readonly omittedCount: number;
   readonly rowHeightPx: number;
   /** Returns the function to highlight in the flame graph while the pointer is over the row. */
-  readonly functionOf: (row: Row) => string;
+  readonly functionOf?: (row: Row) => string;
   readonly onSelect: (row: Row) => void;
   /** Returns the items of the row's context menu. */
   readonly menuOf?: ((row: Row) => VNode) | undefined;
@@ -60,12 +60,12 @@ export function VirtualList<Row>(props: VirtualListProps<Row>): VNode {
         {rows.slice(start, end).map((row, i) => (
           <li key={start + i} aria-posinset={start + i + 1} aria-setsize={rows.length}>
             <button
-              class={functionOf(row) === pointed ? "function-row pointed" : "function-row"}
+              class={functionOf && functionOf(row) === pointed ? "function-row pointed" : "function-row"}
               style={{ height: `${rowHeightPx}px` }}
               tabIndex={start + i === tabStop ? 0 : -1}
               onFocus={() => setFocusedRow(start + i)}
               onContextMenu={(event) => openMenu(event, row)}
-              {...rowHandlers(functionOf(row), () => props.onSelect(row))}
+              {...rowHandlers(functionOf?.(row), () => props.onSelect(row))}
             >
               {props.children(row)}
             </button>
@@ -90,7 +90,7 @@ export function VirtualList<Row>(props: VirtualListProps<Row>): VNode {
  * graph. Clicking the row ends the highlight and calls `select`.
  */
 export function rowHandlers(
-  name: string,
+  name: string | undefined,
   select: () => void,
 ): { onPointerEnter: (event: PointerEvent) => void; onPointerLeave: () => void; onClick: () => void } {
   return {

@@ -12,6 +12,7 @@ import {
   totalsOf,
 } from "./function-totals.ts";
 import type { Graphs } from "./graph.ts";
+import type { LibraryTotal } from "./library-totals.ts";
 import type { AnalysisOptions } from "./options.ts";
 import { byCallPair, byName, topRows } from "./rows.ts";
 
@@ -22,6 +23,8 @@ export interface ProfileAnalysis extends Graphs {
   readonly functionCount: number;
   readonly calls: readonly CallPairTotal[];
   readonly callCount: number;
+  readonly libraries: readonly LibraryTotal[];
+  readonly libraryCount: number;
   readonly selfByOwner: Readonly<Record<Origin, number>>;
   readonly matched: number;
   readonly ownCode: OwnCode;
@@ -43,13 +46,14 @@ export function analyzeTotals(
   options: AnalysisOptions,
 ): Omit<ProfileAnalysis, "ownCode"> {
   const matches = searchIn(
-    totals.functions.map(({ name }) => name),
+    [...totals.functions, ...totals.libraries].map(({ name }) => name),
     options.search,
   );
   const functions = totals.functions.filter(({ name }) => matches(name)).sort(byName);
   const calls = totals.calls
     .filter(({ caller, callee }) => matches(caller) || matches(callee))
     .sort(byCallPair);
+  const libraries = totals.libraries.filter(({ name }) => matches(name)).sort(byName);
   return {
     total: totals.total,
     matched: totals.matched,
@@ -63,5 +67,7 @@ export function analyzeTotals(
     functionCount: functions.length,
     calls: topRows(calls, options.maxRows, (row) => row.value),
     callCount: calls.length,
+    libraries: topRows(libraries, options.maxRows, (row) => row.value),
+    libraryCount: libraries.length,
   };
 }

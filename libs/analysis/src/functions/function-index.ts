@@ -30,7 +30,7 @@ export interface CallPair {
  */
 export interface FunctionIndex extends CodeOrigins, NodeIndex {}
 
-export interface NodeIndex extends CallPairs, Pick<CodeOrigins, "origins"> {
+export interface NodeIndex extends CallPairs, Pick<CodeOrigins, "origins" | "parsedNames"> {
   readonly tree: WeightedCallTree;
   readonly links: ChildLinks;
   readonly isOutermost: Uint8Array;
@@ -57,6 +57,7 @@ export interface KnownOrigins extends Pick<CodeOrigins, "origins" | "parsedNames
 export interface FunctionSums {
   readonly total: number;
   readonly matched: number;
+  readonly selfByNode: ArrayLike<number>;
   readonly totalByNode: Float64Array;
   readonly selfByName: Float64Array;
   readonly totalByName: Float64Array;
@@ -102,6 +103,7 @@ export function indexNodes(tree: WeightedCallTree, known: KnownOrigins, search =
   return {
     ...callPairs(tree, known),
     origins: known.origins,
+    parsedNames: known.parsedNames,
     tree,
     links,
     isOutermost: outermostCalls(tree, links),
@@ -132,7 +134,7 @@ export function sumFunctions(index: NodeIndex, selfByNode: ArrayLike<number>): F
     if (isOutermost[node] === 1) totalByName[tree.name[node]!]! += totalByNode[node]!;
   }
   const matched = sumWhere(selfByNode, index.isMatched, 1);
-  return { total: totalByNode[0]!, matched, totalByNode, selfByName, totalByName, byPair };
+  return { total: totalByNode[0]!, matched, selfByNode, totalByNode, selfByName, totalByName, byPair };
 }
 
 export function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPairs {
@@ -149,7 +151,7 @@ export function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPair
   };
   const isOwn = origins.map((origin) => origin === "own");
   const isStart = names.map((text) => THREAD_STARTS.has(text));
-  const idleFrameOf = idleFrames(tree, origins);
+  const idleFrameOf = idleFrames(tree);
   // The work that a loop runs must not be listed under the loop, where it would count as idle.
   const startsPair = (above: number): boolean =>
     callers[above] !== 0 || idleFrameOf[above] !== 0 || isStart[name[above]!]!;

@@ -5,8 +5,9 @@ import type { Origin } from "../names/known-code.ts";
 import { type OwnCodeGuess, originsByGuess } from "../names/own-code.ts";
 import type { CallNodes } from "../weighted-call-tree.ts";
 import type { CallPair, FunctionSums, KnownOrigins, NodeIndex } from "./function-index.ts";
+import { addLibrary, type LibraryTotal, sumLibraries } from "./library-totals.ts";
 
-/** A profile's values by function and by call pair. Those of the parts of a profile add up. */
+/** A profile's values by function, call pair and library. Those of its parts add up. */
 export interface FunctionTotals {
   readonly total: number;
   /** The value of the stacks that contain a match of the search. */
@@ -14,6 +15,7 @@ export interface FunctionTotals {
   /** Rows without a value are left out. */
   readonly functions: readonly FunctionTotal[];
   readonly calls: readonly CallPairTotal[];
+  readonly libraries: readonly LibraryTotal[];
 }
 
 export interface FunctionTotal {
@@ -34,14 +36,16 @@ export interface PairRules {
   readonly usesLeaves: boolean;
 }
 
-export function totalsOf({ tree, origins, pairs }: NodeIndex, sums: FunctionSums): FunctionTotals {
+export function totalsOf(index: NodeIndex, sums: FunctionSums): FunctionTotals {
+  const { tree, origins, pairs } = index;
   const functions = tree.names
     .map((name, i) => ({ name, owner: origins[i]!, self: sums.selfByName[i]!, total: sums.totalByName[i]! }))
     .filter(({ total }) => total > 0);
   const calls = pairs
     .map(({ caller, callee, owner }, i) => ({ caller, callee, owner, value: sums.byPair[i]! }))
     .filter(({ value }) => value > 0);
-  return { total: sums.total, matched: sums.matched, functions, calls };
+  const libraries = sumLibraries(index, sums.selfByNode);
+  return { total: sums.total, matched: sums.matched, functions, calls, libraries };
 }
 
 export function selfByOrigin({ functions }: FunctionTotals): Record<Origin, number> {
@@ -71,9 +75,14 @@ export class TotalsSum implements FunctionTotals {
   readonly calls: Mutable<CallPairTotal>[] = [];
   readonly #positions = new Map<string, number>();
   readonly #pairs = new PairInterner();
+  readonly #libraries = new Map<string, LibraryTotal>();
+
+  get libraries(): LibraryTotal[] {
+    return [...this.#libraries.values()];
+  }
 
   /** @param factor - multiplies the values. With 0, only the rows are added. */
-  add({ total, matched, functions, calls }: FunctionTotals, factor = 1): void {
+  add({ total, matched, functions, calls, libraries }: FunctionTotals, factor = 1): void {
     this.total += factor * total;
     this.matched += factor * matched;
     for (const row of functions) {
@@ -83,6 +92,7 @@ export class TotalsSum implements FunctionTotals {
       sum.self += factor * row.self;
       sum.total += factor * row.total;
     }
+    for (const row of libraries) addLibrary(this.#libraries, { ...row, value: factor * row.value });
     for (const row of calls) {
       const pair = this.#pairs.intern(
         row.caller ? this.#positionOf(row.caller) : 0,

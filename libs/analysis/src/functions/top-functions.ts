@@ -44,7 +44,7 @@ export interface TopFunctionsOptions {
   /** See `RangeTerms`. */
   readonly divisorMs: number;
   /** See `ListTopFunctionsRequest.measure`. */
-  readonly measure: "own" | "self" | "total";
+  readonly measure: "own" | "self" | "total" | "library";
   readonly maxFunctions: number;
   readonly search: string;
   readonly prices: Prices;
@@ -85,11 +85,8 @@ export function reportTopFunctions(
   let totalAmount = 0;
   for (const { serviceName, profileTypeId, totals } of largestTypes(byType)) {
     totalAmount += totals.total * scale;
-    const own = ownValues(totals);
-    for (const row of totals.functions) {
-      const value = options.measure === "own" ? own.get(row.name) : row[options.measure];
-      if (value) addService(rows, row.name, row.owner, { serviceName, profileTypeId, amount: value * scale });
-    }
+    for (const { name, owner, value } of measured(totals, options.measure))
+      if (value) addService(rows, name, owner, { serviceName, profileTypeId, amount: value * scale });
   }
   const search = options.search.toLowerCase();
   const found = [...rows.values()]
@@ -107,6 +104,19 @@ export function reportTopFunctions(
     ...(price > 0 && { totalMonthlyCost: totalAmount * price }),
     currency: price > 0 ? currency : "",
   };
+}
+
+function measured(
+  totals: FunctionTotals,
+  measure: TopFunctionsOptions["measure"],
+): readonly { name: string; owner: Origin; value: number | undefined }[] {
+  if (measure === "library") return totals.libraries;
+  const own = ownValues(totals);
+  return totals.functions.map((row) => ({
+    name: row.name,
+    owner: row.owner,
+    value: measure === "own" ? own.get(row.name) : row[measure],
+  }));
 }
 
 /** Returns the unit of amounts, and the factor that turns values into amounts. */

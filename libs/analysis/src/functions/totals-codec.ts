@@ -16,19 +16,24 @@ interface Encoded {
     readonly matched: number;
     readonly functions: readonly (readonly [name: number, owner: number, self: number, total: number])[];
     readonly calls: readonly (readonly [caller: number, callee: number, owner: number, value: number])[];
+    /** Backends of earlier builds send none. */
+    readonly libraries?: readonly (readonly [name: number, owner: number, value: number])[];
   }[];
 }
 
 export function encodeTotals(all: readonly ServiceTotals[]): Uint8Array {
   const indexes = new Map<string, number>();
   const of = (text: string): number => indexes.get(text) ?? indexes.set(text, indexes.size).size - 1;
-  const services: Encoded["services"] = all.map(([service, { total, matched, functions, calls }]) => ({
-    service,
-    total,
-    matched,
-    functions: functions.map((row) => [of(row.name), of(row.owner), row.self, row.total]),
-    calls: calls.map((row) => [of(row.caller), of(row.callee), of(row.owner), row.value]),
-  }));
+  const services: Encoded["services"] = all.map(
+    ([service, { total, matched, functions, calls, libraries }]) => ({
+      service,
+      total,
+      matched,
+      functions: functions.map((row) => [of(row.name), of(row.owner), row.self, row.total]),
+      calls: calls.map((row) => [of(row.caller), of(row.callee), of(row.owner), row.value]),
+      libraries: libraries.map((row) => [of(row.name), of(row.owner), row.value]),
+    }),
+  );
   return new TextEncoder().encode(JSON.stringify({ texts: [...indexes.keys()], services }));
 }
 
@@ -47,6 +52,11 @@ export function* decodeTotals(bytes: Uint8Array): Generator<ServiceTotals> {
       owner: texts[owner] as Origin,
       value,
     }));
-    yield [service, { ...sums, functions, calls }];
+    const libraries = (sums.libraries ?? []).map(([name, owner, value]) => ({
+      name: texts[name]!,
+      owner: texts[owner] as Origin,
+      value,
+    }));
+    yield [service, { ...sums, functions, calls, libraries }];
   }
 }

@@ -3,14 +3,14 @@
  * never judge by the wait itself, only by the frames in which runtimes and servers wait for work.
  */
 import type { CallNodes } from "../weighted-call-tree.ts";
-import type { Origin } from "./known-code.ts";
 
 /** Everything below these frames is idle. */
 const IDLE = endsWithAny(String.raw`\(idle\) Non.JS.threads.activity ThreadPoolExecutor\.getTask
   ForkJoinPool\.awaitWork idleJobPoll reservedWait ManagedSelector\.select NioEventLoop\.select
   EpollEventLoop\.epollWait\w* ServerSocket(?:ChannelImpl)?\.accept StandardServer\.await
   ReferenceQueue\.remove waitForReferencePendingList CompileQueue::get WatcherThread::sleep
-  os::signal_wait CallJavaMainInNewThread Threads::destroy_vm SyncWorker\.wait Arbiter\.sleep`);
+  os::signal_wait CallJavaMainInNewThread Threads::destroy_vm SyncWorker\.wait Arbiter\.sleep
+  Profiler::timerLoop`);
 
 /** These loops also run the work, so only they themselves and their direct waits are idle. */
 const LOOP = endsWithAny(String.raw`futures/thread\.py:_worker ThreadedTaskDispatcher\.handler_thread
@@ -25,13 +25,13 @@ export function isIdleFrame(name: string): boolean {
 }
 
 /** Returns, for each node, the node of the frame that makes its self value idle time, or else 0. */
-export function idleFrames({ names, parent, name }: CallNodes, origins: readonly Origin[]): Uint32Array {
+export function idleFrames({ names, parent, name }: CallNodes): Uint32Array {
   const isLoop = names.map((text) => LOOP.test(text));
   const isIdle = names.map((text, i) => isLoop[i] || IDLE.test(text));
   const frames = new Uint32Array(parent.length);
   for (let node = 1; node < frames.length; node++) {
     const [above, current] = [parent[node]!, name[node]!];
-    const isWork = origins[current] === "own" || (isLoop[name[above]!] && !WAIT.test(names[current]!));
+    const isWork = isLoop[name[above]!] && !WAIT.test(names[current]!);
     frames[node] = (isWork ? 0 : frames[above]!) || (isIdle[current] ? node : 0);
   }
   return frames;

@@ -92,10 +92,10 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
       service,
       search: words("Lists only functions whose names contain this text.").optional(),
       list: z
-        .enum(["calls", "self", "total"])
+        .enum(["calls", "self", "total", "libraries"])
         .default("calls")
         .describe(
-          "calls: own functions with what they call. self, total: all functions, without or with their callees.",
+          "calls: own functions with what they call. self, total: all functions, without or with their callees. libraries: the cost of each library.",
         ),
       idle: z.boolean().optional().describe("Also lists the frames in which threads wait for work."),
       limit,

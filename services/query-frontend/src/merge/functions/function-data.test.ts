@@ -10,6 +10,7 @@ function reportsOf(name: string, value: number): { totals: Uint8Array[]; graph: 
   const totals: FunctionTotals = {
     total: value,
     matched: 0,
+    libraries: [],
     functions: [{ name, owner: "own", self: value, total: value }],
     calls: [{ caller: name, callee: "", owner: "own", value }],
   };

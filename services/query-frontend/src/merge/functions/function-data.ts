@@ -172,6 +172,7 @@ function renamedTotals(totals: TotalsSum, successors: ReadonlyMap<string, string
   sum.add({
     total: totals.total,
     matched: totals.matched,
+    libraries: totals.libraries,
     functions: totals.functions.map((row) => ({ ...row, name: renamed(row.name) })),
     calls: totals.calls.map((row) => ({ ...row, caller: renamed(row.caller), callee: renamed(row.callee) })),
   });

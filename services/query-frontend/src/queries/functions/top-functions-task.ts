@@ -26,7 +26,7 @@ import { halfOpenRange } from "../usage/usage-query.ts";
 const CPU_TIME = "process_cpu:cpu:nanoseconds:";
 /** Every service has its own call pairs, which take four times as long as a flame graph. */
 const TOLERANCE = { exactShare: 1 / 4, share: 1 / 16 };
-const MEASURES = ["own", "self", "total"] as const;
+const MEASURES = ["own", "self", "total", "library"] as const;
 const DEFAULT_MAX_FUNCTIONS = 100;
 const MAX_FUNCTIONS = 10_000;
 
@@ -102,7 +102,7 @@ function listOptionsOf(request: ListTopFunctionsRequest) {
   const measure = MEASURES.find((known) => known === (request.measure || "own"));
   if (!measure) {
     throw new InvalidArgumentError(
-      `measure must be "own", "self" or "total": got ${briefQuote(request.measure)}`,
+      `measure must be "own", "self", "total" or "library": got ${briefQuote(request.measure)}`,
     );
   }
   if (request.maxFunctions > MAX_FUNCTIONS) {

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/analysis.proto.
  */
 export const file_hearth_v1_analysis: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvYW5hbHlzaXMucHJvdG8SCWhlYXJ0aC52MSK6AQoVQW5hbHl6ZVByb2ZpbGVSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSKwoHb3B0aW9ucxgFIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAYgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciKAAQoPQW5hbHlzaXNPcHRpb25zEhEKCW1heF9ub2RlcxgBIAEoBRIQCghtYXhfcm93cxgCIAEoBRIOCgZzZWFyY2gYAyABKAkSDQoFZm9jdXMYBCADKAkSFQoNZnVuY3Rpb25fbmFtZRgFIAEoCRISCgpvbWl0X2dyYXBoGAYgASgIIrADChZBbmFseXplUHJvZmlsZVJlc3BvbnNlEg0KBXRvdGFsGAEgASgBEicKBWdyYXBoGAIgASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKwoJZnVuY3Rpb25zGAMgAygLMhguaGVhcnRoLnYxLkZ1bmN0aW9uVG90YWwSFgoOZnVuY3Rpb25fY291bnQYBCABKA0SIgoFY2FsbHMYBSADKAsyEy5oZWFydGgudjEuQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgGIAEoDRItCg1zZWxmX2J5X293bmVyGAcgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzEg8KB21hdGNoZWQYCCABKAESKQoHY2FsbGVycxgJIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYCiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgLIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlEiUKCGVzdGltYXRlGAwgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlImoKDUFuYWx5c2lzR3JhcGgSDQoFbmFtZXMYASADKAkSDgoGb3duZXJzGAIgAygJEg4KBnBhcmVudBgDIAMoDRIMCgRuYW1lGAQgAygNEgwKBHNlbGYYBSADKAESDgoGc2VsZl9iGAYgAygBIkkKDUZ1bmN0aW9uVG90YWwSDAoEbmFtZRgBIAEoCRINCgVvd25lchgCIAEoCRIMCgRzZWxmGAMgASgBEg0KBXRvdGFsGAQgASgBIkgKCENhbGxQYWlyEg4KBmNhbGxlchgBIAEoCRIOCgZjYWxsZWUYAiABKAkSDQoFb3duZXIYAyABKAkSDQoFdmFsdWUYBCABKAEiTgoLT3duZXJUb3RhbHMSCwoDb3duGAEgASgBEg8KB2xpYnJhcnkYAiABKAESEAoIc3RhbmRhcmQYAyABKAESDwoHcnVudGltZRgEIAEoASJECgdPd25Db2RlEhAKCHByZWZpeGVzGAEgAygJEhkKEWluZmVycmVkX3ByZWZpeGVzGAIgAygJEgwKBHJ1bGUYAyABKAki2QEKFkNvbXBhcmVQcm9maWxlc1JlcXVlc3QSFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEicKAWEYAiABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SJwoBYhgDIAEoCzIcLmhlYXJ0aC52MS5Db21wYXJlZFNlbGVjdGlvbhIrCgdvcHRpb25zGAQgASgLMhouaGVhcnRoLnYxLkFuYWx5c2lzT3B0aW9ucxInCgZmaWx0ZXIYBSABKAsyFy5oZWFydGgudjEuU2FtcGxlRmlsdGVyIuUEChdDb21wYXJlUHJvZmlsZXNSZXNwb25zZRIiCgFhGAEgASgLMhcuaGVhcnRoLnYxLkNvbXBhcmVkU2lkZRIiCgFiGAIgASgLMhcuaGVhcnRoLnYxLkNvbXBhcmVkU2lkZRIrCgZzY2FsZXMYAyABKAsyGy5oZWFydGgudjEuQ29tcGFyaXNvblNjYWxlcxIUCgx0b3RhbF9jaGFuZ2UYBCABKAESEwoLbG9hZF9jaGFuZ2UYBSABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgGIAEoARIXCg91bmNoYW5nZWRfc2hhcmUYByABKAESJwoFZ3JhcGgYCCABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIuCglmdW5jdGlvbnMYCSADKAsyGy5oZWFydGgudjEuQ29tcGFyZWRGdW5jdGlvbhIWCg5mdW5jdGlvbl9jb3VudBgKIAEoDRIqCgVjYWxscxgLIAMoCzIbLmhlYXJ0aC52MS5Db21wYXJlZENhbGxQYWlyEhIKCmNhbGxfY291bnQYDCABKA0SKQoHY2FsbGVycxgNIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYDiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgPIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlEiMKB2ZpbmRpbmcYECABKAsyEi5oZWFydGgudjEuRmluZGluZxIlCghlc3RpbWF0ZRgRIAEoCzITLmhlYXJ0aC52MS5Fc3RpbWF0ZSKXAQoMQ29tcGFyZWRTaWRlEg0KBXRvdGFsGAEgASgBEg0KBWxldmVsGAIgASgBEhUKDXByb2ZpbGVfY291bnQYAyABKAESEgoKY292ZXJlZF9tcxgEIAEoARIPCgdtYXRjaGVkGAUgASgBEi0KDXNlbGZfYnlfb3duZXIYBiABKAsyFi5oZWFydGgudjEuT3duZXJUb3RhbHMiPQoQQ29tcGFyaXNvblNjYWxlcxIMCgR3b3JrGAEgASgBEgwKBHJhdGUYAiABKAESDQoFc2hhcmUYAyABKAEi4AEKEENvbXBhcmVkRnVuY3Rpb24SDAoEbmFtZRgBIAEoCRINCgVvd25lchgCIAEoCRIOCgZzZWxmX2EYAyABKAESDgoGc2VsZl9iGAQgASgBEg8KB3RvdGFsX2EYBSABKAESDwoHdG90YWxfYhgGIAEoARIYChBzYW1lX3dvcmtfY2hhbmdlGAcgASgBEhwKFHNhbWVfd29ya19jaGFuZ2VfbG93GAggASgBEh0KFXNhbWVfd29ya19jaGFuZ2VfaGlnaBgJIAEoARIWCg5pc19zaWduaWZpY2FudBgKIAEoCCLGAQoQQ29tcGFyZWRDYWxsUGFpchIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEgkKAWEYBCABKAESCQoBYhgFIAEoARIYChBzYW1lX3dvcmtfY2hhbmdlGAYgASgBEhwKFHNhbWVfd29ya19jaGFuZ2VfbG93GAcgASgBEh0KFXNhbWVfd29ya19jaGFuZ2VfaGlnaBgIIAEoARIWCg5pc19zaWduaWZpY2FudBgJIAEoCCJ4ChVHZXRMYWJlbFRvdGFsc1JlcXVlc3QSFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEhYKDmxhYmVsX3NlbGVjdG9yGAIgASgJEg0KBXN0YXJ0GAMgASgDEgsKA2VuZBgEIAEoAxISCgptYXhfdmFsdWVzGAUgASgNIp8BChZHZXRMYWJlbFRvdGFsc1Jlc3BvbnNlEjIKDXByb2ZpbGVfdHlwZXMYASADKAsyGy5oZWFydGgudjEuUHJvZmlsZVR5cGVVc2FnZRImCgZsYWJlbHMYAiADKAsyFi5oZWFydGgudjEuTGFiZWxUb3RhbHMSEgoKb21pdHNfZWJwZhgDIAEoCBIVCg1yYXRlc19mcm9tX21zGAQgASgBIpsBChBQcm9maWxlVHlwZVVzYWdlEhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIQCghpc19nYXVnZRgCIAEoCBINCgV0b3RhbBgDIAEoARINCgVsZXZlbBgEIAEoARIVCg1wcm9maWxlX2NvdW50GAUgASgBEhIKCmNvdmVyZWRfbXMYBiABKAESEwoLaW50ZXJ2YWxfbXMYByABKAEiXAoLTGFiZWxUb3RhbHMSDAoEbmFtZRgBIAEoCRIqCgZ2YWx1ZXMYAiADKAsyGi5oZWFydGgudjEuTGFiZWxWYWx1ZVRvdGFsEhMKC3ZhbHVlX2NvdW50GAMgASgNImEKD0xhYmVsVmFsdWVUb3RhbBINCgV2YWx1ZRgBIAEoCRINCgV0b3RhbBgCIAEoARINCgVsZXZlbBgDIAEoARIQCghmaXJzdF9tcxgEIAEoARIPCgdsYXN0X21zGAUgASgBIrQBChVHZXRHcm91cFRvdGFsc1JlcXVlc3QSFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEhcKD2xhYmVsX3NlbGVjdG9ycxgCIAMoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSEAoIZ3JvdXBfYnkYBSADKAkSJwoGZmlsdGVyGAYgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlchISCgptYXhfZ3JvdXBzGAcgASgNIm0KFkdldEdyb3VwVG90YWxzUmVzcG9uc2USJQoGZ3JvdXBzGAEgAygLMhUuaGVhcnRoLnYxLkdyb3VwVG90YWwSFAoMaXNfdHJ1bmNhdGVkGAIgASgIEhYKDmlzX3Byb3Zpc2lvbmFsGAMgASgIIjEKCkdyb3VwVG90YWwSFAoMbGFiZWxfdmFsdWVzGAEgAygJEg0KBXRvdGFsGAIgASgBIroBChJMaXN0Q2hhbmdlc1JlcXVlc3QSFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEhYKDmxhYmVsX3NlbGVjdG9yGAIgASgJEg0KBXN0YXJ0GAMgASgDEgsKA2VuZBgEIAEoAxIUCgxzZXJ2aWNlX25hbWUYBSABKAkSFgoOaW5jbHVkZV9wb2ludHMYBiABKAgSFAoMbWF4X3NlcnZpY2VzGAcgASgNEhMKC3NraXBfY2hlY2tzGAggASgIIusBChNMaXN0Q2hhbmdlc1Jlc3BvbnNlEisKCHNlcnZpY2VzGAEgAygLMhkuaGVhcnRoLnYxLlNlcnZpY2VDaGFuZ2VzEhkKDGZsZWV0X2NoYW5nZRgCIAEoAUgAiAEBEhAKCGlzX2dhdWdlGAMgASgIEhAKCHN0YXJ0X21zGAQgASgBEg8KB3N0ZXBfbXMYBSABKAESFgoOcGVuZGluZ19jaGVja3MYBiABKA0SLgoNcmVwbGFjZWRfZWJwZhgHIAMoCzIXLmhlYXJ0aC52MS5SZXBsYWNlZEVicGZCDwoNX2ZsZWV0X2NoYW5nZSI/CgxSZXBsYWNlZEVicGYSFAoMc2VydmljZV9uYW1lGAEgASgJEhkKEXByZWZlcnJlZF9zZXJ2aWNlGAIgASgJIu8DCg5TZXJ2aWNlQ2hhbmdlcxIUCgxzZXJ2aWNlX25hbWUYASABKAkSDQoFbGV2ZWwYAiABKAESGwoOcHJldmlvdXNfbGV2ZWwYAyABKAFIAIgBARIaCg1wZXJpb2RfY2hhbmdlGAQgASgBSAGIAQESIQoUY2hhbmdlX2FnYWluc3RfZmxlZXQYBSABKAFIAogBARImCgZldmVudHMYBiADKAsyFi5oZWFydGgudjEuQ2hhbmdlRXZlbnQSJAoIcmVsZWFzZXMYByADKAsyEi5oZWFydGgudjEuUmVsZWFzZRIOCgZwb2ludHMYCCADKAESFwoPcHJldmlvdXNfcG9pbnRzGAkgAygBEhMKC2ludGVydmFsX21zGAogASgBEhwKFGhhc19yZWN1cnJpbmdfc3Bpa2VzGAsgASgIEhUKDXZlcnNpb25fbGFiZWwYDCABKAkSFwoPcHJvZmlsZV90eXBlX2lkGA0gASgJEjEKD3JlY2VudF9yZWxlYXNlcxgOIAMoCzIYLmhlYXJ0aC52MS5SZWNlbnRSZWxlYXNlEhEKCWFjdGl2ZV9tcxgPIAEoAUIRCg9fcHJldmlvdXNfbGV2ZWxCEAoOX3BlcmlvZF9jaGFuZ2VCFwoVX2NoYW5nZV9hZ2FpbnN0X2ZsZWV0IqICCgtDaGFuZ2VFdmVudBIMCgR0eXBlGAEgASgJEg8KB3RpbWVfbXMYAiABKAESFAoMdG90YWxfY2hhbmdlGAMgASgBEikKBmJlZm9yZRgEIAEoCzIZLmhlYXJ0aC52MS5NZWFzdXJlZFBlcmlvZBIoCgVhZnRlchgFIAEoCzIZLmhlYXJ0aC52MS5NZWFzdXJlZFBlcmlvZBIjCgdyZWxlYXNlGAYgASgLMhIuaGVhcnRoLnYxLlJlbGVhc2USDwoHaXNfb3ZlchgHIAEoCBIjCgdmaW5kaW5nGAggASgLMhIuaGVhcnRoLnYxLkZpbmRpbmcSLgoSY29pbmNpZGluZ19yZWxlYXNlGAkgASgLMhIuaGVhcnRoLnYxLlJlbGVhc2UiQQoOTWVhc3VyZWRQZXJpb2QSEAoIc3RhcnRfbXMYASABKAESDgoGZW5kX21zGAIgASgBEg0KBWxldmVsGAMgASgBMpYKCg9BbmFseXNpc1NlcnZpY2USWgoOQW5hbHl6ZVByb2ZpbGUSIC5oZWFydGgudjEuQW5hbHl6ZVByb2ZpbGVSZXF1ZXN0GiEuaGVhcnRoLnYxLkFuYWx5emVQcm9maWxlUmVzcG9uc2UiA5ACARJdCg9Db21wYXJlUHJvZmlsZXMSIS5oZWFydGgudjEuQ29tcGFyZVByb2ZpbGVzUmVxdWVzdBoiLmhlYXJ0aC52MS5Db21wYXJlUHJvZmlsZXNSZXNwb25zZSIDkAIBEmYKEkdldEZ1bmN0aW9uSGlzdG9yeRIkLmhlYXJ0aC52MS5HZXRGdW5jdGlvbkhpc3RvcnlSZXF1ZXN0GiUuaGVhcnRoLnYxLkdldEZ1bmN0aW9uSGlzdG9yeVJlc3BvbnNlIgOQAgESVAoMTGlzdFByb2ZpbGVzEh4uaGVhcnRoLnYxLkxpc3RQcm9maWxlc1JlcXVlc3QaHy5oZWFydGgudjEuTGlzdFByb2ZpbGVzUmVzcG9uc2UiA5ACARJUCgxHZXRMaW5lQ29zdHMSHi5oZWFydGgudjEuR2V0TGluZUNvc3RzUmVxdWVzdBofLmhlYXJ0aC52MS5HZXRMaW5lQ29zdHNSZXNwb25zZSIDkAIBEmAKEExpc3RUb3BGdW5jdGlvbnMSIi5oZWFydGgudjEuTGlzdFRvcEZ1bmN0aW9uc1JlcXVlc3QaIy5oZWFydGgudjEuTGlzdFRvcEZ1bmN0aW9uc1Jlc3BvbnNlIgOQAgESWgoOR2V0TGFiZWxUb3RhbHMSIC5oZWFydGgudjEuR2V0TGFiZWxUb3RhbHNSZXF1ZXN0GiEuaGVhcnRoLnYxLkdldExhYmVsVG90YWxzUmVzcG9uc2UiA5ACARJaCg5HZXRHcm91cFRvdGFscxIgLmhlYXJ0aC52MS5HZXRHcm91cFRvdGFsc1JlcXVlc3QaIS5oZWFydGgudjEuR2V0R3JvdXBUb3RhbHNSZXNwb25zZSIDkAIBElEKC0xpc3RDaGFuZ2VzEh0uaGVhcnRoLnYxLkxpc3RDaGFuZ2VzUmVxdWVzdBoeLmhlYXJ0aC52MS5MaXN0Q2hhbmdlc1Jlc3BvbnNlIgOQAgESVAoMTGlzdEZpbmRpbmdzEh4uaGVhcnRoLnYxLkxpc3RGaW5kaW5nc1JlcXVlc3QaHy5oZWFydGgudjEuTGlzdEZpbmRpbmdzUmVzcG9uc2UiA5ACARJdCg9SZWZyZXNoRmluZGluZ3MSIS5oZWFydGgudjEuUmVmcmVzaEZpbmRpbmdzUmVxdWVzdBoiLmhlYXJ0aC52MS5SZWZyZXNoRmluZGluZ3NSZXNwb25zZSIDkAICElcKDUFjY2VwdFJlbGVhc2USHy5oZWFydGgudjEuQWNjZXB0UmVsZWFzZVJlcXVlc3QaIC5oZWFydGgudjEuQWNjZXB0UmVsZWFzZVJlc3BvbnNlIgOQAgISWgoOVW5kb0FjY2VwdGFuY2USIC5oZWFydGgudjEuVW5kb0FjY2VwdGFuY2VSZXF1ZXN0GiEuaGVhcnRoLnYxLlVuZG9BY2NlcHRhbmNlUmVzcG9uc2UiA5ACAhJdCg9MaXN0QWNjZXB0YW5jZXMSIS5oZWFydGgudjEuTGlzdEFjY2VwdGFuY2VzUmVxdWVzdBoiLmhlYXJ0aC52MS5MaXN0QWNjZXB0YW5jZXNSZXNwb25zZSIDkAIBYgZwcm90bzM", [file_hearth_v1_findings, file_hearth_v1_functions]);
+  fileDesc("ChhoZWFydGgvdjEvYW5hbHlzaXMucHJvdG8SCWhlYXJ0aC52MSK6AQoVQW5hbHl6ZVByb2ZpbGVSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSKwoHb3B0aW9ucxgFIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAYgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciKAAQoPQW5hbHlzaXNPcHRpb25zEhEKCW1heF9ub2RlcxgBIAEoBRIQCghtYXhfcm93cxgCIAEoBRIOCgZzZWFyY2gYAyABKAkSDQoFZm9jdXMYBCADKAkSFQoNZnVuY3Rpb25fbmFtZRgFIAEoCRISCgpvbWl0X2dyYXBoGAYgASgIIvMDChZBbmFseXplUHJvZmlsZVJlc3BvbnNlEg0KBXRvdGFsGAEgASgBEicKBWdyYXBoGAIgASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKwoJZnVuY3Rpb25zGAMgAygLMhguaGVhcnRoLnYxLkZ1bmN0aW9uVG90YWwSFgoOZnVuY3Rpb25fY291bnQYBCABKA0SIgoFY2FsbHMYBSADKAsyEy5oZWFydGgudjEuQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgGIAEoDRItCg1zZWxmX2J5X293bmVyGAcgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzEg8KB21hdGNoZWQYCCABKAESKQoHY2FsbGVycxgJIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYCiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgLIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlEiUKCGVzdGltYXRlGAwgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlEioKCWxpYnJhcmllcxgUIAMoCzIXLmhlYXJ0aC52MS5MaWJyYXJ5VG90YWwSFQoNbGlicmFyeV9jb3VudBgVIAEoDSJqCg1BbmFseXNpc0dyYXBoEg0KBW5hbWVzGAEgAygJEg4KBm93bmVycxgCIAMoCRIOCgZwYXJlbnQYAyADKA0SDAoEbmFtZRgEIAMoDRIMCgRzZWxmGAUgAygBEg4KBnNlbGZfYhgGIAMoASJJCg1GdW5jdGlvblRvdGFsEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDAoEc2VsZhgDIAEoARINCgV0b3RhbBgEIAEoASJICghDYWxsUGFpchIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEg0KBXZhbHVlGAQgASgBIjoKDExpYnJhcnlUb3RhbBIMCgRuYW1lGAEgASgJEg0KBW93bmVyGAIgASgJEg0KBXZhbHVlGAMgASgBIk4KC093bmVyVG90YWxzEgsKA293bhgBIAEoARIPCgdsaWJyYXJ5GAIgASgBEhAKCHN0YW5kYXJkGAMgASgBEg8KB3J1bnRpbWUYBCABKAEiRAoHT3duQ29kZRIQCghwcmVmaXhlcxgBIAMoCRIZChFpbmZlcnJlZF9wcmVmaXhlcxgCIAMoCRIMCgRydWxlGAMgASgJItkBChZDb21wYXJlUHJvZmlsZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRInCgFhGAIgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYAyABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SKwoHb3B0aW9ucxgEIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAUgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciLlBAoXQ29tcGFyZVByb2ZpbGVzUmVzcG9uc2USIgoBYRgBIAEoCzIXLmhlYXJ0aC52MS5Db21wYXJlZFNpZGUSIgoBYhgCIAEoCzIXLmhlYXJ0aC52MS5Db21wYXJlZFNpZGUSKwoGc2NhbGVzGAMgASgLMhsuaGVhcnRoLnYxLkNvbXBhcmlzb25TY2FsZXMSFAoMdG90YWxfY2hhbmdlGAQgASgBEhMKC2xvYWRfY2hhbmdlGAUgASgBEhgKEHNhbWVfd29ya19jaGFuZ2UYBiABKAESFwoPdW5jaGFuZ2VkX3NoYXJlGAcgASgBEicKBWdyYXBoGAggASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSLgoJZnVuY3Rpb25zGAkgAygLMhsuaGVhcnRoLnYxLkNvbXBhcmVkRnVuY3Rpb24SFgoOZnVuY3Rpb25fY291bnQYCiABKA0SKgoFY2FsbHMYCyADKAsyGy5oZWFydGgudjEuQ29tcGFyZWRDYWxsUGFpchISCgpjYWxsX2NvdW50GAwgASgNEikKB2NhbGxlcnMYDSABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIpCgdjYWxsZWVzGA4gASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSJAoIb3duX2NvZGUYDyABKAsyEi5oZWFydGgudjEuT3duQ29kZRIjCgdmaW5kaW5nGBAgASgLMhIuaGVhcnRoLnYxLkZpbmRpbmcSJQoIZXN0aW1hdGUYESABKAsyEy5oZWFydGgudjEuRXN0aW1hdGUilwEKDENvbXBhcmVkU2lkZRINCgV0b3RhbBgBIAEoARINCgVsZXZlbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhIKCmNvdmVyZWRfbXMYBCABKAESDwoHbWF0Y2hlZBgFIAEoARItCg1zZWxmX2J5X293bmVyGAYgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzIj0KEENvbXBhcmlzb25TY2FsZXMSDAoEd29yaxgBIAEoARIMCgRyYXRlGAIgASgBEg0KBXNoYXJlGAMgASgBIuABChBDb21wYXJlZEZ1bmN0aW9uEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDgoGc2VsZl9hGAMgASgBEg4KBnNlbGZfYhgEIAEoARIPCgd0b3RhbF9hGAUgASgBEg8KB3RvdGFsX2IYBiABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgHIAEoARIcChRzYW1lX3dvcmtfY2hhbmdlX2xvdxgIIAEoARIdChVzYW1lX3dvcmtfY2hhbmdlX2hpZ2gYCSABKAESFgoOaXNfc2lnbmlmaWNhbnQYCiABKAgixgEKEENvbXBhcmVkQ2FsbFBhaXISDgoGY2FsbGVyGAEgASgJEg4KBmNhbGxlZRgCIAEoCRINCgVvd25lchgDIAEoCRIJCgFhGAQgASgBEgkKAWIYBSABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgGIAEoARIcChRzYW1lX3dvcmtfY2hhbmdlX2xvdxgHIAEoARIdChVzYW1lX3dvcmtfY2hhbmdlX2hpZ2gYCCABKAESFgoOaXNfc2lnbmlmaWNhbnQYCSABKAgieAoVR2V0TGFiZWxUb3RhbHNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSEgoKbWF4X3ZhbHVlcxgFIAEoDSKfAQoWR2V0TGFiZWxUb3RhbHNSZXNwb25zZRIyCg1wcm9maWxlX3R5cGVzGAEgAygLMhsuaGVhcnRoLnYxLlByb2ZpbGVUeXBlVXNhZ2USJgoGbGFiZWxzGAIgAygLMhYuaGVhcnRoLnYxLkxhYmVsVG90YWxzEhIKCm9taXRzX2VicGYYAyABKAgSFQoNcmF0ZXNfZnJvbV9tcxgEIAEoASKbAQoQUHJvZmlsZVR5cGVVc2FnZRIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSEAoIaXNfZ2F1Z2UYAiABKAgSDQoFdG90YWwYAyABKAESDQoFbGV2ZWwYBCABKAESFQoNcHJvZmlsZV9jb3VudBgFIAEoARISCgpjb3ZlcmVkX21zGAYgASgBEhMKC2ludGVydmFsX21zGAcgASgBIlwKC0xhYmVsVG90YWxzEgwKBG5hbWUYASABKAkSKgoGdmFsdWVzGAIgAygLMhouaGVhcnRoLnYxLkxhYmVsVmFsdWVUb3RhbBITCgt2YWx1ZV9jb3VudBgDIAEoDSJhCg9MYWJlbFZhbHVlVG90YWwSDQoFdmFsdWUYASABKAkSDQoFdG90YWwYAiABKAESDQoFbGV2ZWwYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoASK0AQoVR2V0R3JvdXBUb3RhbHNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIXCg9sYWJlbF9zZWxlY3RvcnMYAiADKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhAKCGdyb3VwX2J5GAUgAygJEicKBmZpbHRlchgGIAEoCzIXLmhlYXJ0aC52MS5TYW1wbGVGaWx0ZXISEgoKbWF4X2dyb3VwcxgHIAEoDSJtChZHZXRHcm91cFRvdGFsc1Jlc3BvbnNlEiUKBmdyb3VwcxgBIAMoCzIVLmhlYXJ0aC52MS5Hcm91cFRvdGFsEhQKDGlzX3RydW5jYXRlZBgCIAEoCBIWCg5pc19wcm92aXNpb25hbBgDIAEoCCIxCgpHcm91cFRvdGFsEhQKDGxhYmVsX3ZhbHVlcxgBIAMoCRINCgV0b3RhbBgCIAEoASK6AQoSTGlzdENoYW5nZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSFAoMc2VydmljZV9uYW1lGAUgASgJEhYKDmluY2x1ZGVfcG9pbnRzGAYgASgIEhQKDG1heF9zZXJ2aWNlcxgHIAEoDRITCgtza2lwX2NoZWNrcxgIIAEoCCLrAQoTTGlzdENoYW5nZXNSZXNwb25zZRIrCghzZXJ2aWNlcxgBIAMoCzIZLmhlYXJ0aC52MS5TZXJ2aWNlQ2hhbmdlcxIZCgxmbGVldF9jaGFuZ2UYAiABKAFIAIgBARIQCghpc19nYXVnZRgDIAEoCBIQCghzdGFydF9tcxgEIAEoARIPCgdzdGVwX21zGAUgASgBEhYKDnBlbmRpbmdfY2hlY2tzGAYgASgNEi4KDXJlcGxhY2VkX2VicGYYByADKAsyFy5oZWFydGgudjEuUmVwbGFjZWRFYnBmQg8KDV9mbGVldF9jaGFuZ2UiPwoMUmVwbGFjZWRFYnBmEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIZChFwcmVmZXJyZWRfc2VydmljZRgCIAEoCSLvAwoOU2VydmljZUNoYW5nZXMSFAoMc2VydmljZV9uYW1lGAEgASgJEg0KBWxldmVsGAIgASgBEhsKDnByZXZpb3VzX2xldmVsGAMgASgBSACIAQESGgoNcGVyaW9kX2NoYW5nZRgEIAEoAUgBiAEBEiEKFGNoYW5nZV9hZ2FpbnN0X2ZsZWV0GAUgASgBSAKIAQESJgoGZXZlbnRzGAYgAygLMhYuaGVhcnRoLnYxLkNoYW5nZUV2ZW50EiQKCHJlbGVhc2VzGAcgAygLMhIuaGVhcnRoLnYxLlJlbGVhc2USDgoGcG9pbnRzGAggAygBEhcKD3ByZXZpb3VzX3BvaW50cxgJIAMoARITCgtpbnRlcnZhbF9tcxgKIAEoARIcChRoYXNfcmVjdXJyaW5nX3NwaWtlcxgLIAEoCBIVCg12ZXJzaW9uX2xhYmVsGAwgASgJEhcKD3Byb2ZpbGVfdHlwZV9pZBgNIAEoCRIxCg9yZWNlbnRfcmVsZWFzZXMYDiADKAsyGC5oZWFydGgudjEuUmVjZW50UmVsZWFzZRIRCglhY3RpdmVfbXMYDyABKAFCEQoPX3ByZXZpb3VzX2xldmVsQhAKDl9wZXJpb2RfY2hhbmdlQhcKFV9jaGFuZ2VfYWdhaW5zdF9mbGVldCKiAgoLQ2hhbmdlRXZlbnQSDAoEdHlwZRgBIAEoCRIPCgd0aW1lX21zGAIgASgBEhQKDHRvdGFsX2NoYW5nZRgDIAEoARIpCgZiZWZvcmUYBCABKAsyGS5oZWFydGgudjEuTWVhc3VyZWRQZXJpb2QSKAoFYWZ0ZXIYBSABKAsyGS5oZWFydGgudjEuTWVhc3VyZWRQZXJpb2QSIwoHcmVsZWFzZRgGIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlEg8KB2lzX292ZXIYByABKAgSIwoHZmluZGluZxgIIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nEi4KEmNvaW5jaWRpbmdfcmVsZWFzZRgJIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlIkEKDk1lYXN1cmVkUGVyaW9kEhAKCHN0YXJ0X21zGAEgASgBEg4KBmVuZF9tcxgCIAEoARINCgVsZXZlbBgDIAEoATKWCgoPQW5hbHlzaXNTZXJ2aWNlEloKDkFuYWx5emVQcm9maWxlEiAuaGVhcnRoLnYxLkFuYWx5emVQcm9maWxlUmVxdWVzdBohLmhlYXJ0aC52MS5BbmFseXplUHJvZmlsZVJlc3BvbnNlIgOQAgESXQoPQ29tcGFyZVByb2ZpbGVzEiEuaGVhcnRoLnYxLkNvbXBhcmVQcm9maWxlc1JlcXVlc3QaIi5oZWFydGgudjEuQ29tcGFyZVByb2ZpbGVzUmVzcG9uc2UiA5ACARJmChJHZXRGdW5jdGlvbkhpc3RvcnkSJC5oZWFydGgudjEuR2V0RnVuY3Rpb25IaXN0b3J5UmVxdWVzdBolLmhlYXJ0aC52MS5HZXRGdW5jdGlvbkhpc3RvcnlSZXNwb25zZSIDkAIBElQKDExpc3RQcm9maWxlcxIeLmhlYXJ0aC52MS5MaXN0UHJvZmlsZXNSZXF1ZXN0Gh8uaGVhcnRoLnYxLkxpc3RQcm9maWxlc1Jlc3BvbnNlIgOQAgESVAoMR2V0TGluZUNvc3RzEh4uaGVhcnRoLnYxLkdldExpbmVDb3N0c1JlcXVlc3QaHy5oZWFydGgudjEuR2V0TGluZUNvc3RzUmVzcG9uc2UiA5ACARJgChBMaXN0VG9wRnVuY3Rpb25zEiIuaGVhcnRoLnYxLkxpc3RUb3BGdW5jdGlvbnNSZXF1ZXN0GiMuaGVhcnRoLnYxLkxpc3RUb3BGdW5jdGlvbnNSZXNwb25zZSIDkAIBEloKDkdldExhYmVsVG90YWxzEiAuaGVhcnRoLnYxLkdldExhYmVsVG90YWxzUmVxdWVzdBohLmhlYXJ0aC52MS5HZXRMYWJlbFRvdGFsc1Jlc3BvbnNlIgOQAgESWgoOR2V0R3JvdXBUb3RhbHMSIC5oZWFydGgudjEuR2V0R3JvdXBUb3RhbHNSZXF1ZXN0GiEuaGVhcnRoLnYxLkdldEdyb3VwVG90YWxzUmVzcG9uc2UiA5ACARJRCgtMaXN0Q2hhbmdlcxIdLmhlYXJ0aC52MS5MaXN0Q2hhbmdlc1JlcXVlc3QaHi5oZWFydGgudjEuTGlzdENoYW5nZXNSZXNwb25zZSIDkAIBElQKDExpc3RGaW5kaW5ncxIeLmhlYXJ0aC52MS5MaXN0RmluZGluZ3NSZXF1ZXN0Gh8uaGVhcnRoLnYxLkxpc3RGaW5kaW5nc1Jlc3BvbnNlIgOQAgESXQoPUmVmcmVzaEZpbmRpbmdzEiEuaGVhcnRoLnYxLlJlZnJlc2hGaW5kaW5nc1JlcXVlc3QaIi5oZWFydGgudjEuUmVmcmVzaEZpbmRpbmdzUmVzcG9uc2UiA5ACAhJXCg1BY2NlcHRSZWxlYXNlEh8uaGVhcnRoLnYxLkFjY2VwdFJlbGVhc2VSZXF1ZXN0GiAuaGVhcnRoLnYxLkFjY2VwdFJlbGVhc2VSZXNwb25zZSIDkAICEloKDlVuZG9BY2NlcHRhbmNlEiAuaGVhcnRoLnYxLlVuZG9BY2NlcHRhbmNlUmVxdWVzdBohLmhlYXJ0aC52MS5VbmRvQWNjZXB0YW5jZVJlc3BvbnNlIgOQAgISXQoPTGlzdEFjY2VwdGFuY2VzEiEuaGVhcnRoLnYxLkxpc3RBY2NlcHRhbmNlc1JlcXVlc3QaIi5oZWFydGgudjEuTGlzdEFjY2VwdGFuY2VzUmVzcG9uc2UiA5ACAWIGcHJvdG8z", [file_hearth_v1_findings, file_hearth_v1_functions]);
 
 /**
  * @generated from message hearth.v1.AnalyzeProfileRequest
@@ -190,6 +190,18 @@ export type AnalyzeProfileResponse = Message<"hearth.v1.AnalyzeProfileResponse">
    * @generated from field: hearth.v1.Estimate estimate = 12;
    */
   estimate?: Estimate | undefined;
+
+  /**
+   * Sorted by value. The values of all libraries add up to `total`. A search matches their names.
+   *
+   * @generated from field: repeated hearth.v1.LibraryTotal libraries = 20;
+   */
+  libraries: LibraryTotal[];
+
+  /**
+   * @generated from field: uint32 library_count = 21;
+   */
+  libraryCount: number;
 };
 
 /**
@@ -292,7 +304,7 @@ export const FunctionTotalSchema: GenMessage<FunctionTotal> = /*@__PURE__*/
  */
 export type CallPair = Message<"hearth.v1.CallPair"> & {
   /**
-   * Empty if the stack has no own code.
+   * Empty if the stack has no own code, apart from middleware that has passed the request on.
    *
    * @generated from field: string caller = 1;
    */
@@ -326,6 +338,37 @@ export const CallPairSchema: GenMessage<CallPair> = /*@__PURE__*/
   messageDesc(file_hearth_v1_analysis, 5);
 
 /**
+ * What a library uses, with its calls of the standard library and the runtime.
+ *
+ * @generated from message hearth.v1.LibraryTotal
+ */
+export type LibraryTotal = Message<"hearth.v1.LibraryTotal"> & {
+  /**
+   * A module or package, an idle frame, or a name in parentheses, such as "(your code)".
+   *
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: string owner = 2;
+   */
+  owner: string;
+
+  /**
+   * @generated from field: double value = 3;
+   */
+  value: number;
+};
+
+/**
+ * Describes the message hearth.v1.LibraryTotal.
+ * Use `create(LibraryTotalSchema)` to create a new message.
+ */
+export const LibraryTotalSchema: GenMessage<LibraryTotal> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_analysis, 6);
+
+/**
  * @generated from message hearth.v1.OwnerTotals
  */
 export type OwnerTotals = Message<"hearth.v1.OwnerTotals"> & {
@@ -355,7 +398,7 @@ export type OwnerTotals = Message<"hearth.v1.OwnerTotals"> & {
  * Use `create(OwnerTotalsSchema)` to create a new message.
  */
 export const OwnerTotalsSchema: GenMessage<OwnerTotals> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 6);
+  messageDesc(file_hearth_v1_analysis, 7);
 
 /**
  * @generated from message hearth.v1.OwnCode
@@ -389,7 +432,7 @@ export type OwnCode = Message<"hearth.v1.OwnCode"> & {
  * Use `create(OwnCodeSchema)` to create a new message.
  */
 export const OwnCodeSchema: GenMessage<OwnCode> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 7);
+  messageDesc(file_hearth_v1_analysis, 8);
 
 /**
  * @generated from message hearth.v1.CompareProfilesRequest
@@ -430,7 +473,7 @@ export type CompareProfilesRequest = Message<"hearth.v1.CompareProfilesRequest">
  * Use `create(CompareProfilesRequestSchema)` to create a new message.
  */
 export const CompareProfilesRequestSchema: GenMessage<CompareProfilesRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 8);
+  messageDesc(file_hearth_v1_analysis, 9);
 
 /**
  * @generated from message hearth.v1.CompareProfilesResponse
@@ -538,7 +581,7 @@ export type CompareProfilesResponse = Message<"hearth.v1.CompareProfilesResponse
  * Use `create(CompareProfilesResponseSchema)` to create a new message.
  */
 export const CompareProfilesResponseSchema: GenMessage<CompareProfilesResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 9);
+  messageDesc(file_hearth_v1_analysis, 10);
 
 /**
  * @generated from message hearth.v1.ComparedSide
@@ -582,7 +625,7 @@ export type ComparedSide = Message<"hearth.v1.ComparedSide"> & {
  * Use `create(ComparedSideSchema)` to create a new message.
  */
 export const ComparedSideSchema: GenMessage<ComparedSide> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 10);
+  messageDesc(file_hearth_v1_analysis, 11);
 
 /**
  * Multiply a value of B by one of these factors to compare it with a value of A.
@@ -617,7 +660,7 @@ export type ComparisonScales = Message<"hearth.v1.ComparisonScales"> & {
  * Use `create(ComparisonScalesSchema)` to create a new message.
  */
 export const ComparisonScalesSchema: GenMessage<ComparisonScales> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 11);
+  messageDesc(file_hearth_v1_analysis, 12);
 
 /**
  * @generated from message hearth.v1.ComparedFunction
@@ -685,7 +728,7 @@ export type ComparedFunction = Message<"hearth.v1.ComparedFunction"> & {
  * Use `create(ComparedFunctionSchema)` to create a new message.
  */
 export const ComparedFunctionSchema: GenMessage<ComparedFunction> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 12);
+  messageDesc(file_hearth_v1_analysis, 13);
 
 /**
  * @generated from message hearth.v1.ComparedCallPair
@@ -748,7 +791,7 @@ export type ComparedCallPair = Message<"hearth.v1.ComparedCallPair"> & {
  * Use `create(ComparedCallPairSchema)` to create a new message.
  */
 export const ComparedCallPairSchema: GenMessage<ComparedCallPair> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 13);
+  messageDesc(file_hearth_v1_analysis, 14);
 
 /**
  * @generated from message hearth.v1.GetLabelTotalsRequest
@@ -789,7 +832,7 @@ export type GetLabelTotalsRequest = Message<"hearth.v1.GetLabelTotalsRequest"> &
  * Use `create(GetLabelTotalsRequestSchema)` to create a new message.
  */
 export const GetLabelTotalsRequestSchema: GenMessage<GetLabelTotalsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 14);
+  messageDesc(file_hearth_v1_analysis, 15);
 
 /**
  * @generated from message hearth.v1.GetLabelTotalsResponse
@@ -830,7 +873,7 @@ export type GetLabelTotalsResponse = Message<"hearth.v1.GetLabelTotalsResponse">
  * Use `create(GetLabelTotalsResponseSchema)` to create a new message.
  */
 export const GetLabelTotalsResponseSchema: GenMessage<GetLabelTotalsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 15);
+  messageDesc(file_hearth_v1_analysis, 16);
 
 /**
  * @generated from message hearth.v1.ProfileTypeUsage
@@ -879,7 +922,7 @@ export type ProfileTypeUsage = Message<"hearth.v1.ProfileTypeUsage"> & {
  * Use `create(ProfileTypeUsageSchema)` to create a new message.
  */
 export const ProfileTypeUsageSchema: GenMessage<ProfileTypeUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 16);
+  messageDesc(file_hearth_v1_analysis, 17);
 
 /**
  * @generated from message hearth.v1.LabelTotals
@@ -910,7 +953,7 @@ export type LabelTotals = Message<"hearth.v1.LabelTotals"> & {
  * Use `create(LabelTotalsSchema)` to create a new message.
  */
 export const LabelTotalsSchema: GenMessage<LabelTotals> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 17);
+  messageDesc(file_hearth_v1_analysis, 18);
 
 /**
  * @generated from message hearth.v1.LabelValueTotal
@@ -951,7 +994,7 @@ export type LabelValueTotal = Message<"hearth.v1.LabelValueTotal"> & {
  * Use `create(LabelValueTotalSchema)` to create a new message.
  */
 export const LabelValueTotalSchema: GenMessage<LabelValueTotal> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 18);
+  messageDesc(file_hearth_v1_analysis, 19);
 
 /**
  * @generated from message hearth.v1.GetGroupTotalsRequest
@@ -1006,7 +1049,7 @@ export type GetGroupTotalsRequest = Message<"hearth.v1.GetGroupTotalsRequest"> &
  * Use `create(GetGroupTotalsRequestSchema)` to create a new message.
  */
 export const GetGroupTotalsRequestSchema: GenMessage<GetGroupTotalsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 19);
+  messageDesc(file_hearth_v1_analysis, 20);
 
 /**
  * @generated from message hearth.v1.GetGroupTotalsResponse
@@ -1040,7 +1083,7 @@ export type GetGroupTotalsResponse = Message<"hearth.v1.GetGroupTotalsResponse">
  * Use `create(GetGroupTotalsResponseSchema)` to create a new message.
  */
 export const GetGroupTotalsResponseSchema: GenMessage<GetGroupTotalsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 20);
+  messageDesc(file_hearth_v1_analysis, 21);
 
 /**
  * @generated from message hearth.v1.GroupTotal
@@ -1066,7 +1109,7 @@ export type GroupTotal = Message<"hearth.v1.GroupTotal"> & {
  * Use `create(GroupTotalSchema)` to create a new message.
  */
 export const GroupTotalSchema: GenMessage<GroupTotal> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 21);
+  messageDesc(file_hearth_v1_analysis, 22);
 
 /**
  * @generated from message hearth.v1.ListChangesRequest
@@ -1133,7 +1176,7 @@ export type ListChangesRequest = Message<"hearth.v1.ListChangesRequest"> & {
  * Use `create(ListChangesRequestSchema)` to create a new message.
  */
 export const ListChangesRequestSchema: GenMessage<ListChangesRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 22);
+  messageDesc(file_hearth_v1_analysis, 23);
 
 /**
  * @generated from message hearth.v1.ListChangesResponse
@@ -1191,7 +1234,7 @@ export type ListChangesResponse = Message<"hearth.v1.ListChangesResponse"> & {
  * Use `create(ListChangesResponseSchema)` to create a new message.
  */
 export const ListChangesResponseSchema: GenMessage<ListChangesResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 23);
+  messageDesc(file_hearth_v1_analysis, 24);
 
 /**
  * @generated from message hearth.v1.ReplacedEbpf
@@ -1215,7 +1258,7 @@ export type ReplacedEbpf = Message<"hearth.v1.ReplacedEbpf"> & {
  * Use `create(ReplacedEbpfSchema)` to create a new message.
  */
 export const ReplacedEbpfSchema: GenMessage<ReplacedEbpf> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 24);
+  messageDesc(file_hearth_v1_analysis, 25);
 
 /**
  * @generated from message hearth.v1.ServiceChanges
@@ -1324,7 +1367,7 @@ export type ServiceChanges = Message<"hearth.v1.ServiceChanges"> & {
  * Use `create(ServiceChangesSchema)` to create a new message.
  */
 export const ServiceChangesSchema: GenMessage<ServiceChanges> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 25);
+  messageDesc(file_hearth_v1_analysis, 26);
 
 /**
  * @generated from message hearth.v1.ChangeEvent
@@ -1399,7 +1442,7 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
  * Use `create(ChangeEventSchema)` to create a new message.
  */
 export const ChangeEventSchema: GenMessage<ChangeEvent> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 26);
+  messageDesc(file_hearth_v1_analysis, 27);
 
 /**
  * @generated from message hearth.v1.MeasuredPeriod
@@ -1426,7 +1469,7 @@ export type MeasuredPeriod = Message<"hearth.v1.MeasuredPeriod"> & {
  * Use `create(MeasuredPeriodSchema)` to create a new message.
  */
 export const MeasuredPeriodSchema: GenMessage<MeasuredPeriod> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 27);
+  messageDesc(file_hearth_v1_analysis, 28);
 
 /**
  * Tells which code uses a resource, and how that has changed. Query frontends serve this API under

@@ -436,7 +436,8 @@ export type ListTopFunctionsRequest = Message<"hearth.v1.ListTopFunctionsRequest
 
   /**
    * "own" (the default) counts each stack toward its deepest own function, "self" toward its last
-   * function, and "total" toward every function on it.
+   * function, and "total" toward every function on it. "library" lists libraries instead of
+   * functions, as `AnalyzeProfile` does.
    *
    * @generated from field: string measure = 5;
    */

@@ -30,6 +30,9 @@ export const EARLY_BASELINE_MS = 20 * MINUTE_MS;
 /** A longer side would add more changes of traffic than precision. */
 export const SIDE_MS = HOUR_MS;
 
+/** However rarely a job runs, a side spans at most this much time on the clock. */
+export const MAX_SIDE_SPAN_MS = 14 * 24 * HOUR_MS;
+
 /** A slow leak takes hours to show. */
 export const GAUGE_SIDE_MS = 4 * HOUR_MS;
 

@@ -14,11 +14,12 @@ export function coverageOf(usage: Usage, grid: TimeGrid): Coverage {
   const profileCount = Math.round(usage.wholeCount);
   if (profileCount === 0) return { profileCount, coveredMs: 0 };
   const spanMs = Math.min(endMs - firstMs, grid.stepCount * grid.stepMs);
-  const gapSteps = gapsOf(usage, grid).reduce((sum, [start, end]) => sum + end - start, 0);
-  return {
-    profileCount,
-    coveredMs: Math.max(Math.min(intervalMs, spanMs), Math.round(spanMs - gapSteps * grid.stepMs)),
-  };
+  const gaps = gapsOf(usage, grid);
+  const mostMs = spanMs - grid.stepMs * gaps.reduce((sum, [start, end]) => sum + end - start, 0);
+  // A gap also takes up a part of the step on either side, which matters for a job with short runs.
+  const leastMs = mostMs - 2 * gaps.length * grid.stepMs;
+  const coveredMs = Math.max(leastMs, Math.min(mostMs, profileCount * intervalMs));
+  return { profileCount, coveredMs: Math.max(Math.min(intervalMs, spanMs), Math.round(coveredMs)) };
 }
 
 /**

@@ -3,6 +3,7 @@
  * until it is out of date, for example because profiles arrived late, or because side B has reached
  * a further *stage*: one of the ages in `STAGE_MINUTES`.
  */
+import { advance } from "../sides/profiled-time.ts";
 import { lengthOf } from "../sides/time-span.ts";
 import { LATE_SHARE, MINUTE_MS, MIN_SIDE_MS, STAGE_MINUTES } from "../thresholds.ts";
 import type { Check, CheckRecord, Comparison, DueCheck, FinishedComparison, Side, Topic } from "./check.ts";
@@ -126,7 +127,7 @@ export class CheckBook {
 
   /** Tells whether side B has reached a further stage, or its final length. */
   #hasGrown(known: FinishedComparison, { b, wavesMs, isComplete }: ComparisonPlan): boolean {
-    const { grid, isGauge } = this.history;
+    const { grid, isGauge, usage } = this.history;
     const earlier = plannedSides(known).b;
     const knownEndMs = wavesMs ? earlier.end : b.start + lengthOf(earlier);
     const gainMs = b.end - knownEndMs;
@@ -137,7 +138,7 @@ export class CheckBook {
     // A wave has no further stages once the next wave has reached its first.
     return (wavesMs ?? [b.start]).some((waveMs, i, all) =>
       STAGE_MINUTES[isGauge ? "gauge" : "work"]
-        .map((minutes) => waveMs + minutes * MINUTE_MS)
+        .map((minutes) => advance(this.history, usage, { fromMs: waveMs, byMs: minutes * MINUTE_MS }))
         .some(
           (timeMs) =>
             knownEndMs < timeMs && timeMs <= Math.min(b.end, (all[i + 1] ?? Infinity) + MIN_SIDE_MS),

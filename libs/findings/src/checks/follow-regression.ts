@@ -11,7 +11,7 @@ import { persists } from "./conclude.ts";
 import { isRegression } from "../verdicts.ts";
 import type { CheckBook } from "./check-book.ts";
 import type { FinishedComparison, Side } from "./check.ts";
-import { fullLengthMs } from "../sides/times.ts";
+import { fullAtMs } from "../sides/times.ts";
 import { measuredMsOf, sideFrom } from "./plan-comparisons.ts";
 import { type ServiceHistory, sideOf } from "./service-history.ts";
 
@@ -72,7 +72,7 @@ function replacementTime(
       const start = history.isGauge ? run.startMs : Math.max(run.startMs, endMs);
       const b = sideFrom(history, run.version, { start, end: run.endMs });
       const release = others.find((other) => other.type === "release" && other.b.version === run.version);
-      const isComplete = !run.isCurrent || lengthOf(b) >= fullLengthMs(history);
+      const isComplete = !run.isCurrent || b.end >= fullAtMs(history, history.usage, b.start);
       if (isRecovered(book, regression, { name: run.version, b, isComplete, own: release?.finding }))
         continue;
     }

@@ -1,6 +1,7 @@
 import type { TooEarly } from "../regressions/compare-cells.ts";
 import type { Rollout, Run } from "../changes/releases.ts";
-import { beforeAndAfter, fullLengthMs, hasManySamples } from "../sides/times.ts";
+import { advance } from "../sides/profiled-time.ts";
+import { beforeAndAfter, fullAtMs, hasManySamples } from "../sides/times.ts";
 import { type TimeSpan, lengthOf } from "../sides/time-span.ts";
 import { HOUR_MS, MIN_SIDE_MS, REPLACEMENT, SIDE_MS } from "../thresholds.ts";
 import { wavesOf } from "./waves.ts";
@@ -33,13 +34,16 @@ export function planRelease(
   const { release, run } = rollout;
   const [baseline, ...skipped] = baselineOf(history, rollout);
   const wavesMs = wavesOf(history, rollout);
-  const [oldestMs, fullMs] = [wavesMs.at(-1)! - LOOKBACK_MS, wavesMs.at(-1)! + fullLengthMs(history)];
+  const oldestMs = wavesMs.at(-1)! - LOOKBACK_MS;
+  const fullMs = fullAtMs(history, history.usage, wavesMs.at(-1)!);
   const b = sideOf(history, run.version, {
     start: Math.max(release.timeMs, oldestMs),
     end: Math.min(run.endMs, fullMs),
   });
-  const beforeMs =
-    Math.min(baseline.endMs, b.start) - (history.isGauge ? Math.max(SIDE_MS, lengthOf(b)) : SIDE_MS);
+  const beforeMs = advance(history, history.usage, {
+    fromMs: Math.min(baseline.endMs, b.start),
+    byMs: -(history.isGauge ? Math.max(SIDE_MS, lengthOf(b)) : SIDE_MS),
+  });
   const a = sideOf(history, baseline.version, {
     start: b.start === oldestMs ? oldestMs : Math.max(earliestMs(history, baseline), beforeMs),
     end: Math.min(baseline.endMs, b.end),
@@ -77,7 +81,8 @@ export function planStep(
   const start = step.beforeStartMs ?? earliestMs(history, run ?? history.runs[0]!);
   const end = Math.min(run?.endMs ?? history.usage.lastMs + 1, history.endMs);
   const breaksMs = cuts.map((cut) => cut.timeMs);
-  const spans = beforeAndAfter(history, {
+  const usages = { a: history.usage, b: history.usage };
+  const spans = beforeAndAfter(history, usages, {
     a: { start, end: step.beforeEndMs },
     b: { start: step.afterStartMs, end },
     breaksMs,
@@ -107,7 +112,7 @@ export function sideFrom(
   version: string | undefined,
   { start, end }: TimeSpan,
 ): Side {
-  return sideOf(history, version, { start, end: Math.min(end, start + fullLengthMs(history)) });
+  return sideOf(history, version, { start, end: Math.min(end, fullAtMs(history, history.usage, start)) });
 }
 
 export function measuredMsOf(history: ServiceHistory, side: Side): number {

@@ -4,6 +4,7 @@ import { between, present } from "@hearth/analysis/statistics";
 import { matcher, type ProgramMark } from "../changes/programs.ts";
 import type { Run, Versions } from "../changes/releases.ts";
 import type { CheckedKind } from "../checked-types.ts";
+import { longestPauseMs } from "../sides/profiled-time.ts";
 import { type TimeSpan, sumOver } from "../sides/time-span.ts";
 import type { Side, Subject } from "./check.ts";
 
@@ -48,8 +49,11 @@ export function usageOf({ runs, usage }: ServiceHistory, version: string | undef
 }
 
 /** Returns when a run began, or 0 if that may have been before the grid's start. */
-export function earliestMs({ grid }: ServiceHistory, { startMs, usage }: Run): number {
-  return startMs < grid.startMs + grid.stepMs + 2 * usage.intervalMs ? 0 : startMs;
+export function earliestMs(history: ServiceHistory, { startMs, usage }: Run): number {
+  const { grid } = history;
+  // The grid may begin in a pause between two runs of a scheduled job.
+  const pauseMs = startMs <= history.usage.firstMs ? longestPauseMs(history, history.usage) : 0;
+  return startMs < grid.startMs + grid.stepMs + 2 * usage.intervalMs + pauseMs ? 0 : startMs;
 }
 
 /** Returns the known usage levels within a span, which covers at least one step. */

@@ -16,9 +16,10 @@ import { NOTHING_MEASURED, type TooEarly, tooEarly } from "../regressions/compar
 import type { Finding } from "../regressions/finding.ts";
 import { asWord, isRegression } from "../verdicts.ts";
 import { MAX_POOLS, REPLACEMENT } from "../thresholds.ts";
+import type { Recorded } from "./profiled-time.ts";
 import { type TimeSpan, lengthOf, sumOver } from "./time-span.ts";
 import { type Pool, placesOf, unevenLabel } from "./pools.ts";
-import { type Bounds, chooseTimes, type Recorded } from "./times.ts";
+import { type Bounds, chooseTimes } from "./times.ts";
 
 type Instances = Sides<readonly LabeledUsage[]>;
 

@@ -2,7 +2,7 @@
  * Chooses the times at which a release is compared with its predecessor. Only the time in which a
  * version really serves counts. In a blue-green deployment, both run for hours, but one is idle.
  */
-import type { TimeGrid, Usage } from "@hearth/analysis";
+import type { Usage } from "@hearth/analysis";
 import { median } from "@hearth/analysis/statistics";
 
 import { CPU_TIME, kindOf } from "../checked-types.ts";
@@ -18,13 +18,8 @@ import {
   MIN_SIDE_MS,
   SIDE_MS,
 } from "../thresholds.ts";
+import { advance, profiledMs, type Recorded } from "./profiled-time.ts";
 import { type TimeSpan, lengthOf, sumOver } from "./time-span.ts";
-
-export interface Recorded {
-  readonly profileTypeId: string;
-  readonly isGauge: boolean;
-  readonly grid: TimeGrid;
-}
 
 export interface Bounds extends Sides<TimeSpan> {
   /** The times of other changes, which a side should not span. */
@@ -40,7 +35,7 @@ export function chooseTimes(
   const { a: older, b: newer } = servingSpans(recorded, usages, bounds);
   if (!older || !newer) return undefined;
   const around = (end: number, start: number) =>
-    beforeAndAfter(recorded, {
+    beforeAndAfter(recorded, usages, {
       a: { ...older, end: Math.min(older.end, end) },
       b: { ...newer, start },
       breaksMs: bounds.breaksMs,
@@ -50,16 +45,21 @@ export function chooseTimes(
   // A young heap says little when it is set against an old one at the same time.
   if (!recorded.isGauge && overlapMs > MAX_INSTANT_MS) {
     const end = Math.min(older.end, newer.end);
-    const together = { start: Math.max(older.start, newer.start, end - SIDE_MS), end };
+    const fullMs = advance(recorded, usages.b, { fromMs: end, byMs: -SIDE_MS });
+    const together = { start: Math.max(older.start, newer.start, fullMs), end };
     // Once the release has taken over, it gets all kinds of request, which a canary may not.
     const afterRollout = around(overlapMs < MAX_GAP_MS ? newer.start : older.end, older.end);
     candidates.unshift(afterRollout, { a: together, b: together });
   }
   const isEnough = (usage: Usage, span: TimeSpan): boolean =>
-    lengthOf(span) >= MIN_SIDE_MS || hasManySamples(recorded, usage, span);
+    profiledMs(recorded, usage, span) >= MIN_SIDE_MS || hasManySamples(recorded, usage, span);
   return (
     candidates.find(({ a, b }) => isEnough(usages.a, a) && isEnough(usages.b, b)) ?? {
-      measuredMs: Math.max(...candidates.map(({ a, b }) => Math.min(lengthOf(a), lengthOf(b)))),
+      measuredMs: Math.max(
+        ...candidates.map(({ a, b }) =>
+          Math.min(profiledMs(recorded, usages.a, a), profiledMs(recorded, usages.b, b)),
+        ),
+      ),
     }
   );
 }
@@ -78,18 +78,28 @@ export function fullLengthMs({ isGauge }: Recorded): number {
   return isGauge ? GAUGE_SIDE_MS : SIDE_MS;
 }
 
+/** Returns the time at which a side that starts at `fromMs` has its full length. */
+export function fullAtMs(recorded: Recorded, usage: Usage, fromMs: number): number {
+  return advance(recorded, usage, { fromMs, byMs: fullLengthMs(recorded) });
+}
+
 /** Shortens two spans to the end of A and the start of B, which lie next to the change. */
-export function beforeAndAfter(recorded: Recorded, { a, b, breaksMs = [] }: Bounds): Sides<TimeSpan> {
+export function beforeAndAfter(
+  recorded: Recorded,
+  usages: Sides<Usage>,
+  { a, b, breaksMs = [] }: Bounds,
+): Sides<TimeSpan> {
   const end = Math.min(
     b.end,
-    b.start + fullLengthMs(recorded),
+    fullAtMs(recorded, usages.b, b.start),
     ...breaksMs.filter((timeMs) => timeMs >= b.start + MIN_SIDE_MS),
   );
+  const newerMs = profiledMs(recorded, usages.b, { start: b.start, end });
   // Side A is at least as long as B, so that the same slow growth shows on both.
-  const lengthMs = end - b.start < MIN_SIDE_MS ? EARLY_BASELINE_MS : Math.max(SIDE_MS, end - b.start);
+  const lengthMs = newerMs < MIN_SIDE_MS ? EARLY_BASELINE_MS : Math.max(SIDE_MS, newerMs);
   const start = Math.max(
     a.start,
-    a.end - lengthMs,
+    advance(recorded, usages.a, { fromMs: a.end, byMs: -lengthMs }),
     ...breaksMs.filter((timeMs) => timeMs <= a.end - MIN_SIDE_MS),
   );
   return { a: { start, end: a.end }, b: { start: b.start, end } };

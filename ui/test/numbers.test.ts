@@ -77,6 +77,12 @@ describe("charts", () => {
     expect(limitSeries(parts, [2, 2.1], true).slice(8)).toMatchObject([{ levels: [2, 2] }]);
   });
 
+  it("keeps the line of a small instance with a short peak", () => {
+    const steady = Array.from({ length: 9 }, (_, index) => ({ name: `pod-${index}`, levels: [3, 3, 3] }));
+    const series = limitSeries([...steady, { name: "hot", levels: [1, 5, NaN] }], [28, 32, 27], true);
+    expect(series.map(({ name }) => name)).toContain("hot");
+  });
+
   it.each([8, 9, 30])("gives the newest of %d versions colors that differ from their neighbors'", (count) => {
     // Each version runs for one step. Like commit hashes, the names do not tell the order.
     const overall = Array.from({ length: count }, () => 1);

@@ -1,5 +1,5 @@
 import type { TimeGrid } from "@hearth/analysis";
-import { VERSION_LABELS } from "@hearth/labels/identity";
+import { INSTANCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { NO_VALUE } from "@hearth/wording/names";
 import { profileType } from "@hearth/wording/profile-types";
 
@@ -17,8 +17,9 @@ import {
 } from "./series.ts";
 
 /**
- * The server returns the series with the largest sums. The chart ranks gauges by their mean and
- * versions by their age, so for those we fetch many more series than the chart shows.
+ * The chart ranks versions by their age, and shows the mean of the lines that it leaves out. For
+ * those, we fetch many more series than it shows. The server picks instances by their peaks, and
+ * other series by their sums.
  */
 const MAX_CANDIDATES = 100;
 
@@ -42,10 +43,14 @@ export async function fetchChart(request: ChartRequest, signal: AbortSignal): Pr
   ]);
   const overall = whole?.levels ?? emptyLevels(grid);
   const limit = isVersion(splitBy) ? limitVersions : limitSeries;
-  const series = limit(splitBy ? parts : [{ name, levels: overall }], overall, isGauge);
+  const asLines = isDrawnAsLines(request);
+  const series = limit(splitBy ? parts : [{ name, levels: overall }], overall, asLines);
   // A profile is stamped with its start time but arrives one interval later, so the data for the
   // last `intervalMs` before now is still incomplete.
-  const chart = dropIncompleteSteps({ grid, series, overall }, Math.min(selection.toMs, nowMs - intervalMs));
+  const chart = dropIncompleteSteps(
+    { grid, series, overall, asLines },
+    Math.min(selection.toMs, nowMs - intervalMs),
+  );
   return isGauge ? chart : blankPartialEnds(chart);
 }
 
@@ -54,7 +59,7 @@ export async function fetchChart(request: ChartRequest, signal: AbortSignal): Pr
  * shows, so that the caller can tell whether the chart needs an "Others" series.
  */
 async function fetchLevels(
-  { selection, ratesFromMs }: ChartRequest,
+  { selection, splitBy, ratesFromMs }: ChartRequest,
   grid: TimeGrid,
   groupBy: readonly string[],
   signal: AbortSignal,
@@ -69,7 +74,7 @@ async function fetchLevels(
     end: start + (stepCount - 1) * stepMs,
     step: stepMs / 1000,
     groupBy,
-    limit: isGauge || isVersion(groupBy[0]) ? MAX_CANDIDATES : MAX_SERIES + 1,
+    limit: isDrawnAsLines({ selection, splitBy }) || isVersion(groupBy[0]) ? MAX_CANDIDATES : MAX_SERIES + 1,
   };
   const { series = [] } = await querier("selectSeries", request, signal);
 
@@ -84,6 +89,11 @@ async function fetchLevels(
         : value / secondsUntil(Number(timestamp));
     return { name: labels?.[0]?.value ?? NO_VALUE, levels };
   });
+}
+
+/** Gauges don't add up, and a stack of instances would hide the one that differs. */
+function isDrawnAsLines({ selection, splitBy }: Pick<ChartRequest, "selection" | "splitBy">): boolean {
+  return profileType(selection.typeId).isGauge || INSTANCE_LABELS.includes(splitBy);
 }
 
 function isVersion(label = ""): boolean {

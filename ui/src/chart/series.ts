@@ -1,7 +1,7 @@
 import type { TimeGrid } from "@hearth/analysis";
 import { compareNames } from "@hearth/wording/names";
 
-import { runsOf, type Run } from "./paths.ts";
+import { maxOf, type Run, runsOf } from "./paths.ts";
 
 /** The number of colors in the palette. */
 export const MAX_SERIES = 8;
@@ -28,8 +28,10 @@ export interface ChartData {
   readonly overall: readonly number[];
   /** The level of all stacks, if the chart shows only some of them. */
   readonly whole?: readonly number[];
-  /** If true, the series are stacked even for a gauge, because they are parts of each snapshot. */
+  /** If true, the series are functions, which add up even for a gauge. */
   readonly addsUp?: boolean;
+  /** If true, each series is a line of its own, so that they can be compared with each other. */
+  readonly asLines?: boolean | undefined;
 }
 
 export interface Layer extends Series {
@@ -38,20 +40,20 @@ export interface Layer extends Series {
 }
 
 /**
- * Keeps the largest series, and combines the rest into one. Gauges are ranked by their mean, so
- * that a large instance is shown even if it started only recently.
+ * Keeps the largest series, and combines the rest into one. Lines are ranked by their peak, so
+ * that an instance is shown even if it was large for only a few minutes.
  *
- * @param parts - sorted by their sums, largest first.
+ * @param parts - sorted by their sums, largest first, unless they are drawn as lines.
  */
 export function limitSeries(
   parts: readonly NamedLevels[],
   overall: readonly number[],
-  isGauge: boolean,
+  asLines: boolean,
 ): Series[] {
-  const ranked = isGauge ? parts.toSorted((a, b) => meanOf(b.levels) - meanOf(a.levels)) : parts;
+  const ranked = asLines ? parts.toSorted((a, b) => maxOf(b.levels) - maxOf(a.levels)) : parts;
   // Colors follow the names, so that a series keeps its color when its size changes.
   const shown = ranked.slice(0, MAX_SERIES).sort((a, b) => compareNames(a.name, b.name));
-  return withOthers({ shown, rest: ranked.slice(MAX_SERIES) }, overall, isGauge);
+  return withOthers({ shown, rest: ranked.slice(MAX_SERIES) }, overall, asLines);
 }
 
 /**
@@ -62,27 +64,27 @@ export function limitSeries(
 export function limitVersions(
   parts: readonly NamedLevels[],
   overall: readonly number[],
-  isGauge: boolean,
+  asLines: boolean,
 ): Series[] {
   const arrivalOf = ({ levels }: NamedLevels): number => levels.findIndex(Number.isFinite);
   const ordered = parts.toSorted((a, b) => arrivalOf(a) - arrivalOf(b) || compareNames(a.name, b.name));
   const split = { shown: ordered.slice(-MAX_VERSIONS), rest: ordered.slice(0, -MAX_VERSIONS) };
-  return withOthers(split, overall, isGauge);
+  return withOthers(split, overall, asLines);
 }
 
 function withOthers(
   { shown, rest }: Record<"shown" | "rest", readonly NamedLevels[]>,
   overall: readonly number[],
-  isGauge: boolean,
+  asLines: boolean,
 ): Series[] {
   const colored = shown.map((each, index) => ({ ...each, color: `var(--series-${index % MAX_SERIES})` }));
   if (rest.length === 0) return colored;
   const levels = overall.map((total, step) =>
-    isGauge
+    asLines
       ? meanOf(rest.map((each) => each.levels[step] ?? NaN))
       : Math.max(0, total - shown.reduce((sum, each) => sum + (each.levels[step] || 0), 0)),
   );
-  return [...colored, { name: isGauge ? "Mean of the others" : "Others", color: OTHERS_COLOR, levels }];
+  return [...colored, { name: asLines ? "Mean of the others" : "Others", color: OTHERS_COLOR, levels }];
 }
 
 /** Ignores the steps without profiles. */
@@ -101,6 +103,7 @@ export function dropIncompleteSteps(chart: ChartData, completeMs: number): Chart
   if (overall.every(Number.isNaN)) return chart;
   const stepCount = overall.length;
   return {
+    ...chart,
     grid: { ...grid, stepCount },
     series: series.map((each) => ({ ...each, levels: each.levels.slice(0, stepCount) })),
     overall,

@@ -28,13 +28,13 @@ export interface TimeChartProps {
 /** The name of the series whose legend entry is under the pointer. */
 export const pointedSeries = new Store("");
 
-/** Draws levels over time. Rates are stacked. Gauges do not add up, so they are drawn as lines. */
+/** Draws levels over time, as lines or stacked on each other. */
 export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartProps): VNode {
   const { grid } = chart;
   const ref = useRef<HTMLDivElement>(null);
   const { width } = useSize(ref);
   const { cursor, handlers } = useBrush(grid, window !== undefined, onSelect);
-  const layers = type.isGauge && !chart.addsUp ? chart.series : stack(chart);
+  const layers = chart.asLines ? chart.series : stack(chart);
   const max = maxOf(layers.flatMap((layer) => bandEdge(layer, 1)));
   const top = max * 1.06 || 1;
   const ticks = (max > 0 ? valueTicks(top) : []).map((value) => ({

@@ -59,7 +59,15 @@ export async function fetchNarrowedChart(
     Promise.all(splitBy ? whole.series.map(fetchPart) : []),
   ]);
   const series = splitBy ? parts : [{ name: type.name, color: "var(--series-0)", ...overall }];
-  return { grid, series, overall: blankedLike(whole, overall.levels), splitBy, whole: whole.overall };
+  const asLines = splitBy ? whole.asLines : type.isGauge;
+  return {
+    grid,
+    series,
+    asLines,
+    overall: blankedLike(whole, overall.levels),
+    splitBy,
+    whole: whole.overall,
+  };
 }
 
 /** Splits a chart by the functions that cost the most. */

@@ -19,6 +19,8 @@ export interface TimeSeriesOptions {
   readonly aggregation: Aggregation;
   /** The maximum number of series to return, or 0 for no limit. */
   readonly limit: number;
+  /** Whether series are ranked by their highest point instead of their total. */
+  readonly ranksByPeak?: boolean | undefined;
   /**
    * The names of the labels to group by. These labels appear on each series, and are not repeated
    * on the series' exemplars.
@@ -52,7 +54,7 @@ export interface MergedExemplar {
 }
 
 export interface MergedTimeSeries {
-  /** The series, by descending total and then by labels. Each is built when it is reached. */
+  /** The series, largest first and then by labels. Each is built when it is reached. */
   readonly series: Iterable<MergedSeries>;
   /** Whether any point may include a value that was clamped to prevent overflow. */
   readonly isCut: boolean;
@@ -79,7 +81,10 @@ export function mergeTimeSeries(
     // A profile total that overflows is clamped to 2^63 - 1, which rounds to 2^63 as a double. Any
     // sum that large may therefore include a clamped total.
     isCut ||= (options.aggregation === "average" ? points.sums : values).some((sum) => sum >= 2 ** 63);
-    totals[series] = values.reduce((total, value) => total + value, 0);
+    totals[series] = values.reduce(
+      (total, value) => (options.ranksByPeak ? Math.max(total, value) : total + value),
+      0,
+    );
     pointCounts[series] = values.length;
   }
   const kept = largestSeries(

@@ -1,5 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { formatProfileType } from "@hearth/labels";
+import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { isGauge } from "@hearth/labels/known-types";
 import { type SelectSeriesRequest, SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1";
@@ -42,6 +43,9 @@ export async function selectSeries(
       frameFilter: frameFilter(request.stackTraceSelector),
       exemplars: exemplarKind(request.exemplarType),
       limit: Math.max(0, Number(request.limit ?? 0n)),
+      // An instance that was busy for a few minutes can have the smallest total of all.
+      ranksByPeak:
+        Boolean(call.wantsOwnCharts) && request.groupBy.some((name) => INSTANCE_LABELS.includes(name)),
       maxReported: 0,
     },
     call,

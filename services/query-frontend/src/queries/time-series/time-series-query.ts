@@ -37,6 +37,8 @@ export interface TimeSeriesQuery {
   readonly exemplars: "profile" | "span" | false;
   /** The maximum number of series to return, or 0 for no limit. */
   readonly limit: number;
+  /** See `TimeSeriesOptions`. */
+  readonly ranksByPeak?: boolean;
   /**
    * The maximum number of series that each backend reports, or 0 for no limit. Backends keep the
    * series with the largest totals.
@@ -83,7 +85,9 @@ export async function fetchTimeSeries(
         spanExemplars: exemplars === "span",
         // Only a backend that sees all profiles can tell which series have the largest sums.
         maxSeries:
-          leafCount === 1 && aggregation === "sum" && limit > 0 ? Math.min(limit, MAX_UINT32) : maxReported,
+          leafCount === 1 && aggregation === "sum" && limit > 0 && !query.ranksByPeak
+            ? Math.min(limit, MAX_UINT32)
+            : maxReported,
         sumsOnly: aggregation === "sum" || aggregation === "allInstances",
       },
     }),
@@ -91,7 +95,7 @@ export async function fetchTimeSeries(
   );
   return {
     reports: reports.flatMap(({ report }) => (report.case === "timeSeries" ? [report.value] : [])),
-    options: { originMs: range.startMs, stepMs, aggregation, limit, groupBy },
+    options: { originMs: range.startMs, stepMs, aggregation, limit, groupBy, ranksByPeak: query.ranksByPeak },
   };
 }
 

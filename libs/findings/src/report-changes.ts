@@ -11,6 +11,7 @@ import {
   isGauge as isGaugeType,
 } from "@hearth/analysis";
 import { between, mean, median, present, sum } from "@hearth/analysis/statistics";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 
 import { type ChangeEvent, type ChangeReport, type ServiceChanges } from "./changes/change-report.ts";
 import { fleetTrend, MIN_FLEET_SIZE } from "./changes/fleet-trend.ts";
@@ -198,10 +199,15 @@ function reviewFleet(
         points: pointsOf(service, 1, options),
         previousPoints: pointsOf(service, 2, options),
         intervalMs: service.intervalMs,
+        ...(options.matchers.length > 0 && { selectedVersions: versionsOf(service) }),
       };
       return { kind, changes, due, regressions, latestWaveMs };
     });
   return { reviews, ratio };
+}
+
+function versionsOf({ usages }: Service): string[] {
+  return [...new Set(usages.flatMap(({ labels }) => VERSION_LABELS.flatMap((name) => labels[name] ?? [])))];
 }
 
 /** 1 is the current period, and 2 is the previous period. */

@@ -85,7 +85,7 @@ export async function reportChanges(
 
 /**
  * Answers "why is this service slow?": with the release, function and line that are responsible, or
- * else with the code that uses the most. As in the UI, changes are those of the whole service.
+ * else with the code that uses the most. Changes are those of the selected profiles.
  *
  * @throws {NoDataError} if there are no profiles.
  */
@@ -96,11 +96,9 @@ export async function explainService(server: Server, selection: Selection): Prom
   if (serviceName === "")
     return await reportChanges(server, { ...selection, selector: source.selector, limit: 4 * MAX_EVENTS });
   const type = selection.type ?? (source.type.name === "CPU" ? undefined : source.type.id);
-  const fleet = await fetchFleet(server, { range, type, serviceName });
+  const fleet = await fetchFleet(server, { range, type, serviceName, selector: `{${filters}}` });
   const { events, releases } = fleet.services[0]!;
   const blocks: Block[] = [paragraph(source.caption)];
-  if (filters !== "" && events.length > 0)
-    blocks.push(paragraph("The changes are those of the whole service.", "quiet"));
   for (const event of events.slice(0, MAX_EVENTS))
     blocks.push(eventParagraph(event, range), ...acceptanceNote(event), ...(await causesOf(source, event)));
   const release = untoldRelease({ events, releases }, events.filter(isLastingRegression), range);

@@ -1,6 +1,6 @@
 import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
 import { isOpen, isRegression } from "@hearth/findings/verdicts";
-import { equals, formatFilters } from "@hearth/wording/filters";
+import { fetchFilteredChanges, scopeSelector } from "@hearth/wording/filtered-changes";
 import { isEquivalentType, profileType, type ProfileType } from "@hearth/wording/profile-types";
 import { OMITTED_EBPF } from "@hearth/wording/sources";
 import type { TimeRange } from "@hearth/wording/time-range";
@@ -8,7 +8,7 @@ import type { TimeRange } from "@hearth/wording/time-range";
 import { paragraph, type Block } from "./report.ts";
 import { times, type Server } from "./server.ts";
 import { quote } from "./sources/no-data.ts";
-import { noProfiles, withMatchers } from "./sources/server-source.ts";
+import { noProfiles } from "./sources/server-source.ts";
 import { chooseType, reportedType } from "./sources/type-names.ts";
 
 export interface FleetQuery {
@@ -52,16 +52,16 @@ export interface TypedEvent extends ChangeEvent {
  */
 export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fleet> {
   const { range, selector: labelSelector = "{}", serviceName = "" } = query;
-  const selector =
-    serviceName === ""
-      ? labelSelector
-      : withMatchers(labelSelector, formatFilters([equals("service_name", serviceName)]));
+  const scope = { serviceName, filters: labelSelector.trim().replace(/^\{(.*)\}$/su, "$1") };
+  const selector = scopeSelector(scope);
   const all = await server.services(range, selector);
   const known = [...all];
   if (known.length === 0) throw await noProfiles(server, { name: serviceName || labelSelector, range });
   const ids = [...new Set(known.flatMap(([, own]) => own))];
   const list = (profileTypeId: string) =>
-    server.analysis("listChanges", { profileTypeId, labelSelector, serviceName, ...times(range) });
+    fetchFilteredChanges(scope, (within) =>
+      server.analysis("listChanges", { profileTypeId, labelSelector: within, serviceName, ...times(range) }),
+    );
   const chosen = query.type && chooseType(query.type, ids, serviceName ? quote(serviceName) : "the server");
   const reports = await Promise.all(
     (chosen ? ids.filter((id) => isEquivalentType(id, chosen)) : [""]).map(list),

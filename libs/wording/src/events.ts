@@ -64,13 +64,22 @@ export function untoldRelease(
   return isUntold ? release : undefined;
 }
 
-/** Returns the Compare view's parameters for the two sides of an event. */
-export function sidesOfEvent({ finding, before, after }: ChangeEvent, range: TimeRange): Params {
+/**
+ * Returns the Compare view's parameters for the two sides of an event.
+ *
+ * @param filters - the label matchers within which the event was found.
+ */
+export function sidesOfEvent(
+  { finding, before, after }: ChangeEvent,
+  range: TimeRange,
+  filters = "",
+): Params {
   // Limit each side to the length of the page's time range. That length has already been checked
   // against the tenant's maximum query length.
   const lengthMs = range.toMs - range.fromMs;
   return (
     sidesOfFinding(finding) ?? {
+      ...(filters && { a: filters, b: filters }),
       afrom: Math.max(before.startMs, before.endMs - lengthMs),
       ato: before.endMs,
       bfrom: after.startMs,

@@ -1,5 +1,6 @@
 import type { ServiceChanges } from "@hearth/findings";
 import { kindOf } from "@hearth/findings/checked-types";
+import { fetchFilteredChanges } from "@hearth/wording/filtered-changes";
 import { profileType, type ProfileType } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
 
@@ -17,15 +18,19 @@ export interface OtherFindings {
   readonly pendingChecks: number;
 }
 
-/** Loads the events of a service. Filters are ignored, so that all views show the same events. */
+/** Loads the events of a service, within the label matchers in `filters`. */
 export function useChanges(
   serviceName: string,
   typeId: string,
   { fromMs, toMs }: TimeRange,
+  filters = "",
 ): CheckedQuery<Changes> {
   const request = { serviceName, profileTypeId: typeId, start: fromMs, end: toMs };
-  return useChecked(["service changes", request], async (skipChecks, signal) => {
-    const { services, pendingChecks } = await analysis("listChanges", { ...request, skipChecks }, signal);
+  return useChecked(["service changes", request, filters], async (skipChecks, signal) => {
+    const { services, pendingChecks } = await fetchFilteredChanges(
+      { serviceName, filters },
+      (labelSelector) => analysis("listChanges", { ...request, labelSelector, skipChecks }, signal),
+    );
     return { ...services[0], type: profileType(typeId), pendingChecks };
   });
 }
@@ -38,6 +43,8 @@ export interface FindingScope {
   readonly range: TimeRange;
   /** By default, all services are covered. */
   readonly serviceName?: string;
+  /** Label matchers without braces. */
+  readonly filters?: string;
 }
 
 /**
@@ -47,13 +54,20 @@ export interface FindingScope {
 export function useOtherFindings(scope: FindingScope | undefined): CheckedQuery<OtherFindings> {
   const isCpu = (id: string): boolean => profileType(id).name === "CPU";
   const isNeeded = scope?.type.name === "CPU" && scope.typeIds.some((id) => kindOf(id) && !isCpu(id));
-  const request = { serviceName: scope?.serviceName, start: scope?.range.fromMs, end: scope?.range.toMs };
-  return useChecked(isNeeded ? ["other findings", request] : undefined, async (skipChecks, signal) => {
-    const { services, pendingChecks } = await analysis("listChanges", { ...request, skipChecks }, signal);
-    const findings = services.flatMap(({ serviceName, profileTypeId: typeId, events: [event] }) => {
-      const isOther = !isCpu(typeId) || event?.finding?.otherProfileTypeIds?.length;
-      return event && isOther && !event.isOver ? { serviceName, typeId, event } : [];
-    });
-    return { findings, pendingChecks };
-  });
+  const { serviceName = "", filters = "" } = scope ?? {};
+  const request = { serviceName, start: scope?.range.fromMs, end: scope?.range.toMs };
+  return useChecked(
+    isNeeded ? ["other findings", request, filters] : undefined,
+    async (skipChecks, signal) => {
+      const { services, pendingChecks } = await fetchFilteredChanges(
+        { serviceName, filters },
+        (labelSelector) => analysis("listChanges", { ...request, labelSelector, skipChecks }, signal),
+      );
+      const findings = services.flatMap(({ serviceName, profileTypeId: typeId, events: [event] }) => {
+        const isOther = !isCpu(typeId) || event?.finding?.otherProfileTypeIds?.length;
+        return event && isOther && !event.isOver ? { serviceName, typeId, event } : [];
+      });
+      return { findings, pendingChecks };
+    },
+  );
 }

@@ -34,7 +34,13 @@ export function ChangeNotice({ service }: ServiceProps): VNode {
   const { name, range, changes, rangeTotals } = service;
   const totals = rangeTotals.data;
   const other = useOtherFindings(
-    totals && { type: totals.type, typeIds: totals.typeIds, range, serviceName: name },
+    totals && {
+      type: totals.type,
+      typeIds: totals.typeIds,
+      range,
+      serviceName: name,
+      filters: service.matchers,
+    },
   );
   const findings = other.data?.findings ?? [];
   const typeId = changes.data?.type.id ?? "";
@@ -66,7 +72,7 @@ function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeE
     <Notice
       {...props}
       tone={event.isOver ? "quiet" : tone}
-      sides={sidesOfEvent(event, service.range)}
+      sides={sidesOfEvent(event, service.range, service.matchers)}
       release={release}
     >
       <b>
@@ -117,10 +123,7 @@ interface NoticeProps extends TypedProps {
 function Notice({ service, typeId, tone, sides, release, children }: NoticeProps): VNode {
   return (
     <div class="change-notice" data-tone={tone}>
-      <p>
-        {service.filters.length > 0 && "Whole service: "}
-        {children}
-      </p>
+      <p>{children}</p>
       <a
         class="button"
         href={linkTo("compare", { service: service.name, type: typeParam(typeId), ...sides })}

@@ -58,10 +58,9 @@ function ContextBar({ service }: ServiceProps): VNode {
   const address = useAddress();
   const { get } = address;
   const totals = service.rangeTotals.data;
-  // Events concern the whole service, so they say nothing about what to compare within a filter.
-  const event = service.filters.length === 0 ? service.changes.data?.events?.[0] : undefined;
+  const event = service.changes.data?.events?.[0];
   const q = service.hasValidFilters ? formatFilters(labelFilters(service.filters)) : get("q");
-  const sides = event ? sidesOfEvent(event, range) : { a: q, b: q };
+  const sides = event ? sidesOfEvent(event, range, q) : { a: q, b: q };
   return (
     <div class="context">
       <h1 class="cut" title={name}>

@@ -1,5 +1,5 @@
 import type { LabelTotalsReport, ProfileTypeUsage } from "@hearth/analysis";
-import { parseFilters, type Filter, selectorOf } from "@hearth/wording/filters";
+import { type Filter, formatFilters, parseFilters, selectorOf } from "@hearth/wording/filters";
 import { languageOf } from "@hearth/wording/names";
 import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "@hearth/wording/profile-types";
 import { parseWindow, type TimeRange } from "@hearth/wording/time-range";
@@ -16,6 +16,7 @@ import {
   filtersOf,
   findId,
   ID_LABELS,
+  labelFilters,
   PROFILE_ID,
   SPAN_LABELS,
   withoutIds,
@@ -48,6 +49,8 @@ export interface ServiceChart extends SplitChart {
 export interface Service {
   readonly name: string;
   readonly filters: readonly Filter[];
+  /** The filters as text, without those on a span, trace or profile. Changes honor these. */
+  readonly matchers: string;
   readonly hasValidFilters: boolean;
   readonly range: TimeRange;
   readonly window: TimeRange | undefined;
@@ -72,6 +75,7 @@ export function useService(): Service {
   const range = useTimeRange();
   const window = parseWindow(get("window"), range);
   const { filters, error } = parseFilters(get("q"));
+  const matchers = formatFilters(labelFilters(filters));
   const whole = { typeId: get("type", CPU_TYPE_ID), selector: selectorOf(name, filters), ...range };
   const filter = stackFilterOf(address);
   const isPart = window !== undefined || findId(filters, ID_LABELS) !== undefined;
@@ -82,6 +86,7 @@ export function useService(): Service {
   return {
     name,
     filters,
+    matchers,
     hasValidFilters: !error,
     range,
     window,
@@ -89,7 +94,7 @@ export function useService(): Service {
     selectionTotals: isPart ? { ...partTotals, data: partTotals.data ?? rangeTotals.data } : rangeTotals,
     rangeTotals,
     chart: useHistory(useChart(rangeTotals, get("by")), charted),
-    changes: useChanges(name, whole.typeId, range),
+    changes: useChanges(name, whole.typeId, range, matchers),
   };
 }
 

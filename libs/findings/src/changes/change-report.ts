@@ -32,6 +32,7 @@ export interface ServiceChanges {
   readonly intervalMs: number;
   readonly hasRecurringSpikes: boolean;
   readonly versionLabel: string;
+  readonly selectedVersions?: readonly string[];
   readonly profileTypeId: string;
   readonly recentReleases?: readonly RecentRelease[];
 }

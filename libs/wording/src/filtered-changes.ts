@@ -1,0 +1,71 @@
+/*
+ * The changes within a filter are those of the profiles that it selects. But a filter on a version
+ * hides the predecessor that its release is compared with. So the verdicts on releases come from a
+ * second request, which leaves out the matchers on versions.
+ */
+import type { ChangeEvent, ChangeReport, Release, ServiceChanges } from "@hearth/findings";
+import { isRegression } from "@hearth/findings/verdicts";
+import { VERSION_LABELS } from "@hearth/labels/identity";
+
+import { equals, formatFilters, parseFilters } from "./filters.ts";
+
+export interface ChangeScope {
+  /** An empty name stands for all services. */
+  readonly serviceName: string;
+  /** Label matchers without braces, or an empty string. */
+  readonly filters: string;
+}
+
+/**
+ * Fetches the changes within a filter.
+ *
+ * @param list - calls `ListChanges` for the scope's service with a label selector.
+ */
+export async function fetchFilteredChanges(
+  scope: ChangeScope,
+  list: (labelSelector: string) => Promise<ChangeReport>,
+): Promise<ChangeReport> {
+  // Without a filter, the other services are read too, so that events equal the start page's.
+  const listWithin = (filters: string) => list(filters ? scopeSelector({ ...scope, filters }) : "{}");
+  const { filters, error } = parseFilters(scope.filters);
+  const others = filters.filter(({ name }) => !VERSION_LABELS.includes(name));
+  if (error || others.length === filters.length) return listWithin(scope.filters);
+  const [selected, all] = await Promise.all([listWithin(scope.filters), listWithin(formatFilters(others))]);
+  const allByName = Map.groupBy(all.services, ({ serviceName }) => serviceName);
+  const byName = Map.groupBy(selected.services, ({ serviceName }) => serviceName);
+  return {
+    ...selected,
+    services: [...byName].flatMap(([name, own]) => withReleases(own, allByName.get(name) ?? [])),
+    pendingChecks: selected.pendingChecks + all.pendingChecks,
+  };
+}
+
+/** Returns the label selector of a scope. */
+export function scopeSelector({ serviceName, filters }: ChangeScope): string {
+  const service = serviceName && formatFilters([equals("service_name", serviceName)]);
+  return `{${[service, filters].filter(Boolean).join()}}`;
+}
+
+/** Both lists describe one service, with an entry for each profile type that is worth listing. */
+function withReleases(selected: readonly ServiceChanges[], all: readonly ServiceChanges[]): ServiceChanges[] {
+  const versions = new Set(selected.flatMap(({ selectedVersions = [] }) => selectedVersions));
+  const isSelected = (release: Release | undefined): boolean => !!release && versions.has(release.version);
+  const byType = new Map(selected.map((own) => [own.profileTypeId, own]));
+  for (const whole of all) {
+    const own = byType.get(whole.profileTypeId);
+    const blamed = whole.events.filter(({ release }) => isSelected(release));
+    if (!own && blamed.length === 0) continue;
+    const further = (own?.events ?? []).filter((event) => !blamed.some((each) => haveSameCause(each, event)));
+    byType.set(whole.profileTypeId, {
+      ...(own ?? whole),
+      events: [...blamed, ...further],
+      releases: whole.releases.filter(isSelected),
+      recentReleases: whole.recentReleases ?? [],
+    });
+  }
+  return [...byType.values()];
+}
+
+function haveSameCause({ finding: a }: ChangeEvent, { finding: b }: ChangeEvent): boolean {
+  return isRegression(b) && a?.causes[0]?.functionName === b?.causes[0]?.functionName;
+}

@@ -52,6 +52,12 @@ describe("a scheduled job", () => {
     expect(service.findings(1600).filter(({ endMs }) => endMs === 0)).toEqual([]);
   });
 
+  it("is not taken for gone between two runs", () => {
+    const service = job({ every: 120, minutes: 15 }, [USUAL, SLOW]);
+    service.refresh(1555);
+    expect(service.findings(1559)).toMatchObject([{ endMs: 0 }]);
+  });
+
   it("covers only the time of its runs, even in long steps", () => {
     const timesMs = [0, 1, 2, 600, 601, 602].map((minute) => minute * MINUTE_MS);
     const grid = { startMs: 0, stepMs: 30 * MINUTE_MS, stepCount: 24 };

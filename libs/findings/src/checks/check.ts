@@ -104,6 +104,8 @@ export interface Regression extends Topic {
   readonly endMs: number;
   /** The service is known to have run until this time. */
   readonly lastSeenMs: number;
+  /** The longest recent pause of the service, if it had one. A scheduled job returns after it. */
+  readonly pauseMs?: number;
 }
 
 /** A release, as far as the search for drift needs it. */

@@ -17,7 +17,12 @@ export function listFindings(
   nowMs: number,
 ): ServiceFinding[] {
   const all = regressions.map(
-    ({ serviceName, profileTypeId, record: { timeMs, check, endMs, lastSeenMs }, acceptances = [] }) =>
+    ({
+      serviceName,
+      profileTypeId,
+      record: { timeMs, check, endMs, lastSeenMs, pauseMs = 0 },
+      acceptances = [],
+    }) =>
       withAcceptance(
         {
           serviceName,
@@ -25,7 +30,7 @@ export function listFindings(
           timeMs,
           ...(check.release && { release: check.release }),
           finding: findingOf(check),
-          endMs: endMs || (nowMs - lastSeenMs > GONE_MS ? Math.max(lastSeenMs, check.b.end) : 0),
+          endMs: endMs || (nowMs - lastSeenMs > GONE_MS + pauseMs ? Math.max(lastSeenMs, check.b.end) : 0),
         },
         acceptances,
       ),

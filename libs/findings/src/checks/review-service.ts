@@ -9,6 +9,7 @@ import { largest, mean } from "@hearth/analysis/statistics";
 import { type TooEarly, tooEarly } from "../regressions/compare-cells.ts";
 import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
 import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../changes/releases.ts";
+import { longestPauseMs } from "../sides/profiled-time.ts";
 import { type TimeSpan, lengthOf } from "../sides/time-span.ts";
 import { HOUR_MS, MINUTE_MS, MIN_SHARE_SHIFT, MIN_SIDE_MS } from "../thresholds.ts";
 import { wavesOf } from "./waves.ts";
@@ -305,7 +306,16 @@ function follow(
   const { key, timeMs } = knownRegressions(book).find((known) => book.isSameTopic(known, check)) ?? check;
   const lastSeenMs = Math.floor(book.history.usage.lastMs / SEEN_PRECISION_MS) * SEEN_PRECISION_MS;
   const endMs = endOfRegression(book, check, checks);
-  return { type: "regression", key, timeMs, check, endMs, lastSeenMs: endMs || lastSeenMs };
+  const pauseMs = endMs ? 0 : longestPauseMs(book.history, book.history.usage);
+  return {
+    type: "regression",
+    key,
+    timeMs,
+    check,
+    endMs,
+    lastSeenMs: endMs || lastSeenMs,
+    ...(pauseMs > 0 && { pauseMs }),
+  };
 }
 
 function knownRegressions({ records }: CheckBook): Regression[] {

@@ -25,7 +25,9 @@ export function fleetQuestions(
       const labelNames = ["service_name", "__profile_type__", ...NAMESPACE_LABELS, ...LANGUAGE_LABELS];
       await send([`${QUERIER}/GetProfileStats`, {}]);
       await send([`${QUERIER}/Series`, { labelNames, start, end: end - 1 }]);
-      return listChanges(send, { ...range, skipChecks: true });
+      const note = await listChanges(send, { ...range, skipChecks: true });
+      await send([`${ANALYSIS}/ListOutliers`, range]);
+      return note;
     },
     checks: (send) => listChanges(send, { ...range, skipChecks: false }),
     functions: async (send) => {

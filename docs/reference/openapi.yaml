@@ -2339,6 +2339,39 @@ paths:
           $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/ListOutliers:
+    post:
+      operationId: AnalysisService_ListOutliers
+      tags:
+        - hearth.v1.AnalysisService
+      summary: ListOutliers
+      description: Names the instances whose CPU time or live heap has departed from that of their peers.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.ListOutliersRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.ListOutliersResponse"
+            application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        default:
+          $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/ListFindings:
     post:
       operationId: AnalysisService_ListFindings
@@ -6079,6 +6112,36 @@ components:
           items:
             $ref: "#/components/schemas/hearth.v1.ServiceFinding"
           description: The newest come first.
+    hearth.v1.ListOutliersRequest:
+      type: object
+      properties:
+        labelSelector:
+          type: string
+          description: A matcher such as `pod="a"` picks among the outliers. Other matchers also select their
+            peers.
+        start:
+          type:
+            - string
+            - integer
+          format: int64
+        end:
+          type:
+            - string
+            - integer
+          format: int64
+    hearth.v1.ListOutliersResponse:
+      type: object
+      properties:
+        outliers:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.Outlier"
+          description: Within a service and profile type, the largest departure comes first.
+        comparedFromMs:
+          type: number
+          format: double
+          description: If the range has too many profiles for the time budget, instances were compared only
+            from this time on. Otherwise, it is 0.
     hearth.v1.ListProcessesRequest:
       type: object
       properties: {}
@@ -6430,6 +6493,37 @@ components:
           description: The address is empty if the distributors could not be discovered.
         problem:
           type: string
+    hearth.v1.Outlier:
+      type: object
+      properties:
+        serviceName:
+          type: string
+        profileTypeId:
+          type: string
+        label:
+          type: string
+          description: The label that names the instance, such as `pod`, and its value.
+        instance:
+          type: string
+        startMs:
+          type: number
+          format: double
+          description: The time in which its CPU time was high, or in which its heap grew.
+        endMs:
+          type: number
+          format: double
+        usualLevel:
+          type: number
+          format: double
+          description: For CPU time, its usual level and its mean in that time. For a heap, its level at both
+            ends.
+        level:
+          type: number
+          format: double
+        peerLevel:
+          type: number
+          format: double
+          description: The median level of its peers, measured like `level`.
     hearth.v1.OwnCode:
       type: object
       properties:
@@ -6834,6 +6928,11 @@ components:
           type: number
           format: double
           description: For how long the service sent profiles in this period.
+        selectedVersions:
+          type: array
+          items:
+            type: string
+          description: The versions of the selected profiles. Set only if the selector narrows down the service.
     hearth.v1.ServiceFinding:
       type: object
       description: A stored finding with the verdict "slower" or "leak".

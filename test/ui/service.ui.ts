@@ -26,6 +26,8 @@ browserTest("two filters are both in every query of the selection", async (ui) =
 
   const selectors = requestsOf(page)
     .slice(sentCount)
+    // The verdict on a version needs its predecessor too.
+    .filter((request) => !request.url().endsWith("/ListChanges"))
     .flatMap((request) => request.postData()?.match(/\{service_name.*?\}/gu) ?? []);
   expect(selectors.length).toBeGreaterThanOrEqual(3);
   expect([...new Set(selectors)]).toEqual([

@@ -18,6 +18,7 @@ export type {
   Side,
   Subject,
 } from "./checks/check.ts";
+export { findOutliers, type Outlier, type OutlierReport } from "./outliers/find-outliers.ts";
 export { markAccepted } from "./acceptances.ts";
 export { recentReleases } from "./recent-releases.ts";
 export { listFindings } from "./checks/list-findings.ts";

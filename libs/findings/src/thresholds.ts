@@ -282,3 +282,24 @@ export const MIN_GOROUTINE_GROWTH = 1.5;
  * the finding, so that it raises its alert.
  */
 export const MAX_SIDE_EFFECT = 0.1;
+
+/** These decide whether an instance has departed from its peers. They affect no verdict. */
+export const OUTLIER = {
+  /** This quantile of an instance's values is usual for it, so a departure may fill most steps. */
+  usualQuantile: 0.15,
+  /** The instance must reach this multiple of its expected level. */
+  minFactor: 1.5,
+  /** Nobody would look into less than a tenth of a core, in nanoseconds per second. */
+  minCpuLevel: 1e8,
+  /** Heap profilers take a sample every 512 KiB, so less growth may be chance. */
+  minHeapBytes: 10e6,
+  /** Extra CPU time must be this many times the usual change from one step to the next. */
+  minOverNoise: 5,
+  /** This many similar spikes of one instance are its routine. */
+  recurringCount: 3,
+  /** A heap that rises in fewer steps has loaded something once. */
+  minGrowthSteps: 4,
+  /** Up to `maxCount` peers can be outliers, with `minLead` times the excess of the next one. */
+  maxCount: 3,
+  minLead: 3,
+};

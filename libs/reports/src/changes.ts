@@ -2,7 +2,7 @@ import type { Finding } from "@hearth/findings";
 import { blindSpotOf } from "@hearth/findings/blind-spot";
 import { isCodeChange } from "@hearth/findings/verdicts";
 import { describeCoincidence, describeEvent, sidesOfEvent, untoldRelease } from "@hearth/wording/events";
-import { splitSelector } from "@hearth/wording/filters";
+import { formatFilters, ID_LABELS, parseFilters, splitSelector } from "@hearth/wording/filters";
 import { formatEstimate } from "@hearth/wording/numbers";
 import { typeParam } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
@@ -21,6 +21,7 @@ import {
   type TypedEvent,
 } from "./fleet.ts";
 import { describeBuild } from "./function-detail.ts";
+import { fetchOutliers, outlierNotes } from "./outliers.ts";
 import { describePeriod } from "./period.ts";
 import {
   callPair,
@@ -56,6 +57,7 @@ export async function reportChanges(
 ): Promise<Report> {
   const { range, limit } = query;
   const fleet = await fetchFleet(server, query);
+  const peers = await fetchOutliers(server, query, fleet.services);
   const all = fleet.services.flatMap(({ serviceName, events }) =>
     events.map((event) => ({ serviceName, ...event })),
   );
@@ -71,15 +73,18 @@ export async function reportChanges(
     all.length > limit ? [paragraph(`${all.length - limit} more changes are not shown.`, "quiet")] : [];
   return {
     blocks: [
-      paragraph(`${all.length > 0 ? "Changes" : "Nothing changed"} from ${describePeriod(range)}`),
+      paragraph(
+        `${all.length + peers.outliers.length > 0 ? "Changes" : "Nothing changed"} from ${describePeriod(range)}`,
+      ),
       ...blocks,
       ...more,
+      ...outlierNotes(peers, range, limit),
       ...blindSpotNotes(fleet.services.map(({ profileTypeId = "" }) => profileTypeId)),
       ...sourcesNote(fleet),
       ...pendingNote(fleet),
     ],
     link: server.link("services", { from: range.fromMs, to: range.toMs }),
-    data: { ...range, events, eventCount: all.length, pendingChecks: fleet.pendingChecks },
+    data: { ...range, events, eventCount: all.length, ...peers, pendingChecks: fleet.pendingChecks },
   };
 }
 
@@ -96,11 +101,13 @@ export async function explainService(server: Server, selection: Selection): Prom
   if (serviceName === "")
     return await reportChanges(server, { ...selection, selector: source.selector, limit: 4 * MAX_EVENTS });
   const type = selection.type ?? (source.type.name === "CPU" ? undefined : source.type.id);
-  const fleet = await fetchFleet(server, { range, type, serviceName, selector: `{${filters}}` });
+  const fleet = await fetchFleet(server, { range, type, serviceName, selector: `{${withoutIds(filters)}}` });
   const { events, releases } = fleet.services[0]!;
   const blocks: Block[] = [paragraph(source.caption)];
   for (const event of events.slice(0, MAX_EVENTS))
     blocks.push(eventParagraph(event, range), ...acceptanceNote(event), ...(await causesOf(source, event)));
+  const peers = await fetchOutliers(server, { range, type, selector: source.selector }, fleet.services);
+  blocks.push(...outlierNotes(peers, range, MAX_EVENTS));
   const release = untoldRelease({ events, releases }, events.filter(isLastingRegression), range);
   if (release?.finding) {
     const headline = text`${value(shortVersion(release.version))} arrived at ${formatTime(release.timeMs, range.toMs)}.`;
@@ -109,7 +116,14 @@ export async function explainService(server: Server, selection: Selection): Prom
   }
   if (release?.finding?.verdict !== "unclear") blocks.push(...blindSpotNotes([source.type.id]));
   blocks.push(...pendingNote(fleet));
-  const data = { ...source.facts, serviceName, events, releases, pendingChecks: fleet.pendingChecks };
+  const data = {
+    ...source.facts,
+    serviceName,
+    events,
+    releases,
+    ...peers,
+    pendingChecks: fleet.pendingChecks,
+  };
   const regression = events.find(isCurrentRegression);
   if (regression) {
     const sides = sidesOfEvent(regression, range);
@@ -136,6 +150,12 @@ export async function explainService(server: Server, selection: Selection): Prom
     lead: calls[0]?.caller || calls[0]?.callee,
     data: { ...data, calls },
   };
+}
+
+/** A span or a single profile has no history, so its changes are those of its series. */
+function withoutIds(matchers: string): string {
+  const { filters, error } = parseFilters(matchers);
+  return error ? matchers : formatFilters(filters.filter(({ name }) => !ID_LABELS.includes(name)));
 }
 
 function eventParagraph(event: TypedEvent, { toMs }: TimeRange): Paragraph {

@@ -1,6 +1,6 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import type { HistoryReport, LabelTotalsReport, LineCosts, ProfileAnalysis } from "@hearth/analysis";
-import type { Acceptance, ChangeReport, Comparison, ServiceFinding } from "@hearth/findings";
+import type { Acceptance, ChangeReport, Comparison, OutlierReport, ServiceFinding } from "@hearth/findings";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { formatAddress, type Params, type View } from "@hearth/wording/address";
@@ -45,6 +45,7 @@ interface Analyses {
   readonly getLineCosts: LineCosts;
   readonly listAcceptances: { readonly acceptances: readonly Acceptance[] };
   readonly listChanges: ChangeReport;
+  readonly listOutliers: OutlierReport;
   readonly listFindings: { readonly findings: readonly ServiceFinding[] };
   readonly undoAcceptance: object;
 }

@@ -15,6 +15,7 @@ import {
   type FleetQuery,
   type TypedEvent,
 } from "./fleet.ts";
+import { fetchOutliers, outlierNotes } from "./outliers.ts";
 import { describePeriod } from "./period.ts";
 import { paragraph, table, text, value, type Report, type Row, type Text } from "./report.ts";
 import type { Server } from "./server.ts";
@@ -47,6 +48,7 @@ export async function reportServices(
     throw new NoDataError(`no service contains ${quote(search)}${suggest(search, names)}`);
   }
   const services = found.slice(0, limit);
+  const peers = await fetchOutliers(server, options, found);
   const measured = fleet.services.find(({ level }) => level !== undefined);
   const spanMs = spanOf(fleet.services.map(({ activeMs = 0 }) => ({ activeMs })));
   const rows = services.map((service): Row => {
@@ -76,12 +78,13 @@ export async function reportServices(
     blocks: [
       paragraph(`${plural(found.length, "service")}, ${describePeriod(range)}`),
       table("service", titles, rows, found.length),
+      ...outlierNotes(peers, range, limit),
       ...sourcesNote(fleet),
       ...pendingNote(fleet),
     ],
     link: server.link("services", { find: search, type, from: range.fromMs, to: range.toMs }),
     regressed: found.find(({ events }) => events.some(isCurrentRegression))?.serviceName,
-    data: { ...range, services, serviceCount: found.length, pendingChecks: fleet.pendingChecks },
+    data: { ...range, services, serviceCount: found.length, ...peers, pendingChecks: fleet.pendingChecks },
   };
 }
 

@@ -12,6 +12,9 @@ export interface ParsedFilters {
   readonly error?: { readonly message: string; readonly index: number };
 }
 
+/** Filters with these names select spans, traces or single profiles, and not series. */
+export const ID_LABELS: readonly string[] = ["span_id", "trace_id", "profile_id"];
+
 const PLAIN_NAME = /^[a-zA-Z_]\w*$/u;
 
 /** The four tokens of a filter, each with the description that an error message uses. */

@@ -3,6 +3,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import type { ServiceRegistration } from "@hearth/rpc";
 
 import { analysisQuery } from "./analysis-query.ts";
+import { fetchOutliersTask } from "./findings/outliers-task.ts";
 import { fetchHistoryTask } from "./queries/functions/history-task.ts";
 import { fetchProfileListTask } from "./queries/profiles/profile-list-task.ts";
 import { fetchComparisonTask } from "./queries/cells/comparison-task.ts";
@@ -69,6 +70,7 @@ export function queryServices(
         getLabelTotals: analysisQuery(analyses.getLabelTotals, fetchLabelTotalsTask),
         getGroupTotals,
         listChanges,
+        listOutliers: analysisQuery(analyses.listOutliers, fetchOutliersTask),
         listFindings,
         refreshFindings,
         acceptRelease,

@@ -1,6 +1,6 @@
 import type { MessageShape } from "@bufbuild/protobuf";
 import type { LabelTotalsReport, ProfileAnalysis } from "@hearth/analysis";
-import type { ChangeReport, Comparison } from "@hearth/findings";
+import type { ChangeReport, Comparison, OutlierReport } from "@hearth/findings";
 import type { AnalysisService } from "@hearth/proto/hearth/v1";
 import type { RequestJson } from "@hearth/wording/json";
 
@@ -15,6 +15,7 @@ interface Responses {
   readonly compareProfiles: Comparison;
   readonly getLabelTotals: LabelTotalsReport;
   readonly listChanges: ChangeReport;
+  readonly listOutliers: OutlierReport;
 }
 
 type AnalysisClient = <Method extends keyof Responses>(

@@ -3,7 +3,7 @@
  * label filters, but the IDs are stored with the samples. `AnalysisService` understands them in a
  * selector, whereas Pyroscope's APIs would find no series with such a label.
  */
-import { equals, formatFilters, parseFilters, type Filter } from "@hearth/wording/filters";
+import { equals, type Filter, formatFilters, ID_LABELS, parseFilters } from "@hearth/wording/filters";
 
 interface Selected {
   readonly selector: string;
@@ -11,7 +11,7 @@ interface Selected {
 
 export const PROFILE_ID = "profile_id";
 export const SPAN_LABELS: readonly string[] = ["span_id", "trace_id"];
-export const ID_LABELS: readonly string[] = [...SPAN_LABELS, PROFILE_ID];
+export { ID_LABELS };
 
 /** A span ID, a trace ID, or a W3C `traceparent` header, of which we take the trace ID. */
 const PASTED_ID = /^(?:0x)?([\da-f]{16}|[\da-f]{32})$|^[\da-f]{2}-([\da-f]{32})-[\da-f]{16}-[\da-f]{2}$/u;

@@ -17,7 +17,9 @@ import { linkTo } from "../address/router.ts";
 import { CheckStatus } from "../changes/check-status.tsx";
 import { CommitsLink, LineLink, Sentence } from "../changes/finding-text.tsx";
 import { untoldEvents } from "../changes/other-findings.ts";
+import { OutlierLink } from "../changes/outlier-link.tsx";
 import { useOtherFindings } from "../changes/use-changes.ts";
+import { useOutliers } from "../changes/use-outliers.ts";
 import { Icon } from "../controls/icon.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
 import { useNow } from "../time/use-time-range.ts";
@@ -29,7 +31,7 @@ interface TypedProps extends ServiceProps {
   readonly typeId: string;
 }
 
-/** Describes the findings of other types, the most important event, and any later release. */
+/** Describes the findings of other types, the most important event, a release and an outlier. */
 export function ChangeNotice({ service }: ServiceProps): VNode {
   const { name, range, changes, rangeTotals } = service;
   const totals = rangeTotals.data;
@@ -42,6 +44,11 @@ export function ChangeNotice({ service }: ServiceProps): VNode {
       filters: service.matchers,
     },
   );
+  const peers = useOutliers(
+    totals && { type: totals.type, range, serviceName: name, filters: service.matchers },
+  );
+  // The link would only select a window, so it makes room once there is one.
+  const outlier = service.window ? undefined : peers.data?.outliers[0];
   const findings = other.data?.findings ?? [];
   const typeId = changes.data?.type.id ?? "";
   const [event] = untoldEvents(changes.data?.events ?? [], typeId, findings);
@@ -57,6 +64,13 @@ export function ChangeNotice({ service }: ServiceProps): VNode {
       ))}
       {event && <EventNotice service={service} typeId={typeId} event={event} />}
       {release && <ReleaseNotice service={service} typeId={typeId} release={release} />}
+      {outlier && (
+        <div class="change-notice outlier" data-tone="more">
+          <p>
+            <OutlierLink outlier={outlier} />
+          </p>
+        </div>
+      )}
       <CheckStatus queries={[changes, other]} />
     </div>
   );

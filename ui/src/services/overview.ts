@@ -1,4 +1,4 @@
-import type { ChangeReport, Finding, ServiceChanges } from "@hearth/findings";
+import type { ChangeReport, Finding, Outlier, ServiceChanges } from "@hearth/findings";
 import { notability } from "@hearth/findings/ranking";
 import { isOpen } from "@hearth/findings/verdicts";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
@@ -35,6 +35,7 @@ export interface ServiceRow extends ServiceInfo, ServiceChanges {
   /** The profile type that the numbers belong to. */
   readonly typeId: string;
   readonly findings?: readonly OtherFinding[];
+  readonly outliers?: readonly Outlier[];
 }
 
 export interface Overview {
@@ -96,17 +97,21 @@ export function buildOverview(
 }
 
 /**
- * Adds the findings of other types to their services' rows. A service with such a finding that
- * lacks the page's profile type gets a row without numbers.
+ * Adds outliers and the findings of other types to their services' rows. A service with one of them
+ * that lacks the page's profile type gets a row without numbers.
  */
 export function withFindings(
   { rows, others }: Overview,
   all: readonly OtherFinding[],
+  allOutliers: readonly Outlier[] = [],
 ): Pick<Overview, "rows" | "others"> {
   const byService = Map.groupBy(all, ({ serviceName }) => serviceName);
+  const outliersOf = Map.groupBy(allOutliers, ({ serviceName }) => serviceName);
   const added = others.flatMap((info): ServiceRow | [] => {
-    const findings = byService.get(info.serviceName);
-    return findings ? { ...NO_CHANGES, ...info, typeId: findings[0]!.typeId, findings } : [];
+    const findings = byService.get(info.serviceName) ?? [];
+    const outliers = outliersOf.get(info.serviceName) ?? [];
+    const typeId = findings[0]?.typeId ?? outliers[0]?.profileTypeId;
+    return typeId ? { ...NO_CHANGES, ...info, typeId, findings, outliers } : [];
   });
   const completed = rows.map((row) => {
     const findings = byService.get(row.serviceName) ?? [];
@@ -114,13 +119,14 @@ export function withFindings(
     const own = findings.filter(({ typeId }) => typeId === row.typeId);
     return {
       ...row,
+      outliers: outliersOf.get(row.serviceName) ?? [],
       findings: findings.filter((each) => !own.includes(each)),
       events: [...own.map(({ event }) => event), ...untoldEvents(row.events, row.typeId, findings)],
     };
   });
   return {
     rows: [...completed, ...added],
-    others: others.filter(({ serviceName }) => !byService.has(serviceName)),
+    others: others.filter(({ serviceName }) => !byService.has(serviceName) && !outliersOf.has(serviceName)),
   };
 }
 
@@ -152,7 +158,7 @@ export function sortRows(rows: readonly ServiceRow[], order: string): ServiceRow
   if (order === "level") return byUse;
   const isNotable = notability(rows);
   const { notable = [], rest = [] } = Object.groupBy(byUse, (row) =>
-    isNotable(row) || regressionsOf(row).length > 0 ? "notable" : "rest",
+    isNotable(row) || regressionsOf(row).length > 0 || row.outliers?.length ? "notable" : "rest",
   );
   return [...notable.sort((a, b) => rankOf(b) - rankOf(a) || movementOf(b) - movementOf(a)), ...rest];
 }
@@ -161,10 +167,11 @@ export function matchesSearch({ serviceName, description }: ServiceInfo, search:
   return `${serviceName} ${description}`.toLowerCase().includes(search.trim().toLowerCase());
 }
 
-/** Ranks regressions highest, then other rises, then falls, then events that are over. */
+/** Ranks regressions highest, then outliers, other rises, falls, and events that are over. */
 function rankOf(row: ServiceRow): number {
   const [event] = row.events;
-  if (regressionsOf(row).length > 0) return 4;
+  if (regressionsOf(row).length > 0) return 5;
+  if (row.outliers?.length) return 4;
   if (!event) return 0;
   if (event.isOver) return 1;
   return event.totalChange > 0 ? 3 : 2;

@@ -1,7 +1,11 @@
+import type { OutlierReport } from "@hearth/findings";
 import { shortServiceName } from "@hearth/wording/names";
 import { plural } from "@hearth/wording/numbers";
+import { describeComparedTime } from "@hearth/wording/outliers";
 import type { VNode } from "preact";
 
+import type { Query } from "../api/use-query.ts";
+import { useNow } from "../time/use-time-range.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
 import { NamingAdvice } from "./naming-advice.tsx";
 import type { ServiceInfo, ServiceRow } from "./overview.ts";
@@ -13,15 +17,25 @@ interface NotesProps {
   /** The rows on screen, and the matching services that have none. */
   readonly rows: readonly ServiceRow[];
   readonly others: readonly ServiceInfo[];
+  readonly outliers: Query<OutlierReport>;
 }
 
 /** Says what the table lacks, and what would make it more useful. */
-export function ServiceNotes({ overview: { type, replacedEbpf }, rows, others }: NotesProps): VNode {
+export function ServiceNotes({
+  overview: { type, replacedEbpf },
+  rows,
+  others,
+  outliers,
+}: NotesProps): VNode {
+  const nowMs = useNow();
+  const comparedFromMs = outliers.data?.comparedFromMs ?? 0;
   const unnamed = [...rows, ...others].find(({ serviceName }) => serviceName.startsWith("unknown_service"));
   return (
     <>
       <OtherServices services={others} typeName={type.name} />
       {replacedEbpf.length > 0 && <ReplacedEbpf replaced={replacedEbpf} />}
+      {comparedFromMs > 0 && <p class="services-note">{describeComparedTime(comparedFromMs, nowMs)}</p>}
+      {outliers.error && <p class="services-note">Instances could not be compared with their peers.</p>}
       <UnversionedServices rows={rows} />
       {unnamed && <NamingAdvice name={unnamed.serviceName} />}
     </>

@@ -22,6 +22,7 @@ import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import { useIsPhone } from "../browser/layout.ts";
 import { LineLink, Sentence } from "../changes/finding-text.tsx";
 import { Sparkline } from "../chart/sparkline.tsx";
+import { onDemand } from "../controls/on-demand.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
 import { canCompare, heatOf, MIN_CHANGE, type ServiceRow } from "./overview.ts";
@@ -29,8 +30,11 @@ import { serviceLink } from "./service-link.ts";
 import { pointedService } from "./share-bar.tsx";
 import { summarizeTypes } from "./summary.ts";
 
+const OutlierLink = onDemand(async () => (await import("../changes/outlier-link.tsx")).OutlierLink);
+
 /** More rows would make typing in the search field sluggish. */
 const INITIAL_ROWS = 100;
+const MAX_OUTLIERS = 3;
 
 interface RowProps {
   readonly overview: LoadedOverview;
@@ -137,6 +141,11 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
       </td>
       <td class="column-delta">{hasType && <PeriodChange overview={overview} row={row} />}</td>
       <td class="column-event">
+        {row.outliers?.slice(0, MAX_OUTLIERS).map((outlier) => (
+          <div class="event more outlier">
+            <OutlierLink outlier={outlier} />
+          </div>
+        ))}
         {findings.map((each) => (
           <EventSummary key={each.typeId} {...each} service={serviceName} range={range} />
         ))}

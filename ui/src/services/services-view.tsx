@@ -1,3 +1,4 @@
+import type { OutlierReport } from "@hearth/findings";
 import { typeParam } from "@hearth/wording/profile-types";
 import { formatDuration } from "@hearth/wording/times";
 import type { VNode } from "preact";
@@ -5,7 +6,9 @@ import { useEffect } from "preact/hooks";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
+import type { Query } from "../api/use-query.ts";
 import { every } from "../browser/clock.ts";
+import { useOutliers } from "../changes/use-outliers.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { CheckStatus } from "../changes/check-status.tsx";
 import type { OtherFinding } from "../changes/other-findings.ts";
@@ -54,16 +57,24 @@ function ServiceList(): VNode {
   const other = useOtherFindings(
     query.data && { type: query.data.type, typeIds: query.data.allTypeIds, range: query.data.range },
   );
+  const outliers = useOutliers(query.data);
   const isChecking = query.isChecking || other.isChecking;
   const status = <CheckStatus queries={[query, other]} />;
   const refreshMs = Math.max(MIN_REFRESH_MS, (range.toMs - range.fromMs) / REFRESHES_PER_RANGE);
-  const shouldRefresh = useRangeText().to === "now" && !query.isLoading && !isChecking;
+  const shouldRefresh = useRangeText().to === "now" && !query.isLoading && !isChecking && !outliers.isLoading;
   useEffect(() => (shouldRefresh ? every(refreshMs, advanceNow) : undefined), [shouldRefresh, refreshMs]);
   return (
     <>
       {!query.data && <h1 class="sr">Services</h1>}
       <Pane class="page" query={query}>
-        {(overview) => <Services overview={overview} findings={other.data?.findings ?? []} status={status} />}
+        {(overview) => (
+          <Services
+            overview={overview}
+            findings={other.data?.findings ?? []}
+            outliers={outliers}
+            status={status}
+          />
+        )}
       </Pane>
       <ArrivalsStrip />
     </>
@@ -73,14 +84,15 @@ function ServiceList(): VNode {
 interface ServicesProps {
   readonly overview: LoadedOverview;
   readonly findings: readonly OtherFinding[];
+  readonly outliers: Query<OutlierReport>;
   readonly status: VNode;
 }
 
-function Services({ overview, findings, status }: ServicesProps): VNode {
+function Services({ overview, findings, outliers, status }: ServicesProps): VNode {
   const { get } = useAddress();
   const { type, range } = overview;
   const search = get("find");
-  const listed = withFindings(overview, findings);
+  const listed = withFindings(overview, findings, outliers.data?.outliers);
   const rows = sortRows(listed.rows, get("sort")).filter((row) => matchesSearch(row, search));
   const others = listed.others.filter((service) => matchesSearch(service, search));
   const matches = [...rows, ...others];
@@ -119,7 +131,7 @@ function Services({ overview, findings, status }: ServicesProps): VNode {
           <RangeSuggestions />
         </EmptyState>
       )}
-      <ServiceNotes overview={overview} rows={rows} others={others} />
+      <ServiceNotes overview={overview} rows={rows} others={others} outliers={outliers} />
     </>
   );
 }

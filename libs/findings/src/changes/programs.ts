@@ -51,6 +51,11 @@ export function programsOf(usages: readonly LabeledUsage[]): Program[] {
   });
 }
 
+/** Returns a text that the series of a service share if their labels name the same program. */
+export function programKey(series: Pick<LabeledUsage, "labels">): string {
+  return JSON.stringify(PROGRAM_LABELS.map((name) => valueOf(series, name)));
+}
+
 /** Tells whether a record is about a program, even if the service has been divided since. */
 export function isAbout({ mark, distinct }: Program, record: { readonly program?: ProgramMark }): boolean {
   return PROGRAM_LABELS.every((name) => {
@@ -71,7 +76,7 @@ export function matcher(name: string, operator: "=" | "!=" | "=~", value: string
   return `${/^\w+$/u.test(name) ? name : JSON.stringify(name)}${operator}${JSON.stringify(value)}`;
 }
 
-function valueOf({ labels }: LabeledUsage, name: string): string {
+function valueOf({ labels }: Pick<LabeledUsage, "labels">, name: string): string {
   const value = labels[name] ?? "";
   if (name === EBPF.name) return value === EBPF.value ? value : "";
   // Outside of Kubernetes, each replica has a container name of its own.

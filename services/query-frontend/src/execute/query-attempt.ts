@@ -44,8 +44,13 @@ import { PlanExplanationSchema, type PlanExplanation } from "@hearth/proto/heart
 import { errorOf, type Estimate } from "@hearth/analysis/estimate";
 import { SURVEYED_QUANTA, type TimeSpan } from "@hearth/block";
 import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
-import { type PlannedLeaf, layOutExact, rollupWindowOf } from "../plan/lay-out.ts";
-import { type PlannerDeps, type ReadPlan, planWithinBudget } from "../plan/plan-within-budget.ts";
+import { layOutExact, type PlannedLeaf, rollupWindowOf } from "../plan/lay-out.ts";
+import {
+  affordableStart,
+  type PlannerDeps,
+  planWithinBudget,
+  type ReadPlan,
+} from "../plan/plan-within-budget.ts";
 import { sum, wantedPicksOf } from "../plan/choose-quantum.ts";
 import { type ShownValues, shownValuesOf } from "../shown-values.ts";
 
@@ -153,6 +158,13 @@ export class QueryAttempt {
       reason: "",
       hasEbpf,
     };
+  }
+
+  async affordableStart(scope: QueryScope, budgetMs: number): Promise<number> {
+    // Rollups have the counts of their blocks, in far less metadata.
+    const window = rollupWindowOf({ ...scope, tolerance: { reads: "totals", hours: true } });
+    const { blocks } = await this.#findBlocks(scope, window);
+    return this.#inTimeSlices(affordableStart(blocks, scope, budgetMs));
   }
 
   /** @throws {RollupsUnusable} here or from any read. */

@@ -124,6 +124,11 @@ export class QueryExecutor {
     }).planExact(scope);
   }
 
+  /** Predicts from which time on the totals of a scope's single rows can be read in `budgetMs`. */
+  affordableStart(scope: QueryScope, budgetMs: number, context: TenantContext): Promise<number> {
+    return this.#withReplanning(context, (attempt) => attempt.affordableStart(scope, budgetMs));
+  }
+
   /**
    * Asks the metastore for the distinct label sets of the datasets that may hold matching profiles.
    * No blocks are read.

@@ -13,6 +13,7 @@ import { AnalysisService } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { encodeResult } from "../encode-result.ts";
+import { reportOutliers } from "./findings/outliers-answer.ts";
 import { analyzeFunctions, decodeReduced, totalsByService } from "./functions/function-data.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
 import { decodeComparison } from "./cells/decode-comparison.ts";
@@ -63,6 +64,8 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
         reportHistory(sums, task.times, isGauge(task.profileTypeId), task.estimates),
       ];
     }
+    case "outliers":
+      return [method.listOutliers.output, reportOutliers(task)];
     case "profile-list":
       return [method.listProfiles.output, mergeProfileLists(task.reports, task.maxProfiles)];
     case "line-costs": {

@@ -2,7 +2,7 @@ import type { JsonValue } from "@bufbuild/protobuf";
 import type { AnalysisOptions, HistoryTimes, TopFunctionsOptions, EstimatedTime } from "@hearth/analysis";
 import type { Estimate } from "@hearth/analysis/estimate";
 
-import type { KnownRegression } from "./findings/findings-task.ts";
+import type { KnownRegression, OutliersTask } from "./findings/findings-task.ts";
 import type { ComparisonInputs } from "./cells/decode-comparison.ts";
 import type { FunctionData } from "./functions/function-data.ts";
 import type { UsageReports } from "./usage/decode-usage.ts";
@@ -27,6 +27,7 @@ type AnalysisInputs =
       /** Encoded `TimeSeriesReport` messages. */
       readonly reports: readonly Uint8Array[];
     }
+  | ({ readonly type: "outliers" } & OutliersTask)
   | { readonly type: "profile-list"; readonly reports: readonly Uint8Array[]; readonly maxProfiles: number }
   /** Each report is a list of `LineSums`, as JSON. */
   | { readonly type: "line-costs"; readonly reports: readonly Uint8Array[]; readonly usage: UsageReports }

@@ -3,7 +3,7 @@
  * downsampled data that does. Only stored data goes into the decision, never a clock or the load,
  * so the same question about the same data gets the same answer.
  */
-import { isDerived, rowsCostMs, samplesCostMs, type TimeSpan } from "@hearth/block";
+import { isDerived, MINUTE_MS, rowsCostMs, samplesCostMs, type TimeSpan } from "@hearth/block";
 import { SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { Stepwise } from "@hearth/runtime";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
@@ -118,6 +118,24 @@ async function planFrom(
   };
   const plan = await choose();
   return plan.downsampling ? { ...plan, refine: choose } : plan;
+}
+
+/** Returns the earliest start, to a minute, from which the totals of all rows fit a budget. */
+export function* affordableStart(
+  blocks: readonly PlannedBlock[],
+  scope: QueryScope,
+  budgetMs: number,
+): Stepwise<number> {
+  const { range } = scope;
+  if ((yield* costOf(blocks, scope, "totals")) <= budgetMs) return range.startMs;
+  let [earlyMs, lateMs] = [range.startMs, range.endMs];
+  while (lateMs - earlyMs > MINUTE_MS) {
+    const startMs = Math.floor((earlyMs + lateMs) / 2);
+    const costMs = yield* costOf(blocks, { ...scope, range: { ...range, startMs } }, "totals");
+    if (costMs <= budgetMs) lateMs = startMs;
+    else earlyMs = startMs;
+  }
+  return lateMs;
 }
 
 /** Predicts the cost of an exact answer. A rollup has the counts of the data that it repeats. */

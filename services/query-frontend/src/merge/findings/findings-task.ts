@@ -1,7 +1,9 @@
+import type { TimeGrid } from "@hearth/analysis/usage";
 import type { Acceptance, ChangeOptions, DueCheck, Scan, SidesQuestion, Subject } from "@hearth/findings";
 import type { Encoding } from "@hearth/runtime";
 import type { FindingEntry } from "@hearth/tenant-store";
 
+import type { Matcher } from "../../request/selectors.ts";
 import type { EncodedCells } from "../cells/decode-cells.ts";
 import type { ComparisonInputs } from "../cells/decode-comparison.ts";
 import type { UsageReports } from "../usage/decode-usage.ts";
@@ -70,4 +72,14 @@ export interface ScanTask {
   readonly cells: EncodedCells;
   readonly profileTypeId: string;
   readonly prefixes: readonly string[];
+}
+
+export interface OutliersTask {
+  /** Encoded `TimeSeriesReport` messages, with a series for each instance and profile type. */
+  readonly reports: readonly Uint8Array[];
+  readonly grid: TimeGrid;
+  /** The start of the requested range. The grid may start before or after it. */
+  readonly fromMs: number;
+  /** Only instances with these label values are reported. */
+  readonly picked: readonly Matcher[];
 }

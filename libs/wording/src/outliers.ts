@@ -1,0 +1,45 @@
+import type { Outlier } from "@hearth/findings";
+import { asWord } from "@hearth/findings/verdicts";
+
+import type { Params } from "./address.ts";
+import { equals, formatFilters } from "./filters.ts";
+import { profileType, typeParam } from "./profile-types.ts";
+import { formatWindow } from "./time-range.ts";
+import { formatRange, formatTime } from "./times.ts";
+import type { Statement } from "./verdicts.ts";
+
+/** Describes an instance that departs from its peers, with the same words on every screen. */
+export function describeOutlier(outlier: Outlier, nowMs: number): Statement {
+  const { label, instance, startMs: fromMs, endMs: toMs, usualLevel, level, peerLevel } = outlier;
+  const { isGauge, formatLevel } = profileType(outlier.profileTypeId);
+  const name = `${label}=${asWord(instance)}`;
+  const period = formatRange({ fromMs, toMs }, nowMs);
+  return {
+    headline: isGauge
+      ? `The live heap of ${name} grew from ${formatLevel(usualLevel)} to ${formatLevel(level)}.`
+      : `${name} used ${formatLevel(level)} instead of its usual ${formatLevel(usualLevel)}.`,
+    detail: `From ${period}. Its peers typically ${isGauge ? "held" : "used"} ${formatLevel(peerLevel)}.`,
+  };
+}
+
+/** Returns the Service view's parameters that select an outlier and the time of its departure. */
+export function outlierParams({
+  serviceName,
+  profileTypeId,
+  label,
+  instance,
+  startMs,
+  endMs,
+}: Outlier): Params {
+  return {
+    service: serviceName,
+    type: typeParam(profileTypeId),
+    q: formatFilters([equals(label, instance)]),
+    window: formatWindow({ fromMs: startMs, toMs: endMs }),
+  };
+}
+
+/** Keeps a list without outliers from being read as proof that the whole range has none. */
+export function describeComparedTime(comparedFromMs: number, nowMs: number): string {
+  return `Instances were compared with their peers only since ${formatTime(comparedFromMs, nowMs)}. To look further back, choose fewer services or an earlier range.`;
+}

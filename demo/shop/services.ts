@@ -26,6 +26,13 @@ export interface Service {
    * the growth as a fraction of the old live heap.
    */
   readonly leak?: { readonly name: string; readonly perHour: number };
+  /** For some minutes, the function `name` does `factor` times its usual work in one pod. */
+  readonly incident?: {
+    readonly pod: number;
+    readonly name: string;
+    readonly factor: number;
+    readonly minutes: readonly [start: number, end: number];
+  };
   /** Maps handlers to the names of their spans. Samples below a handler get span labels. */
   readonly endpoints?: Readonly<Record<string, string>>;
 }
@@ -100,7 +107,16 @@ export const SERVICES: readonly Service[] = [
     rollout: { version: "12.4.0", minutes: [-74, -72] },
     loadAt: (minute) => (minute > -73 ? 1.4 : 1),
   },
-  { name: "gateway", language: "go", namespace: "platform", cores: 1.6, version: "1.92.0" },
+  {
+    name: "gateway",
+    language: "go",
+    namespace: "platform",
+    cores: 1.6,
+    version: "1.92.0",
+    podCount: 6,
+    // One client floods a pod with tokens, whose signatures must all be verified.
+    incident: { pod: 4, name: "shop/platform/auth.(*Middleware).Verify", factor: 25, minutes: [-32, -24] },
+  },
   { name: "inventory", language: "java", namespace: "supply", cores: 1.3, version: "4.9.3" },
   {
     name: "payments",

@@ -92,7 +92,7 @@ export class Shop {
       .sample(profiler, pod, index)
       .map(({ names, share }, sampleIndex): PprofSample => ({
         frames: release.framesOf(names),
-        values: valuesOf(share, share * load),
+        values: valuesOf(share, share * load * incidentFactor(source, minute, names)),
         ...(hasSpans && { labels: spanLabels(service, profileKey, { names, index: sampleIndex }) }),
       }));
     if (service.leak && leakingStack && updatedMinutes > 0) {
@@ -111,6 +111,16 @@ export class Shop {
     const ripple = 1 + 0.035 * wave(shifted, 67) + 0.02 * wave(shifted, 23);
     return daily * ripple * (service.loadAt?.(minute) ?? 1);
   }
+}
+
+function incidentFactor(
+  { service: { incident }, pod }: Source,
+  minute: number,
+  names: readonly string[],
+): number {
+  if (incident?.pod !== pod.index || !names.includes(incident.name)) return 1;
+  const [start, end] = incident.minutes;
+  return minute >= start && minute < end ? incident.factor : 1;
 }
 
 function sourcesOf(service: Service): Source[] {

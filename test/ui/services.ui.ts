@@ -53,6 +53,7 @@ browserTest("the changed service stays first while all others decline in the eve
   expect(await page.locator("tr:has(.event) .column-name a").allInnerTexts()).toEqual([
     "checkout",
     "ledger",
+    "gateway",
     "storefront",
     "search",
     "notifications",
@@ -139,6 +140,21 @@ browserTest("rejected profiles are mentioned in the list and on the service's pa
   await choose(page, "app");
   await choose(page, "1 profile rejected");
   await page.getByText("app: malformed profile").waitFor();
+});
+
+browserTest("a hot pod is named, and its sentence selects that pod and time", async (ui) => {
+  const page = await ui.open("");
+  expect(await page.locator("tr:has(.outlier) .column-name a").allInnerTexts()).toEqual(["gateway"]);
+  await page.click(".outlier a");
+  await settle(page);
+  expect(paramOf(page, "q")).toMatch(/^pod="gateway-/u);
+  expect(paramOf(page, "window")).toMatch(/^\d+-\d+$/u);
+  expect(await page.innerText(".change-notices")).toContain("× CPU");
+
+  await page.goto("service?service=gateway&by=pod");
+  await settle(page);
+  expect(await page.locator(".chart .chart-line").count()).toBe(6);
+  expect(await page.locator(".chart .chart-area").count()).toBe(0);
 });
 
 browserTest("a scheduled job is named, but is no event", async (ui) => {

@@ -19,7 +19,8 @@ if (major < SUPPORTED_MAJORS[0]) {
 // Other commands are short, so they skip the tuning below. Some also start programs of the user,
 // which must not inherit it.
 const [first = "-", ...others] = process.argv.slice(2);
-const isServer = first.startsWith("-") && !(first === "--help" && others.length === 0);
+const isOverview = /^--?h(?:elp)?$/u.test(first) && others.length === 0;
+const isServer = first === "serve" || (first.startsWith("-") && !isOverview);
 const isInstalledByNpm = import.meta.url.includes("/node_modules/");
 
 // By default, glibc holds on to freed memory in per-thread arenas. Most of our data lives in

@@ -4,6 +4,7 @@ import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
 import { buildCatalog, sourceSettings } from "@hearth/config";
+import { schemas as serverSchemas } from "@hearth/standalone/settings";
 
 import { COMMANDS } from "../cli/src/command-table.ts";
 import { commandSchemas } from "../cli/src/settings/command-settings.ts";
@@ -52,9 +53,15 @@ describe("the manuals", () => {
   ];
   /** These commands also accept flags that their help does not list. */
   const settings: Record<string, readonly string[]> = {
+    serve: flagsOf(serverSchemas),
     "storage check": flagsOf(commandSchemas),
     "rebuild-index": flagsOf(rebuildSchemas),
   };
+
+  it("list every command in the reference's table", () => {
+    const rows = matchesIn(filesOf("docs/reference/command.md"), /^\| `hearth .*/gmu).join();
+    expect(Object.keys(COMMANDS).filter((name) => !rows.includes(`\`hearth ${name}\``))).toEqual([]);
+  });
 
   it("never use npm in a container", () => {
     expect(matchesIn(manuals, /(?:kubectl|docker|compose) (?:exec|run) [^\n`]*\bnpm\b/gu)).toEqual([]);
@@ -66,7 +73,7 @@ describe("the manuals", () => {
   });
 
   it.each(Object.entries(COMMANDS))("give %s only flags that it has", async (name, { load }) => {
-    const { options } = (await load()).run.parser!();
+    const options = (await load()).run.parser?.().options ?? [];
     const own = options.flatMap(({ long = "", short = "" }) => [long.slice(2), short.slice(1)]);
     const flags = new Set([...own, ...(settings[name] ?? [])]);
     const call = new RegExp(String.raw`(?:hearth|npm start --) ${name}\b(?:\\\n|(?! -- )[^\n\x60|])*`, "gu");

@@ -26,7 +26,7 @@ const [look, gate, record, move, metrics, operate, setUp] = [
   rowsOf("Set up"),
 ];
 
-/** The row for a command line that names no command. */
+/** The row of `serve`, which also runs if a command line names no command. */
 export const SERVER: CommandRow = operate("run the server", () => import("./commands/serve.ts"));
 
 /** All commands, in the order of the help. Those that messages name must be here. */
@@ -58,6 +58,7 @@ export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
     () => import("./commands/rules/create-rule.ts"),
   ),
   "rules delete": metrics("delete a recording rule", () => import("./commands/rules/delete-rule.ts")),
+  serve: SERVER,
   status: operate("tell whether the server is healthy", () => import("./commands/status.ts")),
   arrivals: operate("show recent pushes, and why some were rejected", () => import("./commands/arrivals.ts")),
   "token new": operate("create a token for clients", () => import("./commands/token/new-token.ts")),

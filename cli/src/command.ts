@@ -8,8 +8,6 @@ export interface Invocation {
   readonly argv: readonly string[];
   /** The process, which provides the terminal, the environment and signals. */
   readonly host: NodeJS.Process;
-  /** Returns the list of all commands, with which the help for the server's flags begins. */
-  readonly commandsText: () => string;
 }
 
 /**

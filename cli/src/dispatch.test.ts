@@ -52,19 +52,27 @@ describe("dispatch", () => {
     expect(await hearth(line, TABLE)).toEqual({ stdout: "", stderr: "", ...want });
   });
 
-  it.each(["help", "help --help", "--help", "-help", "-help-all"])(
-    "lists the commands for %s",
-    async (line) => {
-      const stdout = expect.stringMatching(
-        / \[flags\] +runs the server.*\n\nTest:\n +unused +never loaded\n +say it /u,
-      );
-      expect(await hearth(line, TABLE)).toEqual({ exitCode: 0, stdout, stderr: "" });
-    },
-  );
+  it.each(["help", "help --help", "--help", "-help", "-h"])("lists the commands for %s", async (line) => {
+    const stdout = expect.stringMatching(
+      / \[flags\] +runs the server.*\n\nTest:\n +unused +never loaded\n +say it /u,
+    );
+    expect(await hearth(line, TABLE)).toEqual({ exitCode: 0, stdout, stderr: "" });
+  });
+});
+
+describe("the help", () => {
+  it.each(["-help", "-h"])("is the same for %s as for --help", async (line) => {
+    expect(await hearth(line)).toEqual(await hearth("--help"));
+  });
+
+  it.each(["serve --help", "help serve", "-help-all"])("lists the server's flags for %s", async (line) => {
+    expect((await hearth(line)).stdout).toMatch(/^Flags of the server:/u);
+  });
 });
 
 describe("every command", () => {
-  it.each(Object.keys(COMMANDS))("has help with examples that fits into 80 columns: %s", async (name) => {
+  const names = Object.keys(COMMANDS).filter((name) => name !== "serve");
+  it.each(names)("has help with examples that fits into 80 columns: %s", async (name) => {
     const { stdout, ...rest } = await hearth(`help ${name}`);
     expect(rest).toEqual({ exitCode: 0, stderr: "" });
     expect(stdout).toMatch(new RegExp(`^Usage: npm start -- ${name} .*--json.*\\nExamples:\\n`, "su"));

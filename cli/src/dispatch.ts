@@ -24,9 +24,8 @@ export async function dispatch(
   table: CommandTable = COMMANDS,
 ): Promise<number> {
   ignoreOutputErrors(host);
-  const commandsText = (): string => overview(table);
-  if (argv[0] === "help" ? namesNoCommand(argv.slice(1)) : argv.length === 1 && argv[0] === "--help") {
-    host.stdout.write(commandsText());
+  if (argv[0] === "help" ? namesNoCommand(argv.slice(1)) : argv.length === 1 && argv.some(isHelpFlag)) {
+    host.stdout.write(overview(table));
     return EXIT.success;
   }
   const words = argv[0] === "help" ? [...argv.slice(1), "--help"] : argv;
@@ -34,7 +33,7 @@ export async function dispatch(
   if (!call) return answerUnknown(words, table, host);
   try {
     const { run } = await call.row.load();
-    return await run({ name: call.name, argv: call.argv, host, commandsText });
+    return await run({ name: call.name, argv: call.argv, host });
   } catch (error) {
     const message = failureText(error).split("\n").map(printable).join("\n");
     host.stderr.write(`${call.name}: ${message}\n`);
@@ -60,7 +59,7 @@ function answerUnknown(words: readonly string[], table: CommandTable, host: Node
   const family = Object.entries(table).filter(([name]) => name.startsWith(`${words[0]} `));
   if (family.length > 0 && namesNoCommand(words.slice(1))) {
     host.stdout.write(`Commands:\n${family.map(rowText).join("")}`);
-    return words.some((word) => /^--?h(?:elp)?$/u.test(word)) ? EXIT.success : EXIT.usage;
+    return words.some(isHelpFlag) ? EXIT.success : EXIT.usage;
   }
   const given = printable(words.slice(0, family.length > 0 ? 2 : 1).join(" "));
   const guess = closest(given, Object.keys(table));
@@ -75,6 +74,10 @@ function asksForJson(argv: readonly string[]): boolean {
   return first !== undefined && first !== "--";
 }
 
+function isHelpFlag(word: string): boolean {
+  return /^--?h(?:elp)?$/u.test(word);
+}
+
 function namesNoCommand([first]: readonly string[]): boolean {
   return first === undefined || first.startsWith("-");
 }
@@ -85,7 +88,7 @@ function overview(table: CommandTable): string {
   return `Hearth stores profiles, and tells you which code made a service slower.
 
 Usage: ${program} COMMAND [arguments] [flags]
-       ${program} [flags]    runs the server; -help lists its flags
+       ${program} [flags]    runs the server; serve --help lists its flags
 
 ${Array.from(groups, ([group, rows]) => `${group}:\n${rows.map(rowText).join("")}`).join("\n")}
 A source is a service, a label selector, or a profile file. Files need no

@@ -13,10 +13,10 @@ import { BEFORE_FIRST_RELEASE, filesOf, frozenVersions, ROOT } from "./frozen-re
 import { currentNames } from "./names.ts";
 
 /**
- * `gate` prints as `check` does, and `exec` as `record`. `open` runs until it is stopped, and two
- * print no result.
+ * `gate` prints as `check` does, and `exec` as `record`. `open` and `serve` run until they are
+ * stopped, and two print no result.
  */
-const NOT_FROZEN = ["open", "gate", "exec", "mcp", "complete"];
+const NOT_FROZEN = ["open", "gate", "exec", "serve", "mcp", "complete"];
 
 /** Until the first release, a field may be removed if its number and name are reserved. */
 function checkProtos(dir: string, version: string): Promise<void> {

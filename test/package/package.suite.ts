@@ -158,6 +158,7 @@ describe("the installed command", () => {
     const lines = golden.map((path) => readFileSync(path, "utf8").match(/^\$ .*/gmu)).join();
     expect(Object.keys(COMMANDS).filter((name) => !lines.includes(`hearth ${name}`))).toEqual([
       "open",
+      "serve",
       "mcp",
     ]);
   });
@@ -168,7 +169,7 @@ describe("the installed command", () => {
       NODE_OPTIONS: `--require "${join(import.meta.dirname, "record-modules.cjs")}"`,
       LOADED_MODULES_FILE: log,
     };
-    const withSettings = new Set(["storage check", "storage verify", "rebuild-index"]);
+    const withSettings = new Set(["serve", "storage check", "storage verify", "rebuild-index"]);
     for (const name of Object.keys(COMMANDS).filter((each) => !withSettings.has(each)))
       await user.run(user.program, [...name.split(" "), "--help"], env);
     const loaded = new Set(readFileSync(log, "utf8").match(/^file:.*\.js$/gmu));

@@ -31,14 +31,14 @@ export async function run(invocation: Invocation): Promise<number> {
   }
 }
 
-async function serve({ argv, host, commandsText }: Invocation): Promise<number> {
+async function serve({ argv, host }: Invocation): Promise<number> {
   const workingDirectory = host.cwd();
   let config = { configFile: "", configText: "" };
   const readFile = (path: string): string => {
     config = { configFile: resolve(workingDirectory, path), configText: readFileSync(path, "utf8") };
     return config.configText;
   };
-  const outcome = readSettings(schemas, { argv, env: host.env, readFile, commandsText });
+  const outcome = readSettings(schemas, { argv, env: host.env, readFile });
   if (outcome.type === "print") {
     host.stdout.write(outcome.text);
     return 0;

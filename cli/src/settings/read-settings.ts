@@ -18,7 +18,7 @@ import { UsageError } from "../command.ts";
  */
 export function readSettings<S extends Schemas>(
   schemas: S,
-  from: Pick<LoadInput, "argv" | "env" | "commandsText"> & Partial<Pick<LoadInput, "readFile">>,
+  from: Pick<LoadInput, "argv" | "env"> & Partial<Pick<LoadInput, "readFile">>,
 ): LoadOutcome<S> {
   return loadSettings(schemas, {
     readFile: (path) => readFileSync(path, "utf8"),

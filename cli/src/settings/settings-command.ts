@@ -52,12 +52,10 @@ export function settingsCommand<S extends CommandSchemas>(command: SettingsComma
 
 async function runWithSettings<S extends CommandSchemas>(
   { schemas, stopMessage, run }: SettingsCommand<S>,
-  { host, commandsText, ...invocation }: Invocation,
+  { host, ...invocation }: Invocation,
 ): Promise<number> {
   const argv = invocation.argv.filter((argument) => !/^--?json$/u.test(argument));
-  const outcome = asksForText(argv)
-    ? readSettings(schemas, { argv, env: host.env, commandsText })
-    : undefined;
+  const outcome = asksForText(argv) ? readSettings(schemas, { argv, env: host.env }) : undefined;
   if (outcome?.type === "print") {
     host.stdout.write(outcome.text);
     return EXIT.success;

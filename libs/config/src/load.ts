@@ -31,8 +31,6 @@ export interface LoadInput {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Reads the configuration file as text. */
   readonly readFile: (path: string) => string;
-  /** Returns the list of commands that `-help` prints before the flags. */
-  readonly commandsText?: () => string;
   /** Output of `-version`. */
   readonly versionText: string;
   /** The text that the `-modules` flag prints. */
@@ -135,10 +133,8 @@ class Loader {
   readFlags(input: LoadInput): string | undefined {
     const { flags, problems } = parseFlags(input.argv, (name) => this.#shapeOf(name));
     const asked = new Set(flags.map((flag) => flag.name));
-    if (asked.has("help-all") || asked.has("help") || asked.has("h")) {
-      const flagsText = helpText(this.#catalog, asked.has("help-all") ? "all" : "common");
-      return input.commandsText ? `${input.commandsText()}\n${flagsText}` : flagsText;
-    }
+    if (asked.has("help-all") || asked.has("help") || asked.has("h"))
+      return helpText(this.#catalog, asked.has("help-all") ? "all" : "common");
     if (asked.has("version")) return input.versionText;
     if (asked.has("modules")) return input.modulesText;
     this.#problems.push(...problems);

@@ -41,7 +41,7 @@ export function startupMessage(
     ...(adminPort === undefined
       ? []
       : [`  admin  ${localUrl(httpTls, adminServer.httpListenAddress, adminPort)}/`]),
-    `  help   ${programName()} -help`,
+    `  help   ${programName()} serve --help`,
     "  stop   Ctrl-C",
     "",
   ].join("\n");

@@ -64,7 +64,7 @@ export function startMemoryWatch(
     metrics.sizes.set({ setting }, setting.endsWith("-mb") ? size * 2 ** 20 : size);
   for (const [setting, count] of budget.threads) metrics.threads.set({ setting }, count);
   const values = Object.fromEntries([...budget.sizes, ...budget.threads]);
-  logger.info("budget", { limitBytes, cpus: budget.cpus, ...values });
+  logger.debug("budget", { limitBytes, cpus: budget.cpus, ...values });
   if (budget.portions.work < 0)
     logger.warn(
       "the buffers may need more memory than the limit allows; lower their settings or raise -memory-limit",

@@ -167,5 +167,5 @@ browserTest("a service with one release is compared with the period before a fix
   const page = await ui.open("service?service=gateway&from=17:00&to=18:00");
   await page.getByRole("main").getByRole("link", { name: "Compare" }).click();
   await settle(page);
-  expect(await page.locator(".side-time").allInnerTexts()).toEqual(["16:00 to 17:00", "17:00 to 18:00"]);
+  expect(await page.locator(".side-time .cut").allInnerTexts()).toEqual(["16:00 to 17:00", "17:00 to 18:00"]);
 });

@@ -13,7 +13,7 @@ const HOUR_MS = 3_600_000;
 
 browserTest("the time picker refuses invalid times, and applies valid ones with Enter", async (ui) => {
   const page = await ui.open("?unknown=kept");
-  await choose(page, "Last 3 hours");
+  await choose(page, "Last 3 hours UTC");
   expect(await page.innerText(".menu")).toMatch(/Last 7 days\s+Last 30 days/u);
   const from = page.getByRole("textbox", { name: "From" });
   for (const [text, reason] of Object.entries({
@@ -29,7 +29,7 @@ browserTest("the time picker refuses invalid times, and applies valid ones with 
   await saveScreenshot(page, "time-picker");
   await from.fill("17:00");
   await press(page, "Enter", "[");
-  expect(await page.innerText(":focus")).toBe("16:00 to 18:00");
+  expect(await page.innerText(":focus .cut")).toBe("16:00 to 18:00");
   await press(page, "]");
   expect([paramOf(page, "from"), paramOf(page, "unknown")]).toEqual(["now-2h", "kept"]);
 });

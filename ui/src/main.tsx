@@ -13,12 +13,14 @@ import { startRouter } from "./address/router.ts";
 import { session } from "./api/session.ts";
 import { App } from "./app/app.tsx";
 import { startTheme } from "./browser/theme.ts";
+import { startTimeZone } from "./browser/time-zone.ts";
 import { acceptDroppedFiles } from "./file/dropped-files.ts";
 import { returnFromGitHub } from "./lines/github-return.ts";
 import { advanceNowBetweenViews } from "./time/use-time-range.ts";
 
 session.set(JSON.parse(document.body.dataset["session"] ?? "null"));
 startTheme();
+startTimeZone();
 returnFromGitHub();
 startRouter();
 advanceNowBetweenViews();

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, shorten } from "@hearth/errors";
 import { parseTime, type TimeRange } from "@hearth/wording/time-range";
-import { formatClock } from "@hearth/wording/times";
+import { formatClock, formatDate, formatZone } from "@hearth/wording/times";
 
 export const DEFAULT_LENGTH = "3h";
 
@@ -32,12 +32,8 @@ export function parseMoment(text: string, nowMs: number): number {
 /** Describes a range in local time, such as "2026-03-10 16:00 to 19:00 UTC+1". */
 export function describePeriod({ fromMs, toMs }: TimeRange): string {
   const withSeconds = toMs - fromMs < 300_000;
-  const endDay = dayOf(toMs) === dayOf(fromMs) ? "" : `${dayOf(toMs)} `;
-  const offsetHours = -new Date(toMs).getTimezoneOffset() / 60;
-  const zone = offsetHours === 0 ? "UTC" : `UTC${offsetHours > 0 ? "+" : ""}${offsetHours}`;
-  return `${dayOf(fromMs)} ${formatClock(fromMs, withSeconds)} to ${endDay}${formatClock(toMs, withSeconds)} ${zone}`;
-}
-
-function dayOf(timeMs: number): string {
-  return new Date(timeMs - new Date(timeMs).getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+  const endDay = formatDate(toMs) === formatDate(fromMs) ? "" : `${formatDate(toMs)} `;
+  const startZone = formatZone(fromMs) === formatZone(toMs) ? "" : ` ${formatZone(fromMs)}`;
+  const start = `${formatDate(fromMs)} ${formatClock(fromMs, withSeconds)}${startZone}`;
+  return `${start} to ${endDay}${formatClock(toMs, withSeconds)} ${formatZone(toMs)}`;
 }

@@ -64,6 +64,6 @@ describe("parseTimeNanos", () => {
   });
 
   it("reads a time without a zone as local time on request", () => {
-    expect(parseTimeMs("2026-03-02 14:30", 0, true)).toBe(new Date(2026, 2, 2, 14, 30).getTime());
+    expect(parseTimeMs("2026-03-02 14:30", 0, "local")).toBe(new Date(2026, 2, 2, 14, 30).getTime());
   });
 });

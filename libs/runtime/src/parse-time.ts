@@ -7,6 +7,8 @@
 export const TIME_EXAMPLES =
   "Unix time, a relative time such as now-1h, a date such as 20260302, or RFC 3339 such as 2026-03-02T10:00:00Z";
 
+type DefaultZone = "local" | "utc";
+
 const DAY_MS = 86_400_000;
 /** The latest time that a `Date` can hold. */
 const MAX_MS = 8.64e15;
@@ -33,23 +35,27 @@ const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+
  * Parses `now`, a relative time such as `now-1h30m`, a Unix time, a date in UTC such as `20260302`,
  * or RFC 3339.
  *
- * @param isLocal - whether to accept a date and time without a time zone, as local time. A server
- *   must not, because it doesn't know its client's time zone.
+ * @param defaultZone - the zone of a date and time that names none. Without it, such a time is
+ *   rejected. A server must pass none, because it doesn't know its client's time zone.
  * @returns the time in Unix nanoseconds, or undefined if the text is not a time.
  */
-export function parseTimeNanos(text: string, nowNanos: bigint, isLocal = false): bigint | undefined {
+export function parseTimeNanos(
+  text: string,
+  nowNanos: bigint,
+  defaultZone?: DefaultZone,
+): bigint | undefined {
   const compact = text.replaceAll(/[\s_,]/gu, "");
   if (compact === "now") return nowNanos;
   if (/^\d{1,19}$/u.test(compact)) return fromDigits(compact);
   const [, sign, bareSign, duration] = RELATIVE.exec(compact) ?? [];
-  if (!duration) return nanosOf(dateTimeMs(text.trim(), isLocal));
+  if (!duration) return nanosOf(dateTimeMs(text.trim(), defaultZone));
   const offset = nanosOf(durationMs(duration) * ((sign ?? bareSign) === "-" ? -1 : 1));
   return offset === undefined ? undefined : nowNanos + offset;
 }
 
 /** Like {@link parseTimeNanos}, but in Unix milliseconds. Returns NaN if the text is not a time. */
-export function parseTimeMs(text: string, nowMs: number, isLocal = false): number {
-  const nanos = parseTimeNanos(text, nanosOf(nowMs) ?? 0n, isLocal);
+export function parseTimeMs(text: string, nowMs: number, defaultZone?: DefaultZone): number {
+  const nanos = parseTimeNanos(text, nanosOf(nowMs) ?? 0n, defaultZone);
   return nanos === undefined ? NaN : Number(nanos / 1_000_000n);
 }
 
@@ -61,8 +67,7 @@ function fromDigits(digits: string): bigint | undefined {
   const unit = NANOS_BY_DIGITS[digits.length];
   if (unit) return BigInt(digits) * unit;
   const [, year, month, day] = /^(\d{4})(\d\d)(\d\d)$/u.exec(digits) ?? [];
-  const date =
-    Number(year) >= 1970 ? nanosOf(dateTimeMs(`${year}-${month}-${day}T00:00Z`, false)) : undefined;
+  const date = Number(year) >= 1970 ? nanosOf(dateTimeMs(`${year}-${month}-${day}T00:00Z`)) : undefined;
   return date ?? nanosOf(Number(digits) * 1000);
 }
 
@@ -74,9 +79,9 @@ function durationMs(text: string): number {
   return sum;
 }
 
-function dateTimeMs(text: string, isLocal: boolean): number {
-  const [, day = "", time = "00:00", zone = ""] = DATE_TIME.exec(text) ?? [];
+function dateTimeMs(text: string, defaultZone?: DefaultZone): number {
+  const [, day = "", time = "00:00", zone = defaultZone === "utc" ? "Z" : ""] = DATE_TIME.exec(text) ?? [];
   // Date.parse would turn 30 February into a day in March.
   const dayExists = new Date(day).getUTCDate() === Number(day.slice(-2));
-  return dayExists && (zone || isLocal) ? Date.parse(`${day}T${time}${zone.replace(" ", "+")}`) : NaN;
+  return dayExists && (zone || defaultZone) ? Date.parse(`${day}T${time}${zone.replace(" ", "+")}`) : NaN;
 }

@@ -1,6 +1,6 @@
 import { parseTimeMs } from "@hearth/runtime/parse-time";
 
-import { formatDuration, formatRange } from "./times.ts";
+import { formatDate, formatDuration, formatRange, usesUtc } from "./times.ts";
 
 /** A period in Unix milliseconds. It includes its start but not its end. */
 export interface TimeRange {
@@ -28,17 +28,16 @@ export interface RangeProblem {
 const UNITS = { s: "second", m: "minute", h: "hour", d: "day", w: "week" } as const;
 const PRESETS = ["5m", "15m", "1h", "3h", "6h", "12h", "24h", "3d", "7d", "30d"];
 const RELATIVE = /^now-(\d+)([smhdw])$/u;
-const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/u;
+const TIME_OF_DAY = /^(?:[01]?\d|2[0-3]):[0-5]\d(?::[0-5]\d)?$/u;
 
 /**
  * Parses the times that the server accepts, and also local times such as `14:30` or `2026-03-02`.
  * Returns Unix milliseconds, or NaN if the text is invalid.
  */
 export function parseTime(text: string, nowMs: number): number {
-  const [, hours, minutes, seconds = "0"] = TIME_OF_DAY.exec(text) ?? [];
-  if (hours) return new Date(nowMs).setHours(Number(hours), Number(minutes), Number(seconds), 0);
+  const dated = TIME_OF_DAY.test(text) ? `${formatDate(nowMs)} ${text.replace(/^\d:/u, "0$&")}` : text;
   // Whoever types a small number doesn't mean a time in January 1970.
-  return /^\d{1,7}$/u.test(text) ? NaN : parseTimeMs(text, nowMs, true);
+  return /^\d{1,7}$/u.test(text) ? NaN : parseTimeMs(dated, nowMs, usesUtc() ? "utc" : "local");
 }
 
 export function resolveRange({ from, to }: RangeText, nowMs: number): TimeRange {

@@ -7,6 +7,8 @@ import { setParams, useAddress } from "../address/router.ts";
 import { loadConfig, may, useConfig } from "../api/config.ts";
 import { loadProfileStats } from "../api/profile-stats.ts";
 import { useQuery } from "../api/use-query.ts";
+import { useStore } from "../browser/store.ts";
+import { showsUtc } from "../browser/time-zone.ts";
 import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
 import { Toasts } from "../controls/toast.tsx";
 import { AnswerNotes } from "../estimates/answer-notes.tsx";
@@ -21,6 +23,8 @@ import "./app.css";
 export function App(): VNode {
   const { view, get } = useAddress();
   const { tenant } = useConfig();
+  // Any component may show a time, so another zone renders them all again.
+  useStore(showsUtc);
   const config = useQuery(["config"], () => loadConfig("read"));
   const main = useRef<HTMLElement>(null);
   const previousView = useRef(view);

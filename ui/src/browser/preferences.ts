@@ -1,4 +1,4 @@
-type Preference = "theme" | "tenant";
+type Preference = "theme" | "tenant" | "zone";
 
 export function readPreference(name: Preference): string | undefined {
   try {

@@ -1,6 +1,7 @@
 import type { TimeRange } from "@hearth/wording/time-range";
-import { formatClock, formatDay } from "@hearth/wording/times";
+import { formatClock, formatDay, zoneOffsetMs } from "@hearth/wording/times";
 
+const HOUR_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 const DISTANCES_MS = [0.25, 1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((minutes) => minutes * 60_000);
 
@@ -19,15 +20,30 @@ export function timeTicks(
 ): { timeMs: number; label: string }[] {
   const leastMs = (toMs - fromMs) / Math.max(1, maxCount);
   const distanceMs = DISTANCES_MS.find((each) => each >= leastMs) ?? Math.ceil(leastMs / DAY_MS) * DAY_MS;
-  const ticks = new Map<number, string>();
-  for (let index = 0; ; index++) {
-    // Counting in local time keeps the ticks round when daylight saving time begins or ends.
-    const timeMs = new Date(fromMs).setHours(0, 0, 0, index * distanceMs);
-    if (!(timeMs < toMs)) return Array.from(ticks, ([timeMs, label]) => ({ timeMs, label }));
-    if (timeMs <= fromMs) continue;
-    const clock = formatClock(timeMs, distanceMs < 60_000);
-    ticks.set(timeMs, clock === "00:00" ? formatDay(timeMs) : clock);
+  // Counting in local time keeps the ticks round when daylight saving time begins or ends. The
+  // clock can go back within the range, so the count covers an hour more at both ends.
+  const [localFromMs, localToMs] = [fromMs + zoneOffsetMs(fromMs), toMs + zoneOffsetMs(toMs)];
+  const firstMs = Math.floor((localFromMs - HOUR_MS) / distanceMs) * distanceMs;
+  const times: number[] = [];
+  for (let localMs = firstMs; localMs < localToMs + HOUR_MS; localMs += distanceMs) {
+    // If ticks are more than an hour apart, the two labels of a repeated time would overlap.
+    times.push(...unixTimesOf(localMs).slice(0, distanceMs > HOUR_MS ? 1 : 2));
   }
+  return times
+    .filter((timeMs) => timeMs > fromMs && timeMs < toMs)
+    .sort((a, b) => a - b)
+    .map((timeMs) => {
+      const clock = formatClock(timeMs, distanceMs < 60_000);
+      return { timeMs, label: clock === "00:00" ? formatDay(timeMs) : clock };
+    });
+}
+
+/** Returns when the clock shows a time: twice in a repeated hour, and never in a skipped one. */
+function unixTimesOf(localMs: number): number[] {
+  const offsetsMs = new Set([zoneOffsetMs(localMs - DAY_MS), zoneOffsetMs(localMs + DAY_MS)]);
+  return Array.from(offsetsMs, (offsetMs) => localMs - offsetMs).filter(
+    (timeMs) => timeMs + zoneOffsetMs(timeMs) === localMs,
+  );
 }
 
 /** Shortens "2.50 MB" to "2.5 MB", and "4.00" to "4". */

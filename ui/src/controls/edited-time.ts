@@ -1,11 +1,13 @@
 import { parseTime } from "@hearth/wording/time-range";
+import { formatClock, formatDate, formatOffset } from "@hearth/wording/times";
 
 /** Turns a Unix time into a local date and time that is easy to edit. Other text is unchanged. */
 export function editableTime(text: string): string {
-  const date = new Date(/^\d+$/u.test(text) ? parseTime(text, 0) : NaN);
-  if (Number.isNaN(date.getTime())) return text;
-  const local = new Date(date.getTime() - date.getTimezoneOffset() * 60_000);
-  return local.toISOString().slice(0, 19).replace("T", " ").replace(/:00$/u, "");
+  const timeMs = /^\d+$/u.test(text) ? parseTime(text, 0) : NaN;
+  if (Number.isNaN(timeMs)) return text;
+  const local = `${formatDate(timeMs)} ${formatClock(timeMs, true).replace(/:00$/u, "")}`;
+  // An hour repeats when daylight saving time ends. Without an offset, a time means the first one.
+  return timeMs - parseTime(local, 0) < 1000 ? local : local + formatOffset(timeMs);
 }
 
 /** Turns a local time into a Unix time, so that a URL means the same in every time zone. */

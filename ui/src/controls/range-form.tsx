@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useId, useState } from "preact/hooks";
 
 import { useConfig } from "../api/config.ts";
+import { chooseUtc, showsUtc } from "../browser/time-zone.ts";
 import { useNow } from "../time/use-time-range.ts";
 import { editableTime, portableTime } from "./edited-time.ts";
 import { useCloseMenu } from "./menu.tsx";
@@ -28,6 +29,11 @@ export function RangeForm({ value, onChange }: RangeFormProps): VNode {
     close();
     onChange({ from: portableTime(range.from, nowMs), to: portableTime(range.to, nowMs) });
   };
+  const chooseZone = (isUtc: boolean): void => {
+    // The fields hold times of the previous zone, so they must not be applied afterwards.
+    close();
+    chooseUtc(isUtc);
+  };
   return (
     <form class="menu-form" onSubmit={onSubmit}>
       {(["from", "to"] as const).map((field) => (
@@ -47,8 +53,15 @@ export function RangeForm({ value, onChange }: RangeFormProps): VNode {
         </p>
       )}
       <p class="quiet">Examples: now-90m, 14:30, 2026-12-19 14:30</p>
-      <p class="quiet">Time zone: {Intl.DateTimeFormat().resolvedOptions().timeZone}</p>
       <button class="button">Apply</button>
+      <div class="seg" role="group" aria-label="Time zone">
+        <button type="button" class="grow" aria-pressed={!showsUtc.value} onClick={() => chooseZone(false)}>
+          <span class="cut">Local ({Intl.DateTimeFormat().resolvedOptions().timeZone})</span>
+        </button>
+        <button type="button" aria-pressed={showsUtc.value} onClick={() => chooseZone(true)}>
+          UTC
+        </button>
+      </div>
     </form>
   );
 }

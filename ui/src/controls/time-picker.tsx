@@ -1,4 +1,5 @@
-import { describeRange, presetRanges } from "@hearth/wording/time-range";
+import { describeRange, parseTime, presetRanges } from "@hearth/wording/time-range";
+import { formatZone } from "@hearth/wording/times";
 import type { VNode } from "preact";
 
 import { useConfig } from "../api/config.ts";
@@ -17,6 +18,8 @@ export interface TimePickerProps extends RangeFormProps {
 
 export function TimePicker({ value, onChange, ...button }: TimePickerProps): VNode {
   const nowMs = useNow();
+  const range = describeRange(value, nowMs);
+  const zone = formatZone(parseTime(value.to, nowMs) || nowMs);
   return (
     <MenuButton
       label="Time range"
@@ -24,7 +27,8 @@ export function TimePicker({ value, onChange, ...button }: TimePickerProps): VNo
       hasFields
       button={
         <>
-          <span class="cut">{describeRange(value, nowMs)}</span>
+          <span class="cut">{range}</span>
+          {!range.endsWith(zone) && <small class="quiet">{zone}</small>}
           <Icon name="chevron" />
         </>
       }

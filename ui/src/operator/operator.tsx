@@ -18,6 +18,7 @@ import { session } from "../api/session.ts";
 import { useQuery } from "../api/use-query.ts";
 import { TenantButton, TenantRequired } from "../app/tenant.tsx";
 import { startTheme, toggleTheme } from "../browser/theme.ts";
+import { startTimeZone } from "../browser/time-zone.ts";
 import { IconButton } from "../controls/icon.tsx";
 import { Pane } from "../controls/pane.tsx";
 import { Toasts } from "../controls/toast.tsx";
@@ -91,6 +92,7 @@ function mount(selector: string, content: VNode): void {
 }
 
 startTheme();
+startTimeZone();
 // The sign-in form has no header, and needs nothing but the theme.
 if (document.querySelector("#header")) {
   const [pages, response] = await Promise.all([fetchServedPages(), request("ui/session")]);

@@ -4,6 +4,7 @@ import { dispatch } from "../src/dispatch.ts";
 
 export interface RunOptions {
   readonly env?: NodeJS.ProcessEnv;
+  readonly cwd?: string;
   readonly stdin?: string;
   /** Makes standard output a terminal of this width. */
   readonly columns?: number;
@@ -12,7 +13,7 @@ export interface RunOptions {
 
 /** Runs a command with a process that only collects its output. */
 export async function runInProcess(argv: readonly string[], options: RunOptions = {}) {
-  const { env = {}, stdin = "", columns, table } = options;
+  const { env = {}, cwd = "/", stdin = "", columns, table } = options;
   const printed = { stdout: "", stderr: "" };
   const output = (name: keyof typeof printed) =>
     new Writable({
@@ -28,7 +29,7 @@ export async function runInProcess(argv: readonly string[], options: RunOptions 
     stderr: Object.assign(output("stderr"), { isTTY: stdout.isTTY }),
     env,
     pid: 1,
-    cwd: () => "/",
+    cwd: () => cwd,
     once: () => undefined,
   };
   const exitCode = await dispatch(argv, host as unknown as NodeJS.Process, table);

@@ -1,3 +1,4 @@
+import { groupByFile, listRows } from "@hearth/wording/source-listing";
 import { describe, expect, it } from "@jest/globals";
 import { formatAddress, parseAddress, type Address, type Params } from "@hearth/wording/address";
 import { hasOnlyFirstLine } from "@hearth/wording/verdicts";
@@ -9,7 +10,6 @@ import { formatMoney } from "../src/functions/amounts.ts";
 import { combineRankings } from "../src/functions/combine-rankings.ts";
 import { levelsOn, meanWithin, topSeries } from "../src/history/history.ts";
 import { causesIn, listCallees, type JudgedEvent } from "../src/lines/callees.ts";
-import { groupByFile, listRows } from "../src/lines/listing.ts";
 import { distinguishingLabel, spanParts } from "../src/samples/listed-profiles.ts";
 import { parseSpanId, withPastedId } from "../src/selection/sample-ids.ts";
 import { describeSelection, selectionFields } from "../src/selection/selection.ts";

@@ -1,6 +1,7 @@
 import { FileSource, reportFunction, reportTop } from "@hearth/reports";
 import { Option } from "commander";
 import { defineCommand, limitOption } from "../define-command.ts";
+import { printSource } from "../sources/annotated-source.ts";
 import {
   rethrowAsUsage,
   SOURCE_NOTE,
@@ -44,7 +45,11 @@ export const run = defineCommand<Flags>({
     "top checkout --lines Matches",
     "top cpu.pprof --functions",
   ],
-  notes: [SOURCE_NOTE, "A function may be given by any part of its name that only it has."],
+  notes: [
+    SOURCE_NOTE,
+    "A function may be given by any part of its name that only it has.",
+    "In a Git checkout, --lines also prints the source, if Git tracks the file.",
+  ],
   async run([name = ""], flags, context) {
     const { callers, lines, search, limit, idle } = flags;
     const sources = new Sources(flags, context);
@@ -52,9 +57,11 @@ export const run = defineCommand<Flags>({
     const functionName = callers ?? lines;
     if (functionName !== undefined) {
       const sections = [callers === undefined ? "lines" : "callers"] as const;
-      await context.terminal.show(
-        await reportFunction(source, { functionName, sections, limit }).catch(rethrowAsUsage),
-      );
+      const detail = await reportFunction(source, { functionName, sections, limit }).catch(rethrowAsUsage);
+      await context.terminal.show(detail);
+      const newest = detail.data.versions?.[0];
+      if (newest && !context.terminal.isJson)
+        await printSource(newest, { functionName: detail.data.function.name, limit }, context);
       return;
     }
     const list = flags.libraries ? "libraries" : flags.total ? "total" : flags.functions ? "self" : "calls";

@@ -33,6 +33,13 @@ export interface DetailOptions {
   readonly limit: number;
 }
 
+/** The fields of the report's data that callers use. */
+interface DetailData {
+  readonly function: FunctionTotal;
+  /** The section "lines" adds these, the newest first. */
+  readonly versions?: readonly VersionLines[];
+}
+
 type Section = Pick<Report, "blocks" | "data">;
 
 const MAX_CANDIDATES = 2000;
@@ -44,7 +51,7 @@ const HISTORY_STEPS = 6;
  * @throws {NoDataError} if no function has the name.
  * @throws {QuestionError} if several have it.
  */
-export async function reportFunction(source: Source, options: DetailOptions): Promise<Report> {
+export async function reportFunction(source: Source, options: DetailOptions): Promise<Report<DetailData>> {
   const { found, total } = await findFunction(source, options.functionName);
   const { name } = found;
   const builders = { lines: linesOf, callers: callsOf, history: historyOf };
@@ -59,7 +66,10 @@ export async function reportFunction(source: Source, options: DetailOptions): Pr
       ...sections.flatMap(({ blocks }) => blocks),
     ],
     link: source.link({ fn: name, tab: options.sections.includes("lines") ? "lines" : "" }),
-    data: Object.assign({ ...source.facts, function: found }, ...sections.map(({ data }) => data)) as object,
+    data: Object.assign(
+      { ...source.facts, function: found },
+      ...sections.map(({ data }) => data),
+    ) as DetailData,
   };
 }
 

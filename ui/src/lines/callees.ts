@@ -3,8 +3,7 @@ import { isRegression } from "@hearth/findings/verdicts";
 import type { VersionLines } from "@hearth/proto/hearth/v1";
 import { isSamplingNoise } from "@hearth/wording/estimates";
 import type { Json } from "@hearth/wording/json";
-
-import type { LineCost } from "./listing.ts";
+import type { LineCost } from "@hearth/wording/source-listing";
 
 export type Version = Json<VersionLines>;
 

@@ -1,5 +1,6 @@
 import { parseFunctionName } from "@hearth/analysis";
 import { formatShare, plural, type Format } from "@hearth/wording/numbers";
+import { listRows, type FileLines, type LineCost } from "@hearth/wording/source-listing";
 import { hasOnlyFirstLine } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
@@ -10,7 +11,6 @@ import { useIsPhone } from "../browser/layout.ts";
 import { maxOf } from "../chart/paths.ts";
 import { listCallees, type CallContext } from "./callees.ts";
 import { fetchSource } from "./fetch-source.ts";
-import { listRows, type FileLines, type LineCost } from "./listing.ts";
 import { SourceProblem } from "./source-problem.tsx";
 
 const MAX_CALLEES = 4;

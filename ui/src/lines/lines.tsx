@@ -1,6 +1,7 @@
 import { NO_VALUE } from "@hearth/wording/names";
 import { formatShare } from "@hearth/wording/numbers";
 import { profileType, typeNoun } from "@hearth/wording/profile-types";
+import { groupByFile, MAX_FILES_WITH_SOURCE } from "@hearth/wording/source-listing";
 import { hasOnlyFirstLine, shortVersion } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 
@@ -13,13 +14,10 @@ import { EmptyState, Missed, Pane } from "../controls/pane.tsx";
 import { analysisFields, type Selection } from "../selection/selection.ts";
 import { causesIn, type JudgedEvent, type Version } from "./callees.ts";
 import { FileListing } from "./file-listing.tsx";
-import { groupByFile } from "./listing.ts";
 import "./lines.css";
 
 /** More versions than this are offered in a menu. */
 const MAX_VERSION_BUTTONS = 3;
-/** A name such as `init` can be in hundreds of files, and each one costs a request to GitHub. */
-const MAX_FILES_WITH_SOURCE = 3;
 
 export interface LinesProps {
   readonly selection: Selection;

@@ -1,8 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
+import { candidatePaths, type ProfiledFile } from "@hearth/wording/source-paths";
 
-/** The maximum number of paths to try for a file. Each path costs a request to GitHub. */
-const MAX_CANDIDATES = 12;
 const MAX_PATH_LENGTH = 1024;
 const REPOSITORY =
   /^(?:(?:https?|ssh|git):\/\/)?(?:git@|www\.)?github\.com[:/]([\w-]+\/[\w.-]+?)(?:\.git)?\/?$/i;
@@ -27,12 +26,6 @@ export interface Revision {
 
 export interface SourceLocation extends Revision {
   readonly path: string;
-}
-
-export interface ProfiledFile {
-  readonly localPath: string;
-  readonly rootPath: string;
-  readonly functionName: string;
 }
 
 /** Keeps only the owner and name of a repository URL, so clients cannot choose the host to call. */
@@ -63,38 +56,9 @@ export function candidateLocations(revision: Revision, file: ProfiledFile): Sour
   const path = file.localPath.replaceAll("\\", "/");
   if (path.length > MAX_PATH_LENGTH)
     throw new InvalidArgumentError(`localPath is too long: length=${path.length} limit=${MAX_PATH_LENGTH}`);
-  // A dependency's file must not be mistaken for a file of the same name in the repository.
-  if (/(?:^|\/)(?:node_modules|site-packages|dist-packages|\.cargo)\//.test(path)) return [];
-  const root = foldersOf(file.rootPath);
-  const own = (javaPaths(path, file.functionName) ?? suffixesOf(path)).map((suffix) => ({
-    ...revision,
-    path: [...root, suffix].join("/"),
-  }));
+  const own = candidatePaths(file).map((candidate) => ({ ...revision, path: candidate }));
   if (!/\.(?:go|s)$/.test(path)) return own;
   return goStandardLibrary(path) ?? goModule(path) ?? own;
-}
-
-function foldersOf(path: string): string[] {
-  return path.split("/").filter((folder) => folder !== "" && folder !== ".");
-}
-
-function suffixesOf(path: string): string[] {
-  const all = foldersOf(path);
-  const folders = all.slice(all.lastIndexOf("..") + 1).slice(-MAX_CANDIDATES);
-  return folders.map((_, start) => folders.slice(start).join("/"));
-}
-
-/**
- * Derives paths from the class name, because Java profiles have at most a bare file name.
- * `GetLineCosts` puts the folders of the package before that name, but not the source root.
- */
-function javaPaths(path: string, functionName: string): string[] | undefined {
-  const [, folders, extension] = /^(.+\/)[^/]+\.(java|kt)$/.exec(path) ?? [];
-  if (folders !== undefined && functionName.replaceAll(".", "/").startsWith(folders))
-    return [`src/main/${extension === "kt" ? "kotlin" : "java"}/`, "src/", ""].map((root) => root + path);
-  if (!/^(?:[^/]+\.java)?$/.test(path) || !functionName.includes(".")) return undefined;
-  const [outerClass = ""] = functionName.slice(0, functionName.lastIndexOf(".")).split("$");
-  return ["src/main/java/", "src/", ""].map((root) => `${root}${outerClass.replaceAll(".", "/")}.java`);
 }
 
 function goStandardLibrary(path: string): SourceLocation[] | undefined {

@@ -1,5 +1,7 @@
+/* Lays a function's costs beside its source, for the UI and the command. */
 import type { LineCost as LineCostMessage } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/wording/json";
+
+import type { Json } from "./json.ts";
 
 export type LineCost = Json<LineCostMessage>;
 
@@ -20,6 +22,11 @@ export interface Row {
   readonly followsGap: boolean;
 }
 
+/** A name such as `init` can be in hundreds of files, and each one has to be found and read. */
+export const MAX_FILES_WITH_SOURCE = 3;
+/** A larger file is generated or no source code, and is not read from a disk. */
+export const MAX_SOURCE_BYTES = 2_000_000;
+
 const CONTEXT_LINES = 5;
 /** Where only a function's first line is known, we show this many lines after it. */
 const BODY_LINES = 25;
@@ -38,7 +45,7 @@ export function groupByFile(costs: readonly LineCost[]): FileLines[] {
  * them. A cost whose line is not in the source is still listed.
  */
 export function listRows(costs: readonly LineCost[], source: string | undefined, showsBody: boolean): Row[] {
-  const texts = source?.replace(/\r?\n$/u, "").split(/\r?\n/u) ?? [];
+  const texts = source === undefined ? [] : splitLines(source);
   const byLine = new Map(costs.map((cost) => [cost.line ?? 0, cost]));
   const shown = new Set(byLine.keys());
   for (const line of byLine.keys()) {
@@ -50,9 +57,17 @@ export function listRows(costs: readonly LineCost[], source: string | undefined,
     .map((line, index) => ({
       line,
       cost: byLine.get(line),
-      text: texts[line - 1]?.slice(0, MAX_LINE_LENGTH),
+      text: texts[line - 1],
       followsGap: source !== undefined && index > 0 && !shown.has(line - 1),
     }));
+}
+
+/** Returns the lines of a file, each cut to 400 characters. */
+export function splitLines(source: string): string[] {
+  return source
+    .replace(/\r?\n$/u, "")
+    .split(/\r?\n/u)
+    .map((text) => text.slice(0, MAX_LINE_LENGTH));
 }
 
 function sumOf(costs: readonly LineCost[]): number {

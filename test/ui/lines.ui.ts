@@ -1,3 +1,6 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
 import { buildPprof, type FrameSketch } from "@hearth/testing";
 import { expect } from "@jest/globals";
 import type { Page } from "playwright-core";
@@ -90,6 +93,48 @@ browserTest("each version has its own lines, beside its own source", async (ui) 
   }
 });
 
+browserTest("a picked folder gives the source without a request, and a mismatch is noted", async (ui) => {
+  const server = await ui.startServer();
+  await push(server.url, "version=1", priceAt(9), 120);
+  await push(server.url, "version=2", priceAt(2));
+  const folder = join(server.dir, "clone");
+  mkdirSync(join(folder, "shop"), { recursive: true });
+  writeFileSync(join(folder, "shop", "price.go"), 'func Price() {\n\tregexp.Compile("<b>")\n}\n');
+  const page = await ui.open(PRICE, { server, theme: "dark" });
+  const requests: string[] = [];
+  page.on("request", (request) => requests.push(`${request.url()} ${request.postData()}`));
+  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), choose(page, "Open source folder")]);
+  await chooser.setFiles(folder);
+  await page.getByText('regexp.Compile("<b>")').waitFor();
+  expect(await page.locator(".mismatch").count()).toBe(0);
+  await choose(page, "1 · 75.0%");
+  expect(await page.innerText(".mismatch")).toContain("it ends before line 9");
+  expect(requests.join()).not.toMatch(/clone|price\.go|Compile/u);
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await saveScreenshot(page, "lines-folder");
+  await choose(page, "Close folder clone");
+  expect(await page.locator(".has-source").count()).toBe(0);
+});
+
+browserTest("a template links everyone to any Git host", async (ui) => {
+  const server = await ui.startServer();
+  await push(server.url, "service_repository=https://git.example/acme/shop,service_git_ref=v1", priceAt(10));
+  const page = await ui.open(PRICE, { server, size: "phone" });
+  await choose(page, "Link to a Git host");
+  await page.getByLabel("URL template").fill("javascript:alert(1)//{path}");
+  await choose(page, "Save for everyone");
+  expect(await page.innerText(".menu .bad")).toContain("https://");
+  expect([...(await accessibilityFindings(page)), ...(await sidewaysScrollers(page))]).toEqual([]);
+  await saveScreenshot(page, "lines-template");
+  await page.getByLabel("URL template").fill("https://git.example/{repository}/src/{ref}/{path}#L{line}");
+  await choose(page, "Save for everyone");
+  await page.getByText("on git.example").waitFor();
+  const other = await ui.open(PRICE, { server });
+  expect(await other.getAttribute(".listing thead a", "href")).toBe(
+    "https://git.example/acme/shop/src/v1/shop/price.go#L10",
+  );
+});
+
 browserTest("a private repository shows the table until the user signs in", async (ui) => {
   ui.allowErrors(/status of 404|third-party request: https:\/\/github\.com\/login/u);
   const server = await ui.startServer(["-vcs.github-client-id=app", "-vcs.github-client-secret=secret"]);
@@ -126,7 +171,7 @@ browserTest("a broken session does not hide a public repository", async (ui) => 
   });
   await settle(page);
   expect(await costlyRows(page)).toEqual([expect.stringContaining("<b>HEAD</b>")]);
-  expect(await page.innerText(".lines-note")).toContain("lines may have moved");
+  expect(await page.innerText(".lines-body")).toContain("lines may have moved");
 });
 
 browserTest("Node.js functions say that only their first line is known", async (ui) => {

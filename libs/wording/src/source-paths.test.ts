@@ -13,6 +13,7 @@ const PATHS = [
   "log/log.go",
   "src/main/java/shop/Cart.java",
   "blog/views.py",
+  "node_modules/x/app/index.js",
 ];
 
 it.each([

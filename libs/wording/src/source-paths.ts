@@ -30,6 +30,10 @@ export function isSourceFile(path: string): boolean {
   return dot > 0 && SOURCE_EXTENSIONS.has(path.slice(dot + 1).toLowerCase());
 }
 
+export function isAbsolute(path: string): boolean {
+  return /^(?:[/\\]|\w+:)/u.test(path);
+}
+
 /** Splits a path or a file URL into its folders and its name. Drops all up to the last `..`. */
 export function segmentsOf(path: string): string[] {
   const all = fromFileUrl(path)
@@ -51,7 +55,6 @@ export function matchPaths(file: Omit<ProfiledFile, "functionName">, paths: read
   if (!isSourceFile(name)) return [];
   const root = segmentsOf(file.rootPath);
   const minShared = dependencyDepth(file.localPath);
-  const isAbsolute = /^(?:[/\\]|\w+:)/u.test(file.localPath);
   const scoreOf = (path: string): number => {
     const segments = path.split("/");
     let shared = 0;
@@ -59,8 +62,10 @@ export function matchPaths(file: Omit<ProfiledFile, "functionName">, paths: read
     const isInRoot = root.every((folder, index) => segments[index] === folder);
     const isWhole = isInRoot && shared >= segments.length - root.length;
     // An image may have any folder as `/app`, but `net/http/server.go` is not `api/server.go`.
-    const isOnlyNamesake = shared === 1 && wanted.length > 1 && !isAbsolute && !isWhole;
+    const isOnlyNamesake = shared === 1 && wanted.length > 1 && !isAbsolute(file.localPath) && !isWhole;
     if (shared === 0 || shared < minShared || isOnlyNamesake) return 0;
+    // A folder on a disk also holds the installed packages, which have many common names.
+    if (shared < dependencyDepth(path)) return 0;
     // The other two criteria only break ties.
     return 4 * shared + 2 * Number(isInRoot) + Number(isWhole);
   };

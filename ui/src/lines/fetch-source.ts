@@ -5,8 +5,14 @@ import { vcs, withSession } from "./github-session.ts";
 
 export interface SourceFile {
   readonly text: string;
-  /** The file's page on GitHub. */
-  readonly url: string;
+  /** The file's page, if it comes from GitHub. */
+  readonly url?: string;
+  /** The file's path, if it comes from the user's folder. */
+  readonly path?: string;
+}
+
+export function isOnGitHub({ repository = "" }: Json<VersionLines>): boolean {
+  return /\bgithub\.com[:/]/iu.test(repository);
 }
 
 /** Fetches a file through the server, because the page itself may not contact GitHub. */

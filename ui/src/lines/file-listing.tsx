@@ -1,16 +1,20 @@
 import { parseFunctionName } from "@hearth/analysis";
 import { formatShare, plural, type Format } from "@hearth/wording/numbers";
 import { listRows, type FileLines, type LineCost } from "@hearth/wording/source-listing";
+import { describeMismatch } from "@hearth/wording/source-mismatch";
 import { hasOnlyFirstLine } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useMemo, useRef } from "preact/hooks";
 
-import { linkWith } from "../address/router.ts";
+import { linkWith, useAddress } from "../address/router.ts";
 import { useQuery } from "../api/use-query.ts";
 import { useIsPhone } from "../browser/layout.ts";
+import { useStore } from "../browser/store.ts";
 import { maxOf } from "../chart/paths.ts";
 import { listCallees, type CallContext } from "./callees.ts";
-import { fetchSource } from "./fetch-source.ts";
+import { fetchSource, isOnGitHub, type SourceFile } from "./fetch-source.ts";
+import { readFromFolder, sourceFolder } from "./source-folder.tsx";
+import { fillTemplate, guessPath, repositoryName, type LinkSettings } from "./source-links.ts";
 import { SourceProblem } from "./source-problem.tsx";
 
 const MAX_CALLEES = 4;
@@ -20,6 +24,7 @@ export interface FileListingProps extends FileLines, CallContext {
   /** Formats a sum of samples. Undefined for a gauge, whose sums mean nothing by themselves. */
   readonly format: Format | undefined;
   readonly wantsSource: boolean;
+  readonly links: LinkSettings | undefined;
   /** The first listing scrolls to its marked line, or else to its most costly one. */
   readonly isFirst: boolean;
   readonly markedLine: number | undefined;
@@ -28,13 +33,24 @@ export interface FileListingProps extends FileLines, CallContext {
 /** Lists the costly lines of one file. The table stays while the source loads, and if it fails. */
 export function FileListing(props: FileListingProps): VNode {
   const { file, costs, functionName, version, format, markedLine } = props;
-  const { repository, gitRef, rootPath, profileTotal = 0 } = version;
-  const wantsSource = props.wantsSource && repository && costs.some(({ line }) => line);
+  const { repository, gitRef, rootPath = "", profileTotal = 0 } = version;
+  const folder = useStore(sourceFolder);
+  const wantsSource = props.wantsSource && (folder || isOnGitHub(version)) && costs.some(({ line }) => line);
   const source = useQuery(
-    wantsSource ? ["source", repository, gitRef, rootPath, file, functionName] : undefined,
-    (signal) => fetchSource(version, { file, functionName }, signal),
+    wantsSource ? ["source", folder?.id, repository, gitRef, rootPath, file, functionName] : undefined,
+    (signal) =>
+      folder
+        ? readFromFolder(folder, { localPath: file, rootPath, functionName })
+        : fetchSource(version, { file, functionName }, signal),
   );
-  const rows = listRows(costs, source.data?.text, hasOnlyFirstLine(functionName));
+  // Both split the whole file, which is too slow for every render.
+  const { rows, mismatch } = useMemo(
+    () => ({
+      rows: listRows(costs, source.data?.text, hasOnlyFirstLine(functionName)),
+      mismatch: source.data && describeMismatch(source.data.text, costs, functionName),
+    }),
+    [source.data, version],
+  );
   const largest = maxOf(costs.map(({ total = 0 }) => total));
   const name = file.replace(/^.*[/\\]/u, "");
   const marked = markedLine ? costs.find(({ line }) => line === markedLine) : undefined;
@@ -60,6 +76,11 @@ export function FileListing(props: FileListingProps): VNode {
   );
   return (
     <div aria-busy={source.isLoading}>
+      {mismatch && (
+        <p class="lines-note mismatch" role="status">
+          {mismatch}
+        </p>
+      )}
       <table class={source.data ? "listing has-source" : "listing"}>
         <thead>
           <tr>
@@ -71,18 +92,7 @@ export function FileListing(props: FileListingProps): VNode {
             </th>
             <th>Line</th>
             <th>
-              {source.data ? (
-                <a
-                  class="link"
-                  href={`${source.data.url}${target?.line ? `#L${target.line}` : ""}`}
-                  target="_blank"
-                  rel="noreferrer"
-                >
-                  {file || "The file"} on GitHub
-                </a>
-              ) : (
-                file || "Calls"
-              )}
+              <FileLink {...props} source={source.data} line={target?.line || 1} />
             </th>
           </tr>
         </thead>
@@ -107,14 +117,39 @@ export function FileListing(props: FileListingProps): VNode {
           ))}
         </tbody>
       </table>
-      {source.error && <SourceProblem error={source.error} onRetry={source.retry} />}
-      {source.data && !gitRef && (
+      {source.error && folder && <p class="lines-note">No source: {source.error.message}.</p>}
+      {source.error && !folder && <SourceProblem error={source.error} onRetry={source.retry} />}
+      {source.data?.url && !gitRef && (
         <p class="lines-note">
           This is the default branch, so the lines may have moved. Set <code>service_git_ref</code> to the
           commit that runs.
         </p>
       )}
     </div>
+  );
+}
+
+/** Names the file, and links to a line through the tenant's template, or else to GitHub. */
+function FileLink(
+  props: FileListingProps & { readonly source: SourceFile | undefined; readonly line: number },
+): VNode {
+  const { file, functionName, version, links, source, line } = props;
+  const repository = repositoryName(version.repository ?? "");
+  const profiled = { localPath: file, rootPath: version.rootPath ?? "", functionName };
+  const templateUrl = fillTemplate(links?.template ?? "", {
+    path: guessPath(profiled, repository, links?.buildFolders ?? []),
+    line: String(line),
+    ref: version.gitRef || "HEAD",
+    repository,
+    service: useAddress().get("service"),
+  });
+  const href = templateUrl ?? (source?.url && `${source.url}#L${line}`);
+  const name = source?.path ?? file;
+  if (!href) return <>{name || "Calls"}</>;
+  return (
+    <a class="link" href={href} target="_blank" rel="noreferrer">
+      {name || "The file"} on {new URL(href).hostname}
+    </a>
   );
 }
 

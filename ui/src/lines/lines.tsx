@@ -7,13 +7,18 @@ import type { VNode } from "preact";
 
 import { setParams } from "../address/router.ts";
 import { analysisService } from "../api/analysis.ts";
+import { may } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
+import { useStore } from "../browser/store.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { EmptyState, Missed, Pane } from "../controls/pane.tsx";
 import { analysisFields, type Selection } from "../selection/selection.ts";
 import { causesIn, type JudgedEvent, type Version } from "./callees.ts";
+import { isOnGitHub } from "./fetch-source.ts";
 import { FileListing } from "./file-listing.tsx";
+import { LinkForm, useLinkSettings } from "./link-settings.tsx";
+import { FolderButton, sourceFolder } from "./source-folder.tsx";
 import "./lines.css";
 
 /** More versions than this are offered in a menu. */
@@ -28,11 +33,11 @@ export interface LinesProps {
   readonly version?: string | undefined;
   /** The calls that these events blame are marked. */
   readonly events?: readonly JudgedEvent[] | undefined;
-  /** Leaves the scrolling to another listing on the same page. */
+  /** Leaves the scrolling and the buttons for source to another listing on the same page. */
   readonly isSecondary?: boolean;
 }
 
-/** Shows what each line of a function costs, beside the source if a repository is known. */
+/** Shows what each line of a function costs, beside the source if that is available. */
 export function Lines({
   selection,
   functionName,
@@ -41,6 +46,7 @@ export function Lines({
   events = [],
   isSecondary,
 }: LinesProps): VNode {
+  const links = useLinkSettings();
   const request = { ...analysisFields(selection), functionName };
   const query = useQuery(["line costs", request], async (signal) => {
     const {
@@ -72,6 +78,12 @@ export function Lines({
                 {shown.version && ` in version ${shortVersion(shown.version)} alone`}
                 {selection.filter && ", after the filters"}.
               </p>
+              {!isSecondary && <FolderButton />}
+              {!isSecondary && links && may("edit") && (
+                <MenuButton label="Link to a Git host" button="Link to a Git host" hasFields>
+                  <LinkForm settings={links} />
+                </MenuButton>
+              )}
             </div>
             <div class="lines-body" tabIndex={0} role="group" aria-label="Lines">
               {files.map((file, index) => (
@@ -85,6 +97,7 @@ export function Lines({
                   causes={causesIn(events, name, shown)}
                   format={type.isGauge ? undefined : type.formatTotal}
                   wantsSource={index < MAX_FILES_WITH_SOURCE}
+                  links={links}
                   isFirst={index === 0 && !isSecondary}
                   markedLine={wanted || !version ? line : undefined}
                 />
@@ -153,6 +166,7 @@ function Notes({
   readonly functionName: string;
   readonly version: Version;
 }): VNode {
+  const folder = useStore(sourceFolder);
   const hasLines = version.lines?.some(({ line }) => line);
   return (
     <>
@@ -163,9 +177,10 @@ function Notes({
           the whole function. Its calls show where the cost goes.
         </p>
       )}
-      {hasLines && !version.repository && (
+      {hasLines && !folder && !isOnGitHub(version) && (
         <p class="lines-note">
-          To see the source here, add the labels <code>service_repository</code> (a GitHub URL) and{" "}
+          To see the source here, open its folder. Your browser may call that an upload, but the files stay on
+          your machine. Or add the labels <code>service_repository</code> (a GitHub URL) and{" "}
           <code>service_git_ref</code> (the commit) in your SDK.
         </p>
       )}

@@ -2,6 +2,7 @@
 import { systemClock, untilAborted } from "@hearth/runtime";
 
 import { temporaryFolder } from "../test/support/temporary-folder.ts";
+import { linkToGitHost, startGitHost, withSourceLabels } from "./git-host.ts";
 import { parseOptions, RECENT_HOURS, USAGE, type Options } from "./options.ts";
 import { pushFaultyProfiles, pushProfiles } from "./push.ts";
 import { launchServer } from "./server.ts";
@@ -21,16 +22,18 @@ interface Demo {
 async function runDemo(options: Options, signal: AbortSignal): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   const folder = cleanup.adopt(temporaryFolder("demo"), (folder) => folder.remove());
-  const server = await launchServer(folder.path, options);
+  const gitHost = cleanup.use(await startGitHost());
+  const server = await launchServer(folder.path, options, gitHost);
   // The data is about to be removed, so a graceful shutdown would only keep the user waiting.
   cleanup.defer(() => server.kill("SIGKILL"));
   print(`Starting Hearth with its data in ${folder.path}`);
   const startUnixMs = systemClock.nowMs();
   const demo = { url: server.url, shop: new Shop(startUnixMs), startUnixMs, signal };
   await untilAborted(server.waitUntilReady(), signal);
+  await linkToGitHost(server.url, gitHost, signal);
 
   const recentMs = Math.min(options.hours, RECENT_HOURS) * HOUR_MS;
-  const recent = demo.shop.profilesBetween(startUnixMs - recentMs, startUnixMs);
+  const recent = demo.shop.profilesBetween(startUnixMs - recentMs, startUnixMs).map(withSourceLabels);
   // Push first what the start page needs: all CPU profiles, which it charts, and the last ten
   // minutes of the other profile types, which it only lists by name.
   const { first = [], later = [] } = Object.groupBy(recent, ({ profiler, unixMs }) =>
@@ -71,7 +74,8 @@ async function pushHistory(
   await pushProfiles(url, recent, { signal });
   for (let loaded = RECENT_HOURS; loaded < hours; loaded++) {
     const fromUnixMs = startUnixMs - Math.min(loaded + 1, hours) * HOUR_MS;
-    await pushProfiles(url, shop.profilesBetween(fromUnixMs, startUnixMs - loaded * HOUR_MS), { signal });
+    const profiles = shop.profilesBetween(fromUnixMs, startUnixMs - loaded * HOUR_MS);
+    await pushProfiles(url, profiles.map(withSourceLabels), { signal });
     await systemClock.sleep(HISTORY_PAUSE_MS, signal);
   }
   print(`All ${hours} h are loaded after ${process.uptime().toFixed(0)} s. New profiles keep arriving.`);
@@ -80,7 +84,7 @@ async function pushHistory(
 async function pushLive({ url, shop, startUnixMs, signal }: Demo): Promise<never> {
   for (let fromUnixMs = startUnixMs; ;) {
     const toUnixMs = Math.max(fromUnixMs, systemClock.nowMs());
-    await pushProfiles(url, shop.profilesBetween(fromUnixMs, toUnixMs), { signal });
+    await pushProfiles(url, shop.profilesBetween(fromUnixMs, toUnixMs).map(withSourceLabels), { signal });
     fromUnixMs = toUnixMs;
     await systemClock.sleep(LIVE_INTERVAL_MS, signal);
   }

@@ -16,7 +16,7 @@ export interface Frame {
 }
 
 /** The first line of a function, and the line in it that was running. */
-interface Lines {
+export interface Lines {
   readonly first: number;
   readonly running: number;
 }
@@ -24,9 +24,13 @@ interface Lines {
 /** Maps Go modules to their versions. Any other module has an arbitrary version. */
 type Modules = Readonly<Record<string, string>>;
 
-const MAX_FIRST_LINE = { own: 120, foreign: 900 };
+/** Knows the lines of the shop's own functions. */
+interface OwnLines {
+  linesOf(name: string, callee: string): Lines | undefined;
+}
+
+const MAX_FIRST_LINE = 900;
 const MAX_FUNCTION_LINES = 24;
-const MAX_ADDED_LINES = 6;
 
 const FORMATS: Record<Language, (name: string, lines: Lines, modules: Modules) => Frame> = {
   go: (name, { running }, modules) => ({ name, file: goFile(name, modules), line: running }),
@@ -44,17 +48,23 @@ export function isOwn(name: string): boolean {
   return /^shop\/|^image_resizer::| (?:app|src)\//u.test(name);
 }
 
+/** Returns the path in the repository of the file that defines one of the shop's functions. */
+export function ownPathOf(language: Language, name: string): string {
+  if (language === "go") return goFile(name, {}).slice("/src/".length);
+  if (language === "java") return `src/main/java/${name.replace(/[.$].*/u, "")}.java`;
+  return language === "rust" ? "src/main.rs" : name.slice(name.lastIndexOf(" ") + 1);
+}
+
 /** The frames of one build of a service. Each function and call site has one frame object. */
 export class Build {
   readonly #language: Language;
-  readonly #isEdited: boolean;
+  readonly #source: OwnLines;
   readonly #modules: Modules;
   readonly #frames = new Map<string, Frame>();
 
-  /** @param options - `isEdited` moves the shop's functions down a few lines, as a release does. */
-  constructor(language: Language, { isEdited, modules }: { isEdited: boolean; modules: Modules }) {
+  constructor(language: Language, source: OwnLines, modules: Modules) {
     this.#language = language;
-    this.#isEdited = isEdited;
+    this.#source = source;
     this.#modules = modules;
   }
 
@@ -72,10 +82,9 @@ export class Build {
 
   #linesOf(name: string, callee: string): Lines {
     const upTo = (max: number, ...keys: string[]): number => 1 + Math.floor(max * noise(name, ...keys));
-    const first = isOwn(name)
-      ? 10 + upTo(MAX_FIRST_LINE.own) + (this.#isEdited ? upTo(MAX_ADDED_LINES, "edit") : 0)
-      : 10 + upTo(MAX_FIRST_LINE.foreign);
-    return { first, running: first + upTo(MAX_FUNCTION_LINES, callee) };
+    const first = 10 + upTo(MAX_FIRST_LINE);
+    // Libraries have no source here, so their lines are arbitrary.
+    return this.#source.linesOf(name, callee) ?? { first, running: first + upTo(MAX_FUNCTION_LINES, callee) };
   }
 }
 

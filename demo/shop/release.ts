@@ -4,6 +4,7 @@ import type { Pod } from "./pods.ts";
 import type { Profiler } from "./profilers.ts";
 import { Sampler, type Sample } from "./sampler.ts";
 import type { Service } from "./services.ts";
+import { SourceCode } from "./source-code.ts";
 import type { Stack } from "./stacks.ts";
 
 /**
@@ -20,6 +21,7 @@ const MAX_SPREAD = 0.35;
 export class Release {
   readonly version: string;
   readonly isNew: boolean;
+  readonly source: SourceCode;
   readonly #service: Service;
   readonly #stacks: readonly Stack[];
   readonly #build: Build;
@@ -33,10 +35,9 @@ export class Release {
     this.#service = service;
     this.#stacks = stacks;
     const { language, upgrade } = service;
-    this.#build = new Build(language, {
-      isEdited: this.isNew && !upgrade,
-      modules: upgrade ? { [upgrade.module]: this.isNew ? upgrade.to : upgrade.from } : {},
-    });
+    const modules = upgrade ? { [upgrade.module]: this.isNew ? upgrade.to : upgrade.from } : {};
+    this.source = new SourceCode(language, stacks, this.isNew && !upgrade);
+    this.#build = new Build(language, this.source, modules);
   }
 
   /** Returns the samples of a pod's `index`th profile. */

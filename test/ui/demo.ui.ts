@@ -31,6 +31,10 @@ browserTest("the demo shows the slow release once it is ready, and cleans up aft
   }, READY_TIMEOUT_MS);
   const page = await ui.open("", { server: { url }, nowUnixMs: Date.now() });
   expect(await page.locator("tbody").innerText()).toMatch(/checkout.*2\.14\.0 needs/su);
+  await page.goto("service?service=checkout&tab=lines&fn=shop/checkout/internal/promo.(*Rule).Matches");
+  await page.getByRole("row", { name: /132.*regexp\.MustCompile\(r\.Exclude\)/u }).waitFor();
+  const link = await page.getAttribute(".listing thead a", "href");
+  expect(await (await fetch(link!)).text()).toContain("package promo");
   await page.close();
 
   demo.kill("SIGINT");

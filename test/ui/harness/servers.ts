@@ -79,7 +79,7 @@ const CACHE_END_UNIX_MS = NOW_UNIX_MS - 2 * MINUTE_MS;
  */
 async function cachedShopData(shop: Shop): Promise<string> {
   const hash = createHash("sha256");
-  for (const path of globSync("demo/shop/**/*.{ts,txt}", { cwd: ROOT }).sort())
+  for (const path of globSync("demo/shop/**/*.{ts,txt,go}", { cwd: ROOT }).sort())
     hash.update(readFileSync(join(ROOT, path)));
   const dir = join(
     ROOT,

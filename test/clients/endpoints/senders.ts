@@ -49,7 +49,7 @@ export const ENDPOINT_SENDERS: readonly RunnableSender[] = [
   sender("node", NODE, "node main.js", [
     seconds(1, NODE_CPU, /:beforeAwait:\d+$/u, LABELED),
     seconds(2, NODE_CPU, /:afterAwait:\d+$/u, UNLABELED),
-    seconds(1, WALL, /:block:\d+$/u, LABELED),
+    { ...seconds(1, WALL, /:block:\d+$/u, LABELED), countsWaiting: true },
     seconds(0, WALL, /:sleep:\d+$/u),
   ]),
   sender("node-hook", NODE, "node main.js hook", [

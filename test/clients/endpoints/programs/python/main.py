@@ -56,7 +56,7 @@ pyroscope.configure(
     oncpu="waiting" not in sys.argv,
     gil_only="gil-only" in sys.argv,
 )
-time.sleep(15)  # The sampler starts in the background, which is slow on a busy machine.
+time.sleep(1)  # The sampler starts in the background.
 serve("/export")
 asyncio.run(run_tasks())
 time.sleep(12)  # The SDK uploads every 10 seconds.

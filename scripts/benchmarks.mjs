@@ -49,6 +49,11 @@ export const PROGRAMS = {
     needs: "Linux and a running server",
     file: "bench/otlp/run.ts",
   },
+  peak: {
+    about: "Compares what explaining a peak costs with a flame graph.",
+    needs: "Linux",
+    file: "bench/charts/peak.ts",
+  },
   raft: { about: "Measures the metastore's log on one node and on three.", file: "bench/raft/run.ts" },
   recovery: {
     about: "Rebuilds the index of 100,000 blocks from a slow bucket.",

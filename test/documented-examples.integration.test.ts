@@ -10,10 +10,10 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { FIXED_RULES } from "../libs/formats/src/parsers/jfr/event-rules.ts";
+import { DOCS, examplesIn, matches } from "./support/documented-examples.ts";
 import { ServerProcess } from "./support/server-process.ts";
 import { temporaryFolder } from "./support/temporary-folder.ts";
 
-const DOCS = join(import.meta.dirname, "..", "docs");
 /** `ingest-cases.md` comes last, because it ends by exhausting the rate limit. */
 const PAGES = [
   "reference/arrivals.md",
@@ -24,22 +24,6 @@ const PAGES = [
 ];
 const SEPARATOR = "--- end of output ---";
 const TIMEOUT_MS = 120_000;
-
-function examplesIn(page: string): { command: string; output: string }[] {
-  const blocks = [...readFileSync(join(DOCS, page), "utf8").matchAll(/^```console\n(.*?)^```/gmsu)];
-  return blocks
-    .flatMap(([, block = ""]) => block.split(/^\$ /mu).slice(1))
-    .map((text) => {
-      const end = text.search(/(?<![\\|])\n/u);
-      return { command: text.slice(0, end), output: text.slice(end) };
-    });
-}
-
-function matches(actual: string, documented: string): boolean {
-  const parts = documented.replaceAll(/\s/gu, "").split("…");
-  const pattern = parts.map((part) => part.replaceAll(/[$()*+.?[\\\]^{|}]/gu, "\\$&")).join(".*");
-  return new RegExp(`^${pattern}$`, "u").test(actual.replaceAll(/\s/gu, ""));
-}
 
 describe("the ingestion docs", () => {
   const folder = temporaryFolder("examples");

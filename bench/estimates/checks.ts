@@ -39,7 +39,7 @@ const TYPES = [
   ["heap", "memory:inuse_space:bytes:space:bytes"],
 ] as const;
 const FILTERS = { all: "", region: ',region="region-1"', pod: ',pod="pod-7"' };
-const CHANGES = new Set(["slower", "faster", "moved", "mix", "leak"]);
+const CHANGES = new Set(["slower", "faster", "changed", "leak"]);
 const EXPLAIN = { "x-hearth-explain": "true" };
 /** A node that is too small for the exact graph counts as 0, which only makes its error larger. */
 const EXACT_NODES = 2 ** 17;
@@ -128,7 +128,10 @@ export class Checks {
     const [a, b] = [side(pods.slice(0, PODS / 2), "1"), side(pods.slice(PODS / 2), versionOfB)];
     return ask(
       url,
-      [`${ANALYSIS}/CompareProfiles`, { profileTypeId: CPU, a, b, options: { maxNodes: 16 } }],
+      [
+        `${ANALYSIS}/CompareProfiles`,
+        { profileTypeId: CPU, a, b, isOtherCode: true, options: { maxNodes: 16 } },
+      ],
       EXPLAIN,
     );
   }

@@ -33,6 +33,7 @@ export const SERVER: CommandRow = operate("run the server", () => import("./comm
 export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
   services: look("list the services, those that got slower first", () => import("./commands/services.ts")),
   changes: look("name the release, function and line that got slower", () => import("./commands/changes.ts")),
+  peak: look("explain a spike or a growing heap", () => import("./commands/peak.ts")),
   top: look("rank calls, functions, callers or lines", () => import("./commands/top.ts")),
   labels: look("split a total by pod, version or another label", () => import("./commands/labels.ts")),
   diff: look("compare two sources, or a release with its predecessor", () => import("./commands/diff.ts")),

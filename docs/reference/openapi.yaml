@@ -2079,7 +2079,7 @@ paths:
       tags:
         - hearth.v1.AnalysisService
       summary: CompareProfiles
-      description: Compares two selections, and separates a change in load from a change in cost.
+      description: Compares two selections. For two versions, it also tells a change in load from slower code.
       parameters:
         - $ref: "#/components/parameters/Tenant"
         - $ref: "#/components/parameters/Exact"
@@ -2099,6 +2099,40 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/hearth.v1.CompareProfilesResponse"
+            application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        default:
+          $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/ExplainPeak:
+    post:
+      operationId: AnalysisService_ExplainPeak
+      tags:
+        - hearth.v1.AnalysisService
+      summary: ExplainPeak
+      description: Compares a peak or a growing heap with an ordinary time nearby, and names the label
+        values and the function that hold the extra cost.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.ExplainPeakRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.ExplainPeakResponse"
             application/proto: {}
         "401":
           $ref: "#/components/responses/Unauthenticated"
@@ -5120,6 +5154,22 @@ components:
           description: The first IP address in the `X-Forwarded-For` header. A sender can forge it.
         userAgent:
           type: string
+    hearth.v1.CallDifference:
+      type: object
+      description: A `CallPair` with its level on each side.
+      properties:
+        caller:
+          type: string
+        callee:
+          type: string
+        owner:
+          type: string
+        a:
+          type: number
+          format: double
+        b:
+          type: number
+          format: double
     hearth.v1.CallPair:
       type: object
       description: The last own function on a stack, and the function that it called.
@@ -5228,6 +5278,9 @@ components:
         filter:
           $ref: "#/components/schemas/hearth.v1.SampleFilter"
           description: Applies to both sides.
+        isOtherCode:
+          type: boolean
+          description: Asks for a judgment of the code, even if no version label tells the sides apart.
     hearth.v1.CompareProfilesResponse:
       type: object
       properties:
@@ -5279,10 +5332,13 @@ components:
           $ref: "#/components/schemas/hearth.v1.OwnCode"
         finding:
           $ref: "#/components/schemas/hearth.v1.Finding"
-          description: Its `change` equals `same_work_change`, except for a leak. Unset if a side is empty.
+          description: Unset if a side is empty. If the code was judged, and is no leak, `change` is
+            `same_work_change`.
         estimate:
           $ref: "#/components/schemas/hearth.v1.Estimate"
           description: Absent if the answer is exact.
+        difference:
+          $ref: "#/components/schemas/hearth.v1.Difference"
     hearth.v1.ComparedCallPair:
       type: object
       properties:
@@ -5411,6 +5467,29 @@ components:
         - DEBUG_INFO_STATE_MISSING
         - DEBUG_INFO_STATE_UPLOADED
         - DEBUG_INFO_STATE_NO_BUILD_ID
+    hearth.v1.Difference:
+      type: object
+      description: Divides the difference of two levels among the code, without any correction for load.
+      properties:
+        a:
+          type: number
+          format: double
+        b:
+          type: number
+          format: double
+        calls:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.CallDifference"
+          description: The 100 call pairs that differ most, the largest difference first. Each stack counts
+            toward one pair, so the differences of all `call_count` pairs add up to `b - a`. An
+            estimate leaves out the pairs that differ by less than its error.
+        callCount:
+          type: integer
+          minimum: 0
+        hotspot:
+          $ref: "#/components/schemas/hearth.v1.Hotspot"
+          description: Unset if no function stands out.
     hearth.v1.Drift:
       type: object
       properties:
@@ -5446,6 +5525,59 @@ components:
           description: The error that `X-Hearth-Warning` states, in percent of the value. It is that of a
             value with 1% of the stacks that pass the filters, or of an average point in a chart's
             smallest series.
+    hearth.v1.ExplainPeakRequest:
+      type: object
+      properties:
+        profileTypeId:
+          type: string
+        labelSelector:
+          type: string
+        start:
+          type:
+            - string
+            - integer
+          format: int64
+          description: The baseline is taken from this range.
+        end:
+          type:
+            - string
+            - integer
+          format: int64
+        windowStart:
+          type:
+            - string
+            - integer
+          format: int64
+          description: The part of the range to explain. By default, it is the highest peak. For a gauge, the
+            highest point of the window is compared with the time at which the growth began.
+        windowEnd:
+          type:
+            - string
+            - integer
+          format: int64
+    hearth.v1.ExplainPeakResponse:
+      type: object
+      properties:
+        summary:
+          type: string
+          description: The explanation in plain English. Function names are enclosed in backticks.
+        a:
+          $ref: "#/components/schemas/hearth.v1.MeasuredPeriod"
+          description: The baseline and the peak. Both are unset if the range has no time to compare with.
+        b:
+          $ref: "#/components/schemas/hearth.v1.MeasuredPeriod"
+        labels:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.LabelChange"
+          description: At most one label of processes and one of samples. Empty if no value stands out.
+        difference:
+          $ref: "#/components/schemas/hearth.v1.Difference"
+          description: Covers only the processes that `labels` names, and the samples that have its sample
+            label. Unset if the peak is within the usual variation.
+        estimate:
+          $ref: "#/components/schemas/hearth.v1.Estimate"
+          description: Absent if the answer is exact.
     hearth.v1.Finding:
       type: object
       description: The result of comparing two sets of profiles per function, with the load taken out. See
@@ -5462,26 +5594,32 @@ components:
 
             - "faster": the same work costs less, and `causes` says where.
 
-            - "unchanged": no function clearly changed.
+            - "unchanged": no function clearly changed, or cost has only moved between functions.
 
             - "uniform": the total changed evenly across the code, as it does with a change in
             traffic.
 
-            - "mix": one part of the program grew as a whole, as it does if it runs more often.
-
-            - "moved": cost moved between functions, and the sum is about the same.
-
+            - "changed": the amounts differ, but the code is not blamed. One part of the program may
+            run
+              more often, a heap may be larger without growing, or both sides may run the same version.
             - "unclear": the profiles cannot tell, and `summary` says why.
 
             - "too_early": there are not enough profiles yet.
         summary:
           type: string
-          description: The verdict in plain English. Function names are enclosed in backticks.
+          description: The facts, and then the judgment of the code, in plain English. Function names are
+            enclosed in backticks. `CompareProfiles` judges only if the sides run different
+            versions.
+        facts:
+          type: string
+          description: "The start of `summary`: both amounts, their difference, and the functions that make it
+            up. It is empty if no two sides were compared."
         change:
           type: number
           format: double
           description: "The headline number: the change in cost for the same work, as a fraction of the old
-            total. For a leak, it is the growth as a fraction of the old heap."
+            total. For a leak, it is the growth as a fraction of the old heap. Without a judgment,
+            it is the change in total."
         changeLow:
           type: number
           format: double
@@ -5500,8 +5638,7 @@ components:
           description: The functions that the verdict is about, the most certain one first.
         relatedName:
           type: string
-          description: For "mix", the function or endpoint under which everything grew. For "moved", the
-            function that lost the most.
+          description: For "changed", the function or endpoint under which everything grew, if there is one.
         smallestVisibleChange:
           type: number
           format: double
@@ -5838,6 +5975,31 @@ components:
           type: number
           format: double
           description: The sum of the samples in the profile type's unit, even for a gauge.
+    hearth.v1.Hotspot:
+      type: object
+      description: The function whose share of a difference most exceeds its usual share.
+      properties:
+        functionName:
+          type: string
+        file:
+          type: string
+          description: The line that differs most. Empty or 0 if the profiles don't say.
+        line:
+          type: integer
+          minimum: 0
+        callee:
+          type: string
+          description: A function further down that holds most of this one's difference, if there is one.
+        a:
+          type: number
+          format: double
+          description: The function's level on each side, including its callees.
+        b:
+          type: number
+          format: double
+        reachedFrom:
+          type: string
+          description: A function further up that holds more of the difference, if there is one.
     hearth.v1.IndexState:
       type: string
       description: >-
@@ -5851,6 +6013,27 @@ components:
         - INDEX_STATE_NAMES_ONLY
         - INDEX_STATE_FULL
         - INDEX_STATE_FAILED
+    hearth.v1.LabelChange:
+      type: object
+      properties:
+        name:
+          type: string
+        values:
+          type: array
+          items:
+            type: string
+          description: One to three values.
+        change:
+          type: number
+          format: double
+          description: Their part of the difference of the levels.
+        isSampleLabel:
+          type: boolean
+          description: True for a label that differs within a profile, such as `endpoint`.
+        isNew:
+          type: boolean
+          description: True if the baseline lacks these values. A new instance's heap is compared with all
+            others.
     hearth.v1.LabelTotals:
       type: object
       properties:

@@ -102,7 +102,7 @@ describe.each([
   it("finds the slow line in three calls and 6 KB, and reads files only over stdio", async () => {
     await using assistant = await connectAssistant(server.url, options);
     const readOnly = { annotations: { readOnlyHint: true } };
-    expect(await assistant.listTools()).toMatchObject(Array.from({ length: 7 }, () => readOnly));
+    expect(await assistant.listTools()).toMatchObject(Array.from({ length: 8 }, () => readOnly));
     const services = (await assistant.call("list_services", RANGE)).text;
     const service = /^"(.*?)" .*slower/mu.exec(services)![1];
     const explanation = (await assistant.call("explain_service", { service, ...RANGE })).text;

@@ -29,6 +29,7 @@ export const LINES = [
   "services",
   "changes",
   "changes checkout",
+  "peak checkout",
   "top checkout",
   "top checkout --functions",
   "top checkout --callers main.price",

@@ -128,8 +128,7 @@ describe("findings, through two query frontends", () => {
     ["faster", release(SLOW, USUAL), false],
     ["unchanged", release(USUAL, USUAL), false],
     ["uniform", release(USUAL, scaled(USUAL, 1.5)), false],
-    ["mix", release(SHOP, { ...SHOP, "checkout;tax": 3000, "checkout;pay": 3000 }), false],
-    ["moved", release(USUAL, { ...USUAL, rank: 0, order: 2000 }), false],
+    ["changed", release(SHOP, { ...SHOP, "checkout;tax": 3000, "checkout;pay": 3000 }), false],
     ["unclear", release(USUAL, { one: 6000, two: 3000, price: 1000 }), false],
   ])(
     "give the verdict %s, which CompareProfiles reproduces",
@@ -280,7 +279,7 @@ describe("findings, through two query frontends", () => {
       await call("drift", "RefreshFindings");
       const drift = { sinceVersion: "v0", version: "v4", releaseCount: 4 };
       const summary = expect.stringMatching(
-        /^Compared with v0, 4 releases earlier, v4 needs about 18% more/u,
+        /^CPU rose .*\. Compared with v0, 4 releases earlier, v4 needs about 18% more/u,
       );
       expect(await findings("drift", second)).toMatchObject([{ finding: { drift, summary } }]);
 

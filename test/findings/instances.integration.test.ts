@@ -38,7 +38,7 @@ describe("an incident in one instance", () => {
       podCount: 12,
       at: (minute, pod) => ({
         costs:
-          pod === 7 ? { list: 6000, export: minute >= 22 && minute < 26 ? 54_000 : 0 } : { list: 15_000 },
+          pod === 7 ? { list: 6000, export: minute >= 22 && minute < 28 ? 54_000 : 0 } : { list: 15_000 },
       }),
     });
     await push({
@@ -62,6 +62,8 @@ describe("an incident in one instance", () => {
 
   it.each([
     { service: "api", selector: 'pod="pod-7"', sign: "10× CPU", isShown: true },
+    { service: "api", selector: 'pod="pod-7"', sign: "than its load explains", isShown: false },
+    { service: "api", selector: "", sign: "on pod=pod-7. All of it is under `main.export`", isShown: true },
     { service: "api", selector: 'pod=~".*7"', sign: "10× CPU", isShown: true },
     { service: "api", selector: 'pod!="pod-7"', sign: "its usual", isShown: false },
     { service: "api", selector: 'pod="pod-1"', sign: "its usual", isShown: false },

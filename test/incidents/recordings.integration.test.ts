@@ -2,7 +2,9 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
 
+import { runInProcess } from "../../cli/test/run-in-process.ts";
 import { ask } from "../releases/replay.ts";
+import { examplesIn, matches } from "../support/documented-examples.ts";
 import { goldenFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { INCIDENTS } from "./incidents.ts";
@@ -58,3 +60,26 @@ describe.each([...INCIDENTS])("the recording of $service", (incident) => {
     TIMEOUT_MS,
   );
 });
+
+it.each(["cpu-spike", "growing-memory", "slow-endpoint"])(
+  "the guide %s shows the real output of its commands",
+  async (guide) => {
+    const examples = examplesIn(`guides/${guide}.md`);
+    const incidents = INCIDENTS.filter(({ service }) => service === examples[0]!.command.split(" ")[2]);
+    await replayIncidents({ url: server.url, tenant: guide }, { endUnixMs: END_UNIX_MS, incidents }, signal);
+    for (const { command, output } of examples) {
+      const words = command.replaceAll("'", "").split(" ").slice(1);
+      const { stdout } = await runInProcess([
+        ...words,
+        "--to",
+        String(END_UNIX_MS),
+        "--url",
+        server.url,
+        "--tenant",
+        guide,
+      ]);
+      expect({ stdout, matches: matches(stdout, output) }).toEqual({ stdout, matches: true });
+    }
+  },
+  TIMEOUT_MS,
+);

@@ -38,7 +38,7 @@ export interface ReplayLabels {
 export interface HttpRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body: Uint8Array | string | FormData;
+  readonly body: Uint8Array<ArrayBuffer> | string | FormData;
 }
 
 /** A clip, and its time since the start of its version. */

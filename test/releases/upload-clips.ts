@@ -54,7 +54,7 @@ export function pushRequest(labels: Readonly<Record<string, string>>, pprof: Uin
 }
 
 /** Sets the time of an uncompressed pprof profile by appending it, since the last value wins. */
-export function withTime(pprof: Uint8Array, timeMs: number): Uint8Array {
+export function withTime(pprof: Uint8Array, timeMs: number): Uint8Array<ArrayBuffer> {
   const bytes = new ProtoWriter()
     .raw(pprof)
     .number(PPROF_TIME_FIELD, BigInt(timeMs) * NANOS_PER_MS)
@@ -118,7 +118,7 @@ function sampleTypesOf(pprof: Uint8Array): string[] {
   return sampleType.map(({ type }) => stringTable[Number(type)] ?? "");
 }
 
-function withProfile(form: FormData, profile: Uint8Array): FormData {
+function withProfile(form: FormData, profile: Uint8Array<ArrayBuffer>): FormData {
   const copy = new FormData();
   for (const [name, value] of form)
     copy.set(name, name === "profile" ? new File([profile], "profile.pprof") : value);
@@ -130,6 +130,6 @@ function toMs(time: string): number {
   return time.length > 10 ? Number(BigInt(time) / NANOS_PER_MS) : Number(time) * 1000;
 }
 
-export function uncompressed(bytes: Uint8Array): Uint8Array {
-  return isGzip(bytes) ? gunzipSync(bytes) : bytes;
+export function uncompressed(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+  return isGzip(bytes) ? gunzipSync(bytes) : Buffer.from(bytes);
 }

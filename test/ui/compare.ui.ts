@@ -6,8 +6,7 @@ import { choose, paramOf } from "./page-actions.ts";
 import { pushSmallServices } from "./small-services.ts";
 
 const verdict = (page: Page): Promise<string> => page.locator(".findings").innerText();
-const causes = (page: Page, name: string): Promise<string[]> =>
-  page.getByRole("group", { name }).locator(".cause:not(.noise)").allTextContents();
+const firstRow = (page: Page): Promise<string | null> => page.locator(".cause").first().textContent();
 
 /** Tells whether the flame graph has more orange or more blue in it. */
 function dominantColor(page: Page): Promise<string> {
@@ -19,21 +18,19 @@ function dominantColor(page: Page): Promise<string> {
   });
 }
 
-browserTest("the slow call is the only cause, and swapping mirrors numbers and colors", async (ui) => {
+browserTest("the slow call is the first row, and swapping mirrors numbers and colors", async (ui) => {
   const page = await ui.open("compare?service=checkout");
   expect([paramOf(page, "a"), paramOf(page, "b")]).toEqual([
     expect.stringMatching(/^version="2.13.2",region=/u),
     paramOf(page, "a")!.replace("2.13.2", "2.14.0"),
   ]);
   expect(await verdict(page)).toMatch(/2\.14\.0 needs about \d\d% more CPU for the same work/u);
-  expect(await causes(page, "Takes")).toEqual([
-    expect.stringMatching(/^\+\d\d% \+\d+ to \+\d+% promo.*Matches calls regexp.MustCompile rule\.go:132/u),
-  ]);
+  expect(await firstRow(page)).toMatch(/^\+[\d.]+ cores .* promo.*Matches calls regexp.MustCompile/u);
   expect(await dominantColor(page)).toBe("orange");
 
   await choose(page, "Swap A and B");
   expect(await verdict(page)).toMatch(/2\.13\.2 needs about \d\d% less CPU/u);
-  expect(await causes(page, "Takes less")).toEqual([expect.stringMatching(/^−\d\d% .* promo/u)]);
+  expect(await firstRow(page)).toMatch(/^−[\d.]+ cores .* promo/u);
   expect(await dominantColor(page)).toBe("blue");
 });
 
@@ -55,7 +52,7 @@ browserTest("a cause opens its lines on both sides, and its call paths", async (
 
 browserTest("on a phone, a cause scrolls to its line", async (ui) => {
   const page = await ui.open("compare?service=checkout", { size: "phone" });
-  await choose(page, /calls regexp.MustCompile/u);
+  await choose(page, "rule.go:132");
   const { y, height } = (await page.getByLabel("Lines of B").getByText("rule.go:132").boundingBox())!;
   expect(y).toBeGreaterThan(0);
   expect(y + height).toBeLessThan(page.viewportSize()!.height);
@@ -86,9 +83,9 @@ browserTest("twice the load without a slow function is not a regression", async 
   const page = await ui.open(
     'compare?service=checkout&from=13:30&to=16:30&a=region="ap-south-1"&b=region="us-east-1"',
   );
-  expect(await verdict(page)).toContain("No function clearly changed");
-  expect(await causes(page, "Takes")).toEqual([]);
-  await choose(page, "Totals");
+  expect(await verdict(page)).toMatch(/^CPU rose from .* spread evenly across the code\.\s*$/su);
+  expect(await page.getByRole("button", { name: "Same work" }).count()).toBe(0);
+  await choose(page, "All functions");
   expect(await page.innerText(".function-rows li")).toMatch(/\+[\d.]+$/u);
 });
 

@@ -27,8 +27,7 @@ browserTest("a regression has one number in every view", async (ui) => {
   for (const link of links) {
     await page.click(link);
     await settle(page);
-    for (const selector of [".findings h2", ".cause"])
-      expect([link, selector, (await percentsIn(page, selector))[0]]).toEqual([link, selector, number]);
+    expect([link, (await percentsIn(page, ".judgment"))[0]]).toEqual([link, number]);
     expect(await page.locator(".caveat").count()).toBe(0);
     await page.goBack();
     await settle(page);
@@ -84,8 +83,8 @@ browserTest("every verdict is shown for its release, and regressions come first"
     faster: ["faster, −18%", "2 needs about 18% less CPU"],
     unchanged: ["unchanged", "No function clearly changed"],
     uniform: ["changed evenly", "CPU rose by 50%, evenly"],
-    mix: ["one path grew", "Everything under pay"],
-    moved: ["cost moved", "Cost moved from price to quote"],
+    mix: ["changed", "Everything under pay"],
+    moved: ["unchanged", "Cost moved between functions"],
     unclear: ["cannot tell", "too much changed"],
     too_early: ["too early", "Too early to tell"],
   } as const;
@@ -134,14 +133,14 @@ browserTest(
       { name: "app", versionAt: () => "", costsAt: changeTo({ ...STEADY, validate: 40 }) },
     ]);
     const page = await ui.open("", { server });
-    expect(await page.innerText("tbody")).toContain("The same work now needs about 30% more CPU");
+    expect(await page.innerText("tbody")).toContain("The service now uses about 30% more CPU");
     await choose(page, "See how to set one");
     expect(await page.innerText(".version-hint")).toMatch(/Node\.js SDK.*tags: \{ version/su);
     await saveScreenshot(page, "service-no-version");
   },
 );
 
-browserTest("long lists of changes leave each other in view, and gray out noise", async (ui) => {
+browserTest("the rows of a comparison add up to its difference", async (ui) => {
   const server = await ui.startServer();
   const costs = (growth: number): Record<string, number> =>
     Object.fromEntries(
@@ -151,22 +150,15 @@ browserTest("long lists of changes leave each other in view, and gray out noise"
     { name: "app", costsAt: changeTo({ ...costs(1), ...STEADY, validate: 70 }, { ...costs(0), ...STEADY }) },
   ]);
   const page = await ui.open("compare?service=app", { server, size: "medium" });
-  const hiddenHeights = (): Promise<number[]> =>
-    page
-      .locator(".comparison-lists, .call-list > div")
-      .evaluateAll((all) => all.map((each) => each.scrollHeight - each.clientHeight));
-  expect(await hiddenHeights()).toEqual([0, 0, 0]);
-  const rows = page.getByRole("group", { name: "Takes more" }).locator(".cause");
-  expect(await rows.evaluateAll((all) => all.map(({ className }) => className))).toEqual([
-    "cause",
-    "cause noise",
-    "cause noise",
+  const rows = await page.locator(".cause").allInnerTexts();
+  expect([rows[0], rows.at(-1)]).toEqual([
+    expect.stringContaining("validate"),
+    expect.stringContaining("All other code"),
   ]);
-  expect(await rows.first().innerText()).toMatch(/\+31%\s+\+\d+ to \+\d+%\s+validate.*validate\.js:42/su);
-
-  await choose(page, /^Show all/u);
+  const [, difference] = /\((\+[\d.]+) cores?\)/u.exec(await page.innerText(".findings h2"))!;
+  const sum = rows.reduce((total, row) => total + Number.parseFloat(row.replace("−", "-")), 0);
+  expect(sum / Number(difference)).toBeCloseTo(1, 1);
   await saveScreenshot(page, "compare-long-lists");
-  expect((await hiddenHeights()).map(Math.sign)).toEqual([0, 1, 0]);
   expect(await sidewaysScrollers(page)).toEqual([]);
   expect(await accessibilityFindings(page)).toEqual([]);
   await choose(page, "All functions");

@@ -55,13 +55,19 @@ browserTest("dragging selects a window, which survives a reload and is undone by
   expect(await panesOf(page)).toEqual(whole);
 });
 
-browserTest("the keyboard selects a window, which can be compared with the time before", async (ui) => {
+browserTest("the keyboard selects a window, which Compare keeps", async (ui) => {
   const page = await ui.open(CHECKOUT);
   await page.getByRole("slider").focus();
   await press(page, "Home", "Shift+ArrowRight", "Shift+ArrowRight", "Enter");
   expect(await page.innerText(".chart-head")).toContain("from 16:00 to 16:06");
-  await choose(page, "Compare with the previous 6 min");
-  expect(Number(paramOf(page, "afrom"))).toBe(Date.parse("2026-03-10T15:54Z"));
+  await page.getByLabel("Explanation").waitFor();
+  await page.getByRole("main").getByRole("link", { name: "Compare", exact: true }).click();
+  await settle(page);
+  expect(await page.getByTitle("Time range of B").innerText()).toContain("16:00 to 16:06");
+
+  await page.getByLabel("Side A").getByRole("slider").focus();
+  await press(page, "Home", "PageDown", "Shift+PageDown", "Enter");
+  expect(await page.getByTitle("Time range of A").innerText()).toContain("16:20 to 16:42");
 });
 
 browserTest("the live heap has one figure, however the chart is split", async (ui) => {
@@ -77,7 +83,7 @@ browserTest("the live heap has one figure, however the chart is split", async (u
 browserTest("the numbers of functions are called Self and Total, which are explained", async (ui) => {
   const page = await ui.open(CHECKOUT);
   expect(await page.innerText(".owners")).toMatch(/^Self/u);
-  expect(await page.innerText(".functions")).toMatch(/Total.*Total includes/su);
+  expect(await page.innerText(".functions")).toMatch(/Share.*A function has a row for itself/su);
   await choose(page, "All functions");
   expect(await page.innerText(".functions")).toMatch(/Self is .* Total includes/u);
 });

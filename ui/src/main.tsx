@@ -3,8 +3,16 @@ import "./styles/tokens.css";
 import "./styles/base.css";
 import "./controls/controls.css";
 // Most views need these modules. As separate scripts, they would cost more bytes and requests.
+import "./changes/finding-text.tsx";
+import "./chart/paths.ts";
+import "./controls/search-field.tsx";
+import "./controls/type-picker.tsx";
+import "./export/export-menu.tsx";
+import "./export/on-demand-exports.ts";
+import "./export/tables.ts";
 import "./flame/origin-swatch.tsx";
 import "./own-code/own-code-prefixes.ts";
+import "./samples/on-demand-span-search.ts";
 import "./selection/selection.ts";
 
 import { render } from "preact";

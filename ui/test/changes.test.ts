@@ -1,17 +1,12 @@
-import type { ChangeEvent, ChangeReport, Comparison, Finding, ServiceChanges } from "@hearth/findings";
+import type { ChangeEvent, ChangeReport, Finding, ServiceChanges } from "@hearth/findings";
 import { describe, expect, it } from "@jest/globals";
 import { changedCalls } from "@hearth/wording/changed-calls";
 import { describeEvent, sidesOfEvent, sidesOfRelease, untoldRelease } from "@hearth/wording/events";
 import { CPU_TYPE_ID, isEquivalentType, profileType } from "@hearth/wording/profile-types";
 import { locationOf, shortVersion, statementOf, verdictLabel } from "@hearth/wording/verdicts";
 
-import {
-  buildOverview,
-  describeServices,
-  sortRows,
-  withFindings,
-  type Overview,
-} from "../src/services/overview.ts";
+import { buildOverview, describeServices, type Overview } from "../src/services/overview.ts";
+import { sortRows, withFindings } from "../src/services/service-rows.ts";
 import { summarizeChange, summarizeLevel, summarizeRegressions } from "../src/services/summary.ts";
 
 const CPU = profileType(CPU_TYPE_ID);
@@ -111,7 +106,7 @@ describe("findings", () => {
     ["slower", "slower, +8%"],
     ["leak", "leak, +8%"],
     ["uniform", "changed evenly"],
-    ["mix", "one path grew"],
+    ["changed", "changed"],
     ["unchanged", "unchanged"],
   ])("have a number in their label only if code is responsible: %s", (verdict, want) => {
     expect(verdictLabel({ ...SLOWER, verdict })).toBe(want);
@@ -138,40 +133,14 @@ describe("findings", () => {
   });
 });
 
-describe("the changed calls of a comparison", () => {
-  const calls = (
-    [
-      ["gc", 0.2, false],
-      ["Sku", 0.07, true],
-      ["Price", -0.05, true],
-      ["tiny", 0.001, false],
-    ] as const
-  ).map(([caller, sameWorkChange, isSignificant]) => ({
-    caller,
-    callee: "",
-    a: 1,
-    b: 2,
-    sameWorkChange,
-    isSignificant,
-  }));
-  const rowsOf = (verdict: string): unknown[] =>
-    changedCalls({
-      finding: { ...SLOWER, verdict },
-      calls,
-      functions: [],
-      scales: { work: 1 },
-    } as unknown as Comparison).map(({ caller, change }) => [caller, change]);
-
-  it("start with the causes, which keep the finding's number, and end with noise", () => {
-    expect(rowsOf("slower")).toEqual([
-      ["Sku", 0.084],
-      ["Price", -0.05],
-      ["gc", 0.2],
-    ]);
-  });
-
-  it("are only the causes for a leak", () => {
-    expect(rowsOf("leak")).toEqual([["Sku", 0.084]]);
+it.each([
+  { limit: 1, listed: [110], rest: { a: 90, b: 83 } },
+  { limit: 5, listed: [110, 2], rest: { a: 80, b: 81 } },
+])("the rows of a difference add up with the rest, for a limit of $limit", ({ limit, listed, rest }) => {
+  const calls = [110, 2, 11].map((b) => ({ caller: "f", callee: "", owner: "own" as const, a: 10, b }));
+  expect(changedCalls({ a: 100, b: 193, calls, callCount: 3 }, limit)).toMatchObject({
+    rows: listed.map((b) => ({ b })),
+    rest,
   });
 });
 

@@ -12,7 +12,7 @@ import {
   plural,
 } from "@hearth/wording/numbers";
 import { CPU_TYPE_ID, fallbackType, profileType } from "@hearth/wording/profile-types";
-import { describeFactor, scalingOf } from "@hearth/wording/scaling";
+import { scalingOf } from "@hearth/wording/scaling";
 
 import { linePath } from "../src/chart/paths.ts";
 import {
@@ -128,14 +128,6 @@ describe("the amounts in a comparison", () => {
   ] as const)("agree with the root of the graph when B is scaled by %s", (normalization, amount, root) => {
     const { scale, format, rootLabel } = scalingOf(comparison, { type: CPU, normalization });
     expect([format(comparison.b.total * scale), rootLabel]).toEqual([amount, root]);
-  });
-
-  it.each([
-    [0, 5, "new in B"],
-    [5, 0, "gone in B"],
-    [8, 71.4, "8.93× as much"],
-  ])("describe a call that goes from %p to %p as %j", (a, b, text) => {
-    expect(describeFactor(a, b)).toBe(text);
   });
 
   it("have no sign if they round to zero", () => {

@@ -5,7 +5,7 @@ import { rethrowAsUsage, SOURCE_NOTE, sourceOptions, Sources } from "../sources/
 
 export const run = defineCommand<SideFlags & { limit: number }>({
   description:
-    "Compares two sources, and lists the calls that changed most. For services, it tells a change in load from slower code.",
+    "Compares two sources, and lists the calls that make up their difference. For two versions of a service, it also tells a change in load from slower code.",
   arguments: sideArguments(),
   options: [...sideOptions(), limitOption(10), ...sourceOptions()],
   examples: [

@@ -18,3 +18,13 @@ export function errorOf(value: number, quantum: number): number {
   // With fewer than three picks, the square root would promise too much.
   return Math.max(2 * Math.sqrt(value * quantum), 3 * quantum);
 }
+
+/**
+ * Tells whether sampling alone could explain the difference of two values. The usual bound is
+ * doubled, because one in twenty unchanged values may exceed it, and a graph has thousands.
+ *
+ * @param quantum - 0 if the values are exact.
+ */
+export function isSamplingNoise(a: number, b: number, quantum = 0): boolean {
+  return Math.abs(b - a) < 2 * errorOf(a + b, quantum);
+}

@@ -24,15 +24,24 @@ export { recentReleases } from "./recent-releases.ts";
 export { listFindings } from "./checks/list-findings.ts";
 export { finishScan, type ScanIntervals } from "./checks/scans.ts";
 export {
+  compareAmounts,
   compareProfiles,
   compareStatistics,
   type ComparedProfiles,
   type Comparison,
   type Normalization,
-} from "./regressions/compare-profiles.ts";
-export { buildOf } from "./regressions/builds.ts";
+} from "./difference/compare-profiles.ts";
+export { buildOf, newVersionOf } from "./regressions/builds.ts";
 export type { Acceptance, Estimate, Finding, FindingCause } from "./regressions/finding.ts";
 export { compareCells, NO_SAMPLES, tooEarly, type FindingOptions } from "./regressions/compare-cells.ts";
 export { findLastingChange } from "./regressions/lasting-change.ts";
 export { judgeFixedWork, type FixedWorkVerdict } from "./regressions/fixed-work.ts";
 export { chooseSides, type ChosenSides, type SidesQuestion } from "./sides/choose-sides.ts";
+export type { Difference } from "./difference/difference.ts";
+export {
+  explainPeak,
+  type LocatedPeak,
+  locatePeak,
+  type PeakExplanation,
+} from "./difference/explain-peak.ts";
+export type { LabelChange } from "./difference/label-changes.ts";

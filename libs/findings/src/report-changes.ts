@@ -28,6 +28,7 @@ import type { ScanIntervals } from "./checks/scans.ts";
 import { classifySpikes, findSpikes, spikeEvents } from "./changes/spikes.ts";
 import { type Timeline, timelineOf, without } from "./changes/timeline.ts";
 import { notability } from "./ranking.ts";
+import { MIN_SIDE_MS } from "./thresholds.ts";
 import { isRegression } from "./verdicts.ts";
 
 export interface ChangeOptions extends ScanIntervals, DriftOptions {
@@ -290,7 +291,7 @@ function historyOf(
   const events = [
     ...reviews
       .flatMap((review) => review.events)
-      .filter(({ after }) => after.startMs > periodStartMs(options, 2)),
+      .filter((event) => event.after.startMs > periodStartMs(options, 2) && !isOnlySpike(event, totals)),
     ...(totals?.spikes ?? []).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
   ];
   // A program that has stopped keeps its regressions, just as a service does.
@@ -353,6 +354,13 @@ function movesOfTotals(line: Timeline, rollouts: readonly Rollout[], { grid, per
     spikes: spikeEvents(line, single),
     hasRecurringSpikes: recurring.some(({ start }) => line.steps[start]! >= grid.stepCount - periodSteps),
   };
+}
+
+/** A spike raises the mean of the time after its start, which a scan takes for a lasting change. */
+function isOnlySpike(event: ChangeEvent, totals: ReturnType<typeof movesOfTotals> | undefined): boolean {
+  if (event.type !== "step" || event.release || event.finding?.drift || !totals) return false;
+  const isNear = ({ timeMs }: ChangeEvent): boolean => Math.abs(timeMs - event.timeMs) <= MIN_SIDE_MS;
+  return totals.spikes.some(isNear) && !totals.steps.some(isNear);
 }
 
 /**

@@ -7,7 +7,7 @@
 interface Meaning {
   /** Names the verdict where its summary would not fit. */
   readonly label: string;
-  /** How the code has changed. It is `same` if the traffic explains a change in cost. */
+  /** How the code has changed. It is `same` if the code is not blamed for a change in cost. */
   readonly code: "worse" | "better" | "same" | "unknown";
   /** Whether some functions cost more or less than before, in proportion to the others. */
   readonly isLocalChange: boolean;
@@ -31,8 +31,7 @@ export const VERDICTS = {
   faster: { label: "faster", code: "better", isLocalChange: true, alert: null },
   unchanged: { label: "unchanged", code: "same", isLocalChange: false, alert: null },
   uniform: { label: "changed evenly", code: "same", isLocalChange: false, alert: null },
-  mix: { label: "one path grew", code: "same", isLocalChange: true, alert: null },
-  moved: { label: "cost moved", code: "same", isLocalChange: false, alert: null },
+  changed: { label: "changed", code: "same", isLocalChange: true, alert: null },
   unclear: { label: "cannot tell", code: "unknown", isLocalChange: false, alert: null },
   too_early: { label: "too early", code: "unknown", isLocalChange: false, alert: null },
 } as const satisfies Record<string, Meaning>;
@@ -64,6 +63,18 @@ export function isCodeChange(finding: Judged): boolean {
 
 export function isUndecided(finding: Judged): boolean {
   return meaningOf(finding).code === "unknown";
+}
+
+type Worded = { readonly summary: string; readonly facts?: string | undefined };
+
+/** Opens a summary with the facts. Checks reword their judgments, so this is the last step. */
+export function withFacts<Told extends Worded>(finding: Told): Told {
+  return { ...finding, summary: `${finding.facts ?? ""} ${finding.summary}`.trim() };
+}
+
+/** Returns the rest of such a summary, which is empty if the code was not judged. */
+export function judgmentOf({ summary, facts = "" }: Worded): string {
+  return summary.slice(facts.length).trim();
 }
 
 /** Puts a name from a profile into a sentence, between backticks that the name cannot end. */

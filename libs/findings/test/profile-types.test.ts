@@ -133,6 +133,6 @@ describe("a finding about the garbage collector", () => {
       summary: "gc. `copy` allocates more, which adds about 120% to the bytes that the same work allocates.",
       allocator: { functionName: "copy" },
     });
-    expect(withAllocator(collector, { ...slower("copy"), verdict: "mix" })).toBe(collector);
+    expect(withAllocator(collector, { ...slower("copy"), verdict: "changed" })).toBe(collector);
   });
 });

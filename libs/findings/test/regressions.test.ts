@@ -172,47 +172,47 @@ describe("a release that is not slower", () => {
     {
       name: "a renamed function",
       b: rewritten(SHOP, (stack) => stack.replace("rank", "score")),
-      verdict: "moved",
-      summary: /^Cost moved from `main\.rank` to `main\.score`/u,
+      verdict: "unchanged",
+      summary: /^Cost moved between functions/u,
     },
     {
       name: "an extracted function",
       b: rewritten(SHOP, (stack) => stack.replace("price:34", "price:34 order:36")),
-      verdict: "moved",
-      summary: /^Cost moved from `main\.price` to `main\.order`/u,
+      verdict: "unchanged",
+      summary: /^Cost moved between functions/u,
     },
     {
       name: "an inlined function",
       b: rewritten(SHOP, (stack) => stack.replace(" receipt:40", "")),
-      verdict: "moved",
-      summary: /^Cost moved from `main\.receipt` to `main\.checkout`/u,
+      verdict: "unchanged",
+      summary: /^Cost moved between functions/u,
     },
     {
       name: "a busier endpoint without a label",
       a: scaled(SHOP, "search", 0.4),
       b: scaled(SHOP, "search", 2),
-      verdict: "mix",
+      verdict: "changed",
       summary: /^Everything under `main\.search` grew together/u,
     },
     {
       name: "a busier endpoint with a label",
       a: scaled(LABELED, "@/search", 0.4),
       b: scaled(LABELED, "@/search", 2),
-      verdict: "mix",
+      verdict: "changed",
       summary: /^Everything under `\/search` grew together/u,
     },
     {
       name: "a busier endpoint that is a single function",
       a: { ...LABELED, "@/export export:90": 8 },
       b: { ...LABELED, "@/export export:90": 48 },
-      verdict: "mix",
+      verdict: "changed",
       summary: /`\/export`/u,
     },
     {
       name: "a new endpoint",
       a: LABELED,
       b: { ...LABELED, "@/export export:90": 40 },
-      verdict: "mix",
+      verdict: "changed",
       summary: /`\/export`/u,
     },
     {
@@ -287,7 +287,7 @@ describe("the rows of a comparison", () => {
   it.each(SEEDS)("agree with the finding, and mark only the changed path (seed %d)", (seed) => {
     const scenario = { b: NEW_CALL, run: { load: 0.5 } };
     const { finding, sameWorkChange, loadChange, calls, functions } = comparisonOf(scenario, seed);
-    expect(finding!.summary).toBe(findingOf(scenario, seed).summary);
+    expect(finding!.summary).toBe(`${finding!.facts} ${findingOf(scenario, seed).summary}`);
     expect(sameWorkChange).toBe(finding!.change);
     expect(Math.abs(loadChange + 0.5)).toBeLessThan(0.06);
     expect(calls.filter(({ isSignificant }) => isSignificant)).toMatchObject([

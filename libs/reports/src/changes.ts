@@ -1,6 +1,6 @@
 import type { Finding } from "@hearth/findings";
 import { blindSpotOf } from "@hearth/findings/blind-spot";
-import { isCodeChange } from "@hearth/findings/verdicts";
+import { isCodeChange, judgmentOf } from "@hearth/findings/verdicts";
 import { describeCoincidence, describeEvent, sidesOfEvent, untoldRelease } from "@hearth/wording/events";
 import { formatFilters, ID_LABELS, parseFilters, splitSelector } from "@hearth/wording/filters";
 import { formatEstimate } from "@hearth/wording/numbers";
@@ -9,7 +9,7 @@ import type { TimeRange } from "@hearth/wording/time-range";
 import { formatTime } from "@hearth/wording/times";
 import { describeAcceptance, shortVersion, toneOf } from "@hearth/wording/verdicts";
 
-import { commitsNote } from "./comparison.ts";
+import { causeTable, commitsNote } from "./comparison.ts";
 import {
   fetchFleet,
   isCurrentRegression,
@@ -22,14 +22,13 @@ import {
 } from "./fleet.ts";
 import { describeBuild } from "./function-detail.ts";
 import { fetchOutliers, outlierNotes } from "./outliers.ts";
+import { reportPeak } from "./peak.ts";
 import { describePeriod } from "./period.ts";
 import {
-  callPair,
   location,
   message,
   paragraph,
   sentence,
-  table,
   text,
   value,
   type Block,
@@ -90,7 +89,8 @@ export async function reportChanges(
 
 /**
  * Answers "why is this service slow?": with the release, function and line that are responsible, or
- * else with the code that uses the most. Changes are those of the selected profiles.
+ * with the cause of a spike, or else with the code that uses the most.
+ * Changes are those of the selected profiles.
  *
  * @throws {NoDataError} if there are no profiles.
  */
@@ -111,7 +111,7 @@ export async function explainService(server: Server, selection: Selection): Prom
   const release = untoldRelease({ events, releases }, events.filter(isLastingRegression), range);
   if (release?.finding) {
     const headline = text`${value(shortVersion(release.version))} arrived at ${formatTime(release.timeMs, range.toMs)}.`;
-    blocks.push({ ...paragraph(sentence(release.finding.summary), toneOf(release.finding)), headline });
+    blocks.push({ ...paragraph(sentence(judgmentOf(release.finding)), toneOf(release.finding)), headline });
     blocks.push(...acceptanceNote(release));
   }
   if (release?.finding?.verdict !== "unclear") blocks.push(...blindSpotNotes([source.type.id]));
@@ -133,6 +133,22 @@ export async function explainService(server: Server, selection: Selection): Prom
     // The newest version may have other lines than the one that regressed.
     const leadSource = withMatchers(serviceName, String(sides["b"] ?? ""));
     return { blocks, link: server.link("compare", params), lead, leadSource, data };
+  }
+  const incident = [
+    ...peers.outliers,
+    ...events.flatMap((event) => (event.type === "spike" ? { ...event, ...event.after } : [])),
+  ].find(
+    ({ profileTypeId, startMs, endMs }) =>
+      profileTypeId === source.type.id && startMs < range.toMs && endMs > range.fromMs,
+  );
+  if (incident) {
+    const window = {
+      fromMs: Math.max(range.fromMs, incident.startMs),
+      toMs: Math.min(range.toMs, incident.endMs),
+    };
+    const peak = await reportPeak(source, { window, limit: TOP_CALLS });
+    // Both reports open with the same caption.
+    return { ...peak, blocks: [...blocks, ...peak.blocks.slice(1)], data: { ...data, peak: peak.data } };
   }
   const { analysis, notes } = await readLists(source, { limit: TOP_CALLS });
   const { total, callCount } = analysis;
@@ -197,17 +213,6 @@ async function causesOf(source: ServerSource, event: TypedEvent): Promise<Block[
     ...(build ? [build] : []),
     ...commitsNote(finding),
   ];
-}
-
-function causeTable({ causes }: Finding): Block {
-  const rows = causes.map((cause) => ({
-    cells: [
-      formatEstimate(cause.change),
-      callPair({ ...cause, caller: cause.functionName }),
-      location(cause),
-    ],
-  }));
-  return table("cause", [">Change", "Function → what it calls", "Line"], rows);
 }
 
 /** If both sides ran together, their load only reflects how many instances each had. */

@@ -239,7 +239,7 @@ async function checkTraffic(
   sources: Sides<ServerSource>,
   { maxIncrease }: CheckOptions,
 ): Promise<CheckReport> {
-  const { comparison, blocks, link, data } = await reportServerComparison(sources, MAX_CALLS);
+  const { comparison, blocks, link, data } = await reportServerComparison(sources, MAX_CALLS, true);
   const { a, b, finding, unchangedShare, sameWorkChange } = comparison;
   const isSlower = finding && isRegression(finding) && finding.change > maxIncrease;
   const rise = b.total / b.profileCount / (a.total / a.profileCount) - 1;

@@ -1,24 +1,27 @@
-import type { Comparison, Finding, Release } from "@hearth/findings";
+import type { Comparison, Difference, Finding, Release } from "@hearth/findings";
+import { isCodeChange } from "@hearth/findings/verdicts";
 import { changedCalls } from "@hearth/wording/changed-calls";
 import { sidesOfRelease } from "@hearth/wording/events";
 import { splitSelector } from "@hearth/wording/filters";
-import { formatEstimate } from "@hearth/wording/numbers";
-import { typeParam } from "@hearth/wording/profile-types";
-import { statementOf, toneOf } from "@hearth/wording/verdicts";
+import { formatEstimate, formatSigned } from "@hearth/wording/numbers";
+import { type ProfileType, typeParam } from "@hearth/wording/profile-types";
+import { splitStatement, statementOf, toneOf } from "@hearth/wording/verdicts";
 
 import { reportFileComparison } from "./file-comparison.ts";
 import { fetchFleet } from "./fleet.ts";
 import { describePeriod } from "./period.ts";
 import {
+  type Block,
   callPair,
+  code,
   location,
   paragraph,
+  type Report,
+  type Row,
   sentence,
   table,
   text,
   value,
-  type Block,
-  type Report,
 } from "./report.ts";
 import { times, type Server } from "./server.ts";
 import { NoDataError, QuestionError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
@@ -39,29 +42,74 @@ export function reportComparison({ a, b }: Sides<Source>, limit: number): Promis
   return reportFileComparison({ a, b }, limit);
 }
 
-/** Lets the server compare two selections, which takes the load out of the comparison. */
+/**
+ * Lets the server compare two selections. The facts come first, and then any judgment of the code.
+ *
+ * @param isOtherCode - asks for a judgment, even if no version label tells the sides apart.
+ */
 export async function reportServerComparison(
   { a, b }: Sides<ServerSource>,
   limit: number,
+  isOtherCode = false,
 ): Promise<Report & { readonly comparison: Comparison }> {
-  const comparison = await compareOnServer({ a, b });
-  const { finding, totalChange, loadChange, sameWorkChange, calls, callCount } = comparison;
+  const comparison = await compareOnServer({ a, b }, isOtherCode);
+  const { finding, difference, totalChange, loadChange, sameWorkChange, calls, callCount } = comparison;
   if (!finding) throw new NoDataError("one side has no stacks");
-  const { headline, detail } = statementOf(finding);
+  const { headline, detail } = splitStatement(finding.facts ?? "");
   const changes = { totalChange, loadChange, sameWorkChange };
   return {
     blocks: [
       paragraph(text`A: ${a.caption}`),
       paragraph(text`B: ${b.caption}`),
-      { ...paragraph(sentence(detail), toneOf(finding)), headline: sentence(headline) },
-      ...commitsNote(finding),
-      ...(a.type.isGauge ? [] : [paragraph(describeTotals(comparison))]),
-      ...sameWorkRows(comparison, limit),
+      { ...paragraph(sentence(detail)), headline: sentence(headline) },
+      ...differenceBlocks(difference, a.type, limit),
+      ...judgmentBlocks(comparison, finding, a.type),
     ],
     link: compareLink({ a, b }),
     comparison,
-    data: { a: a.facts, b: b.facts, ...changes, finding, calls: calls.slice(0, limit), callCount },
+    data: {
+      a: a.facts,
+      b: b.facts,
+      ...changes,
+      finding,
+      difference,
+      calls: calls.slice(0, limit),
+      callCount,
+    },
   };
+}
+
+/** Lists at most `limit` calls, and the rest in one row, so that the table adds up. */
+export function differenceBlocks(difference: Difference, type: ProfileType, limit: number): Block[] {
+  const { hotspot } = difference;
+  const { rows, rest } = changedCalls(difference, limit);
+  if (rows.length === 0) return [];
+  const amounts = ({ a, b }: Sides<number>): string[] => [
+    formatSigned(b - a, type.formatLevel),
+    type.formatShortLevel(a),
+    type.formatShortLevel(b),
+  ];
+  const all: Row[] = rows.map((row) => ({
+    cells: [...amounts(row), callPair(row)],
+    tone: row.b > row.a ? "more" : "less",
+  }));
+  all.push({ cells: [...amounts(rest), "all other code"], tone: "quiet" });
+  return [
+    table("call", [">Change", ">A", ">B", "Function → what it calls"], all),
+    ...(hotspot?.line ? [paragraph(text`In ${code(hotspot.functionName)}, see ${location(hotspot)}.`)] : []),
+  ];
+}
+
+/** Lists a finding's causes, each with its change as a fraction of the old total. */
+export function causeTable({ causes }: Finding): Block {
+  const rows = causes.map((cause) => ({
+    cells: [
+      formatEstimate(cause.change),
+      callPair({ ...cause, caller: cause.functionName }),
+      location(cause),
+    ],
+  }));
+  return table("cause", [">Change", "Function → what it calls", "Line"], rows);
 }
 
 /** Points to the commits between the two sides, if their labels reveal them. */
@@ -129,7 +177,7 @@ function describeTotals({ finding, totalChange, loadChange, sameWorkChange }: Co
   return `In total ${formatEstimate(totalChange)}${finding?.verdict === "unclear" ? "" : parts}.`;
 }
 
-async function compareOnServer({ a, b }: Sides<ServerSource>): Promise<Comparison> {
+async function compareOnServer({ a, b }: Sides<ServerSource>, isOtherCode: boolean): Promise<Comparison> {
   if (a.type.id !== b.type.id)
     throw new QuestionError(
       `the sides have different profile types: a=${quoteIfOdd(a.type.id)} b=${quoteIfOdd(b.type.id)}`,
@@ -138,6 +186,7 @@ async function compareOnServer({ a, b }: Sides<ServerSource>): Promise<Compariso
     profileTypeId: a.type.id,
     a: { labelSelector: a.selector, ...times(a.range) },
     b: { labelSelector: b.selector, ...times(b.range) },
+    isOtherCode,
     options: { omitGraph: true, maxRows: MAX_COMPARED_ROWS },
   });
 }
@@ -158,18 +207,13 @@ function compareLink({ a, b }: Sides<ServerSource>): string | undefined {
   });
 }
 
-function sameWorkRows(comparison: Comparison, limit: number): Block[] {
-  const calls = changedCalls(comparison);
-  const causes = comparison.finding?.causes ?? [];
-  const rows = calls.slice(0, limit).map((call, index) => ({
-    cells: [
-      formatEstimate(call.change),
-      callPair(call),
-      causes[index] ? location(causes[index]) : call.isSignificant ? call.note : "may be noise",
-    ],
-    tone: call.isSignificant ? (call.change > 0 ? ("more" as const) : ("less" as const)) : ("quiet" as const),
-  }));
-  return rows.length > 0
-    ? [table("call", [">Change", "Function → what it calls", "Note"], rows, calls.length)]
-    : [];
+function judgmentBlocks(comparison: Comparison, finding: Finding, { isGauge }: ProfileType): Block[] {
+  const { headline, detail } = statementOf(finding);
+  if (headline === "") return [];
+  return [
+    { ...paragraph(sentence(detail), toneOf(finding)), headline: sentence(headline) },
+    ...commitsNote(finding),
+    ...(isGauge ? [] : [paragraph(describeTotals(comparison))]),
+    ...(isCodeChange(finding) ? [causeTable(finding)] : []),
+  ];
 }

@@ -1,4 +1,4 @@
-import type { Comparison } from "@hearth/findings";
+import { changedCalls } from "@hearth/wording/changed-calls";
 import { formatEstimate } from "@hearth/wording/numbers";
 import { typeNoun } from "@hearth/wording/profile-types";
 
@@ -30,13 +30,17 @@ export async function reportFileComparison(sides: Sides<Source>, limit: number):
   const chosen = benchmarks.find(({ runs }) => runs.a.length > 0 && runs.b.length > 0);
   const runs = chosen?.runs ?? { a: await a.runs(), b: await b.runs() };
   const comparison = compareRuns(runs, typeId, chosen?.costs);
-  const { totalChange } = comparison;
-  const changed = changedCalls(comparison);
-  const calls = await withPositions(b, changed.slice(0, limit));
+  const { totalChange, difference } = comparison;
+  const { rows: changed, rest } = changedCalls(difference, limit);
+  const withChange = <Row extends Sides<number>>(row: Row) => ({
+    ...row,
+    change: (row.b - row.a) / difference.a,
+  });
+  const calls = await withPositions(b, changed.map(withChange));
   const subject: Text = chosen ? text`An iteration of ${value(chosen.name)}` : "A run";
   const percent = Math.round(100 * Math.abs(totalChange));
   const amount = percent === 0 ? "about the same" : `${percent}% ${totalChange > 0 ? "more" : "less"}`;
-  const headline = text`${subject} needs ${amount} ${typeNoun(a.type)} in B.`;
+  const headline = text`${subject} needs ${amount} ${typeNoun(a.type)} in B: ${a.type.formatTotal(difference.b)}, against ${a.type.formatTotal(difference.a)} in A.`;
   const caveat =
     !chosen && runs.b.some(isBenchmarkRun)
       ? "Go benchmarks run for a fixed time, so this says little. Save the output of go test beside each profile, as cpu.txt for cpu.pprof."
@@ -48,6 +52,7 @@ export async function reportFileComparison(sides: Sides<Source>, limit: number):
   const rows = calls.map((call) => ({
     cells: [formatEstimate(call.change), ...amounts(call), callPair(call), location(call)],
   }));
+  rows.push({ cells: [formatEstimate(withChange(rest).change), ...amounts(rest), "all other code", ""] });
   const blocks: Block[] = [
     paragraph(text`A: ${a.caption}`),
     paragraph(text`B: ${b.caption}`),
@@ -55,8 +60,8 @@ export async function reportFileComparison(sides: Sides<Source>, limit: number):
       ? [table("benchmark", [">Change", ">A per op", ">B per op", "Benchmark"], summary)]
       : []),
     { ...paragraph(caveat), headline },
-    ...(rows.length > 0
-      ? [table("call", [">Of A", ">A", ">B", "Your code → what it calls", "Line"], rows, changed.length)]
+    ...(calls.length > 0
+      ? [table("call", [">Of A", ">A", ">B", "Your code → what it calls", "Line"], rows)]
       : []),
   ];
   const data = {
@@ -65,7 +70,7 @@ export async function reportFileComparison(sides: Sides<Source>, limit: number):
     benchmark: chosen?.name,
     totalChange,
     calls,
-    callCount: changed.length,
+    callCount: difference.callCount,
   };
   return { blocks, data };
 }
@@ -78,15 +83,4 @@ async function benchmarksOf({ a, b }: Sides<Source>) {
   return workloads
     .map(({ name, runs, costs }) => ({ name, runs, costs: meanCosts(costs!) }))
     .sort((x, y) => sizeOf(y.costs) - sizeOf(x.costs));
-}
-
-/** Returns each call's cost per run or iteration, and its change as a fraction of all of A. */
-function changedCalls({ calls, a, b }: Comparison) {
-  return calls
-    .map(({ caller, callee, ...call }) => {
-      const costs = { a: (call.a * a.level) / a.total, b: (call.b * b.level) / b.total };
-      return { caller, callee, ...costs, change: (costs.b - costs.a) / a.level };
-    })
-    .filter(({ change }) => Math.abs(change) > 1e-9)
-    .sort((x, y) => Math.abs(y.change) - Math.abs(x.change));
 }

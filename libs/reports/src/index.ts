@@ -6,6 +6,7 @@ export type { CheckedSide } from "./runs/workloads.ts";
 export { reportComparison, sidesOfVersion } from "./comparison.ts";
 export { reportFunction } from "./function-detail.ts";
 export { reportLabels } from "./labels.ts";
+export { reportPeak } from "./peak.ts";
 export { DEFAULT_LENGTH, parseMoment, parsePeriod } from "./period.ts";
 export {
   omittedRows,

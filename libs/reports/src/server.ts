@@ -1,6 +1,13 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import type { HistoryReport, LabelTotalsReport, LineCosts, ProfileAnalysis } from "@hearth/analysis";
-import type { Acceptance, ChangeReport, Comparison, OutlierReport, ServiceFinding } from "@hearth/findings";
+import type {
+  Acceptance,
+  ChangeReport,
+  Comparison,
+  OutlierReport,
+  PeakExplanation,
+  ServiceFinding,
+} from "@hearth/findings";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { formatAddress, type Params, type View } from "@hearth/wording/address";
@@ -40,6 +47,7 @@ interface Analyses {
   readonly acceptRelease: { readonly acceptance: Acceptance };
   readonly analyzeProfile: ProfileAnalysis;
   readonly compareProfiles: Comparison;
+  readonly explainPeak: PeakExplanation;
   readonly getFunctionHistory: HistoryReport;
   readonly getLabelTotals: LabelTotalsReport;
   readonly getLineCosts: LineCosts;

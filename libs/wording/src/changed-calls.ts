@@ -1,62 +1,23 @@
-import type { CallPair, Origin } from "@hearth/analysis";
-import type { Comparison, Estimate, FindingCause } from "@hearth/findings";
+import type { Difference } from "@hearth/findings";
 
-import { isSamplingNoise } from "./estimates.ts";
-import { comparedQuantum, describeFactor } from "./scaling.ts";
-import { locationOf } from "./verdicts.ts";
-
-export interface ChangedCall extends CallPair, Estimate {
-  readonly isSignificant: boolean;
-  readonly note: string;
-  /** For a cause, its file and line. */
-  readonly location: string;
-  /** The line that changed most. It is 0 if it is unknown, and for rows that are not causes. */
-  readonly line: number;
+export interface ChangedCalls {
+  /** The largest difference comes first. */
+  readonly rows: Difference["calls"];
+  /** The levels of all other code. With them, the rows add up to each side. */
+  readonly rest: Readonly<Record<"a" | "b", number>>;
 }
 
-/** Smaller changes would be shown as 0%. */
-const MIN_LISTED_CHANGE = 0.005;
+/** Beside the largest row, a row with less than this fraction of it is not worth a line. */
+const MIN_LISTED_SHARE = 0.03;
 
-/**
- * Lists the verdict's causes, then the other significant calls, and then the noise, each in the
- * server's order. A cause replaces the calls of its function, and of the own function that leads
- * there, because their numbers would compete with its own.
- */
-export function changedCalls(comparison: Comparison): ChangedCall[] {
-  const { finding, calls, functions, scales } = comparison;
-  const causes = (finding?.causes ?? []).map((cause) => ({
-    ...cause,
-    caller: cause.functionName,
-    owner: functions.find(({ name }) => name === cause.functionName)?.owner ?? originOf(cause),
-    isSignificant: true,
-    note: "",
-    location: locationOf(cause),
-  }));
-  // A leak is measured by its growth. The calls compare the means of both sides instead.
-  if (finding?.verdict === "leak") return causes;
-  const quantum = comparedQuantum(comparison, scales.work);
-  const others = calls
-    .filter(({ a, b, isSignificant }) => isSignificant || !isSamplingNoise(a, b * scales.work, quantum))
-    .filter(
-      ({ caller, callee, sameWorkChange }) =>
-        Math.abs(sameWorkChange) >= MIN_LISTED_CHANGE &&
-        !causes.some((cause) => [cause.caller, cause.reachedFrom?.functionName].includes(caller || callee)),
-    )
-    .map((call) => ({
-      ...call,
-      change: call.sameWorkChange,
-      changeLow: call.sameWorkChangeLow,
-      changeHigh: call.sameWorkChangeHigh,
-      note: call.isSignificant ? describeFactor(call.a, call.b * scales.work) : "",
-      location: "",
-      line: 0,
-    }))
-    .sort((x, y) => Number(y.isSignificant) - Number(x.isSignificant));
-  return [...causes, ...others];
-}
-
-/** The list of functions may be too short to have the cause. */
-function originOf({ isCollector, library, reachedFrom }: FindingCause): Origin {
-  if (isCollector) return "runtime";
-  return library && reachedFrom ? "library" : "own";
+/** Lists at most `limit` call pairs of a difference, and sums up the others. */
+export function changedCalls(difference: Difference, limit: number): ChangedCalls {
+  const sizes = difference.calls.map(({ a, b }) => Math.abs(b - a));
+  const rows = difference.calls.filter((_, i) => i < limit && sizes[i]! >= MIN_LISTED_SHARE * sizes[0]!);
+  const restOf = (side: "a" | "b"): number => {
+    const rest = rows.reduce((left, row) => left - row[side], difference[side]);
+    // If the rows are all that there is, only an error of rounding remains.
+    return rest > 1e-9 * difference[side] ? rest : 0;
+  };
+  return { rows, rest: { a: restOf("a"), b: restOf("b") } };
 }

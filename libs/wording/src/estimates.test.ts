@@ -1,7 +1,6 @@
 import type { Comparison } from "@hearth/findings";
 import { expect, it } from "@jest/globals";
 
-import { changedCalls } from "./changed-calls.ts";
 import { splitWarning } from "./estimates.ts";
 import { comparedQuantum } from "./scaling.ts";
 
@@ -26,14 +25,4 @@ it.each([
 ])("the quantum of a comparison covers both sides: $name", ({ a, b, scale, want }) => {
   const sides = { a: { total: a }, b: { total: b }, estimate: { quantum: 10, total: 1000 } };
   expect(comparedQuantum(sides as Comparison, scale)).toBeCloseTo(want);
-});
-
-it("a difference within the sampling error is not listed as a change", () => {
-  const calls = [110, 200].map((b) => ({ caller: `to ${b}`, a: 100, b, sameWorkChange: (b - 100) / 1000 }));
-  const side = { total: 1000 };
-  const exact = { a: side, b: side, scales: { work: 1 }, calls } as unknown as Comparison;
-  expect(changedCalls(exact)).toHaveLength(2);
-  expect(changedCalls({ ...exact, estimate: { quantum: 1, total: 1000 } })).toMatchObject([
-    { caller: "to 200" },
-  ]);
 });

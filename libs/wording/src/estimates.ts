@@ -34,13 +34,3 @@ export function describeMissed({ quantum, total }: Estimate): string {
   const percent = Math.min(100, (100 * errorOf(0, quantum)) / total);
   return `estimate could have missed up to ${Number(percent.toPrecision(2))}% of the total of all stacks`;
 }
-
-/**
- * Tells whether sampling alone could explain the difference of two values. The usual bound is
- * doubled, because one in twenty unchanged values may exceed it, and a graph has thousands.
- *
- * @param quantum - 0 if the values are exact.
- */
-export function isSamplingNoise(a: number, b: number, quantum = 0): boolean {
-  return Math.abs(b - a) < 2 * errorOf(a + b, quantum);
-}

@@ -5,9 +5,9 @@ import type { Params } from "./address.ts";
 import { equals, formatFilters, splitSelector } from "./filters.ts";
 import { formatChange } from "./numbers.ts";
 import { typeNoun, type ProfileType } from "./profile-types.ts";
-import type { TimeRange } from "./time-range.ts";
+import { formatWindow, type TimeRange } from "./time-range.ts";
 import { formatRange, formatTime } from "./times.ts";
-import { shortVersion, statementOf, type Statement } from "./verdicts.ts";
+import { shortVersion, splitStatement, type Statement, statementOf } from "./verdicts.ts";
 
 export interface EventText extends Statement {
   /** For example "Since 14:30". */
@@ -35,6 +35,7 @@ export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: numb
     : `${since} ${formatTime(timeMs, nowMs)}`;
   if (finding && (isCodeChange(finding) || finding.verdict === "uniform"))
     return { ...statementOf(finding), time };
+  if (finding?.facts) return { ...splitStatement(finding.summary), time };
   const headline = `${formatChange(totalChange)} ${typeNoun(type)} ${type.isGauge ? "per instance" : "in total"}`;
   return { headline, detail: finding?.summary ?? "", time };
 }
@@ -86,6 +87,11 @@ export function sidesOfEvent(
       bto: Math.min(after.endMs, after.startMs + lengthMs),
     }
   );
+}
+
+/** Returns the Service view's parameters that select a spike, and so explain it. */
+export function windowOfSpike({ after }: ChangeEvent): Params {
+  return { window: formatWindow({ fromMs: after.startMs, toMs: after.endMs }) };
 }
 
 /** Returns the Compare view's parameters for a release and its predecessor. */

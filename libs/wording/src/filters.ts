@@ -1,3 +1,5 @@
+import { literalPattern } from "@hearth/labels/literal-pattern";
+
 export type Operator = "=" | "!=" | "=~" | "!~";
 
 export interface Filter {
@@ -73,6 +75,12 @@ export function splitSelector(selector: string): { service: string; filters: str
 
 export function equals(name: string, value: string): Filter {
   return { name, operator: "=", value };
+}
+
+/** Returns a filter that matches exactly the given values, of which there must be at least one. */
+export function anyOf(name: string, values: readonly string[]): Filter {
+  if (values.length === 1) return equals(name, values[0]!);
+  return { name, operator: "=~", value: literalPattern(values) };
 }
 
 export function hasFilter(filters: readonly Filter[], filter: Filter): boolean {

@@ -64,9 +64,3 @@ export function comparedQuantum(
   const totals = [a.total, b.total * scale, ...(isFiltered ? [total, total * scale] : [])];
   return (quantum / total) * Math.max(...totals);
 }
-
-/** Describes a call's cost in B relative to A, such as "new in B" or "3.2× as much". */
-export function describeFactor(a: number, scaledB: number): string {
-  if (a === 0) return "new in B";
-  return scaledB === 0 ? "gone in B" : `${Number((scaledB / a).toPrecision(3))}× as much`;
-}

@@ -119,5 +119,5 @@ export function parseWindow(text: string, range: TimeRange): TimeRange | undefin
 
 /** Writes the `window` parameter, which is in Unix seconds. */
 export function formatWindow(window: TimeRange | undefined): string {
-  return window ? `${window.fromMs / 1000}-${window.toMs / 1000}` : "";
+  return window ? `${Math.floor(window.fromMs / 1000)}-${Math.ceil(window.toMs / 1000)}` : "";
 }

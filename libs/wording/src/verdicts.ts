@@ -1,5 +1,5 @@
 import type { Acceptance, Finding, FindingCause } from "@hearth/findings";
-import { isCodeChange, meaningOf } from "@hearth/findings/verdicts";
+import { isCodeChange, judgmentOf, meaningOf } from "@hearth/findings/verdicts";
 
 import { formatEstimate } from "./numbers.ts";
 
@@ -39,8 +39,13 @@ export function describeAcceptance(
   return `Accepted${acceptedBy && ` by ${acceptedBy}`}: ${note}`;
 }
 
-/** Splits the server's summary after its first sentence. */
-export function statementOf({ summary }: Finding): Statement {
+/** Returns the judgment of a finding, for the places that tell of a release or a regression. */
+export function statementOf(finding: Finding): Statement {
+  return splitStatement(judgmentOf(finding));
+}
+
+/** Splits a text of the server after its first sentence. */
+export function splitStatement(summary: string): Statement {
   const [, headline = summary, detail = ""] = /^((?:`[^`]*`|[^`])*?\.) (.*)$/su.exec(summary) ?? [];
   return { headline, detail };
 }

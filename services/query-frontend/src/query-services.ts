@@ -5,6 +5,7 @@ import type { ServiceRegistration } from "@hearth/rpc";
 import { analysisQuery } from "./analysis-query.ts";
 import { fetchOutliersTask } from "./findings/outliers-task.ts";
 import { fetchHistoryTask } from "./queries/functions/history-task.ts";
+import { fetchPeakTask } from "./queries/peaks/peak-task.ts";
 import { fetchProfileListTask } from "./queries/profiles/profile-list-task.ts";
 import { fetchComparisonTask } from "./queries/cells/comparison-task.ts";
 import { fetchProfileTask } from "./queries/functions/profile-task.ts";
@@ -63,6 +64,7 @@ export function queryServices(
       {
         analyzeProfile: analysisQuery(analyses.analyzeProfile, fetchProfileTask),
         compareProfiles: analysisQuery(analyses.compareProfiles, fetchComparisonTask),
+        explainPeak: analysisQuery(analyses.explainPeak, fetchPeakTask),
         getFunctionHistory: analysisQuery(analyses.getFunctionHistory, fetchHistoryTask),
         listProfiles: analysisQuery(analyses.listProfiles, fetchProfileListTask),
         getLineCosts: analysisQuery(analyses.getLineCosts, fetchLineCostsTask),

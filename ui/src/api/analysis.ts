@@ -1,6 +1,6 @@
 import type { MessageShape } from "@bufbuild/protobuf";
 import type { LabelTotalsReport, ProfileAnalysis } from "@hearth/analysis";
-import type { ChangeReport, Comparison, OutlierReport } from "@hearth/findings";
+import type { ChangeReport, Comparison, OutlierReport, PeakExplanation } from "@hearth/findings";
 import type { AnalysisService } from "@hearth/proto/hearth/v1";
 import type { RequestJson } from "@hearth/wording/json";
 
@@ -13,6 +13,7 @@ import { createClient, type Client } from "./client.ts";
 interface Responses {
   readonly analyzeProfile: ProfileAnalysis;
   readonly compareProfiles: Comparison;
+  readonly explainPeak: PeakExplanation;
   readonly getLabelTotals: LabelTotalsReport;
   readonly listChanges: ChangeReport;
   readonly listOutliers: OutlierReport;

@@ -1,10 +1,11 @@
 import { parseFunctionName } from "@hearth/analysis";
 import type { Finding, FindingCause } from "@hearth/findings";
+import type { Params } from "@hearth/wording/address";
 import { typeParam } from "@hearth/wording/profile-types";
 import { hasOnlyFirstLine, locationOf, shortVersion } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 
-import { linkTo } from "../address/router.ts";
+import { linkTo, linkWith } from "../address/router.ts";
 
 /** Shows text in which backticks enclose the names of functions. */
 export function Sentence({ text }: { readonly text: string }): VNode {
@@ -38,19 +39,28 @@ interface LineLinkProps {
   readonly version: string | undefined;
 }
 
-/** Links to the responsible line, or to the function if the profiles have no lines. */
+/** Links to a cause on the page of its service. */
 export function LineLink({ service, typeId, cause, version }: LineLinkProps): VNode {
-  const { functionName, file, line } = cause;
-  const link = linkTo("service", {
-    service,
-    type: typeParam(typeId),
-    fn: functionName,
-    ...(line > 0 && { tab: "lines", line, version }),
-  });
+  const page = { service, type: typeParam(typeId) };
+  const linkOf = (params: Params): string =>
+    linkTo("service", { ...page, ...params, ...(cause.line > 0 && { version }) });
+  return <SourceLink place={cause} linkOf={linkOf} />;
+}
+
+interface SourceLinkProps {
+  readonly place: Pick<FindingCause, "functionName" | "file" | "line">;
+  /** Completes the link. By default, it stays on this page. */
+  readonly linkOf?: (params: Params) => string;
+}
+
+/** Links to the responsible line, or to the function if the profiles have no lines. */
+export function SourceLink({ place, linkOf = linkWith }: SourceLinkProps): VNode {
+  const { functionName, file, line } = place;
+  const link = linkOf({ fn: functionName, focus: "", ...(line > 0 && { tab: "lines", line }) });
   return (
     <>
       <a class="link" href={link} title={file}>
-        {locationOf(cause) || "Show the function"}
+        {locationOf(place) || "Show the function"}
       </a>
       {line > 0 && hasOnlyFirstLine(functionName) && " (usually the function’s first line)"}
     </>

@@ -22,6 +22,7 @@ import { CompareExport } from "./compare-export.tsx";
 import { ComparisonPane } from "./comparison-pane.tsx";
 import { PairList } from "./pair-list.tsx";
 import { checkedPair, releasePair, timePairs, type Pair } from "./pairs.ts";
+import { SideChart } from "./side-chart.tsx";
 import { useEarliestMs, useSides, type Side, type Sides } from "./use-sides.ts";
 import "./compare.css";
 
@@ -116,6 +117,7 @@ function SideControls({ service, side }: { readonly service: string; readonly si
         value={rangeText}
         onChange={({ from, to }) => setParams({ [`${key}from`]: from, [`${key}to`]: to })}
       />
+      <SideChart side={side} />
     </section>
   );
 }

@@ -1,5 +1,5 @@
+import { isSamplingNoise } from "@hearth/analysis/estimate";
 import type { Comparison } from "@hearth/findings";
-import { isSamplingNoise } from "@hearth/wording/estimates";
 import { formatSigned } from "@hearth/wording/numbers";
 import type { Scaling } from "@hearth/wording/scaling";
 import type { VNode } from "preact";

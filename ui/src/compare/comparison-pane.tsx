@@ -1,4 +1,5 @@
-import type { Comparison, Normalization } from "@hearth/findings";
+import type { Comparison } from "@hearth/findings";
+import { judgmentOf } from "@hearth/findings/verdicts";
 import { formatFilters } from "@hearth/wording/filters";
 import { formatShare } from "@hearth/wording/numbers";
 import { profileType } from "@hearth/wording/profile-types";
@@ -17,14 +18,14 @@ import { comparisonSource } from "../profile/server-source.ts";
 import { RemoveStackFilters } from "../profile/stack-filter-controls.tsx";
 import { useAnalysis, useSearch, type Analysis } from "../profile/use-analysis.ts";
 import { useNow } from "../time/use-time-range.ts";
-import { CallLists } from "./call-lists.tsx";
+import { CallList } from "./call-list.tsx";
 import { ComparedFunctions } from "./compared-functions.tsx";
 import { ComparedLines } from "./compared-lines.tsx";
 import { Findings } from "./findings.tsx";
 import { ReleaseNote } from "./release-note.tsx";
 import { useEarliestMs, type Side, type Sides } from "./use-sides.ts";
 
-const NORMALIZATIONS: Record<Normalization, string> = { work: "Same work", rate: "Totals", share: "Shares" };
+const NORMALIZATIONS = { rate: "Totals", share: "Shares" };
 const LISTS = { calls: "What changed", own: "Your functions", all: "All functions" };
 
 export function ComparisonPane({
@@ -71,9 +72,12 @@ function Result({
   const search = useSearch(analysis);
   const { get } = useAddress();
   const norm = get("norm");
-  const normalization = norm === "rate" || norm === "share" ? norm : "work";
+  // "The same work" is a question about two versions, and a heap does not follow the work.
+  const hasWork = !type.isGauge && result.finding && judgmentOf(result.finding) !== "";
+  const usual = hasWork ? "work" : "rate";
+  const normalization = norm === "rate" || norm === "share" ? norm : usual;
   // The changed calls cannot be searched or scaled, so those choices show the functions instead.
-  const list = get("list", get("find") || normalization !== "work" ? "all" : "calls");
+  const list = get("list", get("find") || normalization !== usual ? "all" : "calls");
   const scaling = scalingOf(result, { type, normalization });
   return (
     <div class="comparison">
@@ -89,7 +93,7 @@ function Result({
           </span>
         </div>
         {list === "calls" ? (
-          <CallLists result={result} />
+          <CallList difference={result.difference} type={type} />
         ) : (
           <Pane class="fill" query={{ ...search, data: search.data ?? result }}>
             {(listed) => <ComparedFunctions listed={listed} scaling={scaling} isOwnOnly={list === "own"} />}
@@ -107,12 +111,18 @@ function Result({
           </span>
           <span class="grow hide-phone" />
           <div class="seg" role="group" aria-label="How B is scaled">
-            <ChoiceButtons parameter="norm" value={normalization} labels={NORMALIZATIONS} />
+            <ChoiceButtons
+              parameter="norm"
+              value={normalization}
+              labels={{ ...(hasWork && { work: "Same work" }), ...NORMALIZATIONS }}
+            />
           </div>
         </div>
         <GraphPane
           analysis={analysis}
-          causes={result.finding?.causes.map(({ functionName }) => functionName)}
+          causes={[result.finding?.causes ?? [], result.difference.hotspot ?? []]
+            .flat()
+            .map(({ functionName }) => functionName)}
           scale={scaling.scale}
           quantum={scaling.quantum}
           lines={<ComparedLines sides={sides} finding={result.finding} />}

@@ -1,11 +1,11 @@
 import type { Comparison, Finding } from "@hearth/findings";
+import { isCodeChange, judgmentOf } from "@hearth/findings/verdicts";
 import { formatChange } from "@hearth/wording/numbers";
 import type { ProfileType } from "@hearth/wording/profile-types";
-import { statementOf, toneOf } from "@hearth/wording/verdicts";
+import { splitStatement, statementOf, toneOf } from "@hearth/wording/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
-import { linkWith } from "../address/router.ts";
-import { CommitsLink, Sentence } from "../changes/finding-text.tsx";
+import { CommitsLink, Sentence, SourceLink } from "../changes/finding-text.tsx";
 import type { Sides } from "./use-sides.ts";
 
 export interface FindingsProps {
@@ -17,44 +17,52 @@ export interface FindingsProps {
   readonly children: ComponentChildren;
 }
 
-/** Shows the server's verdict, and what it rests on. */
-export function Findings({ result, finding, sides, type, children }: FindingsProps): VNode {
-  const { headline, detail } = statementOf(finding);
+/** States the difference, and then what the server makes of it, if the sides are two versions. */
+export function Findings({ children, ...props }: FindingsProps): VNode {
+  const { result, finding, sides } = props;
+  const { headline, detail } = splitStatement(finding.facts ?? "");
+  const { hotspot } = result.difference;
   const hasSameFilters = sides.a.selection.selector === sides.b.selection.selector;
   const { fromMs, toMs } = sides.a.selection;
   return (
-    <section class="findings" aria-label="Verdict" data-tone={toneOf(finding)}>
-      <h2>
-        <Sentence text={headline} />
-      </h2>
+    <section class="findings" aria-label="Verdict">
+      <h2>{headline}</h2>
       <p>
-        <Sentence text={detail} /> {finding.isSideBySide && "A and B ran side by side."}{" "}
-        {finding.verdict === "unclear" && (
-          <>
-            The{" "}
-            <a class="link" href={linkWith({ norm: "rate", list: "all" })}>
-              totals
-            </a>{" "}
-            may still help.
-          </>
-        )}
-        <CommitsLink finding={finding} />
+        {/* A cause has the better line, because it allows for lines that have moved. */}
+        <Sentence text={detail} /> {hotspot && !isCodeChange(finding) && <SourceLink place={hotspot} />}
       </p>
+      {judgmentOf(finding) && <Judgment {...props} />}
       {hasSameFilters && result.a.coveredMs < (toMs - fromMs) / 2 && (
         <p class="caveat">There is little data to compare: A has profiles for less than half of its time.</p>
       )}
       {children}
+    </section>
+  );
+}
+
+function Judgment({ result, finding, type }: Omit<FindingsProps, "children">): VNode {
+  const { headline, detail } = statementOf(finding);
+  const cause = isCodeChange(finding) && finding.causes[0];
+  return (
+    <div class="judgment" data-tone={toneOf(finding)}>
+      <h3>
+        <Sentence text={headline} />
+      </h3>
+      <p>
+        <Sentence text={detail} /> {finding.isSideBySide && "A and B ran side by side."}{" "}
+        {cause && <SourceLink place={cause} />}
+        <CommitsLink finding={finding} />
+      </p>
       <details>
         <summary>How is this measured?</summary>
         <p>
-          A used {type.formatLevel(result.a.level)} and B {type.formatLevel(result.b.level)},{" "}
           {type.isGauge
-            ? "per instance and on average. A leak is a function whose lowest value keeps rising in B, but did not in A. Its growth is measured from the first quarter of an instance’s life to the last."
+            ? "A leak is a function whose lowest value keeps rising in B, but did not in A."
             : /^(?:mutex|block):/u.test(type.id)
-              ? "summed over their instances. Waiting for locks does not grow in step with the load, so only a steep rise counts."
-              : `summed over their instances. More load makes all functions cost more, while slower code affects only a few. Hearth estimates the load from the unchanged functions (${formatChange(result.loadChange)} in B), and factors it out. The verdict counts only the functions that clearly changed, so the graph’s total can differ from it.`}
+              ? "Waiting for locks does not grow in step with the load, so only a steep rise counts."
+              : `More load makes all functions cost more, while slower code affects only a few. Hearth estimates the load from the unchanged functions (${formatChange(result.loadChange)} in B), and factors it out. The verdict counts only the functions that clearly changed, so the graph’s total can differ from it.`}
         </p>
       </details>
-    </section>
+    </div>
   );
 }

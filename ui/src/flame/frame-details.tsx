@@ -1,5 +1,4 @@
-import { errorOf } from "@hearth/analysis/estimate";
-import { isSamplingNoise } from "@hearth/wording/estimates";
+import { errorOf, isSamplingNoise } from "@hearth/analysis/estimate";
 import { type Format, formatChange, formatShare } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 

@@ -1,5 +1,5 @@
 import { OTHER_NAME } from "@hearth/analysis";
-import { isSamplingNoise } from "@hearth/wording/estimates";
+import { isSamplingNoise } from "@hearth/analysis/estimate";
 import { formatShare } from "@hearth/wording/numbers";
 
 import { chainForms, fitText, type Measure } from "./bar-text.ts";

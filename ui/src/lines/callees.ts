@@ -1,7 +1,7 @@
+import { isSamplingNoise } from "@hearth/analysis/estimate";
 import type { ChangeEvent, FindingCause } from "@hearth/findings";
 import { isRegression } from "@hearth/findings/verdicts";
 import type { VersionLines } from "@hearth/proto/hearth/v1";
-import { isSamplingNoise } from "@hearth/wording/estimates";
 import type { Json } from "@hearth/wording/json";
 import type { LineCost } from "@hearth/wording/source-listing";
 

@@ -41,6 +41,8 @@ export interface ProfilePanelProps {
   readonly versionCount?: number | undefined;
   /** The selected function's lines. A local file has none. */
   readonly lines?: VNode;
+  /** See `GraphPaneProps`. */
+  readonly causes?: readonly string[] | undefined;
 }
 
 /** Shows one profile as a flame graph and a function list, with a search and a legend. */
@@ -122,6 +124,7 @@ function Profile(props: ProfileProps): VNode {
           rootLabel={rootLabel}
           format={format}
           lines={lines}
+          causes={props.causes}
           quantum={estimate?.quantum}
         />
         <Pane class="list-pane fill" query={{ ...search, data: search.data ?? analysis.result }}>

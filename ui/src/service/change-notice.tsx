@@ -1,5 +1,5 @@
 import type { ChangeEvent, Release } from "@hearth/findings";
-import { isCodeChange, isRegression } from "@hearth/findings/verdicts";
+import { isCodeChange, isRegression, judgmentOf } from "@hearth/findings/verdicts";
 import type { Params } from "@hearth/wording/address";
 import {
   describeCoincidence,
@@ -7,13 +7,14 @@ import {
   sidesOfEvent,
   sidesOfRelease,
   untoldRelease,
+  windowOfSpike,
 } from "@hearth/wording/events";
 import { profileType, typeParam } from "@hearth/wording/profile-types";
 import { formatTime } from "@hearth/wording/times";
 import { shortVersion, toneOf, type Tone } from "@hearth/wording/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
-import { linkTo } from "../address/router.ts";
+import { linkTo, linkWith } from "../address/router.ts";
 import { CheckStatus } from "../changes/check-status.tsx";
 import { CommitsLink, LineLink, Sentence } from "../changes/finding-text.tsx";
 import { untoldEvents } from "../changes/other-findings.ts";
@@ -47,8 +48,9 @@ export function ChangeNotice({ service }: ServiceProps): VNode {
   const peers = useOutliers(
     totals && { type: totals.type, range, serviceName: name, filters: service.matchers },
   );
-  // The link would only select a window, so it makes room once there is one.
-  const outlier = service.window ? undefined : peers.data?.outliers[0];
+  // The explanation of the peak replaces the notices that name no function or release.
+  const isExplained = service.peak.data?.difference !== undefined;
+  const outlier = isExplained ? undefined : peers.data?.outliers[0];
   const findings = other.data?.findings ?? [];
   const typeId = changes.data?.type.id ?? "";
   const [event] = untoldEvents(changes.data?.events ?? [], typeId, findings);
@@ -62,7 +64,9 @@ export function ChangeNotice({ service }: ServiceProps): VNode {
       {findings.map((each) => (
         <EventNotice key={each.typeId} service={service} {...each} />
       ))}
-      {event && <EventNotice service={service} typeId={typeId} event={event} />}
+      {event && (!isExplained || isCodeChange(event.finding) || event.coincidingRelease) && (
+        <EventNotice service={service} typeId={typeId} event={event} />
+      )}
       {release && <ReleaseNotice service={service} typeId={typeId} release={release} />}
       {outlier && (
         <div class="change-notice outlier" data-tone="more">
@@ -95,6 +99,11 @@ function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeE
       <br />
       <Sentence text={`${time}. ${detail}`} /> {cause?.reachedFrom && "The cost is at "}
       {cause && <LineLink service={service.name} typeId={typeId} cause={cause} version={release?.version} />}
+      {event.type === "spike" && (
+        <a class="link" href={linkWith(windowOfSpike(event))}>
+          Explain this spike
+        </a>
+      )}
       {describeCoincidence(event)}
       <CommitsLink finding={finding} />
       {isRegression(finding) && !event.isOver && (
@@ -122,7 +131,7 @@ function ReleaseNotice({ release, ...props }: TypedProps & { readonly release: R
       <b>
         {shortVersion(version)} arrived at {formatTime(timeMs, nowMs)}.
       </b>{" "}
-      <Sentence text={finding.summary} />
+      <Sentence text={judgmentOf(finding)} />
     </Notice>
   );
 }

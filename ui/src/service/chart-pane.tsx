@@ -1,14 +1,14 @@
 import { parseFunctionName } from "@hearth/analysis";
+import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { isPartialHeap } from "@hearth/labels/known-types";
 import { formatFilters, parseFilters, removeFilter } from "@hearth/wording/filters";
 import { formatShare } from "@hearth/wording/numbers";
-import { fixedRange, formatWindow, rangeProblem, type TimeRange } from "@hearth/wording/time-range";
-import { formatDuration, formatRange } from "@hearth/wording/times";
+import { fixedRange, formatWindow, type TimeRange } from "@hearth/wording/time-range";
+import { formatRange } from "@hearth/wording/times";
 import { shortVersion, verdictLabel } from "@hearth/wording/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
-import { currentAddress, linkTo, setParams, useAddress } from "../address/router.ts";
-import { useConfig } from "../api/config.ts";
+import { currentAddress, setParams, useAddress } from "../address/router.ts";
 import { TimeChart } from "../chart/time-chart.tsx";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton } from "../controls/menu.tsx";
@@ -16,8 +16,7 @@ import { onDemand } from "../controls/on-demand.tsx";
 import { Pane } from "../controls/pane.tsx";
 import { FunctionLegend } from "../history/function-legend.tsx";
 import { meanWithin } from "../history/history.ts";
-import { filtersOf, findId, ID_LABELS, idNoun, labelFilters, PROFILE_ID } from "../selection/sample-ids.ts";
-import { stackFilterParams } from "../selection/stack-filters.ts";
+import { filtersOf, findId, ID_LABELS, idNoun, PROFILE_ID } from "../selection/sample-ids.ts";
 import { setTimeRange, useNow } from "../time/use-time-range.ts";
 import type { Service, ServiceProps } from "./use-service.ts";
 
@@ -41,7 +40,7 @@ export function ChartPane({ service }: ServiceProps): VNode {
           {window ? (
             <WindowActions service={service} window={window} />
           ) : (
-            <span class="quiet hide-medium">Click or drag to select a time</span>
+            <span class="quiet hide-medium">Click or drag over a peak to explain it</span>
           )}
           {!get("fn") && (
             <button
@@ -96,7 +95,9 @@ function headlineOf({
   const id = findId(filtersOf(totals.selection), ID_LABELS);
   if (!usage) return [id ? "No samples" : "No profiles", ""];
   if (id) return [type.formatTotal(type.isGauge ? usage.level : usage.total), `in this ${idNoun(id)}`];
-  const scope = type.isGauge ? "per instance, on average" : "for all instances, on average";
+  const instances = INSTANCE_LABELS.flatMap((known) => totals.labels.filter(({ name }) => name === known));
+  const several = type.isGauge ? "per instance, on average" : "for all instances, on average";
+  const scope = instances[0]?.valueCount === 1 ? "on average" : several;
   if (!chart?.whole) return [type.formatLevel(usage.level), scope];
   const part = meanWithin(chart.grid, chart.overall, window) / meanWithin(chart.grid, chart.whole, window);
   const share = formatShare(part);
@@ -118,21 +119,6 @@ function headlineOf({
 }
 
 function WindowActions({ service, window }: ServiceProps & { readonly window: TimeRange }): VNode {
-  const address = useAddress();
-  const { get } = address;
-  const { fromMs, toMs } = window;
-  const previous = { fromMs: 2 * fromMs - toMs, toMs: fromMs };
-  const canCompare = !rangeProblem(fixedRange(previous), useNow(), useConfig());
-  const q = formatFilters(labelFilters(service.filters));
-  const sides = {
-    ...stackFilterParams(address),
-    a: q,
-    b: q,
-    afrom: previous.fromMs,
-    ato: fromMs,
-    bfrom: fromMs,
-    bto: toMs,
-  };
   return (
     <>
       <MenuButton
@@ -150,11 +136,6 @@ function WindowActions({ service, window }: ServiceProps & { readonly window: Ti
       <button class="button" onClick={() => setTimeRange(fixedRange(window))}>
         Zoom in
       </button>
-      {canCompare && (
-        <a class="button" href={linkTo("compare", { service: get("service"), type: get("type"), ...sides })}>
-          Compare with the previous {formatDuration(toMs - fromMs)}
-        </a>
-      )}
       <button class="button bare" aria-label="Clear the window" onClick={() => setWindow(undefined)}>
         <Icon name="close" />
         <span class="hide-phone">Clear</span>

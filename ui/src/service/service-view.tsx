@@ -1,3 +1,4 @@
+import type { Params } from "@hearth/wording/address";
 import { sidesOfEvent } from "@hearth/wording/events";
 import { formatFilters } from "@hearth/wording/filters";
 import { shortServiceName } from "@hearth/wording/names";
@@ -26,10 +27,11 @@ import { useTypeFallback } from "../address/use-type-fallback.ts";
 import { ChartPane } from "./chart-pane.tsx";
 import { LabelList } from "./label-list.tsx";
 import { versionsOf } from "./labels.ts";
-import { useService, type ServiceProps } from "./use-service.ts";
+import { type Service, type ServiceProps, useService } from "./use-service.ts";
 import "./service.css";
 
 const ChangeNotice = onDemand(async () => (await import("./change-notice.tsx")).ChangeNotice);
+const PeakNotice = onDemand(async () => (await import("./peak-notice.tsx")).PeakNotice);
 const InvalidFilters = onDemand(async () => (await import("./empty-states.tsx")).InvalidFilters);
 const NoProfiles = onDemand(async () => (await import("./empty-states.tsx")).NoProfiles);
 const MissingSymbols = onDemand(async () => (await import("./missing-symbols.tsx")).MissingSymbols);
@@ -60,7 +62,8 @@ function ContextBar({ service }: ServiceProps): VNode {
   const totals = service.rangeTotals.data;
   const event = service.changes.data?.events?.[0];
   const q = service.hasValidFilters ? formatFilters(labelFilters(service.filters)) : get("q");
-  const sides = event ? sidesOfEvent(event, range, q) : { a: q, b: q };
+  const sides =
+    event && !service.window ? sidesOfEvent(event, range, q) : { a: q, b: q, ...comparedTimes(service) };
   return (
     <div class="context">
       <h1 class="cut" title={name}>
@@ -105,6 +108,17 @@ function ContextBar({ service }: ServiceProps): VNode {
   );
 }
 
+/**
+ * Compare keeps the window as side B. Side A is the baseline of its explanation, if there is one.
+ */
+function comparedTimes({ window, peak }: Service): Params {
+  const { a, b, difference } = (!peak.isLoading && peak.data) || {};
+  if (!window)
+    return a && b && difference ? { afrom: a.startMs, ato: a.endMs, bfrom: b.startMs, bto: b.endMs } : {};
+  const { fromMs, toMs } = window;
+  return { afrom: a?.startMs ?? 2 * fromMs - toMs, ato: a?.endMs ?? fromMs, bfrom: fromMs, bto: toMs };
+}
+
 function Content({ service }: ServiceProps): VNode {
   const { selection, rangeTotals, selectionTotals } = service;
   const { get } = useAddress();
@@ -122,16 +136,19 @@ function Content({ service }: ServiceProps): VNode {
     return <NoProfiles service={service} totals={rangeTotals.data} />;
   const type = profileType(selection.typeId);
   const usage = selectionTotals.data?.profileTypes.find(({ profileTypeId }) => profileTypeId === type.id);
+  const hotspot = service.peak.data?.difference?.hotspot;
   return (
     <div class="service">
       <div class="fill">
         <ChartPane service={service} />
-        {rangeTotals.data && <ChangeNotice service={service} />}
+        {(service.window || service.peak.data) && <PeakNotice service={service} />}
+        {rangeTotals.data && !service.window && <ChangeNotice service={service} />}
         <ProfilePanel
           source={serverSource(selection)}
           format={type.formatTotal}
           gaugeTotal={type.isGauge ? (usage?.level ?? NaN) : undefined}
           unfilteredTotal={selection.filter && usage?.total}
+          causes={hotspot && [hotspot.functionName]}
           versionCount={versionsOf(selectionTotals.data?.labels ?? [])?.valueCount}
           lines={
             <Lines

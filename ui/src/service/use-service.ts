@@ -1,4 +1,5 @@
 import type { LabelTotalsReport, ProfileTypeUsage } from "@hearth/analysis";
+import type { PeakExplanation } from "@hearth/findings";
 import { type Filter, formatFilters, parseFilters, selectorOf } from "@hearth/wording/filters";
 import { languageOf } from "@hearth/wording/names";
 import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "@hearth/wording/profile-types";
@@ -21,7 +22,7 @@ import {
   SPAN_LABELS,
   withoutIds,
 } from "../selection/sample-ids.ts";
-import type { Selection } from "../selection/selection.ts";
+import { analysisFields, type Selection } from "../selection/selection.ts";
 import { stackFilterOf } from "../selection/stack-filters.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { splitLabel } from "./labels.ts";
@@ -61,6 +62,8 @@ export interface Service {
   /** These also ignore the window, and the filters on a span, trace or profile. */
   readonly rangeTotals: Query<Totals>;
   readonly chart: Query<ServiceChart>;
+  /** Explains the window, or else the highest peak. */
+  readonly peak: Query<PeakExplanation>;
   readonly changes: CheckedQuery<Changes>;
 }
 
@@ -94,8 +97,23 @@ export function useService(): Service {
     selectionTotals: isPart ? { ...partTotals, data: partTotals.data ?? rangeTotals.data } : rangeTotals,
     rangeTotals,
     chart: useHistory(useChart(rangeTotals, get("by")), charted),
+    peak: usePeak(filter || findId(filters, ID_LABELS) || error ? undefined : whole, window),
     changes: useChanges(name, whole.typeId, range, matchers),
   };
+}
+
+function usePeak(whole: Selection | undefined, window: TimeRange | undefined): Query<PeakExplanation> {
+  // For CPU time, the changes already tell of spikes, so the most visited page needs no more
+  // queries.
+  const isWanted = whole && (window || profileType(whole.typeId).name !== "CPU");
+  const request = whole && {
+    ...analysisFields(whole),
+    windowStart: window?.fromMs ?? 0,
+    windowEnd: window?.toMs ?? 0,
+  };
+  return useQuery(isWanted ? ["peak", request] : undefined, (signal) =>
+    analysis("explainPeak", request!, signal),
+  );
 }
 
 function useTotals(wanted: Selection | undefined): Query<Totals> {

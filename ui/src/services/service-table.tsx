@@ -8,6 +8,7 @@ import {
   sidesOfEvent,
   sidesOfRelease,
   untoldRelease,
+  windowOfSpike,
 } from "@hearth/wording/events";
 import { shortServiceName } from "@hearth/wording/names";
 import { formatChange, formatSigned } from "@hearth/wording/numbers";
@@ -25,8 +26,9 @@ import { Sparkline } from "../chart/sparkline.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
-import { canCompare, heatOf, MIN_CHANGE, type ServiceRow } from "./overview.ts";
+import { MIN_CHANGE, type ServiceRow } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
+import { canCompare, heatOf } from "./service-rows.ts";
 import { pointedService } from "./share-bar.tsx";
 import { summarizeTypes } from "./summary.ts";
 
@@ -199,7 +201,11 @@ function EventSummary({
   const cause = isCodeChange(event.finding) ? event.finding?.causes[0] : undefined;
   // A leak's size is in its second sentence.
   const note = event.type === "leak" ? detail : describeCoincidence(event);
-  const link = linkTo("compare", { service, type: typeParam(typeId), ...sidesOfEvent(event, range) });
+  const page = { service, type: typeParam(typeId) };
+  const link =
+    event.type === "spike"
+      ? linkTo("service", { ...page, ...windowOfSpike(event) })
+      : linkTo("compare", { ...page, ...sidesOfEvent(event, range) });
   return (
     <div class={`event ${event.isOver ? "quiet" : tone}`}>
       <a class="link" href={link} title="See which code is responsible">

@@ -5,8 +5,8 @@ import type { VNode } from "preact";
 import { navigate } from "../address/router.ts";
 import { Store, useStore } from "../browser/store.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
-import { canCompare, heatOf, matchesSearch, sortRows } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
+import { canCompare, heatOf, matchesSearch, sortRows } from "./service-rows.ts";
 
 /** Services with a smaller share are too narrow to see, so they are drawn as one segment. */
 const MIN_SHARE = 0.004;

@@ -1,7 +1,7 @@
 import { plural } from "@hearth/wording/numbers";
 import type { ProfileType } from "@hearth/wording/profile-types";
-
-import { MIN_CHANGE, regressionsOf, type Overview, type ServiceRow } from "./overview.ts";
+import { MIN_CHANGE, type Overview, type ServiceRow } from "./overview.ts";
+import { regressionsOf } from "./service-rows.ts";
 
 const GROUP_NAMES = new Map([
   ["process_cpu", "CPU"],

@@ -150,7 +150,7 @@ export function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPair
     return pairs.push({ caller: names[caller] ?? "", callee: names[callee] ?? "", owner: origin }) - 1;
   };
   const isOwn = origins.map((origin) => origin === "own");
-  const isStart = names.map((text) => THREAD_STARTS.has(text));
+  const isStart = names.map((text) => THREAD_STARTS.has(text.replace(/^libc\.so\./u, "")));
   const idleFrameOf = idleFrames(tree);
   // The work that a loop runs must not be listed under the loop, where it would count as idle.
   const startsPair = (above: number): boolean =>

@@ -58,7 +58,7 @@ export function selfByOrigin({ functions }: FunctionTotals): Record<Origin, numb
  * Counts each stack toward its deepest own function, or else toward the callee of its call pair.
  * These values add up to the total.
  */
-export function ownValues({ calls }: FunctionTotals): Map<string, number> {
+export function ownValues({ calls }: Pick<FunctionTotals, "calls">): Map<string, number> {
   const values = new Map<string, number>();
   for (const { caller, callee, value } of calls)
     values.set(caller || callee, (values.get(caller || callee) ?? 0) + value);

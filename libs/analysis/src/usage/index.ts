@@ -20,3 +20,4 @@ export { MAX_CHART_STEPS, stepFor } from "./chart-step.ts";
 export { isGauge } from "@hearth/labels/known-types";
 export { isWaiting } from "./waiting.ts";
 export { instanceKey, joinInstances, sampleInstances } from "./instances.ts";
+export { levelsOf } from "./coverage.ts";

@@ -9,7 +9,7 @@ import type { ProgramMark } from "../changes/programs.ts";
 import { describePool } from "../sides/choose-sides.ts";
 import type { Pool } from "../sides/pools.ts";
 import type { Sides } from "../regressions/cell-table.ts";
-import { asWord, isRegression } from "../verdicts.ts";
+import { asWord, isRegression, withFacts } from "../verdicts.ts";
 
 /** Identifies a check or a regression among those of one service and profile type. */
 export interface Topic {
@@ -149,7 +149,7 @@ export function plannedSides({ a, b, planned }: FinishedComparison): Sides<Side>
 export function findingOf(check: FinishedComparison): CheckedFinding {
   const { a, b, drift, program } = check;
   const finding = { ...check.finding, summary: [check.finding.summary, ...describeSides(check)].join(" ") };
-  if (finding.verdict === "too_early") return finding;
+  if (finding.verdict === "too_early") return withFacts(finding);
   const selection = ({ labelSelector, start, end }: Side): ComparedSelection => ({
     labelSelector,
     start,
@@ -157,13 +157,13 @@ export function findingOf(check: FinishedComparison): CheckedFinding {
   });
   const version = isRegression(finding) && b.version;
   const told = drift ? asDrift(finding, drift) : finding;
-  return {
+  return withFacts({
     ...told,
     ...(program?.name && { program: program.name, summary: `In ${program.name}: ${told.summary}` }),
     a: selection(a),
     b: selection(b),
     ...(version && { version }),
-  };
+  });
 }
 
 /** Says what was compared, if that is not simply a version with the one before it. */

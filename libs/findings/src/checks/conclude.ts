@@ -70,7 +70,7 @@ export function persists(original: Finding, now: Finding, own?: Finding): boolea
     causes.some(({ functionName }) => names.has(functionName));
   // After a move to other machines, only the fix's own release can still be measured.
   if (isUndecided(now)) return !(own?.verdict === "faster" && hasSameCause(own));
-  if (!isRegression(now) && now.verdict !== "mix") return false;
+  if (!isRegression(now) && now.verdict !== "changed") return false;
   if (hasSameCause(now)) return true;
   // The function may have been renamed, unless the newer release has a regression of its own.
   return now.verdict === original.verdict && now.change >= original.change / 2 && !isRegression(own);

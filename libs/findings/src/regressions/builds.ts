@@ -1,9 +1,9 @@
 /* What the labels of a side say about how it was built. */
 import type { LabeledUsage } from "@hearth/analysis/usage";
-import { BUILD_LABELS } from "@hearth/labels/identity";
-import { largest } from "@hearth/analysis/statistics";
+import { BUILD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
+import { largest, sum } from "@hearth/analysis/statistics";
 
-import type { Sides } from "./cell-table.ts";
+import { mapSides, type Sides } from "./cell-table.ts";
 
 /** A field is empty if no label tells it. */
 export interface Build {
@@ -14,11 +14,11 @@ export interface Build {
 
 /** The selection of a side may hold several builds. One of them must have this share. */
 const MIN_BUILD_SHARE = 0.75;
+/** The sides differ in their versions if this share of the profiles has changed its version. */
+const MIN_REPLACED_SHARE = 1 / 3;
 
 /** @param usages - those of one side, grouped by all of the {@link BUILD_LABELS}. */
 export function buildOf(usages: readonly LabeledUsage[]): Build {
-  const countOf = (some: readonly LabeledUsage[]): number =>
-    some.reduce((total, { profileCount }) => total + profileCount, 0);
   const valueOf = (names: readonly string[]): string => {
     const byValue = Map.groupBy(
       usages,
@@ -32,6 +32,26 @@ export function buildOf(usages: readonly LabeledUsage[]): Build {
     repository: valueOf(BUILD_LABELS.repository),
     revision: valueOf(BUILD_LABELS.revision),
   };
+}
+
+/**
+ * Returns the version that sets B apart from A, however the sides were selected. It is undefined if
+ * both run about the same versions, and empty if they differ, but B has no single one.
+ *
+ * @param sides - grouped by all of the {@link VERSION_LABELS} and {@link BUILD_LABELS}.
+ */
+export function newVersionOf(sides: Sides<readonly LabeledUsage[]>): string | undefined {
+  const counts = mapSides(sides, countOf);
+  for (const name of [...VERSION_LABELS, ...BUILD_LABELS.revision]) {
+    const byValue = mapSides(sides, (usages) => Map.groupBy(usages, ({ labels }) => labels[name] ?? ""));
+    const shares = Array.from(byValue.b.keys(), (value) => ({
+      value,
+      ...mapSides(byValue, (own, key) => countOf(own.get(value) ?? []) / counts[key]),
+    }));
+    if (sum(shares.map(({ a, b }) => Math.max(0, b - a))) >= MIN_REPLACED_SHARE)
+      return shares.find(({ b }) => b >= MIN_BUILD_SHARE)?.value ?? "";
+  }
+  return undefined;
 }
 
 /** Returns the versions of the runtime, if both are known and differ. */
@@ -60,4 +80,8 @@ function pageOf(repository: string): string | undefined {
   if (!host?.includes(".") || path === undefined || path.includes("..")) return undefined;
   const port = /^https:\/\/[^/]*(:\d+)\//u.exec(repository)?.[1] ?? "";
   return `https://${host}${port}/${path.replace(/(?:\.git)?\/?$/u, "")}`;
+}
+
+function countOf(usages: readonly LabeledUsage[]): number {
+  return sum(usages.map(({ profileCount }) => profileCount));
 }

@@ -8,7 +8,7 @@ import type { Cell, LineTree } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { blindSpotOf } from "../blind-spot.ts";
-import { MIN_CHANGE, MIN_SIDE_MS } from "../thresholds.ts";
+import { MIN_CHANGE, MIN_LEAK_GROWTH, MIN_SIDE_MS } from "../thresholds.ts";
 import { attribute } from "./attribution.ts";
 import { mapSides, type Sides, totalOf } from "./cell-table.ts";
 import { commitsUrlOf, runtimeChangeOf } from "./builds.ts";
@@ -16,7 +16,7 @@ import { Causes } from "./causes.ts";
 import { testCollector } from "./collector.ts";
 import { type Estimate, estimateOf, type Finding, type FindingCause } from "./finding.ts";
 import { judge, type Judgment } from "./judge.ts";
-import { findLeak } from "./leaks.ts";
+import { findLeak, findOldLeak } from "./leaks.ts";
 import { measure, type Measurement } from "./measure.ts";
 import { findNameProblem } from "./name-problems.ts";
 import { testShare } from "./share-test.ts";
@@ -65,7 +65,7 @@ export const NO_SAMPLES: Finding = {
 
 /**
  * Tells whether the same work costs more in B than in A, and where. The verdict for a gauge is
- * "leak", "unchanged" or "unclear", because a heap does not follow the load as CPU time does.
+ * never "slower" or "faster", because a heap does not follow the load as CPU time does.
  */
 export function compareCells(sides: ComparedCells, options: FindingOptions): Finding {
   if (totalOf(sides.a) === 0 || totalOf(sides.b) === 0) return NO_SAMPLES;
@@ -113,7 +113,8 @@ export function leakVerdict(
   return leak
     ? { verdict: "leak", causes: [leak], loadChange: 0, ...estimateOf(leak) }
     : {
-        verdict: "unchanged",
+        // A smaller heap is no news, because the processes of a release are still young.
+        verdict: totalChange < MIN_LEAK_GROWTH ? "unchanged" : "changed",
         causes: [],
         loadChange: 0,
         change: totalChange,
@@ -124,7 +125,8 @@ export function leakVerdict(
 
 function describeGauge({ attribution }: Measurement, sides: ComparedCells, options: FindingOptions): Outcome {
   const leak = findLeak(attribution, sides);
-  const outcome = { ...leakVerdict(leak?.cause, options.totalChange), details: { oldHeap: leak?.oldHeap } };
+  const details = leak ? { leak } : { oldLeak: findOldLeak(attribution, sides) };
+  const outcome = { ...leakVerdict(leak?.cause, options.totalChange), details };
   return !leak && blindSpotOf(options.profileTypeId) ? { ...outcome, verdict: "unclear" } : outcome;
 }
 
@@ -166,19 +168,19 @@ function describeWork(measurement: Measurement, options: FindingOptions): Outcom
 
 function describeJudgment(
   measurement: Measurement,
-  { verdict, causes, counted, busierName, source, mayBeTraffic, doubt }: Judgment,
+  { verdict, causes, counted, busierName, mayBeTraffic, doubt }: Judgment,
 ): Outcome & Estimate & Pick<Finding, "causes"> {
   const { tests } = measurement;
   const named = new Causes(measurement);
   const isCodeChange = verdict === "slower" || verdict === "faster";
   return {
-    verdict,
+    verdict: verdict === "mix" ? "changed" : verdict === "moved" ? "unchanged" : verdict,
     ...(causes.length > 0 ? estimateOf(testTogether(tests, counted)) : noiseEstimate(tests, counted)),
     causes: causes
       .slice(0, MAX_CAUSES)
       .flatMap((unit) => (isCodeChange ? named.of(unit) : named.whole(unit)))
       .slice(0, MAX_CAUSES),
-    relatedName: busierName ?? (source ? named.whole(source).functionName : ""),
+    relatedName: busierName ?? "",
     ...(mayBeTraffic && { mayBeTraffic }),
     details: {
       doubt: doubt && { type: doubt.type, name: named.whole(doubt.unit).functionName },

@@ -11,6 +11,8 @@ export interface Estimate {
 export interface Finding extends Estimate {
   readonly verdict: Verdict;
   readonly summary: string;
+  /** Until `withFacts` has been applied, `summary` has only the judgment. */
+  readonly facts?: string;
   readonly loadChange: number;
   readonly causes: readonly FindingCause[];
   readonly relatedName: string;

@@ -53,7 +53,7 @@ export function judgeFixedWork(work: FixedWork, options: FixedWorkOptions): Fixe
   const { finding } = work;
   const total = testTotal(work, options);
   if (options.isPaired && work.costs) return total;
-  const hasRisen = finding?.verdict === "slower" || finding?.verdict === "mix";
+  const hasRisen = finding?.verdict === "slower" || finding?.verdict === "changed";
   if (!hasRisen || finding.change <= options.maxIncrease || total.verdict === "slower") return total;
   const byFunctions = { ...total, basis: "functions" as const, ...estimateOf(finding) };
   if (!work.costs || total.change > 0) return { ...byFunctions, verdict: "slower" };

@@ -4,7 +4,6 @@
  * another function (`moved-cost.ts`), and a fixed cost, trend or warm-up (`real-step.ts`). Falls
  * are considered only afterwards, and have to pass tests of their own.
  */
-import { largest } from "@hearth/analysis/statistics";
 
 import type { Verdict } from "../verdicts.ts";
 import {
@@ -22,15 +21,14 @@ import { TrafficMix } from "./traffic-mix.ts";
 import { type Direction, movedUnits, neighborsOf, type TestedUnit, totalChangeOf } from "./unit-tests.ts";
 
 export interface Judgment {
-  readonly verdict: Exclude<Verdict, "leak" | "too_early">;
+  /** A finding calls a shift in the traffic `mix` "changed", and cost that `moved` "unchanged". */
+  readonly verdict: Exclude<Verdict, "leak" | "too_early" | "changed"> | "mix" | "moved";
   /** The units that the verdict is about, the most certain one first. */
   readonly causes: readonly TestedUnit[];
   /** The units whose changes add up to the headline number. */
   readonly counted: readonly TestedUnit[];
   /** For "mix", the path or endpoint that ran more often. */
   readonly busierName?: string;
-  /** For "moved", the unit that lost the most. */
-  readonly source?: TestedUnit | undefined;
   /** Whether more or fewer requests of one kind would look the same. */
   readonly mayBeTraffic?: boolean;
   /**
@@ -168,8 +166,7 @@ function explain(
   const gross = direction * totalChangeOf(causes);
   const net = gross + direction * totalChangeOf(offsets);
   if (net < gross / 2 || net < MIN_CHANGE) {
-    const source = largest(offsets, ({ change }) => -change);
-    return { verdict: "moved", causes, counted: [...causes, ...offsets], source };
+    return { verdict: "moved", causes, counted: [...causes, ...offsets] };
   }
   // A change often spills into a caller or callee that moved too little to be named.
   const neighbors = neighborsOf(attribution, causes);

@@ -19,7 +19,7 @@ export interface LastingChange {
   readonly beforeEndMs: number;
   /** Side B starts here. The bucket in which the change happened belongs to neither side. */
   readonly afterStartMs: number;
-  /** The verdict is "slower", "faster", "mix" or "leak". */
+  /** The verdict is "slower", "faster", "changed" or "leak". */
   readonly finding: Finding;
 }
 
@@ -120,7 +120,7 @@ function findGrowth(
     const leak = findLeak(attribution, split(cells, timeMs, timeMs));
     if (!leak) continue;
     const finding = { ...NOTHING_MEASURED, ...leakVerdict(leak.cause, 0) };
-    const summary = summarize(finding, { ...options, totalChange: 0 }, { oldHeap: leak.oldHeap });
+    const summary = summarize(finding, { ...options, totalChange: 0 }, { leak });
     return { timeMs, beforeEndMs: timeMs, afterStartMs: timeMs, finding: { ...finding, summary } };
   }
   return undefined;

@@ -14,9 +14,10 @@ import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import { locateChange } from "./locate-change.ts";
 
 export interface Leak {
+  /** Its change is a fraction of the old median heap of an instance. */
   readonly cause: FindingCause;
-  /** The old median heap of an instance. The cause's change is a fraction of it. */
-  readonly oldHeap: number;
+  /** The whole heap of a leaking instance at the start of B, and at its highest point. */
+  readonly heap: Sides<number>;
 }
 
 /**
@@ -48,7 +49,7 @@ export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>
       b: lives.b.filter(isLongEnough).map((life) => growthOf(life, old)),
     };
     return leakingShare(growths.b) > 0.5 && leakingShare(growths.a) < 0.5
-      ? { name, growths: growths.b.filter((x) => x > 0) }
+      ? { name, growths: growths.b.filter((x) => x > 0), isLeaking: growths.b.map((x) => x > 0) }
       : [];
   });
   // Every caller of a leaking function leaks too. The smallest of them is closest to the cause.
@@ -66,7 +67,22 @@ export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>
     changeLow: Math.min(...leak.growths),
     changeHigh: Math.max(...leak.growths),
   };
-  return { cause, oldHeap };
+  // The floors of one function prove a leak, but they can be a small part of what it has cost.
+  const totals = Float64Array.from(rows.b.rows, totalOf);
+  const heaps = livesOf(rows.b, totals, 1)
+    .filter(isLongEnough)
+    .filter((_, i) => leak.isLeaking[i]);
+  const heap = {
+    a: median(heaps.map((life) => Math.min(...quartersOf(life)[0]!))),
+    b: median(heaps.map((life) => Math.max(...life))),
+  };
+  return { cause, heap };
+}
+
+/** Names the function whose live memory keeps growing in B, if something did so in A too. */
+export function findOldLeak(attribution: Attribution, cells: Sides<readonly Cell[]>): string | undefined {
+  const within = (side: readonly Cell[]): Leak | undefined => findLeak(attribution, { a: [], b: side });
+  return within(cells.a) && within(cells.b)?.cause.functionName;
 }
 
 /** With two instances of different sizes, one more row would tip the median of all rows. */

@@ -1,11 +1,11 @@
-import { usualName } from "@hearth/labels/known-types";
-
 import { blindSpotOf } from "../blind-spot.ts";
+import { levelText, percent, resourceOf } from "../amounts.ts";
 import { asWord, inBackticks } from "../verdicts.ts";
 import { type Build, runtimeChangeOf } from "./builds.ts";
-import type { Sides } from "./cell-table.ts";
+import { mapSides, type Sides } from "./cell-table.ts";
 import type { Finding, FindingCause, Library, SourceLine } from "./finding.ts";
 import type { Doubt } from "./judge.ts";
+import type { Leak } from "./leaks.ts";
 import type { NameProblem } from "./name-problems.ts";
 import { isLockTime } from "./waits.ts";
 
@@ -24,30 +24,33 @@ export interface Subject {
 
 /** The sentences need these facts, which a finding has no fields for. */
 export interface Details {
-  /** For a leak, what an instance held before it, in the profile's unit. */
-  readonly oldHeap?: number | undefined;
+  readonly leak?: Leak;
+  /** A function whose memory kept growing on both sides. */
+  readonly oldLeak?: string | undefined;
   readonly isPython?: boolean;
   readonly doubt?: { readonly type: Doubt["type"] | NameProblem["type"]; readonly name: string } | undefined;
 }
 
-type Facts = Omit<Finding, "summary">;
-
-const BYTE_UNITS = ["B", "kB", "MB", "GB", "TB"];
+type Measured = Omit<Finding, "summary">;
 
 /** Puts a finding into words. Every client shows these sentences, so that they all agree. */
-export function summarize(finding: Facts, subject: Subject, details: Details = {}): string {
+export function summarize(finding: Measured, subject: Subject, details: Details = {}): string {
   const runtime = runtimeChangeOf(subject.builds);
   const text = describeVerdict(finding, subject, details);
   return runtime ? `${text} The runtime changed from ${asWord(runtime.a)} to ${asWord(runtime.b)}.` : text;
 }
 
-function describeVerdict(finding: Facts, subject: Subject, details: Details): string {
+function describeVerdict(finding: Measured, subject: Subject, details: Details): string {
   const { verdict, causes, relatedName } = finding;
   const resource = resourceOf(subject.profileTypeId);
   const level = Math.abs(subject.totalChange) < 0.05 ? "" : ` The total ${moved(subject.totalChange)}.`;
-  if (verdict === "leak") return describeLeak(finding, subject, details.oldHeap ?? 0);
+  if (verdict === "leak") return describeLeak(details.leak!, subject);
   const blindSpot = blindSpotOf(subject.profileTypeId);
   if (blindSpot) return `Cannot tell whether memory leaks. ${blindSpot}${level}`;
+  if (details.oldLeak)
+    return `${holderOf(details.oldLeak, subject)} keeps growing, as it did before.${level}`;
+  if (subject.isGauge && verdict === "changed")
+    return `The ${resource} per instance ${moved(subject.totalChange)}, but nothing has started to grow steadily.`;
   if (subject.isGauge) return `No sign of a new leak: nothing has started to grow steadily.${level}`;
   if (isLockTime(subject.profileTypeId)) {
     const isHolder = causes[0]?.callee.endsWith("Unlock") === true;
@@ -63,16 +66,12 @@ function describeVerdict(finding: Facts, subject: Subject, details: Details): st
       : "";
     return `${describeCost(finding, subject)} ${placeOf(causes[0]!, finding.change)}${traffic}`;
   }
-  if (verdict === "mix") {
+  if (verdict === "changed") {
     if (details.doubt) return describeDoubt(details);
     return (
       `Everything under ${inBackticks(relatedName)} grew together. ` +
       "Either it ran more often, or it had more to do each time."
     );
-  }
-  if (verdict === "moved") {
-    const first = inBackticks(causes[0]!.functionName);
-    return `Cost moved from ${inBackticks(relatedName)} to ${first}; the sum is about the same.`;
   }
   if (verdict === "unclear") return `Cannot tell: ${describeDoubt(details)}`;
   if (verdict === "uniform") {
@@ -88,6 +87,7 @@ function describeVerdict(finding: Facts, subject: Subject, details: Details): st
   }
   // `tooEarly` has its own sentence. Any other new verdict fails to compile here.
   verdict satisfies "unchanged" | "too_early";
+  if (causes.length > 0) return "Cost moved between functions, and the sum is about the same.";
   const gil =
     details.isPython && resource === "CPU"
       ? " Python's SDK misses most native code unless `gil_only` is off."
@@ -98,24 +98,21 @@ function describeVerdict(finding: Facts, subject: Subject, details: Details): st
   );
 }
 
-function describeLeak({ change, causes }: Facts, subject: Subject, oldHeap: number): string {
-  const resource = resourceOf(subject.profileTypeId);
-  const first = inBackticks(causes[0]!.functionName);
-  const held = resource === "memory" ? `Memory held by ${first}` : `The number of ${resource} under ${first}`;
+function describeLeak({ cause, heap }: Leak, subject: Subject): string {
   const since = subject.version ? ` since ${asWord(subject.version)}` : "";
-  // The growth may be that of a caller of the named function, so it gets a sentence of its own.
-  const amount = resource === "memory" ? bytes : count;
-  const share = change < 10 ? `, or ${percent(change)} of the` : " to the";
+  const { a, b } = mapSides(heap, (level) => levelText(level, subject.profileTypeId, 2));
   const doubt = blindSpotOf(subject.profileTypeId)
     ? " The profiler sees only a part of the heap, so rising load would look the same."
     : "";
-  return (
-    `${held} has kept growing${since}. So far, the leak has added about ${amount(change * oldHeap)} ` +
-    `per instance${share} earlier ${amount(oldHeap)}.${doubt}`
-  );
+  return `${holderOf(cause.functionName, subject)} has kept growing${since}. So far, an instance has gone from about ${a} to ${b}.${doubt}`;
 }
 
-function describeCost({ change, changeLow, changeHigh }: Facts, subject: Subject): string {
+function holderOf(functionName: string, { profileTypeId }: Subject): string {
+  const [resource, name] = [resourceOf(profileTypeId), inBackticks(functionName)];
+  return resource === "memory" ? `Memory held by ${name}` : `The number of ${resource} under ${name}`;
+}
+
+function describeCost({ change, changeLow, changeHigh }: Measured, subject: Subject): string {
   const { version, profileTypeId, level } = subject;
   const [low, high] = [changeLow, changeHigh].map((end) => Math.max(0, end * Math.sign(change)));
   const range = `${Math.round(100 * Math.min(low!, high!))}–${percent(Math.max(low!, high!))}`;
@@ -123,13 +120,13 @@ function describeCost({ change, changeLow, changeHigh }: Facts, subject: Subject
   // Wall time includes idle threads, so its percentage can be small while requests wait long.
   const isTimed = resource === "time" && level !== undefined && profileTypeId.includes(":nanoseconds:");
   return (
-    `${version ? `${asWord(version)} needs` : "The same work now needs"} about ${percent(change)} ` +
-    `${change > 0 ? "more" : "less"} ${resource}${version ? " for the same work" : ""} (likely ${range})` +
+    `${version ? `${asWord(version)} needs` : "The service now uses"} about ${percent(change)} ` +
+    `${change > 0 ? "more" : "less"} ${resource}${version ? " for the same work" : " than its load explains"} (likely ${range})` +
     `${isTimed ? `, or ${duration(Math.abs(change) * level)} per second` : ""}.`
   );
 }
 
-function describeContention({ change }: Facts, { version, level }: Subject): string {
+function describeContention({ change }: Measured, { version, level }: Subject): string {
   const levels =
     level === undefined ? "" : `: ${duration((1 + change) * level)} per second instead of ${duration(level)}`;
   const factor = Number((1 + change).toPrecision(2)).toLocaleString("en");
@@ -181,38 +178,11 @@ function describeLine({ functionName, file, line }: SourceLine): string {
   return inBackticks(functionName) + (name && line > 0 ? `, ${asWord(`${name}:${line}`)}` : "");
 }
 
-function resourceOf(profileTypeId: string): string {
-  const [, sampleType = "", unit = ""] = profileTypeId.split(":");
-  if (usualName(profileTypeId) === "process_cpu") return "CPU";
-  if (unit === "bytes") return "memory";
-  if (unit.endsWith("seconds")) return "time";
-  if (sampleType.startsWith("goroutine")) return "goroutines";
-  if (/objects|live/u.test(sampleType)) return "objects";
-  return /^\w{1,40}$/u.test(sampleType) ? sampleType.replaceAll("_", " ") : "samples";
-}
-
 function moved(change: number): string {
   return `${change > 0 ? "rose" : "fell"} by ${percent(change)}`;
-}
-
-function bytes(size: number): string {
-  const rounded = Number(size.toPrecision(2));
-  const power = Math.max(
-    0,
-    BYTE_UNITS.findLastIndex((_, i) => rounded >= 1000 ** i),
-  );
-  return `${rounded / 1000 ** power} ${BYTE_UNITS[power]}`;
 }
 
 function duration(nanos: number): string {
   const ms = Number((nanos / 1e6).toPrecision(2));
   return ms >= 1000 ? `${ms / 1000} s` : `${ms < 0.001 ? "less than 0.001" : ms} ms`;
-}
-
-function count(size: number): string {
-  return Math.round(size).toLocaleString("en");
-}
-
-function percent(fraction: number): string {
-  return `${Math.round(100 * Math.abs(fraction))}%`;
 }

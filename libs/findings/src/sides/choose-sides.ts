@@ -8,6 +8,7 @@ import { SLOT_COUNT } from "@hearth/analysis/cell-layout";
 import { largest, median, sum } from "@hearth/analysis/statistics";
 import { instanceKey } from "@hearth/analysis/usage";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
+import { literalPattern } from "@hearth/labels/literal-pattern";
 
 import type { ComparedSelection } from "../changes/change-report.ts";
 import { matcher } from "../changes/programs.ts";
@@ -130,11 +131,11 @@ function longestLives(instances: readonly LabeledUsage[], span: TimeSpan): strin
   const name = INSTANCE_LABELS.find((each) => instances.every(({ labels }) => labels[each]));
   if (!name || instances.length <= SLOT_COUNT || median(instances.map(lifeOf)) > lengthOf(span) / 2)
     return [];
-  const patterns = instances
+  const longest = instances
     .toSorted((x, y) => lifeOf(y) - lifeOf(x))
     .slice(0, SLOT_COUNT)
-    .map(({ labels }) => labels[name]!.replaceAll(/[$()*+.?[\\\]^{|}]/gu, "\\$&"));
-  return [matcher(name, "=~", patterns.join("|"))];
+    .map(({ labels }) => labels[name]!);
+  return [matcher(name, "=~", literalPattern(longest))];
 }
 
 /** Returns the whole service if its instances were replaced, or else the largest such place. */

@@ -13,6 +13,8 @@ export interface Program {
   readonly tree: LineTree;
   /** Endpoint 0 is the one that costs more in the slow build. */
   readonly endpointCount: number;
+  /** For each upload of the base build, the cost outside all endpoints, and then that of each. */
+  readonly endpointTotals: readonly (readonly number[])[];
   /**
    * Returns one minute of a pod. `weights` has the traffic of each endpoint, where 1 is as
    * recorded.
@@ -97,5 +99,10 @@ function loadProgram({ file, name, same, slow, cost, endpoints }: (typeof RECORD
     }
     return profile;
   };
-  return { name, tree: builder.tree, endpointCount: endpoints.length, minuteOf };
+  const endpointTotals = prepared.base.uploads.map((samples) => {
+    const totals = Array<number>(1 + endpoints.length).fill(0);
+    for (const { endpoint, value } of samples) totals[Math.max(0, 1 + endpoint)]! += value;
+    return totals;
+  });
+  return { name, endpointTotals, tree: builder.tree, endpointCount: endpoints.length, minuteOf };
 }

@@ -2,10 +2,12 @@ import {
   DEFAULT_LENGTH,
   explainService,
   parsePeriod,
+  QuestionError,
   reportArrivals,
   reportComparison,
   reportFunction,
   reportLabels,
+  reportPeak,
   reportServices,
   reportTop,
   selectorFor,
@@ -85,6 +87,25 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
         : await explainService(context.server, selectionOf(input.service, input, context));
     },
   }),
+  explain_peak: tool({
+    title: "Explain a peak",
+    description:
+      "Start here for a spike or growing memory. Says how much it adds, on which instance or endpoint, and in which function and line.",
+    input: {
+      service,
+      peak_from: words("The start of the peak. Default: the highest peak in the range.").optional(),
+      peak_to: words("Its end. Default: the end of the range.").optional(),
+      exact,
+      ...SCOPE,
+    },
+    async run(input, context) {
+      const { peak_from: from, peak_to: to } = input;
+      if (to && !from) throw new QuestionError("with peak_to, give peak_from too");
+      const window = from ? parsePeriod({ from, to: to ?? input.to }, context.nowMs) : undefined;
+      const source = await ServerSource.open(context.server, selectionOf(input.service, input, context));
+      return await reportPeak(source, { window, limit: DETAIL_ROWS });
+    },
+  }),
   top_functions: tool({
     title: "Top functions",
     description: "Ranks a service's code by what it uses.",
@@ -119,7 +140,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   compare: tool({
     title: "Compare",
     description:
-      "Compares an older side A with a newer side B, and tells a change in load from slower code. Give two versions of a service, two selectors, or two periods. With only a service, it compares the latest release with its predecessor.",
+      "Compares an older side A with a newer side B by function. For two versions, it also tells a change in load from slower code. Give two versions of a service, two selectors, or two periods. With only a service, it compares the latest release with its predecessor.",
     input: {
       service: service.optional(),
       a: words(

@@ -1,5 +1,5 @@
 import { GOROUTINES, HEAP, isWaiting, kindOf } from "@hearth/findings/checked-types";
-import { meaningOf, VERDICTS } from "@hearth/findings/verdicts";
+import { judgmentOf, meaningOf, VERDICTS } from "@hearth/findings/verdicts";
 import type { ComparedSelection, Finding, ServiceFinding } from "@hearth/proto/hearth/v1";
 import { DEFAULT_TENANT } from "@hearth/tenancy";
 import { splitSelector } from "@hearth/wording/filters";
@@ -45,7 +45,8 @@ export function alertFor(tenant: string, found: ServiceFinding, settings: Settin
       library: cause?.library?.name,
     }),
     annotations: withoutEmpty({
-      summary: `${serviceName}: ${finding.summary} ${describeAcceptance(finding)}`.trimEnd(),
+      summary: `${serviceName}: ${judgmentOf(finding)} ${describeAcceptance(finding)}`.trimEnd(),
+      description: finding.facts,
       change: percent(finding.change),
       interval: hasInterval ? `${percent(finding.changeLow)} to ${percent(finding.changeHigh)}` : "",
       previous_version: release?.previousVersion ?? finding.drift?.sinceVersion,

@@ -7,6 +7,7 @@
  */
 import { crc32 } from "node:zlib";
 import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
+import { literalPattern } from "@hearth/labels/literal-pattern";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 
 import { LABEL_SECTIONS } from "../plan/planned-blocks.ts";
@@ -123,7 +124,7 @@ export async function withRunningVersions(
     .filter(({ serviceName, note }) => !note || running.get(serviceName) !== note.versions)
     .map(({ serviceName }) => serviceName);
   if (unsure.length > 0) {
-    const value = unsure.map((name) => name.replaceAll(/[$()*+.?[\\\]^{|}]/gu, "\\$&")).join("|");
+    const value = literalPattern(unsure);
     const listed = { name: SERVICE_NAME_LABEL, type: MatchType.REGEX, value };
     const confirmed = await versionsIn(RUNNING_MS, value.length > MAX_LIST_LENGTH ? [] : [listed]);
     for (const [serviceName, versions] of confirmed) running.set(serviceName, versions);

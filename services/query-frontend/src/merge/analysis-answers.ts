@@ -8,7 +8,13 @@ import {
   reportTopFunctions,
 } from "@hearth/analysis";
 import { assertNever } from "@hearth/errors";
-import { compareProfiles, listFindings, type Regression } from "@hearth/findings";
+import {
+  compareAmounts,
+  compareProfiles,
+  explainPeak,
+  listFindings,
+  type Regression,
+} from "@hearth/findings";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
@@ -47,15 +53,23 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
     case "comparison": {
       const { profileTypeId, options, selections } = task;
       const whole = task.whole && decodeReduced(task.whole, options);
+      const sides = decodeComparison(task);
+      const version = sides.newVersion;
+      const isSameCode = version === undefined && !task.isOtherCode;
       const { finding, ...rest } = compareProfiles(
-        decodeComparison(task),
-        { ...options, profileTypeId },
+        sides,
+        { ...options, profileTypeId, version, isSameCode },
         whole,
       );
       return [
         method.compareProfiles.output,
         { ...rest, ...(finding && { finding: { ...finding, ...selections } }) },
       ];
+    }
+    case "peak": {
+      const { peak, inputs, prefixes, profileTypeId } = task;
+      const difference = inputs && compareAmounts(decodeComparison(inputs), { prefixes });
+      return [method.explainPeak.output, explainPeak(peak, difference, profileTypeId)];
     }
     case "history": {
       const sums = decodeHistory(task.reports, task.names, task.times.grid.stepCount);

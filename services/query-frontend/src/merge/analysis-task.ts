@@ -1,6 +1,7 @@
 import type { JsonValue } from "@bufbuild/protobuf";
 import type { AnalysisOptions, HistoryTimes, TopFunctionsOptions, EstimatedTime } from "@hearth/analysis";
 import type { Estimate } from "@hearth/analysis/estimate";
+import type { LocatedPeak } from "@hearth/findings";
 
 import type { KnownRegression, OutliersTask } from "./findings/findings-task.ts";
 import type { ComparisonInputs } from "./cells/decode-comparison.ts";
@@ -16,8 +17,18 @@ type AnalysisInputs =
       readonly type: "comparison";
       /** The request's selections, which the finding repeats. */
       readonly selections: Record<"a" | "b", JsonValue>;
-      readonly options: AnalysisOptions & { readonly version: string | undefined };
+      readonly options: AnalysisOptions;
+      readonly isOtherCode: boolean;
     } & ComparisonInputs)
+  | {
+      readonly type: "peak";
+      readonly profileTypeId: string;
+      /** Absent if there is no baseline. */
+      readonly peak?: LocatedPeak;
+      /** Absent unless the peak is unusual. */
+      readonly inputs?: ComparisonInputs;
+      readonly prefixes?: readonly string[];
+    }
   | {
       readonly type: "history";
       readonly profileTypeId: string;
@@ -59,6 +70,7 @@ export function analysisBuffers(task: AnalysisTask): readonly Uint8Array[] {
       ...[task.a, task.b].flatMap(({ cells, usage }) => [...cells, ...usage.reports]),
       ...(task.whole ? functionBuffers(task.whole) : []),
     ];
+  if (task.type === "peak") return task.inputs ? [...task.inputs.a.cells, ...task.inputs.b.cells] : [];
   if (task.type === "profile") return functionBuffers(task.data);
   if (task.type === "top-functions") return [...task.byType.values()].flatMap(functionBuffers);
   if ("reports" in task) return task.reports;

@@ -8,6 +8,7 @@ import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
 import { chooseSidesOf, hashVersions, measurePair, review, scanCells } from "./findings/findings-answers.ts";
 import type { ReviewTask } from "./findings/findings-task.ts";
+import { locatePeakIn } from "./usage/locate-peak.ts";
 
 interface AnalysisCall {
   readonly task: AnalysisTask;
@@ -35,6 +36,8 @@ export const overlaps = workerTask(({ ebpf, preferred }: Record<"ebpf" | "prefer
 );
 
 export const sides = workerTask(chooseSidesOf);
+
+export const peak = workerTask(locatePeakIn);
 
 export const check = workerTask(measurePair);
 

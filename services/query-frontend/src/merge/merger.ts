@@ -20,12 +20,13 @@ import type { largestFunctions, Overview, overviewOf } from "./functions/functio
 import type { Overlap } from "./overlaps/find-overlaps.ts";
 import { analysisBuffers, type AnalysisTask, functionBuffers } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
-import type { ChosenSides, Finding, Scan } from "@hearth/findings";
+import type { ChosenSides, Finding, LocatedPeak, Scan } from "@hearth/findings";
 import type { MeasureTask, ScanTask, SidesTask, Review, ReviewTask } from "./findings/findings-task.ts";
 import type { EncodedLabelSets } from "./labels/label-sets-answer.ts";
 import { mergeNeed } from "./merge-need.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
+import type { PeakTask } from "./usage/locate-peak.ts";
 
 export interface MergerSettings {
   /** A task runs on a worker thread if its estimated cost exceeds this threshold. */
@@ -207,6 +208,14 @@ export class Merger implements AsyncDisposable {
     const buffers = [...reports.ebpf, ...reports.preferred];
     return this.#analyze(buffers, call, (signal, share) =>
       this.#analysisPool.run("overlaps", reports, ownBuffers(buffers), signal, share),
+    );
+  }
+
+  /** Finds the label values that hold a peak. */
+  peak(task: PeakTask, call: MergeCall): Promise<LocatedPeak> {
+    const buffers = [...task.a.reports, ...task.b.reports];
+    return this.#analyze(buffers, call, (signal, share) =>
+      this.#analysisPool.run("peak", task, ownBuffers(buffers), signal, share),
     );
   }
 

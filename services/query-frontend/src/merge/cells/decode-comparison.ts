@@ -1,7 +1,7 @@
 import { type Cell, coverageOf, isGauge } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 import { mergeUsage, rangeLevelOf, type TimeGrid, type Usage } from "@hearth/analysis/usage";
-import { buildOf, type ComparedProfiles } from "@hearth/findings";
+import { buildOf, type ComparedProfiles, newVersionOf } from "@hearth/findings";
 
 import type { ReducedFunctions } from "../functions/function-data.ts";
 import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
@@ -50,15 +50,14 @@ export function decodeComparison(inputs: ComparisonInputs): ComparedProfiles {
     };
   });
   const isSampled = inputs.a.sampledTotal !== undefined || inputs.b.sampledTotal !== undefined;
+  const builds = { a: decodeUsage(inputs.a.builds).groups, b: decodeUsage(inputs.b.builds).groups };
   return {
     tree,
     a: a!,
     b: b!,
     isGauge: isGauge(inputs.profileTypeId),
-    builds: {
-      a: buildOf(decodeUsage(inputs.a.builds).groups),
-      b: buildOf(decodeUsage(inputs.b.builds).groups),
-    },
+    builds: { a: buildOf(builds.a), b: buildOf(builds.b) },
+    newVersion: newVersionOf(builds),
     ...(isSampled && { sampledBucketsMs: { a: a!.bucketsMs, b: b!.bucketsMs } }),
   };
 }

@@ -1,7 +1,7 @@
 import type { AnalysisOptions } from "@hearth/analysis";
 import { cellStepMs } from "@hearth/analysis/cell-layout";
 import { isGauge } from "@hearth/analysis/usage";
-import { BUILD_LABELS } from "@hearth/labels/identity";
+import { BUILD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { HOUR_MS } from "@hearth/block";
 
 import type { MergeCall } from "../../merge/merger.ts";
@@ -54,7 +54,7 @@ export async function fetchComparison(
   const fetchBuilds = (side: SampleSelection) =>
     fetchCellUsage(frontend, side, call, {
       grid: oneStep(side.range),
-      groupBy: Object.values(BUILD_LABELS).flat(),
+      groupBy: [...new Set([VERSION_LABELS, ...Object.values(BUILD_LABELS)].flat())],
     });
   const [builds, estimated] = await Promise.all([
     Promise.all([a, b].map(fetchBuilds)),

@@ -1,7 +1,6 @@
 import { type JsonValue, toJson } from "@bufbuild/protobuf";
 import { VERSION_LABELS } from "@hearth/labels/identity";
 import { InvalidArgumentError } from "@hearth/errors";
-import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import {
   type ComparedSelection,
   ComparedSelectionSchema,
@@ -11,7 +10,6 @@ import {
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import { selectsIds } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import type { Matcher } from "../../request/selectors.ts";
 import { optionsOf, type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
 import { fetchDivisor } from "../usage/weighting.ts";
@@ -44,18 +42,9 @@ export async function fetchComparisonTask(
     divisorOf(b),
   ]);
   const selections = { a: selectionJson(request.a), b: selectionJson(request.b) };
-  const version = newVersionOf(a.matchers, b.matchers);
-  return { type: "comparison", ...inputs, divisorsMs, selections, options: { ...options, version } };
+  return { type: "comparison", ...inputs, divisorsMs, selections, options, isOtherCode: request.isOtherCode };
 }
 
 function selectionJson(selection: ComparedSelection): JsonValue {
   return toJson(ComparedSelectionSchema, selection);
-}
-
-/** Returns the version that side B selects, if side A selects another one. */
-function newVersionOf(a: readonly Matcher[], b: readonly Matcher[]): string | undefined {
-  const isVersion = ({ name = "", type }: Matcher): boolean =>
-    type === MatchType.EQUAL && VERSION_LABELS.some((label) => label === name);
-  const [before, after] = [a.find(isVersion)?.value, b.find(isVersion)?.value];
-  return before !== undefined && before !== after ? after : undefined;
 }

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/analysis.proto.
  */
 export const file_hearth_v1_analysis: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvYW5hbHlzaXMucHJvdG8SCWhlYXJ0aC52MSK6AQoVQW5hbHl6ZVByb2ZpbGVSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSKwoHb3B0aW9ucxgFIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAYgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciKAAQoPQW5hbHlzaXNPcHRpb25zEhEKCW1heF9ub2RlcxgBIAEoBRIQCghtYXhfcm93cxgCIAEoBRIOCgZzZWFyY2gYAyABKAkSDQoFZm9jdXMYBCADKAkSFQoNZnVuY3Rpb25fbmFtZRgFIAEoCRISCgpvbWl0X2dyYXBoGAYgASgIIvMDChZBbmFseXplUHJvZmlsZVJlc3BvbnNlEg0KBXRvdGFsGAEgASgBEicKBWdyYXBoGAIgASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKwoJZnVuY3Rpb25zGAMgAygLMhguaGVhcnRoLnYxLkZ1bmN0aW9uVG90YWwSFgoOZnVuY3Rpb25fY291bnQYBCABKA0SIgoFY2FsbHMYBSADKAsyEy5oZWFydGgudjEuQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgGIAEoDRItCg1zZWxmX2J5X293bmVyGAcgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzEg8KB21hdGNoZWQYCCABKAESKQoHY2FsbGVycxgJIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYCiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgLIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlEiUKCGVzdGltYXRlGAwgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlEioKCWxpYnJhcmllcxgUIAMoCzIXLmhlYXJ0aC52MS5MaWJyYXJ5VG90YWwSFQoNbGlicmFyeV9jb3VudBgVIAEoDSJqCg1BbmFseXNpc0dyYXBoEg0KBW5hbWVzGAEgAygJEg4KBm93bmVycxgCIAMoCRIOCgZwYXJlbnQYAyADKA0SDAoEbmFtZRgEIAMoDRIMCgRzZWxmGAUgAygBEg4KBnNlbGZfYhgGIAMoASJJCg1GdW5jdGlvblRvdGFsEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDAoEc2VsZhgDIAEoARINCgV0b3RhbBgEIAEoASJICghDYWxsUGFpchIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEg0KBXZhbHVlGAQgASgBIjoKDExpYnJhcnlUb3RhbBIMCgRuYW1lGAEgASgJEg0KBW93bmVyGAIgASgJEg0KBXZhbHVlGAMgASgBIk4KC093bmVyVG90YWxzEgsKA293bhgBIAEoARIPCgdsaWJyYXJ5GAIgASgBEhAKCHN0YW5kYXJkGAMgASgBEg8KB3J1bnRpbWUYBCABKAEiRAoHT3duQ29kZRIQCghwcmVmaXhlcxgBIAMoCRIZChFpbmZlcnJlZF9wcmVmaXhlcxgCIAMoCRIMCgRydWxlGAMgASgJItkBChZDb21wYXJlUHJvZmlsZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRInCgFhGAIgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYAyABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SKwoHb3B0aW9ucxgEIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAUgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciLlBAoXQ29tcGFyZVByb2ZpbGVzUmVzcG9uc2USIgoBYRgBIAEoCzIXLmhlYXJ0aC52MS5Db21wYXJlZFNpZGUSIgoBYhgCIAEoCzIXLmhlYXJ0aC52MS5Db21wYXJlZFNpZGUSKwoGc2NhbGVzGAMgASgLMhsuaGVhcnRoLnYxLkNvbXBhcmlzb25TY2FsZXMSFAoMdG90YWxfY2hhbmdlGAQgASgBEhMKC2xvYWRfY2hhbmdlGAUgASgBEhgKEHNhbWVfd29ya19jaGFuZ2UYBiABKAESFwoPdW5jaGFuZ2VkX3NoYXJlGAcgASgBEicKBWdyYXBoGAggASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSLgoJZnVuY3Rpb25zGAkgAygLMhsuaGVhcnRoLnYxLkNvbXBhcmVkRnVuY3Rpb24SFgoOZnVuY3Rpb25fY291bnQYCiABKA0SKgoFY2FsbHMYCyADKAsyGy5oZWFydGgudjEuQ29tcGFyZWRDYWxsUGFpchISCgpjYWxsX2NvdW50GAwgASgNEikKB2NhbGxlcnMYDSABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIpCgdjYWxsZWVzGA4gASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSJAoIb3duX2NvZGUYDyABKAsyEi5oZWFydGgudjEuT3duQ29kZRIjCgdmaW5kaW5nGBAgASgLMhIuaGVhcnRoLnYxLkZpbmRpbmcSJQoIZXN0aW1hdGUYESABKAsyEy5oZWFydGgudjEuRXN0aW1hdGUilwEKDENvbXBhcmVkU2lkZRINCgV0b3RhbBgBIAEoARINCgVsZXZlbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhIKCmNvdmVyZWRfbXMYBCABKAESDwoHbWF0Y2hlZBgFIAEoARItCg1zZWxmX2J5X293bmVyGAYgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzIj0KEENvbXBhcmlzb25TY2FsZXMSDAoEd29yaxgBIAEoARIMCgRyYXRlGAIgASgBEg0KBXNoYXJlGAMgASgBIuABChBDb21wYXJlZEZ1bmN0aW9uEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDgoGc2VsZl9hGAMgASgBEg4KBnNlbGZfYhgEIAEoARIPCgd0b3RhbF9hGAUgASgBEg8KB3RvdGFsX2IYBiABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgHIAEoARIcChRzYW1lX3dvcmtfY2hhbmdlX2xvdxgIIAEoARIdChVzYW1lX3dvcmtfY2hhbmdlX2hpZ2gYCSABKAESFgoOaXNfc2lnbmlmaWNhbnQYCiABKAgixgEKEENvbXBhcmVkQ2FsbFBhaXISDgoGY2FsbGVyGAEgASgJEg4KBmNhbGxlZRgCIAEoCRINCgVvd25lchgDIAEoCRIJCgFhGAQgASgBEgkKAWIYBSABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgGIAEoARIcChRzYW1lX3dvcmtfY2hhbmdlX2xvdxgHIAEoARIdChVzYW1lX3dvcmtfY2hhbmdlX2hpZ2gYCCABKAESFgoOaXNfc2lnbmlmaWNhbnQYCSABKAgieAoVR2V0TGFiZWxUb3RhbHNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSEgoKbWF4X3ZhbHVlcxgFIAEoDSKfAQoWR2V0TGFiZWxUb3RhbHNSZXNwb25zZRIyCg1wcm9maWxlX3R5cGVzGAEgAygLMhsuaGVhcnRoLnYxLlByb2ZpbGVUeXBlVXNhZ2USJgoGbGFiZWxzGAIgAygLMhYuaGVhcnRoLnYxLkxhYmVsVG90YWxzEhIKCm9taXRzX2VicGYYAyABKAgSFQoNcmF0ZXNfZnJvbV9tcxgEIAEoASKbAQoQUHJvZmlsZVR5cGVVc2FnZRIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSEAoIaXNfZ2F1Z2UYAiABKAgSDQoFdG90YWwYAyABKAESDQoFbGV2ZWwYBCABKAESFQoNcHJvZmlsZV9jb3VudBgFIAEoARISCgpjb3ZlcmVkX21zGAYgASgBEhMKC2ludGVydmFsX21zGAcgASgBIlwKC0xhYmVsVG90YWxzEgwKBG5hbWUYASABKAkSKgoGdmFsdWVzGAIgAygLMhouaGVhcnRoLnYxLkxhYmVsVmFsdWVUb3RhbBITCgt2YWx1ZV9jb3VudBgDIAEoDSJhCg9MYWJlbFZhbHVlVG90YWwSDQoFdmFsdWUYASABKAkSDQoFdG90YWwYAiABKAESDQoFbGV2ZWwYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoASK0AQoVR2V0R3JvdXBUb3RhbHNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIXCg9sYWJlbF9zZWxlY3RvcnMYAiADKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhAKCGdyb3VwX2J5GAUgAygJEicKBmZpbHRlchgGIAEoCzIXLmhlYXJ0aC52MS5TYW1wbGVGaWx0ZXISEgoKbWF4X2dyb3VwcxgHIAEoDSJtChZHZXRHcm91cFRvdGFsc1Jlc3BvbnNlEiUKBmdyb3VwcxgBIAMoCzIVLmhlYXJ0aC52MS5Hcm91cFRvdGFsEhQKDGlzX3RydW5jYXRlZBgCIAEoCBIWCg5pc19wcm92aXNpb25hbBgDIAEoCCIxCgpHcm91cFRvdGFsEhQKDGxhYmVsX3ZhbHVlcxgBIAMoCRINCgV0b3RhbBgCIAEoASK6AQoSTGlzdENoYW5nZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSFAoMc2VydmljZV9uYW1lGAUgASgJEhYKDmluY2x1ZGVfcG9pbnRzGAYgASgIEhQKDG1heF9zZXJ2aWNlcxgHIAEoDRITCgtza2lwX2NoZWNrcxgIIAEoCCLrAQoTTGlzdENoYW5nZXNSZXNwb25zZRIrCghzZXJ2aWNlcxgBIAMoCzIZLmhlYXJ0aC52MS5TZXJ2aWNlQ2hhbmdlcxIZCgxmbGVldF9jaGFuZ2UYAiABKAFIAIgBARIQCghpc19nYXVnZRgDIAEoCBIQCghzdGFydF9tcxgEIAEoARIPCgdzdGVwX21zGAUgASgBEhYKDnBlbmRpbmdfY2hlY2tzGAYgASgNEi4KDXJlcGxhY2VkX2VicGYYByADKAsyFy5oZWFydGgudjEuUmVwbGFjZWRFYnBmQg8KDV9mbGVldF9jaGFuZ2UiSQoTTGlzdE91dGxpZXJzUmVxdWVzdBIWCg5sYWJlbF9zZWxlY3RvchgBIAEoCRINCgVzdGFydBgCIAEoAxILCgNlbmQYAyABKAMiVgoUTGlzdE91dGxpZXJzUmVzcG9uc2USJAoIb3V0bGllcnMYASADKAsyEi5oZWFydGgudjEuT3V0bGllchIYChBjb21wYXJlZF9mcm9tX21zGAIgASgBIrMBCgdPdXRsaWVyEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIXCg9wcm9maWxlX3R5cGVfaWQYAiABKAkSDQoFbGFiZWwYAyABKAkSEAoIaW5zdGFuY2UYBCABKAkSEAoIc3RhcnRfbXMYBSABKAESDgoGZW5kX21zGAYgASgBEhMKC3VzdWFsX2xldmVsGAcgASgBEg0KBWxldmVsGAggASgBEhIKCnBlZXJfbGV2ZWwYCSABKAEiPwoMUmVwbGFjZWRFYnBmEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIZChFwcmVmZXJyZWRfc2VydmljZRgCIAEoCSKKBAoOU2VydmljZUNoYW5nZXMSFAoMc2VydmljZV9uYW1lGAEgASgJEg0KBWxldmVsGAIgASgBEhsKDnByZXZpb3VzX2xldmVsGAMgASgBSACIAQESGgoNcGVyaW9kX2NoYW5nZRgEIAEoAUgBiAEBEiEKFGNoYW5nZV9hZ2FpbnN0X2ZsZWV0GAUgASgBSAKIAQESJgoGZXZlbnRzGAYgAygLMhYuaGVhcnRoLnYxLkNoYW5nZUV2ZW50EiQKCHJlbGVhc2VzGAcgAygLMhIuaGVhcnRoLnYxLlJlbGVhc2USDgoGcG9pbnRzGAggAygBEhcKD3ByZXZpb3VzX3BvaW50cxgJIAMoARITCgtpbnRlcnZhbF9tcxgKIAEoARIcChRoYXNfcmVjdXJyaW5nX3NwaWtlcxgLIAEoCBIVCg12ZXJzaW9uX2xhYmVsGAwgASgJEhcKD3Byb2ZpbGVfdHlwZV9pZBgNIAEoCRIxCg9yZWNlbnRfcmVsZWFzZXMYDiADKAsyGC5oZWFydGgudjEuUmVjZW50UmVsZWFzZRIRCglhY3RpdmVfbXMYDyABKAESGQoRc2VsZWN0ZWRfdmVyc2lvbnMYHiADKAlCEQoPX3ByZXZpb3VzX2xldmVsQhAKDl9wZXJpb2RfY2hhbmdlQhcKFV9jaGFuZ2VfYWdhaW5zdF9mbGVldCKiAgoLQ2hhbmdlRXZlbnQSDAoEdHlwZRgBIAEoCRIPCgd0aW1lX21zGAIgASgBEhQKDHRvdGFsX2NoYW5nZRgDIAEoARIpCgZiZWZvcmUYBCABKAsyGS5oZWFydGgudjEuTWVhc3VyZWRQZXJpb2QSKAoFYWZ0ZXIYBSABKAsyGS5oZWFydGgudjEuTWVhc3VyZWRQZXJpb2QSIwoHcmVsZWFzZRgGIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlEg8KB2lzX292ZXIYByABKAgSIwoHZmluZGluZxgIIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nEi4KEmNvaW5jaWRpbmdfcmVsZWFzZRgJIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlIkEKDk1lYXN1cmVkUGVyaW9kEhAKCHN0YXJ0X21zGAEgASgBEg4KBmVuZF9tcxgCIAEoARINCgVsZXZlbBgDIAEoATLsCgoPQW5hbHlzaXNTZXJ2aWNlEloKDkFuYWx5emVQcm9maWxlEiAuaGVhcnRoLnYxLkFuYWx5emVQcm9maWxlUmVxdWVzdBohLmhlYXJ0aC52MS5BbmFseXplUHJvZmlsZVJlc3BvbnNlIgOQAgESXQoPQ29tcGFyZVByb2ZpbGVzEiEuaGVhcnRoLnYxLkNvbXBhcmVQcm9maWxlc1JlcXVlc3QaIi5oZWFydGgudjEuQ29tcGFyZVByb2ZpbGVzUmVzcG9uc2UiA5ACARJmChJHZXRGdW5jdGlvbkhpc3RvcnkSJC5oZWFydGgudjEuR2V0RnVuY3Rpb25IaXN0b3J5UmVxdWVzdBolLmhlYXJ0aC52MS5HZXRGdW5jdGlvbkhpc3RvcnlSZXNwb25zZSIDkAIBElQKDExpc3RQcm9maWxlcxIeLmhlYXJ0aC52MS5MaXN0UHJvZmlsZXNSZXF1ZXN0Gh8uaGVhcnRoLnYxLkxpc3RQcm9maWxlc1Jlc3BvbnNlIgOQAgESVAoMR2V0TGluZUNvc3RzEh4uaGVhcnRoLnYxLkdldExpbmVDb3N0c1JlcXVlc3QaHy5oZWFydGgudjEuR2V0TGluZUNvc3RzUmVzcG9uc2UiA5ACARJgChBMaXN0VG9wRnVuY3Rpb25zEiIuaGVhcnRoLnYxLkxpc3RUb3BGdW5jdGlvbnNSZXF1ZXN0GiMuaGVhcnRoLnYxLkxpc3RUb3BGdW5jdGlvbnNSZXNwb25zZSIDkAIBEloKDkdldExhYmVsVG90YWxzEiAuaGVhcnRoLnYxLkdldExhYmVsVG90YWxzUmVxdWVzdBohLmhlYXJ0aC52MS5HZXRMYWJlbFRvdGFsc1Jlc3BvbnNlIgOQAgESWgoOR2V0R3JvdXBUb3RhbHMSIC5oZWFydGgudjEuR2V0R3JvdXBUb3RhbHNSZXF1ZXN0GiEuaGVhcnRoLnYxLkdldEdyb3VwVG90YWxzUmVzcG9uc2UiA5ACARJRCgtMaXN0Q2hhbmdlcxIdLmhlYXJ0aC52MS5MaXN0Q2hhbmdlc1JlcXVlc3QaHi5oZWFydGgudjEuTGlzdENoYW5nZXNSZXNwb25zZSIDkAIBElQKDExpc3RPdXRsaWVycxIeLmhlYXJ0aC52MS5MaXN0T3V0bGllcnNSZXF1ZXN0Gh8uaGVhcnRoLnYxLkxpc3RPdXRsaWVyc1Jlc3BvbnNlIgOQAgESVAoMTGlzdEZpbmRpbmdzEh4uaGVhcnRoLnYxLkxpc3RGaW5kaW5nc1JlcXVlc3QaHy5oZWFydGgudjEuTGlzdEZpbmRpbmdzUmVzcG9uc2UiA5ACARJdCg9SZWZyZXNoRmluZGluZ3MSIS5oZWFydGgudjEuUmVmcmVzaEZpbmRpbmdzUmVxdWVzdBoiLmhlYXJ0aC52MS5SZWZyZXNoRmluZGluZ3NSZXNwb25zZSIDkAICElcKDUFjY2VwdFJlbGVhc2USHy5oZWFydGgudjEuQWNjZXB0UmVsZWFzZVJlcXVlc3QaIC5oZWFydGgudjEuQWNjZXB0UmVsZWFzZVJlc3BvbnNlIgOQAgISWgoOVW5kb0FjY2VwdGFuY2USIC5oZWFydGgudjEuVW5kb0FjY2VwdGFuY2VSZXF1ZXN0GiEuaGVhcnRoLnYxLlVuZG9BY2NlcHRhbmNlUmVzcG9uc2UiA5ACAhJdCg9MaXN0QWNjZXB0YW5jZXMSIS5oZWFydGgudjEuTGlzdEFjY2VwdGFuY2VzUmVxdWVzdBoiLmhlYXJ0aC52MS5MaXN0QWNjZXB0YW5jZXNSZXNwb25zZSIDkAIBYgZwcm90bzM", [file_hearth_v1_findings, file_hearth_v1_functions]);
+  fileDesc("ChhoZWFydGgvdjEvYW5hbHlzaXMucHJvdG8SCWhlYXJ0aC52MSK6AQoVQW5hbHl6ZVByb2ZpbGVSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSKwoHb3B0aW9ucxgFIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAYgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciKAAQoPQW5hbHlzaXNPcHRpb25zEhEKCW1heF9ub2RlcxgBIAEoBRIQCghtYXhfcm93cxgCIAEoBRIOCgZzZWFyY2gYAyABKAkSDQoFZm9jdXMYBCADKAkSFQoNZnVuY3Rpb25fbmFtZRgFIAEoCRISCgpvbWl0X2dyYXBoGAYgASgIIvMDChZBbmFseXplUHJvZmlsZVJlc3BvbnNlEg0KBXRvdGFsGAEgASgBEicKBWdyYXBoGAIgASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKwoJZnVuY3Rpb25zGAMgAygLMhguaGVhcnRoLnYxLkZ1bmN0aW9uVG90YWwSFgoOZnVuY3Rpb25fY291bnQYBCABKA0SIgoFY2FsbHMYBSADKAsyEy5oZWFydGgudjEuQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgGIAEoDRItCg1zZWxmX2J5X293bmVyGAcgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzEg8KB21hdGNoZWQYCCABKAESKQoHY2FsbGVycxgJIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYCiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgLIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlEiUKCGVzdGltYXRlGAwgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlEioKCWxpYnJhcmllcxgUIAMoCzIXLmhlYXJ0aC52MS5MaWJyYXJ5VG90YWwSFQoNbGlicmFyeV9jb3VudBgVIAEoDSJqCg1BbmFseXNpc0dyYXBoEg0KBW5hbWVzGAEgAygJEg4KBm93bmVycxgCIAMoCRIOCgZwYXJlbnQYAyADKA0SDAoEbmFtZRgEIAMoDRIMCgRzZWxmGAUgAygBEg4KBnNlbGZfYhgGIAMoASJJCg1GdW5jdGlvblRvdGFsEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDAoEc2VsZhgDIAEoARINCgV0b3RhbBgEIAEoASJICghDYWxsUGFpchIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEg0KBXZhbHVlGAQgASgBIjoKDExpYnJhcnlUb3RhbBIMCgRuYW1lGAEgASgJEg0KBW93bmVyGAIgASgJEg0KBXZhbHVlGAMgASgBIk4KC093bmVyVG90YWxzEgsKA293bhgBIAEoARIPCgdsaWJyYXJ5GAIgASgBEhAKCHN0YW5kYXJkGAMgASgBEg8KB3J1bnRpbWUYBCABKAEiRAoHT3duQ29kZRIQCghwcmVmaXhlcxgBIAMoCRIZChFpbmZlcnJlZF9wcmVmaXhlcxgCIAMoCRIMCgRydWxlGAMgASgJIvABChZDb21wYXJlUHJvZmlsZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRInCgFhGAIgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYAyABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SKwoHb3B0aW9ucxgEIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAUgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlchIVCg1pc19vdGhlcl9jb2RlGAYgASgIIpAFChdDb21wYXJlUHJvZmlsZXNSZXNwb25zZRIiCgFhGAEgASgLMhcuaGVhcnRoLnYxLkNvbXBhcmVkU2lkZRIiCgFiGAIgASgLMhcuaGVhcnRoLnYxLkNvbXBhcmVkU2lkZRIrCgZzY2FsZXMYAyABKAsyGy5oZWFydGgudjEuQ29tcGFyaXNvblNjYWxlcxIUCgx0b3RhbF9jaGFuZ2UYBCABKAESEwoLbG9hZF9jaGFuZ2UYBSABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgGIAEoARIXCg91bmNoYW5nZWRfc2hhcmUYByABKAESJwoFZ3JhcGgYCCABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIuCglmdW5jdGlvbnMYCSADKAsyGy5oZWFydGgudjEuQ29tcGFyZWRGdW5jdGlvbhIWCg5mdW5jdGlvbl9jb3VudBgKIAEoDRIqCgVjYWxscxgLIAMoCzIbLmhlYXJ0aC52MS5Db21wYXJlZENhbGxQYWlyEhIKCmNhbGxfY291bnQYDCABKA0SKQoHY2FsbGVycxgNIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYDiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgPIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlEiMKB2ZpbmRpbmcYECABKAsyEi5oZWFydGgudjEuRmluZGluZxIlCghlc3RpbWF0ZRgRIAEoCzITLmhlYXJ0aC52MS5Fc3RpbWF0ZRIpCgpkaWZmZXJlbmNlGBIgASgLMhUuaGVhcnRoLnYxLkRpZmZlcmVuY2UihQEKCkRpZmZlcmVuY2USCQoBYRgBIAEoARIJCgFiGAIgASgBEigKBWNhbGxzGAMgAygLMhkuaGVhcnRoLnYxLkNhbGxEaWZmZXJlbmNlEhIKCmNhbGxfY291bnQYBCABKA0SIwoHaG90c3BvdBgFIAEoCzISLmhlYXJ0aC52MS5Ib3RzcG90IlUKDkNhbGxEaWZmZXJlbmNlEg4KBmNhbGxlchgBIAEoCRIOCgZjYWxsZWUYAiABKAkSDQoFb3duZXIYAyABKAkSCQoBYRgEIAEoARIJCgFiGAUgASgBIngKB0hvdHNwb3QSFQoNZnVuY3Rpb25fbmFtZRgBIAEoCRIMCgRmaWxlGAIgASgJEgwKBGxpbmUYAyABKA0SDgoGY2FsbGVlGAQgASgJEgkKAWEYBSABKAESCQoBYhgGIAEoARIUCgxyZWFjaGVkX2Zyb20YByABKAkiiwEKEkV4cGxhaW5QZWFrUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhQKDHdpbmRvd19zdGFydBgFIAEoAxISCgp3aW5kb3dfZW5kGAYgASgDIuwBChNFeHBsYWluUGVha1Jlc3BvbnNlEg8KB3N1bW1hcnkYASABKAkSJAoBYRgCIAEoCzIZLmhlYXJ0aC52MS5NZWFzdXJlZFBlcmlvZBIkCgFiGAMgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEiYKBmxhYmVscxgEIAMoCzIWLmhlYXJ0aC52MS5MYWJlbENoYW5nZRIpCgpkaWZmZXJlbmNlGAUgASgLMhUuaGVhcnRoLnYxLkRpZmZlcmVuY2USJQoIZXN0aW1hdGUYBiABKAsyEy5oZWFydGgudjEuRXN0aW1hdGUiZAoLTGFiZWxDaGFuZ2USDAoEbmFtZRgBIAEoCRIOCgZ2YWx1ZXMYAiADKAkSDgoGY2hhbmdlGAMgASgBEhcKD2lzX3NhbXBsZV9sYWJlbBgEIAEoCBIOCgZpc19uZXcYBSABKAgilwEKDENvbXBhcmVkU2lkZRINCgV0b3RhbBgBIAEoARINCgVsZXZlbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhIKCmNvdmVyZWRfbXMYBCABKAESDwoHbWF0Y2hlZBgFIAEoARItCg1zZWxmX2J5X293bmVyGAYgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzIj0KEENvbXBhcmlzb25TY2FsZXMSDAoEd29yaxgBIAEoARIMCgRyYXRlGAIgASgBEg0KBXNoYXJlGAMgASgBIuABChBDb21wYXJlZEZ1bmN0aW9uEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDgoGc2VsZl9hGAMgASgBEg4KBnNlbGZfYhgEIAEoARIPCgd0b3RhbF9hGAUgASgBEg8KB3RvdGFsX2IYBiABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgHIAEoARIcChRzYW1lX3dvcmtfY2hhbmdlX2xvdxgIIAEoARIdChVzYW1lX3dvcmtfY2hhbmdlX2hpZ2gYCSABKAESFgoOaXNfc2lnbmlmaWNhbnQYCiABKAgixgEKEENvbXBhcmVkQ2FsbFBhaXISDgoGY2FsbGVyGAEgASgJEg4KBmNhbGxlZRgCIAEoCRINCgVvd25lchgDIAEoCRIJCgFhGAQgASgBEgkKAWIYBSABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgGIAEoARIcChRzYW1lX3dvcmtfY2hhbmdlX2xvdxgHIAEoARIdChVzYW1lX3dvcmtfY2hhbmdlX2hpZ2gYCCABKAESFgoOaXNfc2lnbmlmaWNhbnQYCSABKAgieAoVR2V0TGFiZWxUb3RhbHNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSEgoKbWF4X3ZhbHVlcxgFIAEoDSKfAQoWR2V0TGFiZWxUb3RhbHNSZXNwb25zZRIyCg1wcm9maWxlX3R5cGVzGAEgAygLMhsuaGVhcnRoLnYxLlByb2ZpbGVUeXBlVXNhZ2USJgoGbGFiZWxzGAIgAygLMhYuaGVhcnRoLnYxLkxhYmVsVG90YWxzEhIKCm9taXRzX2VicGYYAyABKAgSFQoNcmF0ZXNfZnJvbV9tcxgEIAEoASKbAQoQUHJvZmlsZVR5cGVVc2FnZRIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSEAoIaXNfZ2F1Z2UYAiABKAgSDQoFdG90YWwYAyABKAESDQoFbGV2ZWwYBCABKAESFQoNcHJvZmlsZV9jb3VudBgFIAEoARISCgpjb3ZlcmVkX21zGAYgASgBEhMKC2ludGVydmFsX21zGAcgASgBIlwKC0xhYmVsVG90YWxzEgwKBG5hbWUYASABKAkSKgoGdmFsdWVzGAIgAygLMhouaGVhcnRoLnYxLkxhYmVsVmFsdWVUb3RhbBITCgt2YWx1ZV9jb3VudBgDIAEoDSJhCg9MYWJlbFZhbHVlVG90YWwSDQoFdmFsdWUYASABKAkSDQoFdG90YWwYAiABKAESDQoFbGV2ZWwYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoASK0AQoVR2V0R3JvdXBUb3RhbHNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIXCg9sYWJlbF9zZWxlY3RvcnMYAiADKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhAKCGdyb3VwX2J5GAUgAygJEicKBmZpbHRlchgGIAEoCzIXLmhlYXJ0aC52MS5TYW1wbGVGaWx0ZXISEgoKbWF4X2dyb3VwcxgHIAEoDSJtChZHZXRHcm91cFRvdGFsc1Jlc3BvbnNlEiUKBmdyb3VwcxgBIAMoCzIVLmhlYXJ0aC52MS5Hcm91cFRvdGFsEhQKDGlzX3RydW5jYXRlZBgCIAEoCBIWCg5pc19wcm92aXNpb25hbBgDIAEoCCIxCgpHcm91cFRvdGFsEhQKDGxhYmVsX3ZhbHVlcxgBIAMoCRINCgV0b3RhbBgCIAEoASK6AQoSTGlzdENoYW5nZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSFAoMc2VydmljZV9uYW1lGAUgASgJEhYKDmluY2x1ZGVfcG9pbnRzGAYgASgIEhQKDG1heF9zZXJ2aWNlcxgHIAEoDRITCgtza2lwX2NoZWNrcxgIIAEoCCLrAQoTTGlzdENoYW5nZXNSZXNwb25zZRIrCghzZXJ2aWNlcxgBIAMoCzIZLmhlYXJ0aC52MS5TZXJ2aWNlQ2hhbmdlcxIZCgxmbGVldF9jaGFuZ2UYAiABKAFIAIgBARIQCghpc19nYXVnZRgDIAEoCBIQCghzdGFydF9tcxgEIAEoARIPCgdzdGVwX21zGAUgASgBEhYKDnBlbmRpbmdfY2hlY2tzGAYgASgNEi4KDXJlcGxhY2VkX2VicGYYByADKAsyFy5oZWFydGgudjEuUmVwbGFjZWRFYnBmQg8KDV9mbGVldF9jaGFuZ2UiSQoTTGlzdE91dGxpZXJzUmVxdWVzdBIWCg5sYWJlbF9zZWxlY3RvchgBIAEoCRINCgVzdGFydBgCIAEoAxILCgNlbmQYAyABKAMiVgoUTGlzdE91dGxpZXJzUmVzcG9uc2USJAoIb3V0bGllcnMYASADKAsyEi5oZWFydGgudjEuT3V0bGllchIYChBjb21wYXJlZF9mcm9tX21zGAIgASgBIrMBCgdPdXRsaWVyEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIXCg9wcm9maWxlX3R5cGVfaWQYAiABKAkSDQoFbGFiZWwYAyABKAkSEAoIaW5zdGFuY2UYBCABKAkSEAoIc3RhcnRfbXMYBSABKAESDgoGZW5kX21zGAYgASgBEhMKC3VzdWFsX2xldmVsGAcgASgBEg0KBWxldmVsGAggASgBEhIKCnBlZXJfbGV2ZWwYCSABKAEiPwoMUmVwbGFjZWRFYnBmEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIZChFwcmVmZXJyZWRfc2VydmljZRgCIAEoCSKKBAoOU2VydmljZUNoYW5nZXMSFAoMc2VydmljZV9uYW1lGAEgASgJEg0KBWxldmVsGAIgASgBEhsKDnByZXZpb3VzX2xldmVsGAMgASgBSACIAQESGgoNcGVyaW9kX2NoYW5nZRgEIAEoAUgBiAEBEiEKFGNoYW5nZV9hZ2FpbnN0X2ZsZWV0GAUgASgBSAKIAQESJgoGZXZlbnRzGAYgAygLMhYuaGVhcnRoLnYxLkNoYW5nZUV2ZW50EiQKCHJlbGVhc2VzGAcgAygLMhIuaGVhcnRoLnYxLlJlbGVhc2USDgoGcG9pbnRzGAggAygBEhcKD3ByZXZpb3VzX3BvaW50cxgJIAMoARITCgtpbnRlcnZhbF9tcxgKIAEoARIcChRoYXNfcmVjdXJyaW5nX3NwaWtlcxgLIAEoCBIVCg12ZXJzaW9uX2xhYmVsGAwgASgJEhcKD3Byb2ZpbGVfdHlwZV9pZBgNIAEoCRIxCg9yZWNlbnRfcmVsZWFzZXMYDiADKAsyGC5oZWFydGgudjEuUmVjZW50UmVsZWFzZRIRCglhY3RpdmVfbXMYDyABKAESGQoRc2VsZWN0ZWRfdmVyc2lvbnMYHiADKAlCEQoPX3ByZXZpb3VzX2xldmVsQhAKDl9wZXJpb2RfY2hhbmdlQhcKFV9jaGFuZ2VfYWdhaW5zdF9mbGVldCKiAgoLQ2hhbmdlRXZlbnQSDAoEdHlwZRgBIAEoCRIPCgd0aW1lX21zGAIgASgBEhQKDHRvdGFsX2NoYW5nZRgDIAEoARIpCgZiZWZvcmUYBCABKAsyGS5oZWFydGgudjEuTWVhc3VyZWRQZXJpb2QSKAoFYWZ0ZXIYBSABKAsyGS5oZWFydGgudjEuTWVhc3VyZWRQZXJpb2QSIwoHcmVsZWFzZRgGIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlEg8KB2lzX292ZXIYByABKAgSIwoHZmluZGluZxgIIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nEi4KEmNvaW5jaWRpbmdfcmVsZWFzZRgJIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlIkEKDk1lYXN1cmVkUGVyaW9kEhAKCHN0YXJ0X21zGAEgASgBEg4KBmVuZF9tcxgCIAEoARINCgVsZXZlbBgDIAEoATK/CwoPQW5hbHlzaXNTZXJ2aWNlEloKDkFuYWx5emVQcm9maWxlEiAuaGVhcnRoLnYxLkFuYWx5emVQcm9maWxlUmVxdWVzdBohLmhlYXJ0aC52MS5BbmFseXplUHJvZmlsZVJlc3BvbnNlIgOQAgESXQoPQ29tcGFyZVByb2ZpbGVzEiEuaGVhcnRoLnYxLkNvbXBhcmVQcm9maWxlc1JlcXVlc3QaIi5oZWFydGgudjEuQ29tcGFyZVByb2ZpbGVzUmVzcG9uc2UiA5ACARJRCgtFeHBsYWluUGVhaxIdLmhlYXJ0aC52MS5FeHBsYWluUGVha1JlcXVlc3QaHi5oZWFydGgudjEuRXhwbGFpblBlYWtSZXNwb25zZSIDkAIBEmYKEkdldEZ1bmN0aW9uSGlzdG9yeRIkLmhlYXJ0aC52MS5HZXRGdW5jdGlvbkhpc3RvcnlSZXF1ZXN0GiUuaGVhcnRoLnYxLkdldEZ1bmN0aW9uSGlzdG9yeVJlc3BvbnNlIgOQAgESVAoMTGlzdFByb2ZpbGVzEh4uaGVhcnRoLnYxLkxpc3RQcm9maWxlc1JlcXVlc3QaHy5oZWFydGgudjEuTGlzdFByb2ZpbGVzUmVzcG9uc2UiA5ACARJUCgxHZXRMaW5lQ29zdHMSHi5oZWFydGgudjEuR2V0TGluZUNvc3RzUmVxdWVzdBofLmhlYXJ0aC52MS5HZXRMaW5lQ29zdHNSZXNwb25zZSIDkAIBEmAKEExpc3RUb3BGdW5jdGlvbnMSIi5oZWFydGgudjEuTGlzdFRvcEZ1bmN0aW9uc1JlcXVlc3QaIy5oZWFydGgudjEuTGlzdFRvcEZ1bmN0aW9uc1Jlc3BvbnNlIgOQAgESWgoOR2V0TGFiZWxUb3RhbHMSIC5oZWFydGgudjEuR2V0TGFiZWxUb3RhbHNSZXF1ZXN0GiEuaGVhcnRoLnYxLkdldExhYmVsVG90YWxzUmVzcG9uc2UiA5ACARJaCg5HZXRHcm91cFRvdGFscxIgLmhlYXJ0aC52MS5HZXRHcm91cFRvdGFsc1JlcXVlc3QaIS5oZWFydGgudjEuR2V0R3JvdXBUb3RhbHNSZXNwb25zZSIDkAIBElEKC0xpc3RDaGFuZ2VzEh0uaGVhcnRoLnYxLkxpc3RDaGFuZ2VzUmVxdWVzdBoeLmhlYXJ0aC52MS5MaXN0Q2hhbmdlc1Jlc3BvbnNlIgOQAgESVAoMTGlzdE91dGxpZXJzEh4uaGVhcnRoLnYxLkxpc3RPdXRsaWVyc1JlcXVlc3QaHy5oZWFydGgudjEuTGlzdE91dGxpZXJzUmVzcG9uc2UiA5ACARJUCgxMaXN0RmluZGluZ3MSHi5oZWFydGgudjEuTGlzdEZpbmRpbmdzUmVxdWVzdBofLmhlYXJ0aC52MS5MaXN0RmluZGluZ3NSZXNwb25zZSIDkAIBEl0KD1JlZnJlc2hGaW5kaW5ncxIhLmhlYXJ0aC52MS5SZWZyZXNoRmluZGluZ3NSZXF1ZXN0GiIuaGVhcnRoLnYxLlJlZnJlc2hGaW5kaW5nc1Jlc3BvbnNlIgOQAgISVwoNQWNjZXB0UmVsZWFzZRIfLmhlYXJ0aC52MS5BY2NlcHRSZWxlYXNlUmVxdWVzdBogLmhlYXJ0aC52MS5BY2NlcHRSZWxlYXNlUmVzcG9uc2UiA5ACAhJaCg5VbmRvQWNjZXB0YW5jZRIgLmhlYXJ0aC52MS5VbmRvQWNjZXB0YW5jZVJlcXVlc3QaIS5oZWFydGgudjEuVW5kb0FjY2VwdGFuY2VSZXNwb25zZSIDkAICEl0KD0xpc3RBY2NlcHRhbmNlcxIhLmhlYXJ0aC52MS5MaXN0QWNjZXB0YW5jZXNSZXF1ZXN0GiIuaGVhcnRoLnYxLkxpc3RBY2NlcHRhbmNlc1Jlc3BvbnNlIgOQAgFiBnByb3RvMw", [file_hearth_v1_findings, file_hearth_v1_functions]);
 
 /**
  * @generated from message hearth.v1.AnalyzeProfileRequest
@@ -466,6 +466,13 @@ export type CompareProfilesRequest = Message<"hearth.v1.CompareProfilesRequest">
    * @generated from field: hearth.v1.SampleFilter filter = 5;
    */
   filter?: SampleFilter | undefined;
+
+  /**
+   * Asks for a judgment of the code, even if no version label tells the sides apart.
+   *
+   * @generated from field: bool is_other_code = 6;
+   */
+  isOtherCode: boolean;
 };
 
 /**
@@ -562,7 +569,8 @@ export type CompareProfilesResponse = Message<"hearth.v1.CompareProfilesResponse
   ownCode?: OwnCode | undefined;
 
   /**
-   * Its `change` equals `same_work_change`, except for a leak. Unset if a side is empty.
+   * Unset if a side is empty. If the code was judged, and is no leak, `change` is
+   * `same_work_change`.
    *
    * @generated from field: hearth.v1.Finding finding = 16;
    */
@@ -574,6 +582,11 @@ export type CompareProfilesResponse = Message<"hearth.v1.CompareProfilesResponse
    * @generated from field: hearth.v1.Estimate estimate = 17;
    */
   estimate?: Estimate | undefined;
+
+  /**
+   * @generated from field: hearth.v1.Difference difference = 18;
+   */
+  difference?: Difference | undefined;
 };
 
 /**
@@ -582,6 +595,292 @@ export type CompareProfilesResponse = Message<"hearth.v1.CompareProfilesResponse
  */
 export const CompareProfilesResponseSchema: GenMessage<CompareProfilesResponse> = /*@__PURE__*/
   messageDesc(file_hearth_v1_analysis, 10);
+
+/**
+ * Divides the difference of two levels among the code, without any correction for load.
+ *
+ * @generated from message hearth.v1.Difference
+ */
+export type Difference = Message<"hearth.v1.Difference"> & {
+  /**
+   * @generated from field: double a = 1;
+   */
+  a: number;
+
+  /**
+   * @generated from field: double b = 2;
+   */
+  b: number;
+
+  /**
+   * The 100 call pairs that differ most, the largest difference first. Each stack counts toward one
+   * pair, so the differences of all `call_count` pairs add up to `b - a`. An estimate leaves out
+   * the pairs that differ by less than its error.
+   *
+   * @generated from field: repeated hearth.v1.CallDifference calls = 3;
+   */
+  calls: CallDifference[];
+
+  /**
+   * @generated from field: uint32 call_count = 4;
+   */
+  callCount: number;
+
+  /**
+   * Unset if no function stands out.
+   *
+   * @generated from field: hearth.v1.Hotspot hotspot = 5;
+   */
+  hotspot?: Hotspot | undefined;
+};
+
+/**
+ * Describes the message hearth.v1.Difference.
+ * Use `create(DifferenceSchema)` to create a new message.
+ */
+export const DifferenceSchema: GenMessage<Difference> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_analysis, 11);
+
+/**
+ * A `CallPair` with its level on each side.
+ *
+ * @generated from message hearth.v1.CallDifference
+ */
+export type CallDifference = Message<"hearth.v1.CallDifference"> & {
+  /**
+   * @generated from field: string caller = 1;
+   */
+  caller: string;
+
+  /**
+   * @generated from field: string callee = 2;
+   */
+  callee: string;
+
+  /**
+   * @generated from field: string owner = 3;
+   */
+  owner: string;
+
+  /**
+   * @generated from field: double a = 4;
+   */
+  a: number;
+
+  /**
+   * @generated from field: double b = 5;
+   */
+  b: number;
+};
+
+/**
+ * Describes the message hearth.v1.CallDifference.
+ * Use `create(CallDifferenceSchema)` to create a new message.
+ */
+export const CallDifferenceSchema: GenMessage<CallDifference> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_analysis, 12);
+
+/**
+ * The function whose share of a difference most exceeds its usual share.
+ *
+ * @generated from message hearth.v1.Hotspot
+ */
+export type Hotspot = Message<"hearth.v1.Hotspot"> & {
+  /**
+   * @generated from field: string function_name = 1;
+   */
+  functionName: string;
+
+  /**
+   * The line that differs most. Empty or 0 if the profiles don't say.
+   *
+   * @generated from field: string file = 2;
+   */
+  file: string;
+
+  /**
+   * @generated from field: uint32 line = 3;
+   */
+  line: number;
+
+  /**
+   * A function further down that holds most of this one's difference, if there is one.
+   *
+   * @generated from field: string callee = 4;
+   */
+  callee: string;
+
+  /**
+   * The function's level on each side, including its callees.
+   *
+   * @generated from field: double a = 5;
+   */
+  a: number;
+
+  /**
+   * @generated from field: double b = 6;
+   */
+  b: number;
+
+  /**
+   * A function further up that holds more of the difference, if there is one.
+   *
+   * @generated from field: string reached_from = 7;
+   */
+  reachedFrom: string;
+};
+
+/**
+ * Describes the message hearth.v1.Hotspot.
+ * Use `create(HotspotSchema)` to create a new message.
+ */
+export const HotspotSchema: GenMessage<Hotspot> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_analysis, 13);
+
+/**
+ * @generated from message hearth.v1.ExplainPeakRequest
+ */
+export type ExplainPeakRequest = Message<"hearth.v1.ExplainPeakRequest"> & {
+  /**
+   * @generated from field: string profile_type_id = 1;
+   */
+  profileTypeId: string;
+
+  /**
+   * @generated from field: string label_selector = 2;
+   */
+  labelSelector: string;
+
+  /**
+   * The baseline is taken from this range.
+   *
+   * @generated from field: int64 start = 3;
+   */
+  start: bigint;
+
+  /**
+   * @generated from field: int64 end = 4;
+   */
+  end: bigint;
+
+  /**
+   * The part of the range to explain. By default, it is the highest peak. For a gauge, the highest
+   * point of the window is compared with the time at which the growth began.
+   *
+   * @generated from field: int64 window_start = 5;
+   */
+  windowStart: bigint;
+
+  /**
+   * @generated from field: int64 window_end = 6;
+   */
+  windowEnd: bigint;
+};
+
+/**
+ * Describes the message hearth.v1.ExplainPeakRequest.
+ * Use `create(ExplainPeakRequestSchema)` to create a new message.
+ */
+export const ExplainPeakRequestSchema: GenMessage<ExplainPeakRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_analysis, 14);
+
+/**
+ * @generated from message hearth.v1.ExplainPeakResponse
+ */
+export type ExplainPeakResponse = Message<"hearth.v1.ExplainPeakResponse"> & {
+  /**
+   * The explanation in plain English. Function names are enclosed in backticks.
+   *
+   * @generated from field: string summary = 1;
+   */
+  summary: string;
+
+  /**
+   * The baseline and the peak. Both are unset if the range has no time to compare with.
+   *
+   * @generated from field: hearth.v1.MeasuredPeriod a = 2;
+   */
+  a?: MeasuredPeriod | undefined;
+
+  /**
+   * @generated from field: hearth.v1.MeasuredPeriod b = 3;
+   */
+  b?: MeasuredPeriod | undefined;
+
+  /**
+   * At most one label of processes and one of samples. Empty if no value stands out.
+   *
+   * @generated from field: repeated hearth.v1.LabelChange labels = 4;
+   */
+  labels: LabelChange[];
+
+  /**
+   * Covers only the processes that `labels` names, and the samples that have its sample label.
+   * Unset if the peak is within the usual variation.
+   *
+   * @generated from field: hearth.v1.Difference difference = 5;
+   */
+  difference?: Difference | undefined;
+
+  /**
+   * Absent if the answer is exact.
+   *
+   * @generated from field: hearth.v1.Estimate estimate = 6;
+   */
+  estimate?: Estimate | undefined;
+};
+
+/**
+ * Describes the message hearth.v1.ExplainPeakResponse.
+ * Use `create(ExplainPeakResponseSchema)` to create a new message.
+ */
+export const ExplainPeakResponseSchema: GenMessage<ExplainPeakResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_analysis, 15);
+
+/**
+ * @generated from message hearth.v1.LabelChange
+ */
+export type LabelChange = Message<"hearth.v1.LabelChange"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * One to three values.
+   *
+   * @generated from field: repeated string values = 2;
+   */
+  values: string[];
+
+  /**
+   * Their part of the difference of the levels.
+   *
+   * @generated from field: double change = 3;
+   */
+  change: number;
+
+  /**
+   * True for a label that differs within a profile, such as `endpoint`.
+   *
+   * @generated from field: bool is_sample_label = 4;
+   */
+  isSampleLabel: boolean;
+
+  /**
+   * True if the baseline lacks these values. A new instance's heap is compared with all others.
+   *
+   * @generated from field: bool is_new = 5;
+   */
+  isNew: boolean;
+};
+
+/**
+ * Describes the message hearth.v1.LabelChange.
+ * Use `create(LabelChangeSchema)` to create a new message.
+ */
+export const LabelChangeSchema: GenMessage<LabelChange> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_analysis, 16);
 
 /**
  * @generated from message hearth.v1.ComparedSide
@@ -625,7 +924,7 @@ export type ComparedSide = Message<"hearth.v1.ComparedSide"> & {
  * Use `create(ComparedSideSchema)` to create a new message.
  */
 export const ComparedSideSchema: GenMessage<ComparedSide> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 11);
+  messageDesc(file_hearth_v1_analysis, 17);
 
 /**
  * Multiply a value of B by one of these factors to compare it with a value of A.
@@ -660,7 +959,7 @@ export type ComparisonScales = Message<"hearth.v1.ComparisonScales"> & {
  * Use `create(ComparisonScalesSchema)` to create a new message.
  */
 export const ComparisonScalesSchema: GenMessage<ComparisonScales> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 12);
+  messageDesc(file_hearth_v1_analysis, 18);
 
 /**
  * @generated from message hearth.v1.ComparedFunction
@@ -728,7 +1027,7 @@ export type ComparedFunction = Message<"hearth.v1.ComparedFunction"> & {
  * Use `create(ComparedFunctionSchema)` to create a new message.
  */
 export const ComparedFunctionSchema: GenMessage<ComparedFunction> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 13);
+  messageDesc(file_hearth_v1_analysis, 19);
 
 /**
  * @generated from message hearth.v1.ComparedCallPair
@@ -791,7 +1090,7 @@ export type ComparedCallPair = Message<"hearth.v1.ComparedCallPair"> & {
  * Use `create(ComparedCallPairSchema)` to create a new message.
  */
 export const ComparedCallPairSchema: GenMessage<ComparedCallPair> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 14);
+  messageDesc(file_hearth_v1_analysis, 20);
 
 /**
  * @generated from message hearth.v1.GetLabelTotalsRequest
@@ -832,7 +1131,7 @@ export type GetLabelTotalsRequest = Message<"hearth.v1.GetLabelTotalsRequest"> &
  * Use `create(GetLabelTotalsRequestSchema)` to create a new message.
  */
 export const GetLabelTotalsRequestSchema: GenMessage<GetLabelTotalsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 15);
+  messageDesc(file_hearth_v1_analysis, 21);
 
 /**
  * @generated from message hearth.v1.GetLabelTotalsResponse
@@ -873,7 +1172,7 @@ export type GetLabelTotalsResponse = Message<"hearth.v1.GetLabelTotalsResponse">
  * Use `create(GetLabelTotalsResponseSchema)` to create a new message.
  */
 export const GetLabelTotalsResponseSchema: GenMessage<GetLabelTotalsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 16);
+  messageDesc(file_hearth_v1_analysis, 22);
 
 /**
  * @generated from message hearth.v1.ProfileTypeUsage
@@ -922,7 +1221,7 @@ export type ProfileTypeUsage = Message<"hearth.v1.ProfileTypeUsage"> & {
  * Use `create(ProfileTypeUsageSchema)` to create a new message.
  */
 export const ProfileTypeUsageSchema: GenMessage<ProfileTypeUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 17);
+  messageDesc(file_hearth_v1_analysis, 23);
 
 /**
  * @generated from message hearth.v1.LabelTotals
@@ -953,7 +1252,7 @@ export type LabelTotals = Message<"hearth.v1.LabelTotals"> & {
  * Use `create(LabelTotalsSchema)` to create a new message.
  */
 export const LabelTotalsSchema: GenMessage<LabelTotals> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 18);
+  messageDesc(file_hearth_v1_analysis, 24);
 
 /**
  * @generated from message hearth.v1.LabelValueTotal
@@ -994,7 +1293,7 @@ export type LabelValueTotal = Message<"hearth.v1.LabelValueTotal"> & {
  * Use `create(LabelValueTotalSchema)` to create a new message.
  */
 export const LabelValueTotalSchema: GenMessage<LabelValueTotal> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 19);
+  messageDesc(file_hearth_v1_analysis, 25);
 
 /**
  * @generated from message hearth.v1.GetGroupTotalsRequest
@@ -1049,7 +1348,7 @@ export type GetGroupTotalsRequest = Message<"hearth.v1.GetGroupTotalsRequest"> &
  * Use `create(GetGroupTotalsRequestSchema)` to create a new message.
  */
 export const GetGroupTotalsRequestSchema: GenMessage<GetGroupTotalsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 20);
+  messageDesc(file_hearth_v1_analysis, 26);
 
 /**
  * @generated from message hearth.v1.GetGroupTotalsResponse
@@ -1083,7 +1382,7 @@ export type GetGroupTotalsResponse = Message<"hearth.v1.GetGroupTotalsResponse">
  * Use `create(GetGroupTotalsResponseSchema)` to create a new message.
  */
 export const GetGroupTotalsResponseSchema: GenMessage<GetGroupTotalsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 21);
+  messageDesc(file_hearth_v1_analysis, 27);
 
 /**
  * @generated from message hearth.v1.GroupTotal
@@ -1109,7 +1408,7 @@ export type GroupTotal = Message<"hearth.v1.GroupTotal"> & {
  * Use `create(GroupTotalSchema)` to create a new message.
  */
 export const GroupTotalSchema: GenMessage<GroupTotal> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 22);
+  messageDesc(file_hearth_v1_analysis, 28);
 
 /**
  * @generated from message hearth.v1.ListChangesRequest
@@ -1176,7 +1475,7 @@ export type ListChangesRequest = Message<"hearth.v1.ListChangesRequest"> & {
  * Use `create(ListChangesRequestSchema)` to create a new message.
  */
 export const ListChangesRequestSchema: GenMessage<ListChangesRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 23);
+  messageDesc(file_hearth_v1_analysis, 29);
 
 /**
  * @generated from message hearth.v1.ListChangesResponse
@@ -1234,7 +1533,7 @@ export type ListChangesResponse = Message<"hearth.v1.ListChangesResponse"> & {
  * Use `create(ListChangesResponseSchema)` to create a new message.
  */
 export const ListChangesResponseSchema: GenMessage<ListChangesResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 24);
+  messageDesc(file_hearth_v1_analysis, 30);
 
 /**
  * @generated from message hearth.v1.ListOutliersRequest
@@ -1263,7 +1562,7 @@ export type ListOutliersRequest = Message<"hearth.v1.ListOutliersRequest"> & {
  * Use `create(ListOutliersRequestSchema)` to create a new message.
  */
 export const ListOutliersRequestSchema: GenMessage<ListOutliersRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 25);
+  messageDesc(file_hearth_v1_analysis, 31);
 
 /**
  * @generated from message hearth.v1.ListOutliersResponse
@@ -1290,7 +1589,7 @@ export type ListOutliersResponse = Message<"hearth.v1.ListOutliersResponse"> & {
  * Use `create(ListOutliersResponseSchema)` to create a new message.
  */
 export const ListOutliersResponseSchema: GenMessage<ListOutliersResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 26);
+  messageDesc(file_hearth_v1_analysis, 32);
 
 /**
  * @generated from message hearth.v1.Outlier
@@ -1355,7 +1654,7 @@ export type Outlier = Message<"hearth.v1.Outlier"> & {
  * Use `create(OutlierSchema)` to create a new message.
  */
 export const OutlierSchema: GenMessage<Outlier> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 27);
+  messageDesc(file_hearth_v1_analysis, 33);
 
 /**
  * @generated from message hearth.v1.ReplacedEbpf
@@ -1379,7 +1678,7 @@ export type ReplacedEbpf = Message<"hearth.v1.ReplacedEbpf"> & {
  * Use `create(ReplacedEbpfSchema)` to create a new message.
  */
 export const ReplacedEbpfSchema: GenMessage<ReplacedEbpf> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 28);
+  messageDesc(file_hearth_v1_analysis, 34);
 
 /**
  * @generated from message hearth.v1.ServiceChanges
@@ -1495,7 +1794,7 @@ export type ServiceChanges = Message<"hearth.v1.ServiceChanges"> & {
  * Use `create(ServiceChangesSchema)` to create a new message.
  */
 export const ServiceChangesSchema: GenMessage<ServiceChanges> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 29);
+  messageDesc(file_hearth_v1_analysis, 35);
 
 /**
  * @generated from message hearth.v1.ChangeEvent
@@ -1570,7 +1869,7 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
  * Use `create(ChangeEventSchema)` to create a new message.
  */
 export const ChangeEventSchema: GenMessage<ChangeEvent> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 30);
+  messageDesc(file_hearth_v1_analysis, 36);
 
 /**
  * @generated from message hearth.v1.MeasuredPeriod
@@ -1597,7 +1896,7 @@ export type MeasuredPeriod = Message<"hearth.v1.MeasuredPeriod"> & {
  * Use `create(MeasuredPeriodSchema)` to create a new message.
  */
 export const MeasuredPeriodSchema: GenMessage<MeasuredPeriod> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 31);
+  messageDesc(file_hearth_v1_analysis, 37);
 
 /**
  * Tells which code uses a resource, and how that has changed. Query frontends serve this API under
@@ -1622,7 +1921,7 @@ export const AnalysisService: GenService<{
     output: typeof AnalyzeProfileResponseSchema;
   },
   /**
-   * Compares two selections, and separates a change in load from a change in cost.
+   * Compares two selections. For two versions, it also tells a change in load from slower code.
    *
    * @generated from rpc hearth.v1.AnalysisService.CompareProfiles
    */
@@ -1630,6 +1929,17 @@ export const AnalysisService: GenService<{
     methodKind: "unary";
     input: typeof CompareProfilesRequestSchema;
     output: typeof CompareProfilesResponseSchema;
+  },
+  /**
+   * Compares a peak or a growing heap with an ordinary time nearby, and names the label values and
+   * the function that hold the extra cost.
+   *
+   * @generated from rpc hearth.v1.AnalysisService.ExplainPeak
+   */
+  explainPeak: {
+    methodKind: "unary";
+    input: typeof ExplainPeakRequestSchema;
+    output: typeof ExplainPeakResponseSchema;
   },
   /**
    * Returns the level of some functions, or of the top functions, over time.

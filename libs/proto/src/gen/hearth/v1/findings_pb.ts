@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/findings.proto.
  */
 export const file_hearth_v1_findings: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvZmluZGluZ3MucHJvdG8SCWhlYXJ0aC52MSKGBQoHRmluZGluZxIPCgd2ZXJkaWN0GAEgASgJEg8KB3N1bW1hcnkYAiABKAkSDgoGY2hhbmdlGAMgASgBEhIKCmNoYW5nZV9sb3cYBCABKAESEwoLY2hhbmdlX2hpZ2gYBSABKAESEwoLbG9hZF9jaGFuZ2UYBiABKAESIAoGY2F1c2VzGAcgAygLMhAuaGVhcnRoLnYxLkNhdXNlEhQKDHJlbGF0ZWRfbmFtZRgIIAEoCRIfChdzbWFsbGVzdF92aXNpYmxlX2NoYW5nZRgJIAEoARIqCiJzbWFsbGVzdF92aXNpYmxlX2NoYW5nZV9pbl9sYXJnZXN0GAogASgBEhcKD2lzX3NpZGVfYnlfc2lkZRgLIAEoCBInCgFhGAwgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYDSABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SEgoKaXNfc2FtcGxlZBgOIAEoCBITCgtjb21taXRzX3VybBgPIAEoCRIpCgphY2NlcHRhbmNlGBAgASgLMhUuaGVhcnRoLnYxLkFjY2VwdGFuY2USFAoHdmVyc2lvbhgRIAEoCUgAiAEBEh4KFm90aGVyX3Byb2ZpbGVfdHlwZV9pZHMYEiADKAkSHwoFZHJpZnQYEyABKAsyEC5oZWFydGgudjEuRHJpZnQSIwoJYWxsb2NhdG9yGBQgASgLMhAuaGVhcnRoLnYxLkNhdXNlEg8KB3Byb2dyYW0YFSABKAkSGwoObWF5X2JlX3RyYWZmaWMYFiABKAhIAYgBAUIKCghfdmVyc2lvbkIRCg9fbWF5X2JlX3RyYWZmaWMiRgoFRHJpZnQSFQoNc2luY2VfdmVyc2lvbhgBIAEoCRIPCgd2ZXJzaW9uGAIgASgJEhUKDXJlbGVhc2VfY291bnQYAyABKA0iRwoRQ29tcGFyZWRTZWxlY3Rpb24SFgoObGFiZWxfc2VsZWN0b3IYASABKAkSDQoFc3RhcnQYAiABKAMSCwoDZW5kGAMgASgDIusBCgVDYXVzZRIVCg1mdW5jdGlvbl9uYW1lGAEgASgJEg4KBmNhbGxlZRgCIAEoCRIMCgRmaWxlGAMgASgJEgwKBGxpbmUYBCABKA0SDgoGY2hhbmdlGAUgASgBEhIKCmNoYW5nZV9sb3cYBiABKAESEwoLY2hhbmdlX2hpZ2gYByABKAESKwoMcmVhY2hlZF9mcm9tGAggASgLMhUuaGVhcnRoLnYxLlNvdXJjZUxpbmUSIwoHbGlicmFyeRgJIAEoCzISLmhlYXJ0aC52MS5MaWJyYXJ5EhQKDGlzX2NvbGxlY3RvchgKIAEoCCI/CgpTb3VyY2VMaW5lEhUKDWZ1bmN0aW9uX25hbWUYASABKAkSDAoEZmlsZRgCIAEoCRIMCgRsaW5lGAMgASgNIkEKB0xpYnJhcnkSDAoEbmFtZRgBIAEoCRITCgtvbGRfdmVyc2lvbhgCIAEoCRITCgtuZXdfdmVyc2lvbhgDIAEoCSJ5CgdSZWxlYXNlEg0KBWxhYmVsGAEgASgJEg8KB3ZlcnNpb24YAiABKAkSGAoQcHJldmlvdXNfdmVyc2lvbhgDIAEoCRIPCgd0aW1lX21zGAQgASgBEiMKB2ZpbmRpbmcYBSABKAsyEi5oZWFydGgudjEuRmluZGluZyIVChNMaXN0RmluZGluZ3NSZXF1ZXN0IkMKFExpc3RGaW5kaW5nc1Jlc3BvbnNlEisKCGZpbmRpbmdzGAEgAygLMhkuaGVhcnRoLnYxLlNlcnZpY2VGaW5kaW5nIqoBCg5TZXJ2aWNlRmluZGluZxIUCgxzZXJ2aWNlX25hbWUYASABKAkSFwoPcHJvZmlsZV90eXBlX2lkGAIgASgJEg8KB3RpbWVfbXMYAyABKAESIwoHcmVsZWFzZRgEIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlEiMKB2ZpbmRpbmcYBSABKAsyEi5oZWFydGgudjEuRmluZGluZxIOCgZlbmRfbXMYBiABKAEiRgoWUmVmcmVzaEZpbmRpbmdzUmVxdWVzdBIYChBwcm9maWxlX3R5cGVfaWRzGAEgAygJEhIKCm1heF9hZ2VfbXMYAiABKA0iYgoXUmVmcmVzaEZpbmRpbmdzUmVzcG9uc2USGAoQY29tcGxldGVkX2NoZWNrcxgBIAEoDRIWCg5wZW5kaW5nX2NoZWNrcxgCIAEoDRIVCg1mYWlsZWRfY2hlY2tzGAMgASgNImsKCkFjY2VwdGFuY2USFAoMc2VydmljZV9uYW1lGAEgASgJEg8KB3ZlcnNpb24YAiABKAkSDAoEbm90ZRgDIAEoCRITCgthY2NlcHRlZF9ieRgEIAEoCRITCgthY2NlcHRlZF9tcxgFIAEoASJLChRBY2NlcHRSZWxlYXNlUmVxdWVzdBIUCgxzZXJ2aWNlX25hbWUYASABKAkSDwoHdmVyc2lvbhgCIAEoCRIMCgRub3RlGAMgASgJIkIKFUFjY2VwdFJlbGVhc2VSZXNwb25zZRIpCgphY2NlcHRhbmNlGAEgASgLMhUuaGVhcnRoLnYxLkFjY2VwdGFuY2UiPgoVVW5kb0FjY2VwdGFuY2VSZXF1ZXN0EhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIPCgd2ZXJzaW9uGAIgASgJIi4KFlVuZG9BY2NlcHRhbmNlUmVzcG9uc2USFAoMd2FzX2FjY2VwdGVkGAEgASgIIhgKFkxpc3RBY2NlcHRhbmNlc1JlcXVlc3QiRQoXTGlzdEFjY2VwdGFuY2VzUmVzcG9uc2USKgoLYWNjZXB0YW5jZXMYASADKAsyFS5oZWFydGgudjEuQWNjZXB0YW5jZSJ4Cg1SZWNlbnRSZWxlYXNlEiMKB3JlbGVhc2UYASABKAsyEi5oZWFydGgudjEuUmVsZWFzZRIXCg9wcm9maWxlX3R5cGVfaWQYAiABKAkSKQoKYWNjZXB0YW5jZRgDIAEoCzIVLmhlYXJ0aC52MS5BY2NlcHRhbmNlYgZwcm90bzM");
+  fileDesc("ChhoZWFydGgvdjEvZmluZGluZ3MucHJvdG8SCWhlYXJ0aC52MSKVBQoHRmluZGluZxIPCgd2ZXJkaWN0GAEgASgJEg8KB3N1bW1hcnkYAiABKAkSDQoFZmFjdHMYFyABKAkSDgoGY2hhbmdlGAMgASgBEhIKCmNoYW5nZV9sb3cYBCABKAESEwoLY2hhbmdlX2hpZ2gYBSABKAESEwoLbG9hZF9jaGFuZ2UYBiABKAESIAoGY2F1c2VzGAcgAygLMhAuaGVhcnRoLnYxLkNhdXNlEhQKDHJlbGF0ZWRfbmFtZRgIIAEoCRIfChdzbWFsbGVzdF92aXNpYmxlX2NoYW5nZRgJIAEoARIqCiJzbWFsbGVzdF92aXNpYmxlX2NoYW5nZV9pbl9sYXJnZXN0GAogASgBEhcKD2lzX3NpZGVfYnlfc2lkZRgLIAEoCBInCgFhGAwgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYDSABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SEgoKaXNfc2FtcGxlZBgOIAEoCBITCgtjb21taXRzX3VybBgPIAEoCRIpCgphY2NlcHRhbmNlGBAgASgLMhUuaGVhcnRoLnYxLkFjY2VwdGFuY2USFAoHdmVyc2lvbhgRIAEoCUgAiAEBEh4KFm90aGVyX3Byb2ZpbGVfdHlwZV9pZHMYEiADKAkSHwoFZHJpZnQYEyABKAsyEC5oZWFydGgudjEuRHJpZnQSIwoJYWxsb2NhdG9yGBQgASgLMhAuaGVhcnRoLnYxLkNhdXNlEg8KB3Byb2dyYW0YFSABKAkSGwoObWF5X2JlX3RyYWZmaWMYFiABKAhIAYgBAUIKCghfdmVyc2lvbkIRCg9fbWF5X2JlX3RyYWZmaWMiRgoFRHJpZnQSFQoNc2luY2VfdmVyc2lvbhgBIAEoCRIPCgd2ZXJzaW9uGAIgASgJEhUKDXJlbGVhc2VfY291bnQYAyABKA0iRwoRQ29tcGFyZWRTZWxlY3Rpb24SFgoObGFiZWxfc2VsZWN0b3IYASABKAkSDQoFc3RhcnQYAiABKAMSCwoDZW5kGAMgASgDIusBCgVDYXVzZRIVCg1mdW5jdGlvbl9uYW1lGAEgASgJEg4KBmNhbGxlZRgCIAEoCRIMCgRmaWxlGAMgASgJEgwKBGxpbmUYBCABKA0SDgoGY2hhbmdlGAUgASgBEhIKCmNoYW5nZV9sb3cYBiABKAESEwoLY2hhbmdlX2hpZ2gYByABKAESKwoMcmVhY2hlZF9mcm9tGAggASgLMhUuaGVhcnRoLnYxLlNvdXJjZUxpbmUSIwoHbGlicmFyeRgJIAEoCzISLmhlYXJ0aC52MS5MaWJyYXJ5EhQKDGlzX2NvbGxlY3RvchgKIAEoCCI/CgpTb3VyY2VMaW5lEhUKDWZ1bmN0aW9uX25hbWUYASABKAkSDAoEZmlsZRgCIAEoCRIMCgRsaW5lGAMgASgNIkEKB0xpYnJhcnkSDAoEbmFtZRgBIAEoCRITCgtvbGRfdmVyc2lvbhgCIAEoCRITCgtuZXdfdmVyc2lvbhgDIAEoCSJ5CgdSZWxlYXNlEg0KBWxhYmVsGAEgASgJEg8KB3ZlcnNpb24YAiABKAkSGAoQcHJldmlvdXNfdmVyc2lvbhgDIAEoCRIPCgd0aW1lX21zGAQgASgBEiMKB2ZpbmRpbmcYBSABKAsyEi5oZWFydGgudjEuRmluZGluZyIVChNMaXN0RmluZGluZ3NSZXF1ZXN0IkMKFExpc3RGaW5kaW5nc1Jlc3BvbnNlEisKCGZpbmRpbmdzGAEgAygLMhkuaGVhcnRoLnYxLlNlcnZpY2VGaW5kaW5nIqoBCg5TZXJ2aWNlRmluZGluZxIUCgxzZXJ2aWNlX25hbWUYASABKAkSFwoPcHJvZmlsZV90eXBlX2lkGAIgASgJEg8KB3RpbWVfbXMYAyABKAESIwoHcmVsZWFzZRgEIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlEiMKB2ZpbmRpbmcYBSABKAsyEi5oZWFydGgudjEuRmluZGluZxIOCgZlbmRfbXMYBiABKAEiRgoWUmVmcmVzaEZpbmRpbmdzUmVxdWVzdBIYChBwcm9maWxlX3R5cGVfaWRzGAEgAygJEhIKCm1heF9hZ2VfbXMYAiABKA0iYgoXUmVmcmVzaEZpbmRpbmdzUmVzcG9uc2USGAoQY29tcGxldGVkX2NoZWNrcxgBIAEoDRIWCg5wZW5kaW5nX2NoZWNrcxgCIAEoDRIVCg1mYWlsZWRfY2hlY2tzGAMgASgNImsKCkFjY2VwdGFuY2USFAoMc2VydmljZV9uYW1lGAEgASgJEg8KB3ZlcnNpb24YAiABKAkSDAoEbm90ZRgDIAEoCRITCgthY2NlcHRlZF9ieRgEIAEoCRITCgthY2NlcHRlZF9tcxgFIAEoASJLChRBY2NlcHRSZWxlYXNlUmVxdWVzdBIUCgxzZXJ2aWNlX25hbWUYASABKAkSDwoHdmVyc2lvbhgCIAEoCRIMCgRub3RlGAMgASgJIkIKFUFjY2VwdFJlbGVhc2VSZXNwb25zZRIpCgphY2NlcHRhbmNlGAEgASgLMhUuaGVhcnRoLnYxLkFjY2VwdGFuY2UiPgoVVW5kb0FjY2VwdGFuY2VSZXF1ZXN0EhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIPCgd2ZXJzaW9uGAIgASgJIi4KFlVuZG9BY2NlcHRhbmNlUmVzcG9uc2USFAoMd2FzX2FjY2VwdGVkGAEgASgIIhgKFkxpc3RBY2NlcHRhbmNlc1JlcXVlc3QiRQoXTGlzdEFjY2VwdGFuY2VzUmVzcG9uc2USKgoLYWNjZXB0YW5jZXMYASADKAsyFS5oZWFydGgudjEuQWNjZXB0YW5jZSJ4Cg1SZWNlbnRSZWxlYXNlEiMKB3JlbGVhc2UYASABKAsyEi5oZWFydGgudjEuUmVsZWFzZRIXCg9wcm9maWxlX3R5cGVfaWQYAiABKAkSKQoKYWNjZXB0YW5jZRgDIAEoCzIVLmhlYXJ0aC52MS5BY2NlcHRhbmNlYgZwcm90bzM");
 
 /**
  * The result of comparing two sets of profiles per function, with the load taken out. See
@@ -24,10 +24,10 @@ export type Finding = Message<"hearth.v1.Finding"> & {
    * - "slower": the same work costs more, and `causes` says where.
    * - "leak": the memory that a function holds keeps growing.
    * - "faster": the same work costs less, and `causes` says where.
-   * - "unchanged": no function clearly changed.
+   * - "unchanged": no function clearly changed, or cost has only moved between functions.
    * - "uniform": the total changed evenly across the code, as it does with a change in traffic.
-   * - "mix": one part of the program grew as a whole, as it does if it runs more often.
-   * - "moved": cost moved between functions, and the sum is about the same.
+   * - "changed": the amounts differ, but the code is not blamed. One part of the program may run
+   *   more often, a heap may be larger without growing, or both sides may run the same version.
    * - "unclear": the profiles cannot tell, and `summary` says why.
    * - "too_early": there are not enough profiles yet.
    *
@@ -36,15 +36,25 @@ export type Finding = Message<"hearth.v1.Finding"> & {
   verdict: string;
 
   /**
-   * The verdict in plain English. Function names are enclosed in backticks.
+   * The facts, and then the judgment of the code, in plain English. Function names are enclosed in
+   * backticks. `CompareProfiles` judges only if the sides run different versions.
    *
    * @generated from field: string summary = 2;
    */
   summary: string;
 
   /**
+   * The start of `summary`: both amounts, their difference, and the functions that make it up. It
+   * is empty if no two sides were compared.
+   *
+   * @generated from field: string facts = 23;
+   */
+  facts: string;
+
+  /**
    * The headline number: the change in cost for the same work, as a fraction of the old total. For
-   * a leak, it is the growth as a fraction of the old heap.
+   * a leak, it is the growth as a fraction of the old heap. Without a judgment, it is the change in
+   * total.
    *
    * @generated from field: double change = 3;
    */
@@ -77,8 +87,7 @@ export type Finding = Message<"hearth.v1.Finding"> & {
   causes: Cause[];
 
   /**
-   * For "mix", the function or endpoint under which everything grew. For "moved", the function that
-   * lost the most.
+   * For "changed", the function or endpoint under which everything grew, if there is one.
    *
    * @generated from field: string related_name = 8;
    */

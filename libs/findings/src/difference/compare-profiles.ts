@@ -21,17 +21,25 @@ import {
   searchIn,
   selfByOrigin,
   totalsOf,
-  TotalsSum,
 } from "@hearth/analysis";
 import type { Estimate } from "@hearth/analysis/estimate";
 
-import { attribute } from "./attribution.ts";
-import type { Build } from "./builds.ts";
-import { mapSides, type Sides, totalOf } from "./cell-table.ts";
-import { type FindingOptions, findingOf } from "./compare-cells.ts";
-import type { Finding } from "./finding.ts";
-import { measure } from "./measure.ts";
-import { NO_ROW_CHANGES, type RowChange, type RowChanges, rowChangesOf } from "./row-changes.ts";
+import { blindSpotOf } from "../blind-spot.ts";
+import { alignTotals, describeCode, describeLevels, type Difference, differenceOf } from "./difference.ts";
+import { MIN_CHANGE } from "../thresholds.ts";
+import { withFacts } from "../verdicts.ts";
+import { attribute } from "../regressions/attribution.ts";
+import type { Build } from "../regressions/builds.ts";
+import { mapSides, type Sides, totalOf } from "../regressions/cell-table.ts";
+import {
+  findingOf,
+  type FindingOptions,
+  NO_SAMPLES,
+  NOTHING_MEASURED,
+} from "../regressions/compare-cells.ts";
+import type { Finding } from "../regressions/finding.ts";
+import { measure } from "../regressions/measure.ts";
+import { NO_ROW_CHANGES, type RowChange, type RowChanges, rowChangesOf } from "../regressions/row-changes.ts";
 
 /** Two profiles that share one call tree. Each side has its own cells. */
 export interface ComparedProfiles {
@@ -42,6 +50,8 @@ export interface ComparedProfiles {
   /** If the cells are a sample, the starts of all time buckets in which each side has profiles. */
   readonly sampledBucketsMs?: Sides<readonly number[]>;
   readonly builds?: Sides<Build>;
+  /** See `newVersionOf`. */
+  readonly newVersion?: string | undefined;
 }
 
 interface ComparedCells extends Coverage {
@@ -69,6 +79,7 @@ export interface Comparison extends Graphs, ComparedLists, OverallChange {
 }
 
 interface OverallChange {
+  readonly difference: Difference;
   /** Multiply a value of B by one of these factors to compare it with a value of A. */
   readonly scales: Readonly<Record<Normalization, number>>;
   readonly totalChange: number;
@@ -86,6 +97,7 @@ export interface ComparisonStatistics {
   readonly testRows: () => RowChanges;
   readonly index: FunctionIndex;
   readonly sums: Sides<FunctionSums>;
+  readonly totals: Sides<FunctionTotals>;
 }
 
 interface WholeProfiles extends Graphs {
@@ -94,7 +106,10 @@ interface WholeProfiles extends Graphs {
   readonly ownCode: OwnCode;
 }
 
-type ComparisonOptions = AnalysisOptions & Pick<FindingOptions, "profileTypeId" | "version">;
+interface ComparisonOptions extends AnalysisOptions, Pick<FindingOptions, "profileTypeId" | "version"> {
+  /** If both sides run the same code, there is no release to judge, and the facts stand alone. */
+  readonly isSameCode?: boolean;
+}
 
 interface ComparedLists {
   readonly functions: readonly ComparedFunction[];
@@ -124,9 +139,11 @@ export interface ComparedCallPair extends CallPair, RowChange {
   readonly b: number;
 }
 
+const NO_WHOLE_PROFILE = { ...NO_SAMPLES, summary: "Cannot tell: one side is shorter than a profile." };
+
 /**
- * Compares two profiles, and splits their difference into two parts: the change in load, and the
- * change in what the same work costs.
+ * Compares two profiles. It states their difference, and then splits that into two parts: the
+ * change in load, and the change in what the same work costs.
  *
  * @param whole - the exact sums and graphs, if the cells are only a sample.
  */
@@ -135,33 +152,40 @@ export function compareProfiles(
   options: ComparisonOptions,
   whole?: WholeProfiles,
 ): Comparison {
-  const { overall, testRows, index, sums } = compareStatistics(sides, options);
-  const { totals, ...rest } = whole ?? {
-    totals: [totalsOf(index, sums.a), totalsOf(index, sums.b)],
+  const { overall, testRows, index, sums, totals: both } = compareStatistics(sides, options, whole?.totals);
+  const { totals: _, ...rest } = whole ?? {
+    totals: [],
     ownCode: index.ownCode,
     ...buildGraphs(index, sums, options),
   };
-  const both = { a: totals[0]!, b: totals[1]! };
   return {
     ...mapSides(both, (side, key) => ({
       ...sideOf(side, sides[key], sides.isGauge),
       selfByOwner: selfByOrigin(side),
     })),
     ...overall,
+    ...(overall.finding && { finding: withFacts(overall.finding) }),
     ...listsOf(both, testRows(), options),
     ...rest,
   };
 }
 
-/** Like {@link compareProfiles}, without the lists and graphs. */
-export function compareStatistics(sides: ComparedProfiles, options: ComparisonOptions): ComparisonStatistics {
+/** Like {@link compareProfiles}, but only does the arithmetic. */
+export function compareAmounts(sides: ComparedProfiles, options: AnalysisOptions): Difference {
+  return sumSides(sides, options).difference;
+}
+
+/**
+ * Like {@link compareProfiles}, without the lists and graphs. `withFacts` is left to the caller.
+ */
+export function compareStatistics(
+  sides: ComparedProfiles,
+  options: ComparisonOptions,
+  exact?: WholeProfiles["totals"],
+): ComparisonStatistics {
   const { tree, isGauge, sampledBucketsMs, builds } = sides;
   const cells = mapSides(sides, (side) => side.cells);
-  const attribution = attribute(tree, [...cells.a, ...cells.b], options, cells.a);
-  const { functions, index } = attribution;
-  const sums = mapSides(sides, (side) =>
-    sumFunctions(index, selfByFunctionNode(functions, sumCells(tree, side.weighted ?? side.cells))),
-  );
+  const { attribution, sums, totals, difference } = sumSides(sides, options, exact);
   const { a, b } = mapSides(sums, (side, key) => sideOf(side, sides[key], isGauge));
   const hasBothSides = a.total > 0 && b.total > 0;
   const share = hasBothSides ? a.total / b.total : 1;
@@ -180,16 +204,59 @@ export function compareStatistics(sides: ComparedProfiles, options: ComparisonOp
       { ...options, totalChange, level: profiled.a, builds },
     );
   const loadRatio = 1 + (finding?.loadChange ?? 0);
+  const facts = [describeLevels, describeCode]
+    .map((tell) => tell(difference, options.profileTypeId))
+    .join(" ");
+  const told = options.isSameCode
+    ? withoutJudgment(difference, options.profileTypeId)
+    : (finding ?? NO_WHOLE_PROFILE);
   const overall = {
+    difference,
     scales: { work: (share * profiledRatio) / loadRatio, rate: share * shownRatio, share },
     totalChange: shownRatio - 1,
     loadChange: (loadRatio * shownRatio) / profiledRatio - 1,
     sameWorkChange: isGauge ? totalChange : (finding?.change ?? 0),
     unchangedShare: measurement?.tests.unchangedShare ?? 0,
-    ...(finding && { finding: { ...finding, ...(sampledBucketsMs && { isSampled: true }) } }),
+    ...(hasBothSides && { finding: { ...told, facts, ...(sampledBucketsMs && { isSampled: true }) } }),
   };
   const testRows = () => (measurement ? rowChangesOf(measurement, sums, isGauge) : NO_ROW_CHANGES);
-  return { overall, testRows, index, sums };
+  return { overall, testRows, index: attribution.index, sums, totals };
+}
+
+function sumSides(sides: ComparedProfiles, options: AnalysisOptions, exact?: WholeProfiles["totals"]) {
+  const { tree, isGauge } = sides;
+  // A range that is shorter than a profile may have no whole one.
+  const cells = mapSides(sides, (side) => (side.cells.length > 0 ? side.cells : (side.weighted ?? [])));
+  const attribution = attribute(tree, [...cells.a, ...cells.b], options, cells.a);
+  const { functions, index } = attribution;
+  const self = mapSides(sides, (side) => sumCells(tree, side.weighted ?? side.cells));
+  const sums = mapSides(self, (values) => sumFunctions(index, selfByFunctionNode(functions, values)));
+  const totals = exact ? { a: exact[0]!, b: exact[1]! } : mapSides(sums, (side) => totalsOf(index, side));
+  const levels = mapSides(totals, (side, key) => sideOf(side, sides[key], isGauge).level);
+  const quanta = mapSides(
+    totals,
+    ({ total }, key) => total && ((cells[key][0]?.quantum ?? 0) * levels[key]) / total,
+  );
+  return {
+    attribution,
+    sums,
+    totals,
+    difference: differenceOf({ attribution, self, isGauge }, totals, levels, Math.max(quanta.a, quanta.b)),
+  };
+}
+
+function withoutJudgment({ a, b, hotspot }: Difference, profileTypeId: string): Finding {
+  const blindSpot = blindSpotOf(profileTypeId);
+  const change = a && b / a - 1;
+  return {
+    ...NOTHING_MEASURED,
+    verdict: hotspot || Math.abs(change) >= MIN_CHANGE ? "changed" : "unchanged",
+    summary: "",
+    change,
+    changeLow: change,
+    changeHigh: change,
+    ...(blindSpot && { verdict: "unclear", summary: `Cannot tell whether memory leaks. ${blindSpot}` }),
+  };
 }
 
 function sideOf(
@@ -207,13 +274,7 @@ function listsOf(
   changes: RowChanges,
   { maxRows, search }: AnalysisOptions,
 ): ComparedLists {
-  // Both sides get all rows, in the same order.
-  const { a, b } = mapSides(totals, (_, key) => {
-    const sum = new TotalsSum();
-    sum.add(totals.a, Number(key === "a"));
-    sum.add(totals.b, Number(key === "b"));
-    return sum;
-  });
+  const { a, b } = alignTotals(totals);
   const matches = searchIn(
     a.functions.map(({ name }) => name),
     search,

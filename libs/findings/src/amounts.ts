@@ -1,0 +1,62 @@
+/*
+ * Writes the amounts in a finding's sentences. They are plain ASCII, so that alerts can be
+ * searched.
+ */
+import { isGauge, usualName } from "@hearth/labels/known-types";
+
+const BYTE_UNITS = ["B", "kB", "MB", "GB", "TB"];
+const UNITS_PER_SECOND = new Map([
+  ["nanoseconds", 1e9],
+  ["microseconds", 1e6],
+  ["milliseconds", 1e3],
+  ["seconds", 1],
+]);
+
+/** Names what a profile type measures, such as "CPU" or "memory". */
+export function resourceOf(profileTypeId: string): string {
+  const [, sampleType = "", unit = ""] = profileTypeId.split(":");
+  if (usualName(profileTypeId) === "process_cpu") return "CPU";
+  if (unit === "bytes") return "memory";
+  if (unit.endsWith("seconds")) return "time";
+  if (sampleType.startsWith("goroutine")) return "goroutines";
+  if (/objects|live/u.test(sampleType)) return "objects";
+  return /^\w{1,40}$/u.test(sampleType) ? sampleType.replaceAll("_", " ") : "samples";
+}
+
+/**
+ * Writes a level with its unit, such as "1.25 cores", "146 MB" or "2 MB/s".
+ *
+ * @param level - in the unit of the samples: per second, or per instance for a gauge. Not negative.
+ */
+export function levelText(level: number, profileTypeId: string, digits = 3): string {
+  const unit = profileTypeId.split(":")[2] ?? "";
+  const number = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: digits });
+  const perSecond = UNITS_PER_SECOND.get(unit);
+  if (perSecond) {
+    const count = number(Number((level / perSecond).toFixed(level < perSecond / 100 ? 6 : 3)));
+    return `${count} ${resourceOf(profileTypeId) === "CPU" ? "core" : "thread"}${count === "1" ? "" : "s"}`;
+  }
+  const rate = isGauge(profileTypeId) ? "" : "/s";
+  if (unit !== "bytes") return number(level) + rate;
+  const rounded = Number(level.toPrecision(digits));
+  const power = BYTE_UNITS.findLastIndex((_, i) => i === 0 || rounded >= 1000 ** i);
+  return `${number(rounded / 1000 ** power)} ${BYTE_UNITS[power]}${rate}`;
+}
+
+/** Writes a difference of two levels, such as "+0.8 cores". */
+export function changeText(change: number, profileTypeId: string): string {
+  return (change < 0 ? "-" : "+") + levelText(Math.abs(change), profileTypeId);
+}
+
+/** Begins a sentence about a part of a difference, as in "96% of it". */
+export function partText(part: number, whole: number, profileTypeId: string): string {
+  const share = part / whole;
+  // If the rest has moved the opposite way, a share would be far over 100%.
+  if (!(share > 0 && share < 1.1)) return `A change of ${changeText(part, profileTypeId)}`;
+  return `${share < 0.995 ? percent(share) : "All"} of it`;
+}
+
+/** Writes the size of a fraction in whole percent, without a sign. */
+export function percent(fraction: number): string {
+  return `${Math.round(100 * Math.abs(fraction))}%`;
+}

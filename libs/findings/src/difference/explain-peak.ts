@@ -1,0 +1,87 @@
+/*
+ * A peak is explained in three steps: `choosePeriods` finds a baseline, `locatePeak` finds the
+ * label values that hold the extra cost, and `explainPeak` finds the code. See
+ * docs/concepts/findings.md.
+ */
+import { isGauge } from "@hearth/labels/known-types";
+
+import { mapSides, type Sides } from "../regressions/cell-table.ts";
+import type { MeasuredPeriod } from "../changes/change-report.ts";
+import { asWord } from "../verdicts.ts";
+import { partText } from "../amounts.ts";
+import { describeCode, describeLevels, type Difference } from "./difference.ts";
+import { findLabelChanges, type LabelChange, type TalliedSide } from "./label-changes.ts";
+import type { PeakPeriods } from "./periods.ts";
+
+/** The JSON form of `hearth.v1.ExplainPeakResponse`, which documents the fields. */
+export interface PeakExplanation extends Partial<Sides<MeasuredPeriod>> {
+  readonly summary: string;
+  readonly labels: readonly LabelChange[];
+  readonly difference?: Difference;
+}
+
+export interface LocatedPeak extends Sides<MeasuredPeriod> {
+  readonly labels: readonly LabelChange[];
+  /** Whether the difference is more than the ordinary scatter, and so worth reading samples for. */
+  readonly isUnusual: boolean;
+}
+
+/**
+ * A difference is unusual from this many standard deviations and this fraction of the baseline on.
+ * Every chart has a highest point, so a peak that nobody has selected needs more.
+ */
+const UNUSUAL = { selected: { z: 2, change: 0.03 }, searched: { z: 5, change: 0.25 } };
+
+/** Compares the label values of two periods. `isSelected` says that a person chose the peak. */
+export function locatePeak(
+  periods: PeakPeriods,
+  sides: Sides<TalliedSide>,
+  isSelected: boolean,
+): LocatedPeak {
+  const { a, b } = mapSides(sides, ({ level }, key) => ({ ...periods[key], level }));
+  const labels = findLabelChanges(sides, periods.noise);
+  const { z, change } = UNUSUAL[isSelected ? "selected" : "searched"];
+  const size = isSelected ? Math.abs(b.level - a.level) : b.level - a.level;
+  const isLarge = size > Math.max(z * periods.noise, change * a.level);
+  // One hot pod among hundreds hardly moves their total, and a waiting endpoint may not at all.
+  const isUnusual =
+    isLarge || labels.some((label) => isSelected || label.isSampleLabel || size > z * periods.noise);
+  return { a, b, labels: isUnusual ? labels : [], isUnusual };
+}
+
+/**
+ * Puts a peak into words.
+ *
+ * @param peak - undefined if there is no time to compare with.
+ * @param difference - that of the samples to which the peak's labels have narrowed it. It is
+ *   undefined unless the peak is unusual.
+ */
+export function explainPeak(
+  peak: LocatedPeak | undefined,
+  difference: Difference | undefined,
+  profileTypeId: string,
+): PeakExplanation {
+  if (!peak) return { summary: "There is no time to compare with. Choose a longer time range.", labels: [] };
+  const { a, b, labels } = peak;
+  const levels = describeLevels({ a: a.level, b: b.level }, profileTypeId);
+  if (!difference) return { a, b, labels, summary: `${levels} That is within the usual variation.` };
+  // The mean of all instances says little about the one that grew.
+  const isNarrowed = isGauge(profileTypeId) && labels.some(({ isSampleLabel }) => !isSampleLabel);
+  const own = describeLevels(difference, profileTypeId).replace(/^.* per instance/u, "There, it");
+  const sentences = [
+    levels,
+    describeLabels(peak, profileTypeId),
+    ...(isNarrowed ? [own] : []),
+    describeCode(difference, profileTypeId),
+  ];
+  return { a, b, labels, difference, summary: sentences.join(" ") };
+}
+
+function describeLabels({ a, b, labels }: LocatedPeak, profileTypeId: string): string {
+  if (labels.length === 0) return "No label value stands out.";
+  const parts = labels.map(({ name, values, change, isSampleLabel }) => {
+    const place = `${isSampleLabel ? "in" : "on"} ${asWord(name)}=${values.map(asWord).join(" or ")}`;
+    return `${partText(change, b.level - a.level, profileTypeId)} is ${place}.`;
+  });
+  return parts.join(" ");
+}

@@ -1,0 +1,164 @@
+/*
+ * Finds the function under which a difference lies. Every caller of that function holds the
+ * difference too, but the callers also hold the ordinary work. So we look for the function whose
+ * share of the difference most exceeds its usual share, and take the deepest of the near-equals.
+ *
+ * Say that `serve` normally has 90% of the CPU time, and `export` below it has 5%. If both hold 95%
+ * of a spike, `export` exceeds its usual share by 90 points, and `serve` by only 5.
+ */
+import {
+  type FunctionSums,
+  nodeTotals,
+  sourceFileOf,
+  sumFunctions,
+  selfByFunctionNode,
+} from "@hearth/analysis";
+import { largest, sum } from "@hearth/analysis/statistics";
+
+import { type Attribution, isShipped } from "../regressions/attribution.ts";
+import { nodesUnder, oriented } from "../regressions/call-sums.ts";
+import { mapSides, type Sides } from "../regressions/cell-table.ts";
+import type { SourceLine } from "../regressions/finding.ts";
+import { MIN_CHANGE } from "../thresholds.ts";
+
+/** The JSON form of `hearth.v1.Hotspot`, which documents the fields. */
+export interface Hotspot extends SourceLine, Sides<number> {
+  readonly callee: string;
+  readonly reachedFrom: string;
+}
+
+export interface ComparedTree {
+  readonly attribution: Attribution;
+  /** The self value of each node of the line tree. Each side may have any scale. */
+  readonly self: Sides<Float64Array>;
+  readonly isGauge: boolean;
+}
+
+/** A hotspot holds at least this share of the difference. */
+const MIN_SHARE = 0.25;
+/**
+ * It must exceed its usual share by this much. An old leak is most of the heap on both sides, and a
+ * heap has no load that could explain its growth, so there a little is enough, and size decides.
+ */
+const MIN_EXCESS = { rate: 0.25, gauge: 0.01 };
+/** The hotspot reaches the first fraction of the best score, and its named caller the second. */
+const NEARLY_ALL = 0.8;
+const ALL = 0.97;
+
+/** Returns the hotspot with its level on each side, or undefined if no function stands out. */
+export function findHotspot(tree: ComparedTree, levels: Sides<number>): Hotspot | undefined {
+  const { attribution } = tree;
+  const { functions, index } = attribution;
+  const self = mapSides(tree.self, (values, key) => {
+    const factor = levels[key] / (sum(values) || 1);
+    return values.map((value) => value * factor);
+  });
+  const byNode = mapSides(self, (values) => selfByFunctionNode(functions, values));
+  const sums = mapSides(byNode, (values) => sumFunctions(index, values));
+  // A thread that begins to wait leaves the wall time as it was, so a rise counts without a net
+  // one.
+  const direction = largestGain(sums) >= 2 * (levels.a - levels.b) ? 1 : -1;
+  const gains = byNode.b.map((value, node) => direction * (value - byNode.a[node]!));
+  const depths = meanDepths(attribution, nodeTotals(functions.parent, gains));
+  const scores = scoresOf(tree, oriented(sums, direction));
+  const deepestOf = (names: readonly number[]) => largest(names, (each) => depths[each]!);
+  // People can change their own code. But if it is only a middleware, the call pairs have no
+  // caller.
+  const ownGain = sum(gains.filter((_, node) => index.pairs[index.pairOf[node]!]?.caller));
+  const prefersOwn = ownGain >= largestGain(oriented(sums, direction)) / 2;
+  const name = deepestOf(
+    preferring(leadersOf(scores, NEARLY_ALL), (each) => prefersOwn && index.origins[each] === "own"),
+  );
+  if (name === undefined) return undefined;
+
+  const isUnder = nodesUnder(attribution, new Set([name]));
+  const below = sumFunctions(
+    index,
+    gains.map((gain, node) => gain * isUnder[node]!),
+  );
+  const isOnPath = (each: number): boolean => below.totalByName[each]! > below.total / 2;
+  const holders = [...functions.names.keys()]
+    .filter((each) => isOnPath(each) && depths[each]! > depths[name]!)
+    .sort((x, y) => depths[x]! - depths[y]!);
+  // The inner workings of the standard library say less than the call that enters it.
+  const callee = holders.findLast((each) => isShipped(attribution, each)) ?? holders[0];
+  // The hotspot may be a general helper. A caller with a better score tells what it was working
+  // for.
+  const entry = deepestOf(leadersOf(scores, ALL).filter(isOnPath)) ?? name;
+  return {
+    reachedFrom: depths[entry]! < depths[name]! ? functions.names[entry]! : "",
+    ...lineOf(attribution, oriented(self, direction), name),
+    callee: callee === undefined ? "" : functions.names[callee]!,
+    ...mapSides(sums, ({ totalByName }) => totalByName[name]!),
+  };
+}
+
+/** Scores the functions that could explain a rise from A to B. */
+function scoresOf({ attribution, isGauge }: ComparedTree, sums: Sides<FunctionSums>): Map<number, number> {
+  const { functions, index } = attribution;
+  const { a, b } = sums;
+  const whole = Math.max(b.total - a.total, largestGain(sums));
+  const gainOf = (name: number): number => b.totalByName[name]! - a.totalByName[name]!;
+  const excessOf = (name: number): number => gainOf(name) / whole - a.totalByName[name]! / (a.total || 1);
+  const large = [...functions.names.keys()].filter(
+    (name) => gainOf(name) > Math.max(MIN_SHARE * whole, MIN_CHANGE * b.total),
+  );
+  const gainsByCaller = new Map<string, number>();
+  for (const [i, { caller }] of index.pairs.entries())
+    gainsByCaller.set(caller, (gainsByCaller.get(caller) ?? 0) + b.byPair[i]! - a.byPair[i]!);
+  const isCharged = (name: number): boolean =>
+    (gainsByCaller.get(functions.names[name]!) ?? 0) >= NEARLY_ALL * whole;
+
+  const unusual = large.filter((name) => excessOf(name) >= MIN_EXCESS[isGauge ? "gauge" : "rate"]);
+  // A function that has always been most of the program cannot exceed its share by much.
+  if (unusual.length === 0) return new Map(large.filter(isCharged).map((name) => [name, 1]));
+  const isMinor = (name: number): boolean => a.totalByName[name]! < NEARLY_ALL * a.total;
+  const pool = preferring(isGauge ? [...unusual, ...large.filter(isMinor)] : unusual, (name) =>
+    isShipped(attribution, name),
+  );
+  return new Map(pool.map((name) => [name, isGauge ? gainOf(name) : excessOf(name)]));
+}
+
+function leadersOf(scores: ReadonlyMap<number, number>, fraction: number): number[] {
+  const best = largest(scores.values(), (score) => score) ?? 0;
+  return [...scores.keys()].filter((name) => scores.get(name)! >= fraction * best);
+}
+
+function preferring(names: number[], isPreferred: (name: number) => boolean): number[] {
+  return names.some(isPreferred) ? names.filter(isPreferred) : names;
+}
+
+function largestGain({ a, b }: Sides<FunctionSums>): number {
+  return b.totalByName.reduce((most, value, name) => Math.max(most, value - a.totalByName[name]!), 0);
+}
+
+/** Returns how deep each function's outermost calls are, weighted by what they gained. */
+function meanDepths({ functions, index }: Attribution, gains: Float64Array): Float64Array {
+  const { parent, name, names } = functions;
+  const depths = new Uint32Array(parent.length);
+  const [sums, weights] = [new Float64Array(names.length), new Float64Array(names.length)];
+  for (let node = 1; node < parent.length; node++) {
+    depths[node] = depths[parent[node]!]! + 1;
+    if (index.isOutermost[node] === 0 || gains[node]! <= 0) continue;
+    sums[name[node]!]! += depths[node]! * gains[node]!;
+    weights[name[node]!]! += gains[node]!;
+  }
+  return sums.map((total, each) => total && total / weights[each]!);
+}
+
+/** Returns the line of a function that gained most. In a recursion, the innermost call counts. */
+function lineOf({ lines, functions }: Attribution, self: Sides<Float64Array>, name: number): SourceLine {
+  const frameOf = new Uint32Array(lines.parent.length);
+  const byLine = new Map<number, { frame: number; gain: number }>();
+  for (let node = 1; node < frameOf.length; node++) {
+    const isCall = functions.name[functions.nodeOf[node]!] === name;
+    const frame = (frameOf[node] = isCall ? node : frameOf[lines.parent[node]!]!);
+    if (frame === 0) continue;
+    const line = byLine.get(lines.line[frame]!) ?? { frame, gain: 0 };
+    line.gain += self.b[node]! - self.a[node]!;
+    byLine.set(lines.line[frame]!, line);
+  }
+  const [line, { frame }] = largest(byLine, ([, { gain }]) => gain)!;
+  const functionName = functions.names[name]!;
+  return { functionName, file: sourceFileOf(functionName, lines.files[lines.name[frame]!]!), line };
+}

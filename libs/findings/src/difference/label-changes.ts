@@ -1,0 +1,151 @@
+/*
+ * Finds the label values that hold a difference. If one pod is hot, its node, zone and version hold
+ * all of the extra cost too, but the pod's share has grown by the largest factor. If a whole zone
+ * is hot, each of its pods has grown by the same factor, but holds little. The relative entropy of
+ * the two shares weighs both (Kullback and Leibler, "On Information and Sufficiency", 1951).
+ */
+import { compareText } from "@hearth/analysis";
+import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
+import { largest, sum } from "@hearth/analysis/statistics";
+import type { LabelTally } from "@hearth/analysis/usage";
+import { INSTANCE_LABELS } from "@hearth/labels/identity";
+
+import { oriented } from "../regressions/call-sums.ts";
+import { mapSides, type Sides } from "../regressions/cell-table.ts";
+
+/** The JSON form of `hearth.v1.LabelChange`, which documents the fields. */
+export interface LabelChange {
+  readonly name: string;
+  readonly values: readonly string[];
+  readonly change: number;
+  readonly isSampleLabel: boolean;
+  readonly isNew: boolean;
+}
+
+/** The profiles of one period. A label value may have several tallies. */
+export interface TalliedSide {
+  readonly level: number;
+  /** The sum of all profiles, in the scale of the tallies. */
+  readonly total: number;
+  readonly tallies: readonly Pick<LabelTally, "name" | "value" | "total" | "sharedCount">[];
+}
+
+/** Some values of a label, with the part of each side's level that they have. */
+interface Group extends Sides<number> {
+  readonly values: readonly string[];
+}
+
+/** Values stand out if they hold this share of the difference, beyond growing like the others. */
+const MIN_SHARE = 0.5;
+/** An endpoint needs less, because the garbage collection that it causes has no label. */
+const MIN_SAMPLE_SHARE = 0.4;
+/** Processes that hold more have mostly taken over the work of others, as in a rollout. */
+const MAX_SHARE = 2;
+/** Hundreds of values are tested, so chance is excluded only at this many standard deviations. */
+const MIN_Z = 3.5;
+/** A smaller difference, as a fraction of the level, is not worth a name. */
+const MIN_SIZE = 0.005;
+/** Up to three values are named together, if they are a minority and explain clearly more. */
+const SEVERAL = { count: 3, maxUsualShare: 1 / 3, discount: 0.8 };
+/** Shares are kept this far from 0 and 1, so that a new value has a finite score. */
+const LEAST_SHARE = 1e-3;
+/**
+ * A new instance with up to this multiple of its peers' cost only shows that the fleet has grown.
+ */
+const MAX_PEER_FACTOR = 1.5;
+
+/**
+ * Returns the best label among those of processes, such as `pod`, and the best among those of
+ * samples, such as `endpoint`, the better one first. The list is empty if no value stands out.
+ *
+ * @param noise - the standard deviation of the difference of the levels on an ordinary day.
+ */
+export function findLabelChanges(given: Sides<TalliedSide>, noise: number): LabelChange[] {
+  // A thread that waits in a request instead of in its pool leaves the total as it was. So unless
+  // the total has clearly fallen, we look for a rise.
+  const sides = oriented(given, given.a.level - given.b.level > 2 * noise ? -1 : 1);
+  const levels = mapSides(sides, ({ level }) => level);
+  const byName = mapSides(sides, ({ tallies }) => Map.groupBy(tallies, ({ name }) => name));
+  const changes = [...byName.b.keys()].sort(byFamiliarity).flatMap((name) => {
+    const own = mapSides(sides, (side, key) => ({ ...side, tallies: byName[key].get(name) ?? [] }));
+    const isSampleLabel =
+      ENDPOINT_LABELS.includes(name) || own.b.tallies.some((each) => each.sharedCount > 0);
+    const values = valuesOf(own);
+    // The lower median stands for the peers. A value that has replaced all others is its own peer.
+    const peer = values.map(({ b }) => b).sort((x, y) => x - y)[(values.length - 1) >> 1]!;
+    const suspects = values.filter(({ a, b }) => isSampleLabel || a > 0 || b > MAX_PEER_FACTOR * peer);
+    return leadingGroups(suspects, levels)
+      .filter(({ a, b }) => isSampleLabel || b - a <= MAX_SHARE * (levels.b - levels.a))
+      .filter((group) =>
+        standsOut(group, levels, { noise, minShare: isSampleLabel ? MIN_SAMPLE_SHARE : MIN_SHARE }),
+      )
+      .map((group) => ({
+        score: scoreOf(group, levels),
+        change: {
+          name,
+          values: group.values,
+          change: (sides === given ? 1 : -1) * (group.b - group.a),
+          isSampleLabel,
+          isNew: sides === given && group.a === 0,
+        },
+      }));
+  });
+  const byKind = Map.groupBy(changes, ({ change }) => change.isSampleLabel);
+  return Array.from(byKind.values(), (own) => largest(own, ({ score }) => score)!)
+    .sort((x, y) => y.score - x.score)
+    .map(({ change }) => change);
+}
+
+/** Of labels that say the same, such as `pod` and `ip`, the first in this order is named. */
+function byFamiliarity(x: string, y: string): number {
+  const known = [...INSTANCE_LABELS, ...ENDPOINT_LABELS].reverse();
+  return known.indexOf(y) - known.indexOf(x) || compareText(x, y);
+}
+
+function valuesOf(sides: Sides<TalliedSide>): Group[] {
+  const byValue = mapSides(sides, ({ tallies }) => Map.groupBy(tallies, ({ value }) => value));
+  return Array.from(byValue.b.keys(), (value) => ({
+    values: [value],
+    ...mapSides(sides, ({ level, total }, key) => {
+      const own = sum((byValue[key].get(value) ?? []).map((tally) => tally.total));
+      return own && level * (own / total);
+    }),
+  }));
+}
+
+/** Returns the value whose share grew most, then the first two together, and so on. */
+function leadingGroups(values: Group[], levels: Sides<number>): Group[] {
+  const growthOf = ({ a, b }: Group): number => b / levels.b - a / (levels.a || 1);
+  const leaders = values.sort((x, y) => growthOf(y) - growthOf(x)).slice(0, SEVERAL.count);
+  return leaders
+    .map((_, i) => leaders.slice(0, i + 1))
+    .map((some) => ({
+      values: some.flatMap((each) => each.values),
+      ...mapSides(levels, (_, key) => sum(some.map((each) => each[key]))),
+    }))
+    .filter(({ a }, i) => i === 0 || a < SEVERAL.maxUsualShare * levels.a);
+}
+
+function standsOut(
+  { a, b }: Group,
+  levels: Sides<number>,
+  { noise, minShare }: Record<"noise" | "minShare", number>,
+): boolean {
+  const whole = Math.max(levels.b - levels.a, b - a);
+  const usualShare = Math.max(LEAST_SHARE, a / (levels.a || 1));
+  const isEverywhere = levels.a > 0 ? usualShare > 1 - LEAST_SHARE : b > (1 - LEAST_SHARE) * levels.b;
+  if (isEverywhere || whole <= MIN_SIZE * levels.b) return false;
+  const excess = b - a - usualShare * whole;
+  // Values scatter independently, each with a variance in proportion to its cost.
+  const variance = noise ** 2 * usualShare * (1 - usualShare);
+  return excess >= Math.max(minShare * (1 - usualShare) * whole, MIN_Z * Math.sqrt(variance));
+}
+
+function scoreOf(group: Group, levels: Sides<number>): number {
+  const { a, b } = mapSides(levels, (level, key) =>
+    Math.min(1 - LEAST_SHARE, Math.max(LEAST_SHARE, group[key] / (level || 1))),
+  );
+  const entropy = b * Math.log(b / a) + (1 - b) * Math.log((1 - b) / (1 - a));
+  // Sums of the same profiles in another order must give the same score.
+  return Math.fround(entropy * SEVERAL.discount ** (group.values.length - 1));
+}

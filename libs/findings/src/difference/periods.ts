@@ -1,0 +1,151 @@
+/*
+ * To explain a peak, we compare it with an ordinary time nearby. The minutes just before a window
+ * will not do, because a click in the middle of a spike would compare the spike with itself. This
+ * module is small, so that the query frontend's main thread can load it without the statistics.
+ */
+import { deviation, largest, mean, median, present } from "@hearth/analysis/statistics";
+import { levelsOf, type TimeGrid, type Usage } from "@hearth/analysis/usage";
+
+import type { Span } from "../changes/timeline.ts";
+import type { Sides } from "../regressions/cell-table.ts";
+import { MINUTE_MS } from "../thresholds.ts";
+
+/** A half-open range in Unix milliseconds. */
+export interface Period {
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** B is the peak, and A is the baseline that it is compared with. */
+export interface PeakPeriods extends Sides<Period> {
+  /** The standard deviation that the difference of their levels has on an ordinary day. */
+  readonly noise: number;
+}
+
+const MIN_REACH_MS = 30 * MINUTE_MS;
+const MAX_STEPS = 720;
+const MIN_STEP_MS = 5000;
+/** Peaks are ranked by their mean over this time, so that a lasting one beats a single profile. */
+const MIN_PEAK_MS = MINUTE_MS;
+/** The baseline of a rate has at least this many profiles of each instance, if there is room. */
+const BASELINE_PROFILES = 4;
+/** A gauge is measured over this fraction of its profiled time, at both ends of its growth. */
+const GAUGE_FRACTION = 1 / 20;
+/** The farthest baseline wins if it is more ordinary by this fraction of the peak's height. */
+const DISTANCE_PENALTY = 0.1;
+
+/** Returns the grid on which {@link choosePeriods} needs the usage. It lies within the range. */
+export function gridAround(range: Period, window: Period = range, isGauge = false): TimeGrid {
+  const reachMs = Math.max(MIN_REACH_MS, 2 * (window.endMs - window.startMs));
+  const startMs = isGauge ? range.startMs : Math.max(range.startMs, window.startMs - reachMs);
+  const lengthMs = (isGauge ? window.endMs : Math.min(range.endMs, window.endMs + reachMs)) - startMs;
+  const stepCount = Math.min(MAX_STEPS, Math.ceil(lengthMs / MIN_STEP_MS));
+  return { startMs, stepMs: lengthMs / stepCount, stepCount };
+}
+
+/**
+ * Chooses the two periods that explain a window. For a rate, B is the window, or else the highest
+ * peak. For a gauge, B is the highest point in the window, and A is where the growth began.
+ *
+ * @returns undefined if the grid has no time to compare with.
+ */
+export function choosePeriods(
+  usage: Usage,
+  { grid, window, isGauge }: { grid: TimeGrid; window: Period | undefined; isGauge: boolean },
+): PeakPeriods | undefined {
+  const { startMs, stepMs, stepCount } = grid;
+  const levels = isGauge ? usage.sums.map((sum, i) => sum / usage.counts[i]!) : levelsOf(usage, grid, false);
+  const profileSteps = Math.ceil(usage.intervalMs / stepMs);
+  const selected = window && {
+    start: Math.floor((window.startMs - startMs) / stepMs),
+    end: Math.min(stepCount, Math.ceil((window.endMs - startMs) / stepMs)),
+  };
+  const spans = isGauge
+    ? growthIn(levels, selected, profileSteps)
+    : peakIn(levels, selected ?? highestPeak(levels, Math.ceil(MIN_PEAK_MS / stepMs)), profileSteps);
+  if (!spans) return undefined;
+  const timeOf = (step: number): number => Math.round(startMs + step * stepMs);
+  const periodOf = ({ start, end }: Span): Period => ({ startMs: timeOf(start), endMs: timeOf(end) });
+  // Steps that are two profiles apart share none, and their difference hardly includes any trend.
+  const ordinary = levels.slice().fill(NaN, spans.b.start, spans.b.end);
+  const jumps = ordinary.slice(2 * profileSteps).map((level, i) => level - ordinary[i]!);
+  const varianceOf = ({ start, end }: Span): number => Math.min(1, profileSteps / (end - start)) / 2;
+  return {
+    a: periodOf(spans.a),
+    b: window && !isGauge ? window : periodOf(spans.b),
+    noise: (deviation(jumps) || 0) * Math.sqrt(varianceOf(spans.a) + varianceOf(spans.b)),
+  };
+}
+
+function peakIn(levels: number[], b: Span | undefined, profileSteps: number): Sides<Span> | undefined {
+  if (!b) return undefined;
+  // If the cost has not come down again, only the time before it is ordinary.
+  const medians = present([median(levels.slice(0, b.start)), median(levels.slice(b.end))]);
+  // An endpoint that is called only during the peak has no profiles around it, and so costs
+  // nothing.
+  const around = levels.map((level) => (medians.length > 0 ? level : 0)).fill(NaN, b.start, b.end);
+  const usual = medians.length > 0 ? Math.min(...medians) : 0;
+  const length = Math.max(b.end - b.start, BASELINE_PROFILES * profileSteps);
+  const a = findBaseline(around, { peak: b, height: meanIn(levels, b) - usual, usual, length });
+  return a && { a, b };
+}
+
+function growthIn(
+  levels: number[],
+  selected: Span | undefined,
+  profileSteps: number,
+): Sides<Span> | undefined {
+  const length = Math.max(profileSteps, Math.floor(GAUGE_FRACTION * present(levels).length));
+  const within = levels.slice().fill(NaN, 0, selected?.start ?? 0);
+  const first = levels.findIndex((level) => !Number.isNaN(level));
+  const later = fullSpans(within, length).filter(({ start }) => start > first);
+  const b = largest(later.reverse(), (span) => meanIn(levels, span));
+  if (!b) return undefined;
+  const before = levels.slice(0, b.start);
+  const usual = Math.min(...present(before));
+  const a = findBaseline(before, { peak: b, height: meanIn(levels, b) - usual, usual, length });
+  return a && { a, b };
+}
+
+/** Returns the steps around the highest point that reach half of its height above the ordinary. */
+function highestPeak(levels: readonly number[], length: number): Span | undefined {
+  const middle = median(levels);
+  const usual = median(levels.filter((level) => level <= middle));
+  // A process is busiest while it starts, so a peak must come after an ordinary step.
+  const first = levels.findIndex((level) => level <= middle);
+  const spans = fullSpans(levels.slice().fill(NaN, 0, first + 1), length);
+  const top = largest(spans, (span) => meanIn(levels, span));
+  if (!top) return undefined;
+  const half = (meanIn(levels, top) + usual) / 2;
+  let { start, end } = top;
+  while (levels[start - 1]! > half) start--;
+  while (levels[end]! > half) end++;
+  return { start, end };
+}
+
+/** Returns the span that stays closest to the usual level, preferably near the peak. */
+function findBaseline(
+  levels: readonly number[],
+  { peak, height, usual, length }: { peak: Span; height: number; usual: number; length: number },
+): Span | undefined {
+  const errors = levels.map((level) => Math.abs(level - usual) / (Math.abs(height) || usual || 1));
+  return largest(fullSpans(levels, length), (span) => {
+    const distance = Math.max(peak.start - span.end, span.start - peak.end) / levels.length;
+    return -meanIn(errors, span) - DISTANCE_PENALTY * distance;
+  });
+}
+
+/** Lists the spans of a length that have a level in every step, or else shorter ones. */
+function fullSpans(levels: readonly number[], length: number): Span[] {
+  const spans: Span[] = [];
+  let run = 0;
+  for (const [step, level] of levels.entries()) {
+    run = Number.isNaN(level) ? 0 : run + 1;
+    if (run >= length) spans.push({ start: step + 1 - length, end: step + 1 });
+  }
+  return spans.length > 0 || length <= 1 ? spans : fullSpans(levels, Math.ceil(length / 2));
+}
+
+function meanIn(values: readonly number[], { start, end }: Span): number {
+  return mean(values.slice(start, end));
+}

@@ -1,0 +1,24 @@
+import { isGauge, mergeUsage, rangeLevelOf } from "@hearth/analysis/usage";
+import { type LocatedPeak, locatePeak } from "@hearth/findings";
+import type { PeakPeriods } from "@hearth/findings/periods";
+
+import { decodeUsage, type UsageReports } from "./decode-usage.ts";
+
+/** The usage of a period with its tallies, and the time that its rates are divided by. */
+type TalliedReports = UsageReports & { readonly divisorMs: number };
+
+export interface PeakTask extends Readonly<Record<"a" | "b", TalliedReports>> {
+  readonly profileTypeId: string;
+  readonly periods: PeakPeriods;
+  readonly isSelected: boolean;
+}
+
+/** Decodes the tallies of a peak and its baseline, and finds the label values that differ. */
+export function locatePeakIn({ profileTypeId, periods, a, b, isSelected }: PeakTask): LocatedPeak {
+  const sideOf = (reports: TalliedReports) => {
+    const { groups, tallies } = decodeUsage(reports);
+    const usage = mergeUsage(groups, reports.grid);
+    return { tallies, total: usage.total, level: rangeLevelOf(usage, reports, isGauge(profileTypeId)) };
+  };
+  return locatePeak(periods, { a: sideOf(a), b: sideOf(b) }, isSelected);
+}

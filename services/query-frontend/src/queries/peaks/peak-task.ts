@@ -1,0 +1,104 @@
+import { isGauge } from "@hearth/analysis/usage";
+import { InvalidArgumentError } from "@hearth/errors";
+import type { LabelChange } from "@hearth/findings";
+import { choosePeriods, gridAround, type Period } from "@hearth/findings/periods";
+import { formatProfileType } from "@hearth/labels";
+import { literalPattern } from "@hearth/labels/literal-pattern";
+import { MatchType } from "@hearth/proto/hearth/metastore/v1";
+import type { ExplainPeakRequest } from "@hearth/proto/hearth/v1";
+
+import type { AnalysisTask } from "../../merge/analysis-task.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { type Matcher, parseProfileType } from "../../request/selectors.ts";
+import { type SampleSelection, selectionOf } from "../analysis-request.ts";
+import { fetchComparison } from "../cells/comparison-query.ts";
+import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
+import { fetchUsage, oneStep } from "../usage/usage-query.ts";
+import { fetchDivisor, fetchTotalUsage, weighted } from "../usage/weighting.ts";
+
+/**
+ * Fetches the inputs of `ExplainPeak`. Totals are enough to find the baseline and the label values.
+ * Samples are read last, and only from the processes that hold the difference.
+ *
+ * @throws {InvalidArgumentError} if the window is empty, or not within the range.
+ */
+export async function fetchPeakTask(
+  frontend: QueryFrontend,
+  request: ExplainPeakRequest,
+  call: QueryCall,
+): Promise<AnalysisTask> {
+  const selection = selectionOf(frontend, request, call);
+  const profileTypeId = formatProfileType(parseProfileType(request.profileTypeId));
+  const task = { type: "peak", profileTypeId } as const;
+  const periods = await fetchPeriods(frontend, selection, request, call);
+  if (!periods) return task;
+
+  const fetchSide = async (period: Period) => {
+    const side = during(period, selection);
+    const query = { ...weighted(frontend, side), grid: oneStep(side.range), talliedType: profileTypeId };
+    const [usage, { divisorMs }] = await Promise.all([
+      fetchUsage(frontend, query, call),
+      fetchDivisor(frontend, side.range, call),
+    ]);
+    return { ...usage, divisorMs };
+  };
+  const [a, b] = await Promise.all([fetchSide(periods.a), fetchSide(periods.b)]);
+  const isSelected = request.windowEnd > 0n;
+  const peak = await frontend.merger.peak({ profileTypeId, periods, a, b, isSelected }, call);
+  if (!peak.isUnusual) return { ...task, peak };
+
+  const narrowed = { ...selection, matchers: [...selection.matchers, ...peak.labels.map(matcherOf)] };
+  // A new instance has no earlier heap, but its predecessors show what it started with.
+  const isNewHeap =
+    isGauge(profileTypeId) && peak.labels.some((label) => label.isNew && !label.isSampleLabel);
+  const sides = { a: during(periods.a, isNewHeap ? selection : narrowed), b: during(periods.b, narrowed) };
+  const [inputs, prefixes] = await Promise.all([
+    fetchComparison(frontend, { profileTypeId, ...sides }, call),
+    fetchOwnCodePrefixes(frontend, call),
+  ]);
+  return { ...task, peak, inputs: { ...inputs, divisorsMs: [a.divisorMs, b.divisorMs] }, prefixes };
+}
+
+async function fetchPeriods(
+  frontend: QueryFrontend,
+  selection: SampleSelection,
+  request: ExplainPeakRequest,
+  call: QueryCall,
+) {
+  const asked = windowOf(request);
+  if (!selection.range) return undefined;
+  // The tenant's limits may have shortened the range.
+  const range = { startMs: selection.range.startMs, endMs: selection.range.endMs + 1 };
+  const window = asked && {
+    startMs: Math.max(asked.startMs, range.startMs),
+    endMs: Math.min(asked.endMs, range.endMs),
+  };
+  if (window && window.startMs >= window.endMs) return undefined;
+  const gauge = isGauge(request.profileTypeId);
+  const grid = gridAround(range, window, gauge);
+  const around = { startMs: grid.startMs, endMs: Math.round(grid.startMs + grid.stepCount * grid.stepMs) };
+  const usage = await fetchTotalUsage(frontend, { ...during(around, selection), grid }, call);
+  return choosePeriods(usage, { grid, window, isGauge: gauge });
+}
+
+function windowOf({ start, end, windowStart, windowEnd }: ExplainPeakRequest): Period | undefined {
+  if (windowStart === 0n && windowEnd === 0n) return undefined;
+  if (start <= windowStart && windowStart < windowEnd && windowEnd <= end)
+    return { startMs: Number(windowStart), endMs: Number(windowEnd) };
+  throw new InvalidArgumentError(
+    `the window must be a part of the time range: window_start=${windowStart} window_end=${windowEnd} start=${start} end=${end}`,
+  );
+}
+
+function during({ startMs, endMs }: Period, selection: SampleSelection): SampleSelection {
+  return { ...selection, range: { startMs, endMs: endMs - 1 } };
+}
+
+function matcherOf({ name, values, isSampleLabel }: LabelChange): Matcher {
+  // Idle threads go, but the other endpoints stay, since they show which callers all requests
+  // share.
+  if (isSampleLabel) return { name, type: MatchType.NOT_EQUAL, value: "" };
+  return values.length > 1
+    ? { name, type: MatchType.REGEX, value: literalPattern(values) }
+    : { name, type: MatchType.EQUAL, value: values[0]! };
+}

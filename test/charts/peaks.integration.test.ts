@@ -1,0 +1,170 @@
+import type { RowSketch } from "@hearth/testing";
+import { describe, expect, it } from "@jest/globals";
+
+import { CPU, every, HEAP } from "./fleet.ts";
+import { ORIGIN_MS, requestOf, worldOf } from "./views.ts";
+
+/** Has the cores or gigabytes of some stacks, which share their labels. */
+interface Work {
+  readonly costs: Readonly<Record<string, number>>;
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+/** Stores 40 minutes of profiles, and returns the questions about them. Times are in minutes. */
+async function fleetOf(type: string, podCount: number, at: (minute: number, pod: number) => Work[]) {
+  const rows = every(30, 0, 2400).flatMap((second) =>
+    every(1, 0, podCount).flatMap((pod) =>
+      at(second / 60, pod).map(({ costs, labels }): RowSketch => ({
+        id: 100 * second + pod,
+        timeMs: ORIGIN_MS + 1000 * second,
+        durationMs: type === CPU ? 30_000 : 0,
+        labels: {
+          __profile_type__: type,
+          service_name: "shop",
+          pod: `p${pod}`,
+          zone: `z${pod % 2}`,
+          ...labels,
+        },
+        samples: Object.entries(costs).map(([name, cost]) => [
+          `main.main;main.${name}`,
+          BigInt(Math.round(cost * (type === CPU ? 30e9 : 1e9))),
+        ]),
+      })),
+    ),
+  );
+  const { analysis } = await worldOf(rows, "segments");
+  const during = (from: number, to: number) =>
+    requestOf(type, { startMs: ORIGIN_MS + 60_000 * from, endMs: ORIGIN_MS + 60_000 * to });
+  return {
+    async explain(window?: readonly [number, number], labelSelector = "{}") {
+      const { start = 0n, end = 0n } = window ? during(...window) : {};
+      return (
+        await analysis.explainPeak({ ...during(0, 40), labelSelector, windowStart: start, windowEnd: end })
+      ).summary;
+    },
+    async compareHalves(isOtherCode = false) {
+      const sides = { a: during(0, 20), b: during(20, 40) };
+      return (await analysis.compareProfiles({ profileTypeId: type, ...sides, isOtherCode })).finding!;
+    },
+  };
+}
+
+const USUAL = { costs: { list: 0.1, price: 0.06, ship: 0.04 } };
+const EXPORT = { costs: { export: 0.8 }, labels: { job: "csv" } };
+const isHot = (minute: number): boolean => minute >= 20 && minute < 26;
+
+describe("the explanation of a peak", () => {
+  const hotPods = (...pods: number[]) =>
+    fleetOf(CPU, 10, (minute, pod) => (isHot(minute) && pods.includes(pod) ? [USUAL, EXPORT] : [USUAL]));
+
+  it.each([
+    { name: "all of it is selected", window: [20, 26] },
+    { name: "a moment in it is selected", window: [23, 23.1] },
+    { name: "nothing is selected", window: undefined },
+  ] as const)("names the pod, the sample label and the function if $name", async ({ window }) => {
+    expect(await (await hotPods(7)).explain(window)).toBe(
+      "CPU rose from 2 cores to 2.8 cores (+0.8 cores). All of it is in job=csv. All of it is on pod=p7. All of it is under `main.export`.",
+    );
+  });
+
+  it.each([
+    { pods: [2, 7], want: "on pod=p2 or p7." },
+    { pods: [1, 3, 5, 7, 9], want: "on zone=z1." },
+  ])("finds the pods $pods $want", async ({ pods, want }) => {
+    expect(await (await hotPods(...pods)).explain([20, 26])).toContain(want);
+  });
+
+  it("still works within the filter that it has proposed", async () => {
+    expect(await (await hotPods(7)).explain([20, 26], '{pod="p7",job="csv"}')).toMatch(
+      /^CPU rose from 0 cores to 0.8 cores .* `main.export`/u,
+    );
+  });
+
+  it("names no value if an ordinary pod joins to take more load", async () => {
+    const fleet = await fleetOf(CPU, 3, (minute, pod) =>
+      pod < 2 || isHot(minute) ? [{ ...USUAL, labels: { zone: "z" } }] : [],
+    );
+    expect(await fleet.explain([20, 26])).toContain(
+      "No label value stands out. The difference is spread evenly",
+    );
+  });
+
+  it("says if there is nothing to explain, or nothing to compare with", async () => {
+    const fleet = await hotPods(7);
+    expect(await fleet.explain([5, 8])).toBe("CPU stayed at 2 cores. That is within the usual variation.");
+    expect(await fleet.explain([0, 40])).toContain("no time to compare with");
+    expect(await fleet.explain(undefined, '{pod="none"}')).toContain("no time to compare with");
+    await expect(fleet.explain([30, 50])).rejects.toThrow("the window must be a part of the time range");
+  });
+
+  it.each([[undefined], [[10, 40]], [[38, 40]]] as const)(
+    "has all of a heap's growth, for the window %j",
+    async (window) => {
+      const fleet = await fleetOf(HEAP, 3, (minute, pod) => [
+        { costs: { load: 0.049, keep: 0.001 + (pod === 2 ? 0.02 * Math.max(0, minute - 10) : 0) } },
+      ]);
+      expect(await fleet.explain(window)).toMatch(
+        /on pod=p2\. There, it rose from 50 MB to 6[234]\d MB .* under `main.keep`/u,
+      );
+    },
+  );
+
+  it.each([
+    { leaking: [0, 1, 2], want: /No label value stands out\. All of it is under `main.keep`/u },
+    { leaking: [2], want: /on pod=v2-2\. There, it rose from 50 MB .* All of it is under `main.keep`/u },
+  ])("follows a leak in the pods $leaking through a rollout", async ({ leaking, want }) => {
+    const fleet = await fleetOf(HEAP, 3, (minute, pod) => {
+      const version = minute < 10 ? "v1" : "v2";
+      const keep = leaking.includes(pod) && minute >= 10 ? 0.02 * minute : 0;
+      return [{ costs: { load: 0.049, keep: 0.001 + keep }, labels: { version, pod: `${version}-${pod}` } }];
+    });
+    expect(await fleet.explain()).toMatch(want);
+  });
+});
+
+describe("a comparison", () => {
+  const leak = (minute: number) => ({ load: 0.05, remember: 0.01 * (minute + 0.25) });
+  const slowdown = (minute: number) => ({ ...USUAL.costs, price: minute < 20 ? 0.06 : 0.16 });
+  const released = (minute: number) => ({ app_version: minute < 20 ? "1" : "2" });
+
+  it("states only the facts of a leak within one version", async () => {
+    const fleet = await fleetOf(HEAP, 1, (minute) => [{ costs: leak(minute), labels: { version: "1" } }]);
+    expect(await fleet.compareHalves()).toMatchObject({
+      verdict: "changed",
+      summary:
+        "Live heap per instance rose from 150 MB to 350 MB (+200 MB). All of it is under `main.remember`.",
+    });
+  });
+
+  it("judges the code without versions only on request", async () => {
+    const fleet = await fleetOf(CPU, 1, (minute) => [{ costs: slowdown(minute) }]);
+    expect([(await fleet.compareHalves()).verdict, (await fleet.compareHalves(true)).verdict]).toEqual([
+      "changed",
+      "slower",
+    ]);
+  });
+
+  it.each([
+    {
+      type: CPU,
+      costsAt: slowdown,
+      verdict: "slower",
+      says: /^CPU rose from .*\. 2 needs about 50% more CPU for the same work/u,
+    },
+    {
+      type: HEAP,
+      costsAt: leak,
+      verdict: "changed",
+      says: /`main.remember` keeps growing, as it did before/u,
+    },
+    {
+      type: HEAP,
+      costsAt: (minute: number) => ({ load: 0.05, cache: minute < 20 ? 0.01 : 0.2 }),
+      verdict: "changed",
+      says: /^Live heap per instance rose from 60 MB to 250 MB .*`main.cache`/u,
+    },
+  ])("finds the versions of two periods, and says $says", async ({ type, costsAt, verdict, says }) => {
+    const fleet = await fleetOf(type, 1, (minute) => [{ costs: costsAt(minute), labels: released(minute) }]);
+    expect(await fleet.compareHalves()).toMatchObject({ verdict, summary: expect.stringMatching(says) });
+  });
+});

@@ -1,0 +1,52 @@
+import type { Difference } from "@hearth/findings";
+import { changedCalls } from "@hearth/wording/changed-calls";
+import { formatSigned } from "@hearth/wording/numbers";
+import type { ProfileType } from "@hearth/wording/profile-types";
+import type { VNode } from "preact";
+
+import { setParams } from "../address/router.ts";
+import { CallName, subjectOf } from "../profile/function-names.tsx";
+import { rowHandlers } from "../profile/virtual-list.tsx";
+
+const MAX_ROWS = 12;
+
+interface CallListProps {
+  readonly difference: Difference;
+  readonly type: ProfileType;
+}
+
+/** Lists the calls that make up a difference. With the last row, they add up to it. */
+export function CallList({ difference, type }: CallListProps): VNode {
+  const { rows, rest } = changedCalls(difference, MAX_ROWS);
+  return (
+    <div class="call-list" role="group" aria-label="Parts of the difference">
+      {rows.map((row) => (
+        <button
+          key={`${row.caller} ${row.callee}`}
+          class="cause"
+          {...rowHandlers(row.callee || row.caller, () =>
+            setParams({ fn: subjectOf(row), focus: "", line: "", tab: "lines" }),
+          )}
+        >
+          <Amounts {...row} type={type} />
+          <CallName {...row} />
+        </button>
+      ))}
+      <p class="cause">
+        <Amounts {...rest} type={type} />
+        <span class="quiet">All other code</span>
+      </p>
+    </div>
+  );
+}
+
+function Amounts({ a, b, type }: Record<"a" | "b", number> & { readonly type: ProfileType }): VNode {
+  return (
+    <span>
+      <b class={b > a ? "more" : "less"}>{formatSigned(b - a, type.formatLevel)} </b>
+      <small class="quiet">
+        {type.formatShortLevel(a)} to {type.formatShortLevel(b)}{" "}
+      </small>
+    </span>
+  );
+}

@@ -1,0 +1,42 @@
+import { profileType } from "@hearth/wording/profile-types";
+import type { TimeRange } from "@hearth/wording/time-range";
+import type { VNode } from "preact";
+
+import { setParams } from "../address/router.ts";
+import { useQuery } from "../api/use-query.ts";
+import { fetchChart } from "../chart/fetch-chart.ts";
+import { TimeChart } from "../chart/time-chart.tsx";
+import { useNow, useTimeRange } from "../time/use-time-range.ts";
+import type { Side } from "./use-sides.ts";
+
+/** This chart only serves to choose a time, so it assumes the usual interval instead of asking. */
+const INTERVAL_MS = 15_000;
+
+/** Draws a side's profiles around its time. Dragging over the chart chooses another time. */
+export function SideChart({ side }: { readonly side: Side }): VNode {
+  const { key, name, problem, selection } = side;
+  const nowMs = useNow();
+  const charted = { ...selection, ...chartedRange(selection, useTimeRange()) };
+  const { data } = useQuery(problem ? undefined : ["side chart", charted], async (signal) => ({
+    chart: await fetchChart(
+      { selection: charted, splitBy: "", intervalMs: INTERVAL_MS, ratesFromMs: 0, nowMs },
+      signal,
+    ),
+    type: profileType(charted.typeId),
+  }));
+  const choose = (window: TimeRange | undefined): void =>
+    window && setParams({ [`${key}from`]: window.fromMs, [`${key}to`]: window.toMs });
+  return (
+    <div class="side-chart" title={`Drag to choose the time of ${name}`}>
+      {data && <TimeChart {...data} markers={[]} window={selection} onSelect={choose} />}
+    </div>
+  );
+}
+
+/** The page's range stays while the user drags. A side outside of it moves it by whole lengths. */
+function chartedRange(side: TimeRange, page: TimeRange): TimeRange {
+  const lengthMs = page.toMs - page.fromMs;
+  if (side.toMs - side.fromMs >= lengthMs) return { fromMs: side.fromMs, toMs: side.toMs };
+  const shiftMs = lengthMs * Math.floor(((side.fromMs + side.toMs) / 2 - page.fromMs) / lengthMs);
+  return { fromMs: page.fromMs + shiftMs, toMs: page.toMs + shiftMs };
+}

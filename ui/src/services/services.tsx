@@ -1,0 +1,81 @@
+import type { OutlierReport } from "@hearth/findings";
+import { typeParam } from "@hearth/wording/profile-types";
+import { formatDuration } from "@hearth/wording/times";
+import type { VNode } from "preact";
+
+import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
+import type { Query } from "../api/use-query.ts";
+import { onDemand } from "../controls/on-demand.tsx";
+import type { OtherFinding } from "../changes/other-findings.ts";
+import { EmptyState } from "../controls/pane.tsx";
+import { SearchField } from "../controls/search-field.tsx";
+import { TypePicker } from "../controls/type-picker.tsx";
+import { SpanSearch } from "../samples/on-demand-span-search.ts";
+import { parseSpanId } from "../selection/sample-ids.ts";
+import type { LoadedOverview } from "./fetch-overview.ts";
+import { serviceLink } from "./service-link.ts";
+import { matchesSearch, sortRows, withFindings } from "./service-rows.ts";
+import { ServiceTable } from "./service-table.tsx";
+import { ServicesExport } from "./services-export.tsx";
+import { ShareBar } from "./share-bar.tsx";
+import { summarizeChange, summarizeLevel, summarizeRegressions } from "./summary.ts";
+
+const RangeSuggestions = onDemand(
+  async () => (await import("../controls/range-suggestions.tsx")).RangeSuggestions,
+);
+const ServiceNotes = onDemand(async () => (await import("./service-notes.tsx")).ServiceNotes);
+
+interface ServicesProps {
+  readonly overview: LoadedOverview;
+  readonly findings: readonly OtherFinding[];
+  readonly outliers: Query<OutlierReport>;
+  readonly status: VNode;
+}
+
+export function Services({ overview, findings, outliers, status }: ServicesProps): VNode {
+  const { get } = useAddress();
+  const { type, range } = overview;
+  const search = get("find");
+  const listed = withFindings(overview, findings, outliers.data?.outliers);
+  const rows = sortRows(listed.rows, get("sort")).filter((row) => matchesSearch(row, search));
+  const others = listed.others.filter((service) => matchesSearch(service, search));
+  const matches = [...rows, ...others];
+  const best = matches.find(({ serviceName }) => serviceName === search) ?? matches[0];
+  const span = best ? undefined : parseSpanId(search);
+  const isActive = overview.rows.some(({ level }) => level > 0);
+  return (
+    <>
+      <div class="page-head services-head">
+        <div>
+          <h1>{isActive ? summarizeLevel(overview, type) : "Services"}</h1>
+          {isActive && <p>{summarizeChange(overview, type, formatDuration(range.toMs - range.fromMs))}</p>}
+          <b class="more">{summarizeRegressions(listed.rows)}</b>
+        </div>
+        {status}
+        <SearchField label="Service, span or trace ID" onEnter={() => best && navigate(serviceLink(best))} />
+        <TypePicker
+          value={type.id}
+          typeIds={overview.typeIds}
+          onChange={(id) => setParams({ type: typeParam(id) })}
+        />
+        <ServicesExport overview={overview} rows={rows} />
+      </div>
+      {isActive && !span && <ShareBar overview={overview} search={search} />}
+      {rows.length > 0 && <ServiceTable overview={overview} rows={rows} />}
+      {span && <SpanSearch id={span} />}
+      {!best && !span && (
+        <EmptyState title={search ? `No service matches “${search}”` : "No profiles in this time range"}>
+          <p>
+            Is a service missing?{" "}
+            <a class="link" href={linkTo("status")}>
+              See what the server has received
+            </a>
+            .
+          </p>
+          <RangeSuggestions />
+        </EmptyState>
+      )}
+      <ServiceNotes overview={overview} rows={rows} others={others} outliers={outliers} />
+    </>
+  );
+}

@@ -52,7 +52,7 @@ export const PROGRAMS = {
   peak: {
     about: "Compares what explaining a peak costs with a flame graph.",
     needs: "Linux",
-    file: "bench/charts/peak.ts",
+    file: "bench/peak/run.ts",
   },
   raft: { about: "Measures the metastore's log on one node and on three.", file: "bench/raft/run.ts" },
   recovery: {

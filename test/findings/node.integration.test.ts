@@ -1,6 +1,7 @@
 import type { LabelTotalsReport } from "@hearth/analysis";
 import type { ChangeReport, ServiceFinding } from "@hearth/findings";
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
+import { judgmentOf } from "@hearth/findings/verdicts";
 
 import { connectAssistant } from "../cli/mcp-clients.ts";
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";
@@ -46,7 +47,7 @@ describe("the programs of a node", () => {
   const changes = (tenant: string, request: object = {}) =>
     call<ChangeReport>(tenant, "ListChanges", { ...RANGE, ...request });
   const summariesOf = ({ services }: ChangeReport) =>
-    services.flatMap(({ releases }) => releases.map(({ finding }) => finding?.summary));
+    services.flatMap(({ releases }) => releases.map(({ finding }) => finding && judgmentOf(finding)));
   const coresOf = async (tenant: string, labelSelector = "{}") => {
     const { profileTypes, omitsEbpf } = await call<LabelTotalsReport>(tenant, "GetLabelTotals", {
       ...RANGE,

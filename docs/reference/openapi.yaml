@@ -6080,7 +6080,7 @@ components:
           type: string
     hearth.v1.LibraryTotal:
       type: object
-      description: What a library uses, with its calls of the standard library and the runtime.
+      description: A library's cost includes its calls of the standard library and the runtime.
       properties:
         name:
           type: string

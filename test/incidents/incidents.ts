@@ -4,7 +4,7 @@ export const RECORDED_MS = 780_000;
 
 export interface Incident {
   readonly service: string;
-  /** What a user knows beforehand. Show nothing else to someone who tries the incident. */
+  /** A user knows this beforehand. Show nothing else to someone who tries the incident. */
   readonly symptom: string;
   readonly profileType: string;
   /** Where the incident is. A label is missing if the incident affects all its values. */
@@ -18,7 +18,7 @@ export interface Incident {
   readonly startMs: number;
   readonly endMs: number;
   /**
-   * What was measured without a profiler: the extra cores of all affected instances together, the
+   * This was measured without a profiler: the extra cores of all affected instances together, the
    * bytes by which each affected instance grew, or the seconds that the slow requests took in all.
    */
   readonly trueAmount: { readonly value: number; readonly unit: "cores" | "bytes" | "seconds" };

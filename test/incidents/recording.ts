@@ -6,7 +6,7 @@ import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import type { Upload } from "../releases/recording.ts";
 import { uncompressed } from "../releases/upload-clips.ts";
 
-/** What an instance really used, measured without a profiler. */
+/** A reading measures an instance without a profiler. */
 export interface Reading {
   readonly pod: string;
   /** The time since the start of the recording. */

@@ -7,7 +7,7 @@ export interface ChangedCalls {
   readonly rest: Readonly<Record<"a" | "b", number>>;
 }
 
-/** Beside the largest row, a row with less than this fraction of it is not worth a line. */
+/** A row is listed only if it has at least this fraction of the largest difference. */
 const MIN_LISTED_SHARE = 0.03;
 
 /** Lists at most `limit` call pairs of a difference, and sums up the others. */

@@ -96,7 +96,7 @@ export function findLabelChanges(given: Sides<TalliedSide>, noise: number): Labe
     .map(({ change }) => change);
 }
 
-/** Of labels that say the same, such as `pod` and `ip`, the first in this order is named. */
+/** Breaks ties between labels that select the same profiles, so that `pod` wins over `ip`. */
 function byFamiliarity(x: string, y: string): number {
   const known = [...INSTANCE_LABELS, ...ENDPOINT_LABELS].reverse();
   return known.indexOf(y) - known.indexOf(x) || compareText(x, y);

@@ -59,7 +59,7 @@ function outliersAmong(peers: readonly InstanceLevels[], { startMs, stepMs }: Ti
       ...(isHeap ? heapDeparture(course) : cpuDeparture(course, stepMs)),
     }))
     .sort((a, b) => b.size - a.size);
-  // What many of the instances do at one time or another is normal for this service.
+  // A rise is normal for this service if many of its instances have one at some time.
   const normal = ranked[Math.min(Math.ceil(peers.length / 2), OUTLIER.maxCount)]!;
   return ranked.flatMap(({ labels, size, departure }) => {
     if (!departure) return [];

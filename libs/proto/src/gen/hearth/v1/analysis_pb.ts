@@ -338,7 +338,7 @@ export const CallPairSchema: GenMessage<CallPair> = /*@__PURE__*/
   messageDesc(file_hearth_v1_analysis, 5);
 
 /**
- * What a library uses, with its calls of the standard library and the runtime.
+ * A library's cost includes its calls of the standard library and the runtime.
  *
  * @generated from message hearth.v1.LibraryTotal
  */

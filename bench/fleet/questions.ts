@@ -52,7 +52,10 @@ export function fleetQuestions(
 /** The start page asks about CPU time, and then for the findings of all other types. */
 async function listChanges(send: Send, request: Range & { readonly skipChecks: boolean }): Promise<string> {
   const notes: string[] = [];
-  for (const scope of [{ profileTypeId: CPU, labelSelector: "{}", includePoints: true }, {}]) {
+  for (const scope of [
+    { profileTypeId: CPU, labelSelector: "{}", includePoints: true },
+    { skipLevels: true },
+  ]) {
     const { services = [], pendingChecks = 0 } = await send<{ services?: unknown[]; pendingChecks?: number }>(
       [`${ANALYSIS}/ListChanges`, { ...request, ...scope }],
     );

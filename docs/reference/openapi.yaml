@@ -6250,6 +6250,9 @@ components:
         skipChecks:
           type: boolean
           description: Answers from the stored findings alone, without running the checks that are missing.
+        skipLevels:
+          type: boolean
+          description: Saves a query, for callers that need only the events. Every `level` is then 0.
     hearth.v1.ListChangesResponse:
       type: object
       properties:

@@ -55,7 +55,7 @@ export function useOtherFindings(scope: FindingScope | undefined): CheckedQuery<
   const isCpu = (id: string): boolean => profileType(id).name === "CPU";
   const isNeeded = scope?.type.name === "CPU" && scope.typeIds.some((id) => kindOf(id) && !isCpu(id));
   const { serviceName = "", filters = "" } = scope ?? {};
-  const request = { serviceName, start: scope?.range.fromMs, end: scope?.range.toMs };
+  const request = { serviceName, start: scope?.range.fromMs, end: scope?.range.toMs, skipLevels: true };
   return useChecked(
     isNeeded ? ["other findings", request, filters] : undefined,
     async (skipChecks, signal) => {

@@ -27,7 +27,8 @@ const GROUP_BY = [
 const MAX_STEPS = 360;
 /** It takes this long to see what is usual, even if the range is shorter or the budget smaller. */
 const MIN_LENGTH_MS = 30 * MINUTE_MS;
-const BUDGET_SHARE = 1 / 2;
+/** The start page has many other queries, so a search in all services gets less of the budget. */
+const BUDGET_SHARE = { service: 1 / 2, fleet: 1 / 8 };
 
 /** Fetches the inputs of `ListOutliers`. */
 export async function fetchOutliersTask(
@@ -52,6 +53,8 @@ export async function fetchOutliersTask(
     // A step is identified by its last millisecond.
     range: { startMs: startMs + stepMs - 1, endMs: startMs + stepCount * stepMs - 1 },
     stepMs,
+    // An instance that uploads less often starts a little later, which makes nobody an outlier.
+    marginMs: stepMs,
     groupBy: GROUP_BY,
     callSite: [],
     exemplars: false,
@@ -82,9 +85,10 @@ async function planGrid(
   const { tenants, reading } = call;
   const { timeBudgetMs, maxQueryLookbackMs } = frontend.limitsFor(tenants);
   const scope = { tenants, range, matchers, sections: TIME_SERIES_SECTIONS };
+  const share = BUDGET_SHARE[matchers.some(({ name }) => name === SERVICE_NAME_LABEL) ? "service" : "fleet"];
   const affordableMs = reading?.wantsExact
     ? range.startMs
-    : await frontend.executor.affordableStart(scope, BUDGET_SHARE * timeBudgetMs, call);
+    : await frontend.executor.affordableStart(scope, share * timeBudgetMs, call);
   const endMs = range.endMs + 1;
   const oldestMs = maxQueryLookbackMs > 0 ? frontend.clock.nowMs() - maxQueryLookbackMs : 0;
   const leastMs = Math.max(oldestMs, endMs - MIN_LENGTH_MS);

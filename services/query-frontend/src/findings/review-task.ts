@@ -75,7 +75,7 @@ export function planReview(
   const typeLabels = chosenType ? [] : [PROFILE_TYPE_LABEL];
   return {
     shownQuery: weighted(frontend, {
-      range: period,
+      range: request.skipLevels ? undefined : period,
       matchers,
       // Only the level of a gauge depends on its course.
       grid: gridOver(period, listsHeaps || isGauge(chosenType ?? "") ? MAX_CHART_STEPS : 1),

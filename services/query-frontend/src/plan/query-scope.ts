@@ -24,6 +24,8 @@ export interface QueryScope {
   readonly wholeSums?: boolean;
   /** If unset, profiles count whole, by their timestamp. */
   readonly weighting?: Weighting | undefined;
+  /** How far outside a weighted range rows are looked for. By default, as far as any can reach. */
+  readonly marginMs?: number | undefined;
   /** Whether backends probably keep all rows of a leaf, to infer their holds. */
   readonly keepsRows?: boolean;
 }
@@ -98,10 +100,10 @@ export function boundsOf(
 
 /** Returns the times of the rows that are read from blocks of a level, by default of any level. */
 export function outerRange(
-  { range, wholeSums, weighting }: QueryScope,
+  { range, wholeSums, weighting, marginMs }: QueryScope,
   level = TIERS.at(-1)!.level,
 ): QueryRange {
-  if (weighting) return withMargins(range);
+  if (weighting) return withMargins(range, marginMs);
   const resolutionMs = wholeSums && tierOfLevel(level)?.resolutionMs;
   if (!resolutionMs) return range;
   const floor = (timeMs: number): number => Math.floor(timeMs / resolutionMs) * resolutionMs;
@@ -112,8 +114,8 @@ export function outerRange(
  * Returns the timestamps that matter for a weighted range. Earlier profiles can reach into it. So
  * can later sums, which have the time of their last profile.
  */
-export function withMargins({ startMs, endMs }: QueryRange): QueryRange {
-  return { startMs: startMs - MAX_HOLD_MS, endMs: endMs + MAX_HOLD_MS };
+export function withMargins({ startMs, endMs }: QueryRange, marginMs = MAX_HOLD_MS): QueryRange {
+  return { startMs: startMs - marginMs, endMs: endMs + marginMs };
 }
 
 /** Tells whether a block that the metastore has found in the {@link outerRange} must be read. */

@@ -28,6 +28,8 @@ export interface TimeSeriesQuery {
   readonly aggregation: Aggregation;
   /** Whether each profile is divided among the steps of its interval. */
   readonly spreads?: boolean;
+  /** See `QueryScope`. */
+  readonly marginMs?: number;
   /**
    * A stack prefix, given as function names starting from the root. Only stacks that begin with
    * this prefix are counted. An empty list matches all stacks.
@@ -68,6 +70,7 @@ export async function fetchTimeSeries(
       tenants: call.tenants,
       range: { startMs: range.startMs - stepMs, endMs: range.endMs },
       weighting,
+      marginMs: query.marginMs,
       keepsRows: aggregation === "perInstance" || aggregation === "allInstances",
       matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
       tolerance: toleranceOf(query),

@@ -17,7 +17,7 @@ async function fleetOf(type: string, podCount: number, at: (minute: number, pod:
       at(second / 60, pod).map(({ costs, labels }): RowSketch => ({
         id: 100 * second + pod,
         timeMs: ORIGIN_MS + 1000 * second,
-        durationMs: type === CPU ? 30_000 : 0,
+        durationMs: type === HEAP ? 0 : 30_000,
         labels: {
           __profile_type__: type,
           service_name: "shop",
@@ -27,7 +27,7 @@ async function fleetOf(type: string, podCount: number, at: (minute: number, pod:
         },
         samples: Object.entries(costs).map(([name, cost]) => [
           `main.main;main.${name}`,
-          BigInt(Math.round(cost * (type === CPU ? 30e9 : 1e9))),
+          BigInt(Math.round(cost * (type === HEAP ? 1e9 : 30e9))),
         ]),
       })),
     ),
@@ -65,6 +65,15 @@ describe("the explanation of a peak", () => {
     expect(await (await hotPods(7)).explain(window)).toBe(
       "CPU rose from 2 cores to 2.8 cores (+0.8 cores). All of it is in job=csv. All of it is on pod=p7. All of it is under `main.export`.",
     );
+  });
+
+  it("finds a waiting endpoint that leaves the wall time as it was", async () => {
+    const fleet = await fleetOf("wall:wall:nanoseconds:wall:nanoseconds", 1, (minute) => [
+      { costs: { idle: isHot(minute) ? 29 : 30 } },
+      { costs: { list: 0.1 }, labels: { endpoint: "/list" } },
+      { costs: { sleep: isHot(minute) ? 1.01 : 0.01 }, labels: { endpoint: "/pay" } },
+    ]);
+    expect(await fleet.explain()).toMatch(/endpoint=\/pay.*main\.sleep/u);
   });
 
   it.each([

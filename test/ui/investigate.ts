@@ -1,4 +1,3 @@
-import { profileType } from "@hearth/wording/profile-types";
 import type { Page } from "playwright-core";
 
 import { type Incident, RECORDED_MS } from "../incidents/incidents.ts";
@@ -8,6 +7,7 @@ import { NOW_UNIX_MS, startServer, type TestServer } from "./harness/servers.ts"
 import type { UiDriver } from "./harness/ui-driver.ts";
 
 export const LAPTOP = { width: 1366, height: 800 };
+const LINKS = { cores: "CPU", bytes: "memory", seconds: "wall time" };
 const RANGE_MS = 15 * 60_000;
 
 export async function startIncidentServer(): Promise<TestServer> {
@@ -16,26 +16,27 @@ export async function startIncidentServer(): Promise<TestServer> {
   return server;
 }
 
-/** Goes from the start page to an incident's explanation, with at most three clicks. */
+/**
+ * Goes from the start page to an incident's explanation with one click. Only wiremock needs a drag
+ * too, because its JIT compiler has caused a higher peak than the incident.
+ */
 export async function investigate(ui: UiDriver, incident: Incident, server: TestServer): Promise<Page> {
   const page = await ui.open("?from=now-15m", { server, context: { viewport: LAPTOP } });
-  await page.getByRole("link", { name: incident.service, exact: true }).last().click();
-  await page.getByRole("slider").waitFor();
+  const row = page
+    .getByRole("row")
+    .filter({ has: page.getByRole("link", { name: incident.service, exact: true }) });
+  await row.getByRole("link", { name: LINKS[incident.trueAmount.unit], exact: true }).click();
+  await page.getByLabel("Explanation").waitFor();
   await settle(page);
-  const { name } = profileType(incident.profileType);
-  if (name === "CPU") {
+  if (incident.service === "wiremock") {
     const { x, y, width } = (await page.getByRole("slider").boundingBox())!;
     const xOf = (timeMs: number): number => x + width * (1 - (RECORDED_MS - timeMs) / RANGE_MS);
     await page.mouse.move(xOf(incident.startMs) + 20, y + 40);
     await page.mouse.down();
     await page.mouse.move(xOf(incident.endMs), y + 40);
     await page.mouse.up();
-  } else {
-    await page.getByRole("button", { name: "CPU", exact: true }).click();
-    await page.getByRole("menu").getByText(name, { exact: true }).click();
   }
   await page.mouse.move(0, 0);
-  await page.getByLabel("Explanation").waitFor();
   await settle(page);
   return page;
 }

@@ -270,6 +270,15 @@ describe("the position in the stacks", () => {
       ["com.acme.", "de.bought."],
     ],
     [
+      "a shaded jar has moved its libraries",
+      {
+        "acme/org/eclipse/jetty/Server.run": 1,
+        ...working("acme/org/eclipse/jetty/Server.run;com/acme/Cart.sum", 2, 4),
+        ...working("acme/org/eclipse/jetty/Server.run;com/acme/Cart.sum;acme/com/google/Gson.toJson", 4, 4),
+      },
+      ["com.acme."],
+    ],
+    [
       "the application is itself a popular library",
       working("org/apache/kafka/Broker.run", 1, 4),
       ["org.apache."],

@@ -41,6 +41,7 @@ describe.each([3, 12, 100])("among %d pods of different sizes", (podCount) => {
     ["a rise that lasts", CPU, onePod((minute) => (minute >= 15 ? 5 : 1))],
     ["a leak", HEAP, onePod((minute) => 1 + Math.max(0, minute - 35) / 5)],
     ["a leak from the start", HEAP, onePod((minute) => 1 + minute / 5)],
+    ["a leak that kills its pod", HEAP, onePod((minute) => (minute < 15 ? 1 + minute : NaN))],
     ["a leak with restarts", HEAP, onePod((minute) => 1 + (minute % 25) / 3)],
   ])("%s is an outlier", (_, type, script) => {
     expect(namesOf(type, script)).toEqual(SEEDS.map(() => "pod-0"));

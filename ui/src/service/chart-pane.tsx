@@ -98,7 +98,13 @@ function headlineOf({
   const instances = INSTANCE_LABELS.flatMap((known) => totals.labels.filter(({ name }) => name === known));
   const several = type.isGauge ? "per instance, on average" : "for all instances, on average";
   const scope = instances[0]?.valueCount === 1 ? "on average" : several;
-  if (!chart?.whole) return [type.formatLevel(usage.level), scope];
+  // The mean of a service that has stopped lies below its whole chart, which needs a reason.
+  const hasPaused = !type.isGauge && (usage.level * usage.coveredMs) / 1000 < 0.85 * usage.total;
+  if (!chart?.whole)
+    return [
+      type.formatLevel(usage.level),
+      hasPaused && !window ? `${scope}, including time without profiles` : scope,
+    ];
   const part = meanWithin(chart.grid, chart.overall, window) / meanWithin(chart.grid, chart.whole, window);
   const share = formatShare(part);
   const { functionName } = chart;

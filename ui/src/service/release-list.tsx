@@ -8,21 +8,16 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { linkTo } from "../address/router.ts";
-import { onDemand } from "../controls/on-demand.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import { AcceptanceNote } from "./acceptance-note.tsx";
 import type { ServiceProps } from "./use-service.ts";
 
 const FOLDED_RELEASES = 4;
 
-const VersionHint = onDemand(async () => (await import("./version-hint.tsx")).VersionHint);
-
-/** Lists the recent releases with their verdicts, or says how to set a version label. */
+/** Lists the recent releases with their verdicts. */
 export function ReleaseList({ service }: ServiceProps): VNode | null {
   const [isExpanded, setExpanded] = useState(false);
   const changes = service.changes.data;
-  if (changes?.versionLabel === "")
-    return <VersionHint language={service.rangeTotals.data?.language ?? ""} />;
   const releases = changes?.recentReleases ?? [];
   if (releases.length === 0) return null;
   return (

@@ -31,6 +31,7 @@ import { type Service, type ServiceProps, useService } from "./use-service.ts";
 import "./service.css";
 
 const ChangeNotice = onDemand(async () => (await import("./change-notice.tsx")).ChangeNotice);
+const VersionHint = onDemand(async () => (await import("./version-hint.tsx")).VersionHint);
 const PeakNotice = onDemand(async () => (await import("./peak-notice.tsx")).PeakNotice);
 const InvalidFilters = onDemand(async () => (await import("./empty-states.tsx")).InvalidFilters);
 const NoProfiles = onDemand(async () => (await import("./empty-states.tsx")).NoProfiles);
@@ -166,6 +167,9 @@ function Content({ service }: ServiceProps): VNode {
         {rangeTotals.data?.omitsEbpf && type.name === "CPU" && <SourceNote />}
         {service.changes.data && <ReleaseList service={service} />}
         <LabelList service={service} />
+        {service.changes.data?.versionLabel === "" && (
+          <VersionHint language={rangeTotals.data?.language ?? ""} />
+        )}
       </section>
     </div>
   );

@@ -71,6 +71,9 @@ export interface ServiceProps {
   readonly service: Service;
 }
 
+/** A chart has a peak if its highest point is this multiple of its median. */
+const MIN_PEAK_FACTOR = 1.5;
+
 export function useService(): Service {
   const address = useAddress();
   const { get } = address;
@@ -86,6 +89,14 @@ export function useService(): Service {
   const partTotals = useTotals(isPart ? { ...whole, ...window } : undefined);
   // The chart keeps showing the surroundings of a window or a single profile.
   const charted = withoutIds({ ...whole, filter }, [PROFILE_ID]);
+  const chart = useHistory(useChart(rangeTotals, get("by")), charted);
+  const changes = useChanges(name, whole.typeId, range, matchers);
+  // The most visited page gets another query only if its chart has a peak that no event explains.
+  const wantsPeak =
+    window ||
+    profileType(whole.typeId).name !== "CPU" ||
+    (changes.data && !changes.data.events?.length && hasPeak(chart.data?.overall));
+  const canExplain = !filter && !findId(filters, ID_LABELS) && !error;
   return {
     name,
     filters,
@@ -96,24 +107,24 @@ export function useService(): Service {
     selection: { ...whole, ...window, filter },
     selectionTotals: isPart ? { ...partTotals, data: partTotals.data ?? rangeTotals.data } : rangeTotals,
     rangeTotals,
-    chart: useHistory(useChart(rangeTotals, get("by")), charted),
-    peak: usePeak(filter || findId(filters, ID_LABELS) || error ? undefined : whole, window),
-    changes: useChanges(name, whole.typeId, range, matchers),
+    chart,
+    peak: usePeak(wantsPeak && canExplain ? whole : undefined, window),
+    changes,
   };
 }
 
+function hasPeak(levels: readonly number[] = []): boolean {
+  const sorted = levels.filter((level) => level > 0).sort((a, b) => a - b);
+  return sorted.at(-1)! > MIN_PEAK_FACTOR * sorted[sorted.length >> 1]!;
+}
+
 function usePeak(whole: Selection | undefined, window: TimeRange | undefined): Query<PeakExplanation> {
-  // For CPU time, the changes already tell of spikes, so the most visited page needs no more
-  // queries.
-  const isWanted = whole && (window || profileType(whole.typeId).name !== "CPU");
   const request = whole && {
     ...analysisFields(whole),
     windowStart: window?.fromMs ?? 0,
     windowEnd: window?.toMs ?? 0,
   };
-  return useQuery(isWanted ? ["peak", request] : undefined, (signal) =>
-    analysis("explainPeak", request!, signal),
-  );
+  return useQuery(request && ["peak", request], (signal) => analysis("explainPeak", request!, signal));
 }
 
 function useTotals(wanted: Selection | undefined): Query<Totals> {

@@ -1,5 +1,6 @@
 import { NO_PROFILES } from "@hearth/analysis";
 import type { ChangeEvent, Release } from "@hearth/findings";
+import { kindOf } from "@hearth/findings/checked-types";
 import { spanOf } from "@hearth/findings/ranking";
 import { isCodeChange } from "@hearth/findings/verdicts";
 import {
@@ -30,7 +31,7 @@ import { MIN_CHANGE, type ServiceRow } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
 import { canCompare, heatOf } from "./service-rows.ts";
 import { pointedService } from "./share-bar.tsx";
-import { summarizeTypes } from "./summary.ts";
+import { groupTypes } from "./summary.ts";
 
 const OutlierLink = onDemand(async () => (await import("../changes/outlier-link.tsx")).OutlierLink);
 
@@ -155,7 +156,16 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
         {release && <ReleaseSummary service={serviceName} typeId={typeId} release={release} range={range} />}
         {!event && row.hasRecurringSpikes && <span class="quiet">Recurring spikes</span>}
       </td>
-      <td class="quiet cut hide-medium">{summarizeTypes(row.typeIds)}</td>
+      <td class="quiet cut hide-medium">
+        {Array.from(groupTypes(row.typeIds), ([name, ids], i) => (
+          <>
+            {i > 0 && ", "}
+            <a class="link" tabIndex={-1} href={serviceLink({ ...row, typeId: ids.find(kindOf) ?? ids[0]! })}>
+              {name}
+            </a>
+          </>
+        ))}
+      </td>
     </tr>
   );
 }

@@ -60,10 +60,12 @@ export function summarizeRegressions(rows: readonly ServiceRow[]): string {
     .join(" ");
 }
 
-/** Lists profile types in a few words, such as "CPU, memory, locks". */
-export function summarizeTypes(typeIds: readonly string[]): string {
-  const groups = typeIds.map((id) => id.replace(/:.*/u, ""));
-  return [...new Set(groups.map((group) => GROUP_NAMES.get(group) ?? group))].join(", ");
+/** Groups profile types under a few words, such as "CPU", "memory" and "locks". */
+export function groupTypes(typeIds: readonly string[]): Map<string, string[]> {
+  return Map.groupBy(typeIds, (id) => {
+    const group = id.replace(/:.*/u, "");
+    return GROUP_NAMES.get(group) ?? group;
+  });
 }
 
 function sumOf(rows: readonly ServiceRow[], field: "level" | "previousLevel"): number {

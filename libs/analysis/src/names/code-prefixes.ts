@@ -1,6 +1,7 @@
 /** Prefixes of names and files, with which users say what their own code is. */
 import type { FunctionName } from "./function-name.ts";
 import { withoutModuleVersion } from "./go-modules.ts";
+import { SHADING } from "./known-code.ts";
 import { installedPackageOf, stablePath } from "./source-path.ts";
 
 /** A plain prefix means `only`, one after `+` means `own`, and one after `-` means `foreign`. */
@@ -26,7 +27,8 @@ export function codePrefixesOf({ syntax, package: pkg, file }: FunctionName): st
   }
   if (syntax === "java") {
     const domain = /^(?:(?:com|org|net|dev|edu|\w\w)\.(?:github\.|co\.|com\.)?)?\w*/u;
-    return distinct([`${pkg}.`, `${domain.exec(pkg)?.[0]}.`]);
+    const shading = SHADING.exec(pkg)?.[0] ?? "";
+    return distinct([`${pkg}.`, `${shading}${domain.exec(pkg.slice(shading.length))?.[0]}.`]);
   }
   if (syntax === "dotnet") return distinct([pkg, pkg.replace(/\..*/u, "")]);
   // A capital letter marks a C++ class outside any namespace.

@@ -30,6 +30,8 @@ const GO_LIBRARY = startsWithAny(`(?:google.)?golang.org gopkg.in go.uber.org go
   twmb segmentio IBM/sarama klauspost sirupsen rs golang golang-jwt gogo google json-iterator
   shopspring opentracing(?:-contrib)? prometheus/client_golang grafana/(?:pyroscope-go dskit))`);
 
+/** A shaded jar moves its libraries under such a prefix, as in `acme.com.google.gson`. */
+export const SHADING = /^(?:\w{4,}\.(?=(?:com|org|net|jakarta)\.)|[\w.]*\.shaded\.)/u;
 const JAVA_STANDARD = startsWithAny("java javax jdk sun com.sun kotlin scala clojure groovy");
 const JAVA_LIBRARY = startsWithAny(`jakarta kotlinx akka reactor okhttp3 okio feign datadog redis
   ch.qos one.profiler ml.dmlc net.bytebuddy software.amazon org.(?:apache springframework eclipse
@@ -97,7 +99,9 @@ export function isPopularLibrary({ syntax, package: pkg, file }: FunctionName): 
   if (syntax === "dotnet") return DOTNET_LIBRARY.test(pkg);
   if (syntax === "scoped") return SCOPED_LIBRARY.test(pkg);
   // Python names such as `numpy.dot` parse as Go or Java.
-  return (syntax === "go" ? GO_LIBRARY : JAVA_LIBRARY).test(pkg) || PYTHON_LIBRARY.test(pkg);
+  return (
+    (syntax === "go" ? GO_LIBRARY : JAVA_LIBRARY).test(pkg.replace(SHADING, "")) || PYTHON_LIBRARY.test(pkg)
+  );
 }
 
 function goOrigin(path: string, file: string): Origin | undefined {

@@ -71,10 +71,12 @@ export function heapDeparture({ levels, peers, expected }: Course): Excess {
 
 /** Fills the steps between snapshots, and removes the garbage that the next step has collected. */
 export function heapFloor(levels: readonly number[], stepMs: number): number[] {
+  // Held beyond its last snapshot, the heap of a killed process would seem to have stopped growing.
+  const last = levels.findLastIndex((level) => !Number.isNaN(level));
   let known = -Infinity;
   return levels.map((level, step) => {
     if (!Number.isNaN(level)) known = step;
-    if ((step - known) * stepMs > HEAP_HOLD_MS) return NaN;
+    if (step > last || (step - known) * stepMs > HEAP_HOLD_MS) return NaN;
     return Math.min(levels[known]!, levels[known + 1] || Infinity);
   });
 }

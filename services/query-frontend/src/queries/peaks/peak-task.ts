@@ -1,4 +1,5 @@
-import { isGauge } from "@hearth/analysis/usage";
+import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
+import { isGauge, isWaiting } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { LabelChange } from "@hearth/findings";
 import { choosePeriods, gridAround, type Period } from "@hearth/findings/periods";
@@ -15,6 +16,8 @@ import { fetchComparison } from "../cells/comparison-query.ts";
 import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
 import { fetchDivisor, fetchTotalUsage, weighted } from "../usage/weighting.ts";
+
+const NO_ENDPOINT = ENDPOINT_LABELS.map((name) => ({ name, type: MatchType.EQUAL, value: "" }));
 
 /**
  * Fetches the inputs of `ExplainPeak`. Totals are enough to find the baseline and the label values.
@@ -77,8 +80,22 @@ async function fetchPeriods(
   const gauge = isGauge(request.profileTypeId);
   const grid = gridAround(range, window, gauge);
   const around = { startMs: grid.startMs, endMs: Math.round(grid.startMs + grid.stepCount * grid.stepMs) };
-  const usage = await fetchTotalUsage(frontend, { ...during(around, selection), grid }, call);
-  return choosePeriods(usage, { grid, window, isGauge: gauge });
+  const query = { ...during(around, selection), grid };
+  const usage = await fetchTotalUsage(frontend, query, call);
+  const options = { grid, window, isGauge: gauge };
+  const periods = choosePeriods(usage, options);
+  if (window || !periods || !isWaiting(request.profileTypeId)) return periods;
+
+  // A thread that waits in a request instead of in its pool leaves the total as it was. So we
+  // search the samples that have an endpoint, if there are any.
+  const rest = await fetchTotalUsage(
+    frontend,
+    { ...query, matchers: [...query.matchers, ...NO_ENDPOINT] },
+    call,
+  );
+  if (rest.total >= usage.total) return periods;
+  const sums = usage.sums.map((sum, step) => Math.max(0, sum - rest.sums[step]!));
+  return { ...(choosePeriods({ ...usage, sums }, options) ?? periods), noise: periods.noise };
 }
 
 function windowOf({ start, end, windowStart, windowEnd }: ExplainPeakRequest): Period | undefined {

@@ -98,6 +98,60 @@ describe("the explanation of a peak", () => {
     );
   });
 
+  const busy = { costs: { ...USUAL.costs, ...EXPORT.costs } };
+  const heap = (keep: number) => [{ costs: { load: 0.05, keep } }];
+  it.each<{ name: string; type?: string; at: (minute: number, pod: number) => Work[]; want: string }>([
+    {
+      name: "a rise that has lasted for most of the chart",
+      at: (minute, pod) => [minute >= 6 && pod === 1 ? busy : USUAL],
+      want: "(+0.8 cores). All of it is on pod=p1.",
+    },
+    {
+      name: "a lasting fall",
+      at: (minute, pod) => [minute < 20 && pod === 1 ? busy : USUAL],
+      want: "(-0.8 cores). All of it is on pod=p1.",
+    },
+    {
+      name: "two hot pods of four",
+      at: (minute, pod) => [isHot(minute) && pod < 2 ? busy : USUAL],
+      want: "All of it is on pod=p0 or p1.",
+    },
+    {
+      name: "a pod that stops",
+      at: (minute, pod) => (isHot(minute) && pod === 1 ? [] : [USUAL]),
+      want: "All of it is on pod=p1.",
+    },
+    {
+      name: "a pod that takes its peers' work",
+      at: (minute, pod) => [{ costs: { list: isHot(minute) ? (pod === 1 ? 0.65 : 0.05) : 0.2 } }],
+      want: "stayed at 0.8 cores. A change of +0.45 cores is on pod=p1.",
+    },
+    {
+      name: "a job whose garbage collection has no label",
+      at: (minute) => (isHot(minute) ? [{ costs: { ...USUAL.costs, collect: 0.2 } }, EXPORT] : [USUAL]),
+      want: "80% of it is in job=csv. 80% of it is under `main.export`.",
+    },
+    {
+      name: "a window before the first profile",
+      at: (minute) => (minute < 30 ? [] : [USUAL]),
+      want: "There are no samples in that time.",
+    },
+    {
+      name: "a heap that falls",
+      type: HEAP,
+      at: (minute, pod) => heap(minute < 23 && pod === 1 ? 0.5 : 0.01),
+      want: "on pod=p1. There, it fell from 550 MB to 60 MB",
+    },
+    {
+      name: "a mean heap that rises because small pods stop",
+      type: HEAP,
+      at: (minute, pod) => (minute >= 20 && pod > 1 ? [] : heap(pod === 1 ? 0.5 : 0.01)),
+      want: "Instances have come or gone",
+    },
+  ])("describes $name", async ({ type = CPU, at, want }) => {
+    expect(await (await fleetOf(type, 4, at)).explain([20, 26])).toContain(want);
+  });
+
   it("says if there is nothing to explain, or nothing to compare with", async () => {
     const fleet = await hotPods(7);
     expect(await fleet.explain([5, 8])).toBe("CPU stayed at 2 cores. That is within the usual variation.");

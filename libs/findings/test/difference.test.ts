@@ -60,6 +60,11 @@ describe("the facts of a comparison", () => {
       want: "stayed at 1 core. A change of +0.3 cores is under `main.quote`. The largest changes are in `main.price` (-0.3 cores) and",
     },
     {
+      name: "work that gave way to idle time",
+      b: { ...USUAL, "serve;price": 0, "ThreadPoolExecutor.getTask": 0.3 },
+      want: "A change of -0.3 cores is under `main.price`.",
+    },
+    {
       name: "a function that is nearly all of the program",
       a: { work: 0.98, log: 0.02 },
       b: { work: 1.98, log: 0.02 },

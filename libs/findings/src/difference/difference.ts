@@ -80,8 +80,16 @@ export function describeLevels(levels: Sides<number>, profileTypeId: string): st
   return `${subject} ${change > 0 ? "rose" : "fell"} from ${a} to ${b} (${changeText(change, profileTypeId)}).`;
 }
 
-/** Names the functions that make up a difference, or says that it is spread evenly. */
-export function describeCode({ a, b, calls, hotspot }: Difference, profileTypeId: string): string {
+/**
+ * Names the functions that make up a difference, or says that it is spread evenly.
+ *
+ * @param whole - the change that shares refer to, if the difference is only a part of it.
+ */
+export function describeCode(
+  { a, b, calls, hotspot }: Difference,
+  profileTypeId: string,
+  whole = b - a,
+): string {
   if (calls.length === 0) return "No function measurably differs.";
   if (!hotspot && sizeOf({ a, b }) >= MIN_EVEN_CHANGE * Math.max(a, b) && isEven(calls, { a, b }))
     return "The difference is spread evenly across the code.";
@@ -92,7 +100,7 @@ export function describeCode({ a, b, calls, hotspot }: Difference, profileTypeId
   const list = named.map(([name, change]) => `${inBackticks(name)} (${changeText(change, profileTypeId)})`);
   const largest = `The largest ${list.length > 1 ? "changes are" : "change is"} in ${new Intl.ListFormat("en-GB").format(list)}.`;
   if (!hotspot) return largest;
-  const first = describeHotspot(hotspot, b - a, profileTypeId);
+  const first = describeHotspot(hotspot, whole, profileTypeId);
   return named.every(([name]) => first.includes(inBackticks(name))) ? first : `${first} ${largest}`;
 }
 

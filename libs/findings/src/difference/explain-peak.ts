@@ -31,6 +31,8 @@ export interface LocatedPeak extends Sides<MeasuredPeriod> {
  * Every chart has a highest point, so a peak that nobody has selected needs more.
  */
 const UNUSUAL = { selected: { z: 2, change: 0.03 }, searched: { z: 5, change: 0.25 } };
+/** An instance is named only if its own gauge shows this fraction of the change charged to it. */
+const MIN_OWN_CHANGE = 0.25;
 
 /** Compares the label values of two periods. `isSelected` says that a person chose the peak. */
 export function locatePeak(
@@ -63,16 +65,20 @@ export function explainPeak(
 ): PeakExplanation {
   if (!peak) return { summary: "There is no time to compare with. Choose a longer time range.", labels: [] };
   const { a, b, labels } = peak;
+  if (b.level === 0) return { a, b, labels: [], summary: "There are no samples in that time." };
   const levels = describeLevels({ a: a.level, b: b.level }, profileTypeId);
   if (!difference) return { a, b, labels, summary: `${levels} That is within the usual variation.` };
   // The mean of all instances says little about the one that grew.
-  const isNarrowed = isGauge(profileTypeId) && labels.some(({ isSampleLabel }) => !isSampleLabel);
+  const place = isGauge(profileTypeId) && labels.find(({ isSampleLabel }) => !isSampleLabel);
+  // In a steady fleet, an instance changes by more than its part of the mean does.
+  if (place && (difference.b - difference.a) / place.change < MIN_OWN_CHANGE)
+    return { a, b, labels: [], summary: `${levels} Instances have come or gone, which moves the mean.` };
   const own = describeLevels(difference, profileTypeId).replace(/^.* per instance/u, "There, it");
   const sentences = [
     levels,
     describeLabels(peak, profileTypeId),
-    ...(isNarrowed ? [own] : []),
-    describeCode(difference, profileTypeId),
+    ...(place ? [own] : []),
+    describeCode(difference, profileTypeId, isGauge(profileTypeId) ? undefined : b.level - a.level),
   ];
   return { a, b, labels, difference, summary: sentences.join(" ") };
 }

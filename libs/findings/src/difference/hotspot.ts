@@ -56,8 +56,10 @@ export function findHotspot(tree: ComparedTree, levels: Sides<number>): Hotspot 
   const byNode = mapSides(self, (values) => selfByFunctionNode(functions, values));
   const sums = mapSides(byNode, (values) => sumFunctions(index, values));
   // A thread that begins to wait leaves the wall time as it was, so a rise counts without a net
-  // one.
-  const direction = largestGain(sums) >= 2 * (levels.a - levels.b) ? 1 : -1;
+  // one. But if threads have only become idle, the news is the work that they no longer do.
+  const idle = mapSides(byNode, (values) => sum(values.filter((_, node) => index.idleFrameOf[node] !== 0)));
+  const isFreed = idle.b - idle.a > Math.max(NEARLY_ALL * largestGain(sums), 2 * (levels.b - levels.a));
+  const direction = !isFreed && largestGain(sums) >= 2 * (levels.a - levels.b) ? 1 : -1;
   const gains = byNode.b.map((value, node) => direction * (value - byNode.a[node]!));
   const depths = meanDepths(attribution, nodeTotals(functions.parent, gains));
   const scores = scoresOf(tree, oriented(sums, direction));

@@ -45,14 +45,16 @@ const MAX_SHARE = 2;
 const MIN_Z = 3.5;
 /** A smaller difference, as a fraction of the level, is not worth a name. */
 const MIN_SIZE = 0.005;
-/** Up to three values are named together, if they are a minority and explain clearly more. */
-const SEVERAL = { count: 3, maxUsualShare: 1 / 3, discount: 0.8 };
+/** Up to three values are named together, if they explain more and are no clear majority. */
+const SEVERAL = { count: 3, maxUsualShare: 0.55, discount: 0.8 };
 /** Shares are kept this far from 0 and 1, so that a new value has a finite score. */
 const LEAST_SHARE = 1e-3;
 /**
  * A new instance with up to this multiple of its peers' cost only shows that the fleet has grown.
  */
 const MAX_PEER_FACTOR = 1.5;
+/** An instance has taken its peers' work if it has this multiple of each one's cost. */
+const MIN_LEAD_FACTOR = 2;
 
 /**
  * Returns the best label among those of processes, such as `pod`, and the best among those of
@@ -71,11 +73,23 @@ export function findLabelChanges(given: Sides<TalliedSide>, noise: number): Labe
     const isSampleLabel =
       ENDPOINT_LABELS.includes(name) || own.b.tallies.some((each) => each.sharedCount > 0);
     const values = valuesOf(own);
+    const costs = values.map(({ b }) => b).sort((x, y) => x - y);
     // The lower median stands for the peers. A value that has replaced all others is its own peer.
-    const peer = values.map(({ b }) => b).sort((x, y) => x - y)[(values.length - 1) >> 1]!;
-    const suspects = values.filter(({ a, b }) => isSampleLabel || a > 0 || b > MAX_PEER_FACTOR * peer);
+    const peer = costs[(values.length - 1) >> 1]!;
+    // The only instance that has stopped explains a fall, however ordinary it was.
+    const isOneGone = sides !== given && values.filter(({ a }) => a === 0).length === 1;
+    const suspects = values.filter(
+      ({ a, b }) => isSampleLabel || isOneGone || a > 0 || b > MAX_PEER_FACTOR * peer,
+    );
+    // Work that moves to one instance leaves the total as it was. In a rollout, the set changes.
+    const isSameFleet = INSTANCE_LABELS.includes(name) && values.every(({ a }) => a > 0);
+    const hasTakenOver = (group: Group): boolean =>
+      isSameFleet && group.values.length === 1 && group.b > MIN_LEAD_FACTOR * costs.at(-2)!;
     return leadingGroups(suspects, levels)
-      .filter(({ a, b }) => isSampleLabel || b - a <= MAX_SHARE * (levels.b - levels.a))
+      .filter(
+        (group) =>
+          isSampleLabel || hasTakenOver(group) || group.b - group.a <= MAX_SHARE * (levels.b - levels.a),
+      )
       .filter((group) =>
         standsOut(group, levels, { noise, minShare: isSampleLabel ? MIN_SAMPLE_SHARE : MIN_SHARE }),
       )

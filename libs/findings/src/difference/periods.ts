@@ -33,6 +33,10 @@ const BASELINE_PROFILES = 4;
 const GAUGE_FRACTION = 1 / 20;
 /** The farthest baseline wins if it is more ordinary by this fraction of the peak's height. */
 const DISTANCE_PENALTY = 0.1;
+/** Two levels are alike below the first ratio, and clearly apart above the second. */
+const RATIO = { alike: 1.1, apart: 4 / 3 };
+/** A chart's first level is measured over this fraction of the time before a window. */
+const OPENING_FRACTION = 1 / 5;
 
 /** Returns the grid on which {@link choosePeriods} needs the usage. It lies within the range. */
 export function gridAround(range: Period, window: Period = range, isGauge = false): TimeGrid {
@@ -45,7 +49,8 @@ export function gridAround(range: Period, window: Period = range, isGauge = fals
 
 /**
  * Chooses the two periods that explain a window. For a rate, B is the window, or else the highest
- * peak. For a gauge, B is the highest point in the window, and A is where the growth began.
+ * peak. For a gauge, B is the highest point in the window, and A is where the growth began. If a
+ * gauge only falls in the window, A is that point, and B is the window's end.
  *
  * @returns undefined if the grid has no time to compare with.
  */
@@ -60,10 +65,11 @@ export function choosePeriods(
     start: Math.floor((window.startMs - startMs) / stepMs),
     end: Math.min(stepCount, Math.ceil((window.endMs - startMs) / stepMs)),
   };
-  const spans = isGauge
+  const nearby = isGauge
     ? growthIn(levels, selected, profileSteps)
     : peakIn(levels, selected ?? highestPeak(levels, Math.ceil(MIN_PEAK_MS / stepMs)), profileSteps);
-  if (!spans) return undefined;
+  if (!nearby) return undefined;
+  const spans = selected && !isGauge ? acrossStep(levels, nearby, profileSteps) : nearby;
   const timeOf = (step: number): number => Math.round(startMs + step * stepMs);
   const periodOf = ({ start, end }: Span): Period => ({ startMs: timeOf(start), endMs: timeOf(end) });
   // Steps that are two profiles apart share none, and their difference hardly includes any trend.
@@ -90,6 +96,24 @@ function peakIn(levels: number[], b: Span | undefined, profileSteps: number): Si
   return a && { a, b };
 }
 
+/**
+ * After a lasting rise or fall, a window is like most of the time around it. This moves its
+ * baseline to before that step, if there is one.
+ */
+function acrossStep(levels: readonly number[], { a, b }: Sides<Span>, profileSteps: number): Sides<Span> {
+  const level = meanIn(levels, b);
+  const ratioTo = (other: number): number => Math.max(level / other, other / level);
+  const before = levels.slice(0, b.start);
+  const known = present(before);
+  const length = Math.max(BASELINE_PROFILES * profileSteps, Math.floor(OPENING_FRACTION * known.length));
+  // A process is busiest while it starts, so a high first level alone is no fall.
+  const usual =
+    median(known) > RATIO.apart * level ? median(known) : Math.min(level, median(known.slice(0, length)));
+  const isStep =
+    known.length >= length && ratioTo(meanIn(levels, a)) < RATIO.alike && ratioTo(usual) > RATIO.apart;
+  return { a: (isStep && findBaseline(before, { peak: b, height: level - usual, usual, length })) || a, b };
+}
+
 function growthIn(
   levels: number[],
   selected: Span | undefined,
@@ -99,11 +123,14 @@ function growthIn(
   const within = levels.slice().fill(NaN, 0, selected?.start ?? 0);
   const first = levels.findIndex((level) => !Number.isNaN(level));
   const later = fullSpans(within, length).filter(({ start }) => start > first);
-  const b = largest(later.reverse(), (span) => meanIn(levels, span));
+  const b = largest(later.toReversed(), (span) => meanIn(levels, span));
   if (!b) return undefined;
   const before = levels.slice(0, b.start);
   const usual = Math.min(...present(before));
-  const a = findBaseline(before, { peak: b, height: meanIn(levels, b) - usual, usual, length });
+  const [top, last] = [meanIn(levels, b), later.at(-1)!];
+  if (selected && top < RATIO.alike * usual && top > RATIO.apart * meanIn(levels, last))
+    return { a: b, b: last };
+  const a = findBaseline(before, { peak: b, height: top - usual, usual, length });
   return a && { a, b };
 }
 

@@ -28,7 +28,6 @@ export function Header(): VNode {
   const { tenant } = useConfig();
   const hasProfiles = useProfileStats()?.hasProfiles ?? true;
   const hasTime = VIEWS[view].usesTimeRange && hasProfiles && hasRole("read", tenant);
-  const sidesHaveTimes = view === "compare" && SIDE_TIMES.every((name) => get(name));
   const currentTab = view === "service" ? "services" : view;
   const isPhone = useIsPhone();
   const compared = { service: get("service"), type: get("type") };
@@ -51,7 +50,7 @@ export function Header(): VNode {
       </nav>
       <div class="top-tools">
         <TenantButton need="read" />
-        {hasTime && !sidesHaveTimes && <TimeControl />}
+        {hasTime && <TimeControl />}
         {hasTime && <IconButton icon="refresh" label="Refresh" onClick={refresh} />}
         {hasTime && <CopyLinkButton />}
         {session.value && <Account />}

@@ -189,3 +189,21 @@ browserTest("idle frames are set aside until the user asks or searches for them"
   expect(await widest(page)).toContain("(idle)");
   expect(await widest(await ui.open("service?service=app&find=idle", { server }))).toContain("(idle)");
 });
+
+browserTest("idle frames are set aside in the lists of Compare and of all services", async (ui) => {
+  const server = await ui.startServer();
+  await push(server.url, ":(idle):0 70\na.js:buy:1 30", "app{pod=a}");
+  await push(server.url, ":(idle):0 40\na.js:buy:1 60", "app{pod=b}");
+  const compare = 'compare?service=app&a=pod="a"&b=pod="b"&afrom=now-5m&ato=now&bfrom=now-5m&bto=now';
+  for (const [path, list] of [
+    [compare, ".call-list"],
+    [`${compare}&list=all`, ".functions"],
+    ["functions?list=self", "main"],
+  ] as const) {
+    const page = await ui.open(path, { server });
+    expect(await page.locator(".time-range").isVisible()).toBe(true);
+    expect(await page.locator(list).innerText()).not.toContain("(idle)");
+    await page.getByRole("button", { name: "Show idle frames" }).first().click();
+    await page.locator(list).getByText("(idle)").first().waitFor();
+  }
+});

@@ -144,6 +144,20 @@ it.each([
   });
 });
 
+it("the idle frames of a difference are part of the rest, unless they are asked for", () => {
+  const calls = [
+    { caller: "", callee: ":(idle)", owner: "runtime" as const, a: 80, b: 50 },
+    { caller: "f", callee: "", owner: "own" as const, a: 10, b: 40 },
+  ];
+  const difference = { a: 100, b: 100, calls, callCount: 2 };
+  expect(changedCalls(difference, 5)).toEqual({
+    rows: [calls[1]],
+    rest: { a: 90, b: 60 },
+    restName: "all other code and idle frames",
+  });
+  expect(changedCalls(difference, 5, true).rows).toEqual(calls);
+});
+
 describe("the list of services", () => {
   const types = Object.entries({ go: CPU_TYPE_ID, node: NODE_CPU_ID, cache: HEAP_ID });
   const mixed = buildOverview(

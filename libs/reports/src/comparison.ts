@@ -82,7 +82,7 @@ export async function reportServerComparison(
 /** Lists at most `limit` calls, and the rest in one row, so that the table adds up. */
 export function differenceBlocks(difference: Difference, type: ProfileType, limit: number): Block[] {
   const { hotspot } = difference;
-  const { rows, rest } = changedCalls(difference, limit);
+  const { rows, rest, restName } = changedCalls(difference, limit);
   if (rows.length === 0) return [];
   const amounts = ({ a, b }: Sides<number>): string[] => [
     formatSigned(b - a, type.formatLevel),
@@ -93,7 +93,7 @@ export function differenceBlocks(difference: Difference, type: ProfileType, limi
     cells: [...amounts(row), callPair(row)],
     tone: row.b > row.a ? "more" : "less",
   }));
-  all.push({ cells: [...amounts(rest), "all other code"], tone: "quiet" });
+  all.push({ cells: [...amounts(rest), restName], tone: "quiet" });
   return [
     table("call", [">Change", ">A", ">B", "Function → what it calls"], all),
     ...(hotspot?.line ? [paragraph(text`In ${code(hotspot.functionName)}, see ${location(hotspot)}.`)] : []),

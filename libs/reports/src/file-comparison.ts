@@ -31,7 +31,7 @@ export async function reportFileComparison(sides: Sides<Source>, limit: number):
   const runs = chosen?.runs ?? { a: await a.runs(), b: await b.runs() };
   const comparison = compareRuns(runs, typeId, chosen?.costs);
   const { totalChange, difference } = comparison;
-  const { rows: changed, rest } = changedCalls(difference, limit);
+  const { rows: changed, rest, restName } = changedCalls(difference, limit);
   const withChange = <Row extends Sides<number>>(row: Row) => ({
     ...row,
     change: (row.b - row.a) / difference.a,
@@ -52,7 +52,7 @@ export async function reportFileComparison(sides: Sides<Source>, limit: number):
   const rows = calls.map((call) => ({
     cells: [formatEstimate(call.change), ...amounts(call), callPair(call), location(call)],
   }));
-  rows.push({ cells: [formatEstimate(withChange(rest).change), ...amounts(rest), "all other code", ""] });
+  rows.push({ cells: [formatEstimate(withChange(rest).change), ...amounts(rest), restName, ""] });
   const blocks: Block[] = [
     paragraph(text`A: ${a.caption}`),
     paragraph(text`B: ${b.caption}`),

@@ -27,6 +27,20 @@ export function describeIdle(
   return `Set aside, but included in totals: ${parts.filter(Boolean).join(" and ")}.`;
 }
 
+/**
+ * Removes the rows of idle frames from one list, unless it has no others, and returns the note of
+ * {@link describeIdle}.
+ */
+export function setIdleAside<Row>(
+  rows: readonly Row[],
+  total: number,
+  frameOf: (row: Row) => { readonly name: string; readonly value: number },
+): { rows: readonly Row[]; note: string } {
+  const idle = new Set(rows.filter((row) => isIdleFrame(frameOf(row).name)));
+  const note = idle.size < rows.length ? describeIdle(Array.from(idle, frameOf), total) : "";
+  return { rows: note ? rows.filter((row) => !idle.has(row)) : rows, note };
+}
+
 /** Removes the rows of idle frames from the lists, and returns the note of {@link describeIdle}. */
 export function withoutIdleRows(analysis: ProfileAnalysis): { analysis: ProfileAnalysis; note: string } {
   const idle = analysis.calls.filter(({ caller, callee }) => caller === "" && isIdleFrame(callee));

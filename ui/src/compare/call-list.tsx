@@ -6,6 +6,7 @@ import type { VNode } from "preact";
 
 import { setParams } from "../address/router.ts";
 import { CallName, subjectOf } from "../profile/function-names.tsx";
+import { useShowsIdle } from "../profile/idle-note.tsx";
 import { rowHandlers } from "../profile/virtual-list.tsx";
 
 const MAX_ROWS = 12;
@@ -17,7 +18,7 @@ interface CallListProps {
 
 /** Lists the calls that make up a difference. With the last row, they add up to it. */
 export function CallList({ difference, type }: CallListProps): VNode {
-  const { rows, rest } = changedCalls(difference, MAX_ROWS);
+  const { rows, rest, restName } = changedCalls(difference, MAX_ROWS, useShowsIdle());
   return (
     <div class="call-list" role="group" aria-label="Parts of the difference">
       {rows.map((row) => (
@@ -34,7 +35,7 @@ export function CallList({ difference, type }: CallListProps): VNode {
       ))}
       <p class="cause">
         <Amounts {...rest} type={type} />
-        <span class="quiet">All other code</span>
+        <span class="quiet">{restName.replace(/^a/u, "A")}</span>
       </p>
     </div>
   );

@@ -1,5 +1,6 @@
 import { isSamplingNoise } from "@hearth/analysis/estimate";
 import type { Comparison } from "@hearth/findings";
+import { setIdleAside } from "@hearth/wording/idle";
 import { formatSigned } from "@hearth/wording/numbers";
 import type { Scaling } from "@hearth/wording/scaling";
 import type { VNode } from "preact";
@@ -8,6 +9,7 @@ import { useMemo } from "preact/hooks";
 import { setParams, useAddress } from "../address/router.ts";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { FunctionName } from "../profile/function-names.tsx";
+import { IdleNote, useShowsIdle } from "../profile/idle-note.tsx";
 import { VirtualList } from "../profile/virtual-list.tsx";
 
 interface ComparedFunctionsProps {
@@ -19,9 +21,21 @@ interface ComparedFunctionsProps {
 /** Lists each function's total on both sides. Only changes for the same work have an interval. */
 export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFunctionsProps): VNode {
   const { scale, quantum, format, caption, isSameWork } = scaling;
-  const sort = useAddress().get("sort", "delta");
+  const { get } = useAddress();
+  const sort = get("sort", "delta");
+  const busy = useMemo(() => {
+    // A loop's total includes the work that it runs. Its call pair has only the idle time.
+    const outside = new Map(
+      listed.calls.filter(({ caller }) => !caller).map(({ callee, a, b }) => [callee, a + b * scale]),
+    );
+    return setIdleAside(listed.functions, listed.a.total + listed.b.total * scale, ({ name }) => ({
+      name,
+      value: outside.get(name) ?? 0,
+    }));
+  }, [listed, scale]);
+  const functions = useShowsIdle() || get("find") ? listed.functions : busy.rows;
   const rows = useMemo(() => {
-    const totals = listed.functions
+    const totals = functions
       .filter(({ owner }) => !isOwnOnly || owner === "own")
       .map((row) => {
         const [a, b] = [row.totalA, row.totalB * scale];
@@ -30,7 +44,7 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
     return totals.toSorted((x, y) =>
       sort === "a" || sort === "b" ? y[sort] - x[sort] : Math.abs(y.delta) - Math.abs(x.delta),
     );
-  }, [listed, scale, isSameWork, isOwnOnly, sort]);
+  }, [listed, functions, scale, isSameWork, isOwnOnly, sort]);
   const formatBound = (change: number): string => formatSigned(change * listed.a.total, format);
   return (
     <section class="functions fill" aria-label="Functions">
@@ -39,6 +53,7 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
         <ChoiceButtons parameter="sort" value={sort} labels={{ a: "A", b: "B", delta: "Change" }} />
       </div>
       <p class="list-caption quiet">{caption}</p>
+      {busy.note && !isOwnOnly && !get("find") && <IdleNote note={busy.note} />}
       <VirtualList
         rows={rows}
         omittedCount={listed.functionCount - listed.functions.length}

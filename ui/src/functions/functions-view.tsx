@@ -1,3 +1,4 @@
+import { setIdleAside } from "@hearth/wording/idle";
 import { LIBRARIES_EXPLANATION } from "@hearth/wording/names";
 import {
   CPU_TYPE_ID,
@@ -19,6 +20,7 @@ import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
+import { IdleNote, useShowsIdle } from "../profile/idle-note.tsx";
 import { useSettledSearch } from "../profile/use-settled-search.ts";
 import { useTimeRange } from "../time/use-time-range.ts";
 import { amountFormat, formatMoney } from "./amounts.ts";
@@ -96,6 +98,13 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
   // Stacks without own code are ranked too. They are shown only if there is nothing else.
   const own = all.filter(({ owner }) => owner === "own");
   const functions = measure === "own" && own.length > 0 ? own : all;
+  const busy = setIdleAside(functions, top.totalAmount ?? 0, ({ name = "", amount = 0 }) => ({
+    name,
+    value: amount,
+  }));
+  const shown = useShowsIdle() || search ? functions : [...busy.rows];
+  // Totals overlap, and that of a loop includes its work, so their sum is not the idle time.
+  const note = measure === "total" ? "Idle frames are set aside, but included in totals." : busy.note;
   const priceFlag = top.totalMonthlyCost === undefined && PRICE_FLAGS[unit];
   if (functions.length === 0)
     return top.totalAmount && search ? (
@@ -119,7 +128,8 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
           </>
         )}
       </p>
-      <FunctionTable top={{ ...top, functions }} />
+      {busy.note && !search && <IdleNote note={note} />}
+      <FunctionTable top={{ ...top, functions: shown }} />
       <p class="services-note">
         {functionCount > all.length && "Search to see smaller functions. "}
         {functions.length < all.length &&

@@ -59,8 +59,9 @@ export async function reportServerComparison(
   const changes = { totalChange, loadChange, sameWorkChange };
   return {
     blocks: [
-      paragraph(text`A: ${a.caption}`),
-      paragraph(text`B: ${b.caption}`),
+      // The facts measure a version while it ran, so its mean over the range would contradict them.
+      paragraph(text`A: ${a.describe()}`),
+      paragraph(text`B: ${b.describe()}`),
       { ...paragraph(sentence(detail)), headline: sentence(headline) },
       ...differenceBlocks(difference, a.type, limit),
       ...judgmentBlocks(comparison, finding, a.type),

@@ -72,8 +72,13 @@ export class ServerSource implements Source {
   get caption(): Text {
     const { type, usage } = this;
     const level = type.formatLevel(usage.level) + (type.isGauge ? " per instance" : "");
+    return this.describe(`: ${level}`);
+  }
+
+  /** Names the selection and its time, with an optional amount in between. */
+  describe(amount = ""): Text {
     const note = this.#omitsEbpf ? `. ${OMITTED_EBPF} The filter ${EBPF_FILTER} shows them.` : "";
-    return text`${type.name} of ${value(this.name)}: ${level}, ${describePeriod(this.range)}${note}`;
+    return text`${this.type.name} of ${value(this.name)}${amount}, ${describePeriod(this.range)}${note}`;
   }
 
   get facts(): object {

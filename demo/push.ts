@@ -110,6 +110,8 @@ function encodePushRequest(profiles: readonly LabeledProfile[]): Uint8Array<Arra
     }
     const sample = out.begin(2);
     out.bytes(1, pprof);
+    // An ID makes retries safe. One is enough, because the profiles differ in labels or time.
+    out.bytes(2, Buffer.from("demo"));
     out.end(sample);
     out.end(series);
   }

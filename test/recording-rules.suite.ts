@@ -142,7 +142,9 @@ describe("a real Prometheus behind TLS and a token, and two rulers", () => {
       ([name, text]) => ({ name, value: text }),
     );
     const request = {
-      series: [{ labels, samples: [{ rawProfile: Buffer.from(profile).toString("base64") }] }],
+      series: [
+        { labels, samples: [{ rawProfile: Buffer.from(profile).toString("base64"), ID: `pod-${pod}` }] },
+      ],
     };
     for (let copy = 0; copy < 2; copy++)
       await new Tenant(storage.url, "acme").call("push.v1.PusherService/Push", request);

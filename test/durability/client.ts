@@ -90,6 +90,8 @@ export async function push(
 ): Promise<void> {
   const samples = keys.map((key) => ({
     rawProfile: Buffer.from(profileOf(key, originMs)).toString("base64"),
+    // Without an ID, a retry would count again after a crash or on another distributor.
+    ID: `second-${key.second}`,
   }));
   const labels = [
     { name: "__name__", value: "process_cpu" },

@@ -15,10 +15,7 @@ const RETRY_AFTER_MS = 200;
 /**
  * Resends every unacknowledged profile, plus a few acknowledged ones, retrying until the server
  * accepts them. The server cannot tell the two groups apart, so it must detect duplicates by their
- * content.
- *
- * We never send two copies of a profile concurrently, because the server treats identical profiles
- * that are in flight at the same time as distinct.
+ * IDs.
  *
  * @returns an error message for each profile that was never accepted.
  */

@@ -111,7 +111,12 @@ export class AgingLoad {
     this.#acknowledgedMs[number] = Infinity;
     const values = { __name__: "process_cpu", service_name: SERVICE, version: `1.${release}`, pod, region };
     const labels = Object.entries(values).map(([name, value]) => ({ name, value }));
-    const samples = [{ rawProfile: gzipSync(this.#profileOf(head), { level: 1 }).toString("base64") }];
+    const samples = [
+      {
+        rawProfile: gzipSync(this.#profileOf(head), { level: 1 }).toString("base64"),
+        ID: `profile-${number}`,
+      },
+    ];
     await this.#caller.call("push.v1.PusherService/Push", { series: [{ labels, samples }] });
     this.#acknowledgedMs[number] = systemClock.nowMs();
   }

@@ -54,7 +54,7 @@ export async function pushFleet(caller: Caller, day: Day): Promise<number> {
     };
     const labels = Object.entries(all).map(([label, value]) => ({ name: label, value }));
     return caller.call("push.v1.PusherService/Push", {
-      series: [{ labels, samples: [{ rawProfile: profile.toString("base64") }] }],
+      series: [{ labels, samples: [{ rawProfile: profile.toString("base64"), ID: all.pod }] }],
     });
   };
   let count = 0;

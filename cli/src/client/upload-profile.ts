@@ -42,16 +42,30 @@ export async function uploadProfile(
 ): Promise<string[]> {
   const { name, format, timeMs } = target;
   const { detected, content } = await inspect(file);
-  // A file without a time gets the same one in every attempt, so that the server counts it once.
-  const from = timeMs ?? (detected === "jfr" ? undefined : systemClock.nowMs());
+  const from =
+    timeMs === undefined && detected === "jfr"
+      ? undefined
+      : uploadNanos(timeMs ?? systemClock.nowMs(), detected);
   const query = new URLSearchParams({ name, ...(format && { format }), ...(from && { from: String(from) }) });
   // The server keeps the time of a pprof file. Of two values for a field, protobuf takes the last.
   const timeField = (): Uint8Array<ArrayBuffer> =>
-    toBinary(ProfileSchema, create(ProfileSchema, { timeNanos: BigInt(timeMs!) * 1_000_000n }));
+    toBinary(ProfileSchema, create(ProfileSchema, { timeNanos: from! }));
   const body = detected === "pprof" && timeMs !== undefined ? new Blob([content, timeField()]) : file;
   const send = () => api.post(`ingest?${query.toString()}`, body, signal);
   const answer = await retry(send, RETRIES, { clock: systemClock, random: systemRandom }, signal);
   return answer.startsWith("{") ? ((JSON.parse(answer) as { warnings?: string[] }).warnings ?? []) : [];
+}
+
+/**
+ * Returns the time that all attempts of an upload state. Unless the file has a clock of its own, a
+ * random fraction of a millisecond identifies the upload. A retry then counts once even after a
+ * lost response, and two equal files count twice.
+ */
+function uploadNanos(timeMs: number, format = ""): bigint {
+  const hasClock = ["jfr", "perf", "cpuprofile"].includes(format);
+  // The server takes a fraction of a microsecond or less for a rounding error.
+  const fractionNanos = hasClock ? 0 : 2000 + Math.floor(systemRandom.next() * 996_000);
+  return BigInt(timeMs) * 1_000_000n + BigInt(fractionNanos);
 }
 
 async function inspect(

@@ -54,20 +54,19 @@ export function profileIdOf(content: ProfileContent): Uint8Array {
 }
 
 /**
- * Mixes a sequence number into the profile ID of each row, so that identical profiles get different
- * IDs.
+ * Mixes a number into the profile ID of each row, so that identical profiles get different IDs.
  *
  * @param profileIds - the IDs to modify in place, 16 bytes per row.
- * @param number - how many identical profiles came before this one. If it is 0, the IDs are left
- *   unchanged.
+ * @param number - an integer, of which the lowest 32 bits count. 0 leaves the IDs unchanged.
  */
 export function numberProfileIds(profileIds: Uint8Array, number: number): void {
   if (number === 0) return;
   const view = new DataView(profileIds.buffer, profileIds.byteOffset, profileIds.length);
-  // Multiplying by an odd constant is one-to-one on 32-bit integers, so different sequence numbers
+  // Multiplying by an odd constant is one-to-one on 32-bit integers, so different numbers
   // always produce different IDs.
   const difference = Math.imul(number, 0x9e37_79b1);
-  for (let at = 12; at < profileIds.length; at += 16) view.setInt32(at, view.getInt32(at) ^ difference);
+  // The first bytes choose the shard, and the last one seeds estimates, so both stay as they are.
+  for (let at = 10; at < profileIds.length; at += 16) view.setInt32(at, view.getInt32(at) ^ difference);
 }
 
 /**

@@ -162,18 +162,19 @@ describe("profiles of one series", () => {
 
 describe("an aggregated profile that is pushed again", () => {
   it("counts once and gets the outcome of its first attempt", async () => {
+    const withId = (n: number): PushedProfile => ({ ...nth(n), id: `id-${n}` });
     const bench = benchOf();
-    await push(bench, nth(0)).done;
+    await push(bench, withId(0)).done;
     const client = new AbortController();
-    const first = push(bench, nth(1), client.signal);
+    const first = push(bench, withId(1), client.signal);
     await turns();
     client.abort(new CanceledError("client disconnected"));
     await expect(first.done).rejects.toThrow("client disconnected");
-    const waiting = [nth(1), nth(0)].map((profile) => push(bench, profile).done);
+    const waiting = [withId(1), withId(0)].map((profile) => push(bench, profile).done);
     await turns();
     bench.clock.jump(PERIOD_MS);
     await Promise.all(waiting);
-    expect(await push(bench, nth(1)).done).toEqual([undefined]);
+    expect(await push(bench, withId(1)).done).toEqual([undefined]);
     expect(totals(bench)).toEqual([1n, 10n]);
   });
 

@@ -93,9 +93,9 @@ describe("identical profiles without an ID", () => {
   it.each([
     { name: "count as two while both are in flight", steps: ["a sends", "b sends"], want: 2 },
     {
-      name: "count as one when sent one after the other, since the response may have been lost",
+      name: "all count when sent one after the other",
       steps: ["a sends", "a is answered", "a sends", "a is answered", "a sends"],
-      want: 1,
+      want: 3,
     },
     {
       name: "count as one when sent again after an error",
@@ -104,7 +104,7 @@ describe("identical profiles without an ID", () => {
     },
     {
       name: "count as one when sent again after a disconnect, even while the first is still being stored",
-      steps: ["a sends", "a leaves", "a sends", "a is answered", "a sends"],
+      steps: ["a sends", "a leaves", "a sends", "a is answered"],
       want: 1,
     },
     {
@@ -119,18 +119,28 @@ describe("identical profiles without an ID", () => {
     },
     {
       name: "of two replicas that both retry count as two",
-      steps: ["a sends", "b sends", "a is answered", "b is answered", "a sends", "b sends"],
+      steps: ["a sends", "b sends", "a fails", "b fails", "a sends", "b sends"],
       want: 2,
     },
     {
-      name: "count as two when sent together after an earlier one",
-      steps: ["a sends", "a is answered", "b sends", "c sends"],
+      name: "count as two if another sender comes between a failure and its retry",
+      steps: ["a sends", "a fails", "b sends", "b is answered", "a sends"],
       want: 2,
     },
   ])("$name", async ({ steps, want }) => {
     const senders = new Senders([pushedCpu("api")]);
     await senders.follow(steps);
     expect(senders.profileCount).toBe(want);
+  });
+
+  it("count as two on two distributors", async () => {
+    const ids = [];
+    for (const seed of [1, 2]) {
+      const senders = new Senders([pushedCpu("api")], { seed });
+      await senders.follow(["a sends", "a is answered"]);
+      ids.push(senders.bench.writer.columns[0]!.rows.profileId);
+    }
+    expect(ids[0]).not.toEqual(ids[1]);
   });
 
   it("count as two if one was refused unread while the other was in flight", async () => {
@@ -152,7 +162,6 @@ describe("identical profiles without an ID", () => {
   it.each([
     { name: "sent once", steps: ["a sends"] },
     { name: "sent again after an error", steps: ["a sends", "a fails", "a sends"] },
-    { name: "sent again after the response", steps: ["a sends", "a is answered", "a sends"] },
   ])("in a single request all count: $name", async ({ steps }) => {
     const senders = new Senders([pushedCpu("api"), pushedCpu("api"), pushedCpu("api")]);
     await senders.follow(steps);
@@ -177,7 +186,7 @@ describe("identical profiles with an ID", () => {
     },
   ])("$name", async ({ ids, want }) => {
     const senders = new Senders(ids.map(withId));
-    await senders.follow(["a sends", "a fails", "a sends", "a is answered", "a sends"]);
+    await senders.follow(["a sends", "a fails", "a sends", "a is answered"]);
     expect(senders.profileCount).toBe(want);
   });
 });

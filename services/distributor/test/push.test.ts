@@ -76,10 +76,10 @@ describe("a push", () => {
     ]);
   });
 
-  it("sends identical rows when repeated, so that storage recognizes them", async () => {
+  it("sends identical rows when repeated with its ID, so that storage recognizes them", async () => {
     const bench = testBench();
-    await pushAll(bench, [pushedCpu("api")]);
-    await pushAll(bench, [pushedCpu("api")]);
+    await pushAll(bench, [{ ...pushedCpu("api"), id: "1" }]);
+    await pushAll(bench, [{ ...pushedCpu("api"), id: "1" }]);
     const [first, second] = bench.writer.columns;
     expect(second?.rows.profileId).toEqual(first?.rows.profileId);
   });

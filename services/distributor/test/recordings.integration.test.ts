@@ -5,6 +5,7 @@ import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
+import { UnavailableError } from "@hearth/errors";
 import { readProfileFile } from "@hearth/formats";
 import { PushResponseSchema, type PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
 import { CHUNK_NANOS, constantPool, ThreadState, writeJfr, type ChunkSketch } from "@hearth/testing";
@@ -191,7 +192,16 @@ describe("a recording", () => {
     };
     const ids = await idsOn(testBench());
     expect(new Set(ids).size).toBe(2);
-    expect(await idsOn(testBench())).toEqual(ids);
+    expect(await idsOn(testBench({ seed: 8 }))).toEqual(ids);
+  });
+
+  it("is recognized as a retry although the same stacks of another second came between", async () => {
+    const bench = testBench();
+    bench.writer.fail(new UnavailableError("no segment could be stored"));
+    await send(bench, { query: { from: "now-2s" } });
+    bench.writer.answer = () => create(PushResponseSchema);
+    for (const from of ["now-1s", "now-2s"]) await send(bench, { query: { from } });
+    expect(new Set(bench.writer.columns.map(({ rows }) => rows.profileId.join())).size).toBe(2);
   });
 
   it("may exceed the burst size, and is charged afterwards", async () => {

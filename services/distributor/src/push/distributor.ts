@@ -196,11 +196,13 @@ export class Distributor {
     signal: AbortSignal,
     report: ArrivalReport = {},
   ): Promise<RecordingOutcome> {
+    const { description, body } = pushed;
+    const { spyName, fromNanos = description.untilNanos ?? 0n } = description;
     // Copy the ends of the body now. By the time a failure is recorded, the body may have been
     // transferred to a worker thread.
     const content = {
       tenant,
-      profiles: [{ labels: seriesLabels(pushed.description), body: copyEnds(pushed.body) }],
+      profiles: [{ labels: seriesLabels(description), body: copyEnds(body), ingest: { spyName, fromNanos } }],
       isRecording: true,
     };
     return this.#equalProfiles.track(content, signal, {

@@ -1,29 +1,20 @@
 import { createHash } from "node:crypto";
 import { numberProfileIds, profileIdsIn } from "@hearth/profile";
-import { allowance, RecentMap, type Clock } from "@hearth/runtime";
+import { allowance, RecentMap, type Clock, type Random } from "@hearth/runtime";
 import { uploadIdOf, type PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
-import { ProfileNumbers } from "./profile-numbers.ts";
 
 /*
- * Idle replicas of a service may send identical profiles, and so does a client that retries. If
- * clients send no IDs, only timing distinguishes the two cases:
+ * Storage counts profiles with the same ID once, and an ID follows from the content. That is right
+ * for a profile that something identifies: the client's ID, a recording's clock or a precise time.
  *
- * - Requests that are in flight at the same time contain different profiles.
- * - A request that starts after an identical one has failed or was answered is a retry. Failed
- *   means an error, or a connection that closed before the response, even if the server is still
- *   working on the request.
+ * Other profiles are often equal without being retries, as those of idle replicas or of short PHP
+ * requests are. Each request therefore mixes a salt into their IDs. The salt is random, so that it
+ * also differs between distributors and after a restart.
  *
- * Identical profiles are therefore numbered, and the number is part of a profile's ID. A retry
- * reuses a number, a new profile gets a new one. It does not matter which client gets which number,
- * as long as there is exactly one number for each distinct profile.
- *
- * A unique profile, such as one with a time in nanoseconds, cannot come from two replicas. It is
- * numbered only within its request, so it counts once even if a proxy keeps the first attempt open.
- *
- * A request may fail before its profiles are decoded and numbered. Its retry inherits the start
- * time of the first attempt, so it is not mistaken for a retry of another request that was in
- * flight back then.
+ * A request that has failed may have been stored anyway, so the next equal request inherits its
+ * salt. Failed means an error, or a connection that closed before the response. If another sender
+ * takes the salt first, the retry gets a new one, and the total is the same.
  *
  * A profile without a time gets the time of its request. Its retry, recognized by an ID or as
  * above, must get the same time, because rows with different times count as different.
@@ -34,13 +25,12 @@ import { ProfileNumbers } from "./profile-numbers.ts";
  * this window.
  */
 const REMEMBERED_MS = 5 * 60_000;
-/** Each of these holds up to 50,000 entries, unless service names are long. */
-const NUMBERS_BYTES = 24 * 2 ** 20;
+/** This holds up to 50,000 requests. */
 const UPLOADS_BYTES = 12 * 2 ** 20;
 /** This holds about 10,000 failed requests. */
 const FAILED_BYTES = 3 * 2 ** 20;
-/** The approximate memory of a `ProfileNumbers`, a time and a `Start`. */
-const VALUE_BYTES = { numbers: 250, nanos: 24, start: 80 };
+/** The approximate memory of a time and of an `Attempt`. */
+const VALUE_BYTES = { nanos: 24, attempt: 80 };
 
 /**
  * The number of bytes that we hash at each end of a body in order to recognize retries. The rest of
@@ -56,24 +46,20 @@ const HASHED_PROFILES = 500;
 /** The parts of a request that we compare in order to recognize a retry. */
 export interface PushContent {
   readonly tenant: string;
-  readonly profiles: readonly Pick<PushedProfile, "labels" | "body" | "id">[];
+  readonly profiles: readonly Pick<PushedProfile, "labels" | "body" | "id" | "ingest">[];
   /** Whether the body is a recording, which may be unique although it has no wall-clock time. */
   readonly isRecording?: boolean;
 }
 
-/** Records when a request started. A retry inherits the start time of the original attempt. */
-interface Start {
-  /**
-   * The logical start time, taken from a counter that advances whenever any request starts or
-   * succeeds.
-   */
-  readonly step: number;
-  readonly nanos: bigint;
+/** The values that a retry inherits, so that it produces the same rows. */
+interface Attempt {
+  /** A random 32-bit integer. */
+  readonly salt: number;
+  readonly receivedNanos: bigint;
 }
 
 /**
- * Assigns the final IDs to the profiles in `batches`. If identical profiles are being pushed at the
- * same time, each gets a different ID.
+ * Assigns the final IDs to the profiles in `batches`, which have no ID from their client.
  *
  * @param isUnique - whether an identical profile in another request is certain to be a retry.
  */
@@ -95,17 +81,14 @@ export interface PushWork<T> {
   readonly isStored: (result: T) => boolean;
 }
 
-/** Releases the sequence number that was assigned to a profile. See `ProfileNumbers.release`. */
-type Release = (answeredStep: number | undefined) => void;
-
 /**
  * Decides whether identical profiles came from different senders or are retries of the same push.
  */
 export class EqualProfiles {
   readonly #clock: Pick<Clock, "monotonicMs" | "nowNanos">;
-  readonly #numbers = new RecentMap<string, ProfileNumbers>(allowance(NUMBERS_BYTES));
-  /** The start times of failed requests that have not been retried yet, keyed by content hash. */
-  readonly #failed = new RecentMap<string, Start[]>(FAILED_BYTES);
+  readonly #random: Random;
+  /** The failed requests that have not been retried yet, keyed by content hash. */
+  readonly #failed = new RecentMap<string, Attempt[]>(FAILED_BYTES);
   /**
    * The time at which each request was first received, keyed by the request's content hash. A
    * request is recorded only if all of its profiles have client-assigned IDs.
@@ -113,42 +96,30 @@ export class EqualProfiles {
   readonly #uploads = new RecentMap<string, bigint>(allowance(UPLOADS_BYTES));
   /** The time at which each recording in flight was received, keyed by content hash. */
   readonly #recordings = new Map<string, bigint>();
-  /** A logical clock that advances whenever a request starts or succeeds. */
-  #step = 0;
 
-  constructor(deps: { clock: Pick<Clock, "monotonicMs" | "nowNanos"> }) {
+  constructor(deps: { clock: Pick<Clock, "monotonicMs" | "nowNanos">; random: Random }) {
     this.#clock = deps.clock;
+    this.#random = deps.random;
   }
 
   /**
-   * Runs `work.store` for a push, and tracks the push as in flight until the work finishes or the
-   * client disconnects.
+   * Runs `work.store` for a push, and remembers the push if it fails.
    *
-   * @param client - a signal that aborts when the client disconnects.
+   * @param client - a signal that aborts when the client disconnects. That is a failure at once,
+   *   because the retry may arrive while we are still working.
    */
   async track<T>(content: PushContent, client: AbortSignal, work: PushWork<T>): Promise<T> {
-    using start = this.#shareTime(content, this.#start(content));
-    const ownNumbers = new RecentMap<string, ProfileNumbers>(Infinity);
-    const releases: Release[] = [];
+    using attempt = this.#shareTime(content, this.#start(content));
+    const { salt, receivedNanos } = attempt;
     let isOver = false;
-    const end = (answeredStep: number | undefined): void => {
-      if (isOver) return;
+    const fail = (): void => {
+      if (!isOver) this.#rememberFailed(content, { salt, receivedNanos });
       isOver = true;
-      for (const release of releases) release(answeredStep);
-      if (answeredStep === undefined) this.#rememberFailed(content, start);
     };
-    const fail = (): void => end(undefined);
     client.addEventListener("abort", fail, { once: true });
     try {
-      const numberProfiles: NumberProfiles = (batches, isUnique) => {
-        for (const batch of batches) {
-          const release = numberBatch(batch, isUnique ? ownNumbers : this.#numbers, start.step);
-          if (isOver) release(undefined);
-          else releases.push(release);
-        }
-      };
-      const result = await work.store({ numberProfiles, receivedNanos: start.nanos });
-      if (work.isStored(result)) end(++this.#step);
+      const result = await work.store({ numberProfiles: numberingOf(salt), receivedNanos });
+      isOver ||= work.isStored(result);
       return result;
     } finally {
       fail();
@@ -160,21 +131,24 @@ export class EqualProfiles {
    * Gives a recording the time of an identical one that is still in flight, since it may turn out
    * to be a retry. Dispose the result when the request ends.
    */
-  #shareTime(content: PushContent, start: Start): Start & Disposable {
-    const unchanged = { ...start, [Symbol.dispose]() {} };
+  #shareTime(content: PushContent, attempt: Attempt): Attempt & Disposable {
+    const unchanged = { ...attempt, [Symbol.dispose]() {} };
     if (content.isRecording !== true) return unchanged;
     const hash = hashOf(content);
     const firstNanos = this.#recordings.get(hash);
-    if (firstNanos !== undefined) return { ...unchanged, nanos: firstNanos };
-    this.#recordings.set(hash, start.nanos);
-    return { ...start, [Symbol.dispose]: () => void this.#recordings.delete(hash) };
+    if (firstNanos !== undefined) return { ...unchanged, receivedNanos: firstNanos };
+    this.#recordings.set(hash, attempt.receivedNanos);
+    return { ...attempt, [Symbol.dispose]: () => void this.#recordings.delete(hash) };
   }
 
-  #start(content: PushContent): Start {
+  #start(content: PushContent): Attempt {
     const nowMs = this.#clock.monotonicMs();
-    for (const map of [this.#numbers, this.#failed, this.#uploads]) map.expire(nowMs, REMEMBERED_MS);
-    const start = this.#takeFailed(content) ?? { step: ++this.#step, nanos: this.#clock.nowNanos() };
-    return { ...start, nanos: this.#firstUploadNanos(content, start.nanos) };
+    for (const map of [this.#failed, this.#uploads]) map.expire(nowMs, REMEMBERED_MS);
+    const { salt, receivedNanos } = this.#takeFailed(content) ?? {
+      salt: Math.floor(this.#random.next() * 2 ** 32),
+      receivedNanos: this.#clock.nowNanos(),
+    };
+    return { salt, receivedNanos: this.#firstUploadNanos(content, receivedNanos) };
   }
 
   /**
@@ -190,34 +164,35 @@ export class EqualProfiles {
     return firstNanos ?? nanos;
   }
 
-  #takeFailed(content: PushContent): Start | undefined {
+  #takeFailed(content: PushContent): Attempt | undefined {
     if (this.#failed.size === 0) return undefined;
     const hash = hashOf(content);
-    const [first, ...others] = this.#failed.peek(hash) ?? [];
-    if (others.length > 0) this.#failed.set(hash, others, others.length * VALUE_BYTES.start);
-    else this.#failed.delete(hash);
+    const attempts = this.#failed.peek(hash) ?? [];
+    const first = attempts.shift();
+    if (attempts.length === 0) this.#failed.delete(hash);
     return first;
   }
 
-  #rememberFailed(content: PushContent, start: Start): void {
+  #rememberFailed(content: PushContent, attempt: Attempt): void {
     const hash = hashOf(content);
-    const starts = [...(this.#failed.peek(hash) ?? []), start];
-    this.#failed.set(hash, starts, starts.length * VALUE_BYTES.start);
+    const attempts = this.#failed.peek(hash) ?? [];
+    attempts.push(attempt);
+    this.#failed.set(hash, attempts, attempts.length * VALUE_BYTES.attempt);
   }
 }
 
-function numberBatch(
-  { serviceName, columns }: PreparedBatch,
-  numbersByContent: RecentMap<string, ProfileNumbers>,
-  startStep: number,
-): Release {
-  const ids = profileIdsIn(columns);
-  const content = `${Buffer.from(ids.buffer, ids.byteOffset, 16).toString("latin1")}${serviceName}`;
-  const numbers = numbersByContent.peek(content) ?? new ProfileNumbers();
-  numbersByContent.set(content, numbers, VALUE_BYTES.numbers);
-  const number = numbers.take(startStep);
-  numberProfileIds(ids, number);
-  return (answeredStep) => numbers.release(number, answeredStep);
+/** Returns the numbering for one request. Equal profiles within a request count separately. */
+function numberingOf(salt: number): NumberProfiles {
+  const counts = new Map<string, number>();
+  return (batches, isUnique) => {
+    for (const { serviceName, columns } of batches) {
+      const ids = profileIdsIn(columns);
+      const key = `${Buffer.from(ids.buffer, ids.byteOffset, 16).toString("latin1")}${serviceName}`;
+      const position = counts.get(key) ?? 0;
+      counts.set(key, position + 1);
+      numberProfileIds(ids, isUnique ? position : salt + position);
+    }
+  };
 }
 
 /** Copies the first and last `END_BYTES` of a body, which are enough to recognize a retry. */
@@ -232,11 +207,11 @@ export function copyEnds(body: Uint8Array): Uint8Array {
 function hashOf({ tenant, profiles }: PushContent): string {
   const hash = createHash("sha256").update(JSON.stringify([tenant, profiles.length]));
   for (const profile of profiles.slice(0, HASHED_PROFILES)) {
-    const { labels, body } = profile;
+    const { labels, body, ingest } = profile;
     // We avoid serializing the labels as JSON for hashing, because JSON escaping can make them up
     // to six times as long.
     const pairs = labels.map(({ name, value }) => `${name}\0${value}`);
-    hash.update([uploadIdOf(profile), body.length, ...pairs].join("\0"));
+    hash.update([uploadIdOf(profile), ingest?.fromNanos, body.length, ...pairs].join("\0"));
     hash.update(body.subarray(0, END_BYTES)).update(body.subarray(-END_BYTES));
   }
   return hash.digest("base64");

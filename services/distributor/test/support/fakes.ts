@@ -91,6 +91,7 @@ const inlinePreparer: Preparer = {
 export const defaultTenantLimits: TenantLimits = defaultsOf(limitsSettings);
 
 export interface Setup {
+  readonly seed?: number;
   readonly limits?: Partial<TenantLimits>;
   readonly settings?: Partial<DistributorSettings>;
   readonly writers?: readonly FakeWriter[];
@@ -138,14 +139,14 @@ export function testBench(setup: Setup = {}): TestBench {
     sender,
     limits: { limitsFor: () => limits },
     clock,
-    random: seededRandom(7),
+    random: seededRandom(setup.seed ?? 7),
     metrics,
   });
   const stopping = new AbortController();
   const delay = new ArtificialDelay({
     limits: { limitsFor: () => limits },
     clock,
-    random: seededRandom(7),
+    random: seededRandom(setup.seed ?? 7),
     stopping: stopping.signal,
   });
   return {

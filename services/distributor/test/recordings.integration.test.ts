@@ -204,14 +204,36 @@ describe("a recording", () => {
     expect(new Set(bench.writer.columns.map(({ rows }) => rows.profileId.join())).size).toBe(2);
   });
 
-  it("may exceed the burst size, and is charged afterwards", async () => {
+  describe("that exceeds the burst size", () => {
     const limits = { ingestionRateMb: 0.01, ingestionBurstSizeMb: 0.01, maxProfileSizeBytes: 1000 };
-    const bench = testBench({ limits });
-    expect(await send(bench, {})).toMatchObject({ statusCode: 200 });
-    expect(await send(bench, { body: FOLDED.repeat(9000) })).toMatchObject({ statusCode: 200 });
-    expect(await send(bench, {})).toMatchObject({ statusCode: 429, headers: { "retry-after": "10" } });
-    bench.clock.jump(10_000);
-    expect(await send(bench, {})).toMatchObject({ statusCode: 200 });
+    const large = { body: FOLDED.repeat(9000) };
+
+    it.each<{ name: string } & Upload>([
+      { name: "plain", ...large },
+      {
+        name: "with a size that shows late",
+        body: gzipSync(gzipSync(large.body)),
+        headers: { "content-encoding": "gzip" },
+      },
+    ])("delays further large ones, but no agent: $name", async (sent) => {
+      const bench = testBench({ limits });
+      expect(await send(bench, sent)).toMatchObject({ statusCode: 200 });
+      expect(await send(bench, sent)).toMatchObject({ statusCode: 429, headers: { "retry-after": "10" } });
+      for (const agent of [{}, { body: jfr }, { body: pprof, query: { format: "pprof" } }])
+        expect(await send(bench, agent)).toMatchObject({ statusCode: 200 });
+      bench.clock.jump(10_000);
+      expect(await send(bench, sent)).toMatchObject({ statusCode: 200 });
+    });
+
+    it("gets only the part of the rate that the agents leave", async () => {
+      const bench = testBench({ limits });
+      await send(bench, large);
+      for (let second = 0; second < 10; second++) {
+        expect(await send(bench, { body: `main;${"f".repeat(700)} 1` })).toMatchObject({ statusCode: 200 });
+        bench.clock.jump(1000);
+      }
+      expect(await send(bench, large)).toMatchObject({ statusCode: 429 });
+    });
   });
 
   it("is answered with a warning if part of it was skipped", async () => {

@@ -64,15 +64,23 @@ export function checkProfileCount(count: number, limit: number): void {
  * Admits or rejects a push based on its size and on the tenant's quota and rate limit. The true
  * size is not known until the body has been decompressed, so each push is checked twice: once with
  * an estimated size before any work is done, and again with the actual size.
+ *
+ * A recording that exceeds the burst size is admitted on credit. Its debt must not stop the agents,
+ * so each tenant has two token buckets with the same rate. The debt is paid off from what the other
+ * pushes leave unused, which keeps their sum within the rate.
  */
 export class Admission {
   readonly #quota: IngestionQuota;
+  /** This limiter counts and admits everything except large recordings. */
   readonly #rates: RateLimiter;
+  /** This limiter counts all pushes, but only large recordings wait for it. */
+  readonly #totalRates: RateLimiter;
   readonly #counters: ProfileCounters;
 
   constructor(deps: { clock: Clock; counters: ProfileCounters; quota: IngestionQuota }) {
     this.#quota = deps.quota;
     this.#rates = new RateLimiter(deps);
+    this.#totalRates = new RateLimiter(deps);
     this.#counters = deps.counters;
   }
 
@@ -94,24 +102,37 @@ export class Admission {
   }
 
   /**
+   * Like {@link checkEstimate}, for a recording. Its size says little about its cost, so we only
+   * check that the bucket which will admit it is not overdrawn.
+   */
+  checkRecording(push: Push, body: Uint8Array): void {
+    const { tenant, limits } = push;
+    this.checkEstimate(push, { receivedBytes: body.length, estimatedBytes: 0 });
+    const sizeBytes = estimateDecompressedBytes(body);
+    if (sizeBytes > burstBytes(limits))
+      this.#countRefusal(push, sizeBytes, () => this.#totalRates.check(tenant, 0, limits));
+  }
+
+  /**
    * Charges a prepared push against the tenant's rate limit. Also checks the combined size of the
    * push's profiles against the request size limit.
    *
    * @throws the same errors as {@link checkEstimate}.
    */
   charge(push: Push, size: PushSize): void {
-    const { sizeBytes, indexedBytes, preparedBytes } = size;
+    const { sizeBytes, indexedBytes } = size;
     this.#checkSize(push, sizeBytes);
     const { tenant, limits } = push;
     this.#countRefusal(push, sizeBytes, () => this.#rates.take(tenant, sizeBytes, limits, indexedBytes));
-    const excessBytes = preparedBytes - FREE_GROWTH * sizeBytes - MIB;
+    const excessBytes = excessBytesOf(size);
     if (excessBytes > 0) this.#rates.overdraw(tenant, excessBytes, limits);
+    this.#totalRates.overdraw(tenant, sizeBytes + excessBytes, limits, indexedBytes);
   }
 
   /**
    * Charges a prepared recording against the tenant's rate limit. Normally, a recording costs as
    * much as the profiles extracted from it. A recording that exceeds the burst size could never be
-   * admitted under that rule. We admit such a recording unless the tenant's limit is already
+   * admitted under that rule. We admit such a recording unless the tenant's total is already
    * overdrawn, and then charge its full size.
    *
    * @param recordingBytes - the decompressed size of the recording.
@@ -119,10 +140,12 @@ export class Admission {
    */
   chargeRecording(push: Push, recordingBytes: number, profiles: PushSize): void {
     const { tenant, limits } = push;
-    const sizeBytes = Math.max(recordingBytes, profiles.sizeBytes);
+    const sizeBytes = Math.max(recordingBytes, profiles.sizeBytes + excessBytesOf(profiles));
     if (sizeBytes <= burstBytes(limits)) return this.charge(push, profiles);
-    this.#countRefusal(push, sizeBytes, () => this.#rates.take(tenant, 0, limits, profiles.indexedBytes));
-    this.#rates.overdraw(tenant, Math.max(sizeBytes, profiles.preparedBytes), limits);
+    this.#countRefusal(push, sizeBytes, () =>
+      this.#totalRates.take(tenant, 0, limits, profiles.indexedBytes),
+    );
+    this.#totalRates.overdraw(tenant, Math.max(sizeBytes, profiles.preparedBytes), limits);
   }
 
   #checkSize({ tenant, limits, profileCount }: Push, sizeBytes: number): void {
@@ -146,4 +169,9 @@ export class Admission {
       throw error;
     }
   }
+}
+
+/** Returns by how much a push has grown beyond what is free. See `FREE_GROWTH`. */
+function excessBytesOf({ sizeBytes, preparedBytes }: PushSize): number {
+  return Math.max(0, preparedBytes - FREE_GROWTH * sizeBytes - MIB);
 }

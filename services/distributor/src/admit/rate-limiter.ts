@@ -80,8 +80,8 @@ export class RateLimiter {
    * Takes tokens even if that leaves the bucket with a negative balance. The tenant then has to
    * wait for the bucket to refill before it can push again.
    */
-  overdraw(tenant: string, sizeBytes: number, rate: Rate): void {
-    if (rate.ingestionRateMb > 0) this.#bucketOf(tenant, rate).take(sizeBytes);
+  overdraw(tenant: string, sizeBytes: number, rate: Rate, indexedBytes = 0): void {
+    if (rate.ingestionRateMb > 0) this.#bucketOf(tenant, rate).take(sizeBytes + INDEX_COST * indexedBytes);
   }
 
   #bucketOf(tenant: string, rate: Rate): TokenBucket {

@@ -219,9 +219,7 @@ export class Distributor {
     signal: AbortSignal,
   ): Promise<RecordingOutcome> {
     const push = this.#startPush(tenant, 1, receivedNanos);
-    // A recording's size says little about its cost, so for now we only check that the tenant's
-    // rate limit is not overdrawn.
-    this.#admission.checkEstimate(push, { receivedBytes: pushed.body.length, estimatedBytes: 0 });
+    this.#admission.checkRecording(push, pushed.body);
     const parsingMs = Math.floor(estimateDecompressedBytes(pushed.body) / MIB) * PARSING_MS_PER_MIB;
     const { prepared, sizeBytes, format, warnings } = await this.#withTimeLimit(
       signal,

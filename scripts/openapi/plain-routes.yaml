@@ -101,6 +101,10 @@ paths:
       responses:
         "200":
           description: The profile is stored. The body is empty unless there are warnings.
+          headers:
+            X-Hearth-Warning:
+              description: The unit that was assumed, if the request has `until`. Otherwise, the body says it.
+              schema: { type: string }
           content:
             application/json:
               schema:

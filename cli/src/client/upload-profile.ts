@@ -11,6 +11,7 @@ export interface UploadTarget {
   /** The parameter `name` of `/ingest`: the service with its labels. */
   readonly name: string;
   readonly format?: string | undefined;
+  readonly sampleRateHz?: number | undefined;
   /** Replaces the time that a file states. */
   readonly timeMs?: number | undefined;
 }
@@ -40,13 +41,14 @@ export async function uploadProfile(
   target: UploadTarget,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const { name, format, timeMs } = target;
+  const { name, format, sampleRateHz, timeMs } = target;
   const { detected, content } = await inspect(file);
   const from =
     timeMs === undefined && detected === "jfr"
       ? undefined
       : uploadNanos(timeMs ?? systemClock.nowMs(), detected);
   const query = new URLSearchParams({ name, ...(format && { format }), ...(from && { from: String(from) }) });
+  if (sampleRateHz !== undefined) query.set("sampleRate", String(sampleRateHz));
   // The server keeps the time of a pprof file. Of two values for a field, protobuf takes the last.
   const timeField = (): Uint8Array<ArrayBuffer> =>
     toBinary(ProfileSchema, create(ProfileSchema, { timeNanos: from! }));

@@ -1,4 +1,5 @@
 import { DomainError, failureText, isRetryable } from "@hearth/errors";
+import { splitKindSuffix } from "@hearth/formats";
 import type { FileFormat } from "@hearth/formats/table";
 import { parseMoment, Server } from "@hearth/reports";
 import { systemClock } from "@hearth/runtime";
@@ -7,7 +8,7 @@ import { connect, serverOptions, type ServerFlags } from "../client/connection.t
 import { RefusedError } from "../client/refusal.ts";
 import { labelOption, uploadProfile, uploadTarget } from "../client/upload-profile.ts";
 import { EXIT, UNTIL_KILLED, UsageError } from "../command.ts";
-import { defineCommand } from "../define-command.ts";
+import { defineCommand, positiveInteger } from "../define-command.ts";
 import { findFiles, openFile } from "../sources/local-files.ts";
 import { asUsage, inputFormatOption } from "../sources/sources.ts";
 
@@ -15,6 +16,7 @@ interface Flags extends ServerFlags {
   readonly service: string;
   readonly label?: readonly string[];
   readonly time?: string;
+  readonly sampleRate?: number;
   readonly inputFormat?: FileFormat;
 }
 
@@ -25,18 +27,27 @@ export const run = defineCommand<Flags>({
     new Option("-s, --service <name>", "the service to store them under").makeOptionMandatory(),
     labelOption(),
     new Option("--time <time>", "store them at this time, such as now (default: the file's own time)"),
+    new Option("--sample-rate <hz>", "samples per second in files without a unit (default: 100)").argParser(
+      positiveInteger,
+    ),
     inputFormatOption(),
     ...serverOptions("write"),
   ],
   examples: [
     "upload cpu.pprof --service checkout --label version=2.14.0",
     "upload recordings/ --service batch --time now",
+    "upload heap.folded --service checkout.inuse_space",
   ],
   async run(names, flags, context) {
     const { host, pathOf, terminal } = context;
     const { service, time } = flags;
     const timeMs = time === undefined ? undefined : asUsage(() => parseMoment(time, systemClock.nowMs()));
-    const target = { ...uploadTarget(service, flags.label), format: flags.inputFormat, timeMs };
+    const target = {
+      ...uploadTarget(service, flags.label),
+      format: flags.inputFormat,
+      sampleRateHz: flags.sampleRate,
+      timeMs,
+    };
     const found = await Promise.all(names.map((name) => findFiles(name, pathOf(name))));
     const missing = names.find((_, index) => !found[index]);
     if (missing !== undefined) throw new UsageError(`${missing} is not a profile, or a folder with profiles`);
@@ -59,7 +70,9 @@ export const run = defineCommand<Flags>({
         terminal.note(`upload: ${path}: ${problem}`);
       }
     }
-    const link = new Server(api, api.address, UNTIL_KILLED).link("service", { service });
+    const link = new Server(api, api.address, UNTIL_KILLED).link("service", {
+      service: splitKindSuffix(service).service,
+    });
     terminal.result({ service, files, link }, files.some(({ isUploaded }) => isUploaded) ? link : "");
     return files.every(({ isUploaded }) => isUploaded) ? EXIT.success : EXIT.failure;
   },

@@ -1,7 +1,7 @@
 import { chooseFormat, withFormatHint, type FormatHints } from "./detect/choose-format.ts";
 import { FORMATS, type FileFormat, type RecordingFormat } from "./formats.ts";
 import { FormatError } from "./parsed/format-error.ts";
-import type { LabelSet, ParsedProfile, Warn } from "./parsed/parsed-profile.ts";
+import type { LabelSet, ParsedProfile, ProfileKind, Warn } from "./parsed/parsed-profile.ts";
 import { splitByTime } from "./parsed/split-profile.ts";
 import { toPprof } from "./parsed/to-pprof.ts";
 import { parseRecording } from "./parsers/parsers.ts";
@@ -54,6 +54,7 @@ export interface ProfilePart {
   readonly kind: string;
   readonly labels?: LabelSet;
   readonly clockReading?: ParsedProfile["clockReading"];
+  readonly assumption?: ProfileKind["assumption"];
 }
 
 /**
@@ -79,7 +80,7 @@ function* convert(
       const { kind, labels, clockReading } = profile;
       for (const period of splitByTime(profile, maxPartSamples))
         for (const pprof of toPprof(upload?.retime?.(period) ?? period, maxPartBytes))
-          yield { pprof, kind: kind.name, labels, clockReading };
+          yield { pprof, kind: kind.name, labels, clockReading, assumption: kind.assumption };
     }
   } catch (error) {
     throw error instanceof FormatError ? withFormatHint(error, format, content) : error;

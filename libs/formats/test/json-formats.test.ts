@@ -34,6 +34,7 @@ describe("parseSpeedscope", () => {
       .split(" ")
       .map((text) => ({ type: text[0], frame: Number(text[1]), at: Number(text.slice(3)) })),
   });
+  const unitless = (name: string) => sampled({ name, unit: "none" });
   const named = (...names: string[]) => file(...names.map((name) => sampled({ name })));
 
   it.each(realFileNames(/speedscope/))("reads %s", (name) => {
@@ -79,6 +80,26 @@ describe("parseSpeedscope", () => {
       file(sampled({ unit: "bytes" })),
       memoryBytes("inuse_space"),
       { [IN_USE]: 2 },
+    ],
+    [
+      "a count beside time is not added to it",
+      file(sampled({}), unitless("x")),
+      cpuTime(1e7),
+      { [CPU]: 2, "events:samples:count::": 2 },
+    ],
+    [
+      "a count beside bytes is no time",
+      file(sampled({ unit: "bytes" }), unitless("x")),
+      cpuTime(1e7),
+      { "memory:samples:bytes::": 2, "memory:samples:count::": 2 },
+    ],
+    ["a title names a count", file(unitless("Allocations")), undefined, { "memory:samples:count::": 2 }],
+    ["a title names bytes", file(unitless("Heap (bytes)")), undefined, { "memory:samples:bytes::": 2 }],
+    [
+      "a command line names nothing",
+      file(unitless("ruby heap.rb")),
+      undefined,
+      { "given:samples:count::": 2 },
     ],
     ["time never becomes bytes", named("x"), memoryBytes("inuse_space"), { [CPU]: 2 }],
     [

@@ -57,7 +57,10 @@ describe("the format is detected", () => {
     { name: "folded stacks in a form", ...form([{ name: "profile", content: FOLDED }]) },
   ])("for $name", async (sent) => {
     const bench = testBench();
-    expect(await send(bench, sent)).toMatchObject({ statusCode: 200, body: "" });
+    expect(await send(bench, { ...sent, query: { sampleRate: "100" } })).toMatchObject({
+      statusCode: 200,
+      body: "",
+    });
     expect(storedLabels(bench)).toMatchObject({ __profile_type__: CPU, service_name: "app" });
   });
 });

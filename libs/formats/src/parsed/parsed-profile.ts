@@ -28,6 +28,8 @@ export interface ProfileKind {
   readonly periodType?: ValueType;
   /** The sampling interval, in the unit of `periodType`. */
   readonly period?: number;
+  /** Says what we assumed because neither file nor sender states it, and how to change that. */
+  readonly assumption?: string;
 }
 
 export interface ValueType {

@@ -41,9 +41,10 @@ const UNPACK = "unpack it and send the profile inside";
 const CONVERT = "convert it to pprof first";
 const KEEP_BYTES = "read and send the profile as bytes, not as text";
 const NO_DEBUG = "request the profile without the debug parameter";
-const LEGACY = "convert it with 'pprof -proto'";
+const LEGACY = "convert it with 'go tool pprof -proto PROGRAM FILE'";
 const NO_PROFILE = "send a profile in a supported format instead";
-const COLLAPSE = "fold it with a stackcollapse script first";
+const COLLAPSE =
+  "fold it with a stackcollapse script, and state its sampleRate, or a suffix such as name=SERVICE.alloc_space if it is not CPU time";
 const SEND_PERF_SCRIPT = "send the output of 'perf script' to /ingest";
 const CHECK_SOURCE = "check where the profile was read from: a proxy or a login page may have answered";
 
@@ -54,6 +55,12 @@ const CHECK_SOURCE = "check where the profile was read from: a proxy or a login 
 const BINARY: readonly Rule[] = [
   [/^\x1f(?:\xef\xbf\xbd|\xc2\x8b)\x08/, "gzip data that was read as text", KEEP_BYTES],
   [/^\x1f\x8b/, "gzip data that is damaged or truncated", "send the complete file, as bytes"],
+  // memray compresses its files with LZ4, which leaves the first bytes readable.
+  [
+    /^(?:\x04\x22\x4d\x18[^]{7,24})?memray\0/,
+    "a capture file from memray",
+    "convert it with 'memray transform speedscope FILE'",
+  ],
   [/^\x28\xb5\x2f\xfd/, "data compressed with zstd", RECOMPRESS],
   [/^(?:\x04\x22\x4d|\x02\x21\x4c)\x18/, "data compressed with LZ4", RECOMPRESS],
   [/^\xfd7zXZ\0/, "data compressed with xz", RECOMPRESS],
@@ -144,7 +151,11 @@ const OTHER_JSON: ForeignFormat = {
 
 const TEXT: readonly Rule[] = [
   [/^heap profile: .*@ (?:heapprofile|heap_v2|growth)/, "a heap profile from gperftools", LEGACY],
-  [/^heap_v2\//, "a heap profile from jemalloc", "convert it with 'jeprof --collapsed'"],
+  [
+    /^heap_v2\//,
+    "a heap profile from jemalloc",
+    "convert it with 'jeprof --collapsed PROGRAM FILE', and send that with name=SERVICE.inuse_space",
+  ],
   [/^[\w./-]+ profile: +(?:total )?\d+/, "a text profile (debug=1)", NO_DEBUG],
   [/^--- (?:contention|mutex):/, "a text profile (debug=1)", NO_DEBUG],
   [/^goroutine \d+ (?:gp=.*)?\[/m, "a text dump of goroutines (debug=2)", NO_DEBUG],
@@ -169,7 +180,7 @@ const TEXT: readonly Rule[] = [
     "a Java thread dump",
     "record with JFR or async-profiler instead",
   ],
-  [/^--- Execution profile ---/m, "a text report from async-profiler", "record with -o jfr or -o collapsed"],
+  [/^--- Execution profile ---/m, "a text report from async-profiler", "record with -o jfr"],
   [/^Flat profile:|^[ \t\f]*Call graph\b.*[\r\n]+granularity:/m, "a report from gprof", CONVERT],
   [/^ *\d+ function calls .*in [\d.]+ seconds/m, "a report from Python's cProfile", CONVERT],
   [

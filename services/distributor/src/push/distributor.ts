@@ -221,7 +221,13 @@ export class Distributor {
     const push = this.#startPush(tenant, 1, receivedNanos);
     this.#admission.checkRecording(push, pushed.body);
     const parsingMs = Math.floor(estimateDecompressedBytes(pushed.body) / MIB) * PARSING_MS_PER_MIB;
-    const { prepared, sizeBytes, format, warnings } = await this.#withTimeLimit(
+    const {
+      prepared,
+      sizeBytes,
+      format,
+      warnings,
+      assumptions = [],
+    } = await this.#withTimeLimit(
       signal,
       (limited) => this.#preparation.recording(push, pushed, limited),
       parsingMs,
@@ -238,7 +244,7 @@ export class Distributor {
       outcomes.push(...sent.flat());
     }
     report.outcomes = await settled(outcomes, signal);
-    return { outcomes: report.outcomes, warnings };
+    return { outcomes: report.outcomes, warnings, assumptions };
   }
 
   /**

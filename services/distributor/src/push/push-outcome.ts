@@ -30,6 +30,8 @@ export interface RecordingOutcome {
   readonly outcomes: PushOutcomes;
   /** Describes the parts of the recording that were skipped. */
   readonly warnings: readonly string[];
+  /** Says which units were assumed, and how the sender can state them. */
+  readonly assumptions: readonly string[];
 }
 
 /**

@@ -2,7 +2,7 @@ import { ParsedCallTree, ROOT } from "../../parsed/parsed-call-tree.ts";
 import type { ParsedProfile } from "../../parsed/parsed-profile.ts";
 import { Defects } from "../../reading/defects.ts";
 import { isNumber, isWeight, JsonReader, WEIGHT, type JsonObject } from "../../reading/json.ts";
-import { cpuTime, MAX_PROFILES, wallTime, withoutEmpty } from "../../reading/profiles.ts";
+import { MAX_PROFILES, withoutEmpty } from "../../reading/profiles.ts";
 import { SamplesBuilder } from "../../parsed/samples-builder.ts";
 import { chooseKind, UNITS, type SpeedscopeOptions } from "./speedscope-kind.ts";
 
@@ -34,14 +34,14 @@ export function parseSpeedscope(bytes: Uint8Array, options: SpeedscopeOptions): 
   for (const [index, profile] of json.array(profiles, "profiles").entries()) reader.read(profile, index);
   reader.defects.report(options);
 
-  // A file with several profiles is treated as wall time by default, because existing queries
-  // expect that. py-spy is an exception: it writes one profile per thread, and its values are CPU
-  // time because it leaves out idle time by default.
-  const isPySpy = typeof exporter === "string" && exporter.startsWith("py-spy");
-  const defaultTime = reader.groups.size > 1 && !isPySpy ? wallTime : cpuTime;
+  const groups = [...reader.groups.values()];
+  const file = {
+    exporter: typeof exporter === "string" ? exporter : "",
+    units: groups.map(({ unit }) => unit),
+  };
   return withoutEmpty(
-    [...reader.groups.values()].map((group) => ({
-      kind: chooseKind(group, defaultTime, options),
+    groups.map((group) => ({
+      kind: chooseKind(group, file, options),
       labels: group.name === "" ? [] : [{ name: "profile_name", value: group.name }],
       tree: reader.tree,
       samples: group.samples.build(),

@@ -28,6 +28,8 @@ export interface ExtractOptions {
   readonly maxProfiles: number;
   readonly nowNanos: bigint;
   readonly warn: (message: string) => void;
+  /** Called for each profile whose unit had to be assumed. */
+  readonly assume: (message: string) => void;
 }
 
 /**
@@ -77,7 +79,8 @@ function* convertedProfiles(
   let totalBytes = 0;
   let count = 0;
   for (const part of parts) {
-    const { clockReading } = part;
+    const { clockReading, assumption } = part;
+    if (assumption !== undefined) options.assume(assumption);
     const profile = { labels: labelsOf(part, description), body: part.pprof };
     if (++count > options.maxProfiles)
       throw tooLarge(

@@ -31,6 +31,8 @@ export interface EncodedRecording {
   /** Either all of the recording's profiles, or a single rejection. */
   readonly profiles: readonly ExtractedProfile[];
   readonly warnings: readonly string[];
+  /** Says which units were assumed, and how the sender can state them. */
+  readonly assumptions?: readonly string[];
 }
 
 export interface ExtractedProfile {
@@ -46,6 +48,7 @@ export interface ExtractedProfile {
  */
 export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()): EncodedRecording {
   const warnings: string[] = [];
+  const assumptions = new Set<string>();
   let format: FileFormat | undefined = task.format ?? task.fallbackFormat;
   try {
     const content = decompress(task, {
@@ -56,7 +59,7 @@ export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()
     });
     const extracted = extractProfiles(
       { ...task, content, agentLabels: () => decompressLabels(task) },
-      { ...task, warn: (message) => warnings.push(message) },
+      { ...task, warn: (message) => warnings.push(message), assume: (message) => assumptions.add(message) },
     );
     format = extracted.format;
     const profiles = prepareAll(extracted.profiles, task, arena);
@@ -66,6 +69,7 @@ export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()
       sizeBytes,
       profiles: profiles.map((each) => withTimeHint(each, task, extracted.format)),
       warnings,
+      assumptions: [...assumptions],
     };
   } catch (error) {
     const outcome: RejectedProfile = {

@@ -69,9 +69,13 @@ async function ingest(
   if (upload === undefined) return [];
   if (upload.type === "pprof") report.format = "pprof";
   const mirror = mirrorFor(request, deps);
-  const { outcomes, warnings } =
+  const { outcomes, warnings, assumptions } =
     upload.type === "pprof"
-      ? { outcomes: await distributor.push(tenant, [upload.profile], signal, report), warnings: [] }
+      ? {
+          outcomes: await distributor.push(tenant, [upload.profile], signal, report),
+          warnings: [],
+          assumptions: [],
+        }
       : await distributor.pushRecording(
           tenant,
           { ...upload.recording, isBodyTransferable: mirror === undefined },
@@ -81,5 +85,8 @@ async function ingest(
   const error = requestError(outcomes, (index) => `profile ${index + 1}`);
   if (error) throw error;
   mirror?.send(tenant, upload.copyTo(`/ingest${search}`));
+  if (parameters.description.untilNanos === undefined) return [...warnings, ...assumptions];
+  // Agents state `until`. Like Pyroscope, we answer their flawless uploads with an empty body.
+  if (assumptions.length > 0) void reply.header("x-hearth-warning", assumptions.join("; "));
   return warnings;
 }

@@ -48,14 +48,19 @@ describe("RequestMemory", () => {
     expect(() => countBody(others[8]!, 1)).toThrow(/all_bytes=129 limit_bytes=128/);
   });
 
-  it("never refuses the only request", () => {
-    const memory = new RequestMemory(100, { clock: new ManualClock() });
-    const { request, end } = requestOf(memory, "a");
-    countBody(request, 60);
-    countBody(request, 60);
-    expect(() => countBody(requestOf(memory, "b").request, 1)).toThrow(ResourceExhaustedError);
-    end();
-    countBody(requestOf(memory, "b").request, 1);
+  it("lets one request exceed the limit, and small ones of any tenant pass beside it", () => {
+    const memory = new RequestMemory(64 * MIB, { clock: new ManualClock() });
+    countBody(requestOf(memory, "a").request, MIB);
+    const file = requestOf(memory, "a");
+    for (let part = 0; part < 4; part++) countBody(file.request, 20 * MIB);
+    for (const tenant of ["a", "b"]) {
+      const agent = requestOf(memory, tenant, MIB / 2);
+      expect(agent.hasBegun).toBe(true);
+      countBody(agent.request, 3 * MIB);
+    }
+    expect(() => countBody(requestOf(memory, "a").request, 2 * MIB)).toThrow(ResourceExhaustedError);
+    file.end();
+    countBody(requestOf(memory, "a").request, 2 * MIB);
   });
 
   it("releases the memory of a finished request", () => {

@@ -23,6 +23,9 @@ const READING_FRACTION = 0.5;
  */
 const MAX_ESTIMATED_FRACTION = 1 / 8;
 
+/** All other requests together may use this fraction of the limit, however large the largest is. */
+const BESIDE_LARGEST_FRACTION = 1 / 8;
+
 /** What a waiting request holds in the buffers of Node and of the kernel. */
 const SOCKET_BYTES = 3 * READ_BYTES;
 /** The fraction of the limit that the buffers of waiting requests may take. */
@@ -58,8 +61,9 @@ interface Account {
  * cannot block each other. Reservations only delay others and never cause a refusal, so a sender
  * cannot take more from others than it has really sent.
  *
- * A request is never refused while it is the only request in memory, because a retry would have no
- * better chance of fitting.
+ * One request may exceed the limit, because a retry would have no better chance of fitting. The
+ * others keep a small part of the limit beside it, so that a large file and the agents never cause
+ * each other to be refused.
  */
 export class RequestMemory {
   readonly #maxBytes: number;
@@ -72,6 +76,7 @@ export class RequestMemory {
   /** The accounts that wait or have a reservation. */
   readonly #timed = new Set<Account>();
   #isTicking = false;
+  #largest: Account | undefined;
 
   /** Creates a limiter that allows `maxBytes` in total. Pass 0 to disable the limit. */
   constructor(maxBytes: number, deps: { clock: Clock }) {
@@ -123,8 +128,11 @@ export class RequestMemory {
     const all = this.#held.total + bytes;
     const own = account.heldBytes + bytes;
     const limits = limitsFor(ofTenant, this.#maxBytes * account.fraction);
-    if ((ofTenant > own && ofTenant > limits.maxOfTenant) || (all > own && all > limits.maxOfAll))
-      throw tooMuch({ ofTenant, all, ...limits });
+    const isOver = (ofTenant > own && ofTenant > limits.maxOfTenant) || all > limits.maxOfAll;
+    const largestBytes = Math.max(own, this.#largest?.heldBytes ?? 0);
+    const maxBesideBytes = account.fraction === 1 ? this.#maxBytes * BESIDE_LARGEST_FRACTION : 0;
+    if (isOver && all - largestBytes > maxBesideBytes) throw tooMuch({ ofTenant, all, ...limits });
+    if (own === largestBytes) this.#largest = account;
     account.heldBytes = own;
     this.#held.add(account.owner, bytes);
     this.#addReserved(account, -Math.min(bytes, account.reservedBytes));
@@ -133,6 +141,8 @@ export class RequestMemory {
   #hasRoomFor({ owner, expectedBytes }: Account): boolean {
     const ofTenant = this.#held.usedBy(owner) + this.#reserved.usedBy(owner);
     const all = this.#held.total + this.#reserved.total;
+    const besideBytes = all + expectedBytes - (this.#largest?.heldBytes ?? 0);
+    if (besideBytes < this.#maxBytes * BESIDE_LARGEST_FRACTION) return true;
     const { maxOfTenant, maxOfAll } = limitsFor(ofTenant + expectedBytes, this.#maxBytes * READING_FRACTION);
     return (
       (ofTenant === 0 || ofTenant + expectedBytes <= maxOfTenant) &&
@@ -153,6 +163,7 @@ export class RequestMemory {
   }
 
   #end(account: Account): void {
+    if (this.#largest === account) this.#largest = undefined;
     this.#endClaim(account);
     this.#held.add(account.owner, -account.heldBytes);
     this.#beginWaiting();

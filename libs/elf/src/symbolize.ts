@@ -9,10 +9,11 @@ import {
   type MappingColumns,
   type Symbols,
 } from "@hearth/symbols";
-import { addressOf, elfAddress, type MappedRange } from "./addresses.ts";
+import { addressOf } from "./addresses.ts";
 import type { IndexHeader } from "./format/index-header.ts";
 import { Call, Row, type IndexPage } from "./format/index-page.ts";
 import { lastAtMost, Table } from "./table.ts";
+import { translationOf, type MappedRange } from "./translate-addresses.ts";
 
 export interface SymbolIndex {
   readonly header: IndexHeader;
@@ -55,19 +56,25 @@ function wantedPages(
   indexes: ReadonlyMap<number, SymbolIndex>,
 ): WantedPage[] {
   const { firstLine, mapping, addressLow, addressHigh } = locations;
-  const ranges = new Map(Array.from(indexes.keys(), (each) => [each, rangeOf(mappings, each)]));
+  const unnamed = new Map<number, number[]>(Array.from(indexes.keys(), (each) => [each, []]));
+  for (let location = 1; location < mapping.length; location++)
+    if (firstLine[location] === firstLine[location + 1]) unnamed.get(mapping[location]!)?.push(location);
   const wanted = new Map(Array.from(indexes.values(), (index) => [index, new Map<number, WantedPage>()]));
-  for (let location = 1; location < mapping.length; location++) {
-    const index = firstLine[location] === firstLine[location + 1] && indexes.get(mapping[location]!);
-    if (!index) continue;
+  for (const [each, index] of indexes) {
     const { base, segments, pageStarts } = index.header;
-    const address = addressOf(addressLow[location]!, addressHigh[location]!);
-    const offset = elfAddress(address, ranges.get(mapping[location]!)!, segments) - base;
-    const page = lastAtMost(pageStarts, offset);
-    if (page < 0 || offset >= 2 ** 32) continue;
+    const own = unnamed.get(each)!;
+    const addresses = own.map((location) => addressOf(addressLow[location]!, addressHigh[location]!));
+    const translate = translationOf(rangeOf(mappings, each), segments, addresses);
     const pages = wanted.get(index)!;
-    if (!pages.has(page)) pages.set(page, { index, page, places: new Table(2, heap) });
-    pages.get(page)!.places.add(location, offset);
+    for (let i = 0; i < own.length; i++) {
+      const address = translate(addresses[i]!);
+      if (address === undefined) continue;
+      const offset = address - base;
+      const page = lastAtMost(pageStarts, offset);
+      if (page < 0 || offset >= 2 ** 32) continue;
+      if (!pages.has(page)) pages.set(page, { index, page, places: new Table(2, heap) });
+      pages.get(page)!.places.add(own[i]!, offset);
+    }
   }
   return [...wanted.values()].flatMap((pages) => [...pages.values()].sort((a, b) => a.page - b.page));
 }

@@ -1,12 +1,12 @@
-import { posix } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 import { DataLossError, ResourceExhaustedError, UnavailableError } from "@hearth/errors";
-import { checkSymbols, stringAt, type Symbols } from "@hearth/symbols";
+import type { Symbols } from "@hearth/symbols";
 import { buildElf, buildSymbols } from "@hearth/testing";
 
 import { readElf, symbolize } from "../src/index.ts";
 import { sourceOf } from "../src/range-source.ts";
 import { fixtureFile, FIXTURES, indexOf, openBytes, type Fixture, type Frame } from "./fixtures.ts";
+import { framesIn, profileAt } from "./profiles.ts";
 
 const PAGE_BYTES = 4096;
 const NAMES_ONLY = new Set(["c-names", "c-dynsym", "c-minidebuginfo", "cpp-split"]);
@@ -21,40 +21,14 @@ const STYLES = {
 
 /** Returns symbols with one unnamed location for each address of a fixture. */
 function profileOf({ addresses, segments }: Fixture, bias: number | undefined): Symbols {
-  const { symbols } = buildSymbols(addresses.map(({ address }) => `0x${address.toString(16)}`));
   const { address, offset, size } = segments[0]!;
   const down = (value: number): number => value - (value % PAGE_BYTES);
   const [start, limit, fileOffset] =
     bias === undefined
       ? [0, 0, 0]
       : [bias + down(address), bias + down(address + size + PAGE_BYTES - 1), down(offset)];
-  const low = (...values: number[]) => Uint32Array.of(0, ...values.map((value) => value % 2 ** 32));
-  const high = (...values: number[]) => Uint32Array.of(0, ...values.map((value) => value / 2 ** 32));
   const moved = addresses.map((each) => each.address + (bias ?? 0));
-  const range = {
-    startLow: low(start),
-    startHigh: high(start),
-    limitLow: low(limit),
-    limitHigh: high(limit),
-  };
-  return {
-    ...symbols,
-    mappings: { ...symbols.mappings, ...range, offsetLow: low(fileOffset) },
-    locations: { ...symbols.locations, addressLow: low(...moved), addressHigh: high(...moved) },
-  };
-}
-
-async function framesIn(index: Buffer, profile: Symbols): Promise<Frame[][]> {
-  const named = await symbolize(profile, new Map([[1, await openBytes(index)]]));
-  checkSymbols(named);
-  const { locations, lines, functions, strings } = named;
-  return Array.from(locations.firstLine.subarray(1, -1), (first, location) =>
-    Array.from(lines.functionIndex.subarray(first, locations.firstLine[location + 2]), (fn, depth) => ({
-      name: stringAt(strings, functions.name[fn]!),
-      file: posix.basename(stringAt(strings, functions.filename[fn]!)),
-      line: lines.line[first + depth]!,
-    })),
-  );
+  return profileAt(moved, { start, limit, offset: fileOffset });
 }
 
 /** Demanglers differ in details, so we compare only the last word of a function's own name. */

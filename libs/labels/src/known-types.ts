@@ -62,7 +62,7 @@ export const KNOWN_TYPES = {
   blockCount: row("block:contentions", "total count sender", "block", "Blocking events"),
   cpuSamples: row("process_cpu:samples cpu_samples", "rate count sender", "process_cpu", "CPU samples"),
 
-  // One Java recording can have these beside the types above, so they must not share a title.
+  // One service can have these beside the types above, so they must not share a title.
   cpuTime: row("cpu_time", "rate nanoseconds sender", "process_cpu"),
   sampledAlloc: row("alloc_sample_bytes", "rate bytes sender", "memory"),
   sampledAllocObjects: row("alloc_sample_objects", "rate count sender", "memory"),

@@ -10,7 +10,7 @@ export const COUNTING_RATE_HZ = 1e9;
 /** For each event: the profile name, then each sample type and the field that it sums, if any. */
 const TYPES: Record<string, string> = {
   "jdk.ExecutionSample": "process_cpu cpu",
-  "jdk.CPUTimeSample": "process_cpu cpu_time=samplingPeriod",
+  "jdk.CPUTimeSample": "process_cpu cpu=samplingPeriod",
   "jdk.NativeMethodSample": "wall native",
   "profiler.WallClockSample": "wall wall=samples",
   "jdk.ObjectAllocationInNewTLAB": "memory alloc_in_new_tlab_objects alloc_in_new_tlab_bytes=tlabSize",
@@ -59,9 +59,11 @@ export function differencesFromJdk(
     balances.set(key, { difference: before.difference + value, tolerance: before.tolerance + tolerance });
   };
   const types = new Set<string>();
-  for (const line of expectedText(file, "tsv").split("\n").filter(Boolean)) {
+  const lines = expectedText(file, "tsv").split("\n").filter(Boolean);
+  const hasCpuTime = lines.some((line) => line.startsWith("jdk.CPUTimeSample"));
+  for (const line of lines) {
     const [event = "", count, sums = "", stack = ""] = line.split("\t");
-    if (WITHOUT_WEIGHT.test(event)) continue;
+    if (WITHOUT_WEIGHT.test(event) || (hasCpuTime && event === "jdk.ExecutionSample")) continue;
     const [name, ...sampleTypes] = (file.includes("wall-only") ? "wall wall" : TYPES[event]!).split(" ");
     const scale = SECOND_SAMPLER_NANOS.find(([pattern]) => pattern.test(`${file} ${event}`))?.[1] ?? 1;
     for (const [type, field] of sampleTypes.map((each) => each.split("="))) {

@@ -56,7 +56,7 @@ describe("real recordings", () => {
     },
   );
 
-  it.each(["jdk17-default.jfr", "jdk25-cputime-virtual.jfr", "jdk17-deep-stacks.jfr"])(
+  it.each(["jdk17-default.jfr", "jdk17-deep-stacks.jfr"])(
     "%s has the cut stacks that the JDK finds under one root",
     (file) => {
       const stacks = stacksByType(realFile(file), { sampleRateHz: COUNTING_RATE_HZ }).get("process_cpu:cpu")!;

@@ -32,6 +32,8 @@ export interface RecordingContext {
 export class ChunkEvents {
   /** The names of the event types that have been seen so far. */
   readonly typeNames = new Set<string>();
+  /** The number of samples that the CPU-time sampler has lost. `readSettings` counts them. */
+  lostSampleCount = 0;
   readonly #chunk: Chunk;
   readonly #recording: RecordingContext;
   readonly #types: ReadonlyMap<number, JfrType>;
@@ -64,6 +66,7 @@ export class ChunkEvents {
             : firstAllocations.sampleObserver(event);
         return { event, consumers: [observer] };
       }
+      if (type.name === "jdk.CPUTimeSamplesLost") return this.#lossCounter(new Struct(type));
       if (type.name !== "jdk.ActiveSetting") return undefined;
       const settings = (found ??= new Settings());
       const event = new Struct(type);
@@ -105,6 +108,11 @@ export class ChunkEvents {
       return { event, consumers: [this.#recording.firstAllocations.remover(event), ...consumers] };
     });
     return collectors.reduce((sum, { withoutStackCount }) => sum + withoutStackCount, 0);
+  }
+
+  #lossCounter(event: Struct): Handler {
+    const slot = event.slot("lostSamples");
+    return { event, consumers: [{ consume: () => void (this.lostSampleCount += event.long(slot)) }] };
   }
 
   #scan(handlerOf: (type: JfrType) => Handler | undefined): void {

@@ -1,9 +1,10 @@
 /*
- * Maps events to profile types. Events that measure the same thing in different ways get different
- * types, so that they are never added up. docs/reference/jfr.md lists the result.
+ * Maps events to profile types. Events that measure the same thing in different ways are never
+ * added up: CPU time comes from the best sampler, and other events get different types.
+ * docs/reference/jfr.md lists the result.
  */
 import type { ProfileKind, ValueType } from "../../parsed/parsed-profile.ts";
-import type { Settings } from "./settings.ts";
+import { CPU_TIME_SAMPLE, type Settings } from "./settings.ts";
 
 /** Describes how the events of one type contribute to one profile. */
 export interface EventRule {
@@ -29,9 +30,7 @@ const UNTIMED = rule("events", "", { "samples:count": [] });
 /** The rules that do not depend on the profiler's settings. */
 export const FIXED_RULES: ReadonlyMap<string, EventRule> = new Map(
   Object.entries({
-    "jdk.CPUTimeSample": rule("process_cpu", "cpu:nanoseconds", {
-      "cpu_time:nanoseconds": ["samplingPeriod"],
-    }),
+    [CPU_TIME_SAMPLE]: { ...CPU, weights: [["samplingPeriod"]] },
 
     "jdk.ObjectAllocationInNewTLAB": memory("alloc_in_new_tlab", "tlabSize"),
     "jdk.ObjectAllocationOutsideTLAB": memory("alloc_outside_tlab", "allocationSize"),
@@ -91,6 +90,13 @@ export const FIXED_RULES: ReadonlyMap<string, EventRule> = new Map(
  * @param statedNanos - the sampling interval from the request.
  */
 export function rulesFor(eventType: string, settings: Settings, statedNanos?: number): EventRule[] {
+  const rules = candidateRules(eventType, settings, statedNanos);
+  // The JDK leaves its older sampler on, which misses native code and counts waits for a core.
+  const isSuperseded = settings.hasCpuTimeSampler && eventType !== CPU_TIME_SAMPLE;
+  return isSuperseded ? rules.filter(({ kind }) => kind !== CPU.kind) : rules;
+}
+
+function candidateRules(eventType: string, settings: Settings, statedNanos?: number): EventRule[] {
   const intervalNanos = settings.intervalNanos(eventType, statedNanos);
   const wall = { ...WALL, intervalNanos: settings.wallIntervalNanos(statedNanos) };
   // Without a CPU sampler, the wall-clock samples of running threads stand in for CPU samples.

@@ -53,10 +53,14 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
   let settings = new Settings();
   let isIntervalAssumed = false;
   let withoutStackCount = 0;
+  let lostSampleCount = 0;
   const readChunk = (chunk: Chunk, profiles: ChunkProfiles): void => {
     const events = new ChunkEvents(chunk, context);
+    const previous = settings;
     // async-profiler writes its settings only to the first chunk.
-    settings = events.readSettings() ?? settings;
+    settings = events.readSettings() ?? previous;
+    settings.detectCpuTimeSampler(events.typeNames, previous);
+    lostSampleCount += events.lostSampleCount;
     withoutStackCount += events.readSamples(settings, profiles);
     isIntervalAssumed ||= settings.allocBytes === undefined && events.typeNames.has("profiler.LiveObject");
     for (const name of events.typeNames) if (eventTypes.size <= MAX_LISTED_EVENTS) eventTypes.add(name);
@@ -76,6 +80,8 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
   if (damage) warn(`${damage.message}; some samples or stack traces may be missing`, "loss");
   if (withoutStackCount > 0)
     warn(`jfr: skipped events that were recorded without a stack trace: count=${withoutStackCount}`);
+  if (lostSampleCount > 0)
+    warn(`jfr: CPU time is too low, because the JVM lost samples: count=${lostSampleCount}`);
   if (hasTruncatedStacks) warn(TRUNCATION_WARNING);
   if (isIntervalAssumed) warn(ASSUMED_INTERVAL_WARNING);
   reportFirstAllocations(context.firstAllocations, warn);

@@ -1,9 +1,12 @@
+export const CPU_TIME_SAMPLE = "jdk.CPUTimeSample";
+
 /**
  * The event types whose settings we read. async-profiler reports which event it samples as a
  * setting of `jdk.ActiveRecording`. The settings of the other types hold sampling intervals.
  */
 export const CONFIGURED_TYPES = new Set([
   "jdk.ActiveRecording",
+  CPU_TIME_SAMPLE,
   "jdk.ExecutionSample",
   "jdk.NativeMethodSample",
   "jdk.ObjectAllocationInNewTLAB",
@@ -21,6 +24,9 @@ export class Settings {
   event = "";
   /** Whether any event type that we turn into profiles is enabled. */
   isProfiling = false;
+  /** Whether the CPU-time sampler of JDK 25 runs. See {@link detectCpuTimeSampler}. */
+  hasCpuTimeSampler = false;
+  #isCpuTimeEnabled = false;
   /** async-profiler's `alloc` option. 0 selects the default interval. */
   allocBytes: number | undefined;
   /** async-profiler's `interval` option. 0 selects the default interval. */
@@ -40,10 +46,26 @@ export class Settings {
     else if (name === "interval") this.#intervalNanos = parseNanos(value());
     else if (name === "wall") this.#wallNanos = parseNanos(value());
     else if (name === "alloc") this.allocBytes = parseBytes(value());
-    else if (name === "enabled")
-      this.isProfiling ||= eventType !== "jdk.ActiveRecording" && value() === "true";
+    else if (name === "enabled" && value() === "true") this.#enable(eventType);
     else if (name === "period")
       this.#periodNanos.set(eventType, parseNanos(value()) || (this.#periodNanos.get(eventType) ?? 0));
+  }
+
+  #enable(eventType: string): void {
+    this.isProfiling ||= eventType !== "jdk.ActiveRecording";
+    this.#isCpuTimeEnabled ||= eventType === CPU_TIME_SAMPLE;
+  }
+
+  /**
+   * Only a sample proves that the CPU-time sampler runs, because it can be enabled on systems that
+   * lack it. After that, it counts as running while it is enabled, even if the process is idle.
+   *
+   * @param eventTypes - the types of the events in the current chunk.
+   * @param previous - the settings of the previous chunk.
+   */
+  detectCpuTimeSampler(eventTypes: ReadonlySet<string>, previous: Settings): void {
+    this.hasCpuTimeSampler =
+      eventTypes.has(CPU_TIME_SAMPLE) || (previous.hasCpuTimeSampler && this.#isCpuTimeEnabled);
   }
 
   /** Whether wall-clock sampling is on, and whether another sampler runs next to it. */

@@ -130,6 +130,7 @@ function prepared(body: Uint8Array, service: string, pod: string): ProfileColumn
       maxProfileSizeBytes: 0,
       maxProfileStacktraceSamples: 0,
       maxProfileStacktraceSampleLabels: 100,
+      maxSampleLabelValues: 0,
       maxProfileStacktraceDepth: 1000,
       maxProfileSymbolValueLengthBytes: 65_535,
       rejectOlderThanMs: 0,

@@ -88,6 +88,9 @@ export const EBPF = { name: "profiler", value: "ebpf" } as const;
 /** Profiles that differ in one of these labels come from different programs or recorders. */
 export const PROGRAM_LABELS: readonly string[] = [...NAMESPACE_LABELS, ...CONTAINER_LABELS, EBPF.name];
 
+/** This value replaces the lighter values of a sample label that has too many. */
+export const OVERFLOW_VALUE = "[other]";
+
 /** Service meshes and operators inject containers with these names. */
 const SIDECARS = `istio-proxy istio-init istio-validation linkerd-proxy linkerd-init envoy envoy-sidecar
   kuma-sidecar consul-dataplane daprd queue-proxy cloud-sql-proxy cloudsql-proxy vault-agent

@@ -37,6 +37,7 @@ export { asProfileType, parseUserSelector, profileTypeOrNone } from "./user-sele
 export { reduceSessionId, SESSION_LABEL } from "./session-id.ts";
 export { isLabelViolation, sanitizeLabels, validateLabels, type LabelLimits } from "./validate-labels.ts";
 export { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "./label-list.ts";
+export { limitLabelValues, type LimitedSets } from "./limit-values.ts";
 export { LabelSetKeys } from "./label-set-keys.ts";
 export {
   asksForFormerName,

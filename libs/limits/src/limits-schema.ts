@@ -222,6 +222,13 @@ const validation = {
     min: 0,
     doc: "Maximum number of labels of a sample. 0: no limit.",
   }),
+  maxSampleLabelValues: setting.int({
+    flag: "validation.max-sample-label-values",
+    yaml: "limits.max_sample_label_values",
+    default: 250,
+    min: 0,
+    doc: "Maximum number of values of a sample label in one profile. The heaviest values are kept, and the other samples get the value [other]. Labels that name the service, type, version or instance are not limited, nor are span and trace IDs. 0: no limit.",
+  }),
   maxProfileStacktraceDepth: setting.int({
     flag: "validation.max-profile-stacktrace-depth",
     yaml: "limits.max_profile_stacktrace_depth",

@@ -46,6 +46,7 @@ const STORED = { stored: [sample()] };
 const dropped = (reason: string): Partial<Effect> => ({ lost: [reason], discarded: [reason] });
 const rejected = (reason: string): Partial<Effect> => ({ errors: [reason], ...dropped(reason) });
 const TRIMMED = ["-validation.max-label-names-per-series"];
+const LIMITED = ["-validation.max-sample-label-values"];
 
 const twoSeries: Sketch = {
   samples: [
@@ -53,6 +54,13 @@ const twoSeries: Sketch = {
     { stack: "main;b", value: 2, labels: { pool: "y" } },
   ],
 };
+const threeValuesOf = (name: string): Sketch => ({
+  samples: Object.entries({ x: 1, y: 4, z: 2 }).map(([id, value]) => ({
+    stack: "main",
+    value,
+    labels: { [name]: id },
+  })),
+});
 const withSampleLabels = (labels: Record<string, string>): Sketch => ({
   samples: [{ stack: "main;work", value: 5, labels }],
 });
@@ -232,6 +240,25 @@ const ROWS: readonly Row[] = [
     limits: { maxProfileStacktraceSampleLabels: 1 },
     profiles: [withSampleLabels({ a: "1", b: "2" })],
     want: rejected("sample_labels_limit"),
+  },
+  {
+    rule: "the values of a sample label",
+    limits: { maxSampleLabelValues: 1 },
+    profiles: [threeValuesOf("id")],
+    want: { stored: [sample("id=[other],", "main=3"), sample("id=y,", "main=4")], warnings: LIMITED },
+  },
+  {
+    rule: "relabeling sees the values before they are limited",
+    limits: { maxSampleLabelValues: 1, relabelRules: [dropIf("id", "x")] },
+    profiles: [threeValuesOf("id")],
+    want: { stored: [sample("id=[other],", "main=2"), sample("id=y,", "main=4")], warnings: LIMITED },
+  },
+  {
+    rule: "values that the profile overrides do not count",
+    limits: {},
+    given: { maxSampleLabelValues: 1 },
+    profiles: [{ ...threeValuesOf("id"), labels: { id: "own" } }],
+    want: { stored: [sample("id=own,", "main=7")] },
   },
   {
     rule: "the depth of stacks",

@@ -8,7 +8,7 @@ import { compareText } from "@hearth/analysis";
 import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
 import { largest, sum } from "@hearth/analysis/statistics";
 import type { LabelTally } from "@hearth/analysis/usage";
-import { INSTANCE_LABELS } from "@hearth/labels/identity";
+import { INSTANCE_LABELS, OVERFLOW_VALUE } from "@hearth/labels/identity";
 
 import { oriented } from "../regressions/call-sums.ts";
 import { mapSides, type Sides } from "../regressions/cell-table.ts";
@@ -118,6 +118,8 @@ function byFamiliarity(x: string, y: string): number {
 
 function valuesOf(sides: Sides<TalliedSide>): Group[] {
   const byValue = mapSides(sides, ({ tallies }) => Map.groupBy(tallies, ({ value }) => value));
+  // The overflow value stands for different values in each profile, so it explains nothing.
+  byValue.b.delete(OVERFLOW_VALUE);
   return Array.from(byValue.b.keys(), (value) => ({
     values: [value],
     ...mapSides(sides, ({ level, total }, key) => {

@@ -38,6 +38,7 @@ function compile({ series, defaultRules, sampleTypes }: RelabelConfig): Relabeli
   const ofSampleTypes = sampleTypes.length > 0 ? createRelabeler(sampleTypes) : undefined;
   return {
     series: ofSeries && ((labels) => ofSeries.relabel(labels)),
+    isBuiltIn: series.length === 0,
     sampleType: ofSampleTypes && ((labels) => ofSampleTypes.relabel(labels)),
   };
 }

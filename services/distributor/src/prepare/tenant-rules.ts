@@ -15,6 +15,7 @@ export function prepareLimitsOf(limits: TenantLimits): PrepareLimits {
     maxProfileSizeBytes: limits.maxProfileSizeBytes,
     maxProfileStacktraceSamples: limits.maxProfileStacktraceSamples,
     maxProfileStacktraceSampleLabels: limits.maxProfileStacktraceSampleLabels,
+    maxSampleLabelValues: limits.maxSampleLabelValues,
     maxProfileStacktraceDepth: limits.maxProfileStacktraceDepth,
     maxProfileSymbolValueLengthBytes: limits.maxProfileSymbolValueLengthBytes,
     rejectOlderThanMs: limits.rejectOlderThanMs,

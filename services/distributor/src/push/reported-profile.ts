@@ -16,7 +16,7 @@ const DEFECT_WARNINGS = [
 /** Describes the result of preparing a profile for the list of arrivals. */
 export function reportedProfile({ profile: { labels }, outcome }: Prepared): ReportedProfile {
   if (outcome.type === "rejected") return { labels, explanation: outcome };
-  const warnings = defectWarnings(outcome.counts);
+  const warnings = [...(outcome.warnings ?? []), ...defectWarnings(outcome.counts)];
   if (outcome.metering?.fate === "strip") warnings.push(STRIPPED_WARNING);
   const dropped = dropReason(outcome);
   return { labels, batches: outcome.batches, explanation: dropped && explainDrop(dropped), warnings };

@@ -23,6 +23,7 @@ export const defaultLimits: PrepareLimits = {
   maxProfileSizeBytes: 4 << 20,
   maxProfileStacktraceSamples: 16_000,
   maxProfileStacktraceSampleLabels: 100,
+  maxSampleLabelValues: 0,
   maxProfileStacktraceDepth: 1000,
   maxProfileSymbolValueLengthBytes: 65_535,
   rejectOlderThanMs: 3_600_000,

@@ -1,4 +1,4 @@
-import { withLabels, type Labels } from "@hearth/labels";
+import { labelValue, withLabels, type Labels } from "@hearth/labels";
 import { buildPprof, ProtoWriter, type SampleSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
@@ -98,6 +98,40 @@ describe("sample labels that storage sets itself", () => {
     (name) => {
       const rows = rowsOf(prepared(bodyOf({ [name]: "x" })));
       expect(rows.map(({ samples }) => samples)).toEqual([{ query: 5n, "other work": 995n }]);
+    },
+  );
+});
+
+describe("a request ID as a sample label", () => {
+  const samples = Array.from({ length: 1000 }, (_, n) => ({
+    stack: ["serve"],
+    values: [n === 998 ? 501 : 1, n === 999 ? 9e6 : 1000 - n],
+    labels: { request_id: `r${n}`, endpoint: `e${n % 200}`, span_id: String(n + 1).padStart(16, "0") },
+  }));
+  const body = buildPprof({
+    sampleTypes: [
+      ["alloc_objects", "count"],
+      ["alloc_space", "bytes"],
+    ],
+    samples,
+  });
+
+  it.each([true, false])(
+    "loses only its values that are light in all types (built-in rules: %s)",
+    (isBuiltIn) => {
+      const { services, warnings } = prepared(body, { limits: { maxSampleLabelValues: 250 } }, { isBuiltIn });
+      const { series, samples: stored } = services[0]!.profile;
+      const valuesOf = (name: string): string[] => [
+        ...new Set(series.map(({ labels }) => labelValue(labels, name))),
+      ];
+      expect(valuesOf("request_id")).toHaveLength(251);
+      expect(valuesOf("request_id")).toEqual(expect.arrayContaining(["r998", "r999", "[other]"]));
+      expect(valuesOf("endpoint")).toHaveLength(200);
+      // Every span still has a sample of its own in each type.
+      expect(stored.value.low.toSorted()).toEqual(
+        Float64Array.from(samples.flatMap(({ values }) => values)).sort(),
+      );
+      expect(warnings).toEqual([expect.stringContaining("too many values: request_id;")]);
     },
   );
 });

@@ -21,6 +21,7 @@ import {
 import { firstEntryWarnings } from "./first-entries.ts";
 import { GroupBuilder } from "./group-builder.ts";
 import { KindReader } from "./kind-reader.ts";
+import { limitSeries } from "./limit-series.ts";
 import { LinkConverter } from "./link-converter.ts";
 import { PartFates, type JudgePart } from "./part-fates.ts";
 import type { ProfileKind } from "./profile-kind.ts";
@@ -48,6 +49,8 @@ export interface ConvertOptions {
    * scope. If this function is omitted, label sets are left unchanged.
    */
   readonly prepareLabels?: PrepareLabels;
+  /** Whether the relabeling in `prepareLabels` ignores the labels of samples. */
+  readonly hasOnlyBuiltInRules?: boolean | undefined;
   /**
    * Decides about each part of a profile, before the limits and `prepareLabels` apply. If this
    * function is omitted, all parts are kept.
@@ -64,6 +67,7 @@ export interface ConvertOptions {
 export const DEFAULT_CONVERT_LIMITS: ConvertLimits = {
   maxSamplesPerProfile: 16_000,
   maxAttributesPerSample: 100,
+  maxSampleLabelValues: 0,
   maxStacktraceDepth: 1000,
   maxSymbolValueLengthBytes: 65_535,
   maxLabelNamesPerSeries: 30,
@@ -200,7 +204,7 @@ class ExportConverter {
     const fates = this.#judge(profile, { index, kind, labels });
     if (fates?.skipsAll) return "skipped";
     this.#translated.check(kind, profile, origin);
-    const groups = this.#groupSamples(profile, kind, labels, fates);
+    const { groups, limitedLabels } = this.#groupSamples(profile, kind, labels, fates);
     const [firstGroup] = groups;
     if (firstGroup === undefined) return undefined;
     const { durationNanos, period } = profile;
@@ -221,6 +225,7 @@ class ExportConverter {
         `${profile.id ?? ""} ${timeNanos} ${this.#reader.hashOf(kind.sampleType.type)}`,
       ),
       groups: groups.map((group) => group.build()),
+      limitedLabels,
     };
   }
 
@@ -256,13 +261,20 @@ class ExportConverter {
     kind: ProfileKind,
     scopeLabels: ScopeLabels,
     fates: PartFates | undefined,
-  ): readonly GroupBuilder[] {
+  ): { groups: readonly GroupBuilder[]; limitedLabels: readonly string[] } {
     const { samples } = this.#exported;
     this.#checkSampleCount(fates?.keptSampleCount ?? profile.endSample - profile.firstSample);
     const rules: ValueRules = {
       scale: kind.isScaledByPeriod ? profile.period : 1n,
       hasManyValues: kind.hasManyValues,
     };
+    const { series, weights } = this.#weighSeries(profile, scopeLabels, fates, rules);
+    const limited = limitSeries(weights, {
+      scope: scopeLabels,
+      profileName: kind.name,
+      maxValues: this.#options.limits.maxSampleLabelValues,
+      hasOnlyBuiltInRules: this.#options.hasOnlyBuiltInRules ?? false,
+    });
     const groups = new Map<Labels, GroupBuilder>();
     for (let i = profile.firstSample; i < profile.endSample; i++) {
       const position = i - profile.firstSample;
@@ -274,10 +286,7 @@ class ExportConverter {
       const value = sampleValue(samples, i, rules);
       // A negative value would reduce a total, whereas it is dropped from a complete profile.
       if (!isKept && value < 0) continue;
-      if (isKept) this.#checkAttributeCount(i);
-      const labels = isKept
-        ? scopeLabels.labels(kind.name, fates?.series[position] ?? this.#seriesOf(i, scopeLabels))
-        : scopeLabels.prepared(fate.totalLabels);
+      const labels = isKept ? limited.labels.get(series[position]!) : scopeLabels.prepared(fate.totalLabels);
       if (value === 0 || labels === undefined) {
         if (value === 0) this.#counts.zeroSamples++;
         else this.#counts.relabelDroppedSamples++;
@@ -290,7 +299,27 @@ class ExportConverter {
     const stored = [...groups.values()];
     for (const group of stored) this.#counts.negativeValues += group.dropNegative();
     checkTotal(stored, kind);
-    return stored.filter(({ values }) => values.length > 0);
+    return { groups: stored.filter(({ values }) => values.length > 0), limitedLabels: limited.names };
+  }
+
+  /** Returns the series of each kept sample by its position, and the total of each series. */
+  #weighSeries(
+    { firstSample, endSample }: OtlpProfile,
+    scopeLabels: ScopeLabels,
+    fates: PartFates | undefined,
+    rules: ValueRules,
+  ): { series: SampleSeries[]; weights: Map<SampleSeries, number> } {
+    const series: SampleSeries[] = [];
+    const weights = new Map<SampleSeries, number>();
+    for (let i = firstSample; i < endSample; i++) {
+      const position = i - firstSample;
+      if (fates && fates.of(position) !== "keep") continue;
+      const value = Number(sampleValue(this.#exported.samples, i, rules));
+      this.#checkAttributeCount(i);
+      const own = (series[position] = fates?.series[position] ?? this.#seriesOf(i, scopeLabels));
+      weights.set(own, (weights.get(own) ?? 0) + value);
+    }
+    return { series, weights };
   }
 
   #checkSampleCount(count: number): void {

@@ -80,6 +80,8 @@ export interface ConvertedProfile {
    * The profile's samples, grouped by label set. Different groups may belong to different services.
    */
   readonly groups: readonly SampleGroup[];
+  /** The names of the labels that had too many values. */
+  readonly limitedLabels: readonly string[];
 }
 
 /** A profile of which nothing is stored. */
@@ -99,6 +101,8 @@ export interface ProfileRejection extends Rejection {
 export interface ConvertLimits {
   readonly maxSamplesPerProfile: number;
   readonly maxAttributesPerSample: number;
+  /** The maximum number of values of a sample attribute in one profile of one service. */
+  readonly maxSampleLabelValues: number;
   /**
    * The maximum number of frames in a stack trace. Deeper stacks keep only the frames nearest the
    * root.

@@ -123,6 +123,14 @@ export class ScopeLabels {
     return betterService(service, this.#service).name;
   }
 
+  /** Returns a sample's service, and its attributes unless the resource or scope overrides them. */
+  ownLabels(series: SampleSeries): Label[] {
+    const labels = [{ name: "service_name", value: this.serviceOf(series) }];
+    for (const { key, value } of series.attributes)
+      if (!this.#attributes.has(key)) labels.push({ name: key, value });
+    return labels;
+  }
+
   /** Returns the labels that all samples of a service share, before the tenant's rules. */
   receivedLabels(profileName: string, serviceName: string): Labels {
     const key = `${profileName.length} ${profileName}${serviceName}`;

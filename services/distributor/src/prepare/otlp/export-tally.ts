@@ -1,8 +1,10 @@
 import { rejection } from "@hearth/errors";
 import type { ConvertedProfile, ProfileRejection, SkippedProfile } from "@hearth/formats/otlp";
 import { labelValue, type Labels } from "@hearth/labels";
+import { OVERFLOW_VALUE } from "@hearth/labels/identity";
 import { explainDrop, type DropReason } from "../../arrivals/explanations.ts";
 import { STRIPPED_WARNING, type ReportedProfile } from "../../arrivals/report.ts";
+import { limitWarnings } from "../limit-warnings.ts";
 import { isStripped } from "../metering/judge-series.ts";
 import { groupByService } from "../pprof/split-samples.ts";
 import type { PreparedBatch } from "../prepared-batch.ts";
@@ -55,12 +57,17 @@ export class ExportTally {
   /** Counts each converted profile once for every service that it has. */
   addConverted(profiles: readonly ConvertedProfile[], rejections: readonly ProfileRejection[]): void {
     const rejectionOf = new Map(rejections.map((each) => [each.index, each]));
-    for (const { index, groups } of profiles) {
+    for (const { index, groups, limitedLabels } of profiles) {
       const explanation = rejectionOf.get(index);
       if (explanation) this.rejected.add(index);
-      for (const [first] of groupByService(groups).values()) {
-        const { labels } = first!;
-        this.#add(labels, { explanation, warnings: isStripped(labels) ? [STRIPPED_WARNING] : [] });
+      for (const own of groupByService(groups).values()) {
+        const { labels } = own[0]!;
+        // Another service of the same profile may be the one with too many values.
+        const limited = limitedLabels.length > 0 && own.some(hasOverflow) ? limitedLabels : [];
+        this.#add(labels, {
+          explanation,
+          warnings: isStripped(labels) ? [STRIPPED_WARNING] : limitWarnings(limited),
+        });
       }
     }
   }
@@ -82,7 +89,12 @@ export class ExportTally {
     const labels = fate.explanation !== undefined && this.#entries.size >= MAX_ENTRIES ? [] : ownLabels;
     const key = `${fate.explanation?.reason ?? ""} ${labelValue(labels, "service_name")}`;
     const entry = this.#entries.get(key);
-    if (entry) entry.profileCount++;
-    else this.#entries.set(key, { ...fate, labels, profileCount: 1 });
+    if (entry === undefined) return void this.#entries.set(key, { ...fate, labels, profileCount: 1 });
+    entry.profileCount++;
+    if (fate.warnings?.length && !entry.warnings?.length) this.#entries.set(key, { ...entry, ...fate });
   }
+}
+
+function hasOverflow({ labels }: { readonly labels: Labels }): boolean {
+  return labels.some(({ value }) => value === OVERFLOW_VALUE);
 }

@@ -96,7 +96,7 @@ export interface EncodedExport {
 export function prepareExport(task: ExportTask, arena: Arena = new Arena()): EncodedExport {
   const payload = decompressExport(task.body, task.compression, task.maxSizeBytes);
   const exported = decodeExport(payload, task.encoding);
-  const { series, sampleType } = relabelingOf(task.relabel);
+  const { series, sampleType, isBuiltIn } = relabelingOf(task.relabel);
   const labelRules = new LabelRules(task.limits, series);
   const tally = new ExportTally();
   const judge = new ExportJudge({ metering: task.metering && judgeOf(task.metering), sampleType }, tally);
@@ -110,6 +110,7 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
     defaultAttributes: task.defaultAttributes,
     judge: judge.hasRules ? (part) => judge.judge(part) : undefined,
     prepareLabels: (labels) => labelRules.apply(labels),
+    hasOnlyBuiltInRules: isBuiltIn,
     onSkipped: (profile) => tally.addSkipped(profile),
   });
   const { profiles, rejections } = withinWindow(converted, task);
@@ -169,6 +170,7 @@ function convertLimits(limits: PrepareLimits): ConvertLimits {
   return {
     maxSamplesPerProfile: limits.maxProfileStacktraceSamples,
     maxAttributesPerSample: limits.maxProfileStacktraceSampleLabels,
+    maxSampleLabelValues: limits.maxSampleLabelValues,
     maxStacktraceDepth: limits.maxProfileStacktraceDepth,
     maxSymbolValueLengthBytes: limits.maxProfileSymbolValueLengthBytes,
     maxLabelNamesPerSeries: limits.labels.maxLabelNamesPerSeries,

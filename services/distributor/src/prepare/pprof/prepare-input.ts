@@ -44,6 +44,7 @@ export interface PrepareLimits {
   readonly maxProfileSizeBytes: number;
   readonly maxProfileStacktraceSamples: number;
   readonly maxProfileStacktraceSampleLabels: number;
+  readonly maxSampleLabelValues: number;
   readonly maxProfileStacktraceDepth: number;
   readonly maxProfileSymbolValueLengthBytes: number;
   readonly rejectOlderThanMs: number;
@@ -79,6 +80,8 @@ export type Relabel = (labels: Labels) => Labels | undefined;
  */
 export interface Relabeling {
   readonly series?: Relabel | undefined;
+  /** Whether `series` has only the built-in rules, which ignore the labels of samples. */
+  readonly isBuiltIn?: boolean;
   /**
    * The rules that decide which sample types are stored. The rules are applied to the series labels
    * plus `__type__` and `__unit__`. If they drop that label set, the sample type is discarded.

@@ -14,6 +14,7 @@ import { allowance, releaseBytes } from "@hearth/runtime";
 import { askForMemory } from "@hearth/worker-pool";
 
 import { labelsToStore, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
+import { limitWarnings } from "../limit-warnings.ts";
 import { buildServices } from "./build-services.ts";
 import { checkProfileTypes } from "./check-profile-types.ts";
 import { checkTotals } from "./check-totals.ts";
@@ -23,7 +24,7 @@ import { leftOut } from "./left-out.ts";
 import { uploadIdOf, type PrepareInput, type Relabel, type Relabeling } from "./prepare-input.ts";
 import type { PrepareOutcome, PreparedProfile } from "./prepared-profile.ts";
 import { profileRejection } from "./profile-rejection.ts";
-import { readSampleLabels } from "./sample-labels.ts";
+import { readSampleLabels, weighLabelSets } from "./sample-labels.ts";
 import { renameSampleTypes, storedTypes } from "./sample-types.ts";
 import { selectSamples } from "./select-samples.ts";
 import { checkDistinctNames, checkLabels, splitSamples } from "./split-samples.ts";
@@ -154,7 +155,8 @@ function prepare(
   askForMemory(
     Math.min(sampleLabels.sets.length * types.length * seriesBytesOf(seriesLabels), MAX_SERIES_BYTES),
   );
-  const split = splitSamples({ ...sampleLabels, labels: seriesLabels, relabel: relabeling.series, limits });
+  const weigh = (): Float64Array => weighLabelSets(profile, selected.samples, sampleLabels, types);
+  const split = splitSamples({ ...sampleLabels, labels: seriesLabels, weigh, relabeling, limits });
   const head = headOf(profile, types, {
     timeNanos,
     durationNanos: Math.max(0, Number(durationNanos)),
@@ -180,6 +182,7 @@ function prepare(
     type: "prepared",
     services,
     isUnique: input.isUnique === true || isPreciseTime(timeNanos),
+    warnings: limitWarnings(split.limitedLabels),
     counts: {
       decompressedSizeBytes: payload.length,
       profileName: labelValue(named, "__name__"),

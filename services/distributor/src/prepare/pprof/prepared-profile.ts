@@ -14,6 +14,8 @@ export interface PreparedProfile {
   readonly services: readonly ServiceProfile[];
   /** Whether an identical profile in another request must be a retry, and not from a replica. */
   readonly isUnique?: boolean;
+  /** Warnings for the list of arrivals, besides those that follow from `counts`. */
+  readonly warnings?: readonly string[];
   readonly counts: PrepareCounts;
   /**
    * The result of applying the tenant's usage group rules, or undefined if the tenant has no usage

@@ -1,6 +1,9 @@
 import { BASE_LABEL, type WorkingProfile } from "@hearth/formats/mend";
+import { WORD } from "@hearth/columns";
 import type { Label } from "@hearth/labels";
 import { finish, mix, SlotTable } from "@hearth/symbols";
+
+import type { StoredType } from "./sample-types.ts";
 
 /**
  * The labels attached to a profile's samples. Ordinary labels are grouped into sets and later
@@ -47,6 +50,33 @@ export function readSampleLabels(profile: WorkingProfile, samples: Uint32Array):
   const reader = new SampleLabelReader(profile, samples.length);
   for (let position = 0; position < samples.length; position++) reader.read(samples[position]!, position);
   return reader.finish();
+}
+
+/**
+ * Returns the weight of each label set. Sample types have different units, so a weight is the sum
+ * of the set's shares in each type's total.
+ *
+ * @param samples - the indexes of the selected samples.
+ */
+export function weighLabelSets(
+  { pprof }: WorkingProfile,
+  samples: Uint32Array,
+  { sets, setOf }: SampleLabels,
+  types: readonly StoredType[],
+): Float64Array {
+  const { low, high } = pprof.samples.value;
+  const weights = new Float64Array(sets.length);
+  const sums = new Float64Array(sets.length);
+  for (const column of types.flatMap(({ columns }) => columns)) {
+    sums.fill(0);
+    for (let position = 0; position < samples.length; position++) {
+      const at = samples[position]! * pprof.sampleTypes.length + column;
+      sums[setOf[position]!]! += Math.max(0, low[at]! + WORD * (high?.[at] ?? 0));
+    }
+    const total = sums.reduce((all, sum) => all + sum, 0) || 1;
+    for (let set = 0; set < sets.length; set++) weights[set]! += sums[set]! / total;
+  }
+  return weights;
 }
 
 function withoutLabels(setOf: Uint32Array): SampleLabels {

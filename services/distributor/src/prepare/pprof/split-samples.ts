@@ -5,17 +5,19 @@ import {
   isLabelViolation,
   labelSet,
   labelValue,
+  limitLabelValues,
   sanitizeLabels,
   sortLabels,
   validateLabels,
   type FittedLabels,
   type Label,
   type Labels,
+  type LimitedSets,
 } from "@hearth/labels";
 import { seriesKey, withoutReplacedLabels } from "@hearth/profile";
 
 import { ExpansionBudget } from "./expansion-budget.ts";
-import type { PrepareLimits, Relabel } from "./prepare-input.ts";
+import type { PrepareLimits, Relabeling } from "./prepare-input.ts";
 import { ProfileRejectedError } from "./rejection.ts";
 
 /** A group of samples that share a label set. */
@@ -33,6 +35,8 @@ export interface SplitSamples {
   readonly truncatedLabels: number;
   /** The number of sample labels that were removed, counted once per distinct label set. */
   readonly droppedLabels: number;
+  /** The names of the sample labels that had too many values. */
+  readonly limitedLabels: readonly string[];
 }
 
 export interface SplitInput {
@@ -41,7 +45,9 @@ export interface SplitInput {
   /** For each selected sample, the index of its labels in `sets`. */
   readonly setOf: Uint32Array;
   readonly sets: readonly (readonly Label[])[];
-  readonly relabel: Relabel | undefined;
+  /** Returns the weight of each entry in `sets`. */
+  readonly weigh: () => ArrayLike<number>;
+  readonly relabeling: Relabeling;
   readonly limits: PrepareLimits;
 }
 
@@ -58,38 +64,82 @@ const DROPPED = 0xff_ff_ff_ff;
  * Groups samples by their labels. Each sample's labels are combined with the profile's labels, and
  * the profile's value wins if a name appears in both. We then apply the tenant's relabeling rules
  * and merge any label sets that have become equal. Sample labels that exceed a limit are truncated
- * or removed.
+ * or removed, and those with too many values keep only the heaviest.
  *
  * @throws {ProfileRejectedError} if the profile's own labels violate a rule.
  */
-export function splitSamples({ labels, setOf, sets, relabel, limits }: SplitInput): SplitSamples {
+export function splitSamples(input: SplitInput): SplitSamples {
+  const labeler = new SeriesLabeler(input);
+  const { sets, names: limitedLabels } = labelAndLimit(input, labeler);
   const groups: OpenGroup[] = [];
   const groupByKey = new Map<string, number>();
-  const profileNames = namesOf(labels, relabel);
-  const budget = new ExpansionBudget();
-  let truncatedLabels = 0;
-  let droppedLabels = 0;
-  const groupOfSet = sets.map((set) => {
-    const joined = joinLabels(labels, set);
-    const relabeled = relabel === undefined ? joined : relabel(joined);
-    if (relabeled === undefined || relabeled.length === 0) return DROPPED;
-    const fitted = fitSampleLabels(relabeled, profileNames, limits);
-    truncatedLabels += fitted.truncatedCount;
-    droppedLabels += fitted.droppedCount;
-    const checked = checkLabels(fitted.labels, limits);
-    budget.addSeries(checked);
-    const key = seriesKey(checked);
+  const groupOfSet = mapDistinct(sets, (labels) => {
+    if (labels.length === 0) return DROPPED;
+    const key = seriesKey(labels);
     const known = groupByKey.get(key);
     if (known !== undefined) return known;
     groupByKey.set(key, groups.length);
-    return groups.push({ labels: checked, sampleCount: 0 }) - 1;
+    return groups.push({ labels, sampleCount: 0 }) - 1;
   });
-  return { ...collect(groups, groupOfSet, setOf), truncatedLabels, droppedLabels };
+  const { truncatedLabels, droppedLabels } = labeler;
+  return { ...collect(groups, groupOfSet, input.setOf), truncatedLabels, droppedLabels, limitedLabels };
 }
 
-/** Returns the names of the profile's own labels, before and after relabeling. */
-function namesOf(labels: Labels, relabel: Relabel | undefined): ReadonlySet<string> {
-  return new Set([...labels, ...(relabel?.(labels) ?? [])].map(({ name }) => name));
+/**
+ * A tenant's rules must see the real values, since they may drop or shorten them. Without such
+ * rules we limit the values first, which leaves far fewer sets to build and validate.
+ */
+function labelAndLimit(
+  { labels, sets, weigh, relabeling, limits }: SplitInput,
+  labeler: SeriesLabeler,
+): LimitedSets {
+  const limit = (all: readonly Labels[]): LimitedSets =>
+    limitLabelValues(all, limits.maxSampleLabelValues, weigh);
+  if (!relabeling.isBuiltIn) return limit(sets.map((set) => labeler.labelsOf(set)));
+  const taken = new Set(labels.map(({ name }) => name));
+  const limited = limit(sets.map((set) => set.filter(({ name }) => !taken.has(name))));
+  return { ...limited, sets: mapDistinct(limited.sets, (set) => labeler.labelsOf(set)) };
+}
+
+/** Works like `map`, but converts an array that occurs several times only once. */
+function mapDistinct<T>(sets: readonly Labels[], convert: (set: Labels) => T): T[] {
+  const results = new Map(Array.from(new Set(sets), (set) => [set, convert(set)]));
+  return sets.map((set) => results.get(set)!);
+}
+
+/** Turns the labels of a profile's samples into the labels of their series. */
+class SeriesLabeler {
+  truncatedLabels = 0;
+  droppedLabels = 0;
+  readonly #input: SplitInput;
+  readonly #budget = new ExpansionBudget();
+  /** The profile's own labels after relabeling. */
+  readonly #relabeled: Labels;
+  /** The names of the profile's own labels, before and after relabeling. */
+  readonly #profileNames: ReadonlySet<string>;
+
+  constructor(input: SplitInput) {
+    const { labels, relabeling } = input;
+    this.#input = input;
+    this.#relabeled = relabeling.series?.(labels) ?? labels;
+    this.#profileNames = new Set([...labels, ...this.#relabeled].map(({ name }) => name));
+  }
+
+  /** Returns no labels if the relabeling rules drop the samples. */
+  labelsOf(set: readonly Label[]): Labels {
+    const { labels, relabeling, limits } = this.#input;
+    const relabeled =
+      relabeling.series === undefined || relabeling.isBuiltIn
+        ? joinLabels(this.#relabeled, set)
+        : relabeling.series(joinLabels(labels, set));
+    if (relabeled === undefined || relabeled.length === 0) return [];
+    const fitted = fitSampleLabels(relabeled, this.#profileNames, limits);
+    this.truncatedLabels += fitted.truncatedCount;
+    this.droppedLabels += fitted.droppedCount;
+    const checked = checkLabels(fitted.labels, limits);
+    this.#budget.addSeries(checked);
+    return checked;
+  }
 }
 
 /**

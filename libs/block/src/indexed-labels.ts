@@ -1,4 +1,4 @@
-import type { Labels } from "@hearth/labels";
+import { compareLabels, type Labels } from "@hearth/labels";
 import { EBPF } from "@hearth/labels/identity";
 import type { ProfileColumns } from "@hearth/profile";
 import { allowance } from "@hearth/runtime";
@@ -41,13 +41,17 @@ export function defaultIndexQuotaBytes(): number {
  */
 export function indexedLabelSets({ series }: Pick<ProfileColumns, "series">): Labels[] {
   const sets = new Map<string, Labels>();
+  // Sample labels make many series of each profile type, which comes first among the labels.
+  const latestOfType = new Map<string | undefined, Labels>();
   for (const { labels } of series) {
-    const indexed = labels
-      .filter(
-        ({ name, value }) => INDEXED_LABELS.includes(name) || (name === EBPF.name && value === EBPF.value),
-      )
-      .toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    sets.set(JSON.stringify(indexed), indexed);
+    const indexed = labels.filter(
+      ({ name, value }) => INDEXED_LABELS.includes(name) || (name === EBPF.name && value === EBPF.value),
+    );
+    const latest = latestOfType.get(labels[0]?.value);
+    if (latest !== undefined && compareLabels(latest, indexed) === 0) continue;
+    latestOfType.set(labels[0]?.value, indexed);
+    const sorted = indexed.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    sets.set(JSON.stringify(sorted), sorted);
   }
   return [...sets.values()];
 }

@@ -19,6 +19,15 @@ let scratch: Buffer<ArrayBuffer> = Buffer.alloc(4096);
  * fingerprint, or with {@link labelSet} to get the hash used for shard placement.
  */
 export function fingerprint(labels: readonly Label[]): bigint {
+  let text = "";
+  for (const { name, value } of labels) text += `${name}\xff${value}\xff`;
+  // If only the separators are outside of ASCII, one native call can write all labels.
+  if (Buffer.byteLength(text) !== text.length + 2 * labels.length) return hashEach(labels);
+  reserve(text.length);
+  return hasher.h64Raw(scratch.subarray(0, scratch.write(text, "latin1")));
+}
+
+function hashEach(labels: readonly Label[]): bigint {
   let position = 0;
   for (const { name, value } of labels) {
     reserve(position + 3 * (name.length + value.length) + 2);

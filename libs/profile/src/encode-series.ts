@@ -7,17 +7,39 @@ import type { Series } from "./profile-columns.ts";
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
+ * The latest label at one position in a series, and the range of its bytes. The series of a profile
+ * have most labels in common, and reusing one is cheaper than converting its text again.
+ */
+interface LatestLabel {
+  readonly label: Label;
+  readonly start: number;
+  readonly end: number;
+}
+
+/**
  * Encodes a list of series. Each series starts with a u64 fingerprint and a u32 label count. The
  * label names and values follow, each written as a u32 length and its UTF-8 bytes. All numbers are
  * little-endian.
  */
 export function encodeSeries(series: readonly Series[]): Uint8Array {
   const bytes = Buffer.allocUnsafe(series.reduce((sum, { labels }) => sum + 12 + maxSizeBytes(labels), 0));
+  const latest: LatestLabel[] = [];
   let at = 0;
   for (const { fingerprint, labels } of series) {
     at = bytes.writeBigUInt64LE(fingerprint, at);
     at = bytes.writeUInt32LE(labels.length, at);
-    for (const { name, value } of labels) at = writeText(bytes, value, writeText(bytes, name, at));
+    for (let position = 0; position < labels.length; position++) {
+      const label = labels[position]!;
+      const known = latest[position];
+      const start = at;
+      if (known?.label.name === label.name && known.label.value === label.value) {
+        bytes.copyWithin(start, known.start, known.end);
+        at += known.end - known.start;
+      } else {
+        at = writeText(bytes, label.value, writeText(bytes, label.name, start));
+        latest[position] = { label, start, end: at };
+      }
+    }
   }
   return bytes.subarray(0, at);
 }
@@ -65,6 +87,7 @@ class SeriesReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   #at = 0;
+  readonly #latest: LatestLabel[] = [];
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
@@ -79,7 +102,7 @@ class SeriesReader {
     const fingerprint = this.#view.getBigUint64(this.#take(8), true);
     const count = this.#view.getUint32(this.#take(4), true);
     const labels: Label[] = [];
-    for (let i = 0; i < count; i++) labels.push({ name: this.#text(), value: this.#text() });
+    for (let i = 0; i < count; i++) labels.push(this.#label(i));
     return { labels, fingerprint };
   }
 
@@ -89,6 +112,24 @@ class SeriesReader {
     const texts = 2 * this.#view.getUint32(this.#take(4), true);
     for (let i = 0; i < texts; i++) this.#take(this.#view.getUint32(this.#take(4), true));
     return fingerprint;
+  }
+
+  #label(position: number): Label {
+    const latest = this.#latest[position];
+    if (latest !== undefined && this.#skipCopyOf(latest)) return latest.label;
+    const start = this.#at;
+    const label = { name: this.#text(), value: this.#text() };
+    this.#latest[position] = { label, start, end: this.#at };
+    return label;
+  }
+
+  /** Moves past the next bytes if they equal an earlier range, and returns whether they did. */
+  #skipCopyOf({ start, end }: LatestLabel): boolean {
+    const bytes = this.#bytes;
+    let at = this.#at;
+    for (let earlier = start; earlier < end; earlier++) if (bytes[earlier] !== bytes[at++]) return false;
+    this.#at = at;
+    return true;
   }
 
   #text(): string {

@@ -2,6 +2,7 @@ import {
   fingerprint,
   formatProfileType,
   FORMER_CPU_NAME,
+  labelValue,
   REPLACED_NAME_LABEL,
   STORED_CPU_NAME,
   storedLabels,
@@ -74,22 +75,27 @@ function withTypeLabels(
   { sampleType, periodType }: SeriesType,
   rules: SeriesLabelRules,
 ): Labels {
-  const values = new Map(labels.map(({ name, value }) => [name, value]));
-  if (rules.renameWallCpu && values.get("__name__") === FORMER_CPU_NAME && sampleType.type === "cpu") {
-    values.set("__name__", STORED_CPU_NAME).set(REPLACED_NAME_LABEL, FORMER_CPU_NAME);
-  }
+  const sentName = labelValue(labels, "__name__");
+  const isRenamed = rules.renameWallCpu && sentName === FORMER_CPU_NAME && sampleType.type === "cpu";
+  const name = isRenamed ? STORED_CPU_NAME : sentName;
   const period = periodType ?? { type: "", unit: "" };
   const profileType = formatProfileType({
-    name: values.get("__name__") ?? "",
+    name,
     sampleType: sampleType.type,
     sampleUnit: sampleType.unit,
     periodType: period.type,
     periodUnit: period.unit,
   });
-  values.set("__profile_type__", profileType);
-  values.set("__service_name__", values.get("service_name") ?? "");
-  values.set("__type__", sampleType.type).set("__unit__", sampleType.unit);
-  values.set("__period_type__", period.type).set("__period_unit__", period.unit);
-  values.delete("__delta__");
-  return storedLabels(Array.from(values, ([name, value]) => ({ name, value })));
+  // These are nearly in storage order, which makes sorting cheap. The first label of a name wins.
+  return storedLabels([
+    { name: "__profile_type__", value: profileType },
+    { name: "__service_name__", value: labelValue(labels, "service_name") },
+    { name: "__name__", value: name },
+    { name: REPLACED_NAME_LABEL, value: isRenamed ? FORMER_CPU_NAME : "" },
+    { name: "__period_type__", value: period.type },
+    { name: "__period_unit__", value: period.unit },
+    { name: "__type__", value: sampleType.type },
+    { name: "__unit__", value: sampleType.unit },
+    ...labels.filter((label) => label.name !== "__name__" && !REPLACED.has(label.name)),
+  ]);
 }

@@ -3,13 +3,16 @@ import { WireWriter } from "@hearth/columns/protobuf";
 import type { StringColumn } from "@hearth/symbols";
 import { ROOT, type Mapping } from "./parsed-call-tree.ts";
 import { FormatError } from "./format-error.ts";
-import type { LabelSet, ParsedProfile, SampleType, ValueType } from "./parsed-profile.ts";
+import type { ParsedProfile, SampleType, ValueType } from "./parsed-profile.ts";
 
 const TWO_32 = 2 ** 32;
 const TWO_63 = 2 ** 63;
 /** The ID of the mapping that all named frames share. */
 const DEFAULT_MAPPING = 1;
 const encoder = new TextEncoder();
+
+/** The indexes of a label's strings in the output. */
+type EncodedLabel = Record<"name" | "value", number>;
 
 /**
  * Encodes a profile as uncompressed pprof, with values converted to their units and rounded. If the
@@ -43,6 +46,7 @@ class PprofWriter {
   /** The index in the output's string table of each string that is not in the call tree. */
   readonly #texts = new Map([["", 0]]);
   #stringCount = 0;
+  readonly #labelSets = new Map<number, readonly EncodedLabel[]>();
   readonly #mappings = new Map<Mapping | undefined, number>();
   /** These map the call tree's IDs to the output's, or to 0 if an entry is not written yet. */
   readonly #symbolNames: Uint32Array;
@@ -73,11 +77,11 @@ class PprofWriter {
   }
 
   addSample(index: number): void {
-    const { kind, samples, labelSets } = this.#profile;
+    const { kind, samples } = this.#profile;
     const { out } = this;
     const depth = this.#collectStack(samples.stack[index]!);
     const labelSet = samples.labelSet[index]!;
-    const labels = labelSet === 0 ? undefined : this.#labels(labelSets?.[labelSet] ?? []);
+    const labels = labelSet === 0 ? undefined : this.#labels(labelSet);
 
     const sample = out.begin(2);
     const locations = out.begin(1);
@@ -87,12 +91,18 @@ class PprofWriter {
     for (let type = 0; type < kind.sampleTypes.length; type++)
       this.#writeValue(samples.values[type]![index]!, kind.sampleTypes[type]!);
     out.end(values);
-    if (labels !== undefined) for (const [name, value] of labels) this.#writePair(3, name, value);
+    if (labels !== undefined) for (const { name, value } of labels) this.#writePair(3, name, value);
     out.end(sample);
   }
 
-  #labels(labelSet: LabelSet): (readonly [name: number, value: number])[] {
-    return labelSet.map(({ name, value }) => [this.#string(name), this.#string(value)]);
+  #labels(labelSet: number): readonly EncodedLabel[] {
+    let encoded = this.#labelSets.get(labelSet);
+    if (encoded === undefined) {
+      const labels = this.#profile.labelSets?.[labelSet] ?? [];
+      encoded = labels.map(({ name, value }) => ({ name: this.#string(name), value: this.#string(value) }));
+      this.#labelSets.set(labelSet, encoded);
+    }
+    return encoded;
   }
 
   /** Fills `#stack` with a node's location IDs, leaf first, and returns their number. */

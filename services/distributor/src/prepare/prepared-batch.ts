@@ -38,13 +38,19 @@ export function encodeBatches(
       serviceName,
       fingerprint: profile.series[0]?.fingerprint ?? 0n,
       rowCount: profile.rows.count,
-      labelNames: [...new Set(profile.series.flatMap(({ labels }) => labels.map(({ name }) => name)))],
+      labelNames: labelNamesOf(profile),
       profileTypes: [...new Set(profile.series.map(({ labels }) => labelValue(labels, "__profile_type__")))],
       minTimeMs: profile.rows.timeMs.reduce((a, b) => Math.min(a, b)),
       maxTimeMs: profile.rows.timeMs.reduce((a, b) => Math.max(a, b)),
       buildIds: unsymbolizedBuildIds(profile.symbols),
       columns: encodeProfileColumns(withSourceVersion(profile)),
     }));
+}
+
+function labelNamesOf({ series }: ProfileColumns): string[] {
+  const names = new Set<string>();
+  for (const { labels } of series) for (const { name } of labels) names.add(name);
+  return [...names];
 }
 
 function unsymbolizedBuildIds(symbols: Symbols): string[] {

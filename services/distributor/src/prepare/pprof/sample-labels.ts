@@ -99,6 +99,7 @@ class SampleLabelReader {
    */
   readonly #meanings: Uint8Array;
   readonly #sets = new SlotTable();
+  readonly #texts = new Map<number, string>();
   /**
    * All distinct label sets, flattened into (key, value) pairs of string indexes. `#setEnd` holds
    * the offset at which each set ends.
@@ -194,7 +195,8 @@ class SampleLabelReader {
     const pairs = this.#current;
     let at = pairs.length;
     while (at > 0 && pairs[at - 2]! >= key) at -= 2;
-    pairs.splice(at, pairs[at] === key ? 2 : 0, key, text);
+    if (at === pairs.length) pairs.push(key, text);
+    else pairs.splice(at, pairs[at] === key ? 2 : 0, key, text);
   }
 
   #internCurrent(): number {
@@ -225,12 +227,20 @@ class SampleLabelReader {
     };
   }
 
+  /** Decodes each string only once, because most sets repeat the names and values of others. */
+  #text(index: number): string {
+    let text = this.#texts.get(index);
+    if (text === undefined) this.#texts.set(index, (text = this.#profile.text(index)));
+    return text;
+  }
+
   #labelsBetween(start: number, end: number): Label[] {
-    const values = new Map<string, string>();
+    const labels = new Map<string, Label>();
     for (let at = start; at < end; at += 2) {
-      values.set(this.#profile.text(this.#pairs[at]!), this.#profile.text(this.#pairs[at + 1]!));
+      const name = this.#text(this.#pairs[at]!);
+      labels.set(name, { name, value: this.#text(this.#pairs[at + 1]!) });
     }
-    return Array.from(values, ([name, value]) => ({ name, value }));
+    return [...labels.values()];
   }
 }
 

@@ -60,6 +60,10 @@ export const PROGRAMS = {
     needs: "Linux",
     file: "bench/recovery/run.ts",
   },
+  "sample-labels": {
+    about: "Measures what threads, classes and request IDs add to ingest.",
+    file: "bench/sample-labels/run.ts",
+  },
   scale: {
     about: "Runs the load of a very large installation through the planning code.",
     nodeFlags: ["--expose-gc"],

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 import { Health } from "@hearth/proto/grpc/health/v1";
 import { buildPprof } from "@hearth/testing";
 
-import { goldenFlags, ServerProcess } from "./support/server-process.ts";
+import { ALL_LABEL_VALUES, goldenFlags, ServerProcess } from "./support/server-process.ts";
 import { temporaryFolder } from "./support/temporary-folder.ts";
 
 jest.setTimeout(180_000);
@@ -30,7 +30,12 @@ beforeAll(async () => {
   const overrides = join(folder.path, "overrides.yaml");
   await writeFile(overrides, "overrides: { slow: { ingestion_rate_mb: 0.001, ingestion_burst_size_mb: 4 } }");
   // Raise the push timeout, because the default can be too short on a busy machine.
-  const flags = [...goldenFlags, "-distributor.push.timeout=120s", `-runtime-config.file=${overrides}`];
+  const flags = [
+    ...goldenFlags,
+    ALL_LABEL_VALUES,
+    "-distributor.push.timeout=120s",
+    `-runtime-config.file=${overrides}`,
+  ];
   server = await ServerProcess.start({ dir: folder.path, flags });
 });
 

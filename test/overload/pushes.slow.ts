@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
 import { buildPprof } from "@hearth/testing";
 
-import { goldenFlags } from "../support/server-process.ts";
+import { ALL_LABEL_VALUES, goldenFlags } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { WatchedServer } from "./watch.ts";
 
@@ -199,7 +199,10 @@ describe("while one tenant overloads the server with pushes", () => {
   let server: WatchedServer;
 
   beforeAll(async () => {
-    server = await WatchedServer.start({ dir: folder.path, flags: [...goldenFlags, ...longTimeouts] });
+    server = await WatchedServer.start({
+      dir: folder.path,
+      flags: [...goldenFlags, ALL_LABEL_VALUES, ...longTimeouts],
+    });
     // Warm up the server with one push, so that the measurements do not include JIT compilation
     // time.
     await pushAsNeighbor(server.url);

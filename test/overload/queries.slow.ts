@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { systemClock } from "@hearth/runtime";
 import { buildPprof } from "@hearth/testing";
 
-import { goldenFlags } from "../support/server-process.ts";
+import { ALL_LABEL_VALUES, goldenFlags } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import { WatchedServer } from "./watch.ts";
@@ -42,7 +42,7 @@ describe("while one client sends expensive queries, others are still served", ()
   let server: WatchedServer;
 
   beforeAll(async () => {
-    server = await WatchedServer.start({ dir: folder.path, flags: goldenFlags });
+    server = await WatchedServer.start({ dir: folder.path, flags: [...goldenFlags, ALL_LABEL_VALUES] });
     const body = manyValues();
     // This large push may time out on a busy machine, so we retry until it succeeds. Retrying is
     // safe because the server deduplicates profiles.

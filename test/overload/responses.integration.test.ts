@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { systemClock } from "@hearth/runtime";
 import { buildPprof } from "@hearth/testing";
 
-import { goldenFlags, longPushTimeouts } from "../support/server-process.ts";
+import { ALL_LABEL_VALUES, goldenFlags, longPushTimeouts } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { WatchedServer } from "./watch.ts";
 
@@ -65,7 +65,12 @@ describe("a response that exceeds -query-frontend.max-response-size", () => {
   }
 
   beforeAll(async () => {
-    const flags = [...goldenFlags, ...longPushTimeouts, "-query-frontend.max-response-size=4194304"];
+    const flags = [
+      ...goldenFlags,
+      ALL_LABEL_VALUES,
+      ...longPushTimeouts,
+      "-query-frontend.max-response-size=4194304",
+    ];
     server = await WatchedServer.start({ dir: folder.path, flags });
     for (let part = 0; part < 5; part++) {
       const sample = (_: unknown, n: number) => ({

@@ -24,8 +24,15 @@ export const goldenFlags = [
   "-distributor.ingestion-burst-size-mb=10000",
 ] as const;
 
-/** The recorded answers have Pyroscope's time series, so a server that replays them needs this. */
-export const replayFlags = [...goldenFlags, "-querier.series-as-pyroscope=true"] as const;
+/** The recorded answers have Pyroscope's time series and labels, so replaying them needs these. */
+export const replayFlags = [
+  ...goldenFlags,
+  "-querier.series-as-pyroscope=true",
+  "-distributor.jfr-labels=false",
+] as const;
+
+/** A tenant may turn this limit off, so attacks with many series must be survived without it. */
+export const ALL_LABEL_VALUES = "-validation.max-sample-label-values=0";
 
 /** Flags that let a push wait for a disk that is busy with other tests, instead of failing. */
 export const longPushTimeouts = [

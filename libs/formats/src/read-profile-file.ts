@@ -4,11 +4,11 @@ import { FormatError } from "./parsed/format-error.ts";
 import type { LabelSet, ParsedProfile, ProfileKind, Warn } from "./parsed/parsed-profile.ts";
 import { splitByTime } from "./parsed/split-profile.ts";
 import { toPprof } from "./parsed/to-pprof.ts";
-import { parseRecording } from "./parsers/parsers.ts";
+import { parseRecording, type RecordingOptions } from "./parsers/parsers.ts";
 
 const DEFAULT_PART_BYTES = 16 * 2 ** 20;
 
-export interface ReadOptions extends FormatHints {
+export interface ReadOptions extends FormatHints, Pick<RecordingOptions, "fillLabelsUpTo"> {
   /**
    * The sender's description of an upload. Without this, the values of formats that state no
    * unit stay plain counts. With it, they are CPU samples at 100 Hz unless it says otherwise.
@@ -90,7 +90,7 @@ function* convert(
 function parse(
   format: RecordingFormat,
   content: Uint8Array,
-  { upload, keepsRawPerfStacks = false, warn }: ReadOptions,
+  { upload, keepsRawPerfStacks = false, fillLabelsUpTo, warn }: ReadOptions,
 ): Iterable<ParsedProfile> {
   // A sample rate of 0 stops a parser from converting sample counts to time.
   if (format === "perf" && keepsRawPerfStacks)
@@ -103,6 +103,7 @@ function parse(
     sampleRateHz: upload === undefined && statesUnits === "never" ? 0 : upload?.sampleRateHz,
     suffix: statesUnits === "always" ? undefined : upload?.suffix,
     agentLabels: upload?.agentLabels?.(),
+    fillLabelsUpTo,
     warn,
   });
 }

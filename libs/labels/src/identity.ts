@@ -88,6 +88,10 @@ export const EBPF = { name: "profiler", value: "ebpf" } as const;
 /** Profiles that differ in one of these labels come from different programs or recorders. */
 export const PROGRAM_LABELS: readonly string[] = [...NAMESPACE_LABELS, ...CONTAINER_LABELS, EBPF.name];
 
+/** These sample labels name a thread pool, and the class of an allocated or locked object. */
+export const THREAD_LABEL = "thread_name";
+export const CLASS_LABEL = "object_class";
+
 /** This value replaces the lighter values of a sample label that has too many. */
 export const OVERFLOW_VALUE = "[other]";
 

@@ -229,6 +229,12 @@ const validation = {
     min: 0,
     doc: "Maximum number of values of a sample label in one profile. The heaviest values are kept, and the other samples get the value [other]. Labels that name the service, type, version or instance are not limited, nor are span and trace IDs. 0: no limit.",
   }),
+  jfrLabels: setting.bool({
+    flag: "distributor.jfr-labels",
+    yaml: "limits.jfr_labels",
+    default: true,
+    doc: "Give the samples of JFR recordings the labels thread_name, without the thread's numbers, and object_class, for allocations and locks.",
+  }),
   maxProfileStacktraceDepth: setting.int({
     flag: "validation.max-profile-stacktrace-depth",
     yaml: "limits.max_profile_stacktrace_depth",

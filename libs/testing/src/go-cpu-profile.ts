@@ -6,6 +6,8 @@ export interface GoCpuProfileOptions {
   readonly samples: number;
   readonly seed: number;
   readonly timeNanos?: bigint;
+  /** Returns the labels of the sample with an index. */
+  readonly labelsOf?: (index: number) => Record<string, string>;
 }
 
 /** Average number of new locations per sample. */
@@ -29,6 +31,7 @@ export function goCpuProfile({
   samples,
   seed,
   timeNanos = 1_795_405_220_000_000_000n,
+  labelsOf = () => ({}),
 }: GoCpuProfileOptions): Uint8Array {
   const random = seededRandom(seed);
   return buildPprof({
@@ -36,7 +39,10 @@ export function goCpuProfile({
       ["samples", "count"],
       ["cpu", "nanoseconds"],
     ],
-    samples: growStacks(random, samples).map((stack) => sampleOf(stack, random)),
+    samples: growStacks(random, samples).map((stack, index) => ({
+      ...sampleOf(stack, random),
+      labels: labelsOf(index),
+    })),
     periodType: ["cpu", "nanoseconds"],
     period: PERIOD_NANOS,
     timeNanos,

@@ -55,7 +55,7 @@ const twoSeries: Sketch = {
   ],
 };
 const threeValuesOf = (name: string): Sketch => ({
-  samples: Object.entries({ x: 1, y: 4, z: 2 }).map(([id, value]) => ({
+  samples: Object.entries({ x: 1, z: 2, y: 4 }).map(([id, value]) => ({
     stack: "main",
     value,
     labels: { [name]: id },
@@ -412,6 +412,7 @@ const WITHOUT_ROW: Readonly<Record<string, readonly Limit[]>> = {
   "Only one protocol has what they limit: several pprof profiles, or a recording.": [
     "pushMaxConcurrency",
     "maxRecordingSizeBytes",
+    "jfrLabels",
   ],
   "They concern the way from the distributor to segment writers, where batches have no protocol.": [
     "ingestionTenantShardSize",

@@ -10,7 +10,7 @@ import type { MeasuredPeriod } from "../changes/change-report.ts";
 import { asWord } from "../verdicts.ts";
 import { partText } from "../amounts.ts";
 import { describeCode, describeLevels, type Difference } from "./difference.ts";
-import { findLabelChanges, type LabelChange, type TalliedSide } from "./label-changes.ts";
+import { FALLBACK_LABELS, findLabelChanges, type LabelChange, type TalliedSide } from "./label-changes.ts";
 import type { PeakPeriods } from "./periods.ts";
 
 /** The JSON form of `hearth.v1.ExplainPeakResponse`, which documents the fields. */
@@ -45,9 +45,10 @@ export function locatePeak(
   const { z, change } = UNUSUAL[isSelected ? "selected" : "searched"];
   const size = isSelected ? Math.abs(b.level - a.level) : b.level - a.level;
   const isLarge = size > Math.max(z * periods.noise, change * a.level);
+  const telling = labels.filter(({ name }) => !FALLBACK_LABELS.includes(name));
   // One hot pod among hundreds hardly moves their total, and a waiting endpoint may not at all.
   const isUnusual =
-    isLarge || labels.some((label) => isSelected || label.isSampleLabel || size > z * periods.noise);
+    isLarge || telling.some((label) => isSelected || label.isSampleLabel || size > z * periods.noise);
   return { a, b, labels: isUnusual ? labels : [], isUnusual };
 }
 

@@ -8,7 +8,7 @@ import { compareText } from "@hearth/analysis";
 import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
 import { largest, sum } from "@hearth/analysis/statistics";
 import type { LabelTally } from "@hearth/analysis/usage";
-import { INSTANCE_LABELS, OVERFLOW_VALUE } from "@hearth/labels/identity";
+import { CLASS_LABEL, INSTANCE_LABELS, OVERFLOW_VALUE, THREAD_LABEL } from "@hearth/labels/identity";
 
 import { oriented } from "../regressions/call-sums.ts";
 import { mapSides, type Sides } from "../regressions/cell-table.ts";
@@ -55,10 +55,16 @@ const LEAST_SHARE = 1e-3;
 const MAX_PEER_FACTOR = 1.5;
 /** An instance has taken its peers' work if it has this multiple of each one's cost. */
 const MIN_LEAD_FACTOR = 2;
+/**
+ * All work runs in some thread and allocates some class, so these labels repeat what an endpoint or
+ * a pod says better. Their shares also shift by themselves, as when the JIT compiler finishes.
+ */
+export const FALLBACK_LABELS: readonly string[] = [THREAD_LABEL, CLASS_LABEL];
 
 /**
  * Returns the best label among those of processes, such as `pod`, and the best among those of
  * samples, such as `endpoint`, the better one first. The list is empty if no value stands out.
+ * One of the {@link FALLBACK_LABELS} is returned only if no other label stands out.
  *
  * @param noise - the standard deviation of the difference of the levels on an ordinary day.
  */
@@ -71,7 +77,9 @@ export function findLabelChanges(given: Sides<TalliedSide>, noise: number): Labe
   const changes = [...byName.b.keys()].sort(byFamiliarity).flatMap((name) => {
     const own = mapSides(sides, (side, key) => ({ ...side, tallies: byName[key].get(name) ?? [] }));
     const isSampleLabel =
-      ENDPOINT_LABELS.includes(name) || own.b.tallies.some((each) => each.sharedCount > 0);
+      ENDPOINT_LABELS.includes(name) ||
+      FALLBACK_LABELS.includes(name) ||
+      own.b.tallies.some((each) => each.sharedCount > 0);
     const values = valuesOf(own);
     const costs = values.map(({ b }) => b).sort((x, y) => x - y);
     // The lower median stands for the peers. A value that has replaced all others is its own peer.
@@ -104,7 +112,11 @@ export function findLabelChanges(given: Sides<TalliedSide>, noise: number): Labe
         },
       }));
   });
-  const byKind = Map.groupBy(changes, ({ change }) => change.isSampleLabel);
+  const preferred = changes.filter(({ change }) => !FALLBACK_LABELS.includes(change.name));
+  const byKind = Map.groupBy(
+    preferred.length > 0 ? preferred : changes,
+    ({ change }) => change.isSampleLabel,
+  );
   return Array.from(byKind.values(), (own) => largest(own, ({ score }) => score)!)
     .sort((x, y) => y.score - x.score)
     .map(({ change }) => change);

@@ -42,6 +42,7 @@ export async function readFile(
     readProfileFile(content, {
       stated: format,
       fileName: blob instanceof File ? blob.name : undefined,
+      fillLabelsUpTo: Infinity,
       warn: (message, kind) => {
         warnings.push(message);
         if (kind === "loss") losses.push(message);

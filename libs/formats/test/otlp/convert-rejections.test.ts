@@ -139,6 +139,7 @@ describe("rejections", () => {
     const limits = {
       maxSamplesPerProfile: 0,
       maxAttributesPerSample: 0,
+      maxSampleLabelValues: 0,
       maxStacktraceDepth: 0,
       maxSymbolValueLengthBytes: 0,
       maxLabelNamesPerSeries: 0,

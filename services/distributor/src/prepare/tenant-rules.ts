@@ -21,6 +21,7 @@ export function prepareLimitsOf(limits: TenantLimits): PrepareLimits {
     rejectOlderThanMs: limits.rejectOlderThanMs,
     rejectNewerThanMs: limits.rejectNewerThanMs,
     keepsStatedTimes: limits.seriesAsPyroscope,
+    jfrLabels: limits.jfrLabels,
     renameWallCpu: limits.relabelDefaultRulesPosition !== "disabled",
   };
 }

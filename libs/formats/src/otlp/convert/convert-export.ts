@@ -2,6 +2,7 @@ import { shorten } from "@hearth/errors";
 import type { Label, Labels } from "@hearth/labels";
 import { excessiveTotal } from "@hearth/profile";
 import type { Demangle } from "../../mend/mangled-names.ts";
+import { withoutNumbers } from "../../reading/thread-names.ts";
 import { hasOnlyPayload } from "../export/layout-error.ts";
 import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
 import { withoutThreadId } from "./async-profiler.ts";
@@ -31,7 +32,6 @@ import { sampleValue, type ValueRules } from "./sample-value.ts";
 import { ScopeLabels } from "./scope-labels.ts";
 import { countLongStrings } from "./string-converter.ts";
 import { SymbolsConverter } from "./symbols-converter.ts";
-import { withoutNumbers } from "./thread-names.ts";
 import { TranslatedPprof, type ProfileOrigin } from "./translated-pprof.ts";
 
 export interface ConvertOptions {

@@ -123,7 +123,7 @@ export class ScopeLabels {
     return betterService(service, this.#service).name;
   }
 
-  /** Returns a sample's service, and its attributes unless the resource or scope overrides them. */
+  /** Returns a sample's service, and the attributes that its resource and scope leave to it. */
   ownLabels(series: SampleSeries): Label[] {
     const labels = [{ name: "service_name", value: this.serviceOf(series) }];
     for (const { key, value } of series.attributes)

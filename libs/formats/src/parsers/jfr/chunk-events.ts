@@ -100,7 +100,7 @@ export class ChunkEvents {
             slices: profiles.slicesOf(this.#chunk),
             isAccepted: rule.acceptsState && this.#stateGetter(event, rule.acceptsState),
             stack: this.#stackLookup(event, profiles),
-            labelSet: this.#recording.labels.getter(event),
+            labelSet: this.#recording.labels.getter(event, this.#pools),
           }),
       );
       collectors.push(...consumers);

@@ -18,6 +18,11 @@ const MAX_PRESIZED = 1 << 16;
 /** The types whose constants we need. JDK 9 and 10 declare them in another package. */
 const NEEDED_TYPES =
   /^(?:java\.lang\.(?:String|Class)|(?:jdk|com\.oracle\.jfr)\.types\.(?:StackTrace|Method|Symbol|ThreadState))$/;
+/**
+ * These types only supply labels. A chunk may have millions of virtual threads, so we ignore the
+ * constants beyond the limit instead of rejecting the recording.
+ */
+const LABEL_TYPES = /^(?:java\.lang\.Thread|jdk\.types\.OldObject)$/;
 /** The longest legitimate chain of references is class > symbol > string. */
 const MAX_TEXT_DEPTH = 3;
 
@@ -41,6 +46,7 @@ export const AS_STRING: TextForm<string> = {
 /** The locations of all constants of one type. */
 interface Pool {
   readonly type: JfrType;
+  readonly isOptional: boolean;
   readonly ids: PairInterner;
   offsets: Uint32Array;
 }
@@ -156,8 +162,9 @@ export class ConstantPools {
         const { low, high, position } = reader;
         skipValue(reader, type);
         reader.checkEnd(end);
-        if (pool === undefined) continue;
-        if (++this.#constantCount > MAX_TABLE_ENTRIES) throw tooMany("constants in one chunk");
+        if (pool === undefined || (pool.isOptional && pool.ids.count >= MAX_TABLE_ENTRIES)) continue;
+        if (!pool.isOptional && ++this.#constantCount > MAX_TABLE_ENTRIES)
+          throw tooMany("constants in one chunk");
         const entry = pool.ids.intern(high >>> 0, low >>> 0);
         if (entry === pool.offsets.length) pool.offsets = grown(pool.offsets, entry + 1);
         pool.offsets[entry] ||= position;
@@ -166,9 +173,10 @@ export class ConstantPools {
   }
 
   #poolOf(type: JfrType, count: number): Pool | undefined {
-    if (!this.#pools.has(type.name) && NEEDED_TYPES.test(type.name))
+    if (!this.#pools.has(type.name) && (NEEDED_TYPES.test(type.name) || LABEL_TYPES.test(type.name)))
       this.#pools.set(type.name, {
         type,
+        isOptional: LABEL_TYPES.test(type.name),
         ids: new PairInterner(Math.min(count, MAX_PRESIZED)),
         offsets: new Uint32Array(0),
       });

@@ -3,8 +3,10 @@ import { PairInterner } from "@hearth/symbols";
 import { FormatError } from "../../parsed/format-error.ts";
 import type { LabelSet } from "../../parsed/parsed-profile.ts";
 import type { AgentLabels } from "./agent-labels.ts";
-import type { Getter } from "./constant-pools.ts";
+import type { ConstantPools, Getter } from "./constant-pools.ts";
+import { RecentIds } from "./recent-ids.ts";
 import type { Struct } from "./struct.ts";
+import { LABEL_SOURCES } from "./threads-and-classes.ts";
 
 /** The fields that agents add to events. */
 const FIELDS = ["contextId", "spanName", "traceIdHi", "traceIdLo", "spanId"];
@@ -13,6 +15,10 @@ const FIELDS = ["contextId", "spanName", "traceIdHi", "traceIdLo", "spanId"];
  * set counts as one label more than it contains.
  */
 const MAX_LABELS = allowance(2_000_000);
+/** The estimated memory for the sets with threads and classes. Further events go without those. */
+const MAX_ADDED_BYTES = allowance(64 << 20);
+const SET_BYTES = 200;
+const CACHED_IDS = 127;
 
 /** Collects the distinct label sets in a recording. */
 export class EventLabels {
@@ -22,17 +28,56 @@ export class EventLabels {
   readonly #keys = new PairInterner();
   readonly #setOfKey = new Map<number, number>();
   #labelCount = 0;
+  readonly #maxLabels: number;
+  #addedBytes = 0;
+  readonly #sources = LABEL_SOURCES.map((source) => ({ ...source, add: this.#adder(source.label) }));
 
-  constructor(agent: AgentLabels) {
+  /** @param maxLabels - see `JfrOptions.fillLabelsUpTo`. */
+  constructor(agent: AgentLabels, maxLabels: number) {
+    this.#maxLabels = maxLabels;
     this.#agent = agent;
     this.#keys.intern(0, 0);
   }
 
+  /** Whether there is no memory left for further threads and classes. */
+  get isFull(): boolean {
+    return this.#addedBytes > MAX_ADDED_BYTES;
+  }
+
   /**
    * Returns a function that gives the index in {@link sets} of an event's labels. Returns
-   * undefined if the event's type has none of the label fields.
+   * undefined if no event of this type can have any.
    */
-  getter(event: Struct): Getter<number> | undefined {
+  getter(event: Struct, pools: ConstantPools): Getter<number> | undefined {
+    let setOf = this.#agentGetter(event);
+    if (this.#maxLabels <= 0) return setOf;
+    for (const { fields, getter, add } of this.#sources) {
+      const field = fields.find((name) => event.slot(name) < event.fields.length);
+      if (field === undefined) continue;
+      const valueOf = getter(event, field, pools);
+      setOf = extendedByField(event, field, setOf, (set, row) => add(set, valueOf(row)));
+    }
+    return setOf;
+  }
+
+  /** Returns a function that takes the index of a set, and gives that of the set with a label. */
+  #adder(name: string): (set: number, value: string) => number {
+    const byValue = new Map<string, Map<number, number>>();
+    return (set, value) => {
+      if (value === "") return set;
+      const known = byValue.get(value)?.get(set);
+      if (known !== undefined || this.isFull) return known ?? set;
+      const labels = this.sets[set]!;
+      // The sender's labels come first, both for a name and for the room in a series.
+      const fits = labels.length < this.#maxLabels && labels.every((label) => label.name !== name);
+      const index = fits ? this.sets.push([...labels, { name, value }]) - 1 : set;
+      byValue.set(value, (byValue.get(value) ?? new Map<number, number>()).set(set, index));
+      this.#addedBytes += SET_BYTES + 8 * labels.length + 2 * value.length;
+      return index;
+    };
+  }
+
+  #agentGetter(event: Struct): Getter<number> | undefined {
     const slots = FIELDS.map((name) => event.slot(name));
     const present = slots.filter((slot) => slot < event.fields.length);
     if (present.length === 0) return undefined;
@@ -65,6 +110,22 @@ export class EventLabels {
     this.#setOfKey.set(key, index);
     return index;
   }
+}
+
+/** Applies `extend` to each event's set, and caches the result by the ID in one of its fields. */
+function extendedByField(
+  event: Struct,
+  field: string,
+  setOf: Getter<number> | undefined,
+  extend: (set: number, row: number) => number,
+): Getter<number> {
+  const slot = event.slot(field);
+  let currentRow = 0;
+  const recent = new RecentIds(CACHED_IDS, (_low, _high, set) => extend(set, currentRow));
+  return (row) => {
+    currentRow = row;
+    return recent.get(event.low[row + slot]!, event.high[row + slot]!, setOf?.(row) ?? 0);
+  };
 }
 
 function areZero({ low, high }: Struct, row: number, slots: readonly number[]): boolean {

@@ -24,10 +24,17 @@ const TRUNCATION_WARNING =
 const ASSUMED_INTERVAL_WARNING =
   "jfr: the recording lacks the setting alloc, so live objects are scaled by its default of 512 KiB; " +
   "upload the whole recording, including its first chunk";
+const LABELS_WARNING =
+  "jfr: events have too many different labels, so some lack their thread and class; upload shorter recordings";
 
 export interface JfrOptions extends ParseOptions {
   /** The `labels` part that the Java agent uploads with its recording, decompressed. */
   readonly agentLabels?: Uint8Array | undefined;
+  /**
+   * A sample gets labels for its thread and class while it has fewer labels than this. The default
+   * of 0 turns them off.
+   */
+  readonly fillLabelsUpTo?: number | undefined;
 }
 
 /**
@@ -43,7 +50,7 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
   const chunks = splitChunks(bytes, warn);
   const context: RecordingContext = {
     metadata: new MetadataReader(),
-    labels: new EventLabels(decodeAgentLabels(agentLabels)),
+    labels: new EventLabels(decodeAgentLabels(agentLabels), options.fillLabelsUpTo ?? 0),
     damage: new DamageLog(),
     statedIntervalNanos: sampleRateHz ? Math.floor(1e9 / sampleRateHz) : undefined,
     firstAllocations: new FirstAllocations(),
@@ -83,6 +90,7 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
   if (lostSampleCount > 0)
     warn(`jfr: CPU time is too low, because the JVM lost samples: count=${lostSampleCount}`);
   if (hasTruncatedStacks) warn(TRUNCATION_WARNING);
+  if (context.labels.isFull) warn(LABELS_WARNING);
   if (isIntervalAssumed) warn(ASSUMED_INTERVAL_WARNING);
   reportFirstAllocations(context.firstAllocations, warn);
   if (profileCount === 0) reportNoSamples([...eventTypes], settings, warn);

@@ -56,6 +56,8 @@ export interface PrepareLimits {
   readonly renameWallCpu: boolean;
   /** Whether to store a profile's time and duration uncorrected, as Pyroscope does. */
   readonly keepsStatedTimes?: boolean;
+  /** Whether the samples of JFR recordings get labels for their thread and class. */
+  readonly jfrLabels?: boolean;
 }
 
 /** Parameters of `/ingest` that affect how a profile is prepared. */

@@ -53,6 +53,7 @@ export function extractProfiles(
       agentLabels,
       retime: timelineOf(description, nowNanos),
     },
+    fillLabelsUpTo: limits.jfrLabels ? maxSampleLabels(description, limits) : 0,
     maxPartBytes: Math.min(limits.maxProfileSizeBytes || Infinity, MAX_PART_BYTES),
     maxPartSamples: limits.maxProfileStacktraceSamples || Infinity,
     warn,
@@ -116,13 +117,25 @@ function checkUnits({ units, aggregationType }: UploadDescription, warn: Extract
     warn(`units=${units} does not select the profile type; append .${suffix} to the name`);
 }
 
-function labelsOf({ kind, labels = [] }: ProfilePart, description: UploadDescription): Label[] {
+function labelsOf(
+  { kind, labels = [] }: Pick<ProfilePart, "kind" | "labels">,
+  description: UploadDescription,
+): Label[] {
   const hasServiceTag = labelValue(description.tags, "service_name") !== "";
   return seriesLabels(description, [
     ...labels,
     { name: "__name__", value: kind },
     { name: "app_name", value: hasServiceTag ? description.service : "" },
   ]);
+}
+
+/** Returns how many labels a JFR sample can have before one is removed or the profile rejected. */
+function maxSampleLabels(description: UploadDescription, limits: PrepareLimits): number {
+  const own = labelsOf({ kind: "any", labels: [{ name: "jfr_event", value: "any" }] }, description);
+  return Math.min(
+    limits.labels.maxLabelNamesPerSeries - own.length,
+    limits.maxProfileStacktraceSampleLabels || Infinity,
+  );
 }
 
 function tooLarge(limit: string, setting = ""): ProfileRejectedError {

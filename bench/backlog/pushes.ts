@@ -1,6 +1,8 @@
 import { systemClock } from "@hearth/runtime";
 import { goCpuProfile } from "@hearth/testing";
 
+import { percentile } from "../statistics.ts";
+
 const SERVICES = 16;
 /**
  * The number of distinct programs that the benchmark simulates. Each program has its own symbols.
@@ -77,10 +79,8 @@ export async function pushSteadily(
   }
   await Promise.all(inFlight);
   await until;
-  const sorted = Float64Array.from(latencies).sort();
-  const at = (part: number): number =>
-    sorted[Math.min(sorted.length - 1, Math.floor(part * sorted.length))] ?? NaN;
-  return { pushes: sorted.length, failures, p50Ms: at(0.5), p99Ms: at(0.99), maxMs: at(1) };
+  const at = (share: number): number => percentile(latencies, share);
+  return { pushes: latencies.length, failures, p50Ms: at(0.5), p99Ms: at(0.99), maxMs: at(1) };
 }
 
 export function sleep(ms: number): Promise<void> {

@@ -5,8 +5,9 @@ import { defaultCompactionSettings } from "../../services/metastore/src/compacti
 import type { CompactionJob, Job } from "../../services/metastore/src/compaction/job-table.ts";
 import { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { type FlushSettings, planFlush } from "../../services/segment-writer/src/flush/plan-flush.ts";
+import { sum } from "../statistics.ts";
 import { segmentOf } from "./place-load.ts";
-import { blockOf, START_MS, type Stream, sum, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
+import { blockOf, START_MS, type Stream, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
 import type { JobOutcome, JobReport, Poll } from "../../services/metastore/src/planning/poll.ts";
 import { applyPoll, nowAt } from "../../services/metastore/test/support/planned-commands.ts";
 

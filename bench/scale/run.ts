@@ -13,11 +13,12 @@ import { segmentWriterSettings } from "@hearth/segment-writer";
 import { Partition } from "../../services/metastore/src/block-index/partition.ts";
 import { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { encodeState } from "../../services/metastore/src/state/snapshot-codec.ts";
+import { sum } from "../statistics.ts";
 import { usedBytes } from "../used-bytes.ts";
 import { placeLoad } from "./place-load.ts";
 import { HOUR_MS, POLL, runShard, segmentDurationMs, type ShardHour, type ShardLoad } from "./run-shard.ts";
 import { addMerged, applyOneSecond, planFlameGraph, runPolls, timed } from "./whole-index.ts";
-import { servicesFor, START_MS, type Stream, sum, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
+import { servicesFor, START_MS, type Stream, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
 import { applyPoll, nowAt } from "../../services/metastore/test/support/planned-commands.ts";
 
 /** Prices in US dollars, based on S3 Standard without volume discounts. */

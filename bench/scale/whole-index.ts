@@ -26,9 +26,10 @@ import { planQuery } from "../../services/query-frontend/src/plan/plan-query.ts"
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { plannedBlocks, SAMPLE_SECTIONS } from "../../services/query-frontend/src/plan/planned-blocks.ts";
 import { BLOCK_COST_BYTES } from "../../services/query-frontend/src/service.ts";
+import { sum } from "../statistics.ts";
 import { segmentOf } from "./place-load.ts";
 import { outputsOf, POLL, type ShardLoad } from "./run-shard.ts";
-import { blockOf, contentOf, START_MS, sum } from "./workload.ts";
+import { blockOf, contentOf, START_MS } from "./workload.ts";
 import { applyPoll, nowAt, pollOf } from "../../services/metastore/test/support/planned-commands.ts";
 
 /**

@@ -3,6 +3,7 @@ import { buildMergedSegment, readBlockMeta } from "@hearth/block/testing";
 import { seededRandom, systemClock, UlidFactory } from "@hearth/runtime";
 
 import { Program } from "../program-segments.ts";
+import { sum } from "../statistics.ts";
 
 export interface Service {
   readonly tenant: string;
@@ -39,10 +40,6 @@ export function servicesFor(writerCount: number): Service[] {
     name: `service-${rank}`,
     seriesCount: Math.round(weight * seriesPerWeight),
   }));
-}
-
-export function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }
 
 const program = new Program({ service: "service", seed: 1, stacks: 3_000, pods: 16 });

@@ -23,6 +23,11 @@ export const PROGRAMS = {
     needs: "Linux, and profiles recorded with a JDK and Go",
     file: "bench/estimates/run.ts",
   },
+  everyday: {
+    about: "Measures new queries during steady ingest, on any Pyroscope-compatible servers.",
+    needs: "Linux",
+    file: "bench/everyday/run.ts",
+  },
   findings: {
     about: "Measures the background checks for regressions against ingest, and the start page.",
     needs: "Linux",

@@ -96,7 +96,8 @@ function diffThreshold({ nodes, left, right }: AlignedTrees, maxNodes: number): 
   const ranked = new Uint32Array(nodeCount);
   let count = 0;
   for (let node = 0; node < nodeCount; node++) {
-    const side = exactToBigInt(left.total, node) > exactToBigInt(right.total, node) ? left : right;
+    const highLead = (left.total.high?.[node] ?? 0) - (right.total.high?.[node] ?? 0);
+    const side = (highLead || left.total.low[node]! - right.total.low[node]!) > 0 ? left : right;
     larger.add(node, side.total.low[node]!, side.total.high?.[node]);
     if (nodes.name[node] !== FOLDED) ranked[count++] = node;
   }

@@ -17,6 +17,13 @@ export interface SortedChildren {
  */
 export type FoldedPosition = "last" | "by-text";
 
+/** For this many siblings, a view and a call of the built-in sort cost more than the sorting. */
+const FEW_SIBLINGS = 12;
+
+const FOLDED_COLUMN: StringColumn = { bytes: FOLDED_BYTES, offsets: Uint32Array.of(0, FOLDED_BYTES.length) };
+
+type Order = (a: number, b: number) => number;
+
 /** Returns the children of each node, sorted by name in byte order. */
 export function sortedChildren(
   nodes: { readonly names: StringColumn; readonly parent: Uint32Array; readonly name: Uint32Array },
@@ -27,7 +34,8 @@ export function sortedChildren(
   for (let node = 0; node < nodes.parent.length; node++) {
     const start = first[node]!;
     const end = first[node + 1]!;
-    if (end - start > 1) children.subarray(start, end).sort(compare);
+    if (end - start > FEW_SIBLINGS) children.subarray(start, end).sort(compare);
+    else insertionSort(children, start, end, compare);
   }
   return { first, children };
 }
@@ -43,24 +51,32 @@ function families(parent: Uint32Array): SortedChildren {
   return { first, children };
 }
 
-function siblingOrder(
-  names: StringColumn,
-  name: Uint32Array,
-  folded: FoldedPosition,
-): (a: number, b: number) => number {
-  const nameBytes = (index: number): Uint8Array =>
-    index === FOLDED ? FOLDED_BYTES : names.bytes.subarray(names.offsets[index], names.offsets[index + 1]);
+function insertionSort(values: Uint32Array, start: number, end: number, compare: Order): void {
+  for (let next = start + 1; next < end; next++) {
+    const value = values[next]!;
+    let at = next;
+    for (; at > start && compare(values[at - 1]!, value) > 0; at--) values[at] = values[at - 1]!;
+    values[at] = value;
+  }
+}
+
+function siblingOrder(names: StringColumn, name: Uint32Array, folded: FoldedPosition): Order {
+  const againstFolded = (index: number): number =>
+    folded === "last" ? -1 : compareStrings(names, index, FOLDED_COLUMN, 0);
   return (a, b) => {
     const nameA = name[a]!;
     const nameB = name[b]!;
-    const oneIsFolded = (nameA === FOLDED) !== (nameB === FOLDED);
-    if (oneIsFolded && folded === "last") return nameA === FOLDED ? 1 : -1;
-    return compareBytes(nameBytes(nameA), nameBytes(nameB));
+    if (nameA === nameB) return 0;
+    if (nameA === FOLDED) return -againstFolded(nameB);
+    return nameB === FOLDED ? againstFolded(nameA) : compareStrings(names, nameA, names, nameB);
   };
 }
 
-function compareBytes(a: Uint8Array, b: Uint8Array): number {
-  const length = Math.min(a.length, b.length);
-  for (let i = 0; i < length; i++) if (a[i] !== b[i]) return a[i]! - b[i]!;
-  return a.length - b.length;
+function compareStrings(a: StringColumn, indexA: number, b: StringColumn, indexB: number): number {
+  const endA = a.offsets[indexA + 1]!;
+  const endB = b.offsets[indexB + 1]!;
+  let i = a.offsets[indexA]!;
+  let j = b.offsets[indexB]!;
+  for (; i < endA && j < endB; i++, j++) if (a.bytes[i] !== b.bytes[j]) return a.bytes[i]! - b.bytes[j]!;
+  return endA - i - (endB - j);
 }

@@ -3,6 +3,7 @@ import { MAX_VARINT_BYTES, MAX_VARINT32_BYTES, writeVarint } from "../varint.ts"
 import { bytesTag, fixedTag, numberTag } from "./wire-type.ts";
 
 const TWO_32 = 2 ** 32;
+const scratch = new DataView(new ArrayBuffer(8));
 const encoder = new TextEncoder();
 
 /**
@@ -89,8 +90,8 @@ export class WireWriter {
     if (value === 0) return;
     this.#reserve(MAX_VARINT_BYTES + 8);
     this.#varint(fixedTag(field), 0);
-    new DataView(this.#bytes.buffer, this.#bytes.byteOffset).setFloat64(this.#position, value, true);
-    this.#position += 8;
+    scratch.setFloat64(0, value, true);
+    for (let i = 0; i < 8; i++) this.#bytes[this.#position++] = scratch.getUint8(i);
   }
 
   /** Writes a packed field of doubles, or nothing if there are none. */

@@ -32,7 +32,7 @@ export function encodeGroupTotalsAnswer(
   const { series, isCut } = mergeTimeSeries(reports, options, limit);
   const answer = create(GetGroupTotalsResponseSchema, { isProvisional });
   let sizeBytes = 0;
-  for (const { labels, points } of series) {
+  for (const { labels, values: totals } of series) {
     const values = new Map(labels.map(({ name, value }) => [name, value]));
     const labelValues = groupBy.map((name) => values.get(name) ?? "");
     sizeBytes += labelValues.reduce(
@@ -41,7 +41,7 @@ export function encodeGroupTotalsAnswer(
     );
     answer.isTruncated = answer.groups.length === maxCount || sizeBytes > MAX_ANSWER_BYTES;
     if (answer.isTruncated) break;
-    answer.groups.push(create(GroupTotalSchema, { labelValues, total: points[0]?.value ?? 0 }));
+    answer.groups.push(create(GroupTotalSchema, { labelValues, total: totals[0] ?? 0 }));
   }
   return { bytes: encodeMessage(GetGroupTotalsResponseSchema, answer, format, limit), isCut };
 }

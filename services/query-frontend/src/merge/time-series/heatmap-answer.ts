@@ -5,7 +5,7 @@ import { SelectHeatmapResponseSchema } from "@hearth/proto/querier/v1";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { type EncodedTimeSeries, wireExemplar } from "./series-answer.ts";
-import { type MergedPoint, mergeTimeSeries, type TimeSeriesOptions } from "./time-series.ts";
+import { type MergedSeries, mergeTimeSeries, type TimeSeriesOptions } from "./time-series.ts";
 
 const ROW_COUNT = 20;
 /**
@@ -39,8 +39,8 @@ export function encodeHeatmapAnswer(
   // origin of 0 and a step of 1, each point's timestamp is its cell number.
   const merged = mergeTimeSeries(reports, { ...options, aggregation: "sum", originMs: 0, stepMs: 1 }, limit);
   let slotCount = 0;
-  const series = Array.from(merged.series, ({ labels, points }) => {
-    const slots = Map.groupBy(points, ({ timestampMs: cell }) => Math.floor(cell / ROW_COUNT));
+  const series = Array.from(merged.series, (one) => {
+    const slots = Map.groupBy(one.timesMs.keys(), (point) => Math.floor(one.timesMs[point]! / ROW_COUNT));
     slotCount += slots.size;
     if (slotCount > MAX_SLOTS) {
       throw new ResourceExhaustedError(
@@ -48,21 +48,26 @@ export function encodeHeatmapAnswer(
       );
     }
     return {
-      labels: [...labels],
-      slots: Array.from(slots, ([slot, cells]) => wireSlot(slot, cells, options)),
+      labels: [...one.labels],
+      slots: Array.from(slots, ([slot, points]) => wireSlot(slot, points, one, options)),
     };
   });
   const schema = SelectHeatmapResponseSchema;
   return { bytes: encodeMessage(schema, create(schema, { series }), format, limit), isCut: false };
 }
 
-function wireSlot(slot: number, cells: readonly MergedPoint[], options: HeatmapOptions) {
+function wireSlot(
+  slot: number,
+  points: readonly number[],
+  { timesMs: cells, values, exemplars }: MergedSeries,
+  options: HeatmapOptions,
+) {
   const counts = options.lowerBounds.map(() => 0);
-  for (const { timestampMs: cell, value } of cells) counts[cell % ROW_COUNT] = value;
+  for (const point of points) counts[cells[point]! % ROW_COUNT] = values[point]!;
   return {
     timestamp: BigInt(options.originMs + slot * options.stepMs),
     yMin: options.lowerBounds,
     counts,
-    exemplars: cells.flatMap(({ exemplars }) => exemplars.map(wireExemplar)),
+    exemplars: points.flatMap((point) => exemplars.get(cells[point]!) ?? []).map(wireExemplar),
   };
 }

@@ -1,9 +1,8 @@
-import { fromBinary } from "@bufbuild/protobuf";
 import { grown } from "@hearth/columns";
 import { bytesTag, WireReader } from "@hearth/columns/protobuf";
 import type { Label } from "@hearth/labels";
 import { readLabel } from "@hearth/labels/sets";
-import { type TimeSeries, TimeSeriesReportSchema, TimeSeriesSchema } from "@hearth/proto/hearth/query/v1";
+import { TimeSeriesReportSchema, TimeSeriesSchema } from "@hearth/proto/hearth/query/v1";
 import { StringInterner } from "@hearth/symbols";
 
 const SERIES = bytesTag(TimeSeriesReportSchema.field.series.number);
@@ -11,6 +10,7 @@ const LABELS = bytesTag(TimeSeriesSchema.field.labels.number);
 const BUCKETS = bytesTag(TimeSeriesSchema.field.bucket.number);
 const SUMS = bytesTag(TimeSeriesSchema.field.sum.number);
 const COUNTS = bytesTag(TimeSeriesSchema.field.count.number);
+const EXEMPLARS = bytesTag(TimeSeriesSchema.field.exemplars.number);
 const PRESENT = bytesTag(TimeSeriesSchema.field.presentMs.number);
 
 /**
@@ -29,6 +29,8 @@ export interface ReportedPoints {
   readonly counts: number[];
   /** Pairs of start and end, which may overlap. See `TimeSeries` in `query.proto`. */
   readonly presentMs: number[];
+  /** These `Exemplar` messages stay encoded until their series is known to be needed. */
+  readonly exemplars: Uint8Array[];
 }
 
 /**
@@ -75,7 +77,7 @@ export class ReportedSeries {
   }
 
   pointsOf(series: number): ReportedPoints {
-    const points: ReportedPoints = { buckets: [], sums: [], counts: [], presentMs: [] };
+    const points: ReportedPoints = { buckets: [], sums: [], counts: [], presentMs: [], exemplars: [] };
     for (
       let fragment = this.#firstFragments[series]!;
       fragment !== 0;
@@ -88,25 +90,12 @@ export class ReportedSeries {
         else if (tag === COUNTS) readIntegers(reader, reader.nestedEnd(end), points.counts);
         else if (tag === SUMS) readDoubles(reader, view, reader.nestedEnd(end), points.sums);
         else if (tag === PRESENT) readDoubles(reader, view, reader.nestedEnd(end), points.presentMs);
+        else if (tag === EXEMPLARS) points.exemplars.push(readBytes(reader, reader.nestedEnd(end)));
         else reader.skip(tag, end);
       }
       while (points.counts.length < points.buckets.length) points.counts.push(0);
     }
     return points;
-  }
-
-  /** Decodes what each report has of a series. */
-  fragmentsOf(series: number): TimeSeries[] {
-    const fragments: TimeSeries[] = [];
-    for (
-      let fragment = this.#firstFragments[series]!;
-      fragment !== 0;
-      fragment = this.#fragments[fragment * FRAGMENT_WORDS + NEXT]!
-    ) {
-      const { reader, end } = this.#open(fragment);
-      fragments.push(fromBinary(TimeSeriesSchema, reader.bytes.subarray(reader.position, end)));
-    }
-    return fragments;
   }
 
   #addFragment(report: number, end: number): void {
@@ -135,6 +124,12 @@ export class ReportedSeries {
     reader.position = this.#fragments[at + START]!;
     return { reader, view: this.#views[report]!, end: this.#fragments[at + END]! };
   }
+}
+
+function readBytes(reader: WireReader, end: number): Uint8Array {
+  const bytes = reader.bytes.subarray(reader.position, end);
+  reader.position = end;
+  return bytes;
 }
 
 function readIntegers(reader: WireReader, end: number, target: number[]): void {

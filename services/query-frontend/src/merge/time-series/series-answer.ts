@@ -1,14 +1,14 @@
-import { create, type MessageInitShape, toJson } from "@bufbuild/protobuf";
+import { create, type JsonValue, toBinary, toJson } from "@bufbuild/protobuf";
 import { LARGEST } from "@hearth/columns";
 import { WireWriter } from "@hearth/columns/protobuf";
-import { type EncodedAnswer, encodeJsonList, encodeMessage } from "@hearth/formats/output/message";
+import { type EncodedAnswer, encodeJsonList } from "@hearth/formats/output/message";
+import { writeLabels } from "@hearth/labels/sets";
 import { SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
-import { type ExemplarSchema, SeriesSchema } from "@hearth/proto/types/v1";
+import { type Exemplar, ExemplarSchema, PointSchema, SeriesSchema } from "@hearth/proto/types/v1";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import {
   type MergedExemplar,
-  type MergedPoint,
   type MergedSeries,
   mergeTimeSeries,
   type TimeSeriesOptions,
@@ -24,8 +24,8 @@ export interface TimeSeriesInput {
 }
 
 /**
- * Merges time series into an encoded `querier.v1.SelectSeriesResponse`. The series are encoded one
- * at a time, because their objects take many times as much memory as their bytes.
+ * Merges time series into an encoded `querier.v1.SelectSeriesResponse`. We write the points
+ * ourselves, because generated code would need an object and a BigInt for each.
  */
 export function encodeSeriesAnswer(
   { reports, options, format }: TimeSeriesInput & { readonly format: Encoding },
@@ -34,45 +34,45 @@ export function encodeSeriesAnswer(
   const { series, isCut } = mergeTimeSeries(reports, options, limit);
   if (format === "json") return { bytes: encodeJsonList("series", jsonOf(series, limit), limit), isCut };
   const writer = new WireWriter(1024, limit.check);
-  for (const one of series) {
-    const bytes = encodeMessage(SeriesSchema, create(SeriesSchema, wireSeries(one)), format, limit);
-    writer.bytes(SelectSeriesResponseSchema.field.series.number, bytes);
-  }
+  for (const one of series) writeSeries(writer, one);
   return { bytes: writer.finish(), isCut };
 }
 
+function writeSeries(writer: WireWriter, { labels, timesMs, values, exemplars }: MergedSeries): void {
+  const start = writer.begin(SelectSeriesResponseSchema.field.series.number);
+  writeLabels(writer, labels);
+  for (let point = 0; point < timesMs.length; point++) {
+    const timeMs = timesMs[point]!;
+    const pointStart = writer.begin(SeriesSchema.field.points.number);
+    writer.double(PointSchema.field.value.number, values[point]!);
+    writer.wide(PointSchema.field.timestamp.number, timeMs >>> 0, Math.floor(timeMs / 2 ** 32) >>> 0);
+    const exemplar = exemplars.get(timeMs);
+    if (exemplar)
+      writer.bytes(PointSchema.field.exemplars.number, toBinary(ExemplarSchema, wireExemplar(exemplar)));
+    writer.end(pointStart);
+  }
+  writer.end(start);
+}
+
 function* jsonOf(series: Iterable<MergedSeries>, limit: ResponseLimit): Generator<string> {
-  for (const one of series) {
-    // The generated code is slow for the thousands of points in a chart.
-    const isPlain = one.points.length > 0 && one.points.every(isPlainPoint);
-    const message = create(SeriesSchema, wireSeries(isPlain ? { ...one, points: [] } : one));
-    limit.checkValue(message, "json");
-    const points =
-      isPlain && one.points.map(({ value, timestampMs }) => ({ value, timestamp: String(timestampMs) }));
-    yield JSON.stringify({ ...(toJson(SeriesSchema, message) as object), ...(points && { points }) });
+  for (const { labels, timesMs, values, exemplars } of series) {
+    limit.checkValue([labels, [...exemplars.values()]], "json");
+    const head = toJson(SeriesSchema, create(SeriesSchema, { labels: [...labels] })) as object;
+    const points = timesMs.map((timeMs, point) => jsonPoint(timeMs, values[point]!, exemplars.get(timeMs)));
+    yield JSON.stringify(points.length > 0 ? { ...head, points } : head);
   }
 }
 
-/** JSON omits zeros, and has special forms for infinite values. */
-function isPlainPoint({ value, timestampMs, annotations, exemplars }: MergedPoint): boolean {
-  return value > 0 && value < Infinity && timestampMs > 0 && annotations.length + exemplars.length === 0;
+function jsonPoint(timeMs: number, value: number, exemplar: MergedExemplar | undefined): JsonValue {
+  if (!exemplar && value > 0 && value < Infinity && timeMs > 0) return { value, timestamp: String(timeMs) };
+  // Protobuf's JSON omits zeros, and has special forms for infinite values.
+  const exemplars = exemplar ? [wireExemplar(exemplar)] : [];
+  return toJson(PointSchema, create(PointSchema, { value, timestamp: BigInt(timeMs), exemplars }));
 }
 
-function wireSeries({ labels, points }: MergedSeries): MessageInitShape<typeof SeriesSchema> {
-  return {
-    labels: [...labels],
-    points: points.map(({ timestampMs, value, annotations, exemplars }) => ({
-      timestamp: BigInt(timestampMs),
-      value,
-      annotations: [...annotations],
-      exemplars: exemplars.map(wireExemplar),
-    })),
-  };
-}
-
-export function wireExemplar(exemplar: MergedExemplar): MessageInitShape<typeof ExemplarSchema> {
+export function wireExemplar(exemplar: MergedExemplar): Exemplar {
   const { timeMs, profileId, spanId, traceId, value, labels } = exemplar;
-  return {
+  return create(ExemplarSchema, {
     timestamp: BigInt(timeMs),
     profileId: profileId.length > 0 ? uuid(profileId) : "",
     spanId: Buffer.from(spanId).toString("hex"),
@@ -81,7 +81,7 @@ export function wireExemplar(exemplar: MergedExemplar): MessageInitShape<typeof 
     // up to 2^63, which would overflow an int64.
     value: value < Number(LARGEST) ? BigInt(Math.round(value)) : LARGEST,
     labels: [...labels],
-  };
+  });
 }
 
 export function uuid(bytes: Uint8Array): string {

@@ -41,9 +41,9 @@ function merge(parts: readonly TimeSeries[], overrides: Partial<TimeSeriesOption
 }
 
 function summary(parts: readonly TimeSeries[], overrides: Partial<TimeSeriesOptions> = {}): string[] {
-  return merge(parts, overrides).map(({ labels, points }) => {
-    const values = points.map(({ timestampMs, value }) => `${timestampMs}:${value}`);
-    return [labels[0]?.value ?? "-", ...values].join(" ");
+  return merge(parts, overrides).map(({ labels, timesMs, values }) => {
+    const points = timesMs.map((timeMs, point) => `${timeMs}:${values[point]}`);
+    return [labels[0]?.value ?? "-", ...points].join(" ");
   });
 }
 
@@ -100,23 +100,12 @@ describe("mergeTimeSeries", () => {
         fc.integer({ min: 1, max: 6 }),
         (parts, aggregation, limit) => {
           const all = merge(parts, { aggregation });
-          const totals = all.map(({ points }) => points.reduce((sum, { value }) => sum + value, 0));
+          const totals = all.map(({ values }) => values.reduce((sum, value) => sum + value, 0));
           expect(totals).toEqual(totals.toSorted((a, b) => b - a));
           expect(merge(parts.toReversed(), { aggregation, limit })).toEqual(all.slice(0, limit));
         },
       ),
     );
-  });
-
-  it("returns each annotation once per point", () => {
-    const part = create(TimeSeriesSchema, {
-      bucket: [1n],
-      sum: [1],
-      count: [1n],
-      annotations: [{ bucket: 1n, key: "throttled", value: "{}" }],
-    });
-    const [merged] = merge([part, part]);
-    expect(merged?.points[0]?.annotations).toEqual([{ key: "throttled", value: "{}" }]);
   });
 
   describe("exemplars", () => {
@@ -136,7 +125,7 @@ describe("mergeTimeSeries", () => {
         ],
       });
     const exemplarsOf = (...parts: readonly TimeSeries[]) =>
-      merge(parts).flatMap(({ points }) => points.flatMap(({ exemplars }) => exemplars));
+      merge(parts).flatMap(({ exemplars }) => [...exemplars.values()]);
 
     it("keeps the highest of each point, without the grouping labels", () => {
       const [exemplar, ...others] = exemplarsOf(

@@ -1,6 +1,7 @@
+import { fromBinary } from "@bufbuild/protobuf";
 import type { Label } from "@hearth/labels";
 import { largestSeries } from "@hearth/labels/sets";
-import type { Annotation, Exemplar } from "@hearth/proto/hearth/query/v1";
+import { type Exemplar, ExemplarSchema } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 
 import { labelKey } from "../labels/label-sets.ts";
@@ -31,16 +32,11 @@ export interface TimeSeriesOptions {
 export interface MergedSeries {
   /** The labels that identify this series, in the same order as the query's `groupBy`. */
   readonly labels: readonly Label[];
-  /** The points in the series, sorted by time. */
-  readonly points: readonly MergedPoint[];
-}
-
-export interface MergedPoint {
-  readonly timestampMs: number;
-  readonly value: number;
-  readonly annotations: readonly { readonly key: string; readonly value: string }[];
-  /** The exemplar with the highest value, if there is one. */
-  readonly exemplars: readonly MergedExemplar[];
+  /** Point `i` has the timestamp `timesMs[i]` and the value `values[i]`. They are sorted by time. */
+  readonly timesMs: readonly number[];
+  readonly values: readonly number[];
+  /** Has the highest exemplar of each point that has any, by the point's timestamp. */
+  readonly exemplars: ReadonlyMap<number, MergedExemplar>;
 }
 
 export interface MergedExemplar {
@@ -99,10 +95,7 @@ export function mergeTimeSeries(
   return { series: build(), isCut };
 }
 
-/**
- * The size of a point in a JSON response. We count it for binary responses too, because a point
- * takes several hundred bytes while the response is being built.
- */
+/** The size of a point in JSON. Binary responses count it too, and so have the same limit. */
 const POINT_BYTES = 48;
 
 /** Sums the points that have the same bucket, and returns their values in the order of time. */
@@ -117,7 +110,8 @@ function mergePoints(
   const values: number[] = [];
   const presentWithin = presenceMeter(points.presentMs);
   let [sum, count] = [0, 0];
-  for (const [position, index] of order.entries()) {
+  for (let position = 0; position < order.length; position++) {
+    const index = order[position]!;
     sum += points.sums[index] ?? 0;
     count += points.counts[index]!;
     const next = order[position + 1];
@@ -127,7 +121,7 @@ function mergePoints(
     const endMs = originMs + points.buckets[index]! * stepMs + 1;
     if (aggregation === "allInstances") count = presentWithin(endMs - stepMs, endMs);
     values.push(aggregation !== "sum" && count > 0 ? sum / count : sum);
-    [sum, count] = [0, 0];
+    sum = count = 0;
   }
   return { buckets, values };
 }
@@ -153,29 +147,17 @@ function presenceMeter(pairsMs: readonly number[]): (startMs: number, endMs: num
 }
 
 function buildSeries(reported: ReportedSeries, series: number, options: TimeSeriesOptions): MergedSeries {
-  const { buckets, values } = mergePoints(reported.pointsOf(series), options);
-  const fragments = reported.fragmentsOf(series);
-  const annotations = Map.groupBy(
-    fragments.flatMap((fragment) => fragment.annotations),
-    ({ bucket }) => Number(bucket),
+  const points = reported.pointsOf(series);
+  const { buckets, values } = mergePoints(points, options);
+  const timeOf = (bucket: number): number => options.originMs + bucket * options.stepMs;
+  const byTime = Map.groupBy(
+    points.exemplars.map((bytes) => fromBinary(ExemplarSchema, bytes)),
+    ({ bucket }) => timeOf(Number(bucket)),
   );
-  const exemplars = Map.groupBy(
-    fragments.flatMap((fragment) => fragment.exemplars),
-    ({ bucket }) => Number(bucket),
+  const exemplars = new Map(
+    Array.from(byTime, ([timeMs, all]) => [timeMs, bestExemplar(all, options.groupBy)]),
   );
-  const points = buckets.map((bucket, index) => ({
-    timestampMs: options.originMs + bucket * options.stepMs,
-    value: values[index]!,
-    annotations: annotations.has(bucket) ? distinctAnnotations(annotations.get(bucket)!) : [],
-    exemplars: exemplars.has(bucket) ? [bestExemplar(exemplars.get(bucket)!, options.groupBy)] : [],
-  }));
-  return { labels: reported.labelsOf(series), points };
-}
-
-function distinctAnnotations(annotations: readonly Annotation[]): MergedPoint["annotations"] {
-  return [
-    ...new Map(annotations.map(({ key, value }) => [JSON.stringify([key, value]), { key, value }])).values(),
-  ];
+  return { labels: reported.labelsOf(series), timesMs: buckets.map(timeOf), values, exemplars };
 }
 
 /** Returns the exemplar with the highest value. Ties are broken by time, then by ID. */

@@ -69,12 +69,12 @@ export function timelineGrid({ startMs, endMs }: QueryRange): TimelineGrid {
  */
 export function timeline(series: readonly MergedSeries[], { range, stepMs, endMs }: TimelineGrid): Timeline {
   const samples = Array.from<number>({ length: (range.endMs - range.startMs) / stepMs }).fill(0);
-  for (const { points } of series) {
-    for (const { timestampMs, value } of points) {
+  for (const { timesMs, values } of series) {
+    for (const [point, timestampMs] of timesMs.entries()) {
       const place = Math.floor((timestampMs - range.startMs) / stepMs);
       if (timestampMs === endMs && endMs === range.endMs) continue;
       while (place >= samples.length) samples.push(0);
-      samples[place]! += value;
+      samples[place]! += values[point]!;
     }
   }
   return { startTime: range.startMs / 1000, samples, durationDelta: stepMs / 1000, watermarks: null };

@@ -30,6 +30,9 @@ export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): v
   lowerThreadPriority(WORKER_NICENESS);
   tendWorkerMemory();
   protectZlib();
+  // V8 discards all optimized code that uses typed arrays when a thread first transfers a buffer.
+  // That would be at the end of the first large task, so we get it over with now.
+  new ArrayBuffer(1).transfer();
   const port = parentPort;
   const running = new Map<number, AbortController>();
 

@@ -27,6 +27,8 @@ export interface ThreadsSettings {
    * plus the time to load its code.
    */
   readonly idleTimeoutMs: number;
+  /** Whether the first thread stays however long it is idle, unless memory is scarce. */
+  readonly keepsFirstThread?: boolean;
   /** The ledger in which tasks reserve their memory. */
   readonly memory?: MemoryLedger | undefined;
 }
@@ -54,8 +56,8 @@ export interface TaskThreads {
   prefer?(entryPath: string): void;
 }
 
-/** The memory budget has no room for the spare thread, so it ends soon after its last task. */
-const SPARE_IDLE_MS = 3_000;
+/** The memory budget has no room for the spare thread, so it ends sooner if memory is scarce. */
+const SPARE_IDLE_MS = { usual: 30_000, scarce: 3_000 };
 
 /**
  * A set of worker threads shared by several pools. Each thread loads a task's code on first use and
@@ -174,9 +176,8 @@ export class Threads implements TaskThreads, AsyncDisposable {
    */
   async #attempt(task: Task): Promise<unknown> {
     const { need, transfer, signal } = task.call;
-    const { free = Infinity, margin = 0 } = this.#settings.memory?.portions ?? {};
     const isSmall = need !== undefined && need.bytes <= SMALL_TASK_BYTES;
-    if (free < margin && isSmall && transfer.every((part) => "byteLength" in part)) {
+    if (this.#isMemoryScarce && isSmall && transfer.every((part) => "byteLength" in part)) {
       try {
         return await this.#callThread({ ...task, call: { ...task.call, transfer: [] } });
       } catch (error) {
@@ -230,15 +231,25 @@ export class Threads implements TaskThreads, AsyncDisposable {
     while (this.#idle.size > 0) {
       const thread = this.#idleByAge().at(-1)!;
       const sinceMs = this.#idle.get(thread)!;
-      const timeoutMs = Math.min(
-        this.#settings.idleTimeoutMs,
-        this.count > this.maxThreads ? SPARE_IDLE_MS : Infinity,
-      );
-      const leftMs = sinceMs + timeoutMs - systemClock.monotonicMs();
-      if (leftMs > 0) await sleepInBackground(Math.min(leftMs, SPARE_IDLE_MS));
+      const leftMs = sinceMs + this.#idleTimeoutMs - systemClock.monotonicMs();
+      if (leftMs > 0) await sleepInBackground(Math.min(leftMs, SPARE_IDLE_MS.scarce));
       else void thread.end();
     }
     this.#isSweeping = false;
+  }
+
+  /** Says how long the youngest thread may be idle. */
+  get #idleTimeoutMs(): number {
+    const { idleTimeoutMs, keepsFirstThread } = this.#settings;
+    const isScarce = this.#isMemoryScarce;
+    if (this.count > this.maxThreads)
+      return Math.min(idleTimeoutMs, SPARE_IDLE_MS[isScarce ? "scarce" : "usual"]);
+    return this.count === 1 && keepsFirstThread && !isScarce ? Infinity : idleTimeoutMs;
+  }
+
+  get #isMemoryScarce(): boolean {
+    const { free = Infinity, margin = 0 } = this.#settings.memory?.portions ?? {};
+    return free < margin;
   }
 }
 

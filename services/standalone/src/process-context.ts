@@ -51,7 +51,7 @@ import { maxCallMs } from "./call-limit.ts";
 import { mutualTlsSettings } from "./mutual-tls-settings.ts";
 import type { HearthSettings } from "./settings.ts";
 
-const THREAD_IDLE_MS = 60_000;
+const THREAD_IDLE_MS = 30_000;
 
 /**
  * Holds everything that the parts of a process share: settings, the object store, metrics and
@@ -165,6 +165,7 @@ export class ProcessContext {
         maxThreads,
         reservesLastThread: true,
         idleTimeoutMs: THREAD_IDLE_MS,
+        keepsFirstThread: true,
         memory: this.memory,
       });
       this.resources.use(this.#ingestThreads);

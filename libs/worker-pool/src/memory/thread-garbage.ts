@@ -1,24 +1,25 @@
 /**
  * V8 sizes each heap for speed. It knows nothing of the other threads, and a thread that has
  * finished a large task keeps its garbage until the next one. So each thread collects when it has
- * become idle, and when the process is short of memory.
+ * grown, in one of two ways.
+ *
+ * Between tasks, most of our classes have no instance. A forced collection then frees their hidden
+ * classes, and V8 discards all code that it has optimized for them, which makes the next query
+ * several times slower. An incremental collection retains hidden classes. It is therefore the only
+ * kind that we use while there is enough memory. The forced ones free more, and do so at once.
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { measureMemory, runInNewContext } from "node:vm";
 import { BroadcastChannel } from "node:worker_threads";
-import { systemClock, type Clock } from "@hearth/runtime";
+import { type Clock, systemClock, untilAborted } from "@hearth/runtime";
 
 const CHANNEL = "hearth: memory is short";
-/** A thread is idle if it has worked for less than `IDLE_UTILIZATION` of this time. */
-const IDLE_MS = 3_000;
-const IDLE_UTILIZATION = 0.01;
-/** Under a light load, a thread is idle again and again, and must not collect each time. */
-const REST_MS = 30_000;
+const CHECK_MS = 3_000;
+/** A busy thread keeps growing, and must spend only a small part of its time on collections. */
+const REST_MS = 9_000;
 /** A collection takes tens of milliseconds, so it must have a chance to free this much. */
-const IDLE_GROWTH_BYTES = 16 * 2 ** 20;
+const GROWTH_BYTES = 12 * 2 ** 20;
 const SHORT_GROWTH_BYTES = 8 * 2 ** 20;
-/** A larger heap would stop the thread for too long. V8 shrinks it in steps, but later. */
-const MAX_IDLE_HEAP_BYTES = 96 * 2 ** 20;
 
 /**
  * A thread rests this many times as long as a requested collection took, or it would do little
@@ -34,7 +35,9 @@ const SAVE_MS = 60_000;
 let saveUntilMs: number | undefined;
 let restUntilMs = -Infinity;
 
+/** The thread's size after its last forced collection, and its least since an incremental one. */
 let bytesAfterCollection = 0;
+let leastBytes = 0;
 let leastArrayBytes = 0;
 let gc: typeof collect | undefined;
 
@@ -47,7 +50,7 @@ export function threadBytes(heap: { total_physical_size: number; external_memory
 export function tendWorkerMemory(): void {
   const channel = new BroadcastChannel(CHANNEL);
   channel.addEventListener("message", collectOnRequest);
-  void collectWhenIdle(systemClock);
+  void collectWhenGrown(systemClock);
 }
 
 /**
@@ -67,15 +70,28 @@ export function collectEverywhere(): void {
   saveUntilMs = systemClock.monotonicMs() + SAVE_MS;
 }
 
-/** Collects this thread's garbage whenever it has become idle, until `stop` is aborted. */
-export async function collectWhenIdle(clock: Clock, stop?: AbortSignal): Promise<void> {
+/** Frees all that loading the program has left behind, while there is no optimized code to lose. */
+export function collectAfterStart(): void {
+  if (getHeapStatistics().used_heap_size <= 2 * MAX_PAUSED_HEAP_BYTES) collectIfGrown(GROWTH_BYTES);
+}
+
+/** Collects this thread's garbage whenever the thread has grown, until `stop` is aborted. */
+export async function collectWhenGrown(
+  clock: Clock,
+  stop: AbortSignal = new AbortController().signal,
+): Promise<void> {
+  // V8 also collects by itself when a thread has gone quiet, and would not retain hidden classes.
+  setFlagsFromString("--no-memory-reducer-favors-memory");
   for (;;) {
-    const before = performance.eventLoopUtilization();
-    await clock.sleep(IDLE_MS, stop);
+    await clock.sleep(CHECK_MS, stop);
     stopSavingIfDue();
-    const isIdle = performance.eventLoopUtilization(before).utilization < IDLE_UTILIZATION;
-    if (!isIdle || getHeapStatistics().used_heap_size > MAX_IDLE_HEAP_BYTES) continue;
-    if (collectIfGrown(IDLE_GROWTH_BYTES)) await clock.sleep(REST_MS, stop);
+    const heap = getHeapStatistics();
+    leastBytes = Math.min(leastBytes, threadBytes(heap));
+    // The cost of a collection grows with the heap, so a large heap must promise more.
+    if (threadBytes(heap) < leastBytes + Math.max(GROWTH_BYTES, heap.used_heap_size / 3)) continue;
+    await untilAborted(collectIncrementally(), stop);
+    leastBytes = threadBytes(getHeapStatistics());
+    await clock.sleep(REST_MS, stop);
   }
 }
 
@@ -96,13 +112,13 @@ export function collectYoungBuffers(): void {
  * `growthBytes`. Call it between steps that each leave large buffers behind.
  */
 export function bufferCollector(growthBytes: number): () => void {
-  let leastBytes = 0;
+  let floorBytes = 0;
   return () => {
     const arrayBytes = getHeapStatistics().external_memory;
-    leastBytes = Math.min(leastBytes, arrayBytes);
-    if (arrayBytes < leastBytes + Math.max(growthBytes, SHORT_GROWTH_BYTES)) return;
+    floorBytes = Math.min(floorBytes, arrayBytes);
+    if (arrayBytes < floorBytes + Math.max(growthBytes, SHORT_GROWTH_BYTES)) return;
     collectBuffers();
-    leastBytes = getHeapStatistics().external_memory;
+    floorBytes = getHeapStatistics().external_memory;
   };
 }
 
@@ -116,6 +132,7 @@ export function collectBuffers(): void {
 /** Notes that memory has become garbage which may have been in use at the last collection. */
 export function noteGarbage(bytes: number): void {
   bytesAfterCollection -= bytes;
+  leastBytes -= bytes;
 }
 
 function stopSavingIfDue(): void {
@@ -144,6 +161,18 @@ export function collectIfGrown(growthBytes: number): boolean {
   collect({ type: "major", flavor: "last-resort" });
   bytesAfterCollection = threadBytes(getHeapStatistics());
   return true;
+}
+
+/** Node's only way to start an incremental collection is to ask for a measurement of the heap. */
+function collectIncrementally(): Promise<unknown> {
+  // Node would warn in each thread that the function is experimental. A test checks what we need.
+  const emitWarning = process.emitWarning.bind(process);
+  process.emitWarning = () => {};
+  try {
+    return measureMemory({ execution: "eager" });
+  } finally {
+    process.emitWarning = emitWarning;
+  }
 }
 
 function collect(options: object): void {

@@ -46,7 +46,13 @@ export class ThreadMerger implements Merger, AsyncDisposable {
     const { maxThreads, memory } = settings;
     this.#settings = settings;
     this.#files = files;
-    this.#threads = new Threads({ role: "compaction", maxThreads, idleTimeoutMs: IDLE_MS, memory });
+    this.#threads = new Threads({
+      role: "compaction",
+      maxThreads,
+      idleTimeoutMs: IDLE_MS,
+      keepsFirstThread: true,
+      memory,
+    });
     const entry = new URL("./merge-worker.ts", import.meta.url);
     this.#pool = new WorkerPool(
       { entry, maxQueued: maxThreads, endsAbandonedTasks: true, predict: ({ input }) => input.need },

@@ -1,7 +1,7 @@
 import { totalmem } from "node:os";
 import { counter, gauge, histogram } from "@hearth/telemetry";
 import {
-  collectWhenIdle,
+  collectWhenGrown,
   MemoryGuard,
   MemoryLedger,
   processMemory,
@@ -73,7 +73,7 @@ export function startMemoryWatch(
 
   sizeThreadHeaps(budget.threadHeap);
 
-  tasks.spawn("idle collection", (stop) => collectWhenIdle(clock, stop));
+  tasks.spawn("garbage collection", (stop) => collectWhenGrown(clock, stop));
   const settings = { ...budget.work, limitBytes: limitBytes || totalmem() };
   const tellThreads = shareMemoryLimit(settings.limitBytes);
   const ledger: MemoryLedger = new MemoryLedger(settings, {

@@ -2,34 +2,28 @@ import { indexServices, reportTopFunctions, sumFunctions, totalsOf } from "@hear
 import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
 import { bench, group } from "mitata";
 
-import type { CellsQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
-import { ALL_SAMPLES } from "../services/query-backend/src/leaf/select/sample-filter.ts";
+import type { LeafQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
 import { decodeCells } from "../services/query-frontend/src/merge/cells/decode-cells.ts";
 import { depsOf, summedBlocks, runQuery, SAMPLES } from "./summed-blocks.ts";
+import { queryOf } from "../services/query-backend/test/support/leaf-requests.ts";
 
 const BLOCKS = 4;
 const PROFILES = 200;
 const SERVICES = 100;
 
-const ONE_CELL: CellsQuery = {
-  type: "cells",
-  selector: ALL_SAMPLES,
-  optionalGroupBy: [],
-  maxOptionalValues: 100,
-  bySlot: false,
-  stepMs: 0,
-  maxCells: Infinity,
-  maxSums: Infinity,
-};
-const LAYOUTS: Readonly<Record<string, CellsQuery>> = {
-  "one cell": ONE_CELL,
-  "a tenth of the profiles": { ...ONE_CELL, sample: { periodMs: 75_000, windowMs: 7500, share: 1 } },
-  "a comparison": {
+const ONE_CELL = { maxOptionalValues: 100, maxCells: Infinity, maxSums: Infinity };
+const LAYOUTS: Readonly<Record<string, LeafQuery>> = {
+  "one cell": queryOf("cells", ONE_CELL),
+  "a tenth of the profiles": queryOf("cells", {
     ...ONE_CELL,
-    stepMs: 300_000,
+    sample: { periodMs: 75_000, windowMs: 7500, share: 1 },
+  }),
+  "a comparison": queryOf("cells", {
+    ...ONE_CELL,
+    stepMs: 300_000n,
     bySlot: true,
-    optionalGroupBy: ENDPOINT_LABELS,
-  },
+    optionalGroupBy: [...ENDPOINT_LABELS],
+  }),
 };
 
 const TOP_FUNCTIONS = {
@@ -45,14 +39,13 @@ const TOP_FUNCTIONS = {
 export async function register(): Promise<void> {
   const blocks = summedBlocks({ blocks: BLOCKS, profiles: PROFILES });
   const cached = depsOf(blocks, 1 << 30);
-  const columnsOf = async (query: CellsQuery): Promise<Uint8Array> => {
-    const [report] = (await runQuery(query, blocks, cached)).reports;
-    return report?.type === "cells" ? report.cells.columns : new Uint8Array(0);
+  const columnsOf = async (query: LeafQuery): Promise<Uint8Array> => {
+    const { report } = (await runQuery(query, blocks, cached)).reports[0]!;
+    return report.case === "cells" ? report.value.columns : new Uint8Array(0);
   };
   const reports = await Promise.all(Object.values(LAYOUTS).map(columnsOf));
   group(`${BLOCKS} blocks of ${PROFILES} profiles of ${SAMPLES} samples`, () => {
-    bench("tree, for reference", () =>
-      runQuery({ type: "tree", selector: ALL_SAMPLES }, blocks, depsOf(blocks, 0)));
+    bench("tree, for reference", () => runQuery(queryOf("tree"), blocks, depsOf(blocks, 0)));
     for (const [i, [name, query]] of Object.entries(LAYOUTS).entries()) {
       bench(name, () => runQuery(query, blocks, depsOf(blocks, 0)));
       bench(`${name}, cached`, () => runQuery(query, blocks, cached));

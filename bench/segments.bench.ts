@@ -6,12 +6,12 @@ import { bench, group } from "mitata";
 
 import type { LeafDeps } from "../services/query-backend/src/execute-leaf.ts";
 import type { LeafQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
-import { ALL_SAMPLES } from "../services/query-backend/src/leaf/select/sample-filter.ts";
 import { Program, segmentId, segmentsOf, sourceOf } from "./program-segments.ts";
 import { depsOf, readsOf, runQuery, SAMPLES, type StoredBlock } from "./summed-blocks.ts";
+import { queryOf } from "../services/query-backend/test/support/leaf-requests.ts";
 
 const PROFILES = 120;
-const TREE: LeafQuery = { type: "tree", selector: ALL_SAMPLES };
+const TREE: LeafQuery = queryOf("tree");
 /** About what a small request to S3 takes within its region. */
 const LATENCY_MS = 30;
 /**

@@ -1,13 +1,15 @@
 import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
+import type { InvokeResponse } from "@hearth/proto/hearth/query/v1";
 import { systemClock, TimeSlicer } from "@hearth/runtime";
 
-import { executeLeaf, type LeafAnswer, type LeafDeps } from "../services/query-backend/src/execute-leaf.ts";
-import type { LeafQuery, LeafRequest } from "../services/query-backend/src/leaf/leaf-request.ts";
+import { executeLeaf, type LeafDeps } from "../services/query-backend/src/execute-leaf.ts";
+import type { LeafQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
 import { KnownFaults } from "../services/query-backend/src/leaf/fetch/known-faults.ts";
 import { SectionCache } from "../services/query-backend/src/leaf/fetch/section-cache.ts";
 import { SharedTables } from "../services/query-backend/src/leaf/stacks/shared-tables.ts";
 import { Program } from "./program-segments.ts";
+import { requestOf } from "../services/query-backend/test/support/leaf-requests.ts";
 
 export const SAMPLES = 540;
 const STACKS = 6000;
@@ -29,17 +31,13 @@ export async function runQuery(
   query: LeafQuery,
   blocks: readonly StoredBlock[],
   deps: LeafDeps,
-): Promise<LeafAnswer> {
-  const request: LeafRequest = {
+): Promise<InvokeResponse> {
+  const request = requestOf({
     tenants: ["anonymous"],
-    startMs: 0,
-    endMs: Number.MAX_SAFE_INTEGER,
     matchers: [{ name: "__profile_type__", matches: (value) => value === TYPE }],
     queries: [query],
     blocks: blocks.map(({ meta }) => meta),
-    deletions: new Map(),
-    omit: "nothing",
-  };
+  });
   return executeLeaf(request, deps, never);
 }
 
@@ -82,7 +80,7 @@ export async function readsOf(
     };
   };
   const { usage } = await runQuery(query, blocks, { ...deps, openBlock });
-  return { bytes: usage.fetchedBytes, requests };
+  return { bytes: Number(usage!.fetchedBytes), requests };
 }
 
 /**

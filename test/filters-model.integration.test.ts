@@ -10,7 +10,7 @@ import type { RowSketch } from "@hearth/testing";
 import { expect, it, jest } from "@jest/globals";
 import fc from "fast-check";
 
-import { leafRequestFromWire, leafResponseToWire } from "../services/query-backend/src/rpc/leaf-codec.ts";
+import { leafRequestFromWire } from "../services/query-backend/src/validate-request.ts";
 import {
   mergedOnce,
   mergedTo,
@@ -204,7 +204,7 @@ async function stored(scenario: Scenario, tierLevel = 0) {
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.answer = async (wire) => {
     const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, wire)));
-    return leafResponseToWire(answer, ResponseLimit.NONE).reports[0]!.report;
+    return answer.reports[0]!.report;
   };
   const spanIds = spans.map((span) => `0${span}`.padEnd(16, "0"));
   const request = {

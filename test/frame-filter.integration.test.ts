@@ -6,11 +6,10 @@ import { Code } from "@hearth/errors";
 import { InvokeRequestSchema } from "@hearth/proto/hearth/query/v1";
 import { ExemplarType, type StackFrameFilterSchema } from "@hearth/proto/types/v1";
 import { ProfileFormat, QuerierService } from "@hearth/proto/querier/v1";
-import { ResponseLimit } from "@hearth/runtime";
 import { expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { leafRequestFromWire, leafResponseToWire } from "../services/query-backend/src/rpc/leaf-codec.ts";
+import { leafRequestFromWire } from "../services/query-backend/src/validate-request.ts";
 import { mergedTo, runQueries, segment } from "../services/query-backend/test/support/query-blocks.ts";
 import { clientOf, START_MS, testFrontend } from "../services/query-frontend/test/fakes.ts";
 
@@ -105,7 +104,7 @@ async function stored(profiles: readonly Sample[][], level: number) {
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.answer = async (wire) => {
     const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, wire)));
-    return leafResponseToWire(answer, ResponseLimit.NONE).reports[0]!.report;
+    return answer.reports[0]!.report;
   };
   const requestWith = (frameFilter: Filter) => ({
     profileTypeID: CPU,

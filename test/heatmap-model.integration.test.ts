@@ -6,10 +6,9 @@ import { HeatmapQueryType } from "@hearth/proto/querier/v1";
 import { type Exemplar, ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import type { RowSketch } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
-import { ResponseLimit } from "@hearth/runtime";
 import fc from "fast-check";
 
-import { leafRequestFromWire, leafResponseToWire } from "../services/query-backend/src/rpc/leaf-codec.ts";
+import { leafRequestFromWire } from "../services/query-backend/src/validate-request.ts";
 import { mergedTo, runQueries, segment } from "../services/query-backend/test/support/query-blocks.ts";
 import { querierClient, START_MS, testFrontend } from "../services/query-frontend/test/fakes.ts";
 
@@ -103,7 +102,7 @@ async function clientOf({ profiles, level, leafBytes }: Scenario) {
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.answer = async (request) => {
     const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
-    return leafResponseToWire(answer, ResponseLimit.NONE).reports[0]!.report;
+    return answer.reports[0]!.report;
   };
   return querierClient(test);
 }

@@ -6,7 +6,7 @@ import { ResponseLimit } from "@hearth/runtime";
 import type { RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 
-import { leafRequestFromWire, leafResponseToWire } from "../../services/query-backend/src/rpc/leaf-codec.ts";
+import { leafRequestFromWire } from "../../services/query-backend/src/validate-request.ts";
 import {
   mergedOnce,
   mergedTo,
@@ -74,7 +74,7 @@ export async function frontendOver(
   test.metastore.labelSets = Array.from(types, (type) => ({ __profile_type__: type }));
   test.backend.answer = async (request) => {
     const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
-    return leafResponseToWire(answer, ResponseLimit.NONE).reports[0]!.report;
+    return answer.reports[0]!.report;
   };
   return test;
 }

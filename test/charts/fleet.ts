@@ -3,11 +3,10 @@ import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { blockMetaToWire } from "@hearth/block";
 import { InvokeRequestSchema } from "@hearth/proto/hearth/query/v1";
 import type { SelectSeriesRequestSchema, SelectSeriesResponse } from "@hearth/proto/querier/v1";
-import { ResponseLimit } from "@hearth/runtime";
 import type { RowSketch } from "@hearth/testing";
 import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
 
-import { leafRequestFromWire, leafResponseToWire } from "../../services/query-backend/src/rpc/leaf-codec.ts";
+import { leafRequestFromWire } from "../../services/query-backend/src/validate-request.ts";
 import {
   mergedOnce,
   mergedTo,
@@ -85,7 +84,7 @@ export async function store(
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.answer = async (request) => {
     const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
-    return leafResponseToWire(answer, ResponseLimit.NONE).reports[0]!.report;
+    return answer.reports[0]!.report;
   };
   return test;
 }

@@ -6,7 +6,12 @@ import type { DataDeletion } from "@hearth/block/deletions";
 import { NotFoundError } from "@hearth/errors";
 import type { QueryLimits } from "@hearth/limits";
 import { QueryMetadataRequestSchema } from "@hearth/proto/hearth/metastore/v1";
-import { type InvokeRequest, InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
+import {
+  type InvokeRequest,
+  InvokeRequestSchema,
+  InvokeResponseSchema,
+  UsageReportSchema,
+} from "@hearth/proto/hearth/query/v1";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { ResponseLimit } from "@hearth/runtime";
 import type { Symbols } from "@hearth/symbols";
@@ -14,11 +19,10 @@ import { settle } from "@hearth/tree";
 
 import { executeLeaf, type LeafDeps } from "../../services/query-backend/src/execute-leaf.ts";
 import { KnownFaults } from "../../services/query-backend/src/leaf/fetch/known-faults.ts";
-import type { LeafReport } from "../../services/query-backend/src/leaf/leaf-request.ts";
 import type { MemoryLimits } from "../../services/query-backend/src/leaf/stacks/memory-limits.ts";
 import { SectionCache } from "../../services/query-backend/src/leaf/fetch/section-cache.ts";
 import { SharedTables } from "../../services/query-backend/src/leaf/stacks/shared-tables.ts";
-import { leafRequestFromWire, leafResponseToWire } from "../../services/query-backend/src/rpc/leaf-codec.ts";
+import { leafRequestFromWire } from "../../services/query-backend/src/validate-request.ts";
 import { joinResponses, threadShareOf, worksOf } from "../../services/query-backend/src/worker/split-leaf.ts";
 import type { StoredBlock } from "../../services/query-backend/test/support/query-blocks.ts";
 import { encodeAnalysis } from "../../services/query-frontend/src/merge/analysis-answers.ts";
@@ -98,13 +102,9 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
       signal,
     );
     Object.assign(unusableRollups, answer.unusableRollups);
-    const reports = answer.reports.map((report) =>
-      isLarge && report.type === "usage" ? enlarged(report) : report,
-    );
-    return fromBinary(
-      InvokeResponseSchema,
-      toBinary(InvokeResponseSchema, leafResponseToWire({ ...answer, reports }, ResponseLimit.NONE)),
-    );
+    for (const { report } of answer.reports)
+      if (isLarge && report.case === "usage") report.value = enlarged(report.value);
+    return fromBinary(InvokeResponseSchema, toBinary(InvokeResponseSchema, answer));
   };
   test.backend.invoke = async (request, signal) => {
     const leaf = create(InvokeRequestSchema, request);
@@ -142,9 +142,10 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
   };
 }
 
-function enlarged(report: LeafReport & { type: "usage" }): LeafReport {
-  const groups = report.usage.groups.map((group) => ({ ...group, wholeCount: 300 }));
-  return { type: "usage", usage: { ...report.usage, groups, valueCount: 700_000 } };
+function enlarged(encoded: Uint8Array): Uint8Array {
+  const report = fromBinary(UsageReportSchema, encoded);
+  const groups = report.groups.map((group) => ({ ...group, wholeCount: 300 }));
+  return toBinary(UsageReportSchema, { ...report, groups, valueCount: 700_000 });
 }
 
 function named(symbols: Symbols): Symbols {

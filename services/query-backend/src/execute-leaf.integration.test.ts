@@ -1,29 +1,29 @@
 import { describe, expect, it } from "@jest/globals";
+import { create } from "@bufbuild/protobuf";
 import { CanceledError } from "@hearth/errors";
 import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
+import {
+  LabelNamesReportSchema,
+  LabelValuesReportSchema,
+  type Report,
+  SeriesReportSchema,
+  TimeSeriesReportSchema,
+} from "@hearth/proto/hearth/query/v1";
 import { ResponseLimit, systemClock, TimeSlicer } from "@hearth/runtime";
 import type { LabelMatcher } from "@hearth/labels";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import fc from "fast-check";
-import { built, selfByPath } from "../test/support/read-reports.ts";
-import { leafResponseToWire } from "./rpc/leaf-codec.ts";
+import { contentOf, selfByPath, valueOf } from "../test/support/read-reports.ts";
 import { executeLeaf, type LeafDeps } from "./execute-leaf.ts";
-import type { LeafQuery, LeafReport, LeafRequest, SampleSelector } from "./leaf/leaf-request.ts";
+import type { LeafQuery, LeafRequest } from "./leaf/leaf-request.ts";
 import { KnownFaults } from "./leaf/fetch/known-faults.ts";
 import { SectionCache } from "./leaf/fetch/section-cache.ts";
 import { SharedTables } from "./leaf/stacks/shared-tables.ts";
+import { queryOf, requestOf } from "../test/support/leaf-requests.ts";
 
 const never = new AbortController().signal;
 const START = 1_700_000_000_000;
-const ALL: SampleSelector = {
-  spanIds: [],
-  traceIds: [],
-  profileIds: [],
-  callSite: [],
-  withFunctions: [],
-  withoutFunctions: [],
-};
 
 const anyRow: fc.Arbitrary<RowSketch> = fc.record({
   labels: fc.record({ pod: fc.constantFrom("a", "b"), service_name: fc.constant("shop") }),
@@ -73,21 +73,11 @@ async function runQueries(
   blocks: readonly (readonly RowSketch[])[],
   query: LeafQuery,
   request: Partial<LeafRequest> = {},
-): Promise<LeafReport> {
+): Promise<Report> {
   const { metas, deps } = store(blocks);
-  const whole = {
-    tenants: ["acme"],
-    startMs: START,
-    endMs: START + 9,
-    matchers: [],
-    queries: [query],
-    blocks: metas,
-    deletions: new Map(),
-    omit: "nothing" as const,
-    ...request,
-  };
+  const whole = requestOf({ startMs: START, endMs: START + 9, queries: [query], blocks: metas, ...request });
   const { reports } = await executeLeaf(whole, deps, never);
-  return built(reports[0]!);
+  return reports[0]!;
 }
 
 const timeNanos = (row: RowSketch): bigint =>
@@ -123,7 +113,7 @@ describe("executeLeaf", () => {
   it("sums a tree over blocks and counts repeated profiles once", async () => {
     await fc.assert(
       fc.asyncProperty(anyBlocks, async (blocks) => {
-        const report = await runQueries(sameRowsSameSamples(blocks), { type: "tree", selector: ALL });
+        const report = await runQueries(sameRowsSameSamples(blocks), queryOf("tree"));
         expect(selfByPath(report)).toEqual(sumByStack(countedRows(sameRowsSameSamples(blocks)), () => true));
       }),
       { numRuns: 60 },
@@ -134,11 +124,7 @@ describe("executeLeaf", () => {
     await fc.assert(
       fc.asyncProperty(anyBlocks, fc.nat(9), async (blocks, length) => {
         const endMs = START + length;
-        const report = await runQueries(
-          sameRowsSameSamples(blocks),
-          { type: "tree", selector: ALL },
-          { endMs },
-        );
+        const report = await runQueries(sameRowsSameSamples(blocks), queryOf("tree"), { endMs });
         expect(selfByPath(report)).toEqual(
           sumByStack(countedRows(sameRowsSameSamples(blocks), endMs), () => true),
         );
@@ -155,7 +141,7 @@ describe("executeLeaf", () => {
         const parts = [{ endMs: cutMs - 1 + 0.5 }, { startMs: cutMs }];
         const sums = new Map<string, bigint>();
         for (const part of parts) {
-          for (const [path, sum] of selfByPath(await runQueries(rows, { type: "tree", selector: ALL }, part)))
+          for (const [path, sum] of selfByPath(await runQueries(rows, queryOf("tree"), part)))
             sums.set(path, (sums.get(path) ?? 0n) + sum);
         }
         expect(sums).toEqual(sumByStack(countedRows(rows), () => true));
@@ -195,99 +181,94 @@ describe("executeLeaf", () => {
     {
       name: "matchers select series",
       request: { matchers: [podIs("b")] },
-      selector: ALL,
+      selector: {},
       want: { "main;work": 3n },
     },
     {
       name: "a span id selects samples",
       request: {},
-      selector: { ...ALL, spanIds: [Uint8Array.of(9, 0, 0, 0, 0, 0, 0, 0)] },
+      selector: { spanIds: [Uint8Array.of(9, 0, 0, 0, 0, 0, 0, 0)] },
       want: { "main;work;deep": 11n },
     },
     {
       name: "the zero span id matches nothing",
       request: {},
-      selector: { ...ALL, spanIds: [new Uint8Array(8)] },
+      selector: { spanIds: [new Uint8Array(8)] },
       want: {},
     },
     {
       name: "an unknown trace id matches nothing",
       request: {},
-      selector: { ...ALL, traceIds: [new Uint8Array(16).fill(1)] },
+      selector: { traceIds: [new Uint8Array(16).fill(1)] },
       want: {},
     },
     {
       name: "a profile id selects its rows",
       request: {},
-      selector: { ...ALL, profileIds: [Uint8Array.from([...Array<number>(15).fill(0), 2])] },
+      selector: { profileIds: [Uint8Array.from([...Array<number>(15).fill(0), 2])] },
       want: { "main;work": 3n },
     },
     {
       name: "a call site selects itself and everything it calls",
       request: {},
-      selector: { ...ALL, callSite: ["main", "work"] },
+      selector: { callSite: ["main", "work"] },
       want: { "main;work": 8n, "main;work;deep": 11n },
     },
     {
       name: "a call site starts at the root",
       request: {},
-      selector: { ...ALL, callSite: ["work"] },
+      selector: { callSite: ["work"] },
       want: {},
     },
   ])("tree: $name", async ({ request, selector, want }) => {
-    expect(selfByPath(await runQueries(blocks, { type: "tree", selector }, request))).toEqual(
+    expect(selfByPath(await runQueries(blocks, queryOf("tree", { selector }), request))).toEqual(
       new Map(Object.entries(want)),
     );
   });
 
   it("pprof: sums samples by stack trace and includes their symbols", async () => {
-    const report = await runQueries(blocks, { type: "pprof", selector: ALL });
-    const [row] = sketchRows(
-      decodeProfileColumns((report as Extract<LeafReport, { type: "pprof" }>).columns),
-    );
+    const report = await runQueries(blocks, queryOf("pprof"));
+    const [row] = sketchRows(decodeProfileColumns(valueOf(report, "pprof").columns));
     expect(new Map(row!.samples.map(([stack, value]) => [stack, value]))).toEqual(
       sumByStack(blocks.flat(), () => true),
     );
   });
 
   it("time series: a bucket includes its end, and series are grouped by label values", async () => {
-    const query = {
-      type: "timeSeries",
-      originMs: START,
-      stepMs: 3,
-      groupBy: ["pod"],
-      callSite: [],
-      exemplars: false,
-      maxSeries: 0,
-    } as const;
-    expect(await runQueries(blocks, query)).toEqual({
-      type: "timeSeries",
-      series: [
-        {
-          labels: [{ name: "pod", value: "a" }],
-          buckets: [0, 2],
-          sums: [7, 12],
-          counts: [1, 1],
-          exemplars: [],
-        },
-        { labels: [{ name: "pod", value: "b" }], buckets: [1], sums: [3], counts: [1], exemplars: [] },
-      ],
-    });
+    const query = queryOf("timeSeries", { originMs: BigInt(START), stepMs: 3n, groupBy: ["pod"] });
+    expect(contentOf(await runQueries(blocks, query))).toEqual(
+      create(TimeSeriesReportSchema, {
+        series: [
+          {
+            labels: [{ name: "pod", value: "a" }],
+            bucket: [0n, 2n],
+            sum: [7, 12],
+            count: [1n, 1n],
+            exemplars: [],
+          },
+          { labels: [{ name: "pod", value: "b" }], bucket: [1n], sum: [3], count: [1n], exemplars: [] },
+        ],
+      }),
+    );
   });
 
   it("time series: reports the series with the largest sums if there are too many", async () => {
-    const pods = { type: "timeSeries", originMs: START, stepMs: 3, groupBy: ["pod"] } as const;
-    const report = await runQueries(blocks, { ...pods, callSite: [], exemplars: false, maxSeries: 1 });
-    expect(report).toMatchObject({ series: [{ labels: [{ name: "pod", value: "a" }], sums: [7, 12] }] });
+    const pods = { originMs: BigInt(START), stepMs: 3n, groupBy: ["pod"] };
+    const report = await runQueries(blocks, queryOf("timeSeries", { ...pods, maxSeries: 1 }));
+    expect(contentOf(report)).toMatchObject({
+      series: [{ labels: [{ name: "pod", value: "a" }], sum: [7, 12] }],
+    });
   });
 
   it("time series: breaks ties at the limit by labels, as the frontend does", async () => {
     const rows = ["c", "a", "b"].map((pod, id): RowSketch[] => [
       { labels: { service_name: "shop", pod }, timeMs: START, id, samples: [["main", 1n]] },
     ]);
-    const pods = { type: "timeSeries", originMs: START, stepMs: 3, groupBy: ["pod"] } as const;
-    const report = await runQueries(rows, { ...pods, callSite: [], exemplars: false, maxSeries: 2 });
-    expect(report).toMatchObject({ series: [{ labels: [{ value: "a" }] }, { labels: [{ value: "b" }] }] });
+    const pods = { originMs: BigInt(START), stepMs: 3n, groupBy: ["pod"] };
+    const report = await runQueries(rows, queryOf("timeSeries", { ...pods, maxSeries: 2 }));
+    expect(contentOf(report)).toMatchObject({
+      series: [{ labels: [{ value: "a" }] }, { labels: [{ value: "b" }] }],
+    });
   });
 
   it("time series: refuses exemplars that repeat long labels too often", async () => {
@@ -298,40 +279,24 @@ describe("executeLeaf", () => {
       id,
       samples: [["main", 1n]],
     }));
-    const query = {
-      type: "timeSeries",
-      originMs: START,
-      groupBy: [],
-      callSite: [],
-      exemplars: "profile",
-      maxSeries: 0,
-    } as const;
-    const run = (stepMs: number) => runQueries([rows], { ...query, stepMs }, { endMs: START + 600 });
-    const usage = { fetchedBytes: 0, profileCount: 0, sampleCount: 0, total: 0, quantum: 0, datasets: {} };
-    const encode = async (stepMs: number) =>
-      leafResponseToWire(
-        { reports: [await run(stepMs)], usage, omissions: [], unusableRollups: {} },
-        new ResponseLimit(32 * 2 ** 20),
+    const request = { endMs: START + 600, responseLimit: new ResponseLimit(32 * 2 ** 20) };
+    const encode = (stepMs: bigint) =>
+      runQueries(
+        [rows],
+        queryOf("timeSeries", { originMs: BigInt(START), stepMs, exemplars: true }),
+        request,
       );
-    await expect(encode(1)).rejects.toThrow("-query-frontend.max-response-size");
-    await expect(encode(10)).resolves.toMatchObject({ reports: [{ report: { case: "timeSeries" } }] });
+    await expect(encode(1n)).rejects.toThrow("-query-frontend.max-response-size");
+    await expect(encode(10n)).resolves.toMatchObject({ report: { case: "timeSeries" } });
   });
 
   it("time series: an exemplar is the profile with the highest value, without the grouping labels", async () => {
-    const query = {
-      type: "timeSeries",
-      originMs: START + 9,
-      stepMs: 9,
-      groupBy: [],
-      callSite: [],
-      exemplars: "profile",
-      maxSeries: 0,
-    } as const;
-    const report = (await runQueries(blocks, query)) as Extract<LeafReport, { type: "timeSeries" }>;
-    expect([...report.series][0]!.exemplars).toMatchObject([
+    const query = queryOf("timeSeries", { originMs: BigInt(START + 9), stepMs: 9n, exemplars: true });
+    const report = valueOf(await runQueries(blocks, query), "timeSeries");
+    expect(report.series[0]!.exemplars).toMatchObject([
       {
-        bucket: 0,
-        timeMs: START + 5,
+        bucket: 0n,
+        timeMs: BigInt(START + 5),
         value: 12,
         labels: [
           { name: "pod", value: "a" },
@@ -343,32 +308,33 @@ describe("executeLeaf", () => {
 
   it.each([
     {
-      query: { type: "labelNames" } as const,
-      want: { type: "labelNames", names: ["pod", "service_name"], byBlock: [2, 0, 1, 2, 0, 1] },
+      query: queryOf("labelNames"),
+      want: create(LabelNamesReportSchema, { names: ["pod", "service_name"], byBlock: [2, 0, 1, 2, 0, 1] }),
     },
     {
-      query: { type: "labelValues", name: "pod" } as const,
-      want: { type: "labelValues", values: ["a", "b"], byBlock: [2, 0, 1, 1, 0] },
+      query: queryOf("labelValues", { name: "pod" }),
+      want: create(LabelValuesReportSchema, { values: ["a", "b"], byBlock: [2, 0, 1, 1, 0] }),
     },
     {
-      query: { type: "labelValues", name: "none" } as const,
-      want: { type: "labelValues", values: [], byBlock: [0, 0] },
+      query: queryOf("labelValues", { name: "none" }),
+      want: create(LabelValuesReportSchema, { values: [], byBlock: [0, 0] }),
     },
     {
-      query: { type: "series", labelNames: ["pod"] } as const,
-      want: {
-        type: "series",
-        labelSets: [...new Set(blocks.flat().map(pod))].map((value) => [{ name: "pod", value }]),
-      },
+      query: queryOf("series", { labelNames: ["pod"] }),
+      want: create(SeriesReportSchema, {
+        labelSets: [...new Set(blocks.flat().map(pod))].map((value) => ({
+          labels: [{ name: "pod", value }],
+        })),
+      }),
     },
-  ])("labels: $query", async ({ query, want }) => {
-    expect(await runQueries(blocks, query)).toEqual(want);
+  ])("labels: $query.case $query.value", async ({ query, want }) => {
+    expect(contentOf(await runQueries(blocks, query))).toEqual(want);
   });
 
   it("reports for each block what a query of that block alone reports", async () => {
     const anyLabels = fc.constantFrom<LeafQuery[]>(
-      { type: "labelNames" },
-      { type: "labelValues", name: "pod" },
+      queryOf("labelNames"),
+      queryOf("labelValues", { name: "pod" }),
     );
     const anyMatchers = fc.constantFrom<LabelMatcher[][]>(
       [],
@@ -386,28 +352,19 @@ describe("executeLeaf", () => {
   it("runs several queries over the same rows, with the same results as each alone", async () => {
     const { metas, deps } = store(blocks);
     const queries: LeafQuery[] = [
-      { type: "tree", selector: { ...ALL, callSite: ["main", "work"] } },
-      { type: "tree", selector: ALL },
-      { type: "pprof", selector: ALL },
-      { type: "labelNames" },
+      queryOf("tree", { selector: { callSite: ["main", "work"] } }),
+      queryOf("tree"),
+      queryOf("pprof"),
+      queryOf("labelNames"),
     ];
-    const request = {
-      tenants: ["acme"],
-      startMs: START,
-      endMs: START + 9,
-      matchers: [],
-      queries,
-      blocks: metas,
-      deletions: new Map(),
-      omit: "nothing" as const,
-    };
+    const request = requestOf({ startMs: START, endMs: START + 9, queries, blocks: metas });
     const together = await executeLeaf(request, deps, never);
     const alone = await Promise.all(queries.map((query) => runQueries(blocks, query)));
     expect(together.reports).toEqual(alone);
   });
 
   it("refuses a dataset of a tenant that the request does not name", async () => {
-    await expect(runQueries(blocks, { type: "labelNames" }, { tenants: ["other"] })).rejects.toThrow(
+    await expect(runQueries(blocks, queryOf("labelNames"), { tenants: ["other"] })).rejects.toThrow(
       /tenant that is not part of the request/,
     );
   });
@@ -421,26 +378,20 @@ describe("executeLeaf", () => {
     let nowMs = 0;
     const slicer = new TimeSlicer({ monotonicMs: () => (nowMs += 20) });
     cancel(() => stop.abort(new CanceledError("enough")));
-    const request = {
-      tenants: ["acme"],
+    const request = requestOf({
       startMs: START,
       endMs: START + 9,
-      matchers: [],
-      queries: [{ type: "labelNames" } as const],
+      queries: [queryOf("labelNames")],
       blocks: metas,
-      deletions: new Map(),
-      omit: "nothing" as const,
-    };
+    });
     await expect(executeLeaf(request, { ...deps, slicer }, stop.signal)).rejects.toThrow("enough");
   });
 });
 
 /** Decodes a report into one sorted list of label names or label values per block. */
-function stringsByBlock(report: LeafReport): string[][] {
-  const { strings, byBlock } =
-    report.type === "labelNames"
-      ? { strings: report.names, byBlock: report.byBlock }
-      : { strings: (report as LabelValues).values, byBlock: (report as LabelValues).byBlock };
+function stringsByBlock(report: Report): string[][] {
+  const value = valueOf(report, report.report.case === "labelNames" ? "labelNames" : "labelValues");
+  const [strings, byBlock] = ["names" in value ? value.names : value.values, value.byBlock];
   const blocks: string[][] = [];
   for (let at = 0; at < byBlock.length; at += 1 + byBlock[at]!) {
     const indexes = byBlock.slice(at + 1, at + 1 + byBlock[at]!);
@@ -448,8 +399,6 @@ function stringsByBlock(report: LeafReport): string[][] {
   }
   return blocks;
 }
-
-type LabelValues = Extract<LeafReport, { type: "labelValues" }>;
 
 /**
  * Finds rows that have the same series, timestamp and ID, and turns them into exact copies of each

@@ -1,5 +1,7 @@
+import { create } from "@bufbuild/protobuf";
 import { type DatasetMeta, isLog, type RangeReader } from "@hearth/block";
 import { DataLossError, InvalidArgumentError } from "@hearth/errors";
+import { type InvokeResponse, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
 import { mapAhead, throwIfAborted, type TimeSlicer } from "@hearth/runtime";
 import { accumulatorOf } from "./queries/accumulators.ts";
 import { type Postponed, readRows } from "./leaf/sum/dataset-reads.ts";
@@ -8,7 +10,7 @@ import { DatasetSource, itemKey } from "./leaf/fetch/dataset-source.ts";
 import { DatasetStacks } from "./leaf/stacks/dataset-stacks.ts";
 import type { FrameNamer } from "./leaf/fetch/frame-naming.ts";
 import { type KnownFaults, isFault } from "./leaf/fetch/known-faults.ts";
-import type { LeafReport, LeafRequest, LeafUsage, Omission } from "./leaf/leaf-request.ts";
+import type { LeafRequest } from "./leaf/leaf-request.ts";
 import { LeafSums } from "./leaf/sum/leaf-sums.ts";
 import { Omissions } from "./leaf/fetch/omissions.ts";
 import type { SectionCache } from "./leaf/fetch/section-cache.ts";
@@ -46,36 +48,26 @@ export interface LeafDeps {
   readonly checkMemory?: () => void;
 }
 
-export interface LeafAnswer {
-  readonly reports: LeafReport[];
-  readonly usage: LeafUsage;
-  /**
-   * The datasets that were skipped because they could not be read. If the request does not allow
-   * skipping them, the leaf fails instead.
-   */
-  readonly omissions: readonly Omission[];
-  /** See `InvokeResponse` in `query.proto`. */
-  readonly unusableRollups: Readonly<Record<string, boolean>>;
-}
-
 /**
  * Runs a leaf's queries over all of its datasets, counting duplicate profiles only once. Small
  * datasets are prefetched concurrently, and large ones are read one at a time. All are summed in
  * request order, so that the result does not depend on which read finishes first.
+ *
+ * @throws {InvalidArgumentError} if a report exceeds the request's `responseLimit`.
  */
 export async function executeLeaf(
   request: LeafRequest,
   deps: LeafDeps,
   signal: AbortSignal,
-): Promise<LeafAnswer> {
+): Promise<InvokeResponse> {
   // If a copy is unreadable, we start again and read that block's full samples instead. Nothing is
   // lost then, so we report damage only if the samples are unreadable too.
-  let fetchedBytes = 0;
+  let fetchedBytes = 0n;
   for (const faultyCopies = new Set<string>(); ;) {
     const knownCount = faultyCopies.size;
     const answer = await attempt(request, deps, faultyCopies, signal);
-    fetchedBytes += answer.usage.fetchedBytes;
-    if (faultyCopies.size === knownCount) return { ...answer, usage: { ...answer.usage, fetchedBytes } };
+    fetchedBytes += answer.usage!.fetchedBytes;
+    if (faultyCopies.size === knownCount) return { ...answer, usage: { ...answer.usage!, fetchedBytes } };
   }
 }
 
@@ -85,7 +77,7 @@ async function attempt(
   deps: LeafDeps,
   faultyCopies: Set<string>,
   signal: AbortSignal,
-): Promise<LeafAnswer> {
+): Promise<InvokeResponse> {
   const { tables, slicer } = deps;
   const leafTables = { tables, calls: tables.calls(), symbols: tables.symbols() };
   const accumulators = request.queries.map((query) => accumulatorOf(query, leafTables, request));
@@ -110,7 +102,7 @@ async function attempt(
     postponed: new Map<DatasetMeta, Postponed>(),
   };
   const sums = new LeafSums(accumulators, sources, plan);
-  const omissions = new Omissions(request.omit, deps.faults);
+  const omissions = new Omissions(request.allowedOmissions, deps.faults);
   const unusableRollups: Record<string, boolean> = {};
   const skip = (source: DatasetSource, error: unknown): undefined => {
     if (error instanceof UnsuitableRollup || (source.isRollup && isFault(error)))
@@ -143,14 +135,20 @@ async function attempt(
   if (second) await addAll(second);
   const readers = [...first.readers, ...(second?.readers ?? [])];
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
-  const reports = accumulators.map((accumulator) => accumulator.report());
+  const reports = accumulators.map((accumulator) => ({ report: accumulator.report(request.responseLimit) }));
   const shown = sums.usage.quantum > 0 && accumulators.flatMap((accumulator) => accumulator.shown?.() ?? []);
-  return {
+  return create(InvokeResponseSchema, {
     reports,
-    usage: { ...sums.usage, fetchedBytes, ...(shown && { shown }) },
+    usage: {
+      ...sums.usage,
+      fetchedBytes: BigInt(fetchedBytes),
+      profileCount: BigInt(sums.usage.profileCount),
+      sampleCount: BigInt(sums.usage.sampleCount),
+      ...(shown && { shown }),
+    },
     omissions: omissions.all,
     unusableRollups,
-  };
+  });
 }
 
 interface OpenBlocks {

@@ -55,7 +55,7 @@ export class CopyChoice {
     const isCut =
       meta.minTimeMs < startMs ||
       meta.maxTimeMs > endMs ||
-      request.downsampling?.rolledUp?.some(
+      request.downsampling?.rolledUp.some(
         (span) => span.startMs <= meta.maxTimeMs && span.endMs > meta.minTimeMs,
       );
     this.#fineness = isCut && !isRollup ? CUT_FINENESS : 1;

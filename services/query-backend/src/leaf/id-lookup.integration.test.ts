@@ -1,15 +1,23 @@
+import { create } from "@bufbuild/protobuf";
 import { BlockWriter, MemoryPartSink, type SectionKind } from "@hearth/block";
 import { decodeProfileColumns } from "@hearth/profile";
+import {
+  type Report,
+  type SampleSelector,
+  SampleSelectorSchema,
+  WeightingSchema,
+} from "@hearth/proto/hearth/query/v1";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
-import { ALL, damaged, mergedOnce, runQueries, type StoredBlock } from "../../test/support/query-blocks.ts";
-import { contentOf } from "../../test/support/read-reports.ts";
-import type { LeafQuery, LeafReport, SampleSelector } from "./leaf-request.ts";
+import { damaged, mergedOnce, runQueries, type StoredBlock } from "../../test/support/query-blocks.ts";
+import { contentOf, valueOf } from "../../test/support/read-reports.ts";
+import type { LeafQuery } from "./leaf-request.ts";
+import { queryOf } from "../../test/support/leaf-requests.ts";
 
-const STEPS = { originMs: 0, stepMs: 1000, groupBy: [] };
-const SERIES = { ...STEPS, type: "timeSeries", callSite: [], exemplars: false, maxSeries: 0 } as const;
-const HEATMAP: LeafQuery = { ...STEPS, type: "heatmap", kind: "span", exemplars: false, lowerBounds: [] };
-const EXEMPLARS: LeafQuery = { ...SERIES, exemplars: "span" };
+const STEPS = { stepMs: 1000n };
+const SPAN_SERIES = { ...STEPS, exemplars: true, spanExemplars: true };
+const HEATMAP = queryOf("heatmap", { ...STEPS, spans: true });
+const EXEMPLARS = queryOf("timeSeries", SPAN_SERIES);
 const STACKS: SectionKind[] = ["samples", "names", "symbols"];
 
 const idOf = (number: number, width: number): Uint8Array => new Uint8Array(width).fill(number, -1);
@@ -53,42 +61,37 @@ function withoutIds({ meta, bytes }: StoredBlock): StoredBlock {
 
 /** The first three need no rows of a dataset that lacks the IDs. */
 function queriesFor(ids: Partial<SampleSelector>): LeafQuery[] {
-  const selector = { ...ALL, ...ids };
+  const selector = { ...create(SampleSelectorSchema), ...ids };
   const cells = { optionalGroupBy: [], maxOptionalValues: 9, bySlot: false, maxCells: 99, maxSums: 99 };
   return [
-    { type: "tree", selector },
-    { type: "pprof", selector },
-    { type: "profiles", selector, maxProfiles: 10 },
-    { ...SERIES, selector },
-    { ...SERIES, selector, functions: ["a"] },
-    {
-      type: "usage",
-      selector,
-      grid: { startMs: 0, stepMs: 1000, stepCount: 9 },
-      groupBy: [],
-      talliedType: "cpu",
-    },
-    { type: "lines", selector, groupBy: [], functionName: "a" },
-    { ...STEPS, ...cells, type: "cells", selector },
+    queryOf("tree", { selector }),
+    queryOf("pprof", { selector }),
+    queryOf("profiles", { selector, maxProfiles: 10 }),
+    queryOf("timeSeries", { ...STEPS, selector }),
+    queryOf("timeSeries", { ...STEPS, selector, functions: ["a"] }),
+    queryOf("usage", { selector, startMs: 0, stepMs: 1000, stepCount: 9, talliedType: "cpu" }),
+    queryOf("lines", { selector, functionName: "a" }),
+    queryOf("cells", { ...STEPS, ...cells, selector }),
   ];
 }
 
 async function answers(block: StoredBlock, queries: readonly LeafQuery[]): Promise<unknown[]> {
-  const weighting = { startMs: 0, endMs: 9000, gaugeUnitMs: 1 };
+  const weighting = create(WeightingSchema, { startMs: 0, endMs: 9000, gaugeUnitMs: 1 });
   const all = await Promise.all([
     ...queries.map((query) => runQueries([block], { queries: [query] })),
     ...queries
-      .filter(({ type }) => type === "timeSeries")
+      .filter((query) => query.case === "timeSeries")
       .map((query) => runQueries([block], { queries: [query], weighting })),
   ]);
   return all.flatMap(({ reports }) => reports.map(comparable));
 }
 
-function comparable(report: LeafReport): unknown {
+function comparable(report: Report): unknown {
+  const { case: kind, value } = report.report;
   // The count of values tells what reading costs, so it does change.
-  if (report.type === "usage") return { ...report.usage, valueCount: 0 };
-  if (report.type !== "cells" || report.cells.cellCount === 0) return contentOf(report);
-  return sketchRows(decodeProfileColumns(report.cells.columns)).toSorted((a, b) => a.timeMs - b.timeMs);
+  if (kind === "usage") return { ...valueOf(report, "usage"), valueCount: 0 };
+  if (kind !== "cells" || value.cellCount === 0) return contentOf(report);
+  return sketchRows(decodeProfileColumns(value.columns)).toSorted((a, b) => a.timeMs - b.timeMs);
 }
 
 describe("a lookup by ID", () => {
@@ -138,7 +141,7 @@ describe("a lookup by ID", () => {
 describe("a question about any spans", () => {
   it.each([true, false])("has the same answer with the section, if having spans is %s", async (hasSpans) => {
     const block = blockOf({ hasSpans });
-    const queries = [HEATMAP, EXEMPLARS, { ...EXEMPLARS, callSite: ["main", "a"] }];
+    const queries = [HEATMAP, EXEMPLARS, queryOf("timeSeries", { ...SPAN_SERIES, callSite: ["main", "a"] })];
     expect(await answers(block, queries)).toEqual(await answers(withoutIds(block), queries));
   });
 

@@ -1,6 +1,6 @@
 /** A query for some IDs reads only the pages that may have them. Its answer stays the same. */
 import { ANY_SPAN } from "@hearth/block";
-import type { LeafQuery } from "./leaf-request.ts";
+import { type LeafQuery, selectorOf } from "./leaf-request.ts";
 
 export interface IdLookup {
   /** A sample only matters if it has an ID from each of these lists. */
@@ -14,15 +14,16 @@ export interface IdLookup {
 }
 
 export function idLookupOf(query: LeafQuery, needsCalls: boolean): IdLookup | undefined {
-  if (query.type === "heatmap" && query.kind === "span") return { lists: [[ANY_SPAN]], otherwise: "nothing" };
-  const { spanIds = [], traceIds = [], profileIds = [] } = ("selector" in query && query.selector) || {};
+  if (query.case === "heatmap" && query.value.spans) return { lists: [[ANY_SPAN]], otherwise: "nothing" };
+  const { spanIds = [], traceIds = [], profileIds = [] } = selectorOf(query) ?? {};
   const lists = [spanIds, traceIds, profileIds].filter((ids) => ids.length > 0);
   if (lists.length === 0) {
-    const readsOnlySpans = query.type === "timeSeries" && query.exemplars === "span" && !needsCalls;
+    const readsOnlySpans =
+      query.case === "timeSeries" && query.value.exemplars && query.value.spanExemplars && !needsCalls;
     return readsOnlySpans ? { lists: [[ANY_SPAN]], otherwise: "rows" } : undefined;
   }
-  if (query.type === "pprof") return { lists, otherwise: "series" };
+  if (query.case === "pprof") return { lists, otherwise: "series" };
   const countsZeros =
-    spanIds.length + traceIds.length > 0 && query.type !== "tree" && query.type !== "profiles";
+    spanIds.length + traceIds.length > 0 && query.case !== "tree" && query.case !== "profiles";
   return { lists, otherwise: countsZeros ? "rows" : "nothing" };
 }

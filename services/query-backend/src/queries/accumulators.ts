@@ -15,12 +15,12 @@ import type { LeafTables } from "../leaf/stacks/shared-tables.ts";
 
 /** Creates the accumulator for the given type of query. */
 export function accumulatorOf(
-  query: LeafQuery,
+  { case: kind, value: query }: LeafQuery,
   leafTables: LeafTables,
   { blocks, weighting }: LeafRequest,
 ): Accumulator {
   const { tables } = leafTables;
-  switch (query.type) {
+  switch (kind) {
     case "labelNames":
       return labelNamesAccumulator(blocks.length);
     case "labelValues":
@@ -46,6 +46,6 @@ export function accumulatorOf(
     case "survey":
       return surveyAccumulator();
     default:
-      return assertNever(query);
+      return assertNever(kind);
   }
 }

@@ -1,18 +1,12 @@
+import { create } from "@bufbuild/protobuf";
 import { SURVEYED_QUANTA } from "@hearth/block";
+import { SurveyReportSchema } from "@hearth/proto/hearth/query/v1";
 import type { Accumulator } from "../leaf/sum/accumulator.ts";
-import type { Survey } from "../leaf/leaf-request.ts";
 
 /** Prices the ways to read the selected samples. See `SurveyReport` in `query.proto`. */
 export function surveyAccumulator(): Accumulator {
-  const costsMs = SURVEYED_QUANTA.map(() => 0);
-  const survey: Survey = {
-    firstMs: Infinity,
-    lastMs: -Infinity,
-    services: [],
-    exactCostMs: 0,
-    costsMs,
-    finestQuantum: 0,
-  };
+  const survey = create(SurveyReportSchema, { firstMs: Infinity, lastMs: -Infinity });
+  const costsMs = (survey.costsMs = SURVEYED_QUANTA.map(() => 0));
   return {
     needs: { rows: true },
     add({ service, copies }) {
@@ -25,6 +19,6 @@ export function surveyAccumulator(): Accumulator {
       for (let i = 0; i < costsMs.length; i++) costsMs[i]! += copies.choose(SURVEYED_QUANTA[i]!).costMs;
       return 0;
     },
-    report: () => ({ type: "survey", survey }),
+    report: () => ({ case: "survey", value: survey }),
   };
 }

@@ -8,15 +8,14 @@ import { DebugInfoStore, IndexClaim } from "@hearth/tenant-store/debug-files";
 import { buildElf, ManualClock, type RowSketch } from "@hearth/testing";
 
 import {
-  ALL,
   logSegment,
   mergedOnce,
   mergedTo,
   PPROF,
   runQueries,
   segment,
-  TREE,
   type StoredBlock,
+  TREE,
 } from "../../test/support/query-blocks.ts";
 import { selfByPath, sumsByStack } from "../../test/support/read-reports.ts";
 import type { LeafQuery } from "../leaf/leaf-request.ts";
@@ -24,6 +23,7 @@ import { SectionCache } from "../leaf/fetch/section-cache.ts";
 import { SharedTables } from "../leaf/stacks/shared-tables.ts";
 import { FRESH_MS, IndexCatalog } from "./index-catalog.ts";
 import { LeafNamer } from "./leaf-namer.ts";
+import { queryOf } from "../../test/support/leaf-requests.ts";
 
 const { signal } = new AbortController();
 /** The test profiles have this build ID. */
@@ -128,7 +128,7 @@ describe.each<[string, () => Promise<StoredBlock[]>]>([
     await upload("c-gcc-fixed");
     const { "app!0x401fff": _unnamed, ...named } = FULL;
     for (const filter of [{ callSite: ["main", "checkout"] }, { withFunctions: ["price_of"] }])
-      expect((await tree({ type: "tree", selector: { ...ALL, ...filter } })).stacks).toEqual(named);
+      expect((await tree(queryOf("tree", { selector: filter }))).stacks).toEqual(named);
     const { stacks } = sumsByStack((await run(PPROF)).report)!;
     expect(stacks.get("main;checkout+price_of+scramble")).toBe(100n);
     expect((await run(PPROF)).requestCount).toBe(0);

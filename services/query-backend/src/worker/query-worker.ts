@@ -13,7 +13,7 @@ import {
   type InvokeResponse,
   InvokeResponseSchema,
 } from "@hearth/proto/hearth/query/v1";
-import { ResponseLimit, sizeOf, systemClock } from "@hearth/runtime";
+import { sizeOf, systemClock } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import {
   askForMemory,
@@ -30,7 +30,7 @@ import { executeLeaf, type LeafDeps } from "../execute-leaf.ts";
 import { KnownFaults } from "../leaf/fetch/known-faults.ts";
 import { memoryLimitsOf } from "../leaf/stacks/memory-limits.ts";
 import { SharedTables } from "../leaf/stacks/shared-tables.ts";
-import { leafRequestFromWire, leafResponseToWire } from "../rpc/leaf-codec.ts";
+import { leafRequestFromWire } from "../validate-request.ts";
 import { IndexCatalog } from "../symbols/index-catalog.ts";
 import { LeafNamer } from "../symbols/leaf-namer.ts";
 import { CacheBudget } from "./cache-budget.ts";
@@ -121,11 +121,7 @@ async function answerLeaf(
   };
   const answer = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
   reportProgress();
-  const response = {
-    ...leafResponseToWire(answer, new ResponseLimit(Number(wire.maxResponseBytes) || Infinity)),
-    warnings: [...namer.warnings],
-    naming: namer.usage,
-  };
+  const response = { ...answer, warnings: [...namer.warnings], naming: namer.usage };
   // The leaf's running sums have just become garbage. For a fleet, they can take 100 MB.
   if (!isSmall) makeRoomFor(RESPONSE_COPIES * sizeOf(response));
   if (key) keepResponse(key, response);

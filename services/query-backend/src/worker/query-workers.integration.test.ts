@@ -44,8 +44,8 @@ function request(
 }
 
 function sumsOf({ reports }: InvokeResponse): Record<string, bigint>[] {
-  return reports.flatMap(({ report }) =>
-    report.case === "tree" ? [Object.fromEntries(selfByPath({ type: "tree", ...report.value }))] : [],
+  return reports.flatMap((each) =>
+    each.report.case === "tree" ? [Object.fromEntries(selfByPath(each))] : [],
   );
 }
 

@@ -3,7 +3,8 @@ import type { DataDeletion } from "@hearth/block/deletions";
 import type { LabelMatcher } from "@hearth/labels";
 import fc from "fast-check";
 import type { LeafQuery } from "../../src/leaf/leaf-request.ts";
-import { ALL, PPROF, TREE } from "./query-blocks.ts";
+import { PPROF, TREE } from "./query-blocks.ts";
+import { queryOf } from "./leaf-requests.ts";
 
 export const START = 1_700_000_000_000;
 const SEGMENTS = 9;
@@ -103,22 +104,11 @@ export const anyQueries = fc.constantFrom<LeafQuery[][]>(
   [TREE],
   [PPROF],
   [TREE, PPROF],
-  [TREE, { type: "labelNames" }],
-  [{ type: "tree", selector: { ...ALL, withFunctions: ["work"] } }],
-  [{ type: "pprof", selector: { ...ALL, withoutFunctions: ["work"] } }],
-  [TREE, { type: "tree", selector: { ...ALL, callSite: ["main"] } }],
-  [
-    PPROF,
-    {
-      type: "timeSeries",
-      originMs: START,
-      stepMs: 10,
-      groupBy: [],
-      callSite: [],
-      exemplars: false,
-      maxSeries: 0,
-    },
-  ],
+  [TREE, queryOf("labelNames")],
+  [queryOf("tree", { selector: { withFunctions: ["work"] } })],
+  [queryOf("pprof", { selector: { withoutFunctions: ["work"] } })],
+  [TREE, queryOf("tree", { selector: { callSite: ["main"] } })],
+  [PPROF, queryOf("timeSeries", { originMs: BigInt(START), stepMs: 10n })],
 );
 
 export function labelIs(name: string, wanted: string): LabelMatcher {

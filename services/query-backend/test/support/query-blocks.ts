@@ -9,27 +9,20 @@ import {
   type SectionKind,
 } from "@hearth/block";
 import { encodeProfileColumns, ProfileMerger } from "@hearth/profile";
+import type { InvokeResponse, Usage } from "@hearth/proto/hearth/query/v1";
 import { systemClock, TimeSlicer } from "@hearth/runtime";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
-import { executeLeaf, type LeafAnswer, type LeafDeps } from "../../src/execute-leaf.ts";
-import type { LeafQuery, LeafRequest, SampleSelector } from "../../src/leaf/leaf-request.ts";
+import { executeLeaf, type LeafDeps } from "../../src/execute-leaf.ts";
+import type { LeafQuery, LeafRequest } from "../../src/leaf/leaf-request.ts";
 import type { FrameNamer } from "../../src/leaf/fetch/frame-naming.ts";
 import { KnownFaults } from "../../src/leaf/fetch/known-faults.ts";
 import { SectionCache } from "../../src/leaf/fetch/section-cache.ts";
 import { SharedTables } from "../../src/leaf/stacks/shared-tables.ts";
-import { built } from "./read-reports.ts";
+import { queryOf, requestOf } from "./leaf-requests.ts";
 
 const never = new AbortController().signal;
-export const ALL: SampleSelector = {
-  spanIds: [],
-  traceIds: [],
-  profileIds: [],
-  callSite: [],
-  withFunctions: [],
-  withoutFunctions: [],
-};
-export const TREE: LeafQuery = { type: "tree", selector: ALL };
-export const PPROF: LeafQuery = { type: "pprof", selector: ALL };
+export const TREE: LeafQuery = queryOf("tree");
+export const PPROF: LeafQuery = queryOf("pprof");
 
 export interface StoredBlock {
   readonly meta: BlockMeta;
@@ -91,7 +84,8 @@ export async function mergedOnce(blocks: readonly StoredBlock[], outputLevel = 0
   return outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() }));
 }
 
-export interface Answer extends LeafAnswer {
+export interface Answer extends InvokeResponse {
+  readonly usage: Usage;
   /**
    * The kinds of sections that were fetched. This includes sections that were fetched only because
    * they lie between two needed sections.
@@ -141,19 +135,9 @@ export async function runQueries(
       },
     }),
   };
-  const whole = {
-    tenants: ["acme"],
-    startMs: 0,
-    endMs: Number.MAX_SAFE_INTEGER,
-    matchers: [],
-    queries: [TREE],
-    blocks: blocks.map(({ meta }) => meta),
-    deletions: new Map(),
-    omit: "nothing" as const,
-    ...request,
-  };
+  const whole = requestOf({ blocks: blocks.map(({ meta }) => meta), ...request });
   const answer = await executeLeaf(whole, deps, never);
-  return { ...answer, reports: answer.reports.map(built), read, requestCount, roundTrips };
+  return { ...answer, usage: answer.usage!, read, requestCount, roundTrips };
 }
 
 /**

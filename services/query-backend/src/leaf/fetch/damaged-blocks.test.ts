@@ -1,34 +1,30 @@
 import { describe, expect, it } from "@jest/globals";
 import type { RangeReader } from "@hearth/block";
 import { DataLossError, NotFoundError, storageFailure, UnavailableError } from "@hearth/errors";
+import { AllowedOmissions, type InvokeResponse } from "@hearth/proto/hearth/query/v1";
 import { TimeSlicer } from "@hearth/runtime";
 import { ManualClock, type RowSketch } from "@hearth/testing";
-import { ALL, mergedTo, PPROF, segment, type StoredBlock, TREE } from "../../../test/support/query-blocks.ts";
+import { mergedTo, PPROF, segment, type StoredBlock, TREE } from "../../../test/support/query-blocks.ts";
 import { contentOf } from "../../../test/support/read-reports.ts";
-import { executeLeaf, type LeafAnswer } from "../../execute-leaf.ts";
+import { executeLeaf } from "../../execute-leaf.ts";
 import { KnownFaults } from "./known-faults.ts";
-import type { LeafQuery, LeafRequest } from "../leaf-request.ts";
+import type { LeafQuery } from "../leaf-request.ts";
 import { SectionCache } from "./section-cache.ts";
 import { SharedTables } from "../stacks/shared-tables.ts";
+import { queryOf, requestOf } from "../../../test/support/leaf-requests.ts";
 
 const never = new AbortController().signal;
-const SERIES: LeafQuery = {
-  type: "timeSeries",
-  originMs: 0,
-  stepMs: 1e13,
-  groupBy: [],
-  callSite: [],
-  exemplars: false,
-  maxSeries: 0,
-};
+const { NONE, DAMAGED, DAMAGED_OR_MISSING } = AllowedOmissions;
+const ONE_STEP = { stepMs: 10n ** 13n };
+const SERIES = queryOf("timeSeries", ONE_STEP);
 const QUERIES: readonly LeafQuery[] = [
-  { type: "labelNames" },
-  { type: "labelValues", name: "service_name" },
-  { type: "series", labelNames: [] },
+  queryOf("labelNames"),
+  queryOf("labelValues", { name: "service_name" }),
+  queryOf("series", { labelNames: [] }),
   SERIES,
-  { ...SERIES, callSite: ["main"] },
+  queryOf("timeSeries", { ...ONE_STEP, callSite: ["main"] }),
   TREE,
-  { type: "tree", selector: { ...ALL, callSite: ["main"] } },
+  queryOf("tree", { selector: { callSite: ["main"] } }),
   PPROF,
 ];
 
@@ -55,7 +51,10 @@ class Backend {
     this.objects = new Map(blocks.map(({ meta, bytes }) => [meta.id, bytes]));
   }
 
-  runQueries(omit: LeafRequest["omit"], queries: readonly LeafQuery[] = QUERIES): Promise<LeafAnswer> {
+  runQueries(
+    allowedOmissions: AllowedOmissions,
+    queries: readonly LeafQuery[] = QUERIES,
+  ): Promise<InvokeResponse> {
     const openBlock = ({ id }: { id: string }): RangeReader => ({
       read: async (offset, length) => {
         this.reads++;
@@ -73,14 +72,14 @@ class Backend {
       slicer: new TimeSlicer(this.clock),
       openBlock,
     };
-    const scope = { tenants: ["acme"], startMs: 0, endMs: 1e13, matchers: [], deletions: new Map() };
-    return executeLeaf({ ...scope, queries, blocks: this.blocks.map(({ meta }) => meta), omit }, deps, never);
+    const blocks = this.blocks.map(({ meta }) => meta);
+    return executeLeaf(requestOf({ endMs: 1e13, queries, blocks, allowedOmissions }), deps, never);
   }
 }
 
 const one = (): StoredBlock => segment([row("one", 1), row("two", 2)], 1);
 const other = (): StoredBlock => segment([row("three", 3)], 2);
-const contentsOf = ({ reports }: LeafAnswer): unknown[] => reports.map(contentOf);
+const contentsOf = ({ reports }: InvokeResponse): unknown[] => reports.map(contentOf);
 
 describe("a damaged block", () => {
   it.each<{ name: string; damage: (bytes: Uint8Array) => Uint8Array }>([
@@ -91,17 +90,17 @@ describe("a damaged block", () => {
     const backend = new Backend([one(), other()]);
     backend.objects.set(one().meta.id, damage(one().bytes));
     for (const query of QUERIES) {
-      const answer = await backend.runQueries("damaged", [query]);
+      const answer = await backend.runQueries(DAMAGED, [query]);
       expect(answer.omissions).toMatchObject([
         { block: 0, dataset: 0, isMissing: false },
         { block: 0, dataset: 1, isMissing: false },
       ]);
     }
-    const withoutIt = await new Backend([other()]).runQueries("nothing", [SERIES, TREE, PPROF]);
-    expect(contentsOf(await backend.runQueries("damaged", [SERIES, TREE, PPROF]))).toEqual(
+    const withoutIt = await new Backend([other()]).runQueries(NONE, [SERIES, TREE, PPROF]);
+    expect(contentsOf(await backend.runQueries(DAMAGED, [SERIES, TREE, PPROF]))).toEqual(
       contentsOf(withoutIt),
     );
-    await expect(backend.runQueries("nothing")).rejects.toThrow(DataLossError);
+    await expect(backend.runQueries(NONE)).rejects.toThrow(DataLossError);
   });
 
   it.each([0, 2])("of level %i is read correctly or reported, whichever bit flips", async (level) => {
@@ -109,11 +108,11 @@ describe("a damaged block", () => {
     const [{ meta, bytes }] = source as [StoredBlock];
     const backendOf = (harmed: Uint8Array): Backend => new Backend([{ meta, bytes: harmed }]);
     const queries = [SERIES, TREE, PPROF];
-    const whole = contentsOf(await backendOf(bytes).runQueries("nothing", queries));
+    const whole = contentsOf(await backendOf(bytes).runQueries(NONE, queries));
     for (let at = 0; at < bytes.length; at += 97) {
       const harmed = bytes.slice();
       harmed[at]! ^= 1;
-      const answer = await backendOf(harmed).runQueries("damaged", queries);
+      const answer = await backendOf(harmed).runQueries(DAMAGED, queries);
       const isRight = JSON.stringify(contentsOf(answer), bigints) === JSON.stringify(whole, bigints);
       expect(isRight || answer.omissions.length > 0).toBe(true);
     }
@@ -125,7 +124,7 @@ describe("a damaged block", () => {
     const harmed = bytes.slice();
     harmed.fill(0, meta.datasets[0]!.offset, meta.datasets[0]!.offset + meta.datasets[0]!.sizeBytes);
     backend.objects.set(meta.id, harmed);
-    const { reports, omissions } = await backend.runQueries("damaged", [TREE]);
+    const { reports, omissions } = await backend.runQueries(DAMAGED, [TREE]);
     expect(omissions.map(({ dataset }) => dataset)).toEqual([0]);
     expect(contentOf(reports[0]!)).toEqual(new Map([["main;two", 2n]]));
   });
@@ -133,21 +132,21 @@ describe("a damaged block", () => {
   it("is read again before it counts as damaged", async () => {
     const backend = new Backend([one()]);
     backend.disturb = (_, length) => (backend.reads === 1 ? new Uint8Array(length) : undefined);
-    const answer = await backend.runQueries("damaged", [TREE]);
+    const answer = await backend.runQueries(DAMAGED, [TREE]);
     expect(answer.omissions).toEqual([]);
-    expect(contentsOf(answer)).toEqual(contentsOf(await new Backend([one()]).runQueries("nothing", [TREE])));
+    expect(contentsOf(answer)).toEqual(contentsOf(await new Backend([one()]).runQueries(NONE, [TREE])));
   });
 
   it("is not read for a while, but a restored object is found", async () => {
     const backend = new Backend([one()]);
     backend.objects.set(one().meta.id, new Uint8Array(8));
-    await backend.runQueries("damaged", [TREE]);
+    await backend.runQueries(DAMAGED, [TREE]);
     const { reads } = backend;
-    expect((await backend.runQueries("damaged", [TREE])).omissions).toHaveLength(2);
+    expect((await backend.runQueries(DAMAGED, [TREE])).omissions).toHaveLength(2);
     expect(backend.reads).toBe(reads);
     backend.objects.set(one().meta.id, one().bytes);
     await backend.clock.advance(15_000);
-    expect((await backend.runQueries("damaged", [TREE])).omissions).toEqual([]);
+    expect((await backend.runQueries(DAMAGED, [TREE])).omissions).toEqual([]);
   });
 });
 
@@ -155,13 +154,13 @@ describe("a missing object", () => {
   it("fails the leaf, unless fresh metadata still names the object", async () => {
     const backend = new Backend([one(), other()]);
     backend.objects.delete(one().meta.id);
-    await expect(backend.runQueries("damaged")).rejects.toThrow(NotFoundError);
+    await expect(backend.runQueries(DAMAGED)).rejects.toThrow(NotFoundError);
     const missing = [
       { block: 0, dataset: 0, isMissing: true },
       { block: 0, dataset: 1, isMissing: true },
     ];
-    expect((await backend.runQueries("damaged-or-missing")).omissions).toMatchObject(missing);
-    expect((await backend.runQueries("damaged")).omissions).toMatchObject(missing);
+    expect((await backend.runQueries(DAMAGED_OR_MISSING)).omissions).toMatchObject(missing);
+    expect((await backend.runQueries(DAMAGED)).omissions).toMatchObject(missing);
   });
 });
 
@@ -171,7 +170,7 @@ describe("a storage failure", () => {
     backend.disturb = () => {
       throw new UnavailableError(storageFailure({ problem: "object storage failed: errno=EIO" }));
     };
-    await expect(backend.runQueries("damaged-or-missing")).rejects.toThrow(UnavailableError);
+    await expect(backend.runQueries(DAMAGED_OR_MISSING)).rejects.toThrow(UnavailableError);
   });
 });
 

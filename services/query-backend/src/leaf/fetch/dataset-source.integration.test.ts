@@ -25,6 +25,7 @@ import {
 } from "../../../test/support/query-blocks.ts";
 import { contentOf } from "../../../test/support/read-reports.ts";
 import type { LeafRequest } from "../leaf-request.ts";
+import { queryOf } from "../../../test/support/leaf-requests.ts";
 
 const rowOf = (service: string, id: number): RowSketch => ({
   labels: { service_name: service, __profile_type__: "cpu", pod: "a" },
@@ -69,7 +70,7 @@ describe("logs", () => {
   });
 
   it.each<{ name: string; request: Partial<LeafRequest>; read: string[] }>([
-    { name: "labels", request: { queries: [{ type: "labelNames" }] }, read: ["rows"] },
+    { name: "labels", request: { queries: [queryOf("labelNames")] }, read: ["rows"] },
     { name: "a flame graph", request: {}, read: ["batches", "rows"] },
     {
       name: "a flame graph of one pod",
@@ -102,7 +103,7 @@ describe("logs", () => {
     const { requestCount, roundTrips, usage } = await runQueries(blocks, {});
     expect({ requestCount, profileCount: usage.profileCount }).toEqual({
       requestCount: 40,
-      profileCount: 200,
+      profileCount: 200n,
     });
     expect(roundTrips).toBeLessThan(10);
   });

@@ -1,7 +1,8 @@
+import { create } from "@bufbuild/protobuf";
 import { DataLossError, NotFoundError } from "@hearth/errors";
+import { AllowedOmissions, type Omission, OmissionSchema } from "@hearth/proto/hearth/query/v1";
 import type { DatasetSource } from "./dataset-source.ts";
 import type { KnownFaults } from "./known-faults.ts";
-import type { LeafRequest, Omission } from "../leaf-request.ts";
 
 /**
  * Collects the datasets that were skipped because they could not be read. If the request does not
@@ -9,11 +10,11 @@ import type { LeafRequest, Omission } from "../leaf-request.ts";
  */
 export class Omissions {
   readonly #all: Omission[] = [];
-  readonly #omit: LeafRequest["omit"];
+  readonly #allowed: AllowedOmissions;
   readonly #faults: KnownFaults;
 
-  constructor(omit: LeafRequest["omit"], faults: KnownFaults) {
-    this.#omit = omit;
+  constructor(allowed: AllowedOmissions, faults: KnownFaults) {
+    this.#allowed = allowed;
     this.#faults = faults;
   }
 
@@ -34,12 +35,16 @@ export class Omissions {
    */
   add({ blockPosition, position, blockId }: DatasetSource, error: unknown): undefined {
     const isMissing = error instanceof NotFoundError;
-    if (this.#omit === "nothing" || !(isMissing || error instanceof DataLossError)) throw error;
+    const allowsMissing = this.#allowed === AllowedOmissions.DAMAGED_OR_MISSING;
+    const allowsDamaged = allowsMissing || this.#allowed === AllowedOmissions.DAMAGED;
+    if (!allowsDamaged || !(isMissing || error instanceof DataLossError)) throw error;
     // A missing object may simply have been replaced by compaction, so we fail and let the frontend
     // replan the query with fresh metadata. However, if the object was still missing after a recent
     // replan, another attempt would not help, so we skip the dataset instead.
-    if (isMissing && this.#omit !== "damaged-or-missing" && !this.#faults.get(blockId)) throw error;
-    if (isMissing && this.#omit === "damaged-or-missing") this.#faults.remember(blockId, error);
-    this.#all.push({ block: blockPosition, dataset: position, isMissing, reason: error.message });
+    if (isMissing && !allowsMissing && !this.#faults.get(blockId)) throw error;
+    if (isMissing && allowsMissing) this.#faults.remember(blockId, error);
+    this.#all.push(
+      create(OmissionSchema, { block: blockPosition, dataset: position, isMissing, reason: error.message }),
+    );
   }
 }

@@ -3,8 +3,9 @@ import type { SectionKind } from "@hearth/block";
 import type { LabelMatcher } from "@hearth/labels";
 import type { RowSketch } from "@hearth/testing";
 import { runQueries, PPROF, segment, TREE } from "../../../test/support/query-blocks.ts";
-import type { LeafQuery, LeafRequest } from "../leaf-request.ts";
+import type { LeafRequest } from "../leaf-request.ts";
 import { SectionCache } from "./section-cache.ts";
+import { queryOf } from "../../../test/support/leaf-requests.ts";
 
 const row = (service_name: string, id: number): RowSketch => ({
   labels: { service_name, __profile_type__: "cpu", pod: id % 2 === 0 ? "a" : "b" },
@@ -19,15 +20,7 @@ const block = segment([row("shop", 1), row("shop", 2), row("till", 3)], 1);
 const shop = { ...block.meta, datasets: block.meta.datasets.filter(({ service }) => service === "shop") };
 const one = { ...block, meta: shop };
 
-const SERIES: LeafQuery = {
-  type: "timeSeries",
-  originMs: 0,
-  stepMs: 60_000,
-  groupBy: [],
-  callSite: [],
-  exemplars: false,
-  maxSeries: 0,
-};
+const SERIES = queryOf("timeSeries", { stepMs: 60_000n });
 
 /**
  * Returns the number of bytes from the start of section `first` to the end of section `last` in the
@@ -88,18 +81,18 @@ describe("sections", () => {
     },
     {
       name: "for labels",
-      request: { queries: [{ type: "labelNames" }] },
+      request: { queries: [queryOf("labelNames")] },
       requests: 1,
       bytes: sizeOf("series"),
     },
   ])("are fetched together $name", async ({ request, requests, bytes }) => {
     const { requestCount, usage } = await runQueries([one], request);
-    expect({ requestCount, bytes: usage.fetchedBytes }).toEqual({ requestCount: requests, bytes });
+    expect({ requestCount, bytes: Number(usage.fetchedBytes) }).toEqual({ requestCount: requests, bytes });
   });
 
   it.each<{ name: string; request: Partial<LeafRequest>; requests: number }>([
     { name: "for a flame graph", request: {}, requests: 1 },
-    { name: "for labels", request: { queries: [{ type: "labelNames" }] }, requests: 1 },
+    { name: "for labels", request: { queries: [queryOf("labelNames")] }, requests: 1 },
     // The samples are stored before the series, so they take a second request.
     { name: "for pods in the first dataset", request: { matchers: [labelIs("pod", "a")] }, requests: 2 },
   ])("are fetched together with those of other datasets $name", async ({ request, requests }) => {
@@ -110,7 +103,7 @@ describe("sections", () => {
     const cache = new SectionCache(1 << 20);
     await runQueries([one], { queries: [SERIES] }, { cache });
     const { requestCount, usage } = await runQueries([one], { queries: [TREE] }, { cache });
-    expect({ requestCount, bytes: usage.fetchedBytes }).toEqual({
+    expect({ requestCount, bytes: Number(usage.fetchedBytes) }).toEqual({
       requestCount: 1,
       bytes: bytesOf("samples", "symbols"),
     });

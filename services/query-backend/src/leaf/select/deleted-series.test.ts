@@ -3,27 +3,22 @@ import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
 import { compileDeletion, type CompiledDeletion, type DataDeletion } from "@hearth/block/deletions";
 import { exactToBigInt } from "@hearth/columns";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
+import type { Report } from "@hearth/proto/hearth/query/v1";
 import { systemClock, TimeSlicer } from "@hearth/runtime";
 import { stringAt } from "@hearth/symbols";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import { decodeTree } from "@hearth/tree";
 import fc from "fast-check";
 import { executeLeaf, type LeafDeps } from "../../execute-leaf.ts";
-import type { LeafQuery, LeafReport } from "../leaf-request.ts";
+import type { LeafQuery } from "../leaf-request.ts";
 import { KnownFaults } from "../fetch/known-faults.ts";
 import { SectionCache } from "../fetch/section-cache.ts";
 import { SharedTables } from "../stacks/shared-tables.ts";
+import { queryOf, requestOf } from "../../../test/support/leaf-requests.ts";
+import { contentOf } from "../../../test/support/read-reports.ts";
 
 const never = new AbortController().signal;
 const START = 1_700_000_000_000;
-const ALL = {
-  spanIds: [],
-  traceIds: [],
-  profileIds: [],
-  callSite: [],
-  withFunctions: [],
-  withoutFunctions: [],
-};
 
 const anyRow: fc.Arbitrary<RowSketch> = fc.record({
   labels: fc.record({ pod: fc.constantFrom("a", "b", "c"), service_name: fc.constant("shop") }),
@@ -57,20 +52,12 @@ const anyDeletion: fc.Arbitrary<DataDeletion> = fc.record({
 });
 
 const QUERIES: readonly LeafQuery[] = [
-  { type: "labelNames" },
-  { type: "labelValues", name: "pod" },
-  { type: "series", labelNames: ["pod"] },
-  { type: "tree", selector: ALL },
-  { type: "pprof", selector: ALL },
-  {
-    type: "timeSeries",
-    originMs: START - 1,
-    stepMs: 3,
-    groupBy: ["pod"],
-    callSite: [],
-    exemplars: "profile",
-    maxSeries: 0,
-  },
+  queryOf("labelNames"),
+  queryOf("labelValues", { name: "pod" }),
+  queryOf("series", { labelNames: ["pod"] }),
+  queryOf("tree"),
+  queryOf("pprof"),
+  queryOf("timeSeries", { originMs: BigInt(START - 1), stepMs: 3n, groupBy: ["pod"], exemplars: true }),
 ];
 
 interface Stored {
@@ -92,7 +79,7 @@ async function runQueries(
   queries: readonly LeafQuery[],
   deletions: readonly CompiledDeletion[],
   startMs = START,
-): Promise<readonly LeafReport[]> {
+): Promise<readonly Report[]> {
   const deps: LeafDeps = {
     cache: new SectionCache(1 << 20),
     faults: new KnownFaults(systemClock),
@@ -101,9 +88,9 @@ async function runQueries(
     slicer: new TimeSlicer(systemClock),
     openBlock: () => ({ read: async (offset, length) => bytes.slice(offset, offset + length) }),
   };
-  const request = { tenants: ["acme"], startMs, endMs: START + 9, matchers: [], queries, blocks: [meta] };
+  const request = { startMs, endMs: START + 9, queries, blocks: [meta] };
   const { reports } = await executeLeaf(
-    { ...request, deletions: new Map([[0, deletions]]), omit: "nothing" },
+    requestOf({ ...request, deletions: new Map([[0, deletions]]) }),
     deps,
     never,
   );
@@ -133,7 +120,7 @@ const NOTHING = fc.sample(anyRow, { numRuns: 1, seed: 1 })[0]!;
 
 describe("a leaf with deletions", () => {
   it.each(QUERIES.map((query) => ({ query })))(
-    "gives the same result for $query.type as if the deleted rows had never been stored",
+    "gives the same result for $query.case as if the deleted rows had never been stored",
     async ({ query }) => {
       await fc.assert(
         fc.asyncProperty(anyRows, fc.array(anyDeletion, { maxLength: 3 }), async (rows, deletions) => {
@@ -170,10 +157,10 @@ describe("a leaf with deletions", () => {
       samples: [["main", 1n]],
     });
     const rows = [at("a", START), at("a", START + 9), at("b", START + 9)];
-    const query = { type: "labelValues", name: "pod" } as const;
+    const query = queryOf("labelValues", { name: "pod" });
     const cut = compileDeletion({ ...everything, endMs: START + 5 });
     const of = async (deletion: CompiledDeletion): Promise<unknown> =>
-      (await runQueries(blockOf(rows), [query], [deletion]))[0];
+      (await runQueries(blockOf(rows), [query], [deletion]))[0]!.report.value;
     expect(await of(cut)).toMatchObject({ values: ["a", "b"] });
     expect(await of({ ...cut, endMs: START + 10, matchers: compileDeletion(podA).matchers })).toMatchObject({
       values: ["b"],
@@ -185,18 +172,19 @@ const everything: DataDeletion = { number: 1, tenant: "acme", matchers: [], star
 const podA: DataDeletion = { ...everything, matchers: [{ name: "pod", operator: "=", value: "a" }] };
 
 /** Normalizes a report so that comparisons ignore the order of its entries. */
-function normal(report: LeafReport): unknown {
-  switch (report.type) {
+function normal(report: Report): unknown {
+  const { case: kind, value } = report.report;
+  switch (kind) {
     case "labelNames":
-      return report.names.toSorted();
+      return value.names.toSorted();
     case "labelValues":
-      return report.values.toSorted();
+      return value.values.toSorted();
     case "tree":
-      return selfByPath(report.tree);
+      return selfByPath(value.tree);
     case "pprof":
-      return report.columns.length === 0 ? undefined : samplesOf(report.columns);
+      return value.columns.length === 0 ? undefined : samplesOf(value.columns);
     default:
-      return report;
+      return contentOf(report);
   }
 }
 

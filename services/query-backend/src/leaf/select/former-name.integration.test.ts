@@ -1,8 +1,11 @@
 import { describe, expect, it } from "@jest/globals";
+import { create } from "@bufbuild/protobuf";
 import { parseSelector } from "@hearth/labels";
+import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import type { RowSketch } from "@hearth/testing";
 import { mergedTo, runQueries, segment } from "../../../test/support/query-blocks.ts";
 import { contentOf } from "../../../test/support/read-reports.ts";
+import { queryOf } from "../../../test/support/leaf-requests.ts";
 
 const OLD = "wall:cpu:nanoseconds:wall:nanoseconds";
 const NEW = "process_cpu:cpu:nanoseconds:wall:nanoseconds";
@@ -39,14 +42,16 @@ describe("CPU time that was renamed from wall to process_cpu", () => {
     const blocks = [segment([renamed], 1)];
     const series = await runQueries(blocks, {
       matchers: parseSelector('{__name__="wall"}'),
-      queries: [{ type: "series", labelNames: groupBy }],
+      queries: [queryOf("series", { labelNames: groupBy })],
     });
-    expect(series.reports).toEqual([{ type: "series", labelSets: [[{ name: groupBy[0], value: OLD }]] }]);
+    expect(series.reports.map(contentOf)).toEqual([
+      create(SeriesReportSchema, { labelSets: [{ labels: [{ name: groupBy[0]!, value: OLD }] }] }),
+    ]);
     const totals = await runQueries(blocks, {
-      queries: [{ type: "usage", grid, groupBy, talliedType: OLD }],
+      queries: [queryOf("usage", { ...grid, groupBy, talliedType: OLD })],
     });
-    expect(totals.reports).toMatchObject([
-      { usage: { groups: [{ labels: { __profile_type__: OLD } }], tallies: [{ value: "shop", total: 1 }] } },
+    expect(totals.reports.map(contentOf)).toMatchObject([
+      { groups: [{ labels: { __profile_type__: OLD } }], tallies: [{ value: "shop", total: 1 }] },
     ]);
   });
 });

@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { compileSearch, MatcherBudget, MatchingLimit } from "@hearth/labels";
+import type { StackFrameFilter } from "@hearth/proto/types/v1";
 import type { CallTree } from "../call-table.ts";
 import { FunctionMarks, MAX_MARKED_GROUPS } from "./function-marks.ts";
-import type { FrameFilter } from "../leaf-request.ts";
 import type { Numbered } from "../selection.ts";
 import type { SharedTables } from "../stacks/shared-tables.ts";
 
@@ -20,7 +20,7 @@ type NameTest = (name: string) => boolean;
  *
  * @throws {InvalidArgumentError} if a pattern is invalid. The tests throw it if matching is slow.
  */
-export function frameTests(filter: FrameFilter, tables: SharedTables): StackTest[] {
+export function frameTests(filter: StackFrameFilter, tables: SharedTables): StackTest[] {
   const budget = MatcherBudget.ofUser();
   const work = new SearchWork();
   const search = (pattern: string): NameTest => {

@@ -1,20 +1,19 @@
+import { create } from "@bufbuild/protobuf";
 import { type ExactColumn, WORD } from "@hearth/columns";
+import {
+  type SampleSelector,
+  SampleSelectorSchema,
+  type ShownSum,
+  ShownSumSchema,
+} from "@hearth/proto/hearth/query/v1";
 import { frameTests, type StackTest } from "./frame-filter.ts";
 import { FunctionMarks } from "./function-marks.ts";
-import type { SampleSelector, ShownSum } from "../leaf-request.ts";
 import { selectProfiles } from "./select-rows.ts";
 import { idPredicate, type SamplePredicate, seriesWithIds } from "./select-samples.ts";
 import { type Needs, readsSamples, type Selection } from "../selection.ts";
 import type { SharedTables } from "../stacks/shared-tables.ts";
 
-export const ALL_SAMPLES: SampleSelector = {
-  spanIds: [],
-  traceIds: [],
-  profileIds: [],
-  callSite: [],
-  withFunctions: [],
-  withoutFunctions: [],
-};
+const ALL_SAMPLES = create(SampleSelectorSchema);
 
 /** Applies the selector of one query to each dataset of a leaf. */
 export class SampleFilter {
@@ -28,10 +27,10 @@ export class SampleFilter {
   readonly #kept = new WeakMap<object, Uint8Array>();
   #passedTotal = 0;
 
-  constructor(selector: SampleSelector, tables: SharedTables) {
-    const { spanIds, traceIds, callSite, withFunctions, withoutFunctions, frameFilter } = selector;
+  constructor(selector: SampleSelector | undefined, tables: SharedTables) {
+    this.selector = selector ?? ALL_SAMPLES;
+    const { spanIds, traceIds, callSite, withFunctions, withoutFunctions, frameFilter } = this.selector;
     const hasSpans = spanIds.length + traceIds.length > 0;
-    this.selector = selector;
     if (withFunctions.length + withoutFunctions.length > 0) {
       const groups = [...withFunctions.map((name) => [name]), withoutFunctions];
       // The bits of all wanted functions are set, and the next bit, for unwanted ones, is clear.
@@ -55,7 +54,7 @@ export class SampleFilter {
 
   /** See `Accumulator.shown`. */
   shown(): ShownSum[] {
-    return this.dropsSamples ? [{ total: this.#passedTotal }] : [];
+    return this.dropsSamples ? [create(ShownSumSchema, { total: this.#passedTotal })] : [];
   }
 
   /** Returns the selected rows that belong to the wanted profiles. */

@@ -66,7 +66,7 @@ export function ownRows(
   { meta, isRollup }: Pick<DatasetSource, "meta" | "isRollup">,
   { downsampling }: LeafRequest,
 ): Uint32Array {
-  const spans = downsampling?.rolledUp?.filter(
+  const spans = downsampling?.rolledUp.filter(
     ({ tenant, startMs, endMs }) =>
       (!tenant || tenant === meta.tenant) && startMs <= meta.maxTimeMs && endMs > meta.minTimeMs,
   );

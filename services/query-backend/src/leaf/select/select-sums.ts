@@ -140,10 +140,9 @@ function serviceOf({ meta }: DatasetSource): string {
   return `${meta.tenant}/${meta.service}`;
 }
 
-function reportsLabel(query: LeafQuery, name: string): boolean {
-  if (query.type === "series") return query.labelNames.length === 0 || query.labelNames.includes(name);
+function reportsLabel({ case: kind, value: query }: LeafQuery, name: string): boolean {
+  if (kind === "series") return query.labelNames.length === 0 || query.labelNames.includes(name);
   return (
-    (query.type === "usage" && query.talliedType !== "") ||
-    ("groupBy" in query && query.groupBy.includes(name))
+    (kind === "usage" && query.talliedType !== "") || ("groupBy" in query && query.groupBy.includes(name))
   );
 }

@@ -2,7 +2,7 @@
 import { seedOf, type TimeSpan } from "@hearth/block";
 import { LARGEST_HIGH, WORD } from "@hearth/columns";
 import type { Intervals } from "@hearth/profile";
-import type { Weighting } from "../leaf-request.ts";
+import type { Weighting } from "@hearth/proto/hearth/query/v1";
 import type { Selection } from "../selection.ts";
 
 /** Reads which part of each row's interval counts. Like `Intervals`, it is a cursor. */

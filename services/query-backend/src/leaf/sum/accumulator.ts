@@ -1,6 +1,11 @@
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import type { ReportSchema, ShownSum } from "@hearth/proto/hearth/query/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 import type { Reducer } from "./dataset-results.ts";
-import type { LeafReport, ShownSum } from "../leaf-request.ts";
 import type { Needs, Selection } from "../selection.ts";
+
+/** One case of `Report` in `query.proto`. Fields that have their default may be left out. */
+export type LeafReport = NonNullable<MessageInitShape<typeof ReportSchema>["report"]>;
 
 /** Collects the result of one query over several datasets. */
 export interface Accumulator {
@@ -16,7 +21,13 @@ export interface Accumulator {
   readonly reducer?: Reducer;
   /** Tells whether the query has exceeded a limit, so that further datasets would be of no use. */
   hasGivenUp?(): boolean;
-  report(): LeafReport;
+  /**
+   * Returns the result after the last dataset. Reports with stacks are exempt from `limit`, because
+   * they hold each name once and are truncated later.
+   *
+   * @throws {InvalidArgumentError} if the report exceeds `limit`.
+   */
+  report(limit: ResponseLimit): LeafReport;
   /** Called after `report` for an estimate. See `Usage.shown` in `query.proto`. */
   shown?(): ShownSum[];
 }

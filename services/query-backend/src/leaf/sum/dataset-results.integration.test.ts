@@ -10,35 +10,32 @@ import {
   labelIs,
   START,
 } from "../../../test/support/histories.ts";
-import { ALL, logSegment, PPROF, runQueries, segment, TREE } from "../../../test/support/query-blocks.ts";
+import { logSegment, PPROF, runQueries, segment, TREE } from "../../../test/support/query-blocks.ts";
 import { contentOf } from "../../../test/support/read-reports.ts";
-import type { LeafQuery, TimeSeriesQuery } from "../leaf-request.ts";
+import type { LeafQuery } from "../leaf-request.ts";
 import { type Cacheable, SectionCache } from "../fetch/section-cache.ts";
 import { SharedTables } from "../stacks/shared-tables.ts";
+import { queryOf } from "../../../test/support/leaf-requests.ts";
 
-const SERIES: TimeSeriesQuery = {
-  type: "timeSeries",
-  originMs: START,
-  stepMs: 10,
-  groupBy: ["pod"],
-  callSite: [],
-  exemplars: false,
-  maxSeries: 0,
-};
+const SERIES = { originMs: BigInt(START), stepMs: 10n, groupBy: ["pod"] };
 const QUERIES: Record<string, LeafQuery> = {
   "a flame graph": TREE,
   "a profile": PPROF,
-  "a flame graph below a call site": { type: "tree", selector: { ...ALL, callSite: ["main", "work"] } },
-  "a profile without a function": { type: "pprof", selector: { ...ALL, withoutFunctions: ["work"] } },
-  "time series of a call site": { ...SERIES, callSite: ["main", "work"] },
-  "the same with other steps and exemplars": {
+  "a flame graph below a call site": queryOf("tree", { selector: { callSite: ["main", "work"] } }),
+  "a profile without a function": queryOf("pprof", { selector: { withoutFunctions: ["work"] } }),
+  "time series of a call site": queryOf("timeSeries", { ...SERIES, callSite: ["main", "work"] }),
+  "the same with other steps and exemplars": queryOf("timeSeries", {
     ...SERIES,
     callSite: ["main", "work"],
-    stepMs: 7,
-    exemplars: "profile",
-  },
-  "time series of functions": { ...SERIES, selector: ALL, functions: ["work", "inlined"] },
-  "time series of another function": { ...SERIES, selector: ALL, functions: ["main"] },
+    stepMs: 7n,
+    exemplars: true,
+  }),
+  "time series of functions": queryOf("timeSeries", {
+    ...SERIES,
+    selector: {},
+    functions: ["work", "inlined"],
+  }),
+  "time series of another function": queryOf("timeSeries", { ...SERIES, selector: {}, functions: ["main"] }),
 };
 
 /** Keeps no samples, as if a long query had pushed them out. Reading them shows a miss. */
@@ -84,7 +81,7 @@ describe("cached results", () => {
           // With a second query, the leaf sums the samples directly and uses no results.
           const plain = await runQueries(blocks, {
             ...request,
-            queries: [...request.queries, { type: "labelNames" }],
+            queries: [...request.queries, queryOf("labelNames")],
           });
           expect(contentOf(cached.reports[0]!)).toEqual(contentOf(plain.reports[0]!));
           expect(cached.usage.profileCount).toBe(plain.usage.profileCount);

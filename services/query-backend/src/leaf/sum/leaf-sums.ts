@@ -1,4 +1,5 @@
 import { Holds } from "@hearth/profile";
+import type { Usage } from "@hearth/proto/hearth/query/v1";
 import { throwIfAborted } from "@hearth/runtime";
 import { type DatasetMeta, RepeatFilter, typedRows } from "@hearth/block";
 import { WORD } from "@hearth/columns";
@@ -7,17 +8,16 @@ import { findResult, readPages, type ReadPlan, type SelectedRows } from "./datas
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 
 import { readsSamples, type Selection } from "../selection.ts";
-import type { LeafUsage } from "../leaf-request.ts";
 
 /** Hands the datasets of a leaf to its queries, in order, and each profile only once. */
 export class LeafSums {
-  readonly usage: LeafUsage = {
-    fetchedBytes: 0,
+  /** See `Usage` in `query.proto`. Its counts become BigInts only at the end of the leaf. */
+  readonly usage = {
     profileCount: 0,
     sampleCount: 0,
     total: 0,
     quantum: 0,
-    datasets: {},
+    datasets: {} as Usage["datasets"],
   };
   readonly #accumulators: readonly Accumulator[];
   readonly #plan: ReadPlan;

@@ -10,7 +10,9 @@ import {
   segment,
   type StoredBlock,
 } from "../../../test/support/query-blocks.ts";
-import type { LeafRequest, TimeSeries, UsageReport } from "../leaf-request.ts";
+import type { LeafRequest } from "../leaf-request.ts";
+import { queryOf } from "../../../test/support/leaf-requests.ts";
+import { valueOf } from "../../../test/support/read-reports.ts";
 
 const START = 19_676 * 86_400_000;
 const HOUR_MS = 3_600_000;
@@ -62,18 +64,18 @@ async function measure(blocks: readonly StoredBlock[], groupBy: string[], job?: 
     { name: "__profile_type__", matches: (type) => type === TYPE },
     { name: "job", matches: (value) => job === undefined || value === job },
   ];
-  const steps = { originMs: START - 1, stepMs: HOUR_MS, callSite: [], maxSeries: 0 };
+  const steps = { originMs: BigInt(START - 1), stepMs: BigInt(HOUR_MS) };
   const { reports } = await runQueries(blocks, {
     matchers,
     queries: [
-      { type: "usage", grid: GRID, groupBy, talliedType: TYPE },
-      { type: "timeSeries", ...steps, groupBy, exemplars: false },
+      queryOf("usage", { ...GRID, groupBy, talliedType: TYPE }),
+      queryOf("timeSeries", { ...steps, groupBy }),
     ],
   });
-  const { usage } = reports[0] as { usage: UsageReport };
-  const { series } = reports[1] as { series: Iterable<TimeSeries> };
-  const counts = [...series].map(
-    (each) => [each.labels[0]?.value ?? "", each.counts.reduce((a, b) => a + b)] as const,
+  const usage = valueOf(reports[0]!, "usage");
+  const { series } = valueOf(reports[1]!, "timeSeries");
+  const counts = series.map(
+    (each) => [each.labels[0]?.value ?? "", Number(each.count.reduce((a, b) => a + b))] as const,
   );
   return { ...mergeUsage(usage.groups, GRID), tallies: usage.tallies, seriesCounts: new Map(counts) };
 }

@@ -3,24 +3,24 @@ import { type Tier, TIERS } from "@hearth/block";
 import type { RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import {
-  ALL,
-  runQueries,
   mergedOnce,
   mergedTo,
   PPROF,
+  runQueries,
   segment,
   type StoredBlock,
   TREE,
 } from "../../../test/support/query-blocks.ts";
 import { contentOf } from "../../../test/support/read-reports.ts";
-import type { LeafQuery, SampleSelector } from "../leaf-request.ts";
+import type { LeafQuery } from "../leaf-request.ts";
+import { queryOf } from "../../../test/support/leaf-requests.ts";
 
 const DAY_MS = 86_400_000;
 /** Midnight UTC at the start of the day that the test data covers. */
 const START = 19_676 * DAY_MS;
 const LEVEL = 3;
 
-const SPAN: SampleSelector = { ...ALL, spanIds: [Uint8Array.of(7, 0, 0, 0, 0, 0, 0, 0)] };
+const SPAN = { spanIds: [Uint8Array.of(7, 0, 0, 0, 0, 0, 0, 0)] };
 
 const anyRow: fc.Arbitrary<RowSketch> = fc.record({
   labels: fc.record({
@@ -83,7 +83,7 @@ describe.each(TIERS.filter(({ resolutionMs }) => resolutionMs > 0))("a block of 
     const row = { timeMs: START, id: 1, samples: [["main", 5n, 7]] as const };
     const labels = { __profile_type__: "cpu", service_name: "shop" };
     const { sources, summed } = await summedDay([[{ ...row, labels }], [{ ...row, labels, id: 2 }]], tier);
-    const queries: LeafQuery[] = [{ type: "tree", selector: SPAN }];
+    const queries: LeafQuery[] = [queryOf("tree", { selector: SPAN })];
     expect(await contents(sources, queries)).toEqual([new Map([["main", 10n]])]);
     expect(await contents(summed, queries)).toEqual([new Map()]);
   });

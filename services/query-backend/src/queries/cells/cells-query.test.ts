@@ -1,29 +1,22 @@
 import { compileDeletion } from "@hearth/block/deletions";
 import { decodeProfileColumns, profilesInRow } from "@hearth/profile";
+import type { CellsReport } from "@hearth/proto/hearth/query/v1";
 import { type RowSketch, sketchRows } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import {
-  ALL,
   mergedOnce,
   mergedTo,
   runQueries,
   segment,
   type StoredBlock,
 } from "../../../test/support/query-blocks.ts";
-import type { CellsQuery, CellsReport, LeafRequest } from "../../leaf/leaf-request.ts";
+import type { LeafRequest } from "../../leaf/leaf-request.ts";
+import { type QueryFields, queryOf } from "../../../test/support/leaf-requests.ts";
+import { valueOf } from "../../../test/support/read-reports.ts";
 
 const MINUTE_MS = 60_000;
 const START = 19_676 * 1440 * MINUTE_MS;
-const ONE_CELL: CellsQuery = {
-  type: "cells",
-  selector: ALL,
-  optionalGroupBy: [],
-  maxOptionalValues: 10,
-  bySlot: false,
-  stepMs: 0,
-  maxCells: 100,
-  maxSums: 100,
-};
+const ONE_CELL = { maxOptionalValues: 10, maxCells: 100, maxSums: 100 };
 
 /** Four profiles, one per minute, from two pods. A sample label splits each into two rows. */
 const ROWS = [0, 1, 2, 3].flatMap((id) =>
@@ -40,11 +33,14 @@ const ROWS = [0, 1, 2, 3].flatMap((id) =>
 
 async function reportOf(
   blocks: readonly StoredBlock[],
-  query: Partial<CellsQuery>,
+  query: QueryFields<"cells">,
   request: Partial<LeafRequest> = {},
 ): Promise<CellsReport> {
-  const { reports } = await runQueries(blocks, { queries: [{ ...ONE_CELL, ...query }], ...request });
-  return (reports[0] as { cells: CellsReport }).cells;
+  const { reports } = await runQueries(blocks, {
+    queries: [queryOf("cells", { ...ONE_CELL, ...query })],
+    ...request,
+  });
+  return valueOf(reports[0]!, "cells");
 }
 
 /** Describes each cell as `profiles × total`. */
@@ -61,18 +57,18 @@ describe("the cells query", () => {
 
   it.each([
     { name: "one cell", query: {}, cells: ["4 × 88"] },
-    { name: "a bucket around the dataset", query: { stepMs: 5 * MINUTE_MS }, cells: ["4 × 88"] },
+    { name: "a bucket around the dataset", query: { stepMs: BigInt(5 * MINUTE_MS) }, cells: ["4 × 88"] },
     {
       name: "a function filter",
-      query: { selector: { ...ALL, withoutFunctions: ["work"] } },
+      query: { selector: { withoutFunctions: ["work"] } },
       cells: ["4 × 8"],
     },
     { name: "a sample label", query: { optionalGroupBy: ["route"] }, cells: ["4 × 44", "4 × 44"] },
     { name: "instances", query: { bySlot: true }, cells: ["2 × 44", "2 × 44"] },
-    { name: "time buckets", query: { stepMs: 2 * MINUTE_MS }, cells: ["2 × 44", "2 × 44"] },
+    { name: "time buckets", query: { stepMs: BigInt(2 * MINUTE_MS) }, cells: ["2 × 44", "2 × 44"] },
     {
       name: "a span",
-      query: { selector: { ...ALL, spanIds: [Uint8Array.of(7, 0, 0, 0, 0, 0, 0, 0)] } },
+      query: { selector: { spanIds: [Uint8Array.of(7, 0, 0, 0, 0, 0, 0, 0)] } },
       cells: ["4 × 80"],
     },
   ])("sums a dataset for $name", async ({ query, cells }) => {
@@ -111,7 +107,7 @@ describe("the cells query", () => {
     { name: "cells", query: { maxCells: 1 } },
     { name: "sums", query: { maxSums: 7 } },
   ])("gives up if there are too many $name", async ({ query }) => {
-    const report = await reportOf([segment(ROWS, 0)], { stepMs: MINUTE_MS, ...query });
+    const report = await reportOf([segment(ROWS, 0)], { stepMs: BigInt(MINUTE_MS), ...query });
     expect(report.columns).toHaveLength(0);
     expect(report.cellCount).toBe(query.maxCells ? 2 : 4);
   });

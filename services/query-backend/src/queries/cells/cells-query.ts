@@ -1,13 +1,19 @@
+import { create } from "@bufbuild/protobuf";
 import { isSampled, type ProfileSample } from "@hearth/analysis";
 import { InstanceSlots, SLOT_LABEL, WEIGHTED_SLOT } from "@hearth/analysis/cell-layout";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { ExactSums, LARGEST_HIGH, WORD } from "@hearth/columns";
-import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
+import { type Labels, LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
 import { encodeProfileColumns, type Intervals, ProfileCounter } from "@hearth/profile";
+import {
+  type CellsQuery,
+  type CellsReport,
+  CellsReportSchema,
+  type Weighting,
+} from "@hearth/proto/hearth/query/v1";
 import { pickSymbols } from "@hearth/symbols";
 import { CountedTime, weighSamples } from "../../leaf/select/weights.ts";
 import { GroupSums, type StackPage, stackPageOf } from "../../leaf/sum/group-sums.ts";
-import type { CellsQuery, CellsReport, LabelSet, Weighting } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Needs, Selection } from "../../leaf/selection.ts";
 import type { SharedSymbols } from "../../leaf/stacks/shared-symbols.ts";
@@ -27,7 +33,7 @@ export function cellsAccumulator(
     add: (selection) => sums.add(selection),
     endDataset: () => sums.endDataset(),
     shown: () => filter.shown(),
-    report: () => ({ type: "cells", cells: sums.report() }),
+    report: () => ({ case: "cells", value: sums.report() }),
   };
 }
 
@@ -49,7 +55,7 @@ function mostlyWithin(intervals: Intervals, selected: Uint32Array, range: Weight
 /** The series that have the same grouping labels and slot. */
 interface Group {
   readonly number: number;
-  readonly labels: LabelSet;
+  readonly labels: Labels;
   readonly cells: Map<number, Cell>;
 }
 
@@ -61,6 +67,7 @@ interface Cell {
 
 class CellSums {
   readonly #query: CellsQuery;
+  readonly #stepMs: number;
   readonly #symbols: SharedSymbols;
   readonly #filter: SampleFilter;
   readonly #weighting: Weighting | undefined;
@@ -88,6 +95,7 @@ class CellSums {
     this.#weighting = weighting;
     this.#filter = filter;
     this.#query = query;
+    this.#stepMs = Number(query.stepMs);
     this.#symbols = symbols;
     this.#optionalValues = new Map(query.optionalGroupBy.map((name) => [name, new Set()]));
   }
@@ -113,14 +121,14 @@ class CellSums {
 
   report(): CellsReport {
     const used = this.#sums.compact();
-    return {
+    return create(CellsReportSchema, {
       columns: this.#isOverLimit() || this.#cells.length === 0 ? new Uint8Array(0) : this.#encode(used),
       optionalValues: [...this.#optionalValues].flatMap(([name, values]) =>
         Array.from(values, (value) => ({ name, value })),
       ),
       cellCount: this.#cells.length,
       sumCount: this.#sums.count,
-    };
+    });
   }
 
   #addRows(index: SeriesIndex, page: StackPage, selected: Uint32Array): number {
@@ -160,7 +168,7 @@ class CellSums {
   }
 
   #bucketOf(timeMs: number): number {
-    const { stepMs } = this.#query;
+    const stepMs = this.#stepMs;
     return stepMs === 0 ? 0 : Math.floor(Math.max(timeMs, this.#weighting?.startMs ?? 0) / stepMs) * stepMs;
   }
 
@@ -179,14 +187,14 @@ class CellSums {
     return this.#groupWith(this.#query.bySlot ? [...own, this.#slotLabel(index, series)] : own);
   }
 
-  #groupWith(labels: LabelSet): Group {
+  #groupWith(labels: Labels): Group {
     const key = this.#keys.of(labels);
     let group = this.#groups.get(key);
     if (!group) this.#groups.set(key, (group = { number: this.#groups.size, labels, cells: new Map() }));
     return group;
   }
 
-  #slotLabel(index: SeriesIndex, series: number): LabelSet[number] {
+  #slotLabel(index: SeriesIndex, series: number): Labels[number] {
     const instance = labelsOf(index, series, INSTANCE_LABELS)[0]?.value ?? "";
     return { name: SLOT_LABEL, value: String(this.#slots.slotOf(instance)) };
   }

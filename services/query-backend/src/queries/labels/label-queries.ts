@@ -1,5 +1,6 @@
 import { labelNames, labelValues } from "@hearth/labels";
-import { LabelSetTable } from "@hearth/labels/sets";
+import { encodeLabelSets, LabelSetTable } from "@hearth/labels/sets";
+import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import { DistinctByBlock } from "./distinct-by-block.ts";
 
@@ -11,7 +12,11 @@ export function labelNamesAccumulator(blockCount: number): Accumulator {
       names.add(block, labelNames(index, series));
       return 0;
     },
-    report: () => ({ type: "labelNames", names: names.strings, byBlock: names.byBlock() }),
+    report(limit) {
+      const value = { names: names.strings, byBlock: names.byBlock() };
+      limit.checkValue(value, "binary");
+      return { case: "labelNames", value };
+    },
   };
 }
 
@@ -23,7 +28,11 @@ export function labelValuesAccumulator(name: string, blockCount: number): Accumu
       values.add(block, labelValues(index, name, series));
       return 0;
     },
-    report: () => ({ type: "labelValues", values: values.strings, byBlock: values.byBlock() }),
+    report(limit) {
+      const value = { values: values.strings, byBlock: values.byBlock() };
+      limit.checkValue(value, "binary");
+      return { case: "labelValues", value };
+    },
   };
 }
 
@@ -39,6 +48,10 @@ export function seriesAccumulator(names: readonly string[]): Accumulator {
       for (const one of series) sets.add(numberOf(one));
       return 0;
     },
-    report: () => ({ type: "series", labelSets: Array.from(sets, (set) => table.labelsOf(set)) }),
+    report(limit) {
+      const labelSets = Array.from(sets, (set) => table.labelsOf(set));
+      const field = SeriesReportSchema.field.labelSets.number;
+      return { case: "series", value: encodeLabelSets(labelSets, field, limit.check) };
+    },
   };
 }

@@ -1,9 +1,10 @@
+import { create } from "@bufbuild/protobuf";
 import { addLineSums, type LineSums, LineTreeBuilder, sumLines } from "@hearth/analysis";
 import { LabelSetTable } from "@hearth/labels/sets";
+import { type LinesQuery, ShownSumSchema } from "@hearth/proto/hearth/query/v1";
 import { pickSymbols } from "@hearth/symbols";
 import { weighSamples } from "../../leaf/select/weights.ts";
 import { GroupSums, type StackPage, stackPageOf } from "../../leaf/sum/group-sums.ts";
-import type { LinesQuery } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
@@ -46,10 +47,13 @@ export function linesAccumulator(query: LinesQuery, { tables, symbols }: LeafTab
       for (const [table, sums] of parts)
         if (table !== symbols || sums.count > tables.limits.heldNodes) reduce(table, sums);
     },
-    shown: () => [...results.values()].map(({ functionTotal }) => ({ total: functionTotal })),
-    report() {
+    shown: () =>
+      [...results.values()].map(({ functionTotal }) => create(ShownSumSchema, { total: functionTotal })),
+    report(limit) {
       for (const [table, sums] of parts) reduce(table, sums);
-      return { type: "lines", groups: [...results.values()] };
+      const report = [...results.values()];
+      limit.checkValue(report, "binary");
+      return { case: "lines", value: new TextEncoder().encode(JSON.stringify(report)) };
     },
   };
 }

@@ -1,10 +1,11 @@
+import type { PprofQuery, Report } from "@hearth/proto/hearth/query/v1";
 import { encodedTree, type RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
-import { ALL, runQueries, segment } from "../../../test/support/query-blocks.ts";
+import { runQueries, segment } from "../../../test/support/query-blocks.ts";
 import { contentOf } from "../../../test/support/read-reports.ts";
-import type { LeafReport, PprofQuery } from "../../leaf/leaf-request.ts";
 import { memoryLimitsOf } from "../../leaf/stacks/memory-limits.ts";
 import { SharedTables } from "../../leaf/stacks/shared-tables.ts";
+import { type QueryFields, queryOf } from "../../../test/support/leaf-requests.ts";
 
 const STACKS = ["a;b;c;d", "a;b;e", "a;f", "a;0x1;0x2;f"];
 const blocks = [1, 2, 3].map((id) => {
@@ -16,14 +17,14 @@ describe.each([
   { name: "small", smallStacks: 100 },
   { name: "large", smallStacks: 0 },
 ])("the pprof query over $name datasets", ({ smallStacks }) => {
-  async function run(query: Partial<PprofQuery>) {
+  async function run(query: QueryFields<"pprof">) {
     const tables = new SharedTables({ ...memoryLimitsOf(), smallStacks });
-    return runQueries(blocks, { queries: [{ type: "pprof", selector: ALL, ...query }] }, { tables });
+    return runQueries(blocks, { queries: [queryOf("pprof", query)] }, { tables });
   }
-  const stacksOf = (report: LeafReport): object =>
+  const stacksOf = (report: Report): object =>
     Object.fromEntries((contentOf(report) as { stacks: Map<string, bigint> }).stacks);
 
-  it.each<{ shortening: NonNullable<PprofQuery["shortening"]>; want: object }>([
+  it.each<{ shortening: PprofQuery["shortening"]; want: object }>([
     {
       shortening: { case: "lastLocations", value: 1 },
       want: { d: 3n, e: 3n, f: 6n },
@@ -32,14 +33,16 @@ describe.each([
       shortening: { case: "withinTree", value: encodedTree("a;f 1") },
       want: { "a;b;0x0": 6n, "a;f": 3n, "a;0x1;0x2;f": 3n },
     },
-    { shortening: { case: "binaries" }, want: { a: 9n, "a;0x1;a": 3n } },
+    { shortening: { case: "binaries", value: true }, want: { a: 9n, "a;0x1;a": 3n } },
   ])("shortens stacks: $shortening.case", async ({ shortening, want }) => {
     expect(stacksOf((await run({ shortening })).reports[0]!)).toEqual(want);
   });
 
   it("gives up if there are too many stacks, and then reads no more large datasets", async () => {
     const { reports, usage } = await run({ maxStacks: 5 });
-    expect(reports).toMatchObject([{ exceededStacks: 5, columns: { length: 0 } }]);
-    expect(usage.profileCount).toBe(smallStacks ? 3 : 1);
+    expect(reports.map(({ report }) => report.value)).toMatchObject([
+      { exceededStacks: 5, columns: { length: 0 } },
+    ]);
+    expect(usage.profileCount).toBe(smallStacks ? 3n : 1n);
   });
 });

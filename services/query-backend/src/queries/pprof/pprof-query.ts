@@ -1,8 +1,8 @@
 import { type ExactColumn, ExactSums } from "@hearth/columns";
 import { encodeProfileColumns, type ProfileColumns } from "@hearth/profile";
+import type { PprofQuery } from "@hearth/proto/hearth/query/v1";
 import { pickSymbols, PrefixTree, type Symbols, SymbolsBuilder } from "@hearth/symbols";
 import type { Reducer } from "../../leaf/sum/dataset-results.ts";
-import type { PprofQuery } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import { SampleSums, type TakenSums } from "../../leaf/sum/sample-sums.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
@@ -32,7 +32,7 @@ export function pprofAccumulator(query: PprofQuery, { tables, symbols: shared }:
     return ofResult.addTaken({ ...values, numbers: numbers.map((number) => numberOf[number]!) });
   };
   const reducer: Reducer<TakenSums | StackSums> = {
-    identity: [shared.id, query.selector],
+    identity: [shared.id, filter.selector],
     // With a table of its own, a result would hold all the symbols of its dataset.
     isCached: (sums) => !("symbols" in sums),
     read: (page) => ofDataset.addPage(page, page.stacks!, filter),
@@ -54,7 +54,6 @@ export function pprofAccumulator(query: PprofQuery, { tables, symbols: shared }:
     addToResult(small);
     return { ...ofResult.take(), symbols: result.view() };
   };
-  const tooLarge = { type: "pprof", columns: new Uint8Array(0), exceededStacks: maxStacks } as const;
   return {
     needs: { ...filter.needs, rows: true, symbols: true },
     reducer,
@@ -65,18 +64,19 @@ export function pprofAccumulator(query: PprofQuery, { tables, symbols: shared }:
     hasGivenUp: () => result.stacktraceCount > maxStacks,
     shown: () => filter.shown(),
     report() {
-      if (!hasDatasets) return { ...tooLarge, exceededStacks: 0 };
+      if (!hasDatasets) return { case: "pprof", value: {} };
       const columns = result.stacktraceCount > maxStacks ? undefined : columnsOf(total());
-      if (!columns || columns.symbols.stacktraces.parent.length > maxStacks) return tooLarge;
-      return { type: "pprof", columns: encodeProfileColumns(columns), exceededStacks: 0 };
+      if (!columns || columns.symbols.stacktraces.parent.length > maxStacks)
+        return { case: "pprof", value: { exceededStacks: maxStacks } };
+      return { case: "pprof", value: { columns: encodeProfileColumns(columns) } };
     },
   };
 }
 
 function shortenerOf(shortening: PprofQuery["shortening"]): Shorten | undefined {
-  if (shortening?.case === "withinTree") return withinTree(shortening.value);
-  if (shortening?.case === "lastLocations") return lastLocations(shortening.value);
-  return shortening?.case === "binaries" ? binariesOnly : undefined;
+  if (shortening.case === "withinTree") return withinTree(shortening.value);
+  if (shortening.case === "lastLocations") return lastLocations(shortening.value);
+  return shortening.case === "binaries" ? binariesOnly : undefined;
 }
 
 function shortenedBy(shorten: Shorten, sums: StackSums): StackSums {

@@ -1,7 +1,8 @@
+import { create, toBinary } from "@bufbuild/protobuf";
 import { PROFILE_TYPE_LABEL } from "@hearth/block";
-import { labelsOf } from "@hearth/labels";
+import { type Labels, labelsOf } from "@hearth/labels";
 import { ProfileCounter } from "@hearth/profile";
-import type { LabelSet, ProfilesQuery, ProfilesReport } from "../../leaf/leaf-request.ts";
+import { type ProfilesQuery, type ProfilesReport, ProfilesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { commonLabels, type ObservedDataset, rowValue } from "../time-series/observations.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
@@ -14,7 +15,11 @@ export function profilesAccumulator(
   const list = new ProfileList();
   return {
     ...rowReader(list, selector, tables),
-    report: () => ({ type: "profiles", ...list.largest(maxProfiles) }),
+    report(limit) {
+      const report = list.largest(maxProfiles);
+      limit.checkValue(report, "binary");
+      return { case: "profiles", value: toBinary(ProfilesReportSchema, report) };
+    },
   };
 }
 
@@ -26,7 +31,7 @@ interface Profile {
   readonly row: number;
   timeMs: number;
   value: number;
-  labels: LabelSet;
+  labels: Labels;
 }
 
 /**
@@ -41,7 +46,7 @@ export class ProfileList {
 
   add(dataset: ObservedDataset, selected: Uint32Array): void {
     const { index, rows } = dataset;
-    const origins: { readonly labels: LabelSet; readonly type: number }[] = [];
+    const origins: { readonly labels: Labels; readonly type: number }[] = [];
     for (const row of selected) {
       const value = rowValue(dataset, row);
       if (value === 0) continue;
@@ -67,14 +72,14 @@ export class ProfileList {
           profileId: idOf(profile),
           timeMs,
           value,
-          labels,
+          labels: [...labels],
           summedCount: this.#counter.profilesIn(set),
         };
       });
-    return { profiles, profileCount: this.#profiles.length };
+    return create(ProfilesReportSchema, { profiles, profileCount: this.#profiles.length });
   }
 
-  #originOf(labels: LabelSet): { labels: LabelSet; type: number } {
+  #originOf(labels: Labels): { labels: Labels; type: number } {
     const type = labels.find(({ name }) => name === PROFILE_TYPE_LABEL)?.value ?? "";
     if (!this.#types.has(type)) this.#types.set(type, this.#types.size);
     return { labels, type: this.#types.get(type)! };

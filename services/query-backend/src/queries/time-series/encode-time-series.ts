@@ -1,12 +1,29 @@
-import { create, toBinary } from "@bufbuild/protobuf";
+import { toBinary } from "@bufbuild/protobuf";
 import { WireWriter } from "@hearth/columns/protobuf";
+import type { Labels } from "@hearth/labels";
 import { writeLabels } from "@hearth/labels/sets";
-import { ExemplarSchema, TimeSeriesReportSchema, TimeSeriesSchema } from "@hearth/proto/hearth/query/v1";
+import {
+  type Exemplar,
+  ExemplarSchema,
+  TimeSeriesReportSchema,
+  TimeSeriesSchema,
+} from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
-import type { Exemplar, TimeSeries } from "../../leaf/leaf-request.ts";
 
 const FIELDS = TimeSeriesSchema.field;
 const TWO_32 = 2 ** 32;
+
+/** A `TimeSeries` of `query.proto`, whose points have numbers instead of BigInts. */
+export interface StreamedSeries {
+  readonly labels: Labels;
+  readonly buckets: readonly number[];
+  readonly sums: readonly number[];
+  readonly counts: readonly number[];
+  /** These are built one at a time too, because each has a copy of its labels. */
+  readonly exemplars: Iterable<Exemplar>;
+  readonly functionSums?: readonly number[];
+  readonly presentMs?: readonly number[];
+}
 
 /**
  * Encodes a `TimeSeriesReport`, one series at a time. The generated code would need objects for all
@@ -14,7 +31,10 @@ const TWO_32 = 2 ** 32;
  *
  * @throws {InvalidArgumentError} if the report exceeds `limit`.
  */
-export function encodeTimeSeries(all: Iterable<TimeSeries>, limit: ResponseLimit): Uint8Array<ArrayBuffer> {
+export function encodeTimeSeries(
+  all: Iterable<StreamedSeries>,
+  limit: ResponseLimit,
+): Uint8Array<ArrayBuffer> {
   const writer = new WireWriter(1024, limit.check);
   for (const series of all) {
     const { labels, buckets, sums, counts, exemplars, functionSums = [] } = series;
@@ -23,7 +43,8 @@ export function encodeTimeSeries(all: Iterable<TimeSeries>, limit: ResponseLimit
     writeIntegers(writer, FIELDS.bucket.number, buckets);
     writer.doubles(FIELDS.sum.number, sums);
     writeIntegers(writer, FIELDS.count.number, counts);
-    for (const exemplar of exemplars) writer.bytes(FIELDS.exemplars.number, encodeExemplar(exemplar));
+    for (const exemplar of exemplars)
+      writer.bytes(FIELDS.exemplars.number, toBinary(ExemplarSchema, exemplar));
     writer.doubles(FIELDS.functionSum.number, functionSums);
     writer.doubles(FIELDS.presentMs.number, series.presentMs ?? []);
     writer.end(start);
@@ -37,9 +58,4 @@ function writeIntegers(writer: WireWriter, field: number, values: readonly numbe
   const start = writer.begin(field);
   for (const value of values) writer.element(value >>> 0, Math.floor(value / TWO_32));
   writer.end(start);
-}
-
-function encodeExemplar({ bucket, timeMs, labels, ...rest }: Exemplar): Uint8Array {
-  const fields = { ...rest, bucket: BigInt(bucket), timeMs: BigInt(timeMs), labels: [...labels] };
-  return toBinary(ExemplarSchema, create(ExemplarSchema, fields));
 }

@@ -1,6 +1,7 @@
 import { PROFILE_TYPE_LABEL } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
-import type { LabelSet, UsageQuery } from "../../leaf/leaf-request.ts";
+import type { Labels } from "@hearth/labels";
+import type { UsageQuery } from "@hearth/proto/hearth/query/v1";
 
 /** The limit on the groups per value of the first label, such as the versions of one service. */
 export const MAX_SUBGROUPS = 200;
@@ -9,11 +10,11 @@ export const MAX_SUBGROUPS = 200;
 const MAX_REPORTED_STEPS = 4_000_000;
 
 /** @throws {InvalidArgumentError} if the report would be too large with this many groups. */
-export function checkGroupCount(count: number, { grid, groupBy }: UsageQuery): void {
-  if (count * grid.stepCount <= MAX_REPORTED_STEPS) return;
+export function checkGroupCount(count: number, { stepCount, groupBy }: UsageQuery): void {
+  if (count * stepCount <= MAX_REPORTED_STEPS) return;
   throw new InvalidArgumentError(
     `too many combinations of ${groupBy.join(", ")}: count=${count} ` +
-      `limit=${Math.floor(MAX_REPORTED_STEPS / grid.stepCount)}; narrow the label selector`,
+      `limit=${Math.floor(MAX_REPORTED_STEPS / stepCount)}; narrow the label selector`,
   );
 }
 
@@ -29,7 +30,7 @@ export function mainLabels(groupBy: readonly string[]): string[] {
  *
  * @returns the groups, each keyed by its labels as a JSON object.
  */
-export function groupSeries<Series extends { readonly labels: LabelSet }>(
+export function groupSeries<Series extends { readonly labels: Labels }>(
   series: readonly Series[],
   groupBy: readonly string[],
 ): Map<string, Series[]> {
@@ -42,12 +43,12 @@ export function groupSeries<Series extends { readonly labels: LabelSet }>(
   );
 }
 
-function byLabels<Series extends { readonly labels: LabelSet }>(
+function byLabels<Series extends { readonly labels: Labels }>(
   series: readonly Series[],
   names: readonly string[],
 ): Map<string, Series[]> {
   // Many series share one array of labels, whose key is then only worked out once.
-  const keys = new Map<LabelSet, string>();
+  const keys = new Map<Labels, string>();
   return Map.groupBy(series, ({ labels }) => {
     if (!keys.has(labels)) {
       const named = labels.filter(({ name }) => names.includes(name));

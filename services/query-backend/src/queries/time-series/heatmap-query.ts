@@ -1,18 +1,20 @@
 import { ResourceExhaustedError } from "@hearth/errors";
-import type { HeatmapQuery, LeafReport, TimeSeries } from "../../leaf/leaf-request.ts";
+import type { HeatmapQuery } from "@hearth/proto/hearth/query/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 import { Observations } from "./observations.ts";
-import { timeBucket } from "./points.ts";
-import type { Accumulator } from "../../leaf/sum/accumulator.ts";
+import { stepsOf, timeBucket } from "./points.ts";
+import type { Accumulator, LeafReport } from "../../leaf/sum/accumulator.ts";
+import { encodeTimeSeries, type StreamedSeries } from "./encode-time-series.ts";
 
 export function heatmapAccumulator(query: HeatmapQuery): Accumulator {
-  const observations = new Observations(query.kind, query.groupBy);
+  const observations = new Observations(query.spans ? "span" : "profile", query.groupBy);
   return {
-    needs: { rows: true, samples: query.kind === "span" },
+    needs: { rows: true, samples: query.spans },
     add({ index, rows, selected, samples }) {
       if (rows) observations.add({ index, rows, samples, includes: undefined }, selected);
       return 0;
     },
-    report: () => heatmapReport(observations, query),
+    report: (limit) => heatmapReport(observations, query, limit),
   };
 }
 
@@ -30,25 +32,26 @@ interface Cell {
  * yet, and we report the range of the values. In the second round, we count the observations in
  * each cell.
  */
-export function heatmapReport(observations: Observations, query: HeatmapQuery): LeafReport {
+function heatmapReport(observations: Observations, query: HeatmapQuery, limit: ResponseLimit): LeafReport {
   if (query.lowerBounds.length === 0) {
     const { values } = observations;
     const min = values.reduce((a, b) => Math.min(a, b), Infinity);
-    return { type: "valueRange", min, max: values.reduce((a, b) => Math.max(a, b), -Infinity) };
+    return { case: "valueRange", value: { min, max: values.reduce((a, b) => Math.max(a, b), -Infinity) } };
   }
-  return { type: "timeSeries", series: seriesOf(cellsByGroup(observations, query), observations, query) };
+  const series = seriesOf(cellsByGroup(observations, query), observations, query);
+  return { case: "timeSeries", value: encodeTimeSeries(series, limit) };
 }
 
 function* seriesOf(
   groups: ReadonlyMap<number, Map<number, Cell>>,
   observations: Observations,
   query: HeatmapQuery,
-): Generator<TimeSeries> {
+): Generator<StreamedSeries> {
   for (const [group, cells] of groups) {
     const ascending = [...cells].sort(([a], [b]) => a - b);
     const counts = ascending.map(([, { count }]) => count);
     const exemplars = query.exemplars
-      ? ascending.map(([number, { best }]) => observations.exemplar(best, number))
+      ? observations.exemplars(ascending.map(([number, { best }]) => [best, number]))
       : [];
     const labels = observations.labelsOf(group);
     yield { labels, buckets: ascending.map(([number]) => number), sums: counts, counts, exemplars };
@@ -57,6 +60,7 @@ function* seriesOf(
 
 function cellsByGroup(observations: Observations, query: HeatmapQuery): Map<number, Map<number, Cell>> {
   const { lowerBounds } = query;
+  const steps = stepsOf(query);
   const groups = new Map<number, Map<number, Cell>>();
   let cellCount = 0;
   for (const [observation, value] of observations.values.entries()) {
@@ -68,7 +72,7 @@ function cellsByGroup(observations: Observations, query: HeatmapQuery): Map<numb
       0,
       lowerBounds.findLastIndex((bound) => bound <= value),
     );
-    const number = timeBucket(observations.timeMsOf(observation), query) * lowerBounds.length + row;
+    const number = timeBucket(observations.timeMsOf(observation), steps) * lowerBounds.length + row;
     const cell = cells.get(number);
     if (cell) {
       cell.count++;

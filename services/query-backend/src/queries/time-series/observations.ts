@@ -4,14 +4,15 @@
  * stored as several rows, so an observation is complete only after the whole leaf has been read.
  * The planner never divides the rows of a profile among leaves.
  */
+import { create } from "@bufbuild/protobuf";
 import { grown, WORD, type ExactColumn } from "@hearth/columns";
 import { ResourceExhaustedError } from "@hearth/errors";
-import type { SeriesIndex } from "@hearth/labels";
+import type { Labels, SeriesIndex } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
 import type { Intervals, RowColumns, SampleColumns } from "@hearth/profile";
+import { type Exemplar, ExemplarSchema } from "@hearth/proto/hearth/query/v1";
 import { allowance } from "@hearth/runtime";
 import { finish, mix, SlotTable } from "@hearth/symbols";
-import type { Exemplar, LabelSet, ObservationKind } from "../../leaf/leaf-request.ts";
 import type { SamplePredicate } from "../../leaf/select/select-samples.ts";
 
 /** The maximum number of observations per leaf. An observation takes about 70 bytes. */
@@ -23,6 +24,8 @@ const SPAN_OFFSET = 16;
 const IDS_BYTES = 24;
 const GROUP_WORD = 6;
 const SERVICE_WORD = 7;
+
+type ObservationKind = "profile" | "span";
 
 export interface ObservedDataset {
   readonly index: SeriesIndex;
@@ -76,7 +79,7 @@ export class Observations {
     return this.#keys[observation * KEY_WORDS + GROUP_WORD]!;
   }
 
-  labelsOf(group: number): LabelSet {
+  labelsOf(group: number): Labels {
     return this.#labelSets.labelsOf(group);
   }
 
@@ -111,19 +114,23 @@ export class Observations {
     return order <= 0 ? a : b;
   }
 
-  exemplar(observation: number, bucket: number): Exemplar {
+  *exemplars(chosen: readonly (readonly [observation: number, bucket: number])[]): Generator<Exemplar> {
+    for (const [observation, bucket] of chosen) yield this.#exemplar(observation, bucket);
+  }
+
+  #exemplar(observation: number, bucket: number): Exemplar {
     const ids = this.#idsOf(observation);
     const [longId, spanId] = [ids.slice(0, SPAN_OFFSET), ids.slice(SPAN_OFFSET)];
     const labels = this.#labelSets.labelsOf(this.#labels[observation]!);
-    return {
-      bucket,
-      timeMs: this.timeMsOf(observation),
+    return create(ExemplarSchema, {
+      bucket: BigInt(bucket),
+      timeMs: BigInt(this.timeMsOf(observation)),
       value: this.#values[observation]!,
-      labels,
+      labels: [...labels],
       ...(this.#kind === "profile"
         ? { profileId: longId }
         : { spanId, ...(longId.some(Boolean) && { traceId: longId }) }),
-    };
+    });
   }
 
   #idsOf(observation: number): Uint8Array {
@@ -206,7 +213,7 @@ export class Observations {
   }
 }
 
-export function commonLabels(a: LabelSet, b: LabelSet): LabelSet {
+export function commonLabels(a: Labels, b: Labels): Labels {
   return a.filter((label) => b.some(({ name, value }) => name === label.name && value === label.value));
 }
 

@@ -1,24 +1,24 @@
 import { grown } from "@hearth/columns";
+import type { HeatmapQuery, TimeSeriesQuery } from "@hearth/proto/hearth/query/v1";
 import { PairInterner } from "@hearth/symbols";
-import type { TimeSeriesQuery } from "../../leaf/leaf-request.ts";
 
 /** The points of a leaf's time series. A point is a number for a group and a time bucket. */
 export class Points {
+  readonly steps: Steps;
   readonly functionCount: number;
   /** These two are replaced by longer arrays when points are added. */
   sums: Float64Array = new Float64Array(0);
   counts: Float64Array = new Float64Array(0);
   /** For each point in turn, the sum of each of the query's functions. */
   #functionSums = new Float64Array(0);
-  readonly #query: TimeSeriesQuery;
   /** The time buckets in use. They get small numbers, because they may exceed 32 bits. */
   readonly #buckets: number[] = [];
   readonly #bucketNumbers = new Map<number, number>();
   readonly #points = new PairInterner();
 
   constructor(query: TimeSeriesQuery) {
-    this.#query = query;
-    this.functionCount = query.functions?.length ?? 0;
+    this.steps = stepsOf(query);
+    this.functionCount = query.functions.length;
   }
 
   get count(): number {
@@ -27,7 +27,7 @@ export class Points {
 
   /** Finds or adds the point whose bucket contains `timeMs`. */
   atTime(group: number, timeMs: number): number {
-    const bucket = timeBucket(timeMs, this.#query);
+    const bucket = timeBucket(timeMs, this.steps);
     let number = this.#bucketNumbers.get(bucket);
     if (number === undefined) this.#bucketNumbers.set(bucket, (number = this.#buckets.push(bucket) - 1));
     const point = this.#points.intern(group, number);
@@ -74,10 +74,17 @@ export class Points {
   }
 }
 
+/** The time buckets of a query as numbers, because its BigInts would slow down loops over rows. */
+export interface Steps {
+  readonly originMs: number;
+  readonly stepMs: number;
+}
+
+export function stepsOf({ originMs, stepMs }: TimeSeriesQuery | HeatmapQuery): Steps {
+  return { originMs: Number(originMs), stepMs: Number(stepMs) };
+}
+
 /** Returns the index of the time bucket that contains `timeMs`. */
-export function timeBucket(
-  timeMs: number,
-  { originMs, stepMs }: Pick<TimeSeriesQuery, "originMs" | "stepMs">,
-): number {
+export function timeBucket(timeMs: number, { originMs, stepMs }: Steps): number {
   return Math.max(0, Math.ceil((timeMs - originMs) / stepMs));
 }

@@ -1,6 +1,6 @@
+import type { SampleSelector } from "@hearth/proto/hearth/query/v1";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
-import type { SampleSelector } from "../../leaf/leaf-request.ts";
-import { ALL_SAMPLES, SampleFilter } from "../../leaf/select/sample-filter.ts";
+import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
 import type { ObservedDataset } from "./observations.ts";
 
@@ -10,7 +10,7 @@ export function rowReader(
   selector: SampleSelector | undefined,
   tables: SharedTables,
 ): Omit<Accumulator, "report"> {
-  const filter = new SampleFilter(selector ?? ALL_SAMPLES, tables);
+  const filter = new SampleFilter(selector, tables);
   return {
     needs: { ...filter.needs, rows: true },
     add(selection) {

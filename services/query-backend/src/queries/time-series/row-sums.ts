@@ -1,9 +1,9 @@
 import { grown } from "@hearth/columns";
 import { callPairs, type PairRules, OriginCache } from "@hearth/analysis";
+import type { TimeSeriesQuery } from "@hearth/proto/hearth/query/v1";
 import type { CallTree } from "../../leaf/call-table.ts";
 import type { Reducer } from "../../leaf/sum/dataset-results.ts";
 import { FunctionMarks } from "../../leaf/select/function-marks.ts";
-import type { TimeSeriesQuery } from "../../leaf/leaf-request.ts";
 import type { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Numbered, Selection } from "../../leaf/selection.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
@@ -32,7 +32,8 @@ export class RowReducer implements Reducer<RowSums[]> {
   readonly #pages: RowSums[] = [];
 
   constructor(target: TimeSeriesSum, query: TimeSeriesQuery, filter: SampleFilter, tables: SharedTables) {
-    const { functions = [], rules } = query;
+    const { functions, pairRules } = query;
+    const rules = pairRules ? (JSON.parse(pairRules) as PairRules) : undefined;
     this.shown = new ShownSeries(query, filter.dropsSamples);
     this.identity = ["rows", filter.selector, functions, rules];
     this.#target = target;

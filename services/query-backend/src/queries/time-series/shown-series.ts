@@ -1,8 +1,9 @@
 import { crc32 } from "node:zlib";
+import { create } from "@bufbuild/protobuf";
 import { LabelSetTable } from "@hearth/labels/sets";
-import type { ShownSum, TimeSeriesQuery } from "../../leaf/leaf-request.ts";
+import { type ShownSum, ShownSumSchema, type TimeSeriesQuery } from "@hearth/proto/hearth/query/v1";
 import type { Selection } from "../../leaf/selection.ts";
-import { timeBucket } from "./points.ts";
+import { stepsOf, timeBucket } from "./points.ts";
 
 /** The frontend adds these up on its main thread, and nobody can tell more apart in a chart. */
 const MAX_SERIES = 1000;
@@ -41,7 +42,7 @@ export class ShownSeries {
   add({ index, rows: stored, weights }: Selection, pages: readonly RowSums[]): void {
     const { series, timeMs } = stored!;
     const groupOf = this.#labelSets.numberer(index, this.#query.groupBy);
-    const count = this.#query.functions?.length ?? 0;
+    const count = this.#query.functions.length;
     for (const { rows, totals, byFunction } of pages) {
       for (let i = 0; i < rows.length; i++) {
         const group = this.#open(groupOf(series[rows[i]!]!), count);
@@ -62,13 +63,16 @@ export class ShownSeries {
       return estimated.map((total, position) => ({ number, group, total, position }));
     });
     const largest = all.sort((a, b) => b.total - a.total).slice(0, MAX_SERIES);
-    return largest.map(({ number, group, total, position }) => ({
-      total,
-      key: crc32(JSON.stringify([this.#labelSets.labelsOf(number), position])),
-      firstBucket: timeBucket(group.firstMs, this.#query),
-      lastBucket: timeBucket(group.lastMs, this.#query),
-      rowCount: group.rowCount,
-    }));
+    const steps = stepsOf(this.#query);
+    return largest.map(({ number, group, total, position }) =>
+      create(ShownSumSchema, {
+        total,
+        key: crc32(JSON.stringify([this.#labelSets.labelsOf(number), position])),
+        firstBucket: timeBucket(group.firstMs, steps),
+        lastBucket: timeBucket(group.lastMs, steps),
+        rowCount: group.rowCount,
+      }),
+    );
   }
 
   #open(number: number, functionCount: number): Group {

@@ -6,8 +6,8 @@
 import { grown } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { ProfileCounter, profilesInRow, type RowColumns } from "@hearth/profile";
+import type { TimeSeriesQuery, Weighting } from "@hearth/proto/hearth/query/v1";
 import { allowance } from "@hearth/runtime";
-import type { TimeSeriesQuery, Weighting } from "../../leaf/leaf-request.ts";
 import { CountedTime } from "../../leaf/select/weights.ts";
 import { type ObservedDataset, rowValue } from "./observations.ts";
 import type { Points } from "./points.ts";
@@ -35,7 +35,7 @@ export class Spreader {
     this.#query = query;
     this.#weighting = weighting;
     this.#points = points;
-    this.#firstEndMs = query.originMs + (weighting.includesEnd ? 0 : 1);
+    this.#firstEndMs = points.steps.originMs + (weighting.includesEnd ? 0 : 1);
   }
 
   /** Returns the rows whose own time is reported. Only those can be exemplars. */
@@ -92,12 +92,12 @@ export class Spreader {
     } else {
       latest.point = this.#nextPoints[point]! - 1;
       latest.startMs = latest.endMs;
-      latest.endMs += this.#query.stepMs;
+      latest.endMs += this.#points.steps.stepMs;
     }
   }
 
   #moveTo(group: number, timeMs: number): void {
-    const { stepMs } = this.#query;
+    const { stepMs } = this.#points.steps;
     const latest = this.#latest;
     latest.group = group;
     latest.point = this.#points.atTime(group, this.#weighting.includesEnd ? timeMs + 1 : timeMs);

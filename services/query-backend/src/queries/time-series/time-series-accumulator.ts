@@ -1,9 +1,11 @@
+import { create } from "@bufbuild/protobuf";
+import { SampleSelectorSchema, type TimeSeriesQuery, type Weighting } from "@hearth/proto/hearth/query/v1";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
-import type { TimeSeriesQuery, Weighting } from "../../leaf/leaf-request.ts";
-import { ALL_SAMPLES, SampleFilter } from "../../leaf/select/sample-filter.ts";
+import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
 import { RowReducer } from "./row-sums.ts";
 import { TimeSeriesSum } from "./time-series-query.ts";
+import { encodeTimeSeries } from "./encode-time-series.ts";
 
 export function timeSeriesAccumulator(
   query: TimeSeriesQuery,
@@ -12,9 +14,10 @@ export function timeSeriesAccumulator(
 ): Accumulator {
   const sum = new TimeSeriesSum(query, weighting);
   const { callSite, frameFilter } = query;
-  const filter = new SampleFilter(query.selector ?? { ...ALL_SAMPLES, callSite, frameFilter }, tables);
-  const hasFunctions = Boolean(query.functions?.length);
-  const readsSpans = query.exemplars === "span";
+  const selector = query.selector ?? create(SampleSelectorSchema, { callSite, frameFilter });
+  const filter = new SampleFilter(selector, tables);
+  const hasFunctions = query.functions.length > 0;
+  const readsSpans = query.exemplars && query.spanExemplars;
   const reducer = new RowReducer(sum, query, filter, tables);
   return {
     needs: {
@@ -36,6 +39,6 @@ export function timeSeriesAccumulator(
       return 0;
     },
     shown: () => reducer.shown.report(),
-    report: () => ({ type: "timeSeries", series: sum.report() }),
+    report: (limit) => ({ case: "timeSeries", value: encodeTimeSeries(sum.report(), limit) }),
   };
 }

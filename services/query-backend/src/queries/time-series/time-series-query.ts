@@ -1,10 +1,11 @@
 import { LabelSetTable, largestSeries } from "@hearth/labels/sets";
 import { ProfileCounter } from "@hearth/profile";
+import type { TimeSeriesQuery, Weighting } from "@hearth/proto/hearth/query/v1";
 import { PairInterner } from "@hearth/symbols";
-import type { TimeSeries, TimeSeriesQuery, Weighting } from "../../leaf/leaf-request.ts";
 import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
 import { Points } from "./points.ts";
 import { Spreader } from "./spreader.ts";
+import type { StreamedSeries } from "./encode-time-series.ts";
 
 /**
  * Builds time series by grouping rows by the query's `groupBy` labels and summing their values in
@@ -31,7 +32,8 @@ export class TimeSeriesSum {
     this.#query = query;
     this.#points = new Points(query);
     this.#spreader = weighting && new Spreader(query, weighting, this.#points);
-    if (query.exemplars) this.#candidates = new Observations(query.exemplars, query.groupBy);
+    if (query.exemplars)
+      this.#candidates = new Observations(query.spanExemplars ? "span" : "profile", query.groupBy);
   }
 
   /** @param functionSums - for each selected row in turn, the sum of each function. */
@@ -64,7 +66,7 @@ export class TimeSeriesSum {
     }
   }
 
-  *report(): Generator<TimeSeries> {
+  *report(): Generator<StreamedSeries> {
     const all = this.#points;
     const presentMsOf = this.#spreader?.presence.byGroup();
     const exemplars = this.#chooseExemplars();
@@ -75,6 +77,9 @@ export class TimeSeriesSum {
     const bucketOf = (point: number): number => all.bucketOf(point);
     for (const group of this.#reportedGroups()) {
       const points = pointsOf(group).sort((a, b) => bucketOf(a) - bucketOf(b));
+      const chosen = points
+        .filter((point) => exemplars.has(point))
+        .map((point) => [exemplars.get(point)!, bucketOf(point)] as const);
       yield {
         labels: this.#labelSets.labelsOf(group),
         buckets: points.map(bucketOf),
@@ -84,9 +89,7 @@ export class TimeSeriesSum {
         ...(all.functionCount > 0 && {
           functionSums: points.flatMap((point) => [...all.functionSumsOf(point)]),
         }),
-        exemplars: points
-          .filter((point) => exemplars.has(point))
-          .map((point) => this.#candidates!.exemplar(exemplars.get(point)!, bucketOf(point))),
+        exemplars: this.#candidates?.exemplars(chosen) ?? [],
       };
     }
   }

@@ -2,34 +2,39 @@ import {
   encodeTotals,
   indexFunctions,
   indexNodes,
+  type NodeIndex,
   OriginCache,
+  type PairRules,
+  rememberingParser,
   sumFunctions,
   totalsOf,
   TotalsSum,
-  type NodeIndex,
-  rememberingParser,
 } from "@hearth/analysis";
+import type { TotalsQuery } from "@hearth/proto/hearth/query/v1";
 import { roughValues } from "@hearth/tree";
-import type { TotalsQuery } from "../../leaf/leaf-request.ts";
 import type { PartialFunctionTree } from "./tree-views.ts";
 
 /** Sums partial trees by service, function and call pair. See `TotalsQuery` in `query.proto`. */
 export class ServiceTotals {
   readonly #query: TotalsQuery;
+  readonly #rules: ReadonlyMap<string, PairRules>;
   readonly #parse = rememberingParser();
   readonly #services = new Map<string, { readonly origins: OriginCache; readonly sum: TotalsSum }>();
 
   constructor(query: TotalsQuery) {
     this.#query = query;
+    this.#rules = new Map(
+      Object.entries(query.pairRules).map(([service, json]) => [service, JSON.parse(json) as PairRules]),
+    );
   }
 
   add(partial: PartialFunctionTree, service: string): void {
-    const { rules, prefixes, search } = this.#query;
+    const { prefixes, search } = this.#query;
     const tree = { ...partial, self: roughValues(partial.self) };
     let index: NodeIndex | undefined;
     if (!this.#services.has(service)) {
       const { guess, usesLeaves } =
-        rules.get(service) ?? (index = indexFunctions(tree, { prefixes, search }, this.#parse));
+        this.#rules.get(service) ?? (index = indexFunctions(tree, { prefixes, search }, this.#parse));
       this.#services.set(service, { origins: new OriginCache({ guess, usesLeaves }), sum: new TotalsSum() });
     }
     const { origins, sum } = this.#services.get(service)!;

@@ -1,6 +1,6 @@
-import { assertNever, InvalidArgumentError } from "@hearth/errors";
+import { InvalidArgumentError } from "@hearth/errors";
+import { type TreeQuery, TreeView } from "@hearth/proto/hearth/query/v1";
 import { encodeSketch, SketchBuilder, type SketchInput } from "@hearth/tree";
-import type { TreeQuery } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import { ServiceTotals } from "./service-totals.ts";
@@ -18,7 +18,8 @@ import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
 /** Reduces the partial trees of a leaf to a sketch. See `TreeQuery` in `query.proto`. */
 export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables): Accumulator {
-  const { view = "names", maxNodes = 0, reportNodes = 0, pins, byService = false } = query;
+  const { view, reportNodes, pins, byService } = query;
+  const maxNodes = Math.max(0, Number(query.maxNodes));
   const { limits } = tables;
   const heldNodes = Math.max(limits.heldNodes, 2 * maxNodes);
   const sketch = new SketchBuilder({ maxNodes, reportNodes: reportNodes || heldNodes, heldNodes, pins });
@@ -52,18 +53,18 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
     reducer: partials,
     shown: () => filter.shown(),
     report() {
-      const last = view === "names" && !totals && !byService ? partials.takeSmall("") : undefined;
+      const last = view === TreeView.NAMES && !totals && !byService ? partials.takeSmall("") : undefined;
       const whole = last && sketch.asSketch(nameView(last));
       if (last && !whole) take(last, "");
       partials.flush();
       const encoded = encodeSketch(whole ?? sketch.build());
-      return { type: "tree", ...encoded, totals: totals?.encode() ?? new Uint8Array(0) };
+      return { case: "tree", value: { ...encoded, totals: totals?.encode() ?? new Uint8Array(0) } };
     },
   };
 }
 
 function viewsOf(
-  { view = "names", path = [] }: TreeQuery,
+  { view, path }: TreeQuery,
   {
     partial,
     service,
@@ -72,22 +73,21 @@ function viewsOf(
   pieceNodes: number,
 ): Iterable<SketchInput> {
   switch (view) {
-    case "names":
+    case TreeView.NAMES:
       return [nameView(partial)];
-    case "named":
+    case TreeView.NAMED:
       return [namedView(partial)];
-    case "frames":
+    case TreeView.FRAMES:
       return [frameView(partial, service)];
-    case "functions":
+    case TreeView.FUNCTIONS:
       return [functionView(functions(), path)];
-    case "callees":
+    case TreeView.CALLEES:
       return [calleeView(functions(), path[0] ?? "")];
-    case "callers":
+    case TreeView.CALLERS:
       return callerViews(functions(), path[0] ?? "", pieceNodes);
-    case "none":
-      return [];
+    case TreeView.NONE:
     default:
-      return assertNever(view);
+      return [];
   }
 }
 

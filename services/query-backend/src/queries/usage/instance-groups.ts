@@ -1,7 +1,6 @@
 import { instanceKey, sampleInstances } from "@hearth/analysis/usage";
-import { type Label, labelsOf, type SeriesIndex } from "@hearth/labels";
+import { type Label, type Labels, labelsOf, type SeriesIndex } from "@hearth/labels";
 import { identifyingLabels } from "@hearth/labels/identity";
-import type { LabelSet } from "../../leaf/leaf-request.ts";
 
 /**
  * Groups series by instance. A group has the labels that all of its series have in common, so
@@ -11,7 +10,7 @@ export class InstanceGroups {
   readonly #common = new Map<string, Label[]>();
 
   /** Returns a function that gives each series the labels of its group, which may shrink later. */
-  labeler(index: SeriesIndex): (position: number) => LabelSet {
+  labeler(index: SeriesIndex): (position: number) => Labels {
     const names = index.columns.map(({ name }) => name).filter((name) => !name.startsWith("__"));
     const identifying = identifyingLabels(names);
     return (position) => {
@@ -25,13 +24,13 @@ export class InstanceGroups {
   }
 
   /** Returns a sample of the groups, each keyed by its labels as a JSON object. */
-  group<Series extends { readonly labels: LabelSet }>(series: readonly Series[]): Map<string, Series[]> {
+  group<Series extends { readonly labels: Labels }>(series: readonly Series[]): Map<string, Series[]> {
     const groups = Map.groupBy(series, ({ labels }) => labels);
     const sampled = sampleInstances(groups, ([labels]) => instanceKey(recordOf(labels)));
     return new Map(sampled.map(([labels, own]) => [JSON.stringify(recordOf(labels)), own]));
   }
 }
 
-function recordOf(labels: LabelSet): Record<string, string> {
+function recordOf(labels: Labels): Record<string, string> {
   return Object.fromEntries(labels.map(({ name, value }) => [name, value]));
 }

@@ -8,7 +8,7 @@ import {
 import { profilesInRow } from "@hearth/profile";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
-import type { UsageQuery } from "../../leaf/leaf-request.ts";
+import type { UsageQuery } from "@hearth/proto/hearth/query/v1";
 import type { CountedTime } from "../../leaf/select/weights.ts";
 import { checkGroupCount, mainLabels, MAX_SUBGROUPS } from "../time-series/group-series.ts";
 import { type ObservedDataset, valueAt } from "../time-series/observations.ts";
@@ -70,11 +70,10 @@ export class MinuteUsage {
     const count = (this.#subgroupCounts[main] = (this.#subgroupCounts[main] ?? 0) + 1);
     if (count > MAX_SUBGROUPS && labels !== main) return this.#groupOf(main, main);
     checkGroupCount(this.#groups.size + 1, this.#query);
-    const { grid } = this.#query;
-    const zeros = Array<number>(grid.stepCount).fill(0);
+    const zeros = Array<number>(this.#query.stepCount).fill(0);
     const group = {
       ...emptyTally(),
-      grid,
+      grid: this.#query,
       sums: zeros,
       counts: [...zeros],
       heldMs: 0,

@@ -1,6 +1,8 @@
 import type { RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import { mergedOnce, mergedTo, runQueries, segment } from "../../../test/support/query-blocks.ts";
+import { queryOf } from "../../../test/support/leaf-requests.ts";
+import { contentOf } from "../../../test/support/read-reports.ts";
 
 const MINUTE_MS = 60_000;
 const START_MS = 19_676 * 1440 * MINUTE_MS;
@@ -29,15 +31,15 @@ describe.each([60_000, 0])("the runs of profiles that state a duration of %d ms"
       startMs: START_MS,
       endMs: START_MS + 30 * 1440 * MINUTE_MS,
       queries: [
-        { type: "usage", grid: GRID, groupBy: ["service_name"], talliedType: "", asRecordings: true },
+        queryOf("usage", { ...GRID, groupBy: ["service_name"], talliedType: "", asRecordings: true }),
       ],
     });
     const runs = want.map((text) => {
       const [from, to, share] = text.split(/[- ]/u).map(Number);
       return { startMs: START_MS + from! * MINUTE_MS, endMs: START_MS + to! * MINUTE_MS, share };
     });
-    expect(reports).toMatchObject([
-      { usage: { recordings: [{ labels: { service_name: "shop" }, total: 16, runs }] } },
+    expect(reports.map(contentOf)).toMatchObject([
+      { recordings: [{ labels: { service_name: "shop" }, total: 16, runs }] },
     ]);
   });
 });

@@ -1,9 +1,10 @@
 import { joinRuns, limitGaps, PAUSE_MS, type Run } from "@hearth/analysis/usage";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { meanDurationMs, ProfileCounter, profilesInRow, type RowColumns } from "@hearth/profile";
+import type { UsageQuery } from "@hearth/proto/hearth/query/v1";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
-import type { UsageQuery } from "../../leaf/leaf-request.ts";
 import { valueAt } from "../time-series/observations.ts";
+import { encodeUsage } from "./encode-usage.ts";
 
 interface Group {
   total: number;
@@ -65,7 +66,7 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
       }
       return 0;
     },
-    report() {
+    report(limit) {
       const runs = limitGaps(Array.from(groups.values(), runsOf), MAX_GAPS);
       const recordings = Array.from(groups, ([number, { total, intervalMs }], i) => ({
         labels: Object.fromEntries(labelSets.labelsOf(number).map(({ name, value }) => [name, value])),
@@ -73,7 +74,7 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
         intervalMs,
         runs: runs[i]!,
       }));
-      return { type: "usage", usage: { groups: [], tallies: [], valueCount: 0, recordings } };
+      return { case: "usage", value: encodeUsage({ recordings }, limit) };
     },
   };
 }

@@ -1,19 +1,21 @@
+import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
   addTally,
   emptyTally,
+  type LabeledUsage,
   type LabelTally,
   measureUsage,
   type SeriesProfiles,
   tallyOf,
 } from "@hearth/analysis/usage";
 import { MINUTE_MS, PROFILE_TYPE_LABEL, typedRows } from "@hearth/block";
-import { checkLabelListSize, labelListEntrySize, namedAsAsked } from "@hearth/labels";
+import { checkLabelListSize, labelListEntrySize, type Labels, namedAsAsked } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { Intervals, ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
+import type { UsageQuery, UsageReportSchema, Weighting } from "@hearth/proto/hearth/query/v1";
 import { CountedTime } from "../../leaf/select/weights.ts";
 import { groupSeries, checkGroupCount } from "../time-series/group-series.ts";
-import type { LabelSet, UsageQuery, UsageReport, Weighting } from "../../leaf/leaf-request.ts";
 import { type ObservedDataset, rowValue } from "../time-series/observations.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
@@ -21,6 +23,7 @@ import { rowReader } from "../time-series/row-reader.ts";
 import { runsAccumulator } from "./runs-query.ts";
 import { InstanceGroups } from "./instance-groups.ts";
 import { MinuteUsage } from "./minute-usage.ts";
+import { encodeUsage } from "./encode-usage.ts";
 
 export function usageAccumulator(
   query: UsageQuery,
@@ -31,7 +34,7 @@ export function usageAccumulator(
   const sum = new UsageSum(query, weighting);
   return {
     ...rowReader(sum, query.selector, tables),
-    report: () => ({ type: "usage", usage: sum.report() }),
+    report: (limit) => ({ case: "usage", value: encodeUsage(sum.report(), limit) }),
   };
 }
 
@@ -52,7 +55,7 @@ interface Rows {
 interface Series {
   readonly number: number;
   /** The labels to group by. The series of a group share this array. */
-  readonly labels: LabelSet;
+  readonly labels: Labels;
   longestHoldMs: number;
   /** Stands for the series' service and profile type. */
   readonly scope: number;
@@ -62,6 +65,9 @@ interface Series {
   readonly firstRow: number;
   lastRow: number;
 }
+
+/** Generated types have no read-only lists. Encoding changes nothing, so a cast saves a copy. */
+type ReportedGroup = LabeledUsage & { sums: number[]; counts: number[] };
 
 const NO_ROW = -1;
 
@@ -75,7 +81,7 @@ export class UsageSum {
   readonly #query: UsageQuery;
   readonly #series = new Map<bigint, Series>();
   readonly #labelSets = new LabelSetTable();
-  readonly #groupLabels = new Map<number, LabelSet>();
+  readonly #groupLabels = new Map<number, Labels>();
   /** The rows of all series. Arrays for each series would be too large for many short series. */
   readonly #rows = noRows();
   /** For each row, the position of the next row of its series. */
@@ -128,21 +134,20 @@ export class UsageSum {
     }
   }
 
-  report(): UsageReport {
-    const { grid, groupBy } = this.#query;
+  report(): MessageInitShape<typeof UsageReportSchema> {
     const all = [...this.#series.values()];
-    const byGroup = this.#instances?.group(all) ?? groupSeries(all, groupBy);
+    const byGroup = this.#instances?.group(all) ?? groupSeries(all, this.#query.groupBy);
     checkGroupCount(byGroup.size, this.#query);
     const groups = Array.from(byGroup, ([key, series]) => {
       const sources = this.#sourcesOf(series).map((source) => this.#shareOf(this.#rowsOf(source)));
       const labels = JSON.parse(key) as Record<string, string>;
       const holdMs = series.reduce((longest, { longestHoldMs }) => Math.max(longest, longestHoldMs), 0);
-      return { labels, ...measureUsage(sources, grid, holdMs) };
+      return { labels, ...measureUsage(sources, this.#query, holdMs) };
     });
     for (const source of this.#sourcesOf(all.filter(({ tallied }) => tallied !== undefined)))
       this.#tallySource(source);
     return {
-      groups: [...groups, ...this.#minutes.report()],
+      groups: [...groups, ...this.#minutes.report()] as ReportedGroup[],
       tallies: [...this.#tallies.values()],
       valueCount: this.#valueCount,
     };

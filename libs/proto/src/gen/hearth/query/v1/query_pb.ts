@@ -25,6 +25,8 @@ export const file_hearth_query_v1_query: GenFile = /*@__PURE__*/
  */
 export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
   /**
+   * The request is rejected if it includes a dataset that belongs to any other tenant.
+   *
    * @generated from field: repeated string tenants = 1;
    */
   tenants: string[];
@@ -695,7 +697,7 @@ export const ValueRangeSchema: GenMessage<ValueRange> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 14);
 
 /**
- * Restricts a query to a subset of the samples.
+ * Restricts a query to a subset of the samples. An empty list selects every sample.
  *
  * @generated from message hearth.query.v1.SampleSelector
  */
@@ -1679,6 +1681,8 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
   value: number;
 
   /**
+   * The profile's labels, excluding the labels that the query groups by.
+   *
    * @generated from field: repeated hearth.metastore.v1.LabelPair labels = 5;
    */
   labels: LabelPair[];

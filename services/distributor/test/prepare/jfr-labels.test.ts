@@ -45,7 +45,7 @@ function stored(upload: Upload): string[] {
   };
   const [profile] = extractProfiles(
     { content: recordingOf(upload), format: "jfr", description, agentLabels: () => undefined },
-    { limits, maxProfiles: 1, nowNanos, warn: () => {} },
+    { limits, maxProfiles: 1, nowNanos, warn: () => {}, assume: () => {} },
   ).profiles;
   const { services, counts } = prepared(profile!.body, { labels: profile!.labels, limits });
   expect(counts.droppedLabels).toBe(0);

@@ -14,7 +14,7 @@ import { allowance, releaseBytes } from "@hearth/runtime";
 import { askForMemory } from "@hearth/worker-pool";
 
 import { labelsToStore, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
-import { limitWarnings } from "../limit-warnings.ts";
+import { limitWarnings } from "./limit-warnings.ts";
 import { buildServices } from "./build-services.ts";
 import { checkProfileTypes } from "./check-profile-types.ts";
 import { checkTotals } from "./check-totals.ts";

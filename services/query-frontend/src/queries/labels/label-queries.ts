@@ -1,4 +1,4 @@
-import { create, toBinary } from "@bufbuild/protobuf";
+import { encodeLabelSets } from "@hearth/labels/sets";
 import type { LabelSet } from "@hearth/proto/hearth/metastore/v1";
 import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { type Clock, TimeSlicer } from "@hearth/runtime";
@@ -92,8 +92,9 @@ async function encodedInChunks(sets: readonly LabelSet[], clock: Clock): Promise
   const slicer = new TimeSlicer(clock);
   const parts: Uint8Array[] = [];
   for (let at = 0; at < sets.length; at += SETS_PER_CHUNK) {
-    const labelSets = sets.slice(at, at + SETS_PER_CHUNK);
-    parts.push(toBinary(SeriesReportSchema, create(SeriesReportSchema, { labelSets })));
+    const labelSets = sets.slice(at, at + SETS_PER_CHUNK).map(({ labels }) => labels);
+    // The metastore has already limited the size of the list.
+    parts.push(encodeLabelSets(labelSets, SeriesReportSchema.field.labelSets.number, () => {}));
     await slicer.pass();
   }
   return parts;

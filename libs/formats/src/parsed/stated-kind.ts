@@ -66,7 +66,7 @@ export function kindOf(stated: StatedKind): ProfileKind {
 function samplingAssumption(measured: string): string {
   return (
     `the file states no unit, so its values were assumed to be samples of ${measured === "cpu" ? "CPU" : measured} time ` +
-    `at ${DEFAULT_SAMPLE_RATE_HZ} Hz; state the rate with sampleRate (hearth upload: --sample-rate), or end the ` +
+    `at ${DEFAULT_SAMPLE_RATE_HZ} Hz; state the rate with sampleRate (on the command line: --sample-rate), or end the ` +
     "service's name with a suffix such as .inuse_space, .alloc_space or .alloc_objects"
   );
 }

@@ -68,7 +68,8 @@ export async function pushHistory(tenant: Tenant, history: History): Promise<voi
       };
       series.push({
         labels: Object.entries(labels).map(([name, value]) => ({ name, value })),
-        samples: [{ rawProfile: Buffer.from(profile).toString("base64") }],
+        // With an ID, a minute that a test sends again counts once.
+        samples: [{ rawProfile: Buffer.from(profile).toString("base64"), ID: `minute-${minute}` }],
       });
     }
   }

@@ -32,7 +32,7 @@ export interface TimeSeriesOptions {
 export interface MergedSeries {
   /** The labels that identify this series, in the same order as the query's `groupBy`. */
   readonly labels: readonly Label[];
-  /** Point `i` has the timestamp `timesMs[i]` and the value `values[i]`. They are sorted by time. */
+  /** Point `i` has the timestamp `timesMs[i]` and the value `values[i]`. Times are ascending. */
   readonly timesMs: readonly number[];
   readonly values: readonly number[];
   /** Has the highest exemplar of each point that has any, by the point's timestamp. */

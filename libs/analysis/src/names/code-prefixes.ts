@@ -1,8 +1,10 @@
 /** Prefixes of names and files, with which users say what their own code is. */
 import type { FunctionName } from "./function-name.ts";
 import { withoutModuleVersion } from "./go-modules.ts";
-import { SHADING } from "./known-code.ts";
 import { installedPackageOf, stablePath } from "./source-path.ts";
+
+/** A shaded jar moves its libraries under such a prefix, as in `acme.com.google.gson`. */
+export const SHADING = /^(?:\w{4,}\.(?=(?:com|org|net|jakarta)\.)|[\w.]*\.shaded\.)/u;
 
 /** A plain prefix means `only`, one after `+` means `own`, and one after `-` means `foreign`. */
 export type Mark = "only" | "own" | "foreign";

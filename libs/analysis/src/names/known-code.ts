@@ -4,6 +4,7 @@
  */
 import { RUNTIME_LIBRARY } from "@hearth/symbols";
 
+import { SHADING } from "./code-prefixes.ts";
 import type { FunctionName } from "./function-name.ts";
 import { installedPackageOf, stablePath } from "./source-path.ts";
 
@@ -30,8 +31,6 @@ const GO_LIBRARY = startsWithAny(`(?:google.)?golang.org gopkg.in go.uber.org go
   twmb segmentio IBM/sarama klauspost sirupsen rs golang golang-jwt gogo google json-iterator
   shopspring opentracing(?:-contrib)? prometheus/client_golang grafana/(?:pyroscope-go dskit))`);
 
-/** A shaded jar moves its libraries under such a prefix, as in `acme.com.google.gson`. */
-export const SHADING = /^(?:\w{4,}\.(?=(?:com|org|net|jakarta)\.)|[\w.]*\.shaded\.)/u;
 const JAVA_STANDARD = startsWithAny("java javax jdk sun com.sun kotlin scala clojure groovy");
 const JAVA_LIBRARY = startsWithAny(`jakarta kotlinx akka reactor okhttp3 okio feign datadog redis
   ch.qos one.profiler ml.dmlc net.bytebuddy software.amazon org.(?:apache springframework eclipse

@@ -21,7 +21,7 @@ import { authFileText } from "@hearth/auth/testing";
 import { systemClock } from "@hearth/runtime";
 
 import { createMemoryCgroup, type MemoryCgroup } from "../support/cgroup.ts";
-import { ServerProcess } from "../support/server-process.ts";
+import { ALL_LABEL_VALUES, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { type Attacks, HOSTILE_TENANTS, type Rounds } from "./attacks/attack.ts";
 import { backgroundAttacks, MAX_TARGETS } from "./attacks/background.ts";
@@ -109,7 +109,7 @@ function startServer(dir: string, cgroup: MemoryCgroup, cluster: FakeCluster): P
       `-auth.file=${join(dir, "auth.yaml")}`,
       `-scrape.config-file=${join(dir, "jobs.yaml")}`,
       `-scrape.max-targets=${MAX_TARGETS}`,
-
+      ALL_LABEL_VALUES,
       "-ruler.enabled",
       "-ruler.evaluation-interval=15s",
       `-ruler.remote-write-url=${cluster.url}/write`,

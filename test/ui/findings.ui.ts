@@ -40,6 +40,11 @@ browserTest("a regression has one number in every view", async (ui) => {
 
 browserTest("one click leads from the start page to the responsible line, also on a phone", async (ui) => {
   const page = await ui.open("", { size: "phone" });
+  // The notice arrives after the lines, and pushes them down.
+  await page.route("**/ListChanges", async (route) => {
+    await page.getByRole("row", { name: /rule\.go:130/u }).waitFor();
+    await route.fallback();
+  });
   await choose(page, "rule.go:132");
   const line = page.getByRole("group", { name: "Lines" }).getByRole("row", { name: /rule\.go:132/u });
   expect(await line.innerText()).toMatch(/regexp\.MustCompile.*causes the regression · new in this version/u);

@@ -59,7 +59,9 @@ export function FileListing(props: FileListingProps): VNode {
   const isPhone = useIsPhone();
   useEffect(() => {
     // On a phone, the whole page scrolls, and the lines start below the fold.
-    if (props.isFirst) targetRow.current?.scrollIntoView({ block: isPhone ? "center" : "nearest" });
+    const row = props.isFirst ? targetRow.current : null;
+    if (row && isPhone) return keepInView(row);
+    return row?.scrollIntoView({ block: "nearest" });
   }, [source.data, markedLine]);
   const amount = (value = 0, className = "num"): VNode => (
     <td class={className}>
@@ -179,4 +181,21 @@ function Callees({
       {callees.length > MAX_CALLEES && <li>and {plural(callees.length - MAX_CALLEES, "smaller call")}</li>}
     </ul>
   );
+}
+
+/**
+ * Centers a row, and does so again whenever a late notice above it makes the page longer. That ends
+ * when the user does anything, or when the returned function is called.
+ */
+function keepInView(row: Element): () => void {
+  const observer = new ResizeObserver(() => row.scrollIntoView({ block: "center" }));
+  for (let above = row.parentElement; above; above = above.parentElement) observer.observe(above);
+  const listening = new AbortController();
+  const stop = (): void => {
+    observer.disconnect();
+    listening.abort();
+  };
+  for (const type of ["pointerdown", "wheel", "keydown"])
+    addEventListener(type, stop, { signal: listening.signal });
+  return stop;
 }

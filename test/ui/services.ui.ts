@@ -47,6 +47,13 @@ browserTest("the changed service stays first while all others decline in the eve
     server.url,
     profiles.filter(({ profiler }) => profiler === "process_cpu"),
   );
+  // On a busy machine, the first checks take longer than a page may take to load.
+  const checked = await fetch(`${server.url}/hearth.v1.AnalysisService/ListChanges`, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ end: NOW_UNIX_MS }),
+  });
+  expect(await checked.text()).toContain("checkout");
   const page = await ui.open("", { server });
   await saveScreenshot(page, "services-evening");
   expect(await page.innerText(".page-head")).toMatch(/Most services use \d+% less/u);

@@ -24,7 +24,7 @@ export interface QueryScope {
   readonly wholeSums?: boolean;
   /** If unset, profiles count whole, by their timestamp. */
   readonly weighting?: Weighting | undefined;
-  /** How far outside a weighted range rows are looked for. By default, as far as any can reach. */
+  /** Rows are read up to this far outside a weighted range. The default is the longest hold. */
   readonly marginMs?: number | undefined;
   /** Whether backends probably keep all rows of a leaf, to infer their holds. */
   readonly keepsRows?: boolean;

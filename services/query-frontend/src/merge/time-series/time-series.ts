@@ -35,7 +35,7 @@ export interface MergedSeries {
   /** Point `i` has the timestamp `timesMs[i]` and the value `values[i]`. Times are ascending. */
   readonly timesMs: readonly number[];
   readonly values: readonly number[];
-  /** Has the highest exemplar of each point that has any, by the point's timestamp. */
+  /** Maps the timestamp of a point to its highest exemplar, if it has one. */
   readonly exemplars: ReadonlyMap<number, MergedExemplar>;
 }
 

@@ -52,7 +52,7 @@ export { type PageSource, readSamplePages } from "./read-sample-pages.ts";
 export { ANY_SPAN, fetchPagesWithIds } from "./sections/ids-section.ts";
 export { decodeLogBatches, decodeLogRows } from "./sections/log-sections.ts";
 export { decodeProfiles, decodeTotals, type StoredRows } from "./sections/profiles-section.ts";
-export { decodeSamples, NO_LINES } from "./sections/samples-section.ts";
+export { NO_LINES } from "./sections/samples-section.ts";
 export { PAGE_VALUES } from "./sections/samples-writer.ts";
 export { decodeSeriesSection } from "./sections/series-section.ts";
 export { decodeSymbols } from "./sections/symbols-section.ts";

@@ -8,14 +8,7 @@ import fc from "fast-check";
 import { parquetMetadata, parquetReadObjects } from "hyparquet";
 import { blockId, never, readerOf } from "../../test/support/merge-fixture.ts";
 import { DATASET_SECTIONS, decodeDataset } from "../decode-dataset.ts";
-import {
-  BlockWriter,
-  decodeSamples,
-  fetchSections,
-  MemoryPartSink,
-  readSamplePages,
-  type PageSource,
-} from "../index.ts";
+import { BlockWriter, fetchSections, MemoryPartSink, readSamplePages, type PageSource } from "../index.ts";
 import { decodeProfiles, encodeProfiles } from "./profiles-section.ts";
 
 type Samples = RowSketch["samples"];
@@ -104,8 +97,6 @@ describe("pages of samples", () => {
         const selected = [...rows.keys()].filter((row) => rows[row]![2]);
         const want = sketchRows(columns).map((row, i) => (rows[i]![2] ? row : { ...row, samples: [] }));
         const source = await store(columns, pageValues);
-        const samples = decodeSamples(source.bytes.subarray(0, source.meta.sections[0]!.sizeBytes), source);
-        expect(sketchRows({ ...columns, samples })).toEqual(sketchRows(columns));
         const got = await read(source, selected);
         expect(sketchRows({ ...columns, ...got })).toEqual(want);
         expect(got.samples.traceId?.filter((_, i) => i % 2 === 0)).toEqual(got.samples.spanId);

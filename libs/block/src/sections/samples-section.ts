@@ -3,7 +3,7 @@
  * section says where each page lies and where each row's samples lie in it, so a reader needs
  * neither the file's footer nor any other page.
  */
-import { heap, type Memory } from "@hearth/columns";
+import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import type { SampleColumns, SamplePage } from "@hearth/profile";
 import { asUint32, float64, idColumns, int32, joinIds, asInt32 } from "../codec/parquet-columns.ts";
@@ -59,25 +59,6 @@ function columnTypes(columnCount: number): ColumnType[] {
 }
 
 /**
- * Decodes the whole `samples` section. `stored.rows.firstSample` indexes the result.
- *
- * @throws {DataLossError} if the section is damaged.
- */
-export function decodeSamples(bytes: Uint8Array, dataset: PagedDataset): SampleColumns {
-  const { rows, places, pages } = dataset.stored;
-  const lines = pages.map(({ offset, sizeBytes, lineCount }) =>
-    decodeLines(
-      places.page ? bytes.subarray(offset, offset + sizeBytes) : onlyRowGroup(bytes),
-      lineCount,
-      heap,
-    ),
-  );
-  const whole = { rows, samples: emptySamples(rows.firstSample[rows.count]!, lines, heap) };
-  for (let row = 0; row < rows.count; row++) expandRow(row, lines[places.page?.[row] ?? 0]!, dataset, whole);
-  return whole.samples;
-}
-
-/**
  * Decodes the samples of the selected rows of a page.
  *
  * @param firstSample - becomes the column of that name in the result. It has an entry for each row
@@ -97,20 +78,20 @@ export function decodeSamplePage(
     firstSample[row] = count;
     firstSample[row + 1] = count += rows.firstSample[row + 1]! - rows.firstSample[row]!;
   }
-  const result = { rows: { ...rows, firstSample }, selected, samples: emptySamples(count, [lines], memory) };
+  const result = { rows: { ...rows, firstSample }, selected, samples: emptySamples(count, lines, memory) };
   for (const row of selected) expandRow(row, lines, dataset, result);
   return result;
 }
 
-/** Allocates the columns that any of the pages has. */
-function emptySamples(count: number, pages: readonly SampleColumns[], memory: Memory): SampleColumns {
-  const high = pages.some(({ value }) => value.high) ? memory.float64(count) : undefined;
+/** Allocates the columns that the page has. */
+function emptySamples(count: number, lines: SampleColumns, memory: Memory): SampleColumns {
+  const high = lines.value.high ? memory.float64(count) : undefined;
   return {
     count,
     stacktrace: memory.uint32(count),
     value: { low: memory.float64(count), high },
-    spanId: pages.some(({ spanId }) => spanId) ? memory.uint8(count * 8) : undefined,
-    traceId: pages.some(({ traceId }) => traceId) ? memory.uint8(count * 16) : undefined,
+    spanId: lines.spanId ? memory.uint8(count * 8) : undefined,
+    traceId: lines.traceId ? memory.uint8(count * 16) : undefined,
   };
 }
 

@@ -7,7 +7,6 @@ import {
   decodeLogRows,
   decodeNames,
   decodeProfiles,
-  decodeSamples,
   decodeSeriesSection,
   decodeSummedRows,
   decodeSymbols,
@@ -18,7 +17,6 @@ import {
   hasSection,
   isDerived,
   isLog,
-  NO_LINES,
   pageOfPicks,
   profileMarks,
   type RangeReader,
@@ -33,7 +31,6 @@ import {
   joinSamples,
   type ProfileColumns,
   type RowColumns,
-  type SampleColumns,
   type SamplePage,
 } from "@hearth/profile";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
@@ -42,7 +39,7 @@ import type { Symbols } from "@hearth/symbols";
 import { unnamedBinaries, type FrameNamer, type FrameNaming } from "./frame-naming.ts";
 import { isFault, type KnownFaults } from "./known-faults.ts";
 import type { RunReader } from "./run-reader.ts";
-import { MAX_CACHED_PAGES, scanPages } from "./sample-pages.ts";
+import { MAX_CACHED_PAGES, type Pages, scanPages } from "./sample-pages.ts";
 import type { Cacheable, SectionCache } from "./section-cache.ts";
 import { type Draw, sizeOfCopy } from "../copy-choice.ts";
 
@@ -244,49 +241,34 @@ export class DatasetSource {
     );
   }
 
-  /** Yields the samples of the selected rows. A page is only valid until the next is asked for. */
-  async *samplePages(
+  /**
+   * Fetches the samples of a small dataset now, and those of a large one while they are iterated.
+   * A page is decoded when it is asked for, and is only valid until the next one is.
+   *
+   * @param stacktraceCount - is used to validate the samples.
+   */
+  async samplePages(
     selected: Uint32Array,
     stacktraceCount: number,
     signal: AbortSignal,
-  ): AsyncGenerator<SamplePage> {
-    const stored = isLog(this.meta) ? undefined : await this.#storedRows(signal);
-    if (stored && this.#wantedPages) {
-      const wanted = new Set(this.#wantedPages);
-      const isWanted = (row: number): boolean => wanted.has(stored.places.page?.[row] ?? 0);
-      const rows = { ...stored.rows, firstSample: new Uint32Array(stored.rows.count + 1) };
-      yield { rows, selected: selected.filter((row) => !isWanted(row)), samples: NO_LINES };
-      selected = selected.filter(isWanted);
-      if (selected.length === 0) return;
+  ): Promise<Pages<SamplePage>> {
+    if (isLog(this.meta)) {
+      const rows = await this.rows(signal);
+      return [{ rows, selected, samples: await this.#fromBatches("batches", joinSamples, signal) }];
     }
-    if (stored && stored.pages.length > (this.#wantedPages ? 1 : MAX_CACHED_PAGES)) {
-      const readers = { reader: this.#reader, direct: this.#reader.direct };
-      yield* scanPages(
-        { block: this.blockId, meta: this.meta, stored, stacktraceCount, ...readers },
-        selected,
-        signal,
-      );
-    } else {
-      const rows = stored?.rows ?? (await this.rows(signal));
-      yield { rows, selected, samples: await this.#samples(stacktraceCount, signal) };
-    }
+    const stored = await this.#storedRows(signal);
+    const wanted = this.#wantedPages;
+    const isCached = !this.lacksIds && stored.pages.length <= (wanted ? 1 : MAX_CACHED_PAGES);
+    const reader = isCached ? await this.#cachedSamples(signal) : this.#reader;
+    const source = { block: this.blockId, meta: this.meta, stored, stacktraceCount };
+    return scanPages({ ...source, reader, direct: this.#reader.direct, wanted }, selected, signal);
   }
 
-  /**
-   * Returns the dataset's samples.
-   *
-   * @param stacktraces - the number of stack traces in the dataset, which is used to validate the
-   *   samples.
-   */
-  async #samples(stacktraces: number, signal: AbortSignal): Promise<SampleColumns> {
-    if (isLog(this.meta)) return this.#fromBatches("batches", joinSamples, signal);
-    const stored = await this.#storedRows(signal);
-    return this.#item(
-      "samples",
-      ["samples"],
-      (sections) => decodeSamples(sections.get("samples")!, { stored, stacktraceCount: stacktraces }),
-      signal,
-    );
+  /** Decoded samples would take most of the cache, and two thirds are never read a second time. */
+  async #cachedSamples(signal: AbortSignal): Promise<RangeReader> {
+    const bytes = await this.#item("samples", ["samples"], (sections) => sections.get("samples")!, signal);
+    const start = this.meta.sections.find(({ kind }) => kind === "samples")!.offset;
+    return { read: async (offset, length) => bytes.subarray(offset - start, offset - start + length) };
   }
 
   /** Returns the symbols, of which a log has one set for each batch. They are not cached. */

@@ -1,9 +1,11 @@
-import { PAGE_VALUES, readSamplePages, type DatasetMeta, type PageSource } from "@hearth/block";
+import { NO_LINES, PAGE_VALUES, readSamplePages, type DatasetMeta, type PageSource } from "@hearth/block";
 import { Arena } from "@hearth/columns";
 import type { SamplePage } from "@hearth/profile";
 
-/** The samples of a dataset with up to this many pages are decoded at once, and cached. */
+/** The samples of a dataset with up to this many pages are fetched at once, and cached. */
 export const MAX_CACHED_PAGES = 4;
+
+export type Pages<Page> = Iterable<Page> | AsyncIterable<Page>;
 
 /** The buffers of the latest scan, which the next one takes over. */
 let spareArena: Arena | undefined;
@@ -13,12 +15,24 @@ export function hasFewPages({ sampleCount }: DatasetMeta): boolean {
   return sampleCount <= MAX_CACHED_PAGES * PAGE_VALUES;
 }
 
-/** Yields the pages with selected rows. Each is only valid until the scan goes on or ends. */
+/**
+ * Yields the pages with selected rows. Each is only valid until the scan goes on or ends.
+ *
+ * @param source.wanted - if set, the rows of all other pages appear to have no samples.
+ */
 export async function* scanPages(
-  source: Omit<PageSource, "arena">,
+  source: Omit<PageSource, "arena"> & { readonly wanted: readonly number[] | undefined },
   selected: Uint32Array,
   signal: AbortSignal,
 ): AsyncGenerator<SamplePage> {
+  if (source.wanted) {
+    const { stored } = source;
+    const wanted = new Set(source.wanted);
+    const isWanted = (row: number): boolean => wanted.has(stored.places.page?.[row] ?? 0);
+    const rows = { ...stored.rows, firstSample: new Uint32Array(stored.rows.count + 1) };
+    yield { rows, selected: selected.filter((row) => !isWanted(row)), samples: NO_LINES };
+    selected = selected.filter(isWanted);
+  }
   const arena = spareArena ?? new Arena({ chunkBytes: 4 << 20 });
   spareArena = undefined;
   try {

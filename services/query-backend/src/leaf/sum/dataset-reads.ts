@@ -1,6 +1,7 @@
 import { type DatasetMeta, thinPage, tierOfLevel, typedRows } from "@hearth/block";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
-import { Intervals, type RowColumns } from "@hearth/profile";
+import { Intervals, type RowColumns, type SamplePage } from "@hearth/profile";
+import type { Pages } from "../fetch/sample-pages.ts";
 import { weighRows } from "../select/weights.ts";
 import type { DatasetResults, ResultSlot } from "./dataset-results.ts";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
@@ -9,7 +10,7 @@ import { deletedSpansOf, visibleRows, visibleSeries } from "../select/deleted-se
 import type { LeafRequest } from "../leaf-request.ts";
 import { selectRows, ownRows } from "../select/select-rows.ts";
 import { type Needs, readsSamples, type Selection } from "../selection.ts";
-import { CopyChoice } from "../copy-choice.ts";
+import { CopyChoice, type Draw } from "../copy-choice.ts";
 import { minuteOf, type SumSelector, UnsuitableRollup } from "../select/select-sums.ts";
 import { isFault } from "../fetch/known-faults.ts";
 
@@ -31,7 +32,7 @@ export interface SelectedRows {
   readonly minutes?: Selection;
   readonly slot?: ResultSlot | undefined;
   /** Present for a small dataset whose result is not cached. */
-  readonly pages?: AsyncIterable<Selection>;
+  readonly pages?: Pages<Selection>;
   /** The rows whose holds must be inferred. If there are any, `selection` is not weighted yet. */
   readonly unstated?: Uint32Array;
 }
@@ -109,7 +110,7 @@ async function chooseSamples(
   if (!readsSamples(needs) || !stacks.isSmall(source.size)) return { selection };
   const slot = await findResult(source, selection, plan, signal);
   if (slot?.found) return { selection, slot };
-  return { selection, slot, pages: await started(readPages(source, selection, stacks, signal)) };
+  return { selection, slot, pages: await readPages(source, selection, stacks, signal) };
 }
 
 async function selectSingleRows(
@@ -166,37 +167,31 @@ export async function findResult(
   return results?.lookUp(source, selection);
 }
 
-/** Yields the selection page by page. A page is valid until the next one is asked for. */
-export async function* readPages(
+/** Returns the selection page by page. A page is valid until the next one is asked for. */
+export async function readPages(
   source: DatasetSource,
   selection: Selection,
   stacks: DatasetStacks,
   signal: AbortSignal,
-): AsyncGenerator<Selection> {
+): Promise<Pages<Selection>> {
   const { draw } = source;
   const [numbered, copied] = await Promise.all([
     stacks.of(source, signal),
     draw?.copy && source.copiedPage(draw.copy, { ...selection, rows: selection.rows! }, signal),
   ]);
-  if (copied) {
-    yield { ...selection, ...numbered, ...copied };
-    return;
-  }
+  if (copied) return [{ ...selection, ...numbered, ...copied }];
   const numberOf = (numbered.calls ?? numbered.stacks)?.numberOf;
   const count = numberOf?.length ?? source.meta.stacktraceCount;
-  for await (const page of source.samplePages(selection.selected, count, signal))
-    yield {
-      ...selection,
-      ...numbered,
-      ...(draw && numberOf ? thinPage(page, draw.quantum, numberOf) : page),
-    };
+  const pages = await source.samplePages(selection.selected, count, signal);
+  return selectedPages(pages, { ...selection, ...numbered }, draw);
 }
 
-/** Reads the first page now, and returns all pages. */
-async function started(pages: AsyncGenerator<Selection>): Promise<AsyncIterable<Selection>> {
-  const first = await pages.next();
-  return (async function* () {
-    if (!first.done) yield first.value;
-    yield* pages;
-  })();
+async function* selectedPages(
+  pages: Pages<SamplePage>,
+  selection: Selection,
+  draw: Draw | undefined,
+): AsyncGenerator<Selection> {
+  const numberOf = (selection.calls ?? selection.stacks)?.numberOf;
+  for await (const page of pages)
+    yield { ...selection, ...(draw && numberOf ? thinPage(page, draw.quantum, numberOf) : page) };
 }

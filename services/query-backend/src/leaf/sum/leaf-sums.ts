@@ -3,6 +3,7 @@ import type { Usage } from "@hearth/proto/hearth/query/v1";
 import { throwIfAborted } from "@hearth/runtime";
 import { type DatasetMeta, RepeatFilter, typedRows } from "@hearth/block";
 import { WORD } from "@hearth/columns";
+import type { Pages } from "../fetch/sample-pages.ts";
 import type { Accumulator } from "./accumulator.ts";
 import { findResult, readPages, type ReadPlan, type SelectedRows } from "./dataset-reads.ts";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
@@ -71,7 +72,7 @@ export class LeafSums {
       return;
     }
     const isReadAhead = read.pages && selected.length === withRepeats.length;
-    const pages = isReadAhead ? read.pages : readPages(source, selection, stacks, signal);
+    const pages = isReadAhead ? read.pages : await readPages(source, selection, stacks, signal);
     const [result] = await this.#addPages(selection, pages, signal);
     // If the frames could not be named, the result must not be cached as if they had been.
     if (result && slot?.namingKey === source.namingKey) results!.keep(slot, selection, result);
@@ -103,11 +104,7 @@ export class LeafSums {
   }
 
   /** Returns the result of each query that has a reducer. */
-  async #addPages(
-    selection: Selection,
-    pages: AsyncIterable<Selection>,
-    signal: AbortSignal,
-  ): Promise<object[]> {
+  async #addPages(selection: Selection, pages: Pages<Selection>, signal: AbortSignal): Promise<object[]> {
     const results: object[] = [];
     let last: Selection | undefined;
     try {

@@ -27,6 +27,13 @@ export interface TakenSums extends ExactColumn {
   readonly numbers: Uint32Array;
 }
 
+/**
+ * The thread's table has the stacks of every service that anybody has looked at. New columns for
+ * all of them would cost a query more than summing its own samples. So each query passes on its
+ * sums, which are all 0 again. If no other query needs them soon, they are garbage.
+ */
+let spare: WeakRef<SampleSums> | undefined;
+
 /** Keeps one exact sum for each entry of a table: a node of a call tree, or a stack trace. */
 export class SampleSums {
   low: Float64Array = new Float64Array(0);
@@ -36,12 +43,31 @@ export class SampleSums {
   #touchedCount = 0;
   /** Whether sums were added without noting them in `#touched`. */
   #isDense = false;
+  /** The number of entries that may have a sum. The columns can be far longer. */
+  #count = 0;
 
-  /** Makes room for a table with `count` entries. */
+  /** Returns sums that are all 0, if possible with the columns of an earlier query. */
+  static reused(): SampleSums {
+    const sums = spare?.deref() ?? new SampleSums();
+    spare = undefined;
+    return sums;
+  }
+
+  /** Passes these sums on to a later query. Call it after {@link take}, and stop using them. */
+  release(): void {
+    if (this.#count === 0 && !this.high) spare = new WeakRef(this);
+  }
+
+  /** Makes room for a table with `count` entries, until the next {@link take}. */
   reserve(count: number): void {
-    this.low = grown(this.low, count);
-    this.#touched = grown(this.#touched, count);
-    if (this.high) this.high = grown(this.high, count);
+    const isEmpty = this.#count === 0;
+    this.#count = Math.max(this.#count, count);
+    if (count <= this.low.length) return;
+    // Copying zeros would make the kernel provide pages that we might never write to.
+    const length = Math.max(count, 2 * this.low.length);
+    this.low = isEmpty ? new Float64Array(length) : grown(this.low, length);
+    this.#touched = isEmpty ? new Uint32Array(length) : grown(this.#touched, length);
+    if (this.high) this.high = grown(this.high, length);
   }
 
   /** Adds the samples of a page that pass the filter. */
@@ -78,7 +104,7 @@ export class SampleSums {
   take(): TakenSums {
     if (this.#isDense) this.#findTouched();
     const numbers = this.#touched.slice(0, this.#touchedCount);
-    this.#touchedCount = 0;
+    this.#touchedCount = this.#count = 0;
     return { numbers, low: takeValues(this.low, numbers), high: this.high && takeValues(this.high, numbers) };
   }
 
@@ -102,7 +128,7 @@ export class SampleSums {
     const { low, high } = this;
     const touched = this.#touched;
     let count = 0;
-    for (let number = 0; number < low.length; number++)
+    for (let number = 0; number < this.#count; number++)
       if (low[number] !== 0 || (high && high[number] !== 0)) touched[count++] = number;
     this.#touchedCount = count;
     this.#isDense = false;

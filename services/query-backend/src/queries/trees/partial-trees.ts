@@ -37,7 +37,7 @@ export interface PartialTreesOptions {
 export class PartialTrees implements Reducer<TakenSums | PartialTree> {
   readonly identity: unknown;
   readonly #options: PartialTreesOptions;
-  readonly #sums = new SampleSums();
+  readonly #sums = SampleSums.reused();
   readonly #subtrees = new Subtrees();
   readonly #waiting = new Map<string, TakenSums[]>();
   #waitingCount = 0;
@@ -73,10 +73,11 @@ export class PartialTrees implements Reducer<TakenSums | PartialTree> {
     return result.numbers.length;
   }
 
-  /** Turns all that is waiting into partial trees. Call this after the last dataset. */
+  /** Turns all that is waiting into partial trees. It must be the last call. */
   flush(): void {
     this.#flushMerged();
     this.#flushSmall();
+    this.#sums.release();
   }
 
   /** Returns the tree of a service's waiting small datasets, instead of handing it to `take`. */

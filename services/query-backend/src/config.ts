@@ -25,7 +25,7 @@ export const queryBackendSettings = defineSettings("Query backend", {
   warmUp: setting.bool({
     flag: "query-backend.warm-up",
     default: true,
-    doc: "After the start, start a query thread, so that the first query does not wait for it. This keeps the thread in memory even if nobody queries.",
+    doc: "Once there are profiles, run a few queries in the background, so that the first query of a user is fast. This keeps a query thread in memory even if nobody queries. It applies to a process with both a frontend and a backend.",
   }),
   readAhead: setting.int({
     flag: "query-backend.read-ahead",

@@ -1,3 +1,4 @@
+import { CanceledError } from "@hearth/errors";
 import { outcomeOf } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { MetricRegistry } from "@hearth/telemetry";
@@ -17,15 +18,23 @@ interface QueryCounterDeps {
  */
 export class QueryCounter {
   readonly #deps: QueryCounterDeps;
+  #nextQuery: AbortController | undefined;
 
   constructor(deps: QueryCounterDeps) {
     this.#deps = deps;
+  }
+
+  /** This signal aborts when the next query begins. */
+  get nextQuery(): AbortSignal {
+    return (this.#nextQuery ??= new AbortController()).signal;
   }
 
   /** Runs `query`, counts it when it has ended, and passes its result or its error on. */
   async count<T>(tenants: readonly string[], query: () => Promise<T>): Promise<T> {
     const { metrics, registry, clock } = this.#deps;
     const startMs = clock.monotonicMs();
+    this.#nextQuery?.abort(new CanceledError("a client has sent a query"));
+    this.#nextQuery = undefined;
     let status = "success";
     try {
       return await query();

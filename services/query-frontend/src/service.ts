@@ -19,6 +19,7 @@ import { queryFrontendMetrics } from "./metrics.ts";
 import { QueryCounter } from "./query-counter.ts";
 import { queryServices } from "./query-services.ts";
 import { registerRenderRoutes } from "./http/routes.ts";
+import { warmUp, type WarmUpDeps } from "./warm-up.ts";
 
 export interface QueryFrontendServiceDeps extends AsyncQueriesDeps, RepairDeps {
   readonly metadata: MetadataClient;
@@ -55,7 +56,7 @@ export class QueryFrontendService implements AsyncDisposable {
   readonly #asyncQueries: AsyncQueries | undefined;
   readonly #tenantDeletions: TenantDeletions;
   readonly #damagedBlocks: DamagedBlocks;
-  readonly #repairs: TaskGroup;
+  readonly #tasks: TaskGroup;
 
   constructor(settings: QueryFrontendSettings, deps: QueryFrontendServiceDeps) {
     this.#tenantDeletions = deps.tenantDeletions;
@@ -63,8 +64,8 @@ export class QueryFrontendService implements AsyncDisposable {
     const metrics = queryFrontendMetrics(deps.registry);
     deps.registry.onScrape(() => metrics.damagedBlocks.set(this.#damagedBlocks.list().length));
     const partialResults = new PartialResults(settings.maxPartialResultsBytes);
-    this.#repairs = new TaskGroup((name, error) => deps.logger.warn("a repair failed", { name, error }));
-    const backend = withRepairs(deps, this.#repairs);
+    this.#tasks = new TaskGroup((name, error) => deps.logger.warn("background task failed", { name, error }));
+    const backend = withRepairs(deps, this.#tasks);
     const measured = { ...deps, backend, metrics, partialResults, damagedBlocks: this.#damagedBlocks };
     this.#merger = new Merger(settings, measured);
     const blockCostBytes = deps.isBucketLocal ? LOCAL_BLOCK_COST_BYTES : BLOCK_COST_BYTES;
@@ -98,8 +99,13 @@ export class QueryFrontendService implements AsyncDisposable {
   /** Starts the background tasks. */
   start(): void {
     this.#tenantDeletions.register("damagedBlocks", ({ tenant }) => this.#damagedBlocks.forget(tenant));
-    this.#repairs.spawn("damaged blocks", (stop) => this.#damagedBlocks.recheckUntil(stop));
+    this.#tasks.spawn("damaged blocks", (stop) => this.#damagedBlocks.recheckUntil(stop));
     this.#asyncQueries?.start();
+  }
+
+  /** Runs some queries in the background as soon as there are profiles. */
+  warmUp(deps: WarmUpDeps): void {
+    this.#tasks.spawn("warm-up", (stop) => warmUp(this.#frontend, deps, stop));
   }
 
   /** The RPC services that provide the query API over Connect and gRPC. */
@@ -120,7 +126,7 @@ export class QueryFrontendService implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#asyncQueries?.[Symbol.asyncDispose]();
     await this.#frontend.checks[Symbol.asyncDispose]();
-    await this.#repairs.stop();
+    await this.#tasks.stop();
     await this.#merger[Symbol.asyncDispose]();
   }
 }

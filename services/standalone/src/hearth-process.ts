@@ -33,7 +33,7 @@ import {
   type TracingPlan,
 } from "@hearth/telemetry";
 import { clientFeatures } from "@hearth/tenant-api";
-import { RunningThreads } from "@hearth/worker-pool";
+import { collectAfterStart, RunningThreads } from "@hearth/worker-pool";
 import {
   adminListener,
   internalListener,
@@ -59,7 +59,6 @@ import { startRuler } from "./parts/start-ruler.ts";
 import { startScraper } from "./parts/start-scraper.ts";
 import { startSelfProfiler } from "./parts/start-self-profiler.ts";
 import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
-import { warmUpPart } from "./parts/warm-up.ts";
 import { ProcessContext } from "./process-context.ts";
 import { withDependencyChecks } from "./parts/dependency-checks.ts";
 import { schemas, type HearthSettings } from "./settings.ts";
@@ -173,6 +172,7 @@ export class HearthProcess implements AsyncDisposable {
     this.#serveCommands({ port: publicServer.port, adminPort: adminServer?.port });
     this.#health.start(this.#context.services.map(({ service }) => service.typeName));
     for (const part of parts) part.onListening?.();
+    if (this.#settings.queryBackend.warmUp) collectAfterStart();
     this.#logger.info("listening", {
       port: publicServer.port,
       ...(internalServer ? { internalPort: internalServer.port } : {}),
@@ -322,7 +322,6 @@ export class HearthProcess implements AsyncDisposable {
     if (context.runs("distributor") || context.runs("query-frontend")) await context.followDeletions();
     if (context.runs("distributor")) parts.push(await startDistributor(context, limits, writer));
     if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits, backend)));
-    if (backend && context.settings.queryBackend.warmUp) parts.push(warmUpPart(context, backend));
     addGateway(context, parts);
     if (context.runs("query-frontend"))
       parts.push(await startMcp(context), await startRuler(context, limits));

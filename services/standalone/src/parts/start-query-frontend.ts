@@ -52,6 +52,13 @@ export async function startQueryFrontend(
   });
   context.resources.use(frontend);
   frontend.start();
+  if (ownBackend && context.settings.queryBackend.warmUp) {
+    frontend.warmUp({
+      tenants: async (signal) => (await metastore.tenants.getTenants({}, { signal })).tenants,
+      startThread: () => ownBackend.startThread(),
+      logger: context.logger.child("query-frontend"),
+    });
+  }
   const part: Part = {
     ...internalPart(),
     publicServices: frontend.services,

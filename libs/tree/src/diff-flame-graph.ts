@@ -161,8 +161,8 @@ class DiffDrawing {
     this.#aligned = aligned;
     this.#threshold = threshold;
     this.#names = new NameList(aligned.nodes.names);
-    // Each node needs at most two bars: one for itself, and one for its folded children.
-    const capacity = 2 * aligned.nodes.parent.length;
+    // There are no more bars than nodes, because an "other" bar replaces at least one node.
+    const capacity = aligned.nodes.parent.length;
     this.#node = new Uint32Array(capacity);
     this.#sides = [new SideBars(aligned.left, capacity), new SideBars(aligned.right, capacity)];
   }

@@ -1,8 +1,8 @@
 import { ExactSums, exactToBigInt } from "@hearth/columns";
 
-import { addDistance, addFrom, type BarRows, largest, placeAbove, placeAfter } from "./bars.ts";
+import { addDistance, addFrom, type BarRows, type Extents, largest, placeAbove, placeAfter } from "./bars.ts";
 import { NameList, ROOT_NAME } from "./name-list.ts";
-import { sortedChildren } from "./sorted-children.ts";
+import { sortedChildren, type SortedChildren } from "./sorted-children.ts";
 import { treeTotals, type Tree } from "./tree.ts";
 
 /**
@@ -25,32 +25,25 @@ const VALUES = 4;
 export function flameGraph(tree: Tree): FlameGraph {
   const nodeCount = tree.parent.length;
   const total = treeTotals(tree.parent, tree.self);
-  const { first, children } = sortedChildren(tree, "last");
+  const families = sortedChildren(tree, "last");
   const names = new NameList(tree.names);
   const extents = { x: new ExactSums(nodeCount), total, self: tree.self };
   const values = new ExactSums(VALUES * nodeCount);
   /** The node that each bar represents. Bars are numbered row by row. */
   const order = new Uint32Array(nodeCount);
   const rowStarts = [0];
-  for (let start = 0, end = 1; start < end;) {
-    let above = end;
-    for (let bar = start; bar < end; bar++) {
-      const node = order[bar]!;
-      const at = VALUES * bar;
-      addDistance(values, at, extents, node, bar === start ? node : order[bar - 1]!);
-      addFrom(values, at + 1, total, node);
-      addFrom(values, at + 2, tree.self, node);
-      values.add(at + 3, node === 0 ? ROOT_NAME : names.number(tree.name[node]!));
-      for (let i = first[node]!; i < first[node + 1]!; i++) {
-        const child = children[i]!;
-        if (i === first[node]) placeAbove(extents, child, node);
-        else placeAfter(extents, child, children[i - 1]!);
-        order[above++] = child;
-      }
-    }
+  for (let bar = 0, start = 0, end = 1, count = 1; bar < nodeCount; bar++) {
+    const node = order[bar]!;
+    const at = VALUES * bar;
+    addDistance(values, at, extents, node, bar === start ? node : order[bar - 1]!);
+    addFrom(values, at + 1, total, node);
+    addFrom(values, at + 2, tree.self, node);
+    values.add(at + 3, node === 0 ? ROOT_NAME : names.number(tree.name[node]!));
+    count = placeChildren(extents, families, node, order, count);
+    if (bar + 1 < end) continue;
     rowStarts.push(VALUES * end);
     start = end;
-    end = above;
+    end = count;
   }
   return {
     names: names.utf8,
@@ -59,4 +52,21 @@ export function flameGraph(tree: Tree): FlameGraph {
     total: exactToBigInt(total, 0),
     maxSelf: largest(tree.self, nodeCount),
   };
+}
+
+/** Appends the children of a node to the `count` bars in `order`, and returns the new count. */
+function placeChildren(
+  extents: Extents,
+  { first, children }: SortedChildren,
+  node: number,
+  order: Uint32Array,
+  count: number,
+): number {
+  for (let i = first[node]!; i < first[node + 1]!; i++) {
+    const child = children[i]!;
+    if (i === first[node]) placeAbove(extents, child, node);
+    else placeAfter(extents, child, children[i - 1]!);
+    order[count++] = child;
+  }
+  return count;
 }

@@ -31,7 +31,7 @@ import { queryAnomalies } from "./queries/time-series/query-anomalies.ts";
 import { refreshFindings } from "./findings/refresh-findings.ts";
 import { selectHeatmap } from "./queries/time-series/select-heatmap.ts";
 import { selectMergeProfile } from "./queries/pprof/select-merge-profile.ts";
-import { selectMergeSpanProfile } from "./queries/trees/select-merge-span-profile.ts";
+import { selectStacks } from "./queries/trees/select-merge-stacktraces.ts";
 import { selectSeries } from "./queries/time-series/select-series.ts";
 import { series } from "./queries/labels/series.ts";
 
@@ -52,7 +52,7 @@ export function queryServices(
       queryAnomalies,
       selectHeatmap,
       selectMergeProfile,
-      selectMergeSpanProfile,
+      selectMergeSpanProfile: selectStacks,
       selectMergeStacktraces: selectWithAsync(asyncQueries),
       selectSeries,
       series,

@@ -7,8 +7,9 @@ import { blockMetaToWire } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
 import {
   AllowedOmissions,
-  InvokeRequestSchema,
+  Encoding,
   type InvokeRequest,
+  InvokeRequestSchema,
   type InvokeResponse,
 } from "@hearth/proto/hearth/query/v1";
 import { systemClock } from "@hearth/runtime";
@@ -98,6 +99,18 @@ describe("QueryWorkers", () => {
       { block: 3, dataset: 1 },
     ]);
     expect(response.usage?.profileCount).toBe(3n);
+  });
+
+  it.each([
+    { threads: 1, blocks: [FIRST], want: [expect.stringContaining('"names":["total","shop"]')] },
+    { threads: 2, blocks: [FIRST, SECOND, THIRD], want: [undefined, undefined] },
+  ])("draws a flame graph only if one thread has read it all: $threads", async ({ blocks, want }) => {
+    const { queries } = create(InvokeRequestSchema, {
+      queries: [{ query: { case: "tree", value: { flameGraph: Encoding.JSON } } }],
+    });
+    const { reports } = await workers.invoke({ ...request(blocks), queries }, never);
+    const graphs = reports.map(({ report }) => report.case === "tree" && report.value.flameGraph);
+    expect(graphs.map((graph) => graph && Buffer.from(graph.bytes).toString())).toEqual(want);
   });
 
   it("repeats a response by service only for the same blocks, range and deletions", async () => {

@@ -7,6 +7,7 @@ import { crc32 } from "node:zlib";
 import { create } from "@bufbuild/protobuf";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 import {
+  Encoding,
   type InvokeRequest,
   type InvokeResponse,
   InvokeResponseSchema,
@@ -70,7 +71,14 @@ export function threadShareOf(leaf: InvokeRequest, works: readonly LeafWork[]): 
     const block = positions.get(entry.block);
     return block === undefined ? [] : [{ ...entry, block }];
   });
-  return { request: { ...leaf, blocks, blockDeletions }, origins };
+  return { request: { ...leaf, blocks, blockDeletions, queries: leaf.queries.map(unfinished) }, origins };
+}
+
+/** A thread that has only some of the samples must report its tree, and not draw it. */
+function unfinished(whole: Query): Query {
+  const { case: kind, value } = whole.query;
+  if (kind !== "tree") return whole;
+  return { ...whole, query: { case: kind, value: { ...value, flameGraph: Encoding.UNSPECIFIED } } };
 }
 
 /** Joins the responses to the shares of a leaf. Each report is kept, for the frontend to merge. */

@@ -48,7 +48,7 @@ function toBinary(
   for (let row = 0; row + 1 < rowStarts.length; row++) {
     const level = out.begin(LEVELS);
     const packed = out.begin(LEVEL_VALUES);
-    for (let i = rowStarts[row]!; i < rowStarts[row + 1]!; i++) writeElement(out, values, i);
+    writeVarints(out, values, rowStarts[row]!, rowStarts[row + 1]!);
     out.end(packed);
     out.end(level);
   }
@@ -56,10 +56,11 @@ function toBinary(
   return out.finish();
 }
 
-function writeElement(out: WireWriter, { low, high }: ExactColumn, index: number): void {
-  const value = low[index]!;
-  const upper = Math.floor(value / TWO_32) + (high ? high[index]! * HIGH_SHIFT : 0);
-  out.element(value >>> 0, upper >>> 0);
+function writeVarints(out: WireWriter, { low, high }: ExactColumn, first: number, end: number): void {
+  for (let i = first; i < end; i++) {
+    const upper = Math.floor(low[i]! / TWO_32) + (high ? high[i]! * HIGH_SHIFT : 0);
+    out.element(low[i]! >>> 0, upper >>> 0);
+  }
 }
 
 function toJson(

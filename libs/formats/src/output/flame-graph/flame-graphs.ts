@@ -31,7 +31,17 @@ export function drawFlameGraph(
   format: Encoding,
   limit: ResponseLimit,
 ): EncodedAnswer {
-  const { tree, isCut } = mergeTrees(trees);
+  return drawTree(sumTrees(trees), maxNodes, format, limit);
+}
+
+/** Like {@link drawFlameGraph}, for a single tree that is not encoded. */
+export function drawTree(
+  whole: Tree,
+  maxNodes: number,
+  format: Encoding,
+  limit: ResponseLimit,
+): EncodedAnswer {
+  const { tree, isCut } = clamped(whole);
   const { total, maxSelf, ...bars } = flameGraph(truncateTree(tree, maxNodes));
   const bytes = encodeBars(
     bars,
@@ -47,7 +57,7 @@ export function drawFlameGraph(
 
 /** Merges trees and encodes the result in Pyroscope's `TREE` format. */
 export function encodeMergedTree(trees: EncodedTrees, maxNodes: number): EncodedAnswer {
-  const { tree, isCut } = mergeTrees(trees);
+  const { tree, isCut } = clamped(sumTrees(trees));
   return { bytes: encodePyroscopeTree(truncateTree(tree, maxNodes), allowance(MAX_NAME_BYTES)), isCut };
 }
 
@@ -65,7 +75,7 @@ export function drawDiff(
   limit: ResponseLimit,
   minTotals?: MinTotals,
 ): EncodedAnswer {
-  const sums = [mergeTrees(left), mergeTrees(right)] as const;
+  const sums = [clamped(sumTrees(left)), clamped(sumTrees(right))] as const;
   const { total, maxSelf, leftTicks, rightTicks, ...bars } = diffFlameGraph(
     sums[0].tree,
     sums[1].tree,
@@ -81,9 +91,8 @@ export function drawDiff(
   return { bytes: encodeBars(bars, members, format, limit), isCut: sums.some(({ isCut }) => isCut) };
 }
 
-/** Merges trees and clamps the total to a signed 64-bit integer. */
-function mergeTrees(trees: EncodedTrees): { tree: Tree; isCut: boolean } {
-  const tree = sumTrees(trees);
+/** Clamps the total of a tree to a signed 64-bit integer. */
+function clamped(tree: Tree): { tree: Tree; isCut: boolean } {
   const { column, isCut } = fitTotal(tree.self);
   return { tree: isCut ? { ...tree, self: column } : tree, isCut };
 }

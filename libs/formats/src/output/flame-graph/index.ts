@@ -1,2 +1,2 @@
-export { drawDiff, drawFlameGraph, type EncodedTrees, encodeMergedTree } from "./flame-graphs.ts";
+export { drawDiff, drawFlameGraph, drawTree, type EncodedTrees, encodeMergedTree } from "./flame-graphs.ts";
 export { doubleFlamebearer, singleFlamebearer, type Timeline, type Timelines } from "./flamebearer.ts";

@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import { type TreeQuery, TreeView } from "@hearth/proto/hearth/query/v1";
+import { drawTree } from "@hearth/formats/output/flame-graph";
+import { Encoding, type TreeQuery, TreeView } from "@hearth/proto/hearth/query/v1";
 import { encodeSketch, SketchBuilder, type SketchInput } from "@hearth/tree";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
@@ -15,6 +16,9 @@ import {
   nameView,
 } from "./tree-views.ts";
 import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
+
+/** A larger tree is left to the frontend, which reserves the memory for drawing it. */
+const MAX_DRAWN_NODES = 2 ** 18;
 
 /** Reduces the partial trees of a leaf to a sketch. See `TreeQuery` in `query.proto`. */
 export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables): Accumulator {
@@ -52,12 +56,19 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
     },
     reducer: partials,
     shown: () => filter.shown(),
-    report() {
+    report(limit) {
       const last = view === TreeView.NAMES && !totals && !byService ? partials.takeSmall("") : undefined;
       const whole = last && sketch.asSketch(nameView(last));
       if (last && !whole) take(last, "");
       partials.flush();
-      const encoded = encodeSketch(whole ?? sketch.build());
+      const { tree, bounds } = whole ?? sketch.build();
+      if (query.flameGraph && !bounds && tree.parent.length <= MAX_DRAWN_NODES) {
+        const format = query.flameGraph === Encoding.JSON ? "json" : "binary";
+        const flameGraph = drawTree(tree, maxNodes, format, limit);
+        limit.check(flameGraph.bytes.length);
+        return { case: "tree", value: { flameGraph } };
+      }
+      const encoded = encodeSketch({ tree, bounds });
       return { case: "tree", value: { ...encoded, totals: totals?.encode() ?? new Uint8Array(0) } };
     },
   };

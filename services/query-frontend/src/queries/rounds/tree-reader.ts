@@ -22,7 +22,7 @@ export interface TreeSelection {
 /** The question that every side is asked. See `TreeQuery` in `query.proto`. */
 export type TreeQuestion = Pick<
   MessageInitShape<typeof TreeQuerySchema>,
-  "view" | "path" | "byService" | "totals"
+  "view" | "path" | "byService" | "totals" | "flameGraph"
 > &
   Pick<Round, "maxNodes" | "weights" | "dropsTies" | "pins">;
 
@@ -118,12 +118,13 @@ export class TreeReader {
    *
    * @param options.isSettled - makes sure that each side has one tree, with only the heaviest
    *   nodes.
+   * @param options.first - the reports of the first round, if the caller has run it already.
    */
   async top(
     question: TreeQuestion,
-    { isSettled } = { isSettled: false },
+    { isSettled, first }: { isSettled?: boolean; first?: TreeReport[][] } = {},
   ): Promise<Record<"trees" | "totals", Uint8Array[][]>> {
-    let reports = await this.round(question);
+    let reports = first ?? (await this.round(question));
     // These are copied, because the buffers of the reports may move to another thread.
     const totals = reports.map((side) => side.map((report) => new Uint8Array(report.totals)));
     if (!isSettled && reports.flat().every(isWhole))

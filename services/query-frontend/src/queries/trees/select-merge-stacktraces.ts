@@ -14,7 +14,7 @@ import type { Encoding } from "@hearth/runtime";
 
 import { fetchDot } from "../pprof/dot-query.ts";
 import { fetchPprof } from "../pprof/pprof-query.ts";
-import { fetchTrees, type TreeQuery } from "./tree-query.ts";
+import { fetchFlameGraph, fetchTrees, type TreeQuery } from "./tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { sampleSelector } from "../../request/sample-selector.ts";
 import { profileSelection } from "../../request/selectors.ts";
@@ -38,7 +38,7 @@ export async function selectMergeStacktraces(
     case ProfileFormat.PPROF:
       return profileAnswer(frontend, request, call);
     default:
-      return stacksAnswer(frontend, request, call);
+      return selectStacks(frontend, request, call);
   }
 }
 
@@ -54,32 +54,23 @@ export type TreeRequest = Pick<
     >
   >;
 
-async function stacksAnswer(
+/**
+ * Returns a call tree or a flame graph. This also serves `SelectMergeSpanProfile`, which older
+ * clients call instead of passing span IDs to `SelectMergeStacktraces`.
+ */
+export async function selectStacks(
   frontend: QueryFrontend,
-  request: SelectMergeStacktracesRequest,
+  request: TreeRequest & { readonly format: ProfileFormat },
   call: QueryCall,
-): Promise<Response> {
+): Promise<{ tree?: Uint8Array; flamegraph?: FlameGraph }> {
   const query = treeQuery(frontend, request, call);
   if (!query) return {};
-  const trees = await fetchTrees(frontend, query, call);
-  return request.format === ProfileFormat.TREE
-    ? treeAnswer(
-        await frontend.merger.run("tree", { trees, maxNodes: query.maxNodes }, call),
-        call,
-        frontend.clock,
-      )
-    : flameGraphAnswer(frontend, trees, query.maxNodes, call);
-}
-
-/** Merges the trees reported by the backends into a flame graph response. */
-export async function flameGraphAnswer(
-  { merger }: QueryFrontend,
-  trees: readonly Uint8Array[],
-  maxNodes: number,
-  call: QueryCall,
-): Promise<{ flamegraph: FlameGraph }> {
-  const draw = (format: Encoding): Promise<Uint8Array> =>
-    merger.run("flameGraph", { trees, maxNodes, format }, call);
+  if (request.format === ProfileFormat.TREE) {
+    const trees = await fetchTrees(frontend, query, call);
+    const tree = await frontend.merger.run("tree", { trees, maxNodes: query.maxNodes }, call);
+    return treeAnswer(tree, call, frontend.clock);
+  }
+  const draw = (format: Encoding): Promise<Uint8Array> => fetchFlameGraph(frontend, query, format, call);
   return { flamegraph: await writtenAnswer(FlameGraphSchema, call, draw, FLAME_GRAPH_WRAPPER) };
 }
 

@@ -1,6 +1,9 @@
 import type { Estimate } from "@hearth/analysis/estimate";
+import { Encoding as WireEncoding } from "@hearth/proto/hearth/query/v1";
+import type { Encoding } from "@hearth/runtime";
 import type { MinTotals } from "@hearth/tree";
 
+import { OVERFLOW_WARNING } from "../../answer-warnings.ts";
 import { joinEstimates } from "../../execute/query-attempt.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
@@ -31,6 +34,28 @@ export async function fetchTrees(
     reader.top({ maxNodes: query.maxNodes }),
   );
   return top.trees[0]!;
+}
+
+/**
+ * Returns an encoded `querier.v1.FlameGraph`. Most queries have a single leaf. The thread that has
+ * read it then draws it too, so that the tree never has to be encoded and sent.
+ */
+export async function fetchFlameGraph(
+  frontend: QueryFrontend,
+  query: TreeQuery,
+  format: Encoding,
+  call: MergeCall,
+): Promise<Uint8Array> {
+  const { maxNodes } = query;
+  const flameGraph = format === "json" ? WireEncoding.JSON : WireEncoding.BINARY;
+  const result = await readTrees(frontend, { ...query, sides: [query] }, call, async (reader) => {
+    const first = await reader.round({ maxNodes, ...(reader.plans[0]!.leafCount === 1 && { flameGraph }) });
+    return first[0]![0]?.flameGraph ?? reader.top({ maxNodes }, { first });
+  });
+  if ("trees" in result)
+    return frontend.merger.run("flameGraph", { trees: result.trees[0]!, maxNodes, format }, call);
+  if (result.isCut) call.warnings.add(OVERFLOW_WARNING);
+  return result.bytes;
 }
 
 /** Like {@link fetchTrees}. A node that is large on one side of a diff is exact on both. */

@@ -29,7 +29,7 @@ ARG VERSION REVISION
 LABEL org.opencontainers.image.title=Hearth org.opencontainers.image.licenses=Apache-2.0 \
       org.opencontainers.image.version=$VERSION org.opencontainers.image.revision=$REVISION
 # With the settings for malloc in place, scripts/start.mjs does not have to start Node twice.
-ENV PATH=/usr/local/bin:/bin NODE_ENV=production MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=131072
+ENV PATH=/usr/local/bin:/bin NODE_ENV=production MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=32768
 USER 10001:10001
 # The default directories are below ./data.
 WORKDIR /

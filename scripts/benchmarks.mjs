@@ -46,7 +46,7 @@ export const PROGRAMS = {
   "log-memory": {
     about: "Shows whether the memory of the metastore's log levels off.",
     needs: "Linux",
-    nodeFlags: ["--expose-gc", "--max-semi-space-size=8"],
+    nodeFlags: ["--expose-gc", "--max-semi-space-size=4"],
     file: "bench/log-memory/run.ts",
   },
   otlp: {

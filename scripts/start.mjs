@@ -27,21 +27,19 @@ const isInstalledByNpm = import.meta.url.includes("/node_modules/");
 // short-lived arrays of about 100 KB, so the arenas would tie up a quarter of the process's memory.
 // To make glibc return that memory to the system, we limit it to two arenas and have it mmap large
 // arrays individually. glibc only reads these settings at startup, so we re-execute the process
-// with `execve`, which keeps the process ID. macOS ignores the settings, but needs the flags below.
-// In a small container, the 64 KiB buffers of sockets are mapped too. The gaps that they leave in
-// the arenas would otherwise take 25 MB after a flood of connections.
-const isSmall = (process.constrainedMemory() || Infinity) < 2 ** 30;
-const mallocSettings = { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: isSmall ? "65536" : "131072" };
-const hasImageDefault = process.env["MALLOC_MMAP_THRESHOLD_"] === "131072";
-const isMallocSet =
-  Object.keys(mallocSettings).some((name) => process.env[name] !== undefined) &&
-  !(isSmall && hasImageDefault);
+// with `execve`, which keeps the process ID. macOS ignores the settings, but needs the flag below.
+// With a threshold of 128 KiB, the gaps that a burst of pushes left in the arenas kept 60 MB.
+const mallocSettings = { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "32768" };
+const isMallocSet = Object.keys(mallocSettings).some((name) => process.env[name] !== undefined);
 if (isServer && process.platform !== "win32" && process.execve !== undefined && !isMallocSet) {
-  // `npm start` and the image pass both flags, but npm's link to an installed command cannot.
-  // Without the first, each thread keeps over 100 MB of garbage. The second spares the early
-  // collections.
-  const heapFlags = ["--max-semi-space-size=8", ...(isInstalledByNpm ? ["--initial-heap-size=64"] : [])];
-  const command = [process.execPath, ...heapFlags, ...process.execArgv, ...process.argv.slice(1)];
+  // Without this flag, each thread keeps over 100 MB of garbage. `npm start` and the image pass it
+  // too, but npm's link to an installed command cannot.
+  const command = [
+    process.execPath,
+    "--max-semi-space-size=4",
+    ...process.execArgv,
+    ...process.argv.slice(1),
+  ];
   process.execve(process.execPath, command, { ...process.env, ...mallocSettings });
 }
 

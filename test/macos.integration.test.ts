@@ -46,7 +46,7 @@ describe("a server without what only Linux has", () => {
   );
 
   it("runs with the small young generation that its memory budget assumes", () => {
-    expect(server.logs).toContain("--max-semi-space-size=8");
+    expect(server.logs).toContain("--max-semi-space-size=4");
   });
 
   it("warns that its bucket cannot tell tenants apart by case", () => {

@@ -93,8 +93,8 @@ function writeBucket(dir: string): AgedBucket {
 /** Runs a merge with the settings for memory that `scripts/start.mjs` gives the server. */
 function runMerge(args: readonly string[]): void {
   const script = join(import.meta.dirname, "merge-process.ts");
-  execFileSync(process.execPath, ["--expose-gc", "--max-semi-space-size=8", script, ...args], {
-    env: { ...process.env, MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "131072" },
+  execFileSync(process.execPath, ["--expose-gc", "--max-semi-space-size=4", script, ...args], {
+    env: { ...process.env, MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "32768" },
     stdio: "inherit",
   });
 }

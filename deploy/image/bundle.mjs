@@ -98,7 +98,7 @@ async function buildServer(main, pathToRoot, options) {
 
 /** V8 keeps the text of each file, at two bytes per character if one character needs them. */
 function withAsciiComments(code) {
-  return code.replaceAll(/^ *(?:\/\/|[/(]?\*).*\P{ASCII}.*$/gmu, (line) =>
+  return code.replaceAll(/(?:^ *(?:\/\/|[/(]?\*)| \/\/ ).*\P{ASCII}.*$/gmu, (line) =>
     line.replaceAll(/\P{ASCII}/gu, "?"),
   );
 }

@@ -22,8 +22,8 @@ const READABLE_UNIT_MS: Readonly<Record<string, number>> = {
   μs: 0.001,
   ns: 0.000001,
 };
-const PART = /(\d+(?:\.\d+)?|\.\d+)(ms|us|µs|μs|ns|[ywdhms])/guy;
-const DURATION = /^([+-]?)((?:(?:\d+(?:\.\d+)?|\.\d+)(?:ms|us|µs|μs|ns|[ywdhms]))+|0)$/u;
+const PART = /(\d+(?:\.\d+)?|\.\d+)(ms|us|[\u00B5\u03BC]s|ns|[ywdhms])/guy;
+const DURATION = /^([+-]?)((?:(?:\d+(?:\.\d+)?|\.\d+)(?:ms|us|[\u00B5\u03BC]s|ns|[ywdhms]))+|0)$/u;
 
 /**
  * Parses a duration such as `1h30m`, `500ms`, `1.5s`, `7d`, `1w` or `0`. The syntax is Go's

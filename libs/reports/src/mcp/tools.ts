@@ -20,7 +20,7 @@ import {
   type Server,
   type Source,
 } from "../index.ts";
-import { z } from "zod";
+import * as z from "zod";
 
 /** The surroundings of one call of a tool. */
 export interface ToolContext {

@@ -16,7 +16,7 @@ export interface ProcessMemory {
 }
 
 export const processMemory: ProcessMemory = {
-  usedBytes: () => process.memoryUsage.rss() - mappedDataBytes(),
+  usedBytes,
   tidy: collectYoungBuffers,
   collect: collectEverywhere,
 };
@@ -25,20 +25,19 @@ export const processMemory: ProcessMemory = {
  * LevelDB maps the metastore's log into memory, and a start reads all of it. Those pages count as
  * resident, but the kernel takes them back when it needs room, so they are no reason to stop work.
  */
-function mappedDataBytes(): number {
+function usedBytes(): number {
   try {
-    const [, kib = "0"] = readFileSync("/proc/self/status", "latin1").split("RssFile:");
-    return Math.max(0, 1024 * Number.parseInt(kib) - CODE_BYTES);
+    const status = readFileSync("/proc/self/status", "utf8");
+    const bytesOf = (field: string): number => 1024 * Number.parseInt(status.split(field)[1] ?? "0");
+    return bytesOf("VmRSS:") - Math.max(0, bytesOf("RssFile:") - CODE_BYTES);
   } catch {
     // Only Linux has that file.
-    return 0;
+    return process.memoryUsage.rss();
   }
 }
 
 /** The sizes of V8's heap in each worker thread. */
 export interface ThreadHeap {
-  /** The young generation takes twice this size. A smaller one is collected more often. */
-  readonly semiSpaceBytes: number;
   /**
    * Whether all heaps are collected when they have grown by a quarter, instead of when they triple.
    */
@@ -51,12 +50,12 @@ export interface ThreadHeap {
  * Sizes the heaps of the threads that start from now on. A worker's `resourceLimits` cannot do
  * that, because the flags with which the process was started override them.
  */
-export function sizeThreadHeaps({ semiSpaceBytes, isTight, maxOldBytes }: ThreadHeap): void {
-  setFlagsFromString(`--max-semi-space-size=${Math.ceil(semiSpaceBytes / MIB)}`);
+export function sizeThreadHeaps({ isTight, maxOldBytes }: ThreadHeap): void {
+  // Workers keep their data in typed arrays, so a young generation of twice 2 MiB is enough.
+  setFlagsFromString("--max-semi-space-size=2");
   // Buffers count as growth of a heap. By default, a steady load of pushes would make V8 mark the
   // main thread's whole heap every few seconds.
   setFlagsFromString(`--heap-growing-percent=${isTight ? 25 : 200}`);
-  if (isTight) setFlagsFromString("--initial-heap-size=0");
   if (maxOldBytes < getHeapStatistics().heap_size_limit)
     setFlagsFromString(`--max-old-space-size=${Math.ceil(maxOldBytes / MIB)}`);
 }

@@ -199,7 +199,6 @@ export function planBudget(
   const isTight = limits.memoryBytes < TIGHT_BYTES;
   const threadHeap = {
     isTight,
-    semiSpaceBytes: isTight ? 2 * MIB : 4 * MIB,
     maxOldBytes: limits.memoryBytes / 2,
   };
   const lanes = LANE_SHARES.filter(({ service }) => runs(service) && Number.isFinite(limits.memoryBytes));

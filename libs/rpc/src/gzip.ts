@@ -42,7 +42,9 @@ const MAX_UNSTATED_BYTES = 16 << 20;
 export const gzipCompression: Compression = {
   name: "gzip",
   async compress(bytes) {
-    return await compressGzip(bytes, { level: LEVEL });
+    // After each chunk of output, the compression has to wait for the main thread.
+    const chunkSize = Math.min(MAX_CHUNK_BYTES, Math.max(MIN_CHUNK_BYTES, bytes.length >>> 1));
+    return await compressGzip(bytes, { level: LEVEL, chunkSize });
   },
   async decompress(bytes, readMaxBytes) {
     if (bytes.length === 0) return new Uint8Array(0);

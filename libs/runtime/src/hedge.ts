@@ -1,4 +1,6 @@
+import { CanceledError } from "@hearth/errors";
 import type { Clock } from "./clock.ts";
+import { childController } from "./deadline.ts";
 
 /**
  * Identifies an attempt of a hedged call: the original attempt, or the second attempt that starts
@@ -30,8 +32,8 @@ export async function hedged<T>(
   signal: AbortSignal,
 ): Promise<T> {
   const result = Promise.withResolvers<T>();
-  const finished = new AbortController();
-  const either = AbortSignal.any([signal, finished.signal]);
+  using finished = childController(signal);
+  const either = finished.signal;
   const errors: unknown[] = [];
   let runningCount = 0;
   const start = (runner: Runner): void => {
@@ -49,6 +51,9 @@ export async function hedged<T>(
   try {
     return await result.promise;
   } finally {
-    finished.abort();
+    finished.abort(HAS_ENDED);
   }
 }
+
+/** Without a reason, each abort would create a `DOMException` with a stack trace. */
+const HAS_ENDED = new CanceledError("the hedged call has ended");

@@ -22,8 +22,16 @@ export interface CanonicalLocations {
  * address, even in a symbolized mapping, because nothing else tells them apart.
  */
 export function canonicalLocations(profile: PprofProfile, memory: Memory): CanonicalLocations {
-  const { locations } = profile;
   const dropsAddress = addressesToDrop(profile, memory);
+  return { first: firstEquals(profile, dropsAddress, memory), dropsAddress };
+}
+
+/**
+ * Nothing but a return may follow this loop. V8 optimizes the loop during its first run, and would
+ * leave that code at every call for a later statement that had not run by then.
+ */
+function firstEquals(profile: PprofProfile, dropsAddress: Uint8Array, memory: Memory): Uint32Array {
+  const { locations } = profile;
   const first = memory.uint32(locations.count);
   const slots = memory.uint32(2 ** (33 - Math.clz32(locations.count)));
   const mask = slots.length - 1;
@@ -43,7 +51,7 @@ export function canonicalLocations(profile: PprofProfile, memory: Memory): Canon
       slot = (slot + 1) & mask;
     }
   }
-  return { first, dropsAddress };
+  return first;
 }
 
 function addressesToDrop({ locations, mappings }: PprofProfile, memory: Memory): Uint8Array {

@@ -1,5 +1,7 @@
-import { mkdir, open } from "node:fs/promises";
+import { closeSync, fsync, open } from "node:fs";
+import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
+import { promisify } from "node:util";
 
 import { errnoOf } from "./file-errors.ts";
 
@@ -8,6 +10,8 @@ import { errnoOf } from "./file-errors.ts";
  * is evicted, which only costs an extra fsync if that folder is used again.
  */
 const MAX_KNOWN = 4096;
+
+const [openFile, syncFile] = [promisify(open), promisify(fsync)];
 
 /**
  * Creates folders in a way that survives a crash. A directory entry only becomes durable once the
@@ -105,11 +109,12 @@ export class DurableFolders {
 
 /** Syncs a folder, so that its entries survive a crash. */
 export async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder, "r");
+  const descriptor = await openFile(folder, "r");
   try {
-    await handle.sync();
+    await syncFile(descriptor);
   } finally {
-    await handle.close();
+    // Closing a folder never waits for the disk, so it is not worth a trip to the thread pool.
+    closeSync(descriptor);
   }
 }
 

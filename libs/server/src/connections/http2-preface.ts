@@ -32,14 +32,21 @@ export function sniffProtocol(
   onSettled: (protocol: Protocol | undefined) => void,
 ): void {
   let seen: Buffer = Buffer.alloc(0);
+  let lastChance: NodeJS.Immediate | undefined;
   const settle = (protocol: Protocol | undefined): void => {
-    socket.off("readable", onReadable).setTimeout(0);
+    clearImmediate(lastChance);
+    socket.off("readable", onReadable).off("timeout", onTimeout).setTimeout(0);
     for (const event of GIVE_UP_EVENTS) socket.off(event, giveUp);
     onSettled(protocol);
   };
   const giveUp = (): void => {
     settle(undefined);
     socket.destroy();
+  };
+  // After a pause of this process, Node runs timers before it reads sockets. The client may have
+  // sent its request in time, so the event loop gets to read once more.
+  const onTimeout = (): void => {
+    lastChance = setImmediate(giveUp);
   };
   const onReadable = (): void => {
     const chunk = socket.read() as Buffer | null;
@@ -52,7 +59,7 @@ export function sniffProtocol(
     settle(protocol);
   };
   for (const event of GIVE_UP_EVENTS) socket.on(event, giveUp);
-  socket.setTimeout(timeoutMs).on("readable", onReadable);
+  socket.setTimeout(timeoutMs).once("timeout", onTimeout).on("readable", onReadable);
 }
 
-const GIVE_UP_EVENTS = ["error", "close", "end", "timeout"] as const;
+const GIVE_UP_EVENTS = ["error", "close", "end"] as const;

@@ -23,6 +23,7 @@ export async function replayIncidents(
     const clips = await clipsOf(uploads);
     const requests = clips
       .toSorted((a, b) => a.startMs - b.startMs)
+      .values()
       .map((clip) => clip.request(startUnixMs + clip.startMs - startMs, { service_name: service }));
     await postAll(target, requests, signal);
   }

@@ -31,13 +31,15 @@ export interface CompactUpload extends Omit<Clip, "request"> {
 export function compactClip(service: Tables & { readonly profileType: string }, upload: CompactUpload): Clip {
   const { pod, startMs, durationMs } = upload;
   const [name = ""] = service.profileType.split(":");
-  const pprof = compactPprof(service, upload);
+  let pprof: Uint8Array | undefined;
   return {
     pod,
     startMs,
     durationMs,
-    request: (timeMs, labels) =>
-      pushRequest({ __name__: name, __delta__: "false", pod, ...labels }, withTime(pprof, timeMs)),
+    request: (timeMs, labels) => {
+      pprof ??= compactPprof(service, upload);
+      return pushRequest({ __name__: name, __delta__: "false", pod, ...labels }, withTime(pprof, timeMs));
+    },
   };
 }
 
@@ -47,18 +49,16 @@ export function compactPprof(
   { durationMs, samples }: CompactUpload,
 ): Uint8Array {
   const [, type = "", unit = "", periodType = "", periodUnit = ""] = service.profileType.split(":");
+  // The builder is much faster if equal frames are the same object.
+  const frames = service.frames.map(([name, file, line]) => ({ name, file, line }));
   return buildPprof({
     sampleTypes: [[type, unit]],
     periodType: [periodType, periodUnit],
     durationNanos: durationMs * 1e6,
     samples: samples.map(([stack, value, endpoint]) => ({
-      stack: framesOf(service, stack).map((frame) => ({ name: frame[0], file: frame[1], line: frame[2] })),
+      stack: (service.stacks[stack] ?? []).map((index) => frames[index]!),
       values: [value],
       labels: endpoint === undefined ? {} : { endpoint },
     })),
   });
-}
-
-export function framesOf({ frames, stacks }: Tables, stack: number): Frame[] {
-  return (stacks[stack] ?? []).map((index) => frames[index] as Frame);
 }

@@ -1,7 +1,9 @@
+import { setImmediate as nextIteration } from "node:timers/promises";
+
 import { fromJsonString, type DescMessage, type MessageShape } from "@bufbuild/protobuf";
 
 import { ListChangesResponseSchema, type ServiceChanges } from "@hearth/proto/hearth/v1";
-import { mapAhead, retry, systemClock, systemRandom } from "@hearth/runtime";
+import { mapAhead, retry, Semaphore, systemClock, systemRandom } from "@hearth/runtime";
 
 const MINUTE_MS = 60_000;
 /** How long each version runs in a replayed history. */
@@ -10,6 +12,8 @@ export const SIDE_MS = 15 * MINUTE_MS;
 const ALIGNMENT_MS = 5 * MINUTE_MS;
 /** A push waits for the next flush, so many have to be under way at once. */
 const CONCURRENT_PUSHES = 96;
+/** Replays that run side by side share the limit, because each push needs a connection. */
+const pushes = new Semaphore(CONCURRENT_PUSHES);
 const RETRIES = {
   attempts: 30,
   minBackoffMs: 200,
@@ -94,11 +98,11 @@ export async function replay(
   const end = nowMs - (nowMs % ALIGNMENT_MS);
   const start = end - 2 * SIDE_MS;
   const labels = (version: string): ReplayLabels => ({ service_name: serviceName, version });
-  const requests = [
-    ...before.map(({ clip, offsetMs }) => clip.request(start + offsetMs, labels("1.0.0"))),
-    ...after.map(({ clip, offsetMs }) => clip.request(start + SIDE_MS + offsetMs, labels("2.0.0"))),
-  ];
-  await postAll(target, requests, signal);
+  function* requests(): Generator<HttpRequest> {
+    for (const { clip, offsetMs } of before) yield clip.request(start + offsetMs, labels("1.0.0"));
+    for (const { clip, offsetMs } of after) yield clip.request(start + SIDE_MS + offsetMs, labels("2.0.0"));
+  }
+  await postAll(target, requests(), signal);
   const call = {
     method: "hearth.v1.AnalysisService/ListChanges",
     request: { profileTypeId: profileType, labelSelector: `{service_name="${serviceName}"}`, start, end },
@@ -114,12 +118,20 @@ export async function replay(
   return retry(list, RETRIES, { clock: systemClock, random: systemRandom }, signal);
 }
 
+/**
+ * Takes one request per iteration of the event loop. Pass an iterator that builds them on demand:
+ * while this process is blocked, its new connections stay silent, and the server closes them.
+ */
 export async function postAll(
   target: Target,
-  requests: readonly HttpRequest[],
+  requests: Iterable<HttpRequest>,
   signal: AbortSignal,
 ): Promise<void> {
-  await Array.fromAsync(mapAhead(requests, CONCURRENT_PUSHES, (request) => post(target, request, signal)));
+  async function* paced(): AsyncGenerator<HttpRequest> {
+    for (const request of requests) yield await nextIteration(request);
+  }
+  const push = (request: HttpRequest): Promise<string> => pushes.run(() => post(target, request, signal));
+  await Array.fromAsync(mapAhead(paced(), CONCURRENT_PUSHES, push));
 }
 
 export async function ask<Response extends DescMessage>(

@@ -55,11 +55,8 @@ export function pushRequest(labels: Readonly<Record<string, string>>, pprof: Uin
 
 /** Sets the time of an uncompressed pprof profile by appending it, since the last value wins. */
 export function withTime(pprof: Uint8Array, timeMs: number): Uint8Array<ArrayBuffer> {
-  const bytes = new ProtoWriter()
-    .raw(pprof)
-    .number(PPROF_TIME_FIELD, BigInt(timeMs) * NANOS_PER_MS)
-    .finish();
-  return gzipSync(bytes, { level: 1 });
+  const time = new ProtoWriter().number(PPROF_TIME_FIELD, BigInt(timeMs) * NANOS_PER_MS).finish();
+  return gzipSync(Buffer.concat([pprof, time]), { level: 1 });
 }
 
 /** The SDK for Python uses the push API, and sends its CPU and memory profiles together. */

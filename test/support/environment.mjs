@@ -5,6 +5,10 @@ import { runInContext } from "node:vm";
 
 import { TestEnvironment } from "jest-environment-node";
 
+import { cacheCompiledCode } from "./code-cache.mjs";
+
+cacheCompiledCode();
+
 const BUILT_INS = `
   Array, ArrayBuffer, BigInt, BigInt64Array, BigUint64Array, Boolean, Buffer, DataView, Float64Array,
   Int32Array, JSON, Map, Math, Number, Object, Promise, Reflect, Set, String, Symbol, Uint16Array,

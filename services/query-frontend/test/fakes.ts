@@ -18,6 +18,7 @@ import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { StoredFindings, TenantAcceptances, TenantDeletions } from "@hearth/tenant-store";
 import { ManualClock } from "@hearth/testing";
+import { Threads } from "@hearth/worker-pool";
 import { afterAll } from "@jest/globals";
 
 import { AnswerWarnings } from "../src/answer-warnings.ts";
@@ -156,9 +157,13 @@ export interface TestFrontend {
   readonly clock: ManualClock;
 }
 
-/** Some answers are always built on a worker thread, which has to end with the test file. */
+/** A thread needs seconds to load its code, so the frontends of a test file share one. */
+const mergeThreads = new Threads({ role: "merge", maxThreads: 1, idleTimeoutMs: 600_000 });
 const mergers: Merger[] = [];
-afterAll(() => Promise.all(mergers.map((merger) => merger[Symbol.asyncDispose]())));
+afterAll(async () => {
+  await Promise.all(mergers.map((merger) => merger[Symbol.asyncDispose]()));
+  await mergeThreads[Symbol.asyncDispose]();
+});
 
 export function testFrontend(
   limits: Partial<QueryLimits> = {},
@@ -173,7 +178,7 @@ export function testFrontend(
   const metrics = queryFrontendMetrics(registry);
   const damagedBlocks = new DamagedBlocks({ metadata: metastore, clock, logger: noopLogger });
   const partialResults = new PartialResults(settings.maxPartialResultsBytes);
-  const merger = new Merger(settings, { clock, metrics, partialResults });
+  const merger = new Merger(settings, { clock, metrics, partialResults, mergeThreads });
   mergers.push(merger);
   const tenantDeletions = new TenantDeletions({
     fetch: async () => ({ lastNumber: 0n, tenantDeletedMs: 0n, deletions: [] }),

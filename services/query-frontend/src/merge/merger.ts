@@ -44,6 +44,8 @@ export interface MergerDeps {
   readonly memory?: MemoryLedger | undefined;
   /** The threads of a query backend in the same process, if there is one. */
   readonly queryThreads?: TaskThreads | undefined;
+  /** The caller closes these threads. By default, the merger has its own. */
+  readonly mergeThreads?: Threads;
 }
 
 /** The context of the query whose results are being merged. */
@@ -96,12 +98,14 @@ export class Merger implements AsyncDisposable {
     // Threads are started lazily, on the first large merge, so a small installation may never start
     // any.
     const maxThreads = settings.mergeWorkers || 1;
-    this.#threads = new Threads({
-      role: "merge",
-      maxThreads,
-      idleTimeoutMs: IDLE_TIMEOUT_MS,
-      memory: deps.memory,
-    });
+    this.#threads =
+      deps.mergeThreads ??
+      new Threads({
+        role: "merge",
+        maxThreads,
+        idleTimeoutMs: IDLE_TIMEOUT_MS,
+        memory: deps.memory,
+      });
     const entry = new URL("merge-worker.ts", import.meta.url);
     const maxQueued = maxThreads * TASKS_WAITING_PER_THREAD;
     this.#pool = new WorkerPool<typeof tasks>(
@@ -247,7 +251,7 @@ export class Merger implements AsyncDisposable {
     await this.#analysisPool[Symbol.asyncDispose]();
     await this.#shortPool[Symbol.asyncDispose]();
     await this.#pool[Symbol.asyncDispose]();
-    await this.#threads[Symbol.asyncDispose]();
+    if (!this.#deps.mergeThreads) await this.#threads[Symbol.asyncDispose]();
   }
 
   async #analyze<Result>(

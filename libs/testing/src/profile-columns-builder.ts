@@ -112,7 +112,9 @@ function frameOf({ locations, lines, functions, strings }: Symbols, location: nu
  * frame gets its own location, and all locations share one mapping.
  */
 export function buildSymbols(stacks: readonly string[]): { symbols: Symbols; stacktraces: number[] } {
-  const frames = [...new Set(stacks.flatMap(framesOf))];
+  const distinct = [...new Set(stacks)];
+  const frames = [...new Set(distinct.flatMap(framesOf))];
+  const locations = new Map(frames.map((frame, i) => [frame, i + 1]));
   const calls = frames.map((frame) => (frame.startsWith("0x") ? [] : frame.split("+").toReversed()));
   const positions = calls.flat().map(positionOf);
   const functions = [...new Map(positions.map((position) => [position.key, position])).values()];
@@ -121,11 +123,16 @@ export function buildSymbols(stacks: readonly string[]): { symbols: Symbols; sta
   const files = functions.map(({ file }) => strings.internString(file));
   const pairs = new PairInterner();
   pairs.intern(0, 0);
-  const stacktraces = stacks.map((stack) =>
-    framesOf(stack).reduce((at, frame) => pairs.intern(at, frames.indexOf(frame) + 1), 0),
+  const stacktraces = new Map(
+    distinct.map((stack) => [
+      stack,
+      framesOf(stack).reduce((at, frame) => pairs.intern(at, locations.get(frame)!), 0),
+    ]),
   );
+  const firstLines = [0, 0];
+  for (const call of calls) firstLines.push(firstLines.at(-1)! + call.length);
   return {
-    stacktraces,
+    stacktraces: stacks.map((stack) => stacktraces.get(stack)!),
     symbols: {
       functions: {
         name: Uint32Array.of(0, ...functions.map(({ name }) => strings.internString(name))),
@@ -141,9 +148,7 @@ export function buildSymbols(stacks: readonly string[]): { symbols: Symbols; sta
           ...frames.map((frame, i) => (frame.startsWith("0x") ? Number(frame) : 4096 - i)),
         ),
         addressHigh: new Uint32Array(frames.length + 1),
-        firstLine: Uint32Array.from(
-          calls.reduce((ends, call) => [...ends, ends.at(-1)! + call.length], [0, 0]),
-        ),
+        firstLine: Uint32Array.from(firstLines),
         isFolded: new Uint8Array(frames.length + 1),
       },
       lines: {

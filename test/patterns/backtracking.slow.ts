@@ -4,12 +4,13 @@ import { join } from "node:path";
 import { expect, it } from "@jest/globals";
 
 import { REPOSITORY_ROOT, repositoryFiles } from "../support/repository-files.ts";
+import { uncheckedSites, updateList } from "./checked-patterns.ts";
 import { patternsBuiltBy, sitesIn, type Site } from "./find-patterns.ts";
 import { problemsOf } from "./judge-patterns.ts";
 
 const SOURCE = /\.(?:tsx?|[cm]?js)$/u;
 const ONLY_FOR_TESTS = /\.test\.ts$|^(?:cli|ui|(?:libs|services)\/[^/]+)\/test\/|^libs\/testing\//u;
-/** The check takes under a minute. This only ends one that hangs. */
+/** A check of all patterns takes minutes. This only ends one that hangs. */
 const TIMEOUT_MS = 900_000;
 
 it(
@@ -21,6 +22,7 @@ it(
     const sites = await resolvedSites(paths);
     expect(sites.length).toBeGreaterThan(500);
     expect(await problemsIn(sites)).toEqual([]);
+    updateList(sites);
   },
   TIMEOUT_MS,
 );
@@ -77,5 +79,5 @@ async function resolvedSites(paths: readonly string[]): Promise<Site[]> {
 }
 
 async function problemsIn(sites: readonly Site[]): Promise<string[]> {
-  return (await Promise.all(sites.map(problemsOf))).flat();
+  return (await Promise.all(uncheckedSites(sites).map(problemsOf))).flat();
 }

@@ -67,6 +67,10 @@ export const SUITES = {
     about: "Runs the longest tests: overload, recovery and recorded releases.",
     tests: "*.slow.ts",
   },
+  benchmarks: {
+    about: "Runs the benchmarks aging and index-memory, and checks their results.",
+    tests: "{aging-bench,index-memory}.suite.ts",
+  },
   rollouts: {
     about: "Arranges real recordings into random rollouts, and counts the wrong alerts.",
     file: "libs/findings/test/rollouts/run.ts",

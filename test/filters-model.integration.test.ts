@@ -6,7 +6,7 @@ import { blockMetaToWire } from "@hearth/block";
 import { InvokeRequestSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService, ListedProfileSchema } from "@hearth/proto/hearth/v1";
 import { ResponseLimit } from "@hearth/runtime";
-import type { RowSketch } from "@hearth/testing";
+import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { expect, it, jest } from "@jest/globals";
 import fc from "fast-check";
 
@@ -82,7 +82,7 @@ it("filtered totals agree with a slow model, however the profiles are stored", a
     const { a } = await client.compareProfiles({ ...request, a: request, b: request });
     expect(a).toMatchObject({ total, profileCount: countProfiles(recorded) });
   });
-  await fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: costlyRuns(60) });
 }, 120_000);
 
 it("histories agree with a slow model, however the profiles are stored", async () => {
@@ -118,7 +118,7 @@ it("histories agree with a slow model, however the profiles are stored", async (
       functions: top.slice(0, 3),
     });
   });
-  await fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: costlyRuns(60) });
 }, 120_000);
 
 it("the largest profiles are listed, and each ID opens exactly its profile", async () => {
@@ -149,7 +149,7 @@ it("the largest profiles are listed, and each ID opens exactly its profile", asy
       expect((await client.analyzeProfile({ ...request, filter })).total).toBe(value);
     }
   });
-  await fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: costlyRuns(40) });
 }, 120_000);
 
 it("downsampling keeps the totals of functions, and each sum can still be opened", async () => {
@@ -171,7 +171,7 @@ it("downsampling keeps the totals of functions, and each sum can still be opened
       expect((await client.analyzeProfile({ ...request, filter })).total).toBe(value);
     }
   });
-  await fc.assert(property, { numRuns: 25 });
+  await fc.assert(property, { numRuns: costlyRuns(25) });
 }, 120_000);
 
 /** Among so few profiles, a pause would count as a longer interval, unlike in the model. */

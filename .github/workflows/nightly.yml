@@ -17,6 +17,7 @@ jobs:
       matrix:
         suite:
           [
+            benchmarks,
             cluster,
             dashboards,
             clients,

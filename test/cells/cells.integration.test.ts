@@ -1,6 +1,6 @@
 import type { CellProfile, LineTree } from "@hearth/analysis";
 import { SLOT_COUNT } from "@hearth/analysis/cell-layout";
-import type { RowSketch } from "@hearth/testing";
+import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -88,7 +88,7 @@ describe("cells", () => {
         expect(cells.filter(({ startMs }) => startMs % stepMs !== 0)).toEqual([]);
       }
     });
-    await fc.assert(property, { numRuns: 15 });
+    await fc.assert(property, { numRuns: costlyRuns(15) });
   }, 120_000);
 
   it.each([

@@ -1,5 +1,5 @@
 import { AnalysisService, type GetLineCostsResponse } from "@hearth/proto/hearth/v1";
-import type { RowSketch } from "@hearth/testing";
+import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -111,7 +111,7 @@ describe("GetLineCosts", () => {
         }
       },
     );
-    await fc.assert(property, { numRuns: 15 });
+    await fc.assert(property, { numRuns: costlyRuns(15) });
   }, 120_000);
 
   it("derives Java's files, and looks through generated frames for the callee", async () => {

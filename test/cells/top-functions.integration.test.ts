@@ -1,5 +1,5 @@
 import { AnalysisService } from "@hearth/proto/hearth/v1";
-import type { RowSketch } from "@hearth/testing";
+import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -117,7 +117,7 @@ describe("ListTopFunctions", () => {
         }
       },
     );
-    await fc.assert(property, { numRuns: 15 });
+    await fc.assert(property, { numRuns: costlyRuns(15) });
   }, 120_000);
 
   it.each(STORAGES)(

@@ -1,7 +1,7 @@
 /* Simulates programs whose usage is known at every moment, and holds all views against that. */
 import { HOUR_MS, MINUTE_MS, type TimeSpan } from "@hearth/block";
 import { type Random, seededRandom } from "@hearth/runtime";
-import type { RowSketch } from "@hearth/testing";
+import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -169,7 +169,7 @@ it.each([
         }
       }
     });
-    await fc.assert(property, { numRuns: Number(process.env["RUNS"] ?? 8), endOnFailure: true });
+    await fc.assert(property, { numRuns: costlyRuns(8), endOnFailure: true });
   },
   300_000,
 );

@@ -1,5 +1,6 @@
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1";
+import { costlyRuns } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -69,7 +70,7 @@ describe("steady usage gives a flat chart for any step, interval, number of work
           );
         }
       });
-      await fc.assert(property, { numRuns: 25 });
+      await fc.assert(property, { numRuns: costlyRuns(25) });
     },
     TIMEOUT_MS,
   );
@@ -96,7 +97,7 @@ describe("steady usage gives a flat chart for any step, interval, number of work
           expect(errorOf(await chart(test, HEAP, { ...zoom, isOwn: true }), 500)).toBeLessThan(0.001);
         },
       );
-      await fc.assert(property, { numRuns: 40 });
+      await fc.assert(property, { numRuns: costlyRuns(40) });
     },
     TIMEOUT_MS,
   );
@@ -124,7 +125,7 @@ it(
         expect(spread / all.reduce((sum, { value }) => sum + value, 0)).toBeCloseTo(1, 9);
       },
     );
-    await fc.assert(property, { numRuns: 40 });
+    await fc.assert(property, { numRuns: costlyRuns(40) });
   },
   TIMEOUT_MS,
 );

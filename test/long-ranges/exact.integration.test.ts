@@ -6,7 +6,7 @@ import { type Profile, ProfileSchema } from "@hearth/proto/google/v1";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
 import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { ResponseLimit } from "@hearth/runtime";
-import { buildProfileColumns, encodedTree } from "@hearth/testing";
+import { buildProfileColumns, costlyRuns, encodedTree } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -51,7 +51,7 @@ function holds<Question>(
       const stacksOf = (selection: Selection): Stack[] => selectStacks(layout, now, selection);
       for (now of change) await check(question, { ...world, ...now, stacksOf });
     }),
-    { numRuns: Number(process.env["RUNS"] ?? 40), endOnFailure: true },
+    { numRuns: costlyRuns(40), endOnFailure: true },
   );
 }
 

@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 
 import { describe, expect, it } from "@jest/globals";
 
-import { huntPlanted, type Hunted } from "./run-planted.ts";
+import { huntPlanted } from "./run-planted.ts";
 
 const run = promisify(execFile);
 
@@ -26,22 +26,12 @@ describe("the simulated pipeline with faults", () => {
   );
 });
 
-describe("planted bugs", () => {
-  it.each([
-    "tombstone without a delay",
-    "queries show deleted late data",
-    "restore: compacted blocks stay out of the index",
-    "removal: only the size of a successor is checked",
-    "clock: log time follows a clock that is ahead",
-  ])(
-    "are found: %s",
-    async (name) => {
-      const hunted: Hunted[] = [];
-      for await (const one of huntPlanted(100, name)) hunted.push(one);
-      expect(hunted.map(({ bug, caught }) => ({ bug, isSeen: caught !== undefined }))).toEqual([
-        { bug: name, isSeen: true },
-      ]);
-    },
-    TIMEOUT_MS,
-  );
-});
+// This shows that the simulator can fail. The nightly run plants all of the bugs.
+it(
+  "finds a planted bug",
+  async () => {
+    const bug = "tombstone without a delay";
+    expect(await Array.fromAsync(huntPlanted(100, bug))).toMatchObject([{ bug, caught: expect.any(String) }]);
+  },
+  TIMEOUT_MS,
+);

@@ -24,3 +24,4 @@ export {
   type ChunkSketch,
 } from "./jfr-writer.ts";
 export { PageCollector } from "./page-collector.ts";
+export { costlyRuns } from "./costly-runs.ts";

@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import { ulidTimeMs } from "@hearth/runtime";
 import { exactToBigInt } from "@hearth/columns";
 import { encodeProfileColumns, type ProfileColumns } from "@hearth/profile";
-import { buildProfileColumns, type RowSketch } from "@hearth/testing";
+import { buildProfileColumns, costlyRuns, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import {
   blockId,
@@ -80,7 +80,7 @@ describe("mergeBlocks", () => {
           repeatedRows: rowsIn - split.length,
         });
       }),
-      { numRuns: 60 },
+      { numRuns: costlyRuns(60) },
     );
   });
 
@@ -116,7 +116,7 @@ describe("mergeBlocks", () => {
           expect(outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() }))).toEqual(expected);
         },
       ),
-      { numRuns: 30 },
+      { numRuns: costlyRuns(30) },
     );
   });
 
@@ -133,7 +133,7 @@ describe("mergeBlocks", () => {
         expect(level3.blocks.map(({ meta }) => meta.level)).toEqual([3]);
         expect(await rowsOf(level3.blocks)).toEqual(await rowsOf((await merge(segments)).blocks));
       }),
-      { numRuns: 30 },
+      { numRuns: costlyRuns(30) },
     );
   });
 

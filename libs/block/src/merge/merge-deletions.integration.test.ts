@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import type { DataDeletion } from "../deletions/data-deletion.ts";
-import type { RowSketch } from "@hearth/testing";
+import { costlyRuns, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import { merge, type PlacedRow, rowsOf, rowText, segmentOf } from "../../test/support/merge-fixture.ts";
 import { readDataset } from "../../test/support/read-dataset.ts";
@@ -107,6 +107,7 @@ describe("a merge with deletions", () => {
           expect(readBlockMeta(bytes)).toEqual(meta);
         }
       }),
+      { numRuns: costlyRuns(100) },
     );
   });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { ulidTimeMs } from "@hearth/runtime";
-import { type RowSketch, sketchRows } from "@hearth/testing";
+import { costlyRuns, type RowSketch, sketchRows } from "@hearth/testing";
 import fc from "fast-check";
 import {
   merge,
@@ -158,7 +158,7 @@ describe("a merge into a tier", () => {
         });
         expect(rowsOut).toBe(model(placed, tier.resolutionMs).length);
       }),
-      { numRuns: 15 },
+      { numRuns: costlyRuns(15) },
     );
   });
 
@@ -170,7 +170,7 @@ describe("a merge into a tier", () => {
         const back = await summed(sources.toReversed(), FIVE_MINUTES);
         expect(back.blocks).toEqual(there.blocks);
       }),
-      { numRuns: 8 },
+      { numRuns: costlyRuns(8) },
     );
   });
 
@@ -181,7 +181,7 @@ describe("a merge into a tier", () => {
         const stepwise = await summed(blocks, ONE_HOUR);
         expect(await sumsOf(stepwise.blocks, HOUR)).toEqual(model(placedIn(split), HOUR));
       }),
-      { numRuns: 8 },
+      { numRuns: costlyRuns(8) },
     );
   });
 
@@ -206,7 +206,7 @@ describe("a merge into a tier", () => {
         expect(Math.max(...times(blocks))).toBe(Math.max(...times(sources)));
         expect(Math.min(...times(blocks))).toBeGreaterThanOrEqual(Math.min(...times(sources)));
       }),
-      { numRuns: 8 },
+      { numRuns: costlyRuns(8) },
     );
   });
 
@@ -296,7 +296,7 @@ describe("a merge into the day tier", () => {
         expect(merged).toMatchObject({ rowsOut: split.length, summedRows: 0 });
         for (const { meta } of merged.blocks) expect(meta.level).toBe(DAY);
       }),
-      { numRuns: 8 },
+      { numRuns: costlyRuns(8) },
     );
   });
 
@@ -307,7 +307,7 @@ describe("a merge into the day tier", () => {
         const later = await summed(blocks, ONE_HOUR);
         expect(await sumsOf(later.blocks, HOUR)).toEqual(model(placedIn(split), HOUR));
       }),
-      { numRuns: 8 },
+      { numRuns: costlyRuns(8) },
     );
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import { isLog } from "@hearth/block";
 import { compileDeletion } from "@hearth/block/deletions";
 import { DataLossError } from "@hearth/errors";
-import type { RowSketch } from "@hearth/testing";
+import { costlyRuns, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import {
   anyDeletions,
@@ -65,7 +65,7 @@ describe("logs", () => {
         const merged = [await mergedOnce(logs), await mergedOnce(build(segment))] as const;
         expect(await answer(merged[0])).toEqual(await answer(merged[1]));
       }),
-      { numRuns: 25 },
+      { numRuns: costlyRuns(25) },
     );
   });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { type Tier, TIERS } from "@hearth/block";
-import type { RowSketch } from "@hearth/testing";
+import { costlyRuns, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import {
   mergedOnce,
@@ -75,7 +75,7 @@ describe.each(TIERS.filter(({ resolutionMs }) => resolutionMs > 0))("a block of 
         const want = await contents(sources, [TREE, PPROF]);
         expect(await contents(summed, [TREE, PPROF])).toEqual(want);
       }),
-      { numRuns: 8 },
+      { numRuns: costlyRuns(8) },
     );
   });
 

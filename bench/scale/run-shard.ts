@@ -1,5 +1,7 @@
-import type { BlockMeta } from "@hearth/block";
+import { create } from "@bufbuild/protobuf";
+import { type BlockMeta, blockMetaToWire } from "@hearth/block";
 import { invariant } from "@hearth/errors";
+import { JobCompactedSchema, JobDeletedSchema } from "@hearth/proto/hearth/metastore/v1";
 
 import { defaultCompactionSettings } from "../../services/metastore/src/compaction/compaction-settings.ts";
 import type { CompactionJob, Job } from "../../services/metastore/src/compaction/job-table.ts";
@@ -31,7 +33,7 @@ export interface ShardHour {
 export const POLL: Poll = {
   worker: "worker",
   jobCapacity: 100,
-  jobMemoryBytes: 512 << 20,
+  jobMemoryBytes: 512n << 20n,
   held: [],
   reports: [],
   settings: defaultCompactionSettings,
@@ -87,18 +89,20 @@ export function runShard({ streams, stepMs }: ShardLoad): { hour: ShardHour; sta
 }
 
 function runJob(job: Job, { index }: MetastoreState, tally: ShardHour): JobOutcome {
-  if (job.type === "removal") return { type: "removed" };
+  if (job.type === "removal") return { case: "deleted", value: create(JobDeletedSchema) };
   const sources = job.blocks.map((id) => index.get(id)!);
   const blocks = outputsOf(job, sources);
   tally.jobCount++;
   tally.readCount += sum(sources.map(({ datasets }) => datasets.length));
   for (const block of blocks) count(tally, block);
-  const outputs = blocks.map((block) => ({ type: "valid", block }) as const);
-  return { type: "compacted", outputs, repeatedRows: 0, summedRows: 0, deletedRows: new Map() };
+  return { case: "compacted", value: create(JobCompactedSchema, { outputs: blocks.map(blockMetaToWire) }) };
 }
 
 /** Returns the blocks that a job would make of its sources. */
-export function outputsOf(job: CompactionJob, sources: readonly BlockMeta[]): BlockMeta[] {
+export function outputsOf(
+  job: Pick<CompactionJob, "shard" | "level">,
+  sources: readonly BlockMeta[],
+): BlockMeta[] {
   const datasets = sources.flatMap((source) => source.datasets);
   return Array.from(
     Map.groupBy(datasets, ({ tenant }) => tenant),

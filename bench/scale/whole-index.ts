@@ -1,5 +1,5 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { blockMetaToWire, packBlockMeta, PackedBlockList } from "@hearth/block";
+import { blockMetaFromWire, blockMetaToWire, packBlockMeta, PackedBlockList } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { invariant } from "@hearth/errors";
 import {
@@ -12,9 +12,8 @@ import {
 import { queryFrontendSettings } from "@hearth/query-frontend";
 import type { Stepwise } from "@hearth/runtime";
 
-import { workOrderOf } from "../../services/metastore/src/leader/job-broker.ts";
+import { pollResponse } from "../../services/metastore/src/leader/job-broker.ts";
 import { checkBlocks } from "../../services/metastore/src/leader/proposals/block-registry.ts";
-import { orderToWire } from "../../services/metastore/src/rpc/compaction-service.ts";
 import { blocksResponse } from "../../services/metastore/src/rpc/metadata-queries/blocks-response.ts";
 import {
   type CommandEnvelope,
@@ -107,15 +106,18 @@ export function runPolls(state: MetastoreState, count: number, nowMs: number) {
     );
     invariant(result.refusals.length === 0, "the report is accepted");
     const answer = timed(() => {
-      const order = workOrderOf(result, state, POLL.settings.leaseMs);
-      toBinary(PollJobsResponseSchema, orderToWire(order));
-      return order.compactions;
+      const response = pollResponse(result, state, POLL.settings.leaseMs);
+      toBinary(PollJobsResponseSchema, response);
+      return response.compactions;
     });
-    invariant(answer.value[0]?.job.level === 0, "there are enough segments");
-    reports = answer.value.map(({ job, sources }) =>
+    invariant(answer.value[0]?.level === 0, "there are enough segments");
+    reports = answer.value.map((job) =>
       create(JobReportSchema, {
-        claim: { job: BigInt(job.number), token: BigInt(job.token) },
-        outcome: { case: "compacted", value: { outputs: outputsOf(job, sources).map(blockMetaToWire) } },
+        claim: job.claim,
+        outcome: {
+          case: "compacted",
+          value: { outputs: outputsOf(job, job.sources.map(blockMetaFromWire)).map(blockMetaToWire) },
+        },
       }),
     );
     totals.allMs += cpuMs + answer.cpuMs;

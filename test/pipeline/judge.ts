@@ -161,8 +161,8 @@ export class Judge implements LogObserver, BucketObserver, PollObserver {
     for (const { claim, outcome } of reports) {
       const refusal = result.refusals.find((one) => one.claim.token === claim.token);
       if (refusal?.reason.startsWith("summed rows were deleted")) seen.note("sum refused after a deletion");
-      if (refusal || outcome.type !== "compacted") continue;
-      const ids = outcome.outputs.map((output) => (output.type === "valid" ? output.block.id : ""));
+      if (refusal || outcome.case !== "compacted") continue;
+      const ids = outcome.value.outputs.map(({ id }) => id);
       if (!ids.every((id) => this.#ledger.live.has(id) || this.#ledger.gone.has(id)))
         throw new Violation("P4", `the report of job ${claim.job} was accepted, but not its outputs`);
       if (!plan.decisions.some(({ type }) => type === "complete-job"))

@@ -22,8 +22,7 @@ import {
 } from "../../services/metastore/src/state/command-codec.ts";
 import type { BlockRefusal } from "../../services/metastore/src/state/command-result.ts";
 import { type MatchingBlock, queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
-import { workOrderOf } from "../../services/metastore/src/leader/job-broker.ts";
-import { orderToWire } from "../../services/metastore/src/rpc/compaction-service.ts";
+import { pollResponse } from "../../services/metastore/src/leader/job-broker.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
 import type { MetaNode } from "./node.ts";
 import type { ReplicatedLog } from "./replicated-log.ts";
@@ -34,13 +33,12 @@ import type { Decision, DecisionsRecorded } from "../../services/metastore/src/c
 import { JobScheduler } from "../../services/metastore/src/planning/job-scheduler.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import type { Now } from "../../services/metastore/src/block-index/now.ts";
-import type { Poll, PollResult } from "../../services/metastore/src/planning/poll.ts";
+import { type Poll, type PollResult, validatePoll } from "../../services/metastore/src/planning/poll.ts";
 import {
   type ReportPlan,
   planReports,
   pollResult,
 } from "../../services/metastore/src/planning/plan-reports.ts";
-import { pollFromWire } from "../../services/metastore/src/planning/poll-codec.ts";
 
 /**
  * The result of a call, as seen by the client. If the result is `unavailable`, the client cannot
@@ -164,7 +162,7 @@ export class Metastore {
   /** Handles a worker's poll for jobs, simulating the production `JobBroker`. */
   *pollJobs(node: MetaNode, request: PollJobsRequest): Steps<Answer<PollJobsResponse>> {
     const { compaction } = this.#world.swarm;
-    const poll = pollFromWire(request, compaction);
+    const poll = validatePoll(request, compaction);
     const plan = planReports(node.state, poll, this.#log.now(node));
     // Rebuilds run only in the second half of a seed. Here, a faulty block stays in quarantine.
     const decisions = plan.decisions.filter(({ type }) => type !== "request-rebuild");
@@ -178,7 +176,7 @@ export class Metastore {
     this.#judge.answered(node.state, poll, plan, result);
     if (assignments.length === 0 && result.assigned.length > 0)
       this.#world.seen.note("job sent again after its response was lost");
-    return { type: "answered", value: orderToWire(workOrderOf(result, node.state, compaction.leaseMs)) };
+    return { type: "answered", value: pollResponse(result, node.state, compaction.leaseMs) };
   }
 
   /** Returns undefined if the outcome is unknown. */

@@ -104,8 +104,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "job quarantined instead of set aside",
     `${PLANNING}/failed-jobs.ts`,
-    'failure.failureClass === "bad_input"',
-    'failure.failureClass !== "transient"',
+    "isBadInput(failure)",
+    "failure.failureClass !== FailureClass.TRANSIENT",
   ),
   bug(
     "quarantined block waits again",

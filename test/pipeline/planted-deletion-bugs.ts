@@ -34,8 +34,8 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
   bug(
     "reassigned job keeps its old deletions",
     "services/metastore/src/leader/job-broker.ts",
-    "deletions: deletions.ofBlocks(job.blocks, job.deletionsUpTo),",
-    "deletions: deletions.ofBlocks(job.blocks, job.number === job.token - 1 ? job.deletionsUpTo : 0),",
+    "deletions: deletions.ofBlocks(job.blocks, job.deletionsUpTo)",
+    "deletions: deletions.ofBlocks(job.blocks, job.number === job.token - 1 ? job.deletionsUpTo : 0)",
   ),
   bug(
     "only the first matcher of a deletion applied",

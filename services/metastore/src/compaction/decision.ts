@@ -2,6 +2,9 @@
  * The decisions that the leader writes to the log. Each names its jobs and blocks, so it means the
  * same whichever policy chose them (see `planning/`). The state may change between planning and
  * applying. A decision that no longer fits is then skipped, and the leader plans again later.
+ *
+ * These are not the generated messages, because a command with an invalid decision must change
+ * nothing. All its blocks, numbers and words are therefore decoded before the first is applied.
  */
 import type { BlockMeta, RollupPeriod } from "@hearth/block";
 import type { JobClaim, Setback } from "./job-table.ts";

@@ -3,10 +3,10 @@ import { DAY_MS } from "@hearth/block";
 import type { Logger } from "@hearth/telemetry";
 import { type ObjectStore, blockObjectKey } from "@hearth/object-store";
 import type { BlockPlace } from "../block-index/block-place.ts";
+import { OBJECT_MISSING } from "../planning/failed-jobs.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { Decision } from "../compaction/decision.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
-import { OBJECT_MISSING } from "../planning/poll-codec.ts";
 import { type ReadOutcome, readBlock } from "../bucket/read-block.ts";
 
 export interface HealingDeps {

@@ -1,23 +1,28 @@
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { UnavailableError } from "@hearth/errors";
-import { expectKnownFormat, type BlockMeta } from "@hearth/block";
-import type { DataDeletion } from "@hearth/block/deletions";
-import type { PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
+import { blockMetaToWire } from "@hearth/block";
+import { deletionToWire } from "@hearth/block/deletions";
+import {
+  type CompactionJobSchema,
+  type DeletionJobSchema,
+  type PollJobsRequest,
+  type PollJobsResponse,
+  PollJobsResponseSchema,
+} from "@hearth/proto/hearth/metastore/v1";
 import { type Clock, Semaphore } from "@hearth/runtime";
+import { withoutLabels } from "../block-index/without-labels.ts";
+import { claimToWire, placeToWire } from "../compaction/decision-codec.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
-import type { CompactionJob, JobClaim } from "../compaction/job-table.ts";
-import type { Tombstone } from "../block-index/tombstone-records.ts";
 import type { CommandResult } from "../state/command-result.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { MetastoreStateMachine } from "../state/metastore-state-machine.ts";
 import type { MetastoreMetrics } from "../metrics/metrics.ts";
 import type { BucketOwnership } from "./ownership/bucket-ownership.ts";
 import type { ReplicatedLog } from "@hearth/raft-node";
-import type { PollResult, Poll } from "../planning/poll.ts";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import { type Poll, type PollResult, validatePoll } from "../planning/poll.ts";
 import { JobScheduler } from "../planning/job-scheduler.ts";
 import { planReports, pollResult } from "../planning/plan-reports.ts";
-import { pollFromWire } from "../planning/poll-codec.ts";
 import { rollupSources } from "../compaction/rollup-sources.ts";
 import { successorsOf } from "../planning/removals.ts";
 
@@ -35,27 +40,7 @@ export interface JobBrokerDeps {
   readonly deletionKeepMs: () => number;
 }
 
-/** A compaction job with everything the worker needs. */
-export interface CompactionOrder {
-  readonly job: CompactionJob;
-  readonly sources: readonly BlockMeta[];
-  /** The deletions to apply. The worker drops every row that matches one of them. */
-  readonly deletions: readonly DataDeletion[];
-}
-
-/** The response to a worker's poll. */
-export interface WorkOrder extends Pick<PollResult, "revoked" | "refusals"> {
-  readonly compactions: readonly CompactionOrder[];
-  readonly removals: readonly {
-    readonly claim: JobClaim;
-    readonly objects: readonly Tombstone[];
-    /** The blocks that must be intact before any of the objects is removed. */
-    readonly successors: readonly BlockPlace[];
-  }[];
-  readonly leaseMs: number;
-}
-
-const NOTHING = { compactions: [], removals: [], revoked: [], refusals: [] };
+const NOTHING: PollResult = { assigned: [], revoked: [], refusals: [] };
 const MAX_SILENCE_MS = 60_000;
 const EXPEDITE_MS = 30_000;
 /** The fraction of their usual age limit for which expedited segments wait. */
@@ -95,25 +80,22 @@ export class JobBroker {
    * @throws {UnavailableError} if the poll may not have been applied. The worker can safely resend
    *   the same request.
    */
-  async poll(request: PollJobsRequest, signal: AbortSignal): Promise<WorkOrder> {
-    const { deletionKeepMs, metrics, ownership } = this.#deps;
-    const poll = pollFromWire(request, { ...this.#settings, deletionKeepMs: deletionKeepMs() });
-    // If the plan refused these outputs, it would count a failure against their sources.
-    for (const { outcome } of request.reports)
-      if (outcome.case === "compacted") outcome.value.outputs.forEach(expectKnownFormat);
-    if (ownership.isForeign) return { ...revokeAll(poll), leaseMs: this.#settings.leaseMs };
+  async poll(request: PollJobsRequest, signal: AbortSignal): Promise<PollJobsResponse> {
+    const { deletionKeepMs, metrics, ownership, stateMachine } = this.#deps;
+    const poll = validatePoll(request, { ...this.#settings, deletionKeepMs: deletionKeepMs() });
+    const respond = (result: PollResult) => pollResponse(result, stateMachine.state, poll.settings.leaseMs);
+    if (ownership.isForeign) return respond(revokeAll(poll));
     if (this.#isPaused) {
-      if (request.held.length + request.reports.length === 0)
-        return { ...NOTHING, leaseMs: this.#settings.leaseMs };
+      if (request.held.length + request.reports.length === 0) return respond(NOTHING);
       throw new UnavailableError("compaction is paused while the index catches up with the bucket");
     }
     const result = await this.#decide(poll, signal);
     metrics.refusedReports.inc(result.refusals.length);
-    const order = workOrderOf(result, this.#deps.stateMachine.state, this.#settings.leaseMs);
-    if (order.removals.length === 0 || (await ownership.confirm(signal))) return order;
+    const response = respond(result);
+    if (response.deletions.length === 0 || (await ownership.confirm(signal))) return response;
     // We could not confirm that we still own the bucket, so withhold the removal jobs. They stay
     // assigned to the worker and are offered again on its next poll.
-    return { ...order, removals: [] };
+    return { ...response, deletions: [] };
   }
 
   get #settings(): CompactionSettings {
@@ -163,7 +145,7 @@ export class JobBroker {
  * Builds a response that refuses all of a worker's reports and revokes all of its jobs. This makes
  * the worker stop removing objects from the bucket.
  */
-function revokeAll({ held, reports }: Poll): Omit<WorkOrder, "leaseMs"> {
+function revokeAll({ held, reports }: Poll): PollResult {
   const reason = "the bucket belongs to another metastore";
   return { ...NOTHING, revoked: held, refusals: reports.map(({ claim }) => ({ claim, reason })) };
 }
@@ -172,13 +154,13 @@ function revokeAll({ held, reports }: Poll): Omit<WorkOrder, "leaseMs"> {
  * Looks up the details of the assigned jobs. Omits jobs that have ended or were reassigned since
  * the poll was applied.
  */
-export function workOrderOf(
+export function pollResponse(
   { assigned, revoked, refusals }: PollResult,
   { index, compaction, deletions }: MetastoreState,
   leaseMs: number,
-): WorkOrder {
-  const compactions: CompactionOrder[] = [];
-  const removals: WorkOrder["removals"][number][] = [];
+): PollJobsResponse {
+  const compactions: MessageInitShape<typeof CompactionJobSchema>[] = [];
+  const removals: MessageInitShape<typeof DeletionJobSchema>[] = [];
   for (const claim of assigned) {
     const job = compaction.jobs.get(claim.job);
     if (job?.token !== claim.token) continue;
@@ -186,17 +168,35 @@ export function workOrderOf(
       const ids = job.period
         ? Array.from(rollupSources(index, job.tenant, job.period), ({ id }) => id).sort()
         : job.blocks;
+      const sources = ids.flatMap((id) => index.get(id, job.period) ?? []);
       compactions.push({
-        job,
-        sources: ids.flatMap((id) => index.get(id, job.period) ?? []),
-        deletions: deletions.ofBlocks(job.blocks, job.deletionsUpTo),
+        claim: claimToWire(claim),
+        shard: job.shard,
+        level: job.level,
+        // A rollup takes its label sets from the metadata of its sources.
+        sources: sources.map((source) => blockMetaToWire(job.period ? source : withoutLabels(source))),
+        deletions: deletions.ofBlocks(job.blocks, job.deletionsUpTo).map(deletionToWire),
+        deletionsApplied: BigInt(job.deletionsUpTo),
+        isRewrite: job.isRewrite,
+        outputLevel: job.outputLevel,
+        periodStartMs: BigInt(job.period?.startMs ?? 0),
       });
     } else {
       const objects = job.blocks.flatMap((id) => compaction.tombstones.get(id) ?? []);
       // A successor that has failed the check may have been merged into an intact block before.
       const successors = successorsOf({ index, compaction }, objects, { areRegistered: job.failures > 0 });
-      removals.push({ claim, objects, successors });
+      removals.push({
+        claim: claimToWire(claim),
+        objects: objects.map(placeToWire),
+        successors: successors.map(placeToWire),
+      });
     }
   }
-  return { compactions, removals, revoked, refusals, leaseMs };
+  return create(PollJobsResponseSchema, {
+    compactions,
+    deletions: removals,
+    revoked: revoked.map(claimToWire),
+    refusals: refusals.map(({ claim, reason }) => ({ claim: claimToWire(claim), reason })),
+    leaseMs: BigInt(leaseMs),
+  });
 }

@@ -1,6 +1,6 @@
 import { type BlockMeta, tierOfLevel } from "@hearth/block";
+import type { JobCompacted } from "@hearth/proto/hearth/metastore/v1";
 import type { BlockSummary } from "../block-index/block-place.ts";
-import type { DroppedRows } from "./poll.ts";
 import type { CompactionJob } from "../compaction/job-table.ts";
 
 /** What is compared between the sources and the outputs. */
@@ -32,11 +32,13 @@ export interface OutputTerms {
 export function outputsRefusal(
   sources: readonly CheckedRows[],
   outputs: readonly BlockMeta[],
-  { repeatedRows, deletedRows, summedRows }: DroppedRows,
+  report: Omit<JobCompacted, "outputs">,
   { job, deletingTenants }: OutputTerms,
 ): string | undefined {
   const [first] = sources;
   if (!first) return "the job has no sources";
+  const [repeatedRows, summedRows] = [Number(report.repeatedRows), Number(report.summedRows)];
+  const deletedRows = new Map(report.deletedRows.map(({ tenant, rows }) => [tenant, Number(rows)]));
   const rowsIn = rowsByTenant(sources);
   const rowsOut = rowsByTenant(outputs);
   const range = timeRange(sources);

@@ -1,9 +1,9 @@
+import { FailureClass, type JobFailed, SourceFaultKind } from "@hearth/proto/hearth/metastore/v1";
 import { backoffMs } from "@hearth/runtime";
 import type { BlockNotes } from "../compaction/block-notes.ts";
 import { type CompactionJob, type Job, claimOf, isRollupJob } from "../compaction/job-table.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { Decision, NewJob } from "../compaction/decision.ts";
-import type { JobOutcome } from "./poll.ts";
 import type { Now } from "../block-index/now.ts";
 
 /** The pauses of a job that is set aside. */
@@ -12,23 +12,41 @@ const PAUSES = {
   too_large: { minBackoffMs: 5_000, maxBackoffMs: 600_000 },
 };
 
-export type Failure = Omit<Extract<JobOutcome, { type: "failed" }>, "type">;
+const MAX_REASON_LENGTH = 1_000;
+
+/** The reason for a quarantine starts with this if the worker did not find the block's object. */
+export const OBJECT_MISSING = "its object is missing";
+
+/** Returns a worker's failure with reasons that are fit for the log. */
+export function withLoggedReasons(failure: JobFailed): JobFailed {
+  const shortened = (reason: string): string => reason.slice(0, MAX_REASON_LENGTH).toWellFormed();
+  const faults = failure.faults.map((fault) => {
+    const prefix = fault.kind === SourceFaultKind.MISSING ? `${OBJECT_MISSING}: ` : "";
+    return { ...fault, reason: shortened(prefix + fault.reason) };
+  });
+  return { ...failure, reason: shortened(failure.reason), faults };
+}
+
+/** An unknown class of failure counts as bad input. */
+export function isBadInput({ failureClass }: JobFailed): boolean {
+  return failureClass !== FailureClass.TRANSIENT && failureClass !== FailureClass.TOO_LARGE;
+}
 
 /** Decides what becomes of a job that has failed. */
 export function planFailure(
   job: Job,
-  failure: Failure,
+  failure: JobFailed,
   { maxFailures }: CompactionSettings,
   now: Now,
 ): Decision[] {
   if (isRollupJob(job)) {
     // No block is quarantined for the sake of a rollup. Shorter periods are tried instead.
-    const isOutage = failure.failureClass === "transient" && failure.faults.length === 0;
+    const isOutage = failure.failureClass === FailureClass.TRANSIENT && failure.faults.length === 0;
     const failures = job.failures + (isOutage ? 0 : 1);
     if (failures >= maxFailures) return [{ type: "cancel-job", claim: claimOf(job) }];
     return setAside({ ...job, failures }, failure, now);
   }
-  return failure.failureClass === "bad_input" && job.type === "compaction"
+  return isBadInput(failure) && job.type === "compaction"
     ? blameSources(job, failure, maxFailures)
     : setAside(job, failure, now);
 }
@@ -62,9 +80,9 @@ export function splitJob(job: Job, parts: readonly Pick<NewJob, "blocks" | "leas
  * large into halves, and any other job into the blocks that failed and the rest. The first failure
  * splits nothing, because its cause may pass quickly.
  */
-export function setAside(job: Job, { failureClass, reason, faults }: Failure, { logMs }: Now): Decision[] {
+export function setAside(job: Job, { failureClass, reason, faults }: JobFailed, { logMs }: Now): Decision[] {
   const count = job.setback?.count ?? 0;
-  const isTooLarge = failureClass === "too_large";
+  const isTooLarge = failureClass === FailureClass.TOO_LARGE;
   const parts = Map.groupBy(job.blocks, (id, i) =>
     isTooLarge ? i < job.blocks.length / 2 : faults.some(({ block }) => block === id),
   );
@@ -82,7 +100,7 @@ export function setAside(job: Job, { failureClass, reason, faults }: Failure, { 
  * each source is compacted on its own. If the job has only one source, that block is quarantined
  * instead.
  */
-function blameSources(job: CompactionJob, { faults, reason }: Failure, maxFailures: number): Decision[] {
+function blameSources(job: CompactionJob, { faults, reason }: JobFailed, maxFailures: number): Decision[] {
   const own = faults.filter(({ block }) => job.blocks.includes(block));
   const failures = job.failures + 1;
   if (own.length === 0 && failures < maxFailures) return [releaseJob({ ...job, failures })];
@@ -91,6 +109,11 @@ function blameSources(job: CompactionJob, { faults, reason }: Failure, maxFailur
     own.length > 0 ? own : job.blocks.map((block) => ({ block, reason: note === "solo" ? "" : reason }));
   return [
     { type: "cancel-job", claim: claimOf(job) },
-    ...noted.map((fault): Decision => ({ type: "note-block", note, ...fault })),
+    ...noted.map((fault): Decision => ({
+      type: "note-block",
+      note,
+      block: fault.block,
+      reason: fault.reason,
+    })),
   ];
 }

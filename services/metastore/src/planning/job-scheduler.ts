@@ -138,7 +138,7 @@ export class JobScheduler {
    */
   #fittingCount(blocks: readonly string[]): number {
     const { jobMemoryBytes } = this.#poll;
-    if (jobMemoryBytes === 0) return blocks.length;
+    if (jobMemoryBytes === 0n) return blocks.length;
     const memory = new MergeMemory();
     const first = blocks.findIndex((id) => memory.add(this.#state.index.summary(id)!).bytes > jobMemoryBytes);
     return first === -1 ? blocks.length : Math.max(1, first);

@@ -3,8 +3,11 @@
  * reported. `JobScheduler` then plans the second on the new state, so that the output of a job can
  * go straight into the next one.
  */
+import { create } from "@bufbuild/protobuf";
 import type { BlockMeta } from "@hearth/block";
 import { assertNever } from "@hearth/errors";
+import { FailureClass, type JobCompacted, JobFailedSchema } from "@hearth/proto/hearth/metastore/v1";
+import { checkWireBlock } from "../block-index/check-wire-block.ts";
 import {
   type CompactionJob,
   type Job,
@@ -21,7 +24,7 @@ import type { Now } from "../block-index/now.ts";
 import { planFailedRemoval, planRepair } from "./removals.ts";
 import { coveredBlocks } from "./rewrites.ts";
 import { outputsRefusal, rollupRefusal } from "./check-outputs.ts";
-import { planFailure, releaseJob } from "./failed-jobs.ts";
+import { planFailure, releaseJob, withLoggedReasons } from "./failed-jobs.ts";
 import { isFutureRange } from "../deletions/deletion-range.ts";
 
 export const DISCARDED = "an output has been discarded: the job must be repeated";
@@ -40,7 +43,9 @@ interface Verdict {
 export function planReports(state: MetastoreState, poll: Poll, now: Now): ReportPlan {
   const verdicts = poll.reports.map((report) => ({ ...report, ...judgeReport(state, poll, report, now) }));
   const reported = verdicts.flatMap(({ decisions }) => decisions);
-  const faulty = poll.reports.flatMap(({ outcome }) => (outcome.type === "failed" ? outcome.faults : []));
+  const faulty = poll.reports.flatMap(({ outcome }) =>
+    outcome.case === "failed" ? outcome.value.faults : [],
+  );
   const quarantined = faulty
     .map(({ block }) => block)
     .filter((id) => reported.some((decision) => decision.type === "note-block" && decision.block === id));
@@ -84,16 +89,18 @@ export function pollResult(
 function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobReport, now: Now): Verdict {
   const job = heldJob(state, claim, poll.worker);
   if (!job) return isRepeated(state, outcome) ? { decisions: [] } : { decisions: [], refusal: JOB_LOST };
-  switch (outcome.type) {
+  switch (outcome.case) {
     case "returned":
       return { decisions: [releaseJob(job)] };
-    case "failed":
+    case "failed": {
+      const failure = withLoggedReasons(outcome.value);
       // The sources of a rollup may have been merged and removed while it was being built.
-      if (isRollupJob(job) && outcome.faults.some(({ block }) => !state.index.has(block)))
+      if (isRollupJob(job) && failure.faults.some(({ block }) => !state.index.has(block)))
         return { decisions: [releaseJob(job)] };
-      if (job.type === "removal") return { decisions: planFailedRemoval(state, job, outcome, now) };
-      return { decisions: planFailure(job, outcome, poll.settings, now) };
-    case "removed":
+      if (job.type === "removal") return { decisions: planFailedRemoval(state, job, failure, now) };
+      return { decisions: planFailure(job, failure, poll.settings, now) };
+    }
+    case "deleted":
       if (job.type !== "removal") return { decisions: [], refusal: "the job does not remove objects" };
       return { decisions: [{ type: "complete-job", claim, outputs: [] }] };
     case "compacted": {
@@ -101,11 +108,11 @@ function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobR
       // A rebuild may have found an output before the report came, which is no fault of the
       // sources.
       const { tombstones } = state.compaction;
-      if (outcome.outputs.some((output) => output.type === "valid" && tombstones.has(output.block.id)))
+      if (outcome.value.outputs.some(({ id }) => tombstones.has(id)))
         return { decisions: [releaseJob(job)], refusal: DISCARDED };
-      const outputs = checkedOutputs(state, job, outcome);
+      const outputs = checkedOutputs(state, job, outcome.value);
       if (typeof outputs !== "string") return { decisions: [{ type: "complete-job", claim, outputs }] };
-      const failure = { failureClass: "bad_input" as const, reason: outputs, faults: [] };
+      const failure = create(JobFailedSchema, { failureClass: FailureClass.BAD_INPUT, reason: outputs });
       return { decisions: planFailure(job, failure, poll.settings, now), refusal: outputs };
     }
     default:
@@ -117,20 +124,18 @@ function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobR
 function isRepeated({ compaction }: MetastoreState, outcome: JobOutcome): boolean {
   const wasRegistered = (id: string): boolean =>
     compaction.isKnown(id) && compaction.tombstones.get(id)?.cause !== "orphan";
-  const outputs = outcome.type === "compacted" ? outcome.outputs : [];
-  return (
-    outputs.length > 0 && outputs.every((output) => output.type === "valid" && wasRegistered(output.block.id))
-  );
+  const outputs = outcome.case === "compacted" ? outcome.value.outputs : [];
+  return outputs.length > 0 && outputs.every(({ id }) => wasRegistered(id));
 }
 
 /** Returns the outputs of a job, or the reason for refusing them. */
 function checkedOutputs(
   { index, compaction, deletions }: MetastoreState,
   job: CompactionJob,
-  { outputs, ...dropped }: Extract<JobOutcome, { type: "compacted" }>,
+  report: JobCompacted,
 ): BlockMeta[] | string {
   const valid: BlockMeta[] = [];
-  for (const output of outputs) {
+  for (const output of report.outputs.map(checkWireBlock)) {
     if (output.type === "refused") return `output ${output.id}: ${output.reason}`;
     valid.push(output.block);
   }
@@ -140,7 +145,7 @@ function checkedOutputs(
   const deletingTenants = new Set(
     deletions.ofBlocks(job.blocks, job.deletionsUpTo).map(({ tenant }) => tenant),
   );
-  return outputsRefusal(sources, valid, dropped, { job, deletingTenants }) ?? valid;
+  return outputsRefusal(sources, valid, report, { job, deletingTenants }) ?? valid;
 }
 
 /** Renews the leases that the worker has named, and ends those of any worker that have run out. */

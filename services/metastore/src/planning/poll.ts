@@ -1,16 +1,16 @@
-import type { FailureClass } from "@hearth/errors";
-import type { CheckedBlock } from "../block-index/check-wire-block.ts";
+import { expectKnownFormat } from "@hearth/block";
+import { InvalidArgumentError } from "@hearth/errors";
+import type { JobReport as WireReport, PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
+import { claimFromWire } from "../compaction/decision-codec.ts";
 import type { JobClaim } from "../compaction/job-table.ts";
 
-/** A request in which a compaction worker reports on its current jobs and asks for new ones. */
-export interface Poll {
-  readonly worker: string;
-  /** The number of additional jobs that the worker can take on. */
-  readonly jobCapacity: number;
-  /** The memory that one job may take on this worker, or 0 for no limit. */
-  readonly jobMemoryBytes: number;
-  /** Jobs that the worker is still working on. Their leases are renewed. */
+const MAX_NAME_LENGTH = 256;
+/** One poll gets no more jobs than this, so that the IDs of their blocks fit into a command. */
+const MAX_JOBS = 200;
+
+/** A validated `PollJobsRequest`. Its claims have numbers, as the table of jobs does. */
+export interface Poll extends Readonly<Pick<PollJobsRequest, "worker" | "jobCapacity" | "jobMemoryBytes">> {
   readonly held: readonly JobClaim[];
   readonly reports: readonly JobReport[];
   readonly settings: CompactionSettings;
@@ -21,33 +21,7 @@ export interface JobReport {
   readonly outcome: JobOutcome;
 }
 
-export type JobOutcome =
-  | ({ readonly type: "compacted"; readonly outputs: readonly CheckedBlock[] } & DroppedRows)
-  | {
-      readonly type: "failed";
-      readonly failureClass: FailureClass;
-      readonly reason: string;
-      readonly faults: readonly SourceFault[];
-    }
-  | { readonly type: "removed" }
-  | { readonly type: "returned" };
-
-/** Counts the source rows that a job left out of its outputs, broken down by reason. */
-export interface DroppedRows {
-  /** The number of rows dropped as duplicates. */
-  readonly repeatedRows: number;
-  /** The number of rows dropped by deletions, keyed by tenant. */
-  readonly deletedRows: ReadonlyMap<string, number>;
-  /** The number of rows that were summed into another row. */
-  readonly summedRows: number;
-}
-
-/** A source block that caused a job to fail. */
-export interface SourceFault {
-  readonly block: string;
-  /** A description of the problem, for display to operators. */
-  readonly reason: string;
-}
+export type JobOutcome = Exclude<WireReport["outcome"], { case: undefined }>;
 
 /** The response to a poll. */
 export interface PollResult {
@@ -60,4 +34,21 @@ export interface PollResult {
   readonly revoked: readonly JobClaim[];
   /** The job reports that were refused, each with the reason. */
   readonly refusals: readonly { readonly claim: JobClaim; readonly reason: string }[];
+}
+
+/**
+ * @throws {InvalidArgumentError} if the poll is invalid.
+ * @throws {UnsupportedVersionError} if an output has a format that this build cannot read.
+ */
+export function validatePoll(request: PollJobsRequest, settings: CompactionSettings): Poll {
+  if (request.worker === "" || request.worker.length > MAX_NAME_LENGTH)
+    throw new InvalidArgumentError(`worker must not be empty, or longer than ${MAX_NAME_LENGTH} characters`);
+  const reports = request.reports.map(({ claim, outcome }) => {
+    if (outcome.case === undefined) throw new InvalidArgumentError("a report has no outcome");
+    // If the plan refused these outputs, it would count a failure against their sources.
+    if (outcome.case === "compacted") outcome.value.outputs.forEach(expectKnownFormat);
+    return { claim: claimFromWire(claim), outcome };
+  });
+  const jobCapacity = Math.min(request.jobCapacity, MAX_JOBS);
+  return { ...request, jobCapacity, held: request.held.map(claimFromWire), reports, settings };
 }

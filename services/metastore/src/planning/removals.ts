@@ -3,13 +3,15 @@
  * back and found intact. A successor that fails this check is quarantined, and a rebuild brings its
  * sources back. See docs/internals/compaction.md.
  */
+import { create } from "@bufbuild/protobuf";
+import { type JobFailed, SourceFaultSchema } from "@hearth/proto/hearth/metastore/v1";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import type { Now } from "../block-index/now.ts";
 import { type Tombstone, waitingIn } from "../block-index/tombstone-records.ts";
 import type { Decision } from "../compaction/decision.ts";
 import { claimOf, type RemovalJob } from "../compaction/job-table.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
-import { type Failure, setAside } from "./failed-jobs.ts";
+import { isBadInput, setAside } from "./failed-jobs.ts";
 
 type State = Pick<MetastoreState, "index" | "compaction">;
 
@@ -64,16 +66,21 @@ export function successorsOf(
 }
 
 /** Decides what becomes of a removal that has failed. Its faults name successors. */
-export function planFailedRemoval(state: State, job: RemovalJob, failure: Failure, now: Now): Decision[] {
+export function planFailedRemoval(state: State, job: RemovalJob, failure: JobFailed, now: Now): Decision[] {
   const { index, compaction } = state;
-  if (failure.failureClass !== "bad_input")
+  if (!isBadInput(failure))
     return setAside(job, { ...failure, faults: heldObjects(state, job, failure) }, now);
   const registered = failure.faults.filter(({ block }) => index.has(block));
   if (registered.length === 0) return setAside({ ...job, failures: job.failures + 1 }, failure, now);
   const jobs = new Set([job, ...registered.flatMap(({ block }) => compaction.jobs.ofBlock(block) ?? [])]);
   return [
     ...Array.from(jobs, (each): Decision => ({ type: "cancel-job", claim: claimOf(each) })),
-    ...registered.map((fault): Decision => ({ type: "note-block", note: "quarantined", ...fault })),
+    ...registered.map(({ block, reason }): Decision => ({
+      type: "note-block",
+      note: "quarantined",
+      block,
+      reason,
+    })),
   ];
 }
 
@@ -108,11 +115,11 @@ export function isUnwanted({ compaction }: State, id: string): boolean {
 }
 
 /** Returns the objects that wait for unreadable successors, so that the others can go ahead. */
-function heldObjects(state: State, job: RemovalJob, { faults, reason }: Failure): Failure["faults"] {
+function heldObjects(state: State, job: RemovalJob, { faults, reason }: JobFailed): JobFailed["faults"] {
   const unreadable = new Set(faults.map(({ block }) => block));
   const objects = job.blocks.flatMap((id) => state.compaction.tombstones.get(id) ?? []);
   const options = { areRegistered: job.failures > 0 };
   return [...Map.groupBy(objects, ({ successors }) => successors).values()]
     .filter((group) => successorsOf(state, group, options).some(({ id }) => unreadable.has(id)))
-    .flatMap((group) => group.map(({ id }) => ({ block: id, reason })));
+    .flatMap((group) => group.map(({ id }) => create(SourceFaultSchema, { block: id, reason })));
 }

@@ -5,9 +5,8 @@ import { createMatcher } from "@hearth/labels";
 import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { claimOf, isRollupJob, type JobClaim } from "../../src/compaction/job-table.ts";
-import { workOrderOf } from "../../src/leader/job-broker.ts";
+import { pollResponse } from "../../src/leader/job-broker.ts";
 import { planRollups, ROLLUP_LIMITS, type RollupPlan } from "../../src/planning/due-rollups.ts";
-import { orderToWire } from "../../src/rpc/compaction-service.ts";
 import { type MetadataQuery, queryLabels, queryMetadata } from "../../src/state/metadata-query.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
 import { DeletingState } from "../support/deleting-state.ts";
@@ -154,15 +153,17 @@ describe("a job", () => {
     const digest = slowDigest(run.state);
     run.restart();
     expect(run.state.digest()).toBe(digest);
-    expect(idsOf(...workOrderOf(run.poll(), run.state, 1).compactions[0]!.sources)).toEqual(idsOf(A, merged));
+    expect(
+      idsOf(...pollResponse(run.poll(), run.state, 1).compactions[0]!.sources.map(blockMetaFromWire)),
+    ).toEqual(idsOf(A, merged));
   });
 
   it("is sent with the labels of its sources", () => {
     const run = new Run([A]);
     run.plan();
-    expect(
-      orderToWire(workOrderOf(run.poll(), run.state, 1)).compactions[0]!.sources.map(blockMetaFromWire),
-    ).toEqual([A]);
+    expect(pollResponse(run.poll(), run.state, 1).compactions[0]!.sources.map(blockMetaFromWire)).toEqual([
+      A,
+    ]);
   });
 
   it("takes only one of a worker's slots", () => {

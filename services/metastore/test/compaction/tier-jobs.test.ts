@@ -2,8 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import type { CompactionJob } from "../../src/compaction/job-table.ts";
-import { workOrderOf } from "../../src/leader/job-broker.ts";
-import { orderToWire } from "../../src/rpc/compaction-service.ts";
+import { pollResponse } from "../../src/leader/job-broker.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
 import { DeletingState } from "../support/deleting-state.ts";
 import { mergedBlocks } from "../support/merged-blocks.ts";
@@ -56,7 +55,7 @@ describe("a tier job", () => {
     const run = planned(...sources);
     const result = run.poll();
     expect(result.assigned).toHaveLength(1);
-    const { compactions } = orderToWire(workOrderOf(result, run.state, 1_000));
+    const { compactions } = pollResponse(result, run.state, 1_000);
     expect(compactions.map(({ level, outputLevel }) => [level, outputLevel])).toEqual([[3, 5]]);
   });
 

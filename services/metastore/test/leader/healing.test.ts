@@ -6,7 +6,7 @@ import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import type { Decision } from "../../src/compaction/decision.ts";
 import { heal } from "../../src/leader/healing.ts";
-import { OBJECT_MISSING } from "../../src/planning/poll-codec.ts";
+import { OBJECT_MISSING } from "../../src/planning/failed-jobs.ts";
 import { blockObject, type BlockObject, putObjects } from "../support/block-objects.ts";
 import { block, START_MS, ulidAt } from "../support/blocks.ts";
 import { DeletingState } from "../support/deleting-state.ts";

@@ -91,9 +91,10 @@ describe("a poll for jobs", () => {
     const fixture = new Fixture();
     fixture.register(defaultCompactionSettings.levels[0]!.maxBlocks);
     const { compactions, leaseMs } = await fixture.poll();
-    expect(leaseMs).toBe(defaultCompactionSettings.leaseMs);
+    expect(Number(leaseMs)).toBe(defaultCompactionSettings.leaseMs);
     const [first] = compactions;
-    expect(first?.sources.map(({ id }) => id)).toEqual(first?.job.blocks);
+    const [job] = fixture.stateMachine.state.compaction.jobs.all();
+    expect(first?.sources.map(({ id }) => id)).toEqual(job?.blocks);
     expect(first?.sources[0]?.datasets.length).toBe(1);
   });
 
@@ -204,9 +205,9 @@ describe("a poll for jobs", () => {
     expect(state.index.blockCount).toBe(0);
     fixture.nowMs += defaultCompactionSettings.tombstoneDelayMs + 1;
     fixture.ownership.isConfirmed = false;
-    expect((await fixture.poll()).removals).toEqual([]);
+    expect((await fixture.poll()).deletions).toEqual([]);
     fixture.ownership.isConfirmed = true;
-    expect((await fixture.poll()).removals).toMatchObject([{ objects: [{ shard: 1 }] }]);
+    expect((await fixture.poll()).deletions).toMatchObject([{ objects: [{ shard: 1 }] }]);
   });
 
   it.each([3, 5])("is not logged if it reports an output of format %i", async (formatVersion) => {

@@ -1,5 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
+import { create } from "@bufbuild/protobuf";
 import type { BlockMeta } from "@hearth/block";
+import { JobCompactedSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
 import { mergedBlocks } from "../support/merged-blocks.ts";
@@ -19,8 +21,21 @@ const plain = {
   deletingTenants: new Set<string>(),
 };
 
+function reportOf(dropped: { repeatedRows: number; deletedRows: typeof NONE_DELETED; summedRows: number }) {
+  return create(JobCompactedSchema, {
+    repeatedRows: BigInt(dropped.repeatedRows),
+    deletedRows: Array.from(dropped.deletedRows, ([tenant, rows]) => ({ tenant, rows: BigInt(rows) })),
+    summedRows: BigInt(dropped.summedRows),
+  });
+}
+
 function refusal(outputs: readonly BlockMeta[], repeatedRows = 0): string | undefined {
-  return outputsRefusal(sources, outputs, { repeatedRows, deletedRows: NONE_DELETED, summedRows: 0 }, plain);
+  return outputsRefusal(
+    sources,
+    outputs,
+    reportOf({ repeatedRows, deletedRows: NONE_DELETED, summedRows: 0 }),
+    plain,
+  );
 }
 
 describe("the outputs of a job", () => {
@@ -88,7 +103,7 @@ describe("the outputs of a job that applies deletions", () => {
     ["lack a tenant whose data was all deleted", [applied(ofUmbrella)], 0, [["acme", 6]]],
     ["lack nothing", [applied(ofAcme), applied(ofUmbrella)], 0, []],
   ])("may %s", (_, outputs, repeatedRows, deleted) => {
-    const dropped = { repeatedRows, deletedRows: new Map(deleted), summedRows: 0 };
+    const dropped = reportOf({ repeatedRows, deletedRows: new Map(deleted), summedRows: 0 });
     expect(outputsRefusal(sources, outputs, dropped, terms)).toBeUndefined();
   });
 
@@ -132,7 +147,7 @@ describe("the outputs of a job that applies deletions", () => {
     ],
     ["no deletions applied", [ofAcme, applied(ofUmbrella)], 0, [], /applied=0 job=7/u],
   ])("are refused: %s", (_, outputs, repeatedRows, deleted, reason) => {
-    const dropped = { repeatedRows, deletedRows: new Map(deleted), summedRows: 0 };
+    const dropped = reportOf({ repeatedRows, deletedRows: new Map(deleted), summedRows: 0 });
     expect(outputsRefusal(sources, outputs, dropped, terms)).toMatch(reason);
   });
 
@@ -140,7 +155,7 @@ describe("the outputs of a job that applies deletions", () => {
     const own = [block(idAt(0), { level: 2, tenant: "acme", datasets: [acme] })];
     const rewrite = { ...terms, job: { isRewrite: true, deletionsUpTo: 7, outputLevel: 0 } };
     const output = { ...applied(own[0]!), id: idAt(5), datasets: [{ ...acme, profileCount: 2 }] };
-    const dropped = { repeatedRows: 0, deletedRows: new Map([["acme", 1]]), summedRows: 0 };
+    const dropped = reportOf({ repeatedRows: 0, deletedRows: new Map([["acme", 1]]), summedRows: 0 });
     expect(outputsRefusal(own, [output], dropped, rewrite)).toBeUndefined();
     expect(outputsRefusal(own, [{ ...output, level: 3 }], dropped, rewrite)).toMatch(/has the level 3/u);
   });
@@ -168,14 +183,14 @@ describe("the outputs of a tier job", () => {
       /into none/u,
     ],
   ])("%s", (_, outputs, summedRows, repeatedRows, outputLevel, reason) => {
-    const dropped = { repeatedRows, deletedRows: NONE_DELETED, summedRows };
+    const dropped = reportOf({ repeatedRows, deletedRows: NONE_DELETED, summedRows });
     const terms = { job: { ...job, outputLevel }, deletingTenants: new Set<string>() };
     const found = outputsRefusal(own, outputs, dropped, terms);
     expect(found ?? "").toMatch(reason ?? /^$/u);
   });
 
   it("are refused if the rows left after deletions were summed into nothing", () => {
-    const dropped = { repeatedRows: 0, deletedRows: new Map([["acme", 3]]), summedRows: 5 };
+    const dropped = reportOf({ repeatedRows: 0, deletedRows: new Map([["acme", 3]]), summedRows: 5 });
     const terms = { job, deletingTenants: new Set(["acme"]) };
     expect(outputsRefusal(own, [], dropped, terms)).toMatch(/into none/u);
   });

@@ -77,7 +77,7 @@ describe("an expired block", () => {
       {
         worker: "w",
         jobCapacity: 2,
-        jobMemoryBytes: 0,
+        jobMemoryBytes: 0n,
         held: [],
         reports: [],
         settings: {

@@ -6,8 +6,7 @@ import type { Decision, DecisionsRecorded, DropCause } from "../../src/compactio
 import { envelopeAt } from "../../src/leader/proposals/leader-clock.ts";
 import { JobScheduler } from "../../src/planning/job-scheduler.ts";
 import { planReports, pollResult } from "../../src/planning/plan-reports.ts";
-import { pollFromWire } from "../../src/planning/poll-codec.ts";
-import type { Poll, PollResult } from "../../src/planning/poll.ts";
+import { type Poll, type PollResult, validatePoll } from "../../src/planning/poll.ts";
 import { encodeDecisions, STATE_VERSION } from "../../src/state/command-codec.ts";
 import type { MetastoreState } from "../../src/state/metastore-state.ts";
 
@@ -25,7 +24,7 @@ export function pollOf(
   request: MessageInitShape<typeof PollJobsRequestSchema>,
   settings = defaultCompactionSettings,
 ): Poll {
-  return pollFromWire(create(PollJobsRequestSchema, request), settings);
+  return validatePoll(create(PollJobsRequestSchema, request), settings);
 }
 
 /** Plans a poll and applies its commands, as the leader does. The first may be empty. */

@@ -265,8 +265,8 @@ export class Partition {
    * Decodes the block in `row`, keeping only the datasets that overlap `range` and are accepted by
    * `select`.
    *
-   * To accept a dataset, `select` returns its {@link DatasetKind}, optionally with some label sets
-   * filtered out. To skip the dataset, it returns undefined.
+   * To accept a dataset, `select` returns its {@link DatasetKind}, optionally without label sets.
+   * To skip the dataset, it returns undefined.
    */
   block(
     row: number,

@@ -157,10 +157,12 @@ function rememberingAnswers(predicate: LabelPredicate): LabelPredicate {
   };
 }
 
+/** Builds plain objects, because `create` is slow for thousands of small messages. */
 function* encodeLabelSets(sets: readonly Labels[]): Stepwise<LabelSet[]> {
   const encoded: LabelSet[] = [];
   for (const labels of sets) {
-    encoded.push(create(LabelSetSchema, { labels: labels.map((label) => create(LabelPairSchema, label)) }));
+    const pairs = labels.map(({ name, value }) => ({ $typeName: LabelPairSchema.typeName, name, value }));
+    encoded.push({ $typeName: LabelSetSchema.typeName, labels: pairs });
     if (encoded.length % 100 === 0) yield;
   }
   return encoded;

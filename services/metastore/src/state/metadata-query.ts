@@ -1,15 +1,16 @@
-import { asksForFormerName, formerValue, labelValue, type Labels, type NameMatcher } from "@hearth/labels";
+import { asksForFormerName, formerValue, type Labels, type NameMatcher } from "@hearth/labels";
 import { EBPF } from "@hearth/labels/identity";
-import { type BlockMeta, isDerived, rollupPeriodOf } from "@hearth/block";
+import { type BlockMeta, fillTemplate, isDerived, rollupPeriodOf } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
 import { allowance, type Stepwise } from "@hearth/runtime";
+import type { DatasetVisitor } from "../block-index/block-record.ts";
 import type { Deletion } from "../deletions/deletion.ts";
 import { type DeletionScopes, KindScopes } from "../deletions/deletion-scopes.ts";
 import { datasetScope } from "../deletions/visible-data.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { Partition, SearchRange } from "../block-index/partition.ts";
 import { findRows, type ShardRows } from "../block-index/found-rows.ts";
-import type { DatasetKind } from "../block-index/shared-names.ts";
+import type { DatasetKind, SharedKind, TypeLabels, TypeList } from "../block-index/shared-names.ts";
 
 /** The memory that a query needs for a dataset's metadata, besides the name of its service. */
 const DATASET_BYTES = 1200;
@@ -46,8 +47,8 @@ export interface MatchingBlock {
   readonly shard: number;
   readonly level: number;
   /**
-   * A string that identifies which of the block's datasets and label sets matched. Together with
-   * `partition` and `row`, it can be used as a cache key for the result of {@link read}.
+   * The positions of the block's matching datasets. Together with `partition` and `row`, it can be
+   * used as a cache key for the result of {@link read}.
    */
   readonly selection: string;
   /** The deletions that may affect rows in the matching datasets, sorted by deletion number. */
@@ -56,7 +57,7 @@ export interface MatchingBlock {
   readonly memoryBytes: number;
   /** Whether a matching label set is that of an eBPF profiler. */
   readonly hasEbpf: boolean;
-  /** Decodes the block's metadata, keeping only the matching datasets and label sets. */
+  /** Decodes the block's metadata, keeping only the matching datasets, without their label sets. */
   read(): BlockMeta;
 }
 
@@ -192,7 +193,9 @@ function* distinctLabels(
   matcher: KindMatcher,
   labelNames: readonly string[],
 ): Stepwise<LabelAnswer> {
-  const names = labelNames.length > 0 ? new Set(labelNames) : undefined;
+  const names = new Set(labelNames);
+  const isWanted = (label: TypeLabels[number]): boolean => names.size === 0 || names.has(nameOf(label));
+  const wantedOfLists = new Map<TypeList, TypeLabels[]>();
   const limitBytes = allowance(MAX_LIST_BYTES);
   const numbers = new Map<string, number>();
   const distinct = new Map<string, Labels>();
@@ -202,10 +205,13 @@ function* distinctLabels(
     yield;
     const isSure = found.sure.has(kind);
     const coveredSets = isSure ? undefined : found.doubtful.get(kind);
-    for (const [set, labels] of kind.labelSets.entries()) {
-      if (coveredSets?.[set] === 1 || !matcher.matches(labels)) continue;
-      const kept = names ? labels.filter((label) => names.has(label.name)) : labels;
-      if (kept.length === 0) continue;
+    const { list, service } = kind;
+    let sets = wantedOfLists.get(list);
+    if (!sets) wantedOfLists.set(list, (sets = list.types.map(({ labels }) => labels.filter(isWanted))));
+    const wanted = fillTemplate({ sets }, service);
+    for (const set of matcher.matchingSets(kind)) {
+      const kept = wanted[set]!;
+      if (coveredSets?.[set] === 1 || kept.length === 0) continue;
       const key = labelKey(kept, numbers);
       if (isSure) sure.add(key);
       if (distinct.has(key)) continue;
@@ -237,17 +243,13 @@ function labelKey(labels: Labels, numbers: Map<string, number>): string {
  * Describes how a dataset kind (a combination of tenant, service and label sets) matches a query.
  */
 interface KindMatch {
-  /** The dataset kind, with only the label sets that match the query. */
+  /** The dataset kind, without its label sets. Backends take labels from the series instead. */
   readonly kind: DatasetKind;
   /**
    * The indexes of the matching label sets among all label sets of the dataset kind, or undefined
    * if every label set matches.
    */
   readonly sets: readonly number[] | undefined;
-  /**
-   * `sets` formatted as a string for use in cache keys, or an empty string if all label sets match.
-   */
-  readonly narrowing: string;
   readonly hasEbpf: boolean;
 }
 
@@ -259,68 +261,84 @@ class KindMatcher {
   readonly #tenants: ReadonlySet<string>;
   readonly #predicates: readonly LabelPredicate[];
   /** The result for each kind that has been checked. It is null if the kind does not match. */
-  readonly #decided = new Map<DatasetKind, KindMatch | null>();
+  readonly #decided = new Map<SharedKind, KindMatch | null>();
 
   constructor(query: MetadataQuery) {
     this.#tenants = new Set(query.tenants);
     this.#predicates = query.predicates;
   }
 
-  match(kind: DatasetKind): KindMatch | undefined {
+  match(kind: SharedKind): KindMatch | undefined {
     let decided = this.#decided.get(kind);
     if (decided === undefined)
       this.#decided.set(kind, (decided = this.#tenants.has(kind.tenant) ? this.#decide(kind) : null));
     return decided ?? undefined;
   }
 
-  #decide({ tenant, service, labelSets: all }: DatasetKind): KindMatch | null {
-    const matching = [...all.keys()].filter((i) => this.matches(all[i]!));
-    const kind = { tenant, service, labelSets: matching.map((i) => all[i]!) };
-    const hasEbpf = kind.labelSets.some((labels) => labelValue(labels, EBPF.name) === EBPF.value);
-    if (matching.length === all.length) return { kind, sets: undefined, narrowing: "", hasEbpf };
-    if (matching.length === 0) return null;
-    return { kind, sets: matching, narrowing: `(${matching.join()})`, hasEbpf };
+  /** Returns the indexes of the kind's label sets that match. */
+  matchingSets({ service, list: { types } }: SharedKind): number[] {
+    const all = types.map((_, set) => set);
+    if (this.#predicates.length === 0) return all;
+    // Most queries name one service, so this rules out nearly all kinds.
+    const isOther = this.#predicates.some((each) => each.name === "service_name" && !each.matches(service));
+    return all.filter((set) => {
+      const { labels } = types[set]!;
+      return !(isOther && labels.includes("service_name")) && this.#matches(labels, service);
+    });
+  }
+
+  #decide(kind: SharedKind): KindMatch | null {
+    const { tenant, service, list } = kind;
+    const sets = this.matchingSets(kind);
+    const isWhole = sets.length === list.types.length;
+    if (sets.length === 0 && !isWhole) return null;
+    const hasEbpf = sets.some((set) => valueIn(list.types[set]!.labels, service, EBPF.name) === EBPF.value);
+    return { kind: { tenant, service, labelSets: NO_LABELS }, sets: isWhole ? undefined : sets, hasEbpf };
   }
 
   /**
    * The index doesn't record whether a series was renamed. If the query asks for a former name, we
    * return every dataset that may have such a series, and leave the rest to the query backend.
    */
-  matches(labels: Labels): boolean {
-    if (this.#matchesAll(labels)) return true;
-    if (!asksForFormerName(this.#predicates, labelValue(labels, "__profile_type__"))) return false;
-    return this.#matchesAll(labels.map(({ name, value }) => ({ name, value: formerValue(name, value) })));
+  #matches(labels: TypeLabels, service: string): boolean {
+    if (this.#matchesAll(labels, service)) return true;
+    const type = valueIn(labels, service, "__profile_type__") ?? "";
+    return asksForFormerName(this.#predicates, type) && this.#matchesAll(labels, service, formerValue);
   }
 
-  #matchesAll(labels: Labels): boolean {
+  #matchesAll(labels: TypeLabels, service: string, rename?: typeof formerValue): boolean {
     return this.#predicates.every((predicate) => {
-      const label = labels.find(({ name }) => name === predicate.name);
-      if (label) return predicate.matches(label.value);
+      const value = valueIn(labels, service, predicate.name);
+      if (value !== undefined) return predicate.matches(rename?.(predicate.name, value) ?? value);
       // The index stores this label only for eBPF profiles, so a set without it has none.
       return !(predicate.name === EBPF.name && predicate.operator === "=" && predicate.matches(EBPF.value));
     });
   }
 }
 
+function nameOf(label: TypeLabels[number]): string {
+  return typeof label === "string" ? label : label.name;
+}
+
+/** Returns the value that a label of a profile type has in a service, if the index stores it. */
+function valueIn(labels: TypeLabels, service: string, name: string): string | undefined {
+  const label = labels.find((each) => nameOf(each) === name);
+  return typeof label === "string" ? service : label?.value;
+}
+
 /** Describes which of a block's datasets a query needs to read. */
-interface DatasetSelection {
-  /**
-   * The selection, encoded as a string. For each matching dataset, it holds the dataset's position
-   * and which label sets matched (see {@link KindMatch.narrowing}). The string is empty if no
-   * dataset matches.
-   */
-  readonly selection: string;
+interface DatasetSelection extends Pick<
+  MatchingBlock,
+  "selection" | "deletions" | "memoryBytes" | "hasEbpf"
+> {
   /**
    * The positions of the datasets that match the query but have been completely deleted or are
    * served by rollups, or undefined if there are none.
    */
   readonly hidden: ReadonlySet<number> | undefined;
-  /** The deletions that may affect rows in the selected datasets. */
-  readonly deletions: readonly Deletion[];
-  readonly memoryBytes: number;
-  readonly hasEbpf: boolean;
 }
 
+const NO_LABELS: readonly Labels[] = [];
 const NO_DELETIONS: readonly Deletion[] = [];
 
 function selectDatasets(
@@ -353,7 +371,7 @@ function selectDatasets(
         return;
       }
       for (const deletion of scope?.deletions ?? []) (deletions ??= new Map()).set(deletion.number, deletion);
-      selection += `${here}${match.narrowing} `;
+      selection += `${here} `;
       memoryBytes += DATASET_BYTES + 2 * match.kind.service.length;
       hasEbpf ||= match.hasEbpf;
     },
@@ -373,12 +391,12 @@ function* rowsIn(found: Iterable<ShardRows>): Generator<number> {
 
 /** The dataset kinds that have data in a query's time range. */
 interface FoundKinds {
-  readonly sure: Set<DatasetKind>;
+  readonly sure: Set<SharedKind>;
   /**
    * The kinds that were found in datasets from which deletions may have removed all rows. Each has
    * a flag for each of its label sets, which is 1 if the set is certainly gone from all of them.
    */
-  readonly doubtful: Map<DatasetKind, Uint8Array>;
+  readonly doubtful: Map<SharedKind, Uint8Array>;
 }
 
 /**
@@ -406,8 +424,7 @@ function findKinds(
   if (unsettled.size === 0) return;
   for (const row of rowsIn(findRows([partition], query))) {
     if (partition.isDerived(row)) continue;
-    partition.forEachDataset(row, (number, numbers) => {
-      if (!unsettled.has(number)) return;
+    const visit: DatasetVisitor = (number, numbers) => {
       const times = partition.datasetTimes(row, numbers);
       if (!overlaps(times, query)) return;
       const kind = partition.vocabulary.kind(number);
@@ -418,7 +435,8 @@ function findKinds(
         sure.add(kind);
         unsettled.delete(number);
       }
-    });
+    };
+    partition.forEachDataset(row, visit, (number) => unsettled.has(number));
     if (unsettled.size === 0) return;
   }
 }

@@ -4,6 +4,7 @@ import type { BlockMeta, DatasetMeta } from "@hearth/block";
 import { compareLabels, type Labels, parseSelector } from "@hearth/labels";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { BlockIndex, PARTITION_MS } from "../../src/block-index/block-index.ts";
+import { withoutLabels } from "../../src/block-index/without-labels.ts";
 import { queryLabels, queryMetadata, type MetadataQuery } from "../../src/state/metadata-query.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../support/blocks.ts";
 import { noDeletions } from "../support/deletions.ts";
@@ -121,7 +122,7 @@ describe("the index, compared with a scan of all blocks", () => {
   it("returns the same blocks in the same order", () => {
     fc.assert(
       fc.property(arbitraryBlocks, arbitraryQuery, (blocks, query) => {
-        expect(readBlocks(indexOf(blocks), query)).toEqual(modelQuery({ blocks }, query));
+        expect(readBlocks(indexOf(blocks), query)).toEqual(modelQuery({ blocks }, query).map(withoutLabels));
       }),
       { numRuns: 300 },
     );
@@ -189,7 +190,7 @@ describe("the index", () => {
     const id = ulidAt(START_MS + 60 * DAY_MS, seededRandom(1));
     const old = block(id, { datasets: [dataset({ minTimeMs: START_MS, maxTimeMs: START_MS })] });
     const query = { tenants: ["acme"], startMs: START_MS, endMs: START_MS + 1, predicates: [] };
-    expect(readBlocks(indexOf([old]), query)).toEqual([old]);
+    expect(readBlocks(indexOf([old]), query)).toEqual([withoutLabels(old)]);
   });
 
   it("counts the whole size of a tenant's own blocks, and only the tenant's datasets in segments", () => {

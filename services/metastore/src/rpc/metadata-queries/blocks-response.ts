@@ -9,7 +9,6 @@ import {
 import type { Stepwise } from "@hearth/runtime";
 import type { MatchingBlock } from "../../state/metadata-query.ts";
 import type { WireBlocks } from "./wire-blocks.ts";
-import { withoutLabels } from "../../block-index/without-labels.ts";
 
 /**
  * Builds the response to `QueryMetadata`. It lists each deletion once, and maps each affected block
@@ -25,7 +24,7 @@ export function* blocksResponse(
   const positions = new Map<number, number>();
   for (const [position, block] of blocks.entries()) {
     yield;
-    if (form instanceof PackedBlockList) form.add(withoutLabels(block.read()));
+    if (form instanceof PackedBlockList) form.add(block.read());
     else response.blocks.push(form.of(block));
     if (block.deletions.length === 0) continue;
     for (const deletion of block.deletions) {

@@ -3,7 +3,6 @@ import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { RecentMap } from "@hearth/runtime";
 import type { MatchingBlock } from "../../state/metadata-query.ts";
 import type { Partition } from "../../block-index/partition.ts";
-import { withoutLabels } from "../../block-index/without-labels.ts";
 
 /**
  * Caches the protobuf metadata messages of recently queried blocks. Caching works well because a
@@ -30,7 +29,7 @@ export class WireBlocks {
     const key = `${this.#numberOf(block.partition)}/${block.row}/${block.selection}`;
     const kept = this.#kept.get(key);
     if (kept) return kept;
-    const wire = blockMetaToWire(withoutLabels(block.read()));
+    const wire = blockMetaToWire(block.read());
     this.#kept.set(key, wire, blockMetaMemoryBytes(wire));
     return wire;
   }

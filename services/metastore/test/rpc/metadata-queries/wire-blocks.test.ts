@@ -6,7 +6,6 @@ import { queryMetadata, type LabelPredicate } from "../../../src/state/metadata-
 import { WireBlocks } from "../../../src/rpc/metadata-queries/wire-blocks.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../support/blocks.ts";
 import { noDeletions } from "../../support/deletions.ts";
-import { withoutLabels } from "../../../src/block-index/without-labels.ts";
 
 const id = ulidAt(START_MS, seededRandom(1));
 const stored = block(id, {
@@ -32,15 +31,16 @@ function indexOf(blocks: readonly BlockMeta[]): BlockIndex {
 }
 
 describe("WireBlocks", () => {
-  it("reuses the message of a block, unless other datasets or label sets are requested", () => {
+  it("reuses the message of a block, unless other datasets are requested", () => {
     const index = indexOf([stored]);
     const wire = new WireBlocks(2 ** 20);
     for (const predicates of [all, shop, cpu]) {
       const [match] = matching(index, predicates);
       const message = wire.of(match!);
-      expect(message).toEqual(blockMetaToWire(withoutLabels(match!.read())));
+      expect(message).toEqual(blockMetaToWire(match!.read()));
       expect(wire.of(matching(index, predicates)[0]!)).toBe(message);
     }
+    expect(wire.of(matching(index, cpu)[0]!)).toBe(wire.of(matching(index, all)[0]!));
   });
 
   it("does not confuse a block of a restored index with the one that had its row before", () => {

@@ -167,6 +167,15 @@ describe("Series", () => {
       ];
     });
 
+    it.each([1000, 1001])("is sorted if it has %i entries", async (length) => {
+      const want = Array.from({ length }, (_, i) => ({
+        __profile_type__: type,
+        service_name: `${1000 + i}`,
+      }));
+      test.metastore.labelSets = want.toReversed();
+      expect(await sets({ ...times, labelNames: ["service_name", "__profile_type__"] })).toEqual(want);
+    });
+
     it.each([{ matchers: [] }, { matchers: ["{}"] }])(
       "comes from metadata: $matchers",
       async ({ matchers }) => {

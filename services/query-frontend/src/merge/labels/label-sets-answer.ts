@@ -1,5 +1,12 @@
 import { type EncodedAnswer, encodeJsonList } from "@hearth/formats/output/message";
-import { isClassicLabelName, type Label, profileTypeOrNone } from "@hearth/labels";
+import {
+  compareBytes,
+  compareLabels,
+  isClassicLabelName,
+  type Label,
+  type Labels,
+  profileTypeOrNone,
+} from "@hearth/labels";
 import { encodeLabelSets } from "@hearth/labels/sets";
 import { SeriesResponseSchema } from "@hearth/proto/querier/v1";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
@@ -26,6 +33,8 @@ export interface LabelSetOptions {
 
 interface LabelSetsInput {
   readonly reports: EncodedLabelSets;
+  /** A short list from the index, in place of reports. Its sets are distinct already. */
+  readonly indexSets?: readonly Labels[] | undefined;
   readonly options: LabelSetOptions;
   readonly format: Encoding;
 }
@@ -34,14 +43,11 @@ interface LabelSetsInput {
  * Merges, deduplicates and sorts the reported label sets, and encodes them as a
  * `querier.v1.SeriesResponse`.
  */
-export function encodeLabelSetsAnswer(
-  { reports, options, format }: LabelSetsInput,
-  limit: ResponseLimit,
-): EncodedAnswer {
-  const sets = mergeLabelSets(reports, options, limit);
+export function encodeLabelSetsAnswer(input: LabelSetsInput, limit: ResponseLimit): EncodedAnswer {
+  const sets = mergeLabelSets(input, limit);
   const field = SeriesResponseSchema.field.labelsSet.number;
   const bytes =
-    format === "json"
+    input.format === "json"
       ? encodeJsonList("labelsSet", jsonOf(sets), limit)
       : encodeLabelSets(sets, field, limit.check);
   return { bytes, isCut: false };
@@ -59,12 +65,9 @@ function* jsonOf(sets: readonly Label[][]): Generator<string> {
   for (const set of sets) yield set.length === 0 ? "{}" : `{"labels":[${set.map(textOf).join()}]}`;
 }
 
-function mergeLabelSets(
-  reports: EncodedLabelSets,
-  options: LabelSetOptions,
-  limit: ResponseLimit,
-): Label[][] {
-  const united = distinctLabelSets(shownLabelSets(reports, options), limit);
+function mergeLabelSets({ reports, indexSets, options }: LabelSetsInput, limit: ResponseLimit): Label[][] {
+  const shown = shownLabelSets(indexSets ?? reportedLabelSets(reports), options);
+  const united = indexSets ? [...shown].sort(compareLabels) : distinctLabelSets(shown, limit);
   // A series that has none of the requested labels normally appears as an empty label set. If no
   // series has any of the labels, we return an empty list rather than a single empty set.
   const isEmpty = united.every((labels) => labels.length === 0);
@@ -72,12 +75,14 @@ function mergeLabelSets(
 }
 
 function* shownLabelSets(
-  reports: EncodedLabelSets,
+  sets: Iterable<Labels>,
   { onlyClassicNames, withTypeLabels }: LabelSetOptions,
 ): Generator<Label[]> {
-  for (const set of reportedLabelSets(reports)) {
+  for (const set of sets) {
     const labels = withTypeLabels ? addTypeLabels(set) : set;
-    yield onlyClassicNames ? labels.filter(({ name }) => isClassicLabelName(name)) : labels;
+    yield labels
+      .filter(({ name }) => !onlyClassicNames || isClassicLabelName(name))
+      .sort((a, b) => compareBytes(a.name, b.name));
   }
 }
 

@@ -1,4 +1,4 @@
-import { compareBytes, compareLabels, type Label } from "@hearth/labels";
+import { compareLabels, type Label } from "@hearth/labels";
 import { decodeLabelSets, LabelSetTable } from "@hearth/labels/sets";
 import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
@@ -9,7 +9,7 @@ export function* reportedLabelSets(reports: readonly Uint8Array[]): Generator<La
 }
 
 /**
- * Deduplicates and sorts label sets. The labels within each set are sorted by name, and equal
+ * Deduplicates and sorts label sets. The labels within each set must be sorted by name. Equal
  * labels are the same object in all sets.
  */
 export function distinctLabelSets(sets: Iterable<Label[]>, limit: ResponseLimit): Label[][] {
@@ -17,7 +17,7 @@ export function distinctLabelSets(sets: Iterable<Label[]>, limit: ResponseLimit)
   const numbers = new Set<number>();
   let sizeBytes = 0;
   for (const set of sets) {
-    const number = table.numberOf(set.sort((a, b) => compareBytes(a.name, b.name)));
+    const number = table.numberOf(set);
     if (numbers.has(number)) continue;
     for (const { name, value } of set) sizeBytes += name.length + value.length;
     limit.check(sizeBytes);

@@ -1,7 +1,7 @@
+import type { Labels } from "@hearth/labels";
 import { encodeLabelSets } from "@hearth/labels/sets";
-import type { LabelSet } from "@hearth/proto/hearth/metastore/v1";
 import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
-import { type Clock, TimeSlicer } from "@hearth/runtime";
+import { type Clock, type Encoding, TimeSlicer } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 
 import type { EncodedLabelSets } from "../../merge/labels/label-sets-answer.ts";
@@ -62,37 +62,55 @@ export async function fetchSeries(
 }
 
 /**
- * Fetches the label sets of the matching datasets, and passes them to `merge`. This normally needs
- * only the metastore, but it falls back to reading the blocks if a deletion affects the datasets.
+ * Returns the label sets of all datasets as an encoded `SeriesResponse`. This normally needs only
+ * the metastore, but it falls back to reading the blocks if a deletion affects the datasets.
  */
-export async function mergeDatasetLabels<Merged extends object>(
+export async function listDatasetLabels(
   frontend: QueryFrontend,
-  { labelNames, ...query }: LabelScope & { readonly labelNames: readonly string[] },
+  {
+    range,
+    labelNames,
+    withTypeLabels = false,
+  }: { range: QueryRange; labelNames: readonly string[]; withTypeLabels?: boolean },
+  format: Encoding,
   call: QueryCall,
-  merge: (reports: EncodedLabelSets) => Promise<Merged>,
-): Promise<Merged> {
-  const { executor, clock } = frontend;
-  const fromIndex = async (): Promise<Merged | undefined> => {
-    const scope = { tenants: call.tenants, ...query, sections: [] };
-    const sets = await executor.datasetLabels(scope, labelNames, call);
-    return sets && merge(await encodedInChunks(sets, clock));
+): Promise<Uint8Array> {
+  const { executor, merger, clock } = frontend;
+  const scope = { tenants: call.tenants, range, matchers: [], sections: [] };
+  const options = { onlyClassicNames: false, onlyLabelled: false, withTypeLabels };
+  const merge = (reports: EncodedLabelSets, indexSets?: Labels[]) =>
+    merger.run("labelSets", { reports, indexSets, options, format }, call);
+  const fromIndex = async (): Promise<Uint8Array | undefined> => {
+    const sets = (await executor.datasetLabels(scope, labelNames, call))?.map(({ labels }) => labels);
+    if (!sets) return undefined;
+    // Only a long list is encoded, so that a worker thread can sort it.
+    return isShort(sets) ? merge([], sets) : merge(await encodedInChunks(sets, clock));
   };
   const merged = await executor.indexLists.run(shareOf(call.tenants), fromIndex, call.signal);
-  return merged ?? merge(await fetchSeries(frontend, { labelNames, ...query }, call));
+  return merged ?? merge(await fetchSeries(frontend, { ...scope, labelNames }, call));
 }
 
 const SETS_PER_CHUNK = 1000;
+const MAX_SHORT_VALUE_LENGTH = 256;
+
+/** Sorting takes time for each set, and for each character that their values have in common. */
+function isShort(sets: readonly Labels[]): boolean {
+  return (
+    sets.length <= SETS_PER_CHUNK &&
+    sets.every((set) => set.every(({ value }) => value.length <= MAX_SHORT_VALUE_LENGTH))
+  );
+}
 
 /**
  * Encodes label sets in chunks, yielding to the event loop between chunks. There may be thousands
  * of services, each with its own label sets, so encoding them all at once could stall the main
  * thread.
  */
-async function encodedInChunks(sets: readonly LabelSet[], clock: Clock): Promise<EncodedLabelSets> {
+async function encodedInChunks(sets: readonly Labels[], clock: Clock): Promise<EncodedLabelSets> {
   const slicer = new TimeSlicer(clock);
   const parts: Uint8Array[] = [];
   for (let at = 0; at < sets.length; at += SETS_PER_CHUNK) {
-    const labelSets = sets.slice(at, at + SETS_PER_CHUNK).map(({ labels }) => labels);
+    const labelSets = sets.slice(at, at + SETS_PER_CHUNK);
     // The metastore has already limited the size of the list.
     parts.push(encodeLabelSets(labelSets, SeriesReportSchema.field.labelSets.number, () => {}));
     await slicer.pass();

@@ -6,7 +6,7 @@ import {
 } from "@hearth/proto/querier/v1";
 
 import { compareBytes, profileTypeOrNone } from "@hearth/labels";
-import { mergeDatasetLabels } from "./label-queries.ts";
+import { listDatasetLabels } from "./label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
 import { lastHour, queriedRange } from "../../request/time-range.ts";
@@ -26,10 +26,7 @@ export async function profileTypes(
   const range = queriedRange(times, frontend.limitsFor(call.tenants), nowMs, call.warnings);
   if (!range) return {};
   const labelNames = [PROFILE_TYPE_LABEL];
-  const options = { onlyClassicNames: false, onlyLabelled: false, withTypeLabels: false };
-  const answer = await mergeDatasetLabels(frontend, { range, matchers: [], labelNames }, call, (reports) =>
-    frontend.merger.run("labelSets", { reports, options, format: "binary" }, call),
-  );
+  const answer = await listDatasetLabels(frontend, { range, labelNames }, "binary", call);
   const { labelsSet } = fromBinary(SeriesResponseSchema, answer);
   const ids = new Set(labelsSet.flatMap(({ labels }) => labels.map(({ value }) => value)));
   return {

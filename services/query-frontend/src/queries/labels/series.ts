@@ -4,7 +4,7 @@ import { type SeriesRequest, SeriesResponseSchema } from "@hearth/proto/querier/
 import { writtenAnswer } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
-import { fetchSeries, mergeDatasetLabels } from "./label-queries.ts";
+import { fetchSeries, listDatasetLabels } from "./label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import {
   labelMatchers,
@@ -35,7 +35,11 @@ export async function series(
   const { labelNames } = request;
   const names = labelNames.toSorted(compareBytes).join();
   if (matchers.length === 0 && (names === SERVICE_LIST || names === SERVICE_LIST_WITH_TYPE_LABELS)) {
-    return fromMetadata(frontend, { range, withTypeLabels: names === SERVICE_LIST_WITH_TYPE_LABELS }, call);
+    const withTypeLabels = names === SERVICE_LIST_WITH_TYPE_LABELS;
+    const list = { range, labelNames: [PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL], withTypeLabels };
+    return writtenAnswer(SeriesResponseSchema, call, (format) =>
+      listDatasetLabels(frontend, list, format, call),
+    );
   }
   return fromSeries(frontend, { range, matchers, labelNames }, call);
 }
@@ -57,20 +61,6 @@ const SERVICE_LIST_WITH_TYPE_LABELS = [
   "pyroscope_app",
   SERVICE_NAME_LABEL,
 ].join();
-
-async function fromMetadata(
-  frontend: QueryFrontend,
-  { range, withTypeLabels }: { readonly range: QueryRange; readonly withTypeLabels: boolean },
-  call: QueryCall,
-): Promise<MessageInitShape<typeof SeriesResponseSchema>> {
-  const labelNames = [PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL];
-  const options = { onlyClassicNames: false, onlyLabelled: false, withTypeLabels };
-  return writtenAnswer(SeriesResponseSchema, call, (format) =>
-    mergeDatasetLabels(frontend, { range, matchers: [], labelNames }, call, (reports) =>
-      frontend.merger.run("labelSets", { reports, options, format }, call),
-    ),
-  );
-}
 
 async function fromSeries(
   frontend: QueryFrontend,

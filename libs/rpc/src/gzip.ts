@@ -1,5 +1,5 @@
 import { promisify } from "node:util";
-import { gunzip, gzip } from "node:zlib";
+import { gunzip, gzip, gzipSync } from "node:zlib";
 
 import type { ConnectError } from "@connectrpc/connect";
 import type { Compression } from "@connectrpc/connect/protocol";
@@ -10,6 +10,9 @@ import { toConnectError } from "./error-mapping.ts";
 
 const compressGzip = promisify(gzip);
 const decompressGzip = promisify(gunzip);
+
+/** A response up to this size is not worth a stream and a trip to the thread pool. */
+const MAX_SYNC_BYTES = 32 * 1024;
 
 /**
  * The gzip compression level. We use the fastest level because clients are usually on a nearby
@@ -42,6 +45,7 @@ const MAX_UNSTATED_BYTES = 16 << 20;
 export const gzipCompression: Compression = {
   name: "gzip",
   async compress(bytes) {
+    if (bytes.length <= MAX_SYNC_BYTES) return gzipSync(bytes, { level: LEVEL });
     // After each chunk of output, the compression has to wait for the main thread.
     const chunkSize = Math.min(MAX_CHUNK_BYTES, Math.max(MIN_CHUNK_BYTES, bytes.length >>> 1));
     return await compressGzip(bytes, { level: LEVEL, chunkSize });

@@ -13,7 +13,7 @@ export function queryFrontendMetrics(registry: MetricRegistry) {
     querySeconds: counter("query_frontend_query_seconds_total", "Total duration of queries.", ["tenant"]),
     fetchedBytes: counter(
       "query_frontend_fetched_bytes_total",
-      "Bytes read for queries, by source: object_storage (read by query backends) or metastore (block metadata).",
+      "Bytes read for queries, by source: object_storage (read by query backends) or metastore (block metadata from another process).",
       ["tenant", "kind"],
     ),
     estimationAccuracy: histogram(

@@ -333,7 +333,7 @@ export class QueryAttempt {
     for (const [tenant, ms] of Object.entries(response.tenantsDeletedMs))
       this.#tenantsDeletedMs.set(tenant, ms);
     const found = await this.#inTimeSlices(plannedBlocks(response, sections));
-    this.#countFetched(tenants, "metastore", sum(found.map(({ metaSizeBytes }) => metaSizeBytes)));
+    this.#countFetched(tenants, "metastore", response.packedBlocks.length);
     return { blocks: found.filter((block) => isInScope(block, scope)), hasEbpf: response.hasEbpf };
   }
 

@@ -1,4 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
+import { create } from "@bufbuild/protobuf";
+import { blockMetaFromWire, packBlockMeta } from "@hearth/block";
 import {
   CanceledError,
   Code,
@@ -8,10 +10,12 @@ import {
   ResourceExhaustedError,
   UnavailableError,
 } from "@hearth/errors";
+import { SectionCodec } from "@hearth/proto/hearth/block/v1";
+import { QueryMetadataResponseSchema } from "@hearth/proto/hearth/metastore/v1";
 import { AllowedOmissions } from "@hearth/proto/hearth/query/v1";
 import { MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
 
-import { blockMeta, callOf, END_MS, START_MS, testFrontend, type TestFrontend } from "../../test/fakes.ts";
+import { blockMeta, callOf, END_MS, START_MS, type TestFrontend, testFrontend } from "../../test/fakes.ts";
 import { CallReading } from "../call-reading.ts";
 import { LABEL_SECTIONS, SAMPLE_SECTIONS } from "../plan/planned-blocks.ts";
 import { TIMEOUT_MESSAGE } from "../query-errors.ts";
@@ -377,12 +381,16 @@ describe("QueryExecutor.run", () => {
 
   it("counts fetched bytes by tenant", async () => {
     const test = testFrontend();
+    const meta = blockMeta({ formatVersion: 4, stringTable: [""] });
+    for (const section of meta.datasets[0]!.sections) section.codec = SectionCodec.NONE;
+    const packedBlocks = packBlockMeta(blockMetaFromWire(meta));
+    test.metastore.queryMetadata = async () => create(QueryMetadataResponseSchema, { packedBlocks });
     await run(test);
     const { body } = await test.metrics.expose();
     expect(body).toContain(
       'pyroscope_query_frontend_fetched_bytes_total{tenant="<several>",kind="object_storage"} 10',
     );
-    expect(body).toMatch(/fetched_bytes_total\{tenant="<several>",kind="metastore"\} \d+/);
+    expect(body).toContain(`{tenant="<several>",kind="metastore"} ${packedBlocks.length}`);
     expect(body).toContain("pyroscope_query_frontend_estimation_accuracy_ratio_sum 1");
   });
 });

@@ -13,13 +13,9 @@ import type { Stepwise } from "@hearth/runtime";
 import type { BlockToRead } from "./plan-query.ts";
 import type { SampleSelector } from "../request/sample-filter.ts";
 
-import { metadataSizeBytes } from "./metadata-size.ts";
-
 /** A block's metadata, together with the derived information that the query planner needs. */
 export interface PlannedBlock extends BlockToRead {
   readonly meta: BlockMeta;
-  /** Encoded size of the metadata. */
-  readonly metaSizeBytes: number;
   /**
    * A key that identifies the block, its selected datasets and the deletions that apply to it. The
    * same key always refers to the same data, so it is safe to use for caching.
@@ -119,7 +115,6 @@ function planBlock(meta: BlockMeta, sections: readonly SectionKind[]): PlannedBl
   return {
     meta,
     deletions: NO_DELETIONS,
-    metaSizeBytes: metadataSizeBytes(meta),
     datasetsKey: `${meta.id}/${meta.datasets.map(({ offset }) => offset).join()}`,
     id: meta.id,
     shard: meta.shard,

@@ -2,12 +2,14 @@ import type { SourceFault } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
 
 import {
+  compacted,
+  type CompactionJob,
   failure,
   failureOfBlocks,
-  type CompactionJob,
   type Job,
   type JobOutcome,
   type ObjectRemovalJob,
+  REMOVED,
 } from "../../services/compaction-worker/src/jobs/job.ts";
 import { problemOfOutputs } from "../../services/compaction-worker/src/run/check-outputs.ts";
 import { versionOf, type BlockObject } from "./blocks.ts";
@@ -70,7 +72,10 @@ function* compact(job: CompactionJob, { bucket, world, code }: JobDeps): Steps<J
     world.seen.note(job.deletions.isRewrite ? "block rewritten" : "deleted rows dropped by a merge");
   if (dropped.summedRows > 0) world.seen.note("rows summed");
   if (outputs.length === 0 && !job.period) world.seen.note("job without outputs");
-  return { type: "compacted", outputs: outputs.map(({ meta }) => meta), ...dropped };
+  return compacted(
+    outputs.map(({ meta }) => meta),
+    dropped,
+  );
 }
 
 function* deleteObjects(job: ObjectRemovalJob, { bucket, world }: JobDeps): Steps<JobOutcome> {
@@ -88,6 +93,6 @@ function* deleteObjects(job: ObjectRemovalJob, { bucket, world }: JobDeps): Step
     const deleted = yield* bucket.retried(() => bucket.delete(blockObjectKey(object)));
     if (deleted === IN_DOUBT) problems++;
   }
-  if (problems === 0) return { type: "removed" };
+  if (problems === 0) return REMOVED;
   return failure("transient", "some objects were not removed");
 }

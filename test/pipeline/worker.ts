@@ -9,7 +9,12 @@ import {
   type Change,
   type HeldJobs,
 } from "../../services/compaction-worker/src/jobs/held-jobs.ts";
-import { isSameClaim, type Job, type JobOutcome } from "../../services/compaction-worker/src/jobs/job.ts";
+import {
+  isSameClaim,
+  type Job,
+  type JobOutcome,
+  RETURNED,
+} from "../../services/compaction-worker/src/jobs/job.ts";
 import {
   leaseEndMs,
   nextPollMs,
@@ -171,7 +176,7 @@ export class Worker {
   #follow({ held, start, stop, settled }: Change): void {
     this.#held = held;
     for (const { claim, outcome, refusal } of settled) {
-      this.#world.trace(() => `${this.#name}: job ${claim.job} ${outcome.type}: ${refusal ?? "taken"}`);
+      this.#world.trace(() => `${this.#name}: job ${claim.job} ${outcome.case}: ${refusal ?? "taken"}`);
     }
     for (const claim of stop) {
       for (const running of this.#running) if (isSameClaim(running.job.claim, claim)) this.#stop(running);
@@ -202,7 +207,7 @@ export class Worker {
     this.#world.queue.after(this.#world.streams.workers.exponential(500), () => {
       if (!this.#running.delete(running)) return;
       running.end();
-      this.#end(running.job, { type: "returned", why: "canceled" });
+      this.#end(running.job, RETURNED);
     });
   }
 

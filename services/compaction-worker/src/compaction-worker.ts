@@ -249,8 +249,8 @@ export class CompactionWorker implements AsyncDisposable {
   #noteRefusal({ claim, outcome, refusal }: Change["settled"][number]): void {
     if (refusal === undefined) return;
     this.#deps.metrics.refusedReports.inc();
-    const level = outcome.type === "compacted" ? "warn" : "debug";
-    const fields = { ...claim, outcome: outcome.type, reason: refusal };
+    const level = outcome.case === "compacted" ? "warn" : "debug";
+    const fields = { ...claim, outcome: outcome.case, reason: refusal };
     this.#deps.logger[level]("the metastore refused a job report", fields);
   }
 

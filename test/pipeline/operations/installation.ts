@@ -17,11 +17,12 @@ import { settled } from "@hearth/testing";
 
 import { decodeAnswer, encodePoll } from "../../../services/compaction-worker/src/rpc/poll-codec.ts";
 import {
+  compacted,
+  failure,
   type Job,
   type JobOutcome,
   type JobReport,
   type StoredBlock,
-  failure,
 } from "../../../services/compaction-worker/src/jobs/job.ts";
 import { DISCARDED } from "../../../services/metastore/src/planning/plan-reports.ts";
 import { type BlockObject, datasetOf, metaOf } from "../blocks.ts";
@@ -121,7 +122,7 @@ export class Installation {
       ({ claim, reason }) => claim.job !== rollup?.claim.job || reason !== JOB_LOST,
     );
     // So does a removal that finds a source of the job corrupt.
-    const hasFailed = reports.some(({ outcome }) => outcome.type === "failed");
+    const hasFailed = reports.some(({ outcome }) => outcome.case === "failed");
     if (refusal && refusal.reason !== DISCARDED && !(hasFailed && refusal.reason === JOB_LOST))
       throw new Violation("P8", `the report of a sound job was refused: ${refusal.reason}`);
   }
@@ -217,7 +218,7 @@ export class Installation {
       outputs.push(await this.#store(output));
       onStored();
     }
-    return { type: "compacted", ...merged, outputs };
+    return compacted(outputs, merged);
   }
 
   async #store(object: BlockObject): Promise<BlockMeta> {

@@ -71,9 +71,9 @@ class ModelMetastore {
       this.heldByWorker().some(({ job, token }) => job === claim.job && token === claim.token);
     const refusals = reports.flatMap(({ claim, outcome }) => {
       if (!isCurrent(claim)) return [{ claim, reason: "no such claim" }];
-      const isDone = outcome.type === "failed";
+      const isDone = outcome.case === "failed";
       this.jobs[claim.job - 1]!.holder = isDone ? "done" : "nobody";
-      if (isDone) this.accepted.push(outcome.reason);
+      if (isDone) this.accepted.push(outcome.value.reason);
       return [];
     });
     const revoked = held.filter((claim) => !isCurrent(claim));
@@ -116,7 +116,7 @@ class CheckedWorker {
   plan(): Poll {
     const poll = planPoll(this.held, false);
     const reported = poll.reports.flatMap(({ outcome }) =>
-      outcome.type === "failed" ? [outcome.reason] : [],
+      outcome.case === "failed" ? [outcome.value.reason] : [],
     );
     const postponed = [...this.unreported]
       .filter(([name]) => !reported.includes(name))
@@ -135,7 +135,7 @@ class CheckedWorker {
     const change = applyAnswer(this.held, poll, answer);
     for (const { outcome } of change.settled) {
       invariant(
-        outcome.type !== "failed" || this.unreported.delete(outcome.reason),
+        outcome.case !== "failed" || this.unreported.delete(outcome.value.reason),
         "a report is settled once",
       );
     }

@@ -15,7 +15,7 @@ import {
   type HeldJobs,
   type PollAnswer,
 } from "./held-jobs.ts";
-import type { Job } from "./job.ts";
+import { failure, type Job, RETURNED } from "./job.ts";
 
 const limits = { maxJobs: 3, jobMemoryBytes: 1000 };
 const first = { job: 1, token: 5 };
@@ -118,20 +118,19 @@ describe("an offered job", () => {
     {
       name: "it exceeds the free capacity",
       held: holding(...[1, 2, 3].map((job) => compaction({ job, token: 1 }))),
-      why: "no room",
     },
-    { name: "the worker is closing", held: applyClosing(holding(compaction(first))), why: "closing" },
-  ])("is returned when $name", ({ held, why }) => {
+    { name: "the worker is closing", held: applyClosing(holding(compaction(first))) },
+  ])("is returned when $name", ({ held }) => {
     const claim = { job: 7, token: 1 };
     const change = exchange(held, { jobs: [compaction(claim)] });
     expect(change.start).toEqual([]);
-    expect(planPoll(change.held, false).reports).toEqual([{ claim, outcome: { type: "returned", why } }]);
+    expect(planPoll(change.held, false).reports).toEqual([{ claim, outcome: RETURNED }]);
   });
 
   it("is reported as failed when it cannot be decoded", () => {
     const { held } = exchange(noJobs(limits), { unreadable: [{ claim: first, reason: "bad metadata" }] });
     expect(planPoll(held, false).reports).toEqual([
-      { claim: first, outcome: { ...failed("bad metadata"), failureClass: "transient" } },
+      { claim: first, outcome: failure("transient", "bad metadata") },
     ]);
   });
 });
@@ -174,7 +173,7 @@ describe("a running job", () => {
     const change = applyReturn(applyClosing(holding(compaction(first))));
     expect(change.stop).toEqual([first]);
     expect(planPoll(change.held, false).held).toEqual([first]);
-    const outcome = { type: "returned", why: "closing" } as const;
+    const outcome = RETURNED;
     const ended = applyEnd(change.held, { claim: first, outcome }, 1);
     expect(planPoll(ended, false).reports).toEqual([{ claim: first, outcome }]);
   });

@@ -16,7 +16,15 @@
  * start and stop the jobs.
  */
 import { assertNever, invariant } from "@hearth/errors";
-import { failure, isSameClaim, type Job, type JobClaim, type JobOutcome, type JobReport } from "./job.ts";
+import {
+  failure,
+  isSameClaim,
+  type Job,
+  type JobClaim,
+  type JobOutcome,
+  type JobReport,
+  RETURNED,
+} from "./job.ts";
 
 export interface WorkerLimits {
   /** Maximum number of concurrent jobs, at least 1. */
@@ -202,8 +210,7 @@ function takeOrLeave(
   // send it again later.
   if (jobs.has(job.claim.job)) return;
   if (held.isClosing || runningCount(held) >= held.limits.maxJobs) {
-    const why = held.isClosing ? "closing" : "no room";
-    jobs.set(job.claim.job, ended(job.claim, { type: "returned", why }));
+    jobs.set(job.claim.job, ended(job.claim, RETURNED));
     return;
   }
   jobs.set(job.claim.job, { claim: job.claim, stage: { type: "running" } });

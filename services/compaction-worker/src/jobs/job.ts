@@ -1,6 +1,21 @@
-import type { BlockMeta, MergeDeletions, RollupPeriod, SourceFault } from "@hearth/block";
-import type { FailureClass } from "@hearth/errors";
+import { create } from "@bufbuild/protobuf";
+import {
+  type BlockMeta,
+  blockMetaToWire,
+  type MergeDeletions,
+  type RollupPeriod,
+  type SourceFault,
+} from "@hearth/block";
 import type { BlockLocation } from "@hearth/object-store";
+import {
+  FailureClass,
+  JobCompactedSchema,
+  JobDeletedSchema,
+  JobFailedSchema,
+  type JobReport as WireReport,
+  JobReturnedSchema,
+  SourceFaultKind,
+} from "@hearth/proto/hearth/metastore/v1";
 
 /**
  * Identifies one assignment of a job to a worker. The metastore issues both the job number and the
@@ -64,20 +79,17 @@ export interface DroppedRows {
   readonly summedRows: number;
 }
 
-/** Outcome of a job. */
-export type JobOutcome =
-  /** The compaction succeeded, and all output blocks have been stored. */
-  | ({ readonly type: "compacted"; readonly outputs: readonly BlockMeta[] } & DroppedRows)
-  /** All of the job's objects have been removed. */
-  | { readonly type: "removed" }
-  | {
-      readonly type: "failed";
-      readonly failureClass: FailureClass;
-      readonly reason: string;
-      readonly faults: readonly SourceFault[];
-    }
-  /** Nothing has failed, but this worker will not finish the job. Another may take it at once. */
-  | { readonly type: "returned"; readonly why: "canceled" | "closing" | "no room" };
+export type JobOutcome = Exclude<WireReport["outcome"], { case: undefined }>;
+
+export const REMOVED: JobOutcome = { case: "deleted", value: create(JobDeletedSchema) };
+/** Nothing has failed, but this worker will not finish the job. Another may take it at once. */
+export const RETURNED: JobOutcome = { case: "returned", value: create(JobReturnedSchema) };
+
+const WIRE_CLASSES = {
+  transient: FailureClass.TRANSIENT,
+  too_large: FailureClass.TOO_LARGE,
+  bad_input: FailureClass.BAD_INPUT,
+} as const;
 
 export interface JobReport {
   readonly claim: JobClaim;
@@ -92,13 +104,32 @@ export function sourceBytesOf(job: Job): number {
   return job.type === "compaction" ? job.sources.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) : 0;
 }
 
+/** Returns the outcome of a job whose outputs have all been stored. */
+export function compacted(outputs: readonly BlockMeta[], dropped: DroppedRows): JobOutcome {
+  const value = create(JobCompactedSchema, {
+    outputs: outputs.map((meta) => blockMetaToWire(indexEntryOf(meta))),
+    repeatedRows: BigInt(dropped.repeatedRows),
+    deletedRows: Array.from(dropped.deletedRows, ([tenant, rows]) => ({ tenant, rows: BigInt(rows) })),
+    summedRows: BigInt(dropped.summedRows),
+  });
+  return { case: "compacted", value };
+}
+
 /** Returns the outcome of a job that has failed. */
 export function failure(
-  failureClass: FailureClass,
+  failureClass: keyof typeof WIRE_CLASSES,
   reason: string,
   faults: readonly SourceFault[] = [],
 ): JobOutcome {
-  return { type: "failed", failureClass, reason, faults };
+  const value = create(JobFailedSchema, {
+    failureClass: WIRE_CLASSES[failureClass],
+    reason,
+    faults: faults.map((fault) => ({
+      ...fault,
+      kind: fault.kind === "missing" ? SourceFaultKind.MISSING : SourceFaultKind.DAMAGED,
+    })),
+  });
+  return { case: "failed", value };
 }
 
 /** Returns the outcome of a job that met faulty blocks. A failed read proves nothing about one. */
@@ -110,4 +141,14 @@ export function failureOfBlocks(faults: readonly SourceFault[]): JobOutcome {
 
 export function isSameClaim(a: JobClaim, b: JobClaim): boolean {
   return a.job === b.job && a.token === b.token;
+}
+
+/**
+ * Trims a block's metadata before it is sent to the metastore. Of the fields in `origin`, the index
+ * needs only `deletionsApplied`. The full origin remains available in the stored block.
+ */
+function indexEntryOf({ origin, ...meta }: BlockMeta): BlockMeta {
+  const deletionsApplied = origin?.deletionsApplied;
+  if (deletionsApplied === undefined) return meta;
+  return { ...meta, origin: { sources: [], outputCount: 0, deletionsApplied } };
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { failed } from "../../test/support/jobs.ts";
-import { failure } from "./job.ts";
+import { failure, REMOVED } from "./job.ts";
 import { noRest, stepRest } from "./rest.ts";
 
 const outage = failure("transient", "no bucket");
@@ -24,9 +24,9 @@ describe("a worker that cannot reach the bucket", () => {
   });
 
   it.each([
-    { outcome: { type: "removed" } as const, want: noRest },
+    { outcome: REMOVED, want: noRest },
     { outcome: failed("poison"), want: { untilMs: 6000, failureCount: 1 } },
-  ])("pauses until $want.untilMs after a job that ended as $outcome.type", ({ outcome, want }) => {
+  ])("pauses until $want.untilMs after a job that ended as $outcome.case", ({ outcome, want }) => {
     expect(stepRest(stepRest(noRest, outage, 1000), outcome, 7000)).toEqual(want);
   });
 });

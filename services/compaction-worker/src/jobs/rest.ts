@@ -1,3 +1,4 @@
+import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
 import { backoffMs } from "@hearth/runtime";
 
 import type { JobOutcome } from "./job.ts";
@@ -19,10 +20,10 @@ export const noRest: Rest = { untilMs: 0, failureCount: 0 };
 
 /** Updates the backoff state with the outcome of a job. */
 export function stepRest(rest: Rest, outcome: JobOutcome, nowMs: number): Rest {
-  if (outcome.type === "compacted" || outcome.type === "removed") return noRest;
-  if (outcome.type !== "failed" || outcome.failureClass !== "transient") return rest;
+  if (outcome.case === "compacted" || outcome.case === "deleted") return noRest;
+  if (outcome.case !== "failed" || outcome.value.failureClass !== FailureClass.TRANSIENT) return rest;
   // Single unreadable objects say nothing about the next job.
-  if (outcome.faults.length > 0) return rest;
+  if (outcome.value.faults.length > 0) return rest;
   // A job that fails during the pause has hit the same outage that started the pause, so we don't
   // count it as another failure.
   if (nowMs < rest.untilMs) return rest;

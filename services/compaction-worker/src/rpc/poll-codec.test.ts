@@ -9,7 +9,7 @@ import {
 } from "@hearth/proto/hearth/metastore/v1";
 
 import { blockMeta } from "../../test/support/jobs.ts";
-import type { JobOutcome } from "../jobs/job.ts";
+import { compacted, failure, type JobOutcome, REMOVED, RETURNED } from "../jobs/job.ts";
 import { decodeAnswer, encodePoll, reportSizeBytes } from "./poll-codec.ts";
 
 const claim = { job: 7, token: 12 };
@@ -38,13 +38,11 @@ describe("encodePoll", () => {
 
   it.each<{ outcome: JobOutcome; want: object }>([
     {
-      outcome: {
-        type: "compacted",
-        outputs: [{ ...output, origin }],
+      outcome: compacted([{ ...output, origin }], {
         repeatedRows: 3,
         deletedRows: new Map([["acme", 5]]),
         summedRows: 7,
-      },
+      }),
       want: {
         case: "compacted",
         value: {
@@ -55,18 +53,13 @@ describe("encodePoll", () => {
         },
       },
     },
-    { outcome: { type: "removed" }, want: { case: "deleted" } },
-    { outcome: { type: "returned", why: "closing" }, want: { case: "returned" } },
+    { outcome: REMOVED, want: { case: "deleted" } },
+    { outcome: RETURNED, want: { case: "returned" } },
     {
-      outcome: {
-        type: "failed",
-        failureClass: "bad_input",
-        reason: "why",
-        faults: [
-          { block: "A", kind: "missing", reason: "gone" },
-          { block: "B", kind: "damaged", reason: "bad" },
-        ],
-      },
+      outcome: failure("bad_input", "why", [
+        { block: "A", kind: "missing", reason: "gone" },
+        { block: "B", kind: "damaged", reason: "bad" },
+      ]),
       want: {
         case: "failed",
         value: {
@@ -78,7 +71,7 @@ describe("encodePoll", () => {
         },
       },
     },
-  ])("reports a job that ended as $outcome.type", ({ outcome, want }) => {
+  ])("reports a job that ended as $outcome.case", ({ outcome, want }) => {
     const poll = { jobCapacity: 0, jobMemoryBytes: 0, held: [], reports: [{ claim, outcome }] };
     const bytes = toBinary(PollJobsRequestSchema, encodePoll("worker-1", poll));
     const [report] = fromBinary(PollJobsRequestSchema, bytes).reports;
@@ -89,15 +82,15 @@ describe("encodePoll", () => {
 
 it("encodePoll omits the sources of an output", () => {
   const dropped = { repeatedRows: 0, deletedRows: new Map<string, number>(), summedRows: 0 };
-  const outcome = { type: "compacted", outputs: [{ ...output, origin }], ...dropped } as const;
-  const bare = { ...outcome, outputs: [output] };
+  const outcome = compacted([{ ...output, origin }], dropped);
+  const bare = compacted([output], dropped);
   expect(reportSizeBytes({ claim, outcome })).toBe(reportSizeBytes({ claim, outcome: bare }));
 });
 
 it("encodePoll includes the deletions that were applied to an output", () => {
   const outputs = [{ ...output, origin: { ...origin, deletionsApplied: 9 } }];
   const dropped = { repeatedRows: 0, deletedRows: new Map<string, number>(), summedRows: 0 };
-  const outcome = { type: "compacted", outputs, ...dropped } as const;
+  const outcome = compacted(outputs, dropped);
   const poll = { jobCapacity: 0, jobMemoryBytes: 0, held: [], reports: [{ claim, outcome }] };
   expect(encodePoll("worker-1", poll)).toMatchObject({
     reports: [{ outcome: { value: { outputs: [{ origin: { sources: [], deletionsApplied: 9n } }] } } }],

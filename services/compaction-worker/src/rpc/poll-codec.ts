@@ -1,19 +1,11 @@
 import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
-import {
-  blockMetaFromWire,
-  blockMetaToWire,
-  type BlockMeta,
-  BLOCK_FORMATS,
-  rollupPeriodOf,
-} from "@hearth/block";
+import { blockMetaFromWire, BLOCK_FORMATS, rollupPeriodOf } from "@hearth/block";
 import { deletionFromWire } from "@hearth/block/deletions";
-import { assertNever, DataLossError, DomainError } from "@hearth/errors";
+import { DataLossError, DomainError } from "@hearth/errors";
 import {
-  FailureClass,
   JobReportSchema,
   type ObjectRef,
   PollJobsRequestSchema,
-  SourceFaultKind,
   type CompactionJob as WireCompactionJob,
   type DeletionJob as WireObjectRemovalJob,
   type JobClaim as WireClaim,
@@ -23,15 +15,9 @@ import {
 } from "@hearth/proto/hearth/metastore/v1";
 
 import type { Poll, PollAnswer } from "../jobs/held-jobs.ts";
-import type { Job, JobClaim, JobOutcome, JobReport } from "../jobs/job.ts";
+import type { Job, JobClaim, JobReport } from "../jobs/job.ts";
 
 const MAX_UINT32 = 2 ** 32 - 1;
-
-const WIRE_CLASSES = {
-  transient: FailureClass.TRANSIENT,
-  too_large: FailureClass.TOO_LARGE,
-  bad_input: FailureClass.BAD_INPUT,
-} as const;
 
 type Unreadable = PollAnswer["unreadable"][number];
 
@@ -120,53 +106,7 @@ function decodeObjectRemoval(wire: WireObjectRemovalJob): Job {
 }
 
 function encodeReport({ claim, outcome }: JobReport): WireReport {
-  return create(JobReportSchema, { claim: encodeClaim(claim), outcome: encodeOutcome(outcome) });
-}
-
-function encodeOutcome(outcome: JobOutcome): MessageInitShape<typeof JobReportSchema>["outcome"] & {} {
-  switch (outcome.type) {
-    case "compacted": {
-      const deletedRows = Array.from(outcome.deletedRows, ([tenant, rows]) => ({
-        tenant,
-        rows: BigInt(rows),
-      }));
-      const outputs = outcome.outputs.map((meta) => blockMetaToWire(indexEntryOf(meta)));
-      return {
-        case: "compacted",
-        value: {
-          outputs,
-          repeatedRows: BigInt(outcome.repeatedRows),
-          deletedRows,
-          summedRows: BigInt(outcome.summedRows),
-        },
-      };
-    }
-    case "removed":
-      return { case: "deleted", value: {} };
-    case "failed": {
-      const faults = outcome.faults.map(({ block, kind, reason }) => ({
-        block,
-        kind: kind === "missing" ? SourceFaultKind.MISSING : SourceFaultKind.DAMAGED,
-        reason,
-      }));
-      const failureClass = WIRE_CLASSES[outcome.failureClass];
-      return { case: "failed", value: { failureClass, reason: outcome.reason, faults } };
-    }
-    case "returned":
-      return { case: "returned", value: {} };
-    default:
-      return assertNever(outcome);
-  }
-}
-
-/**
- * Trims a block's metadata before it is sent to the metastore. Of the fields in `origin`, the index
- * needs only `deletionsApplied`. The full origin remains available in the stored block.
- */
-function indexEntryOf({ origin, ...meta }: BlockMeta): BlockMeta {
-  const deletionsApplied = origin?.deletionsApplied;
-  if (deletionsApplied === undefined) return meta;
-  return { ...meta, origin: { sources: [], outputCount: 0, deletionsApplied } };
+  return create(JobReportSchema, { claim: encodeClaim(claim), outcome });
 }
 
 function encodeClaim({ job, token }: JobClaim): MessageInitShape<typeof JobReportSchema>["claim"] & {} {

@@ -1,14 +1,16 @@
 import { DeadlineExceededError, DomainError, failureClassOf, InvariantError } from "@hearth/errors";
+import { type JobFailed, SourceFaultKind } from "@hearth/proto/hearth/metastore/v1";
 import { ulidTimeMs, withTimeLimit, type Clock } from "@hearth/runtime";
 import { withSpan, type Logger } from "@hearth/telemetry";
 
 import {
-  failure,
-  sourceBytesOf,
   type CompactionJob,
-  type ObjectRemovalJob,
+  failure,
   type Job,
   type JobOutcome,
+  type ObjectRemovalJob,
+  RETURNED,
+  sourceBytesOf,
 } from "../jobs/job.ts";
 import type { CompactionWorkerMetrics } from "../metrics.ts";
 import { runCompaction, type CompactionDeps } from "./run-compaction.ts";
@@ -48,7 +50,7 @@ export class JobRunner {
         ? this.#compact(job, signal)
         : this.#removeObjects(job, signal));
     } catch (error) {
-      if (signal.aborted) return { type: "returned", why: "canceled" };
+      if (signal.aborted) return RETURNED;
       // A slow bucket is reported as unavailable, so this deadline is the job's own time limit.
       const isTooSlow = error instanceof DeadlineExceededError;
       return failure(isTooSlow ? "too_large" : failureClassOf(error), reasonOf(error));
@@ -90,12 +92,8 @@ export class JobRunner {
   async #removeObjects(job: ObjectRemovalJob, signal: AbortSignal): Promise<JobOutcome> {
     const outcome = await runObjectRemoval(job, this.#settings.cleanupMaxDurationMs, this.#deps, signal);
     const fields = { job: job.claim.job, objects: job.objects.length };
-    if (outcome.type === "failed")
-      this.#deps.logger.warn("could not remove all objects", {
-        ...fields,
-        reason: outcome.reason,
-        faults: outcome.faults,
-      });
+    if (outcome.case === "failed")
+      this.#deps.logger.warn("could not remove all objects", { ...fields, ...fieldsOf(outcome.value) });
     else this.#deps.logger.debug("objects removed", fields);
     return outcome;
   }
@@ -107,25 +105,27 @@ export class JobRunner {
     startedMs: number,
   ): void {
     const { clock, metrics } = this.#deps;
-    if (outcome.type === "failed") {
-      this.#log(job, "warn", "compaction failed", { reason: outcome.reason, faults: outcome.faults });
-    } else if (outcome.type === "compacted") {
+    if (outcome.case === "failed") {
+      this.#log(job, "warn", "compaction failed", fieldsOf(outcome.value));
+    } else if (outcome.case === "compacted") {
       const { level } = labels;
-      const outputBytes = outcome.outputs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+      const report = outcome.value;
+      const [repeatedRows, summedRows] = [Number(report.repeatedRows), Number(report.summedRows)];
+      const outputBytes = report.outputs.reduce((sum, { sizeBytes }) => sum + Number(sizeBytes), 0);
       metrics.sourceBytes.inc({ level }, sourceBytesOf(job));
       metrics.outputBytes.inc({ level }, outputBytes);
-      metrics.repeatedRows.inc({ level }, outcome.repeatedRows);
-      const deletedRows = [...outcome.deletedRows.values()].reduce((sum, rows) => sum + rows, 0);
+      metrics.repeatedRows.inc({ level }, repeatedRows);
+      const deletedRows = report.deletedRows.reduce((sum, { rows }) => sum + Number(rows), 0);
       metrics.deletedRows.inc({ level }, deletedRows);
-      metrics.summedRows.inc({ level }, outcome.summedRows);
+      metrics.summedRows.inc({ level }, summedRows);
       const oldestMs = Math.min(...job.sources.map(({ id }) => ulidTimeMs(id)));
       metrics.timeToCompactionSeconds.observe(labels, Math.max(0, clock.nowMs() - oldestMs) / 1000);
       this.#log(job, "debug", "compacted", {
-        outputs: outcome.outputs.length,
+        outputs: report.outputs.length,
         outputBytes,
-        repeatedRows: outcome.repeatedRows,
+        repeatedRows,
         deletedRows,
-        summedRows: outcome.summedRows,
+        summedRows,
         elapsedMs: Math.round(clock.monotonicMs() - startedMs),
       });
     }
@@ -145,9 +145,14 @@ export class JobRunner {
   }
 }
 
+function fieldsOf({ reason, faults }: JobFailed): { reason: string; faultyBlocks: string[] } {
+  return { reason, faultyBlocks: faults.map(({ block }) => block) };
+}
+
 function statusOf(outcome: JobOutcome): Status {
-  if (outcome.type === "compacted") return "success";
-  const isMissing = outcome.type === "failed" && outcome.faults.some(({ kind }) => kind === "missing");
+  if (outcome.case === "compacted") return "success";
+  const isMissing =
+    outcome.case === "failed" && outcome.value.faults.some(({ kind }) => kind === SourceFaultKind.MISSING);
   return isMissing ? "block_not_found" : "failure";
 }
 

@@ -1,4 +1,4 @@
-import { failure, failureOfBlocks, type CompactionJob, type JobOutcome } from "../jobs/job.ts";
+import { compacted, type CompactionJob, failure, failureOfBlocks, type JobOutcome } from "../jobs/job.ts";
 import type { Merged, Merger } from "../merge/merger.ts";
 import { problemOfOutputs } from "./check-outputs.ts";
 import type { OutputStore } from "./output-store.ts";
@@ -32,7 +32,6 @@ async function store(
   const problem = problemOfOutputs(job, merged);
   if (problem !== undefined) return failure("bad_input", problem);
   await outputs.store(merged.outputs, signal);
-  const { repeatedRows, deletedRows, summedRows } = merged;
   const metas = merged.outputs.map(({ meta }) => meta);
-  return { type: "compacted", outputs: metas, repeatedRows, deletedRows, summedRows };
+  return compacted(metas, merged);
 }

@@ -6,6 +6,7 @@ import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 
+import { failure, REMOVED } from "../jobs/job.ts";
 import { compactionWorkerMetrics } from "../metrics.ts";
 import { runObjectRemoval } from "./run-object-removal.ts";
 
@@ -41,7 +42,7 @@ async function bucketWith(verify: () => Promise<SourceFault[]>) {
 describe("the objects of a removal", () => {
   it("go if their successor is intact", async () => {
     const { remove, segments } = await bucketWith(async () => []);
-    expect([await remove(), await segments()]).toEqual([{ type: "removed" }, []]);
+    expect([await remove(), await segments()]).toEqual([REMOVED, []]);
   });
 
   it.each([
@@ -51,7 +52,7 @@ describe("the objects of a removal", () => {
   ] as const)("stay if it is $kind, which counts as $failureClass", async ({ kind, failureClass }) => {
     const faults = [{ block: successor.id, kind, reason: "why" }];
     const { remove, segments } = await bucketWith(async () => faults);
-    expect(await remove()).toMatchObject({ type: "failed", failureClass, faults });
+    expect(await remove()).toEqual(failure(failureClass, "why", faults));
     expect(await segments()).toHaveLength(2);
   });
 

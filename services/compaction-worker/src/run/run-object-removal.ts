@@ -1,7 +1,7 @@
 import { blockObjectKey, type BlockLocation, type ObjectStore } from "@hearth/object-store";
 import { retry, Semaphore, withTimeLimit, type Clock, type Random } from "@hearth/runtime";
 
-import { failure, failureOfBlocks, type ObjectRemovalJob, type JobOutcome } from "../jobs/job.ts";
+import { failure, failureOfBlocks, type JobOutcome, type ObjectRemovalJob, REMOVED } from "../jobs/job.ts";
 import type { Merger } from "../merge/merger.ts";
 import type { CompactionWorkerMetrics } from "../metrics.ts";
 import { STORAGE_RETRIES } from "../storage-retry.ts";
@@ -51,7 +51,7 @@ export async function runObjectRemoval(
   }
   signal.throwIfAborted();
   const [first] = problems;
-  if (first === undefined) return { type: "removed" };
+  if (first === undefined) return REMOVED;
   return failure("transient", `cannot remove objects: first_problem=${first}`);
 }
 

@@ -1,6 +1,6 @@
 import type { BlockMeta, SourceFault } from "@hearth/block";
 
-import type { CompactionJob, JobClaim, ObjectRemovalJob } from "../../src/jobs/job.ts";
+import { type CompactionJob, failure, type JobClaim, type ObjectRemovalJob } from "../../src/jobs/job.ts";
 
 /** Builds block metadata for a test. By default, the block has no datasets. */
 export function blockMeta(sketch: Partial<BlockMeta> & { readonly id: string }): BlockMeta {
@@ -38,5 +38,5 @@ export function objectRemoval(claim: JobClaim): ObjectRemovalJob {
 }
 
 export function failed(reason: string, faults: readonly SourceFault[] = []) {
-  return { type: "failed", failureClass: "bad_input", reason, faults } as const;
+  return failure("bad_input", reason, faults);
 }

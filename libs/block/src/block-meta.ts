@@ -3,6 +3,9 @@ import type { Labels } from "@hearth/labels";
 /**
  * The metadata of a block. The metadata is stored at the end of the block itself, and the metastore
  * keeps a copy in its index. See `docs/internals/block-format.md`.
+ *
+ * This is not the generated message, which has indexes into a string table in place of names and
+ * label sets, and a `bigint` for each offset that a reader computes with.
  */
 export interface BlockMeta {
   /** The version of the block format in which this block was written. */

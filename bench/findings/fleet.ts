@@ -15,7 +15,6 @@ import {
   type CompactService,
   type CompactUpload,
   FIXTURE_PATH,
-  framesOf,
 } from "../../test/releases/compact-set.ts";
 import { post } from "./server.ts";
 
@@ -80,7 +79,11 @@ function withWallTime(service: CompactService, { durationMs, samples }: CompactU
     periodType: ["wall", "nanoseconds"],
     durationNanos: durationMs * 1e6,
     samples: samples.map(([stack, value]) => ({
-      stack: framesOf(service, stack).map(([name, file, line]) => ({ name, file, line })),
+      stack: service.stacks[stack]!.map((frame) => service.frames[frame]!).map(([name, file, line]) => ({
+        name,
+        file,
+        line,
+      })),
       values: [value, value],
     })),
   });

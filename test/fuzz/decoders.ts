@@ -12,7 +12,6 @@ import {
   decodeLogRows,
   decodeNames,
   decodeProfiles,
-  decodeSamples,
   decodeSeriesSection,
   decodeSummedRows,
   decodeSymbols,
@@ -25,6 +24,7 @@ import {
   type StoredRows,
 } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
+import { heap } from "@hearth/columns";
 import { decodeOtlpExport, decodeOtlpExportJson } from "@hearth/formats/otlp";
 import { decodePprof, gunzipBounded } from "@hearth/formats/pprof";
 import { parseProfileType, parseSelector } from "@hearth/labels";
@@ -39,6 +39,7 @@ import { buildProfileColumns } from "@hearth/testing";
 import { decodeTree, encodeTree, TreeBuilder } from "@hearth/tree";
 
 import { decodePicks } from "../../libs/block/src/copies/copies-section.ts";
+import { decodeSamplePage } from "../../libs/block/src/sections/samples-section.ts";
 import { never, readerOf } from "../../libs/block/test/support/merge-fixture.ts";
 
 /** A decoder of untrusted bytes. */
@@ -121,14 +122,27 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
     const parts = own.types.map(() => bytes);
     return pageOfPicks(decodePicks(parts, own, stored.rows), stored.rows, allRows);
   };
+  // The reader of pages would stop every mutation at its checksum, so we call the decoder itself.
+  const readSamples = (bytes: Uint8Array, own: StoredRows): unknown =>
+    own.pages.map((place, page) => {
+      const { rows, places } = own;
+      const selected = rows.series.map((_, row) => row).filter((row) => (places.page?.[row] ?? 0) === page);
+      const part = places.page ? bytes.subarray(place.offset, place.offset + place.sizeBytes) : bytes;
+      const firstSample = new Uint32Array(rows.count + 1);
+      return decodeSamplePage(
+        { page, bytes: part, selected },
+        { stored: own, stacktraceCount },
+        firstSample,
+        heap,
+      );
+    });
   return namedDecoders(new Map(sections).set("picks", picks), {
     series: decodeSeriesSection,
     // Mutated rows that decode successfully could still break the samples decoder, so we pass them
     // on to that decoder too.
-    profiles: (bytes) =>
-      decodeSamples(sections.get("samples")!, { stored: decodeRows(bytes), stacktraceCount }),
+    profiles: (bytes) => readSamples(sections.get("samples")!, decodeRows(bytes)),
     names: decodeNames,
-    samples: (bytes) => decodeSamples(bytes, { stored, stacktraceCount }),
+    samples: (bytes) => readSamples(bytes, stored),
     symbols: (bytes) => decodeSymbols(bytes, names),
     copies: (bytes) => decodeCopies(bytes, dataset, "fuzz").map((own) => readCopy(own, picks)),
     picks: (bytes) => readCopy(copy, bytes),

@@ -106,6 +106,7 @@ function startServer(dir: string, cgroup: MemoryCgroup, cluster: FakeCluster): P
     launcher: cgroup.launcher,
     flags: [
       "-auth.multitenancy-enabled=true",
+      "-query-backend.warm-up=true",
       `-auth.file=${join(dir, "auth.yaml")}`,
       `-scrape.config-file=${join(dir, "jobs.yaml")}`,
       `-scrape.max-targets=${MAX_TARGETS}`,

@@ -1,4 +1,4 @@
-import { postAll, type Target } from "../releases/replay.ts";
+import { type HttpRequest, postAll, type Target } from "../releases/replay.ts";
 import { clipsOf } from "../releases/upload-clips.ts";
 import { INCIDENTS, RECORDED_MS, type Incident } from "./incidents.ts";
 import { readRecording } from "./recording.ts";
@@ -21,11 +21,11 @@ export async function replayIncidents(
   for (const { service } of incidents) {
     const { startMs, uploads } = readRecording(service);
     const clips = await clipsOf(uploads);
-    const requests = clips
-      .toSorted((a, b) => a.startMs - b.startMs)
-      .values()
-      .map((clip) => clip.request(startUnixMs + clip.startMs - startMs, { service_name: service }));
-    await postAll(target, requests, signal);
+    function* requests(): Generator<HttpRequest> {
+      for (const clip of clips.toSorted((a, b) => a.startMs - b.startMs))
+        yield clip.request(startUnixMs + clip.startMs - startMs, { service_name: service });
+    }
+    await postAll(target, requests(), signal);
   }
   return startUnixMs;
 }

@@ -172,6 +172,7 @@ export class HearthProcess implements AsyncDisposable {
     this.#serveCommands({ port: publicServer.port, adminPort: adminServer?.port });
     this.#health.start(this.#context.services.map(({ service }) => service.typeName));
     for (const part of parts) part.onListening?.();
+    // Like the warm-up, this pays only for a server that will run for a while.
     if (this.#settings.queryBackend.warmUp) collectAfterStart();
     this.#logger.info("listening", {
       port: publicServer.port,

@@ -11,7 +11,7 @@ import { withoutTermination } from "./progress.ts";
  */
 export function protectZlib(): void {
   for (const [name, call] of Object.entries(zlib)) {
-    if (!name.endsWith("Sync") || typeof call !== "function") continue;
+    if (!/^create|Sync$/u.test(name) || typeof call !== "function") continue;
     const protectedCall = (...args: unknown[]): unknown =>
       withoutTermination(() => Reflect.apply(call, zlib, args));
     // Some functions of Node 26 are read-only, so an assignment would throw.

@@ -40,7 +40,12 @@ export function codePrefixesOf({ syntax, package: pkg, file }: FunctionName): st
 /** Returns a few prefixes that together match the functions, and little else. */
 export function commonPrefixes(names: readonly FunctionName[]): string[] {
   const groups = new Map<string, string>();
+  const latest = new Map<string, FunctionName>();
   for (const name of names) {
+    // The functions of a package and file all have the same prefixes.
+    const before = latest.get(name.package);
+    if (before?.file === name.file && before.syntax === name.syntax) continue;
+    latest.set(name.package, name);
     const prefixes = codePrefixesOf(name);
     if (prefixes.length === 0) continue;
     // Scripts are grouped by their top folder, and other code by its organization.

@@ -4,7 +4,6 @@
  */
 import { splitFile } from "@hearth/symbols";
 
-import { largest } from "../statistics.ts";
 import { type CallNodes, type WeightedCallTree, nodeTotals } from "../weighted-call-tree.ts";
 import { findApplication } from "./application.ts";
 import { codePrefixesOf, commonPrefixes, type Mark, markOf } from "./code-prefixes.ts";
@@ -65,7 +64,7 @@ interface Source {
   readonly isInKernel: boolean;
 }
 
-interface Described extends Source {
+interface Described extends Pick<Source, "name" | "file" | "isUsed"> {
   /** The origin, if the function's name or file tells it. */
   readonly known: Origin | undefined;
   readonly mark: Mark | undefined;
@@ -123,7 +122,7 @@ export function originsByGuess(
   const sourceAt = sourcesIn(tree, parse);
   const sources = wanted.map((i) => sourceAt(i, true));
   const { program } = guess;
-  const goPackages = [...goPackageOrigins(sources, program), ...program.goPackages];
+  const goPackages = [...goPackageOrigins(goPackageSources(sources), program), ...program.goPackages];
   const guessedOrigin = guesserOf(guess);
   return describe(sources, { ...guess, program: { ...program, goPackages } }).map((each) => ({
     origin: markedOrigin(each, guessedOrigin(each)),
@@ -202,7 +201,7 @@ function contest(
     functions.map(({ name, known }, i) => ({
       organization: organizations[i]!,
       package: known === "runtime" ? "" : name.package,
-      isPopular: isPopularLibrary(name),
+      isPopular: organizations[i] !== "" && isPopularLibrary(name),
     })),
   );
 }
@@ -241,7 +240,7 @@ function programOf(tree: WeightedCallTree, totals: Float64Array, sources: readon
     hasShortPaths: !sources.some(({ name }) => FULL_PYTHON_PATH.test(name.file)),
     mainModule,
     gopathProject,
-    goPackages: [...goPackageOrigins(sources, { mainModule, gopathProject })],
+    goPackages: [...goPackageOrigins(packages, { mainModule, gopathProject })],
   };
 }
 
@@ -264,11 +263,10 @@ function findGopathProject(
     if (project !== "") projects.set(path, project);
   }
   if (projects.size === 0 || projects.has("main")) return projects.get("main") ?? "";
-  const members = sources.map(({ name }) => ({
-    organization: projects.get(name.package) ?? "",
-    package: name.package,
-    isPopular: isPopularLibrary(name),
-  }));
+  const members = sources.map(({ name }) => {
+    const organization = projects.get(name.package) ?? "";
+    return { organization, package: name.package, isPopular: organization !== "" && isPopularLibrary(name) };
+  });
   const [best = ""] = findApplication(tree, totals, members).own;
   return best;
 }
@@ -302,7 +300,9 @@ function describe(
   };
   const marks = markOf(prefixes);
   return sources.map((source) => ({
-    ...source,
+    name: source.name,
+    file: source.file,
+    isUsed: source.isUsed,
     known: originOf(source),
     mark: source.isUsed ? marks(source) : undefined,
   }));
@@ -310,11 +310,11 @@ function describe(
 
 /** Decides for whole packages, because some functions of a package have no real file. */
 function goPackageOrigins(
-  sources: readonly Source[],
+  packages: ReadonlyMap<string, Source>,
   { mainModule, gopathProject }: Pick<Program, "mainModule" | "gopathProject">,
 ): Map<string, Origin> {
   return new Map(
-    Array.from(goPackageSources(sources).values(), ({ name, file }) => {
+    Array.from(packages.values(), ({ name, file }) => {
       const isOwn = mainModule !== "" && moduleFolderOf(file) === mainModule;
       const origin = isOwn ? "own" : (knownOrigin(name, file) ?? "library");
       const project = gopathProject && gopathProjectOf(file);
@@ -325,10 +325,21 @@ function goPackageOrigins(
 
 /** Picks the function whose file is most likely to be in the folder of its package. */
 function goPackageSources(sources: readonly Source[]): Map<string, Source> {
-  const byPackage = Map.groupBy(sources.filter(isGoSource), ({ name }) => name.package);
-  return new Map(
-    Array.from(byPackage, ([path, all]) => [path, largest(all, ({ text, file }) => fileRank(text, file))!]),
-  );
+  const best = new Map<string, Source>();
+  // Ranking is slow, and the functions of a package share a few files.
+  const ranksByPackage = new Map<string, Map<string, number>>();
+  for (const source of sources.filter(isGoSource)) {
+    const {
+      text,
+      file,
+      name: { package: path },
+    } = source;
+    const ranks = ranksByPackage.get(path) ?? new Map<string, number>();
+    if (ranks.has(file)) continue;
+    ranksByPackage.set(path, ranks.set(file, fileRank(text, file)));
+    if (!best.has(path) || ranks.get(file)! > ranks.get(best.get(path)!.file)!) best.set(path, source);
+  }
+  return best;
 }
 
 /** Returns a file's module in Go's cache, which is the same for all versions, or else "". */

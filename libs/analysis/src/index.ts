@@ -21,10 +21,7 @@ export {
 export {
   type CallPair,
   type FunctionIndex,
-  callPairs,
   indexFunctions,
-  indexNodes,
-  type NodeIndex,
   searchIn,
   type FunctionSums,
   sumFunctions,
@@ -35,7 +32,6 @@ export {
   type FunctionTotals,
   ownValues,
   type PairRules,
-  OriginCache,
   selfByOrigin,
   totalsOf,
   TotalsSum,
@@ -45,8 +41,10 @@ export type { LibraryTotal } from "./functions/library-totals.ts";
 export { reportLineCosts, type LineCosts, type VersionLines } from "./functions/line-costs.ts";
 export { addLineSums, type LineCost, type LineSums, sumLines } from "./functions/line-sums.ts";
 export type { AnalysisOptions } from "./functions/options.ts";
+export { OwnFunctionMarks } from "./functions/own-function-marks.ts";
 export { byCallPair, byName, topRows } from "./functions/rows.ts";
-export { indexServices, rememberingParser } from "./functions/split-tree.ts";
+export { ServiceSums } from "./functions/service-sums.ts";
+export { indexServices } from "./functions/split-tree.ts";
 export {
   reportTopFunctions,
   type TopFunctions,

@@ -1,6 +1,7 @@
 export { Arena, heap, type Memory } from "./arena.ts";
 export { ByteReader, ByteWriter } from "./bytes.ts";
 export { copied, grown } from "./grown.ts";
+export { picked } from "./picked.ts";
 export {
   ExactSums,
   exactColumnFromBigInts,

@@ -1,4 +1,5 @@
 export { addressName, binaryName, frameName } from "./address-name.ts";
+export { expandStacks, type FrameNumbers, mergeStacks } from "./call-nodes.ts";
 export { checkSymbols } from "./check-symbols.ts";
 export { ALL_MAPPING_FLAGS } from "./columns.ts";
 export type {

@@ -1,3 +1,4 @@
+import { heap, type Memory } from "@hearth/columns";
 import { PairInterner } from "@hearth/symbols";
 
 import {
@@ -11,6 +12,7 @@ import { parseFunctionName } from "../names/function-name.ts";
 import { idleFrames } from "../names/idle-frames.ts";
 import type { Origin } from "../names/known-code.ts";
 import { findOrigins, type CodeOrigins } from "../names/own-code.ts";
+import { FunctionRoles } from "./function-roles.ts";
 import type { AnalysisOptions } from "./options.ts";
 import { ownCallers } from "./own-callers.ts";
 
@@ -64,7 +66,8 @@ export interface FunctionSums {
   readonly byPair: Float64Array;
 }
 
-const NO_NAME = -1;
+/** Stands for the empty side of a call pair. */
+export const NO_NAME = -1;
 
 /**
  * If stacks with own code make up less than this share of the total, the remaining stacks are
@@ -72,19 +75,6 @@ const NO_NAME = -1;
  * then nearly all of the profile would be listed under a few thread entry points.
  */
 const MIN_OWN_SHARE = 0.05;
-
-/** All stacks of a runtime begin with these, so a stack is listed under the frame that follows. */
-const THREAD_STARTS: ReadonlySet<string> = new Set([
-  "runtime.goexit",
-  "_start",
-  "__libc_start_main",
-  "__libc_start_call_main",
-  "clone",
-  "clone3",
-  "__clone",
-  "__clone3",
-  "start_thread",
-]);
 
 /** @param parse - lets a caller with many trees remember the names that it has parsed. */
 export function indexFunctions(
@@ -137,10 +127,11 @@ export function sumFunctions(index: NodeIndex, selfByNode: ArrayLike<number>): F
   return { total: totalByNode[0]!, matched, selfByNode, totalByNode, selfByName, totalByName, byPair };
 }
 
-export function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPairs {
-  const { names, parent, name } = tree;
-  const { origins } = known;
-  const callers = ownCallers(tree, known);
+function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPairs {
+  const { names } = tree;
+  const { origins, parsedNames } = known;
+  const roles = new FunctionRoles();
+  names.forEach((text, i) => roles.add(text, origins[i]!, parsedNames[i]!));
   const pairs: CallPair[] = [];
   const indexes = new PairInterner(names.length);
   const pair = (caller: number, callee: number): number => {
@@ -149,17 +140,36 @@ export function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPair
     const origin = caller === NO_NAME ? origins[callee]! : "own";
     return pairs.push({ caller: names[caller] ?? "", callee: names[callee] ?? "", owner: origin }) - 1;
   };
-  const isOwn = origins.map((origin) => origin === "own");
-  const isStart = names.map((text) => THREAD_STARTS.has(text.replace(/^libc\.so\./u, "")));
-  const idleFrameOf = idleFrames(tree);
+  return { pairs, ...numberPairs(tree, roles, { pair, usesLeaves: known.usesLeaves, memory: heap }) };
+}
+
+interface PairNumbering {
+  /** Returns the number of the pair of two functions, one of which may be {@link NO_NAME}. */
+  readonly pair: (caller: number, callee: number) => number;
+  /** See {@link KnownOrigins}. */
+  readonly usesLeaves: boolean | undefined;
+  readonly memory: Memory;
+}
+
+/** Finds the call pair of each node. */
+export function numberPairs(
+  tree: WeightedCallTree,
+  roles: FunctionRoles,
+  { pair, memory, ...known }: PairNumbering,
+): Omit<CallPairs, "pairs"> {
+  const { names, parent, name } = tree;
+  const { isOwn, isStart, idleKinds } = roles;
+  const count = parent.length;
+  const callers = ownCallers(tree, roles, memory);
+  const idleFrameOf = idleFrames(tree, idleKinds, memory.uint32(count));
   // The work that a loop runs must not be listed under the loop, where it would count as idle.
   const startsPair = (above: number): boolean =>
     callers[above] !== 0 || idleFrameOf[above] !== 0 || isStart[name[above]!]!;
   const usesLeaves = known.usesLeaves ?? hasLittleOwnCode(tree, callers);
-  const pairOf = new Uint32Array(parent.length);
+  const pairOf = memory.uint32(count);
   // Most lookups are for a function by itself, so these bypass the hash table.
-  const pairOfCaller = new Int32Array(names.length).fill(-1);
-  for (let node = 1; node < parent.length; node++) {
+  const pairOfCaller = memory.int32(names.length).fill(-1);
+  for (let node = 1; node < count; node++) {
     const above = parent[node]!;
     if (isOwn[name[node]!]) {
       const caller = name[callers[node]!]!;
@@ -169,9 +179,9 @@ export function callPairs(tree: WeightedCallTree, known: KnownOrigins): CallPair
       pairOf[node] = pair(NO_NAME, name[node]!);
     else pairOf[node] = isOwn[name[above]!] ? pair(name[callers[above]!]!, name[node]!) : pairOf[above]!;
   }
-  for (let node = 1; node < parent.length; node++)
+  for (let node = 1; node < count; node++)
     if (idleFrameOf[node] !== 0) pairOf[node] = pair(NO_NAME, name[idleFrameOf[node]!]!);
-  return { pairs, pairOf, idleFrameOf, usesLeaves };
+  return { pairOf, idleFrameOf, usesLeaves };
 }
 
 function hasLittleOwnCode(tree: WeightedCallTree, callers: Uint32Array): boolean {

@@ -87,7 +87,10 @@ export class TotalsSum implements FunctionTotals {
     this.matched += factor * matched;
     for (const row of functions) {
       if (!this.#positions.has(row.name))
-        this.#positions.set(row.name, this.functions.push({ ...row, self: 0, total: 0 }));
+        this.#positions.set(
+          row.name,
+          this.functions.push({ name: row.name, owner: row.owner, self: 0, total: 0 }),
+        );
       const sum = this.functions[this.#positionOf(row.name) - 1]!;
       sum.self += factor * row.self;
       sum.total += factor * row.total;
@@ -110,16 +113,16 @@ export class TotalsSum implements FunctionTotals {
 
 /** Finds the origins in a profile that is read as several trees, examining each function once. */
 export class OriginCache {
-  readonly #rules: PairRules;
+  readonly rules: PairRules;
   readonly #known = new Map<string, { readonly origin: Origin; readonly parsed: FunctionName }>();
 
   constructor(rules: PairRules) {
-    this.#rules = rules;
+    this.rules = rules;
   }
 
   /** @param parse - lets a caller with many profiles remember the names that it has parsed. */
-  of(tree: CallNodes, parse = parseFunctionName): KnownOrigins {
-    const { guess, usesLeaves } = this.#rules;
+  of(tree: CallNodes, parse = parseFunctionName): KnownOrigins & PairRules {
+    const { guess, usesLeaves } = this.rules;
     const unknown = [...tree.names.keys()].filter((i) => !this.#known.has(tree.names[i]!));
     if (unknown.length > 0) {
       for (const [i, found] of originsByGuess(tree, unknown, guess, parse).entries())
@@ -129,6 +132,7 @@ export class OriginCache {
     return {
       origins: all.map(({ origin }) => origin),
       parsedNames: all.map(({ parsed }) => parsed),
+      guess,
       usesLeaves,
     };
   }

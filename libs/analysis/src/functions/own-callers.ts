@@ -1,7 +1,8 @@
-import { isDispatcher, wrapsApplication } from "../names/dispatchers.ts";
-import type { FunctionName } from "../names/function-name.ts";
-import type { CodeOrigins } from "../names/own-code.ts";
+import type { Memory } from "@hearth/columns";
+
+import { wrapsApplication } from "../names/dispatchers.ts";
 import type { CallNodes } from "../weighted-call-tree.ts";
+import type { FunctionRoles } from "./function-roles.ts";
 
 /** The search for an anonymous function's container ends after this many own functions. */
 const MAX_HOPS = 16;
@@ -19,22 +20,17 @@ const MAX_CHAIN_PERIOD = 5;
  */
 export function ownCallers(
   { names, parent, name }: CallNodes,
-  { origins, parsedNames }: Pick<CodeOrigins, "origins" | "parsedNames">,
+  { parsedNames, isOwn, dispatches, libraryOf, containerOf }: FunctionRoles,
+  memory: Memory,
 ): Uint32Array {
-  const containerOf = parsedNames.map((parsed, i) =>
-    origins[i] === "own" ? container(names[i]!, parsed) : undefined,
-  );
-  const isOwn = Uint8Array.from(origins, (origin) => Number(origin === "own"));
-  const libraryOf = numberLibraries({ origins, parsedNames });
-  const callers = new Uint32Array(parent.length);
+  const callers = memory.uint32(parent.length);
   // The nearest named own frame, and the library frame that called the stack's first own frame.
-  const named = new Uint32Array(parent.length);
-  const framework = new Uint32Array(parent.length);
-  const dispatches = names.map((text, i) => isOwn[i] === 0 && isDispatcher(text));
+  const named = memory.uint32(parent.length);
+  const framework = memory.uint32(parent.length);
   // An unknown framework is recognized by the frames that have led to the middleware. Usually, the
   // middleware calls one of their functions again.
   const passesOn = (node: number): boolean => {
-    if (libraryOf[name[node]!] === 0 || isOwn[name[parent[node]!]!] === 0) return false;
+    if (libraryOf[name[node]!] === 0 || !isOwn[name[parent[node]!]!]) return false;
     const entry = framework[node]!;
     for (let hops = 0, at = entry; hops < MAX_CHAIN_PERIOD && at !== 0; hops++, at = parent[at]!)
       if (name[at] === name[node]) return true;
@@ -43,7 +39,7 @@ export function ownCallers(
       wrapsApplication({ library: parsedNames[name[entry]!]!.package, callee: names[name[node]!]! })
     );
   };
-  for (let node = 1; node < parent.length; node++) {
+  for (let node = 1, count = parent.length; node < count; node++) {
     const above = parent[node]!;
     const current = name[node]!;
     callers[node] = callers[above]!;
@@ -56,7 +52,7 @@ export function ownCallers(
       else if (framework[node] !== 0 && libraryOf[name[framework[node]!]!] === libraryOf[current])
         named[node] = 0;
     }
-    if (isOwn[current] === 0) continue;
+    if (!isOwn[current]) continue;
     const contains = containerOf[current];
     callers[node] = node;
     if (!contains) {
@@ -72,34 +68,4 @@ export function ownCallers(
     }
   }
   return callers;
-}
-
-/** Numbers the packages of library functions, from 1. Other functions get a 0. */
-function numberLibraries({
-  origins,
-  parsedNames,
-}: Pick<CodeOrigins, "origins" | "parsedNames">): Uint32Array {
-  const numbers = new Map<string, number>();
-  return Uint32Array.from(parsedNames, ({ package: library }, i) => {
-    if (origins[i] !== "library") return 0;
-    if (!numbers.has(library)) numbers.set(library, numbers.size + 1);
-    return numbers.get(library)!;
-  });
-}
-
-/**
- * Returns a test for the functions that can contain an anonymous one. Undefined if it has a name.
- */
-function container(
-  text: string,
-  { syntax, file }: FunctionName,
-): ((text: string, parsed: FunctionName) => boolean) | undefined {
-  if (syntax === "script") {
-    const isAnonymous = /:(?:\(anonymous\)|\{closure\}|<(?:lambda|genexpr|(?:list|set|dict)comp)>)$/u.test(
-      text,
-    );
-    return isAnonymous ? (_, caller) => caller.file === file : undefined;
-  }
-  const method = text.replace(/\.(?:lambda|\$anonfun)\$/u, ".").replace(/\$lambda$/u, "");
-  return method === text ? undefined : (caller) => caller === method;
 }

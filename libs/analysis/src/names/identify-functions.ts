@@ -1,3 +1,4 @@
+import { heap, type Memory } from "@hearth/columns";
 import { isTrampoline, PrefixTree } from "@hearth/symbols";
 
 import { type CallNodes, nodeTotals, type WeightedCallTree } from "../weighted-call-tree.ts";
@@ -74,34 +75,68 @@ export function identifyNodes(
   stored: Pick<CallNodes, "parent" | "name">,
   { mergesSiblings } = { mergesSiblings: true },
 ): FunctionTree {
-  const indexes = new Map([["", 0]]);
-  const files = [""];
-  const identityOf = Uint32Array.from(frames, ({ identity, file }) => {
-    const index = indexes.get(identity) ?? indexes.size;
-    indexes.set(identity, index);
-    files[index] = likelierFile(identity, files[index], file);
-    return index;
-  });
-  const names = [...indexes.keys()];
-  const isSkipped = frames.map((frame) => frame.isSkipped);
-  const joinsCaller = frames.map((frame) => frame.joinsCaller);
-  const nodes = new PrefixTree(stored.parent.length);
-  const nodeOf = new Uint32Array(stored.parent.length);
-  for (let node = 1; node < nodeOf.length; node++) {
-    const caller = nodeOf[stored.parent[node]!]!;
-    const name = stored.name[node]!;
-    const identity = identityOf[name]!;
-    // The root cannot take over a frame's self value.
-    const skips =
-      caller !== 0 && (isSkipped[name] || (joinsCaller[name] && nodes.frame[caller] === identity));
-    nodeOf[node] = skips
-      ? caller
-      : mergesSiblings
-        ? nodes.child(caller, identity)
-        : nodes.add(caller, identity);
+  const table = new IdentityTable();
+  const codes = new Uint32Array(frames.map((frame) => table.codeOf(frame)));
+  return table.treeOf(stored, codes, { mergesSiblings, memory: heap });
+}
+
+/** The code of a frame is the number of its function, followed by these two bits. */
+const IS_SKIPPED = 2;
+const JOINS_CALLER = 1;
+
+/** Numbers functions. It only grows, so a function has the same number in all of its trees. */
+export class IdentityTable {
+  readonly #names = [""];
+  readonly #files = [""];
+  readonly #indexes = new Map([["", 0]]);
+
+  /** Adds the function of a frame, and returns all that {@link treeOf} must know of the frame. */
+  codeOf({ identity, file, isSkipped, joinsCaller }: IdentifiedFrame): number {
+    let index = this.#indexes.get(identity);
+    if (index === undefined) this.#indexes.set(identity, (index = this.#names.push(identity) - 1));
+    this.#files[index] = likelierFile(identity, this.#files[index], file);
+    return (index << 2) | (isSkipped ? IS_SKIPPED : 0) | (joinsCaller ? JOINS_CALLER : 0);
   }
-  const { parent, frame, count } = nodes;
-  return { names, files, parent: parent.subarray(0, count), name: frame.subarray(0, count), nodeOf };
+
+  /** See {@link identifyNodes}. `codes` has an entry for each frame of `stored`. */
+  treeOf(
+    stored: Pick<CallNodes, "parent" | "name">,
+    codes: Uint32Array,
+    { mergesSiblings, memory }: { mergesSiblings: boolean; memory: Memory },
+  ): FunctionTree {
+    const { length } = stored.parent;
+    const [parent, name, nodeOf] = [memory.uint32(length), memory.uint32(length), memory.uint32(length)];
+    const count = addNodes(
+      stored,
+      codes,
+      { parent, name, nodeOf },
+      mergesSiblings ? new PrefixTree(length) : undefined,
+    );
+    const nodes = { parent: parent.subarray(0, count), name: name.subarray(0, count), nodeOf };
+    return { names: this.#names, files: this.#files, ...nodes };
+  }
+}
+
+/** Fills the columns of a function tree, and returns its number of nodes. */
+function addNodes(
+  { parent: callers, name: frames }: Pick<CallNodes, "parent" | "name">,
+  codes: Uint32Array,
+  { parent, name, nodeOf }: Pick<FunctionTree, "parent" | "name" | "nodeOf">,
+  merged: PrefixTree | undefined,
+): number {
+  let count = 1;
+  for (let node = 1, end = nodeOf.length; node < end; node++) {
+    const caller = nodeOf[callers[node]!]!;
+    const code = codes[frames[node]!]!;
+    const identity = code >> 2;
+    // The root cannot take over a frame's self value.
+    const skips = caller !== 0 && (code & IS_SKIPPED || (code & JOINS_CALLER && name[caller] === identity));
+    nodeOf[node] = skips ? caller : (merged?.child(caller, identity) ?? count);
+    if (nodeOf[node] !== count) continue;
+    parent[count] = caller;
+    name[count++] = identity;
+  }
+  return count;
 }
 
 /** Converts self values from the nodes of the line tree to those of the function tree. */

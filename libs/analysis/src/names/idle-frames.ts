@@ -21,18 +21,31 @@ const WAIT = /[.:](?:wait\w{0,40}|select|sleep\w{0,40})$/u;
 
 /** Tells whether a function is one under which call pairs list idle time. */
 export function isIdleFrame(name: string): boolean {
-  return IDLE.test(name) || LOOP.test(name);
+  return idleKindOf(name) !== undefined;
 }
 
-/** Returns, for each node, the node of the frame that makes its self value idle time, or else 0. */
-export function idleFrames({ names, parent, name }: CallNodes): Uint32Array {
-  const isLoop = names.map((text) => LOOP.test(text));
-  const isIdle = names.map((text, i) => isLoop[i] || IDLE.test(text));
-  const frames = new Uint32Array(parent.length);
+/** A frame is idle with all below it, or is a loop that also runs work, or neither. */
+export type IdleKind = "idle" | "loop" | undefined;
+
+export function idleKindOf(name: string): IdleKind {
+  return LOOP.test(name) ? "loop" : IDLE.test(name) ? "idle" : undefined;
+}
+
+/**
+ * Returns, for each node, the node of the frame that makes its self value idle time, or else 0.
+ *
+ * @param frames - the result, which must be all zeros.
+ */
+export function idleFrames(
+  { names, parent, name }: CallNodes,
+  kinds: readonly IdleKind[] = names.map(idleKindOf),
+  frames: Uint32Array = new Uint32Array(parent.length),
+): Uint32Array {
+  if (!kinds.some(Boolean)) return frames;
   for (let node = 1; node < frames.length; node++) {
-    const [above, current] = [parent[node]!, name[node]!];
-    const isWork = isLoop[name[above]!] && !WAIT.test(names[current]!);
-    frames[node] = (isWork ? 0 : frames[above]!) || (isIdle[current] ? node : 0);
+    const above = parent[node]!;
+    const isWork = kinds[name[above]!] === "loop" && !WAIT.test(names[name[node]!]!);
+    frames[node] = (isWork ? 0 : frames[above]!) || (kinds[name[node]!] ? node : 0);
   }
   return frames;
 }

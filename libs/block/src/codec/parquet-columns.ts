@@ -59,12 +59,12 @@ export function joinIds(
 ): Uint8Array {
   const parts = Array.from({ length: words }, (_, word) => int32(columns, `${name}_${word}`));
   const count = parts[0]!.length;
-  const bytes = memory.uint8(count * words * 4);
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (const [word, part] of parts.entries()) {
-    for (let i = 0; i < count; i++) view.setInt32((i * words + word) * 4, part[i]!, true);
-  }
-  return bytes;
+  // All supported processors are little-endian, like the stored words.
+  const ids = memory.int32(count * words);
+  parts.forEach((part, word) => {
+    for (let i = 0; i < count; i++) ids[i * words + word] = part[i]!;
+  });
+  return new Uint8Array(ids.buffer, ids.byteOffset, ids.byteLength);
 }
 
 function column(columns: ParquetColumns, name: string, elementSize: number): Int32Array | Float64Array {

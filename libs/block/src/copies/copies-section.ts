@@ -1,6 +1,7 @@
 /**
  * The `copies` section lists the copies of a dataset, and the `picks` section has their content.
  */
+import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import type { RowColumns } from "@hearth/profile";
 import type { DatasetMeta, Section, SectionKind } from "../block-meta.ts";
@@ -111,14 +112,19 @@ export function encodePicks(
  * @param parts - the decompressed picks of each type.
  * @throws {DataLossError} if they are damaged, or don't fit the rows.
  */
-export function decodePicks(parts: readonly Uint8Array[], copy: Copy, rows: RowColumns): Picks {
+export function decodePicks(
+  parts: readonly Uint8Array[],
+  copy: Copy,
+  rows: RowColumns,
+  memory: Memory = heap,
+): Picks {
   const size = copy.types.reduce((sum, { entryCount }, i) => sum + Math.min(entryCount, parts[i]!.length), 0);
   const picks = {
-    first: new Uint32Array(rows.count + 1),
-    stack: new Uint32Array(size),
-    weight: new Float64Array(size),
-    quantum: new Float64Array(rows.count),
-    frameless: new Float64Array(rows.count),
+    first: memory.uint32(rows.count + 1),
+    stack: memory.uint32(size),
+    weight: memory.float64(size),
+    quantum: memory.float64(rows.count),
+    frameless: memory.float64(rows.count),
   };
   for (const [i, { firstRow, endRow }] of copy.types.entries()) {
     if (endRow > rows.count) throw damaged("a copy has too many rows");
@@ -138,7 +144,8 @@ function readRow(reader: SectionReader, picks: Picks, row: number, total: number
   const start = first[row]!;
   const end = (first[row + 1] = start + reader.count());
   const framed = total - (picks.frameless[row] = reader.integer());
-  let [last, count] = [0, 0];
+  let last = 0;
+  let count = 0;
   for (let i = start; i < end; i++) {
     const code = reader.uint();
     stack[i] = last += code >>> 1;

@@ -1,3 +1,4 @@
+import { heap, type Memory } from "@hearth/columns";
 import type { RowColumns, SamplePage } from "@hearth/profile";
 import { openSection } from "../codec/section-codec.ts";
 import { fetchStored, type RangeReader } from "../dataset-reader.ts";
@@ -11,7 +12,7 @@ import { pickCountOf, pickEvenly, type Picks, seedOf, shareOut, sumOf } from "./
  */
 export async function fetchPicks(
   copy: Copy,
-  { rows, reader, block }: { rows: RowColumns; reader: RangeReader; block: string },
+  { rows, reader, block, memory }: { rows: RowColumns; reader: RangeReader; block: string; memory?: Memory },
   signal: AbortSignal,
 ): Promise<Picks> {
   const parts = await fetchStored(
@@ -23,27 +24,37 @@ export async function fetchPicks(
     parts.map(({ section, stored }) => openSection(section, stored, block)),
     copy,
     rows,
+    memory,
   );
 }
 
 /** Turns the picks of the selected rows into samples, which add up to exactly each row's total. */
-export function pageOfPicks(picks: Picks, rows: RowColumns, selected: Uint32Array): SamplePage {
+export function pageOfPicks(
+  picks: Picks,
+  rows: RowColumns,
+  selected: Uint32Array,
+  memory: Memory = heap,
+): SamplePage {
   const { first, stack, weight, frameless } = picks;
   const room = selected.reduce((sum, row) => sum + first[row + 1]! - first[row]! + 1, 0);
-  const [stacktrace, low] = [new Uint32Array(room), new Float64Array(room)];
-  const firstSample = new Uint32Array(rows.count + 1);
+  const [stacktrace, low] = [memory.uint32(room), memory.float64(room)];
+  const firstSample = memory.uint32(rows.count + 1);
   let count = 0;
-  for (const row of selected) {
+  selected.forEach((row) => {
     firstSample[row] = count;
     if (frameless[row]! > 0) low[count++] = frameless[row]!;
     const start = count;
-    for (let i = first[row]!; i < first[row + 1]!; i++) {
-      stacktrace[count] = stack[i]!;
-      low[count++] = weight[i]!;
+    count += first[row + 1]! - first[row]!;
+    for (let to = start, end = count, from = first[row]!; to < end; to++, from++) {
+      stacktrace[to] = stack[from]!;
+      low[to] = weight[from]!;
     }
-    shareOut(low.subarray(start, count), rows.total.low[row]! - frameless[row]!, seedOf(rows, row, row));
+    // Most rows of a coarse copy have one pick, which needs no rounding.
+    const total = rows.total.low[row]! - frameless[row]!;
+    if (count === start + 1) low[start] = total;
+    else shareOut(low.subarray(start, count), total, seedOf(rows, row, row));
     firstSample[row + 1] = count;
-  }
+  });
   const samples = {
     count,
     stacktrace,

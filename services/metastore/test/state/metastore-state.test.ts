@@ -158,7 +158,7 @@ describe("a block with optional sections", () => {
       worker: "w",
       reports: [{ claim: {}, outcome: { case: "compacted", value: { outputs } } }],
     });
-    expect(reports).toMatchObject([{ outcome: { outputs: [{ block: { datasets: [withCopies] } }] } }]);
+    expect(reports).toMatchObject([{ outcome: { value: { outputs } } }]);
     const decision = {
       type: "complete-job",
       claim: { job: 1, token: 1 },

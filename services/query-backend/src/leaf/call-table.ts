@@ -1,7 +1,10 @@
-import { grown } from "@hearth/columns";
+import { grown, type Memory, picked } from "@hearth/columns";
 import {
   binaryName,
+  expandStacks,
   frameName,
+  type FrameNumbers,
+  mergeStacks,
   PairInterner,
   PrefixTree,
   type StringColumn,
@@ -27,6 +30,8 @@ export interface CallTree {
   readonly frames: Frames;
   readonly parent: Uint32Array;
   readonly frame: Uint32Array;
+  /** Trees with the same object here have the same numbers for their frames. */
+  readonly frameTable?: object;
 }
 
 /** The ID of a table that belongs to one dataset or query, and so appears in no cache key. */
@@ -62,25 +67,16 @@ export class CallTable {
    * @param isWanted - has a 0 for each stack trace to leave out, and for all that lie below it.
    */
   merge(symbols: Symbols, isWanted?: Uint8Array): Uint32Array {
-    const { parent, location } = symbols.stacktraces;
-    const { firstLine } = symbols.locations;
-    const [ofLine, ofAddress] = [
-      this.#framesOfLines(withSystemBinaries(symbols)),
-      this.#framesOfAddresses(symbols),
-    ];
-    const nodes = this.#nodes;
-    const nodeOf = new Uint32Array(parent.length);
-    for (let i = 1; i < parent.length; i++) {
-      if (isWanted?.[i] === 0) continue;
-      const at = location[i]!;
-      const first = firstLine[at]!;
-      const end = firstLine[at + 1]!;
-      let node = nodeOf[parent[i]!]!;
-      if (first === end && at !== 0) node = nodes.child(node, ofAddress[at]!);
-      for (let line = end - 1; line >= first; line--) node = nodes.child(node, ofLine[line]!);
-      nodeOf[i] = node;
-    }
-    return nodeOf;
+    return mergeStacks(symbols, this.#framesOf(symbols), this.#nodes, isWanted);
+  }
+
+  /** Adds only the frames, and returns the stack traces as a tree in which siblings may repeat. */
+  unmerged(symbols: Symbols, memory: Memory): CallTree & { readonly nodeOf: Uint32Array } {
+    return {
+      ...expandStacks(symbols, this.#framesOf(symbols), memory),
+      frames: this.view().frames,
+      frameTable: this,
+    };
   }
 
   /** Like {@link merge}, for the nodes of another call tree. */
@@ -116,14 +112,19 @@ export class CallTable {
     (this.#isAddress = grown(this.#isAddress, frame + 1))[frame] = 1;
   }
 
+  #framesOf(symbols: Symbols): FrameNumbers {
+    return {
+      ofLine: this.#framesOfLines(withSystemBinaries(symbols)),
+      ofAddress: this.#framesOfAddresses(symbols),
+    };
+  }
+
   #framesOfLines({ strings, functions, lines }: Symbols): Uint32Array {
     const text = this.#stringsFrom(strings);
-    const frames = new Uint32Array(functions.name.length);
-    for (let i = 0; i < frames.length; i++)
-      frames[i] = this.#frames.intern(text(functions.name[i]!), text(functions.filename[i]!));
-    const ofLine = new Uint32Array(lines.functionIndex.length);
-    for (let i = 0; i < ofLine.length; i++) ofLine[i] = frames[lines.functionIndex[i]!]!;
-    return ofLine;
+    const frames = functions.name.map((name, i) =>
+      this.#frames.intern(text(name), text(functions.filename[i]!)),
+    );
+    return picked(frames, lines.functionIndex);
   }
 
   #framesOfAddresses({ strings: { bytes, offsets }, mappings, locations }: Symbols): Uint32Array {

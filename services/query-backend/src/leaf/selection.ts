@@ -7,8 +7,8 @@ import type { IdLookup } from "./id-lookup.ts";
 
 /**
  * Specifies what a query needs to read from a dataset, besides the series. A leaf can answer
- * several queries in one pass. `onlyTotals`, `chooseRows`, `ids` and `buildsOwnCalls` would affect
- * the other queries, so they apply only if it has just one.
+ * several queries in one pass. `onlyTotals`, `chooseRows`, `ids`, `buildsOwnCalls` and `onlyMarks`
+ * would affect the other queries, so they apply only if it has just one.
  */
 export interface Needs {
   readonly rows?: boolean;
@@ -26,6 +26,8 @@ export interface Needs {
    * Whether a dataset that is too large for the shared table may have `stacks` in place of `calls`.
    */
   readonly buildsOwnCalls?: boolean;
+  /** Whether it sums nothing by the nodes of `calls`, so that equal stacks need not be merged. */
+  readonly onlyMarks?: boolean;
   /** Whether the query needs `Selection.stacks`. */
   readonly symbols?: boolean;
 }

@@ -124,13 +124,10 @@ export function readsStacks({ query }: Query): boolean {
   return query.case === "tree" || query.case === "pprof" || query.case === "cells" || query.case === "lines";
 }
 
-/** Only plain sums are split. The other queries have limits or lists that apply to a whole leaf. */
+/** Only plain sums are split. The other queries have limits, lists or a guess for a whole leaf. */
 function maySplit({ query }: Query): boolean {
-  return (
-    query.case === "tree" ||
-    query.case === "pprof" ||
-    (query.case === "timeSeries" && query.value.maxSeries === 0)
-  );
+  if (query.case === "tree") return query.value.byService || !query.value.totals?.measure;
+  return query.case === "pprof" || (query.case === "timeSeries" && query.value.maxSeries === 0);
 }
 
 interface BlockGroups {

@@ -25,6 +25,7 @@ import {
   type SummedKind,
   type SummedRows,
 } from "@hearth/block";
+import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import {
   joinRows,
@@ -209,18 +210,19 @@ export class DatasetSource {
   async copiedPage(
     copy: Copy,
     { rows, selected }: Omit<SamplePage, "samples">,
+    memory: Memory,
     signal: AbortSignal,
   ): Promise<SamplePage> {
     // Overlaps may have reduced the totals of a rollup's rows, but its picks fit the stored ones.
     const stored = this.isRollup ? (await this.sums("hours", signal)).rows : rows;
     const read = (reader: RangeReader) =>
-      fetchPicks(copy, { rows: stored, reader, block: this.blockId }, signal);
+      fetchPicks(copy, { rows: stored, reader, block: this.blockId, memory }, signal);
     const picks = await this.#readTwice(itemKey(this.#block, this.meta, "picks"), read);
-    for (const row of selected)
+    for (const row of stored === rows ? [] : selected)
       picks.frameless[row] &&= Math.round(
         picks.frameless[row] * (rows.total.low[row]! / stored.total.low[row]!),
       );
-    return pageOfPicks(picks, rows, selected);
+    return pageOfPicks(picks, rows, selected, memory);
   }
 
   async #logRows(signal: AbortSignal): Promise<{ index: SeriesIndex; rows: RowColumns }> {
@@ -272,7 +274,8 @@ export class DatasetSource {
   }
 
   /** Returns the symbols, of which a log has one set for each batch. They are not cached. */
-  symbols(signal: AbortSignal): Promise<readonly Symbols[]> {
+  async symbols(signal: AbortSignal, memory?: Memory): Promise<readonly Symbols[]> {
+    await this.#storedSymbols(signal, memory);
     return this.#namedIfPossible((naming) => this.#namedSymbols(naming, signal), signal);
   }
 
@@ -317,10 +320,10 @@ export class DatasetSource {
     return withNames(await this.#storedSymbols(signal), naming, signal);
   }
 
-  async #storedSymbols(signal: AbortSignal): Promise<readonly Symbols[]> {
+  async #storedSymbols(signal: AbortSignal, memory?: Memory): Promise<readonly Symbols[]> {
     const decode = (sections: Sections): readonly Symbols[] => {
       if (!isLog(this.meta))
-        return [decodeSymbols(sections.get("symbols")!, decodeNames(sections.get("names")!))];
+        return [decodeSymbols(sections.get("symbols")!, decodeNames(sections.get("names")!), memory)];
       this.#batches = decodeLogBatches(sections.get("batches")!, this.meta);
       return this.#batches.map(({ symbols }) => symbols);
     };

@@ -19,7 +19,8 @@ interface MarkRule {
 export class FunctionMarks {
   readonly #rule: MarkRule;
   readonly #tables: SharedTables;
-  readonly #known = new WeakMap<object, { byNode: Int32Array; byFrame: Int32Array }>();
+  readonly #byNode = new WeakMap<object, Int32Array>();
+  readonly #byFrame = new WeakMap<object, Int32Array>();
 
   /**
    * Sets bit `i` for the stack traces that contain any function of `groups[i]`. A name matches a
@@ -62,11 +63,11 @@ export class FunctionMarks {
 
   /** Returns the mark of each stack trace of a dataset. */
   of({ table, numberOf }: Numbered<CallTree>): Int32Array {
-    const { frames, parent, frame } = table.view();
-    const known = this.#known.get(table);
-    const byNode = grown(known?.byNode ?? Int32Array.of(IS_KNOWN), parent.length);
-    const byFrame = grown(known?.byFrame ?? new Int32Array(0), frames.name.length);
-    this.#known.set(table, { byNode, byFrame });
+    const { frames, parent, frame, frameTable = table } = table.view();
+    const byNode = grown(this.#byNode.get(table) ?? Int32Array.of(IS_KNOWN), parent.length);
+    const byFrame = grown(this.#byFrame.get(frameTable) ?? new Int32Array(0), frames.name.length);
+    this.#byNode.set(table, byNode);
+    this.#byFrame.set(frameTable, byFrame);
     const { ofFrame, ofNode } = this.#rule;
     const identities = this.#tables.identities();
     const marks = new Int32Array(numberOf.length);

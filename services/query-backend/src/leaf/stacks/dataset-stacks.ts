@@ -1,3 +1,4 @@
+import type { Arena, Memory } from "@hearth/columns";
 import type { Symbols } from "@hearth/symbols";
 import { CallTable, NO_ID, type CallTree } from "../call-table.ts";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
@@ -12,8 +13,11 @@ type Table = CallTable | SharedSymbols;
 
 /** Numbers the stack traces of datasets: in the shared tables if they fit, or else in their own. */
 export class DatasetStacks {
+  /** Each copy that is being read has an arena, which a later one of the leaf takes over. */
+  readonly spareArenas: Arena[] = [];
   readonly #tables: LeafTables;
   readonly #needs: Needs;
+  #frames: CallTable | undefined;
 
   constructor(tables: LeafTables, needs: Needs) {
     this.#tables = tables;
@@ -25,9 +29,16 @@ export class DatasetStacks {
     return stacktraceCount <= this.#tables.tables.limits.smallStacks && sampleCount <= SMALL_SAMPLES;
   }
 
-  async of(source: DatasetSource, signal: AbortSignal): Promise<Pick<Selection, "calls" | "stacks">> {
+  async of(
+    source: DatasetSource,
+    memory: Memory,
+    signal: AbortSignal,
+  ): Promise<Pick<Selection, "calls" | "stacks">> {
     const { calls, symbols } = this.#tables;
     const own = (): Promise<readonly Symbols[]> => source.symbols(signal);
+    // A long history reads finer copies than other queries do, so merging them would help nobody.
+    if (this.#needs.onlyMarks && source.draw?.copy)
+      return { calls: this.#unmerged((await source.symbols(signal, memory))[0]!, memory) };
     const large = async (): Promise<Pick<Selection, "calls" | "stacks">> =>
       this.#needs.buildsOwnCalls ? { stacks: ownStacks(await own()) } : { calls: ownCalls(await own()) };
     const sharedCalls = this.#needs.calls && (await this.#shared(calls, source, signal));
@@ -46,6 +57,12 @@ export class DatasetStacks {
       return undefined;
     const numberOf = await source.fromSymbols(`numbers/${table.id}`, (all) => mergeAll(table, all), signal);
     return { table, isShared: true, numberOf };
+  }
+
+  #unmerged(symbols: Symbols, memory: Memory): Numbered<CallTree> {
+    if (!this.#frames || !this.#hasRoom(this.#frames)) this.#frames = new CallTable(NO_ID);
+    const tree = this.#frames.unmerged(symbols, memory);
+    return { table: { count: tree.parent.length, view: () => tree }, isShared: false, numberOf: tree.nodeOf };
   }
 
   #hasRoom({ sizeBytes }: Table): boolean {

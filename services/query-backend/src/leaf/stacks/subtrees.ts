@@ -1,4 +1,4 @@
-import { grown } from "@hearth/columns";
+import { grown, picked } from "@hearth/columns";
 import type { CallTree } from "../call-table.ts";
 
 /** Extracts small trees from a large one, in time proportional to the size of the small tree. */
@@ -45,10 +45,4 @@ function numberWithAncestors(parent: Uint32Array, nodes: Uint32Array, position: 
       used[(position[node] = at)] = node;
   }
   return used.subarray(0, count);
-}
-
-function picked(column: Uint32Array, indexes: Uint32Array): Uint32Array {
-  const values = new Uint32Array(indexes.length);
-  for (let i = 0; i < values.length; i++) values[i] = column[indexes[i]!] ?? 0;
-  return values;
 }

@@ -1,4 +1,5 @@
-import { type DatasetMeta, thinPage, tierOfLevel, typedRows } from "@hearth/block";
+import { type DatasetMeta, hasSection, thinPage, tierOfLevel, typedRows } from "@hearth/block";
+import { Arena } from "@hearth/columns";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
 import { Intervals, type RowColumns, type SamplePage } from "@hearth/profile";
 import type { Pages } from "../fetch/sample-pages.ts";
@@ -46,6 +47,8 @@ export interface Postponed {
 }
 
 const NO_ROWS = new Uint32Array(0);
+/** This holds the largest copy that is read ahead, once it is decoded. */
+const COPY_BYTES = 16 << 20;
 
 /**
  * Selects the series, rows and copy of a dataset. Returns undefined if no series or ID matches.
@@ -123,8 +126,9 @@ async function selectSingleRows(
   const index = namedAsAsked(stored, request.matchers);
   const matching = selectSeries(index, request.matchers);
   const spans = deletedSpansOf(stored, meta, request.deletions.get(block) ?? []);
-  // Whoever accepts sums instead of rows doesn't ask for more than their totals.
-  const onlyTotals = needs.onlyTotals || (request.downsampling?.maxQuantum === 0 && !readsSamples(needs));
+  // Sums and copies need only the totals of rows. The other columns tell where all samples are.
+  const hasSubstitute = request.downsampling?.maxQuantum ? hasSection(meta, "copies") : !readsSamples(needs);
+  const onlyTotals = needs.onlyTotals || (request.downsampling && hasSubstitute);
   const loadRows = (): Promise<RowColumns> => (onlyTotals ? source.totals(signal) : source.rows(signal));
   const series = spans ? await visibleSeries(matching, spans, meta, loadRows) : matching;
   if (series.length === 0) return undefined;
@@ -175,11 +179,12 @@ export async function readPages(
   signal: AbortSignal,
 ): Promise<Pages<Selection>> {
   const { draw } = source;
+  const arena = (draw?.copy && stacks.spareArenas.pop()) ?? new Arena({ keptBytes: COPY_BYTES });
   const [numbered, copied] = await Promise.all([
-    stacks.of(source, signal),
-    draw?.copy && source.copiedPage(draw.copy, { ...selection, rows: selection.rows! }, signal),
+    stacks.of(source, arena, signal),
+    draw?.copy && source.copiedPage(draw.copy, { ...selection, rows: selection.rows! }, arena, signal),
   ]);
-  if (copied) return [{ ...selection, ...numbered, ...copied }];
+  if (copied) return pageIn(arena, { ...selection, ...numbered, ...copied }, stacks);
   const numberOf = (numbered.calls ?? numbered.stacks)?.numberOf;
   const count = numberOf?.length ?? source.meta.stacktraceCount;
   const pages = await source.samplePages(selection.selected, count, signal);
@@ -194,4 +199,11 @@ async function* selectedPages(
   const numberOf = (selection.calls ?? selection.stacks)?.numberOf;
   for await (const page of pages)
     yield { ...selection, ...(draw && numberOf ? thinPage(page, draw.quantum, numberOf) : page) };
+}
+
+/** Yields the only page of a copy, and then passes its arena on. */
+function* pageIn(arena: Arena, page: Selection, { spareArenas }: DatasetStacks): Generator<Selection> {
+  yield page;
+  arena.reset();
+  spareArenas.push(arena);
 }

@@ -95,7 +95,8 @@ export class LeafSums {
     usage.profileCount += selected.length;
     const isSurvey = !readsSamples(this.#plan.needs);
     if (isSurvey && !copies) return;
-    for (const row of selected) {
+    for (let i = 0; i < selected.length; i++) {
+      const row = selected[i]!;
       // A survey's total is compared with the quanta of the stored values.
       const weight = isSurvey ? 1 : (weights?.[row] ?? 1);
       usage.total += weight * (rows!.total.low[row]! + WORD * (rows!.total.high?.[row] ?? 0));

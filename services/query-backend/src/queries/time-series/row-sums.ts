@@ -1,5 +1,5 @@
 import { grown } from "@hearth/columns";
-import { callPairs, type PairRules, OriginCache } from "@hearth/analysis";
+import { OwnFunctionMarks, type PairRules } from "@hearth/analysis";
 import type { TimeSeriesQuery } from "@hearth/proto/hearth/query/v1";
 import type { CallTree } from "../../leaf/call-table.ts";
 import type { Reducer } from "../../leaf/sum/dataset-results.ts";
@@ -80,27 +80,28 @@ export class RowReducer implements Reducer<RowSums[]> {
     if (calls && byFunction.length > 0) {
       const marks = this.#marks.get(calls) ?? this.#marker(calls);
       this.#marks.set(calls, marks);
-      for (const [i, row] of rows.entries())
-        this.#addMarked(byFunction.subarray(i * count, (i + 1) * count), dataset, row, marks);
+      // The first sum takes what counts toward no function.
+      const sums = new Float64Array(1 + count);
+      rows.forEach((row, i) => {
+        this.#addMarked(sums.fill(0), dataset, row, marks);
+        for (let at = 0; at < count; at++) byFunction[i * count + at] = sums[1 + at]!;
+      });
     }
-    return { rows, totals: Float64Array.from(rows, (row) => rowValue(dataset, row)), byFunction };
+    return { rows, totals: new Float64Array(rows).map((row) => rowValue(dataset, row)), byFunction };
   }
 }
 
 /** Marks a stack trace with 1 plus the index of the function that it counts toward, or with 0. */
 function ownFunctionMarker(functions: readonly string[], rules: PairRules, tables: SharedTables): Marker {
-  const markOf = new Map(functions.map((name, i) => [name, i + 1]));
-  const [origins, subtrees] = [new OriginCache(rules), new Subtrees()];
+  const [marker, subtrees] = [new OwnFunctionMarks(functions, rules), new Subtrees()];
+  const knownCodes = new WeakMap<object, number[]>();
   const Column = functions.length < 2 ** 8 - 1 ? Uint8Array : Int32Array;
-  const marksOf = (calls: CallTree, nodes: Uint32Array): Marks => {
-    const tree = tables.identities().functionsOf(calls);
-    const { pairs, pairOf } = callPairs({ ...tree, self: [] }, origins.of(tree));
-    const byPair = Int32Array.from(pairs, ({ caller, callee }) => markOf.get(caller || callee) ?? 0);
+  const marksOf = ({ frames, parent, frame, frameTable = frames }: CallTree, nodes: Uint32Array): Marks => {
+    const [codes, identities] = [knownCodes.get(frameTable) ?? [], tables.identities()];
+    while (codes.length < frames.name.length) codes.push(marker.codeOf(identities.of(frames, codes.length)));
+    knownCodes.set(frameTable, codes);
     const marks = new Column(nodes.length);
-    for (let i = 0; i < marks.length; i++) {
-      const node = tree.nodeOf[nodes[i]!]!;
-      if (node !== 0) marks[i] = byPair[pairOf[node]!]!;
-    }
+    marker.of({ parent, name: frame, codes: new Uint32Array(codes) }, nodes, marks);
     return marks;
   };
   /** For each node of the shared table that an earlier dataset had, 1 plus its mark. */
@@ -128,7 +129,7 @@ function addToEach(sums: Float64Array, dataset: ObservedDataset, row: number, ma
     if (bits === 0 || includes?.(sample) === false) continue;
     const amount = valueAt(value, sample);
     // Each round takes the lowest bit that is set.
-    for (; bits !== 0; bits &= bits - 1) sums[31 - Math.clz32(bits & -bits)]! += amount;
+    for (; bits !== 0; bits &= bits - 1) sums[32 - Math.clz32(bits & -bits)]! += amount;
   }
 }
 
@@ -137,14 +138,6 @@ function addToOne(sums: Float64Array, dataset: ObservedDataset, row: number, mar
   const { rows, includes } = dataset;
   const { stacktrace, value } = dataset.samples!;
   // A branch on the mark would often be mispredicted, so the unmarked get a sum too.
-  const byMark = new Float64Array(sums.length + 1);
-  const [start, end] = [rows.firstSample[row]!, rows.firstSample[row + 1]!];
-  const { low, high } = value;
-  if (!includes && !high) {
-    for (let sample = start; sample < end; sample++) byMark[marks[stacktrace[sample]!]!]! += low[sample]!;
-  } else {
-    for (let sample = start; sample < end; sample++)
-      if (!includes || includes(sample)) byMark[marks[stacktrace[sample]!]!]! += valueAt(value, sample);
-  }
-  sums.set(byMark.subarray(1));
+  for (let sample = rows.firstSample[row]!, end = rows.firstSample[row + 1]!; sample < end; sample++)
+    if (!includes || includes(sample)) sums[marks[stacktrace[sample]!]!]! += valueAt(value, sample);
 }

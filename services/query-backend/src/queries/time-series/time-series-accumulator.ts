@@ -25,6 +25,7 @@ export function timeSeriesAccumulator(
       onlyTotals: !filter.dropsSamples && !readsSpans && !hasFunctions,
       samples: filter.dropsSamples || readsSpans,
       calls: filter.needs.calls || hasFunctions,
+      onlyMarks: hasFunctions,
     },
     ...((filter.dropsSamples || hasFunctions) && !readsSpans && { reducer }),
     add(selection) {

@@ -1,10 +1,10 @@
+import { ServiceSums } from "@hearth/analysis";
 import { InvalidArgumentError } from "@hearth/errors";
 import { drawTree } from "@hearth/formats/output/flame-graph";
 import { Encoding, type TreeQuery, TreeView } from "@hearth/proto/hearth/query/v1";
-import { encodeSketch, SketchBuilder, type SketchInput } from "@hearth/tree";
+import { encodeSketch, roughValues, SketchBuilder, type SketchInput } from "@hearth/tree";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
-import { ServiceTotals } from "./service-totals.ts";
 import { sumsByNode, type PartialTree, PartialTrees } from "./partial-trees.ts";
 import {
   calleeView,
@@ -27,7 +27,7 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
   const { limits } = tables;
   const heldNodes = Math.max(limits.heldNodes, 2 * maxNodes);
   const sketch = new SketchBuilder({ maxNodes, reportNodes: reportNodes || heldNodes, heldNodes, pins });
-  const totals = query.totals && new ServiceTotals(query.totals);
+  const totals = query.totals && new ServiceSums(query.totals);
   const take = (partial: PartialTree, service: string): void => {
     let known: PartialFunctionTree | undefined;
     const functions = (): PartialFunctionTree => {
@@ -35,7 +35,7 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
       const tree = tables.identities().functionsOf(partial);
       return (known = { ...tree, self: sumsByNode(partial.self, tree.nodeOf, tree.parent.length) });
     };
-    totals?.add(functions(), service);
+    totals?.add({ ...functions(), self: roughValues(functions().self) }, service);
     for (const tree of viewsOf(query, { partial, service, functions }, heldNodes)) sketch.add(tree);
     if (maxNodes === 0 && sketch.nodeCount > limits.maxNodes) throw tooManyNodes(limits.maxNodes);
   };
@@ -69,7 +69,7 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
         return { case: "tree", value: { flameGraph } };
       }
       const encoded = encodeSketch({ tree, bounds });
-      return { case: "tree", value: { ...encoded, totals: totals?.encode() ?? new Uint8Array(0) } };
+      return { case: "tree", value: { ...encoded, ...totals?.report() } };
     },
   };
 }

@@ -24,6 +24,8 @@ export interface FunctionsQuery extends AnalysisOptions {
   /** One selection, or the two sides of a comparison. */
   readonly sides: readonly TreeSelection[];
   readonly byService?: boolean;
+  /** A query for a ranking without graphs sets this. See `TotalsQuery` in `query.proto`. */
+  readonly measure?: string;
   readonly tolerance?: Partial<Tolerance>;
 }
 
@@ -46,8 +48,15 @@ export function fetchFunctions(
   return readTrees(frontend, { tolerance: TOLERANCE, ...query }, call, async (reader) => {
     // A backend that has all of a service can guess its own code without an overview.
     const { isEstimate, leafCount } = reader.plans[0]!;
-    if (query.byService && isEstimate && leafCount === 1)
-      return reduce(reader, query, { rules: {}, totals: [] });
+    const { measure, byService = false, prefixes = [] } = query;
+    if (measure && isEstimate && leafCount === 1) {
+      const totals = { measure, prefixes: [...prefixes] };
+      const all = (await reader.round({ view: TreeView.NONE, maxNodes: 0, byService, totals })).flat();
+      const overview = { rules: { "": all[0]?.pairRules ?? "" }, totals: [] };
+      // Backends of earlier builds don't report their guess.
+      if (byService || overview.rules[""])
+        return { overview, totals: [all.map((one) => new Uint8Array(one.totals))], graphs: {} };
+    }
     const reports = await fetchOverview(frontend, reader, query);
     if (reports.flat().every(isWhole)) return { frames: reports[0]!.map(({ tree }) => tree) };
     return reduce(reader, query, await overviewOf(frontend, reports, query, call));
@@ -102,7 +111,7 @@ async function reduce(
     weights: overview.totals.map((total) => 1 / (total || 1)),
   };
   const [first, ...others] = views.map(([, view, path]): TreeQuestion => ({ ...common, view, path }));
-  const wanted = { pairRules: overview.rules, prefixes: [...prefixes], search };
+  const wanted = { pairRules: overview.rules, prefixes: [...prefixes], search, measure: query.measure ?? "" };
   const { trees, totals } = await reader.top({
     ...(first ?? { ...common, view: TreeView.NONE }),
     totals: wanted,

@@ -76,7 +76,13 @@ async function fetchLargest(
   const prefixes = await fetchOwnCodePrefixes(frontend, call);
   const data = await fetchFunctions(
     frontend,
-    { sides: [weighted(frontend, selection)], prefixes, omitGraph: true, tolerance: FOR_RANKING },
+    {
+      sides: [weighted(frontend, selection)],
+      prefixes,
+      measure: "own",
+      omitGraph: true,
+      tolerance: FOR_RANKING,
+    },
     call,
   );
   return frontend.merger.largest({ data, prefixes, count }, call);

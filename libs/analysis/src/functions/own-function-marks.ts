@@ -1,0 +1,73 @@
+import { Arena } from "@hearth/columns";
+
+import { type IdentifiedFrame, IdentityTable } from "../names/identify-functions.ts";
+import { originsByGuess } from "../names/own-code.ts";
+import type { CallNodes } from "../weighted-call-tree.ts";
+import { NO_NAME, numberPairs } from "./function-index.ts";
+import { FunctionRoles } from "./function-roles.ts";
+import type { PairRules } from "./function-totals.ts";
+
+/** This is enough for the tree of a block's finest copy. Larger trees get new memory. */
+const KEPT_BYTES = 16 << 20;
+
+/**
+ * Tells which of some functions a stack counts toward, as `ownValues` does. It examines each name
+ * once, however many trees of a profile it is given.
+ */
+export class OwnFunctionMarks {
+  readonly #wanted: ReadonlyMap<string, number>;
+  readonly #rules: PairRules;
+  readonly #functions = new IdentityTable();
+  readonly #roles = new FunctionRoles();
+  readonly #markOf: number[] = [];
+  readonly #memory = new Arena({ chunkBytes: 4 << 20, keptBytes: KEPT_BYTES });
+  readonly #markOfPair = (caller: number, callee: number): number =>
+    this.#markOf[caller > 0 || callee === NO_NAME ? caller : callee]!;
+
+  constructor(wanted: readonly string[], rules: PairRules) {
+    this.#wanted = new Map(wanted.map((name, i) => [name, i + 1]));
+    this.#rules = rules;
+  }
+
+  /** Returns the entry of a frame for the `codes` of {@link of}. It stays valid. */
+  codeOf(frame: IdentifiedFrame): number {
+    return this.#functions.codeOf(frame);
+  }
+
+  /**
+   * Marks each of `nodes` with 1 plus the index of the wanted function that it counts toward, or
+   * with 0. The names of `stored` are indexes into its `codes`.
+   */
+  of(
+    stored: Pick<CallNodes, "parent" | "name"> & { codes: Uint32Array },
+    nodes: Uint32Array,
+    marks: Uint8Array | Int32Array,
+  ): void {
+    const memory = this.#memory;
+    const tree = this.#functions.treeOf(stored, stored.codes, { mergesSiblings: false, memory });
+    this.#addNewNames(tree);
+    const numbering = { pair: this.#markOfPair, usesLeaves: this.#rules.usesLeaves, memory };
+    const { pairOf } = numberPairs({ ...tree, self: [] }, this.#roles, numbering);
+    lookUp(nodes, { nodeOf: tree.nodeOf, pairOf }, marks);
+    memory.reset();
+  }
+
+  #addNewNames(tree: CallNodes): void {
+    const first = this.#markOf.length;
+    const names = tree.names.slice(first);
+    if (names.length === 0) return;
+    const indexes = names.map((_, i) => first + i);
+    originsByGuess(tree, indexes, this.#rules.guess).forEach(({ origin, parsed }, i) => {
+      this.#roles.add(names[i]!, origin, parsed);
+      this.#markOf.push(this.#wanted.get(names[i]!) ?? 0);
+    });
+  }
+}
+
+function lookUp(
+  nodes: Uint32Array,
+  { nodeOf, pairOf }: Record<"nodeOf" | "pairOf", Uint32Array>,
+  marks: Uint8Array | Int32Array,
+): void {
+  for (let i = 0, count = nodes.length; i < count; i++) marks[i] = pairOf[nodeOf[nodes[i]!]!]!;
+}

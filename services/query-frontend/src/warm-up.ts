@@ -18,8 +18,8 @@ import { selectStacks } from "./queries/trees/select-merge-stacktraces.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL } from "./request/selectors.ts";
 
-export const WARM_UP_ROUNDS = 10;
-export const WARM_UP_PAUSE_MS = 2_000;
+export const WARM_UP_ROUNDS = 5;
+export const WARM_UP_PAUSE_MS = 4_000;
 /** Queries that have taken this long together have warmed the code, however few they were. */
 const MAX_WORK_MS = 15_000;
 const RANGE_MS = 3_600_000;

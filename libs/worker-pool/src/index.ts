@@ -14,4 +14,4 @@ export { type Lane, MemoryLedger, type MemoryLedgerSettings } from "./memory/mem
 export { type MemoryNeed, SMALL_TASK_BYTES, THRESHOLDS } from "./memory/memory-need.ts";
 export { processMemory, sizeThreadHeaps, type ThreadHeap } from "./memory/process-memory.ts";
 export { askForMemory, makeRoomFor, reportCacheSize, shareMemoryLimit } from "./memory/thread-memory.ts";
-export { bufferCollector, collectAfterStart, collectWhenGrown } from "./memory/thread-garbage.ts";
+export { collectWhenGrown } from "./memory/thread-garbage.ts";

@@ -1,8 +1,7 @@
 import { parentPort } from "node:worker_threads";
 import { invariant } from "@hearth/errors";
 
-import type { FromThread, ToThread } from "./call-messages.ts";
-import { decodeFailure, encodeFailure } from "./failure.ts";
+import { decodeFailure, encodeFailure, type Failure } from "./failure.ts";
 import { lowerThreadPriority } from "./low-priority.ts";
 import { SMALL_TASK_BYTES } from "./memory/memory-need.ts";
 import { noteGarbage, tendWorkerMemory } from "./memory/thread-garbage.ts";
@@ -10,6 +9,17 @@ import { readMeter, shareMeter } from "./memory/thread-memory.ts";
 import { shareProgress } from "./progress.ts";
 import { protectZlib } from "./protect-zlib.ts";
 import { Transferring } from "./worker-task.ts";
+
+/** A message from a `Thread` to `serveCalls`. */
+export type ToThread<Input> =
+  | { readonly type: "start"; readonly progress: SharedArrayBuffer; readonly meter: Int32Array }
+  | { readonly type: "call"; readonly id: number; readonly input: Input }
+  | { readonly type: "cancel"; readonly id: number; readonly reason: Failure };
+
+/** A thread's response to a call. Its `id` identifies the call being answered. */
+export type FromThread<Output> =
+  | { readonly type: "result"; readonly id: number; readonly output: Output }
+  | { readonly type: "failure"; readonly id: number; readonly failure: Failure };
 
 /**
  * The main thread answers every caller and guards the memory, so it must not have to share a

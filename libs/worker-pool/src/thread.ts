@@ -2,7 +2,7 @@ import { type Transferable, Worker } from "node:worker_threads";
 import { type DomainError, MemoryLimitError, StalledError, UnavailableError } from "@hearth/errors";
 import { systemClock } from "@hearth/runtime";
 
-import type { FromThread, ToThread } from "./call-messages.ts";
+import type { FromThread, ToThread } from "./serve-calls.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
 import type { Reservation } from "./memory/memory-ledger.ts";
 import { MemoryMeter } from "./memory/thread-memory.ts";

@@ -56,8 +56,8 @@ export interface TaskThreads {
   prefer?(entryPath: string): void;
 }
 
-/** The memory budget has no room for the spare thread, so it ends sooner if memory is scarce. */
-const SPARE_IDLE_MS = { usual: 30_000, scarce: 3_000 };
+/** Idle threads are checked this often. If memory is scarce, the spare thread lives no longer. */
+const SWEEP_MS = 3_000;
 
 /**
  * A set of worker threads shared by several pools. Each thread loads a task's code on first use and
@@ -232,7 +232,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
       const thread = this.#idleByAge().at(-1)!;
       const sinceMs = this.#idle.get(thread)!;
       const leftMs = sinceMs + this.#idleTimeoutMs - systemClock.monotonicMs();
-      if (leftMs > 0) await sleepInBackground(Math.min(leftMs, SPARE_IDLE_MS.scarce));
+      if (leftMs > 0) await sleepInBackground(Math.min(leftMs, SWEEP_MS));
       else void thread.end();
     }
     this.#isSweeping = false;
@@ -241,10 +241,8 @@ export class Threads implements TaskThreads, AsyncDisposable {
   /** Says how long the youngest thread may be idle. */
   get #idleTimeoutMs(): number {
     const { idleTimeoutMs, keepsFirstThread } = this.#settings;
-    const isScarce = this.#isMemoryScarce;
-    if (this.count > this.maxThreads)
-      return Math.min(idleTimeoutMs, SPARE_IDLE_MS[isScarce ? "scarce" : "usual"]);
-    return this.count === 1 && keepsFirstThread && !isScarce ? Infinity : idleTimeoutMs;
+    if (!this.#isMemoryScarce) return this.count === 1 && keepsFirstThread ? Infinity : idleTimeoutMs;
+    return this.count > this.maxThreads ? Math.min(idleTimeoutMs, SWEEP_MS) : idleTimeoutMs;
   }
 
   get #isMemoryScarce(): boolean {

@@ -33,7 +33,7 @@ import {
   type TracingPlan,
 } from "@hearth/telemetry";
 import { clientFeatures } from "@hearth/tenant-api";
-import { collectAfterStart, RunningThreads } from "@hearth/worker-pool";
+import { processMemory, RunningThreads } from "@hearth/worker-pool";
 import {
   adminListener,
   internalListener,
@@ -172,8 +172,9 @@ export class HearthProcess implements AsyncDisposable {
     this.#serveCommands({ port: publicServer.port, adminPort: adminServer?.port });
     this.#health.start(this.#context.services.map(({ service }) => service.typeName));
     for (const part of parts) part.onListening?.();
+    // Loading has left much garbage, and there is no optimized code to lose yet.
     // Like the warm-up, this pays only for a server that will run for a while.
-    if (this.#settings.queryBackend.warmUp) collectAfterStart();
+    if (this.#settings.queryBackend.warmUp) processMemory.collect();
     this.#logger.info("listening", {
       port: publicServer.port,
       ...(internalServer ? { internalPort: internalServer.port } : {}),

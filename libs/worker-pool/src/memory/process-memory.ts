@@ -7,19 +7,15 @@ const MIB = 2 ** 20;
 const CODE_BYTES = 80 * MIB;
 
 /** Measures the memory of a process, and frees some of it. */
-export interface ProcessMemory {
-  usedBytes(): number;
-  /** Frees what is cheap to free. */
-  tidy(): void;
-  /** Makes all threads collect their garbage. */
-  collect(): void;
-}
-
-export const processMemory: ProcessMemory = {
+export const processMemory = {
   usedBytes,
+  /** Frees what is cheap to free. */
   tidy: collectYoungBuffers,
+  /** Makes all threads collect their garbage. */
   collect: collectEverywhere,
 };
+
+export type ProcessMemory = typeof processMemory;
 
 /**
  * LevelDB maps the metastore's log into memory, and a start reads all of it. Those pages count as

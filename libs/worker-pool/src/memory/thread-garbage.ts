@@ -70,11 +70,6 @@ export function collectEverywhere(): void {
   saveUntilMs = systemClock.monotonicMs() + SAVE_MS;
 }
 
-/** Frees all that loading the program has left behind, while there is no optimized code to lose. */
-export function collectAfterStart(): void {
-  if (getHeapStatistics().used_heap_size <= 2 * MAX_PAUSED_HEAP_BYTES) collectIfGrown(GROWTH_BYTES);
-}
-
 /** Collects this thread's garbage whenever the thread has grown, until `stop` is aborted. */
 export async function collectWhenGrown(
   clock: Clock,
@@ -107,28 +102,6 @@ export function collectYoungBuffers(): void {
   collect({ type: "minor" });
 }
 
-/**
- * Returns a function that collects this thread's garbage if its buffers have grown by
- * `growthBytes`. Call it between steps that each leave large buffers behind.
- */
-export function bufferCollector(growthBytes: number): () => void {
-  let floorBytes = 0;
-  return () => {
-    const arrayBytes = getHeapStatistics().external_memory;
-    floorBytes = Math.min(floorBytes, arrayBytes);
-    if (arrayBytes < floorBytes + Math.max(growthBytes, SHORT_GROWTH_BYTES)) return;
-    collectBuffers();
-    floorBytes = getHeapStatistics().external_memory;
-  };
-}
-
-/** Frees all of this thread's unused buffers now. */
-export function collectBuffers(): void {
-  collect({ type: "major" });
-  // V8 frees buffers in the background, and counts them until the next collection begins.
-  collect({ type: "minor" });
-}
-
 /** Notes that memory has become garbage which may have been in use at the last collection. */
 export function noteGarbage(bytes: number): void {
   bytesAfterCollection -= bytes;
@@ -152,15 +125,12 @@ function collectOnRequest(): void {
 /**
  * Returns this thread's garbage to the system, if the thread has grown by `growthBytes` since it
  * last did so.
- *
- * @returns whether it has collected.
  */
-export function collectIfGrown(growthBytes: number): boolean {
-  if (threadBytes(getHeapStatistics()) < bytesAfterCollection + growthBytes) return false;
+export function collectIfGrown(growthBytes: number): void {
+  if (threadBytes(getHeapStatistics()) < bytesAfterCollection + growthBytes) return;
   // After an ordinary collection, V8 keeps the free pages for itself.
   collect({ type: "major", flavor: "last-resort" });
   bytesAfterCollection = threadBytes(getHeapStatistics());
-  return true;
 }
 
 /** Node's only way to start an incremental collection is to ask for a measurement of the heap. */

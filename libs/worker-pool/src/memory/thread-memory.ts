@@ -4,7 +4,7 @@ import { MemoryLimitError } from "@hearth/errors";
 
 import { SMALL_TASK_BYTES, THRESHOLDS } from "./memory-need.ts";
 import { type ProcessMemory, processMemory } from "./process-memory.ts";
-import { collectBuffers, collectIfGrown, noteGarbage, threadBytes } from "./thread-garbage.ts";
+import { collectIfGrown, noteGarbage, threadBytes } from "./thread-garbage.ts";
 
 /** The figures that a thread shares with the main thread. They are stored in KiB. */
 const WORDS = { size: 0, used: 1, lowest: 2, peak: 3, cache: 4, reserved: 5 } as const;
@@ -100,7 +100,7 @@ export function shareMemoryLimit(limitBytes: number): (promisedBytes: number) =>
 export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedBytes"> = processMemory): void {
   const limit = getEnvironmentData(LIMIT_KEY) as SharedLimit | undefined;
   if (!limit || mayGoOn(nextBytes, limit, memory)) return;
-  collectBuffers();
+  collectIfGrown(-Infinity);
   if (mayGoOn(nextBytes, limit, memory)) return;
   throw new MemoryLimitError({ usedBytes: memory.usedBytes(), limitBytes: limit.limitBytes }, "too_large");
 }

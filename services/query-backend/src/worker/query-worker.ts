@@ -18,7 +18,6 @@ import { shareOf } from "@hearth/tenancy";
 import {
   askForMemory,
   beginWork,
-  bufferCollector,
   makeRoomFor,
   reportProgress,
   runPoolTask,
@@ -49,8 +48,6 @@ const store = openBucketHandle(settings.bucket);
 const budget = new CacheBudget(settings.budget);
 const limits = memoryLimitsOf(settings.workingBytes);
 const caches = new ThreadCaches(budget, settings.slot, new SharedTables(limits));
-/** V8 would let the arrays of several large datasets pile up. */
-const collectGarbage = bufferCollector(settings.workingBytes);
 const deps: Omit<LeafDeps, "slicer" | "openBlock"> = {
   cache: caches.sections,
   faults: new KnownFaults(systemClock),
@@ -114,7 +111,7 @@ async function answerLeaf(
   const leafDeps = {
     ...deps,
     openBlock: blockOpener(owner),
-    ...(!isSmall && { checkMemory }),
+    ...(!isSmall && { checkMemory: askForMemory }),
 
     namer,
     slicer,
@@ -142,11 +139,6 @@ function blockOpener(owner: string): LeafDeps["openBlock"] {
       return bytes;
     },
   });
-}
-
-function checkMemory(): void {
-  collectGarbage();
-  askForMemory();
 }
 
 /**

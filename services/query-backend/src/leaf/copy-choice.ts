@@ -11,8 +11,8 @@ export interface Draw {
 
 /**
  * The errors of a copy's rows largely cancel out if all rows are read. They do so less if the range
- * cuts the dataset, so we divide its limit on the quantum by this factor. The finest copy has no
- * such benefit to lose, so it keeps the whole limit. See docs/internals/long-ranges.md#copies.
+ * cuts the dataset, so we divide its limit on the quantum by this factor. See
+ * docs/internals/long-ranges.md#copies.
  */
 const CUT_FINENESS = 3;
 /**
@@ -33,8 +33,8 @@ interface DatasetSelection {
 /** Chooses among the copies of a dataset, and prices them. Surveys and reads use the same rules. */
 export class CopyChoice {
   /** The times of the first and last selected profile. */
-  readonly firstMs: number;
-  readonly lastMs: number;
+  firstMs = Infinity;
+  lastMs = -Infinity;
   readonly exactCostMs: number;
   readonly #draws: readonly (Draw & { readonly costMs: number })[];
   readonly #isRollup: boolean;
@@ -47,7 +47,10 @@ export class CopyChoice {
     request: LeafRequest,
   ) {
     const { startMs, endMs } = request.weighting ?? request;
-    [this.firstMs, this.lastMs] = timesOf(rows, selected);
+    for (const row of selected) {
+      this.firstMs = Math.min(this.firstMs, (rows.firstTimeMs ?? rows.timeMs)[row]!);
+      this.lastMs = Math.max(this.lastMs, rows.timeMs[row]!);
+    }
     this.#isRollup = isRollup;
     const isCut =
       meta.minTimeMs < startMs ||
@@ -85,9 +88,8 @@ export class CopyChoice {
 
   /** Returns the cheapest way to read the dataset with at most this quantum, or else the finest. */
   choose(maxQuantum: number): Draw & { readonly costMs: number } {
-    const limitOf = (i: number): number =>
-      Math.max(this.finestQuantum, maxQuantum / (i > 0 ? this.#fineness : 1));
-    const stored = this.#draws.findLast(({ quantum }, i) => quantum <= limitOf(i));
+    const limit = Math.max(this.finestQuantum, maxQuantum / this.#fineness);
+    const stored = this.#draws.findLast(({ quantum }) => quantum <= limit);
     return stored ?? { copy: undefined, quantum: maxQuantum / THINNED_FINENESS, costMs: this.exactCostMs };
   }
 }
@@ -98,13 +100,4 @@ export function sizeOfCopy({ stacktraceCount, symbols, types }: Copy): Parameter
     sampleCount: types.reduce((sum, { entryCount }) => sum + entryCount, 0),
     symbolBytes: symbols.reduce((sum, { rawSizeBytes }) => sum + rawSizeBytes, 0),
   };
-}
-
-function timesOf({ timeMs, firstTimeMs = timeMs }: RowColumns, selected: Uint32Array): [number, number] {
-  const times: [number, number] = [Infinity, -Infinity];
-  for (let i = 0; i < selected.length; i++) {
-    times[0] = Math.min(times[0], firstTimeMs[selected[i]!]!);
-    times[1] = Math.max(times[1], timeMs[selected[i]!]!);
-  }
-  return times;
 }

@@ -62,6 +62,9 @@ describe("QueryWorkers", () => {
       await mkdir(dirname(path), { recursive: true });
       await writeFile(path, bytes);
     }
+    workers = newWorkers();
+  });
+  function newWorkers(): QueryWorkers {
     const settings = {
       bucket: { dir },
       cacheBytes: 1 << 20,
@@ -70,8 +73,8 @@ describe("QueryWorkers", () => {
       threads: 2,
       startCostBytes: 0,
     };
-    workers = new QueryWorkers(settings, { clock: systemClock, logger: noopLogger });
-  });
+    return new QueryWorkers(settings, { clock: systemClock, logger: noopLogger });
+  }
   afterAll(async () => {
     await workers[Symbol.asyncDispose]();
     await rm(dir, { recursive: true });
@@ -108,7 +111,9 @@ describe("QueryWorkers", () => {
     const { queries } = create(InvokeRequestSchema, {
       queries: [{ query: { case: "tree", value: { flameGraph: Encoding.JSON } } }],
     });
-    const { reports } = await workers.invoke({ ...request(blocks), queries }, never);
+    // So small a leaf is divided only while another thread can still be started.
+    await using fresh = newWorkers();
+    const { reports } = await fresh.invoke({ ...request(blocks), queries }, never);
     const graphs = reports.map(({ report }) => report.case === "tree" && report.value.flameGraph);
     expect(graphs.map((graph) => graph && Buffer.from(graph.bytes).toString())).toEqual(want);
   });

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** How long to wait for the page. The limit is generous, because the machine may be busy. */
-export const WAIT_TIMEOUT_MS = 20_000;
+export const WAIT_TIMEOUT_MS = 60_000;
 const POLL_MS = 50;
 
 /** Repeats `check` until its assertions pass. After the timeout, throws the last failure. */

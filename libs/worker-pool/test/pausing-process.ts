@@ -32,7 +32,7 @@ await setImmediate();
 
 // A pending measurement of the heap does not keep a process alive.
 process.stdin.resume();
-if (process.argv[2] === "forced") collectIfGrown(0);
+if (process.argv[2] === "forced") collectIfGrown();
 else {
   let sleepCount = 0;
   const sleep = async (): Promise<void> => {

@@ -117,17 +117,17 @@ function stopSavingIfDue(): void {
 function collectOnRequest(): void {
   if (systemClock.monotonicMs() < restUntilMs) return;
   const startMs = systemClock.monotonicMs();
-  collectIfGrown(SHORT_GROWTH_BYTES);
+  collectIfGrown();
   const endMs = systemClock.monotonicMs();
   restUntilMs = endMs + REST_FACTOR * (endMs - startMs);
 }
 
 /**
- * Returns this thread's garbage to the system, if the thread has grown by `growthBytes` since it
- * last did so.
+ * Returns this thread's garbage to the system, unless the thread has hardly grown since it last did
+ * so. Otherwise, a task near the limit would force a collection before each of its steps.
  */
-export function collectIfGrown(growthBytes: number): void {
-  if (threadBytes(getHeapStatistics()) < bytesAfterCollection + growthBytes) return;
+export function collectIfGrown(): void {
+  if (threadBytes(getHeapStatistics()) < bytesAfterCollection + SHORT_GROWTH_BYTES) return;
   // After an ordinary collection, V8 keeps the free pages for itself.
   collect({ type: "major", flavor: "last-resort" });
   bytesAfterCollection = threadBytes(getHeapStatistics());

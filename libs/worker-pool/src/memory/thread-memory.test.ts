@@ -47,6 +47,16 @@ it.each([
   expect(error instanceof MemoryLimitError).toBe(stops);
 });
 
+it("forces no further collection before the thread has grown again", () => {
+  shareMemoryLimit(1000 * MIB);
+  const ask = (): void => askForMemory(90 * MIB, { usedBytes: () => 890 * MIB });
+  noteGarbage(1000 * MIB);
+
+  const forced = [1, 2, 3].map(() => forcesCollection(() => expect(ask).toThrow(MemoryLimitError)));
+
+  expect(forced).toEqual([true, false, false]);
+});
+
 it.each([
   { rule: "garbage goes before a step that would make memory short", used: 750, next: 40, collects: true },
   { rule: "garbage stays while there is room", used: 730, next: 40, collects: false },
@@ -54,12 +64,15 @@ it.each([
 ])("$rule", ({ used, next, collects }) => {
   shareMemoryLimit(1000 * MIB);
   noteGarbage(1000 * MIB);
-  const profiler = new GCProfiler();
 
-  profiler.start();
-  makeRoomFor(next * MIB, { usedBytes: () => used * MIB });
-  const rounds = profiler.stop().statistics.filter(({ gcType }) => gcType === "MarkSweepCompact");
-
-  // V8 may happen to finish one collection of its own. A forced one takes at least two rounds.
-  expect(rounds.length >= 2).toBe(collects);
+  expect(forcesCollection(() => makeRoomFor(next * MIB, { usedBytes: () => used * MIB }))).toBe(collects);
 });
+
+function forcesCollection(work: () => void): boolean {
+  const profiler = new GCProfiler();
+  profiler.start();
+  work();
+  const rounds = profiler.stop().statistics.filter(({ gcType }) => gcType === "MarkSweepCompact");
+  // V8 may happen to finish one collection of its own. A forced one takes at least two rounds.
+  return rounds.length >= 2;
+}

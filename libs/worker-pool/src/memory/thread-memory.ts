@@ -100,7 +100,7 @@ export function shareMemoryLimit(limitBytes: number): (promisedBytes: number) =>
 export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedBytes"> = processMemory): void {
   const limit = getEnvironmentData(LIMIT_KEY) as SharedLimit | undefined;
   if (!limit || mayGoOn(nextBytes, limit, memory)) return;
-  collectIfGrown(-Infinity);
+  collectIfGrown();
   if (mayGoOn(nextBytes, limit, memory)) return;
   throw new MemoryLimitError({ usedBytes: memory.usedBytes(), limitBytes: limit.limitBytes }, "too_large");
 }
@@ -116,7 +116,7 @@ export function makeRoomFor(
   const limit = getEnvironmentData(LIMIT_KEY) as SharedLimit | undefined;
   if (!limit || nextBytes <= SMALL_TASK_BYTES) return;
   if (memory.usedBytes() + nextBytes >= limit.limitBytes * THRESHOLDS.collect)
-    collectIfGrown(SMALL_TASK_BYTES);
+    collectIfGrown();
 }
 
 function mayGoOn(nextBytes: number, limit: SharedLimit, memory: Pick<ProcessMemory, "usedBytes">): boolean {

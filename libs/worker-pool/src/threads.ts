@@ -34,7 +34,7 @@ export interface ThreadsSettings {
 }
 
 /** A task to run in a thread. */
-export interface ThreadCall extends TaskCall {
+export interface ThreadCall extends TaskCall, ScheduledTask {
   /** Buffers in `input` that are transferred instead of copied. */
   readonly transfer: readonly (ArrayBuffer | MessagePort)[];
   /**
@@ -52,8 +52,6 @@ export interface TaskThreads {
   readonly maxThreads: number;
   /** Runs a task. It throws what `WorkerPool.run` throws. */
   call(call: ThreadCall): Promise<unknown>;
-  /** Gives priority to the tasks of one file, if the threads have priorities. */
-  prefer?(entryPath: string): void;
 }
 
 /** Idle threads are checked this often. If memory is scarce, the spare thread lives no longer. */
@@ -68,7 +66,6 @@ export class Threads implements TaskThreads, AsyncDisposable {
   readonly maxThreads: number;
   readonly #settings: ThreadsSettings;
   readonly #schedule: ThreadSchedule<Task>;
-  readonly #urgentEntries = new Set<string>();
   readonly #threads = new Set<Thread>();
   /** The threads without a task, and when each got idle. */
   readonly #idle = new Map<Thread, number>();
@@ -98,22 +95,13 @@ export class Threads implements TaskThreads, AsyncDisposable {
   }
 
   /**
-   * Marks the tasks exported by the module at `entryPath` as urgent, so that future calls to them
-   * take priority.
-   */
-  prefer(entryPath: string): void {
-    this.#urgentEntries.add(entryPath);
-  }
-
-  /**
    * A large task first waits for its memory. An urgent one, such as building a segment, does not:
    * many callers hold memory until it is done, so delaying it would make a shortage worse.
    */
   call(call: ThreadCall): Promise<unknown> {
     const { memory } = this.#settings;
-    const { need, owner, entryPath, signal } = call;
-    if (!memory || !need || need.bytes <= SMALL_TASK_BYTES || this.#urgentEntries.has(entryPath))
-      return this.#enqueue(call);
+    const { need, owner, isUrgent, signal } = call;
+    if (!memory || !need || need.bytes <= SMALL_TASK_BYTES || isUrgent) return this.#enqueue(call);
     const reserveAndRun = async (): Promise<unknown> => {
       using reservation = await memory.reserve(need, owner, signal);
       signal.throwIfAborted();
@@ -134,8 +122,8 @@ export class Threads implements TaskThreads, AsyncDisposable {
 
   #enqueue(call: ThreadCall, reservation?: Reservation): Promise<unknown> {
     const outcome = Promise.withResolvers<unknown>();
-    const { owner, entryPath, signal } = call;
-    const task = { call, reservation, outcome, owner, isUrgent: this.#urgentEntries.has(entryPath) };
+    const { owner, isUrgent, signal } = call;
+    const task = { call, reservation, outcome, owner, isUrgent };
     const drop = (): void => {
       if (this.#schedule.drop(task)) outcome.reject(signal.reason);
     };

@@ -71,7 +71,6 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
     this.#threads = threads;
     this.#outstanding = new OwnerRoom(settings.maxQueued + threads.maxThreads);
     this.#entryPath = fileURLToPath(settings.entry);
-    if (settings.isUrgent === true) threads.prefer?.(this.#entryPath);
   }
 
   /**
@@ -105,10 +104,10 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
         remedy: "retry in a moment",
       });
     }
-    const endsWhenAborted = this.#settings.endsAbandonedTasks === true;
+    const { isUrgent = false, endsAbandonedTasks: endsWhenAborted = false } = this.#settings;
     const need = this.#settings.predict?.({ name, input }, bytesIn(input));
-    const call = { entryPath: this.#entryPath, name, owner, input, transfer, signal, endsWhenAborted, need };
-    const task = this.#threads.call(call);
+    const call = { entryPath: this.#entryPath, name, owner, input };
+    const task = this.#threads.call({ ...call, transfer, signal, isUrgent, endsWhenAborted, need });
     this.#outstanding.enter(owner);
     const ended = (): void => this.#outstanding.leave(owner);
     task.then(ended, ended);

@@ -19,7 +19,7 @@ const CHECK_MS = 3_000;
 const REST_MS = 9_000;
 /** A collection takes tens of milliseconds, so it must have a chance to free this much. */
 const GROWTH_BYTES = 12 * 2 ** 20;
-const SHORT_GROWTH_BYTES = 8 * 2 ** 20;
+const YOUNG_GROWTH_BYTES = 8 * 2 ** 20;
 
 /**
  * A thread rests this many times as long as a requested collection took, or it would do little
@@ -97,7 +97,7 @@ export async function collectWhenGrown(
 export function collectYoungBuffers(): void {
   const arrayBytes = getHeapStatistics().external_memory;
   leastArrayBytes = Math.min(leastArrayBytes, arrayBytes);
-  if (arrayBytes < leastArrayBytes + SHORT_GROWTH_BYTES) return;
+  if (arrayBytes < leastArrayBytes + YOUNG_GROWTH_BYTES) return;
   leastArrayBytes = arrayBytes;
   collect({ type: "minor" });
 }
@@ -127,7 +127,7 @@ function collectOnRequest(): void {
  * so. Otherwise, a task near the limit would force a collection before each of its steps.
  */
 export function collectIfGrown(): void {
-  if (threadBytes(getHeapStatistics()) < bytesAfterCollection + SHORT_GROWTH_BYTES) return;
+  if (threadBytes(getHeapStatistics()) < bytesAfterCollection + GROWTH_BYTES) return;
   // After an ordinary collection, V8 keeps the free pages for itself.
   collect({ type: "major", flavor: "last-resort" });
   bytesAfterCollection = threadBytes(getHeapStatistics());

@@ -6,7 +6,8 @@ import { WARM_UP_PAUSE_MS, WARM_UP_ROUNDS, warmUp } from "./warm-up.ts";
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 
-function start(tenants: string[]) {
+/** Starts a warm-up, and waits for its first pause. */
+async function start(tenants: string[]) {
   const test = testFrontend();
   test.metastore.labelSets = [{ __profile_type__: CPU, service_name: 'the "shop"' }];
   const thread = { isStarted: false };
@@ -15,21 +16,24 @@ function start(tenants: string[]) {
     startThread: async () => void (thread.isStarted = true),
     logger: noopLogger,
   };
+  const nextPause = () => test.clock.nextSleepMs((ms) => ms === WARM_UP_PAUSE_MS);
+  const firstPause = nextPause();
   const ended = warmUp(test.frontend, deps, new AbortController().signal);
   const pass = async (rounds: number): Promise<void> => {
     for (let round = 0; round < rounds; round++) {
-      const next = test.clock.nextSleepMs((ms) => ms === WARM_UP_PAUSE_MS);
+      const next = nextPause();
       await test.clock.advance(WARM_UP_PAUSE_MS);
       await Promise.race([next, ended]);
     }
   };
   const kinds = () => test.backend.requests.map(({ queries }) => queries?.[0]?.query?.case);
+  await firstPause;
   return { ...test, thread, ended, pass, kinds };
 }
 
 it("waits for a profile, and then asks for a flame graph, a chart and a diff", async () => {
   const tenants: string[] = [];
-  const { thread, pass, kinds } = start(tenants);
+  const { thread, pass, kinds } = await start(tenants);
   await pass(2 * WARM_UP_ROUNDS);
   expect(thread.isStarted).toBe(false);
   tenants.push("acme");
@@ -37,19 +41,25 @@ it("waits for a profile, and then asks for a flame graph, a chart and a diff", a
   expect(kinds()).toEqual(["tree", "timeSeries", "tree", "tree"]);
 });
 
-it("skips a round in which a client has asked", async () => {
-  const { frontend, pass, kinds } = start(["acme"]);
-  await frontend.counter.count(["acme"], async () => {});
-  await pass(1);
-  expect(kinds()).toEqual([]);
-  await pass(1);
-  expect(kinds()).not.toEqual([]);
+it("begins at once after a restart", async () => {
+  const { kinds } = await start(["acme"]);
+  expect(kinds()).toHaveLength(4);
 });
 
-it("ends after its rounds, even if they all fail", async () => {
-  const { metastore, pass, ended } = start(["acme"]);
+it("skips a round in which a client has asked", async () => {
+  const { frontend, pass, kinds } = await start(["acme"]);
+  await frontend.counter.count(["acme"], async () => {});
+  await pass(1);
+  expect(kinds()).toHaveLength(4);
+  await pass(1);
+  expect(kinds()).toHaveLength(8);
+});
+
+it("ends after its rounds, even if they fail", async () => {
+  const { metastore, pass, ended } = await start(["acme"]);
   metastore.failure = new Error("no leader");
-  await pass(WARM_UP_ROUNDS);
+  const earlierCount = metastore.labelQueries.length;
+  await pass(WARM_UP_ROUNDS - 1);
   await ended;
-  expect(metastore.labelQueries).toHaveLength(WARM_UP_ROUNDS);
+  expect(metastore.labelQueries).toHaveLength(earlierCount + WARM_UP_ROUNDS - 1);
 });

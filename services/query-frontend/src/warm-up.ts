@@ -40,13 +40,16 @@ export interface WarmUpDeps {
  */
 export async function warmUp(frontend: QueryFrontend, deps: WarmUpDeps, stop: AbortSignal): Promise<void> {
   const { clock, counter } = frontend;
-  let tenants: readonly string[] = [];
-  for (let round = 0, workMs = 0; round < WARM_UP_ROUNDS && workMs < MAX_WORK_MS;) {
-    const nextQuery = counter.nextQuery;
+  let nextQuery = counter.nextQuery;
+  const pause = async (): Promise<void> => {
+    nextQuery = counter.nextQuery;
     await clock.sleep(WARM_UP_PAUSE_MS, stop);
-    if (tenants.length === 0) tenants = await deps.tenants(stop).catch(() => []);
-    if (tenants.length === 0) continue;
-    const tenant = tenants[round++ % tenants.length]!;
+  };
+  let tenants: readonly string[];
+  while ((tenants = await deps.tenants(stop).catch(() => [])).length === 0) await pause();
+  for (let round = 0, workMs = 0; round < WARM_UP_ROUNDS && workMs < MAX_WORK_MS; round++) {
+    if (round > 0) await pause();
+    const tenant = tenants[round % tenants.length]!;
     const startMs = clock.monotonicMs();
     try {
       throwIfAborted(nextQuery);

@@ -30,7 +30,7 @@ interface DatasetSelection {
   readonly selected: Uint32Array;
 }
 
-/** Chooses among the copies of a dataset, and prices them. Surveys and reads use the same rules. */
+/** Chooses among the copies of a dataset, and prices them. Surveys and reads both use it. */
 export class CopyChoice {
   /** The times of the first and last selected profile. */
   firstMs = Infinity;
@@ -58,7 +58,9 @@ export class CopyChoice {
       request.downsampling?.rolledUp.some(
         (span) => span.startMs <= meta.maxTimeMs && span.endMs > meta.minTimeMs,
       );
-    this.#fineness = isCut && !isRollup ? CUT_FINENESS : 1;
+    // Each step of a chart cuts its datasets, so those at the ends of the range are no different.
+    const isChart = request.queries.some((query) => query.case === "timeSeries");
+    this.#fineness = isCut && !isRollup && !isChart ? CUT_FINENESS : 1;
 
     const share = selected.length / rows.count;
     const timeShare = Math.min(1, (this.lastMs + 1 - this.firstMs) / (meta.maxTimeMs + 1 - meta.minTimeMs));

@@ -4,7 +4,7 @@ modules:
 lint:
   use:
     - MINIMAL
-# test/compatibility checks these rules against every release.
+# test/conformance/compatibility checks these rules against every release.
 breaking:
   use:
     - PACKAGE

@@ -27,7 +27,7 @@ function main(args) {
   const unknown = names.find((name) => !Object.hasOwn(MICRO, name));
   if (unknown === first) return refuseName("benchmark", unknown, { ...PROGRAMS, ...MICRO });
   if (unknown !== undefined) return refuseName("micro-benchmark", unknown, MICRO);
-  if (!wantsHelp(args)) return runEntryPoint({ file: "bench/run.ts" }, names);
+  if (!wantsHelp(args)) return runEntryPoint({ file: "bench/micro/run.ts" }, names);
   for (const name of args) if (!wantsHelp([name])) console.log(helpOfBenchmark(name));
   return 0;
 }

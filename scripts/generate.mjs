@@ -18,7 +18,7 @@ const GENERATORS = {
   },
   metrics: {
     about: "Generates docs/reference/metrics.md from the declarations of the metrics.",
-    files: ["test/metrics/metrics-page.ts"],
+    files: ["test/repository/metrics/metrics-page.ts"],
     isRoutine: true,
   },
   version: {
@@ -39,11 +39,11 @@ const GENERATORS = {
   chart: {
     about: "Generates the chart's schema and README, the plain manifests and the golden files.",
     needs: "helm",
-    files: ["scripts/generate-chart.mjs", "test/chart/update.ts"],
+    files: ["scripts/generate-chart.mjs", "test/deploy/helm/update.ts"],
   },
   roles: {
     about: "Generates docs/reference/roles.md from the routes of a running server.",
-    files: ["test/access/roles-page.ts"],
+    files: ["test/integration/access/roles-page.ts"],
   },
   font: { about: "Generates the UI's font.", files: ["scripts/generate-font.mjs"] },
   screenshots: {
@@ -57,7 +57,7 @@ const GENERATORS = {
   },
   release: {
     about: "Freezes the data and the interfaces of a new version, which later ones must keep.",
-    files: ["test/compatibility/freeze.ts"],
+    files: ["test/conformance/compatibility/freeze.ts"],
   },
 };
 const ROUTINE = Object.keys(GENERATORS).filter((name) => GENERATORS[name].isRoutine);

@@ -178,7 +178,7 @@ function goBuild(module) {
 }
 
 function goEnvironment(folder) {
-  // Without cgo, the programs need no C compiler, and also run in the images of test/kubernetes.
+  // Without cgo, the programs need no C compiler, and also run in the images of test/deploy/kubernetes.
   return { ...process.env, GOBIN: join(folder, "bin"), CGO_ENABLED: "0", GOWORK: "off" };
 }
 

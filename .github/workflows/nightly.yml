@@ -102,7 +102,7 @@ jobs:
       - run: kind create cluster --wait 5m
       - run: npm run suite -- kubernetes
         env:
-          IMAGE_BUILD: test/kubernetes/build-for-kind.sh
+          IMAGE_BUILD: test/deploy/kubernetes/build-for-kind.sh
 
   simulation:
     runs-on: ubuntu-24.04

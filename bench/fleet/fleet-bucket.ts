@@ -3,7 +3,7 @@ import { type BlockMeta, DAY_MS, HOUR_MS, MINUTE_MS, type TimeSpan } from "@hear
 import type { ProfileColumns } from "@hearth/profile";
 import { systemClock } from "@hearth/runtime";
 
-import { describeSizes, RepeatedBlock } from "../aging/repeated-block.ts";
+import { describeSizes, RepeatedBlock } from "../system/aging/repeated-block.ts";
 import { fleetColumns, type FleetService, type ProfileShape } from "./fleet-columns.ts";
 
 /** With fewer series, a rollup needs more picks than the copies have, and reads the samples. */

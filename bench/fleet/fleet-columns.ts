@@ -8,10 +8,10 @@ import { type ProfileColumns, ProfileMerger, type Series, seriesOf } from "@hear
 import type { Symbols } from "@hearth/symbols";
 import { seededRandom } from "@hearth/runtime";
 
-import { agedColumns } from "../aging/aged-columns.ts";
-import { AgingService, INTERVAL_MS, PERIOD_NANOS } from "../aging/aging-service.ts";
-import { CPU } from "../aging/ask.ts";
-import { stringColumnOf, textsOf } from "../aging/next-release.ts";
+import { agedColumns } from "../system/aging/aged-columns.ts";
+import { AgingService, INTERVAL_MS, PERIOD_NANOS } from "../system/aging/aging-service.ts";
+import { CPU } from "../system/aging/ask.ts";
+import { stringColumnOf, textsOf } from "../system/aging/next-release.ts";
 
 const spanRandom = seededRandom(1);
 

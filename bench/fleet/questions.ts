@@ -2,9 +2,9 @@ import type { TimeSpan } from "@hearth/block";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
 import { LANGUAGE_LABELS } from "@hearth/wording/names";
 
-import { ANALYSIS, CPU, QUERIER } from "../aging/ask.ts";
-import type { Question, Send } from "../aging/measure.ts";
-import { grafanaChart, wholeFlameGraph } from "../aging/questions.ts";
+import { ANALYSIS, CPU, QUERIER } from "../system/aging/ask.ts";
+import type { Question, Send } from "../system/aging/measure.ts";
+import { grafanaChart, wholeFlameGraph } from "../system/aging/questions.ts";
 import type { FleetBucket } from "./fleet-bucket.ts";
 
 const UNKNOWN_SPAN = "0123456789abcdef";

@@ -32,8 +32,8 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
 import { temporaryFolder } from "../../test/support/temporary-folder.ts";
-import { TENANT } from "../aging/ask.ts";
-import { measure, MEASURE_OPTIONS, remembered } from "../aging/measure.ts";
+import { TENANT } from "../system/aging/ask.ts";
+import { measure, MEASURE_OPTIONS, remembered } from "../system/aging/measure.ts";
 import { writeFleetBucket } from "./fleet-bucket.ts";
 import { fleetQuestions } from "./questions.ts";
 

@@ -1,6 +1,6 @@
 # The hand-written part of docs/reference/openapi.yaml, which describes the routes that are not RPCs. A schema
 # may refer to components.yaml, or to any message of proto/ by its full name. A path in this file
-# replaces the generated description of an RPC. test/openapi compares the result with a real server.
+# replaces the generated description of an RPC. test/conformance/openapi compares the result with a real server.
 openapi: 3.1.0
 info:
   title: Hearth

@@ -104,7 +104,7 @@ export interface Answer {
   readonly body: unknown;
 }
 
-const golden = join(import.meta.dirname, "..", "golden");
+const golden = join(import.meta.dirname, "..", "fixtures", "golden");
 
 export function loadGoldenCases(): GoldenCase[] {
   return readdirSync(join(golden, "cases")).sort().map(loadGoldenCase);

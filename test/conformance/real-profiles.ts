@@ -1,4 +1,4 @@
-/** Pushes the files in `test/profiles`, and compares query results with the expected answers. */
+/** Pushes the files in `test/fixtures/profiles`, and compares query results with the expected answers. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -49,6 +49,7 @@ function push(url: string, file: string): Promise<Response> {
   const requestFile = join(
     import.meta.dirname,
     "..",
+    "fixtures",
     "profiles",
     "files",
     file.replace(/body$/, "request.json"),

@@ -1,6 +1,6 @@
 import { buildElf, buildPprof } from "@hearth/testing";
 
-import { TYPE } from "../deletion/deletion-client.ts";
+import { TYPE } from "../integration/deletion/deletion-client.ts";
 
 export const LIST_BINARIES = "hearth.v1.BinariesService/ListUnsymbolizedBinaries";
 /** An address that does not fit in 32 bits. */

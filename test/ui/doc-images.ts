@@ -1,7 +1,7 @@
 // `npm run generate -- screenshots` runs this script to take the screenshots in docs/images.
 import { join } from "node:path";
 
-import { INCIDENTS } from "../incidents/incidents.ts";
+import { INCIDENTS } from "../interop/incidents/incidents.ts";
 import { launchChromium } from "./harness/chromium.ts";
 import { openScreen, SCREEN_NAMES, type Screen } from "./harness/screens.ts";
 import { startShopServer } from "./harness/servers.ts";

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect } from "@jest/globals";
 
-import { INCIDENTS } from "../incidents/incidents.ts";
+import { INCIDENTS } from "../interop/incidents/incidents.ts";
 import {
   accessibilityFindings,
   browserTest,

@@ -1,7 +1,7 @@
 import type { Page } from "playwright-core";
 
-import { type Incident, RECORDED_MS } from "../incidents/incidents.ts";
-import { replayIncidents } from "../incidents/replay.ts";
+import { type Incident, RECORDED_MS } from "../interop/incidents/incidents.ts";
+import { replayIncidents } from "../interop/incidents/replay.ts";
 import { settle } from "./harness/network.ts";
 import { NOW_UNIX_MS, startServer, type TestServer } from "./harness/servers.ts";
 import type { UiDriver } from "./harness/ui-driver.ts";

@@ -57,7 +57,7 @@ export function programName(launch = THIS_LAUNCH): string {
 
 /**
  * Returns a command as the reader must type it. Every message that recommends a command has to use
- * this function or {@link commandForThisServer}; `test/commands.test.ts` checks that.
+ * this function or {@link commandForThisServer}; `test/repository/commands.test.ts` checks that.
  */
 export function commandLine(name: RecommendedCommand, ...flags: readonly string[]): string {
   return [programName(), name, ...flags].join(" ");

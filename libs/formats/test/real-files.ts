@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { ParsedProfile } from "../src/parsed/parsed-profile.ts";
 
-const FOLDER = join(import.meta.dirname, "..", "..", "..", "test", "profiles");
+const FOLDER = join(import.meta.dirname, "..", "..", "..", "test", "fixtures", "profiles");
 
 /** Lists the real profiles whose names match. Names do not include the `.gz` extension. */
 export function realFileNames(pattern: RegExp): string[] {

@@ -247,7 +247,7 @@ describe("a recording", () => {
   it("does not reveal system properties or the command line", async () => {
     const secrets = /java\.vm\.specification\.vendor|StartFlightRecording/;
     const body = gunzipSync(
-      readFileSync(new URL("../../../test/profiles/files/jdk17-default.jfr.gz", import.meta.url)),
+      readFileSync(new URL("../../../test/fixtures/profiles/files/jdk17-default.jfr.gz", import.meta.url)),
     );
     const bench = testBench();
     const response = await send(bench, { body, query: { from: "now" } });

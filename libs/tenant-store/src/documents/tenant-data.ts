@@ -1,6 +1,6 @@
 /*
  * The list of everything that Hearth keeps about a tenant. Deletion requests answer with this list,
- * and `test/deletion` fails if a bucket folder, an API or a cache belongs to no entry, or if an
+ * and `test/integration/deletion` fails if a bucket folder, an API or a cache belongs to no entry, or if an
  * entry's data can still be read after it was deleted.
  */
 import {

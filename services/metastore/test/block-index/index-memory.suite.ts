@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { expect, it } from "@jest/globals";
 
 /** The benchmark runs in a process of its own, where nothing else changes the heap. */
-const BENCHMARK = fileURLToPath(new URL("../../../../bench/index-memory/run.ts", import.meta.url));
+const BENCHMARK = fileURLToPath(new URL("../../../../bench/system/index-memory/run.ts", import.meta.url));
 
 it.each([
   { name: "the same names", options: [], maxMb: 20 },

@@ -1,0 +1,131 @@
+/** If one of these tests fails, change the code. The files of a release are never made again. */
+import { hash } from "node:crypto";
+import { globSync, readFileSync, rmSync, statSync } from "node:fs";
+import { join } from "node:path";
+
+import { describe, expect, it } from "@jest/globals";
+
+import { type CommandResult, runHearth } from "../../faults/rebuild/rebuild-command.ts";
+import { waitUntil } from "../../support/wait-until.ts";
+import { type Answered, ask } from "./answers.ts";
+import { type Outcome, runCommands } from "./commands.ts";
+import {
+  BEFORE_FIRST_RELEASE,
+  clockAt,
+  filesOf,
+  frozenVersions,
+  READ_UNIX_MS,
+  serve,
+  tokenOf,
+  unpack,
+} from "./frozen-release.ts";
+
+const TIMEOUT_MS = 180_000;
+/** Nobody answers a roll call here, so there is no need to wait for long. */
+const QUICK_TAKEOVER = "-metastore.takeover-wait=1s";
+
+async function rebuild(dir: string): Promise<void> {
+  rmSync(join(dir, "metastore"), { recursive: true });
+  expect(await runRebuild(dir)).toMatchObject({ exitCode: 0 });
+}
+
+function runRebuild(dir: string): Promise<CommandResult> {
+  const flags = [
+    `-storage.filesystem.dir=${join(dir, "bucket")}`,
+    `-metastore.raft.dir=${join(dir, "metastore", "raft")}`,
+    `-metastore.raft.snapshots-dir=${join(dir, "metastore", "snapshots")}`,
+    QUICK_TAKEOVER,
+  ];
+  return runHearth(["rebuild-index", ...flags], clockAt(READ_UNIX_MS - 60_000));
+}
+
+/** Takes the steps that the upgrade notes ask for. */
+async function upgrade(dir: string, version: string): Promise<void> {
+  if (version === BEFORE_FIRST_RELEASE) await rebuild(dir);
+}
+
+it(
+  "a folder from before the first release is rejected unchanged, and the error names the way forward",
+  async () => {
+    using folder = await unpack(BEFORE_FIRST_RELEASE);
+    const files = () =>
+      globSync(join(folder.path, "**")).map((path) => [
+        path,
+        statSync(path).isFile() && hash("sha256", readFileSync(path)),
+      ]);
+    const before = files();
+    const wayForward = /Stop all.*move that directory away.*rebuild-index/u;
+    await expect(serve(folder.path)).rejects.toThrow(wayForward);
+    expect((await runRebuild(folder.path)).stderr).toMatch(wayForward);
+    expect(files()).toEqual(before);
+  },
+  TIMEOUT_MS,
+);
+
+describe.each(frozenVersions())("the data folder of %s", (version) => {
+  const files = filesOf(version);
+  const answers = JSON.parse(readFileSync(files.answers, "utf8")) as Answered[];
+
+  async function expectAnswers(url: string, dir: string): Promise<void> {
+    expect(await ask({ url, token: tokenOf(dir) }, answers)).toMatchObject(
+      answers.map((each) => ({ ...each })),
+    );
+  }
+
+  it(
+    "gives the same answers, and the commands keep their exit codes and the fields of their JSON",
+    async () => {
+      using folder = await unpack(version);
+      await upgrade(folder.path, version);
+      await using server = await serve(folder.path);
+      await expectAnswers(server.url, folder.path);
+
+      const frozen = JSON.parse(readFileSync(files.commands, "utf8")) as Outcome[];
+      const lines = frozen.map(({ line }) => line);
+      const outcomes = await runCommands(lines, folder.path, {
+        url: server.url,
+        token: tokenOf(folder.path),
+      });
+      const withoutNewFields = outcomes.map((outcome, index) => ({
+        ...outcome,
+        fields: outcome.fields.filter((field) => frozen[index]!.fields.includes(field)),
+      }));
+      expect(withoutNewFields).toEqual(frozen);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "gives the same answers after compaction",
+    async () => {
+      using folder = await unpack(version);
+      const inBucket = (pattern: string): string[] => globSync(pattern, { cwd: join(folder.path, "bucket") });
+
+      const [letter] = inBucket("dlq/**/meta.pb");
+      const lastSegment = letter!.replace("dlq", "segments").replace("meta.pb", "block.bin");
+      await upgrade(folder.path, version);
+      await using server = await serve(folder.path, [
+        "-compaction-worker.start-delay=0s",
+        "-compaction-worker.job-poll-interval=200ms",
+      ]);
+      await expectAnswers(server.url, folder.path);
+      await waitUntil(() => inBucket(lastSegment).length === 0, {
+        timeoutMs: 60_000,
+        what: () => `the last segment is merged\n${server.logs}`,
+      });
+      await expectAnswers(server.url, folder.path);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "gives the same answers after rebuild-index, from the bucket alone",
+    async () => {
+      using folder = await unpack(version);
+      await rebuild(folder.path);
+      await using server = await serve(folder.path);
+      await expectAnswers(server.url, folder.path);
+    },
+    TIMEOUT_MS,
+  );
+});

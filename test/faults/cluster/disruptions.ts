@@ -1,0 +1,111 @@
+import { systemClock } from "@hearth/runtime";
+
+import { type Part, PARTS } from "../durability/parts.ts";
+import { waitUntil } from "../../support/wait-until.ts";
+import { type Cluster, metricOf } from "./cluster.ts";
+
+export interface Disruption {
+  readonly name: string;
+  /**
+   * Whether the disruption shuts processes down gracefully. If it does, no request is allowed to
+   * fail.
+   */
+  readonly isGraceful: boolean;
+  readonly run: (cluster: Cluster) => Promise<void>;
+}
+
+/**
+ * How long a process stays frozen. This exceeds the maximum time allowed for a request, so callers
+ * cannot pass the test by simply waiting out the freeze.
+ */
+const FREEZE_MS = 11_000;
+/**
+ * How long to wait after a restart so that callers can discover the new process. It plays the same
+ * role as `minReadySeconds` in Kubernetes.
+ */
+const MIN_READY_MS = 1_500;
+
+export const disruptions: readonly Disruption[] = [
+  ...PARTS.map((part) => ({
+    name: `restart each ${part}`,
+    isGraceful: true,
+    run: (cluster: Cluster) => restartEach(cluster, part),
+  })),
+  ...PARTS.map((part) => ({
+    name: `kill a ${part}`,
+    isGraceful: false,
+    run: async (cluster: Cluster) => cluster.restart(part, await busiest(cluster, part), "SIGKILL"),
+  })),
+  ...(["metastore", "segment-writer", "query-backend"] as const).map((part) => ({
+    name: `freeze a ${part}`,
+    isGraceful: false,
+    run: (cluster: Cluster) => freeze(cluster, part),
+  })),
+  ...(
+    [
+      ["segment-writer", 5],
+      ["segment-writer", 2],
+      ["query-backend", 3],
+      ["query-backend", 1],
+    ] as const
+  ).map(([part, count]) => ({
+    name: `scale ${part}s to ${count}`,
+    isGraceful: true,
+    run: (cluster: Cluster) => scale(cluster, part, count),
+  })),
+];
+
+/** The metric that `busiest` compares in order to find the busiest process of each part. */
+const WORK: Partial<Record<Part, string>> = {
+  metastore: 'pyroscope_metastore_raft_state{state="Leader"}',
+  "segment-writer": "pyroscope_segment_writer_flushes_total",
+  "query-backend": "pyroscope_query_backend_read_duration_seconds_count",
+};
+
+/** Restarts the processes of a part one by one, beginning with the index `from`. */
+export async function restartEach(cluster: Cluster, part: Part, { from = 0 } = {}): Promise<void> {
+  for (let index = from; index < cluster.members(part).length; index++) {
+    await cluster.restart(part, index, "SIGTERM");
+    await systemClock.sleep(MIN_READY_MS);
+  }
+}
+
+/**
+ * Finds the busiest process that runs `part`, suspends it for a while, and then replaces it. This
+ * simulates the loss of a machine: the process stops responding, but its connections stay open.
+ */
+async function freeze(cluster: Cluster, part: Part): Promise<void> {
+  const index = await busiest(cluster, part);
+  process.kill(cluster.members(part)[index]!.pid, "SIGSTOP");
+  await systemClock.sleep(FREEZE_MS);
+  await cluster.restart(part, index, "SIGKILL");
+}
+
+async function scale(cluster: Cluster, part: Part, count: number): Promise<void> {
+  const before = cluster.members(part).length;
+  await cluster.scale(part, count);
+  if (count > before) await busiest(cluster, part, before);
+}
+
+/**
+ * Returns the index of the busiest process that runs `part`, ignoring indexes below `from`. Waits
+ * until at least one of these processes has done some work. If `WORK` has no metric for the part,
+ * simply returns `from`.
+ */
+async function busiest(cluster: Cluster, part: Part, from = 0): Promise<number> {
+  const metric = WORK[part];
+  if (metric === undefined) return from;
+  let work: number[] = [];
+  const hasWork = async (): Promise<boolean> => {
+    await systemClock.sleep(200);
+    work = await Promise.all(
+      cluster
+        .members(part)
+        .slice(from)
+        .map((member) => metricOf(member, metric)),
+    );
+    return Math.max(...work) > 0;
+  };
+  await waitUntil(hasWork, { timeoutMs: 60_000, what: () => `a ${part} from number ${from} on has work` });
+  return from + work.indexOf(Math.max(...work));
+}

@@ -1,0 +1,155 @@
+import { gzipSync } from "node:zlib";
+
+import { systemClock } from "@hearth/runtime";
+import { buildPprof, type FrameSketch } from "@hearth/testing";
+
+import { SERVICE } from "../../../bench/system/aging/aged-columns.ts";
+import {
+  AgingService,
+  buildIdOf,
+  functionOf,
+  INTERVAL_MS,
+  LINES_PER_FUNCTION,
+  PERIOD_NANOS,
+  type ProfileHead,
+} from "../../../bench/system/aging/aging-service.ts";
+import type { Caller } from "./caller.ts";
+import { type Day, MINUTE_MS, type Span } from "./day.ts";
+
+const HOUR_MS = 3_600_000;
+const RELEASE_EVERY_HOURS = 4;
+/** A push that was acknowledged with a dead letter is found only after the leader has read it. */
+const VISIBLE_WITHIN_MS = 45_000;
+
+export interface AgingShape {
+  /** Each pod keeps one core busy, and pushes every 15 seconds. */
+  readonly pods: number;
+  /** How far the times of the profiles lie in the past. */
+  readonly ageMs: number;
+}
+
+/** Pushes the service of the benchmark `aging` in real time, and knows its exact sums. */
+export class AgingLoad {
+  readonly #caller: Caller;
+  readonly #day: Day;
+  readonly #shape: AgingShape;
+  readonly #service: AgingService;
+  /** When each profile was acknowledged, by its number. It is infinite until then. */
+  readonly #acknowledgedMs: number[] = [];
+
+  constructor(caller: Caller, day: Day, shape: AgingShape) {
+    this.#caller = caller;
+    this.#day = day;
+    this.#shape = shape;
+    this.#service = new AgingService({
+      pods: shape.pods,
+      cores: 1,
+      releaseHours: (RELEASE_EVERY_HOURS * day.hourMs) / HOUR_MS,
+      startMs: day.startMs - shape.ageMs,
+    });
+  }
+
+  get pushedCount(): number {
+    return this.#acknowledgedMs.length;
+  }
+
+  /** The CPU time in a whole minute of profiles. */
+  get nanosPerMinute(): number {
+    return this.#shape.pods * MINUTE_MS * 1e6;
+  }
+
+  /** Pushes each profile at the end of its interval, without waiting for earlier ones. */
+  async pushUntil(endMs: number): Promise<void> {
+    const pushes: Promise<void>[] = [];
+    const failures: unknown[] = [];
+    for (let number = 0; failures.length === 0; number++) {
+      const head = this.#service.headOf(number);
+      const dueMs = head.timeMs + this.#shape.ageMs + INTERVAL_MS;
+      if (dueMs > endMs) break;
+      await this.#day.until(dueMs);
+      pushes.push(this.#push(head).catch((error) => void failures.push(error)));
+    }
+    await Promise.all(pushes);
+    if (failures.length > 0) throw failures[0];
+  }
+
+  /** Pushes the next profiles as fast as a few connections allow, as an import would. */
+  async pushBatch(count: number): Promise<void> {
+    const end = this.pushedCount + count;
+    const pushInTurn = async (): Promise<void> => {
+      while (this.pushedCount < end) await this.#push(this.#service.headOf(this.pushedCount));
+    };
+    await Promise.all([pushInTurn(), pushInTurn(), pushInTurn()]);
+  }
+
+  /**
+   * Compares the flame graph of the profiles that must be visible by now with their known sum.
+   *
+   * @param sinceMs - leaves out the profiles that were due before this moment of the run.
+   * @throws if they differ.
+   */
+  async checkSum(sinceMs = 0): Promise<void> {
+    const visibleMs = systemClock.nowMs() - VISIBLE_WITHIN_MS;
+    const pending = this.#acknowledgedMs.findIndex((timeMs) => timeMs > visibleMs);
+    const end = pending < 0 ? this.pushedCount : pending;
+    const first = Math.max(0, Math.ceil(((sinceMs - this.#day.startMs) * this.#shape.pods) / INTERVAL_MS));
+    if (first >= end) return;
+    const range: Span = {
+      startMs: this.#service.headOf(first).timeMs,
+      endMs: this.#service.headOf(end).timeMs,
+    };
+    const { total } = await this.#caller.flameGraph(SERVICE, range);
+    const stored = total / (INTERVAL_MS * 1e6);
+    if (stored !== end - first)
+      throw new Error(
+        `the flame graph has ${stored} profiles instead of ${end - first}: ${JSON.stringify(range)}`,
+      );
+  }
+
+  async #push(head: ProfileHead): Promise<void> {
+    const { number, pod, region, release } = head;
+    this.#acknowledgedMs[number] = Infinity;
+    const values = { __name__: "process_cpu", service_name: SERVICE, version: `1.${release}`, pod, region };
+    const labels = Object.entries(values).map(([name, value]) => ({ name, value }));
+    const samples = [
+      {
+        rawProfile: gzipSync(this.#profileOf(head), { level: 1 }).toString("base64"),
+        ID: `profile-${number}`,
+      },
+    ];
+    await this.#caller.call("push.v1.PusherService/Push", { series: [{ labels, samples }] });
+    this.#acknowledgedMs[number] = systemClock.nowMs();
+  }
+
+  #profileOf({ number, timeMs, release }: ProfileHead): Uint8Array {
+    const { parent, location } = this.#service;
+    const frames = new Map<number, FrameSketch>();
+    const stackOf = (leaf: number): FrameSketch[] => {
+      const stack: FrameSketch[] = [];
+      for (let at = leaf; at !== 0; at = parent[at]!) {
+        const place = location[at]!;
+        if (!frames.has(place)) frames.set(place, frameOf(place, release));
+        stack.push(frames.get(place)!);
+      }
+      return stack;
+    };
+    const cpu = ["cpu", "nanoseconds"] as const;
+    return buildPprof({
+      sampleTypes: [["samples", "count"], cpu],
+      periodType: cpu,
+      period: PERIOD_NANOS,
+      timeNanos: BigInt(timeMs) * 1_000_000n,
+      durationNanos: INTERVAL_MS * 1e6,
+      mapping: { filename: "/usr/bin/shop", buildId: buildIdOf(release), hasFunctions: true },
+      samples: Array.from(this.#service.samplesOf(number), (leaf) => ({
+        stack: stackOf(leaf),
+        values: [1, PERIOD_NANOS],
+      })),
+    });
+  }
+}
+
+function frameOf(location: number, release: number): FrameSketch {
+  const { name, file, line } = functionOf(Math.floor(location / LINES_PER_FUNCTION), release);
+  return { name, file, startLine: line, line: line + (location % LINES_PER_FUNCTION) };
+}

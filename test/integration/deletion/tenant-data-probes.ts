@@ -60,7 +60,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     await frontend.call("hearth.v1.AnalysisService/RefreshFindings", {});
     return () => frontend.call("hearth.v1.AnalysisService/ListFindings", {});
   },
-  changes: { testedIn: "services/monitor/test/metric.test.ts" },
+  changes: { testedIn: "services/monitor/src/metric.test.ts" },
   async acceptances({ frontend }, mark) {
     await frontend.call("hearth.v1.AnalysisService/AcceptRelease", {
       serviceName: "shop",
@@ -69,7 +69,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     });
     return () => frontend.call("hearth.v1.AnalysisService/ListAcceptances", {});
   },
-  checkClaims: { testedIn: "services/monitor/test/checks.test.ts" },
+  checkClaims: { testedIn: "services/monitor/src/checks.test.ts" },
   damagedBlocks: { testedIn: "services/query-frontend/src/damage/forget-tenant.test.ts" },
   async settings({ frontend }, mark) {
     await frontend.call("settings.v1.SettingsService/Set", { setting: { name: mark, value: "1" } });
@@ -80,7 +80,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     await frontend.call("settings.v1.RecordingRulesService/UpsertRecordingRule", rule);
     return () => frontend.call("settings.v1.RecordingRulesService/ListRecordingRules", {});
   },
-  ruleSamples: { testedIn: "services/ruler/test/ruler.test.ts" },
+  ruleSamples: { testedIn: "services/ruler/src/ruler.test.ts" },
   async adHocFiles({ frontend }, mark) {
     const service = "adhocprofiles.v1.AdHocProfileService";
     const file = { name: `${mark}.txt`, profile: btoa(`main;${mark} 1\n`) };

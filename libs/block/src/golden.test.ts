@@ -1,0 +1,129 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "@jest/globals";
+import { sketchRows } from "@hearth/testing";
+import { readCopies, readSums } from "../test/support/downsampled.ts";
+import { readBlockMeta } from "../test/support/read-block-meta.ts";
+import {
+  evenRows,
+  fiveMinuteRows,
+  gatheredRows,
+  goldenRows,
+  oneHourRows,
+  repeatedRows,
+  sharedRows,
+} from "../test/support/golden-rows.ts";
+import { blockId, type StoredBlock } from "../test/support/merge-fixture.ts";
+import { readDataset } from "../test/support/read-dataset.ts";
+
+const folder = join(import.meta.dirname, "..", "test", "golden");
+
+const golden = [
+  { file: "copied-v4.bin", level: 1, tenants: ["acme"], rows: { acme: evenRows }, origin: undefined },
+  // This block and "summarized" have sections that are no longer read.
+  {
+    file: "large-sums-v4.bin",
+    level: 2,
+    tenants: ["acme"],
+    rows: repeatedRows,
+    origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
+  },
+  // In the next three blocks, rows reuse the stack traces and values of earlier rows.
+  { file: "segment-v4.bin", level: 0, tenants: ["acme"], rows: sharedRows, origin: undefined },
+  {
+    file: "merged-v4.bin",
+    level: 1,
+    tenants: ["acme"],
+    rows: sharedRows,
+    origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
+  },
+  {
+    file: "summarized-v4.bin",
+    level: 2,
+    tenants: ["acme"],
+    rows: sharedRows,
+    origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
+  },
+  { file: "log-v4.bin", level: 0, tenants: ["acme", "other-tenant"], rows: goldenRows, origin: undefined },
+  {
+    file: "merged-log-v4.bin",
+    level: 1,
+    tenants: ["acme"],
+    rows: goldenRows,
+    origin: { sources: [blockId(1)], outputCount: 2 },
+  },
+  // The remaining files contain one block per tier, built from the rows in `tierSources`.
+  {
+    file: "gathered-v4.bin",
+    level: 4,
+    tenants: ["acme"],
+    rows: gatheredRows,
+    origin: { sources: [blockId(1)], outputCount: 1 },
+  },
+  {
+    file: "summed-5m-v4.bin",
+    level: 5,
+    tenants: ["acme"],
+    rows: fiveMinuteRows,
+    origin: { sources: [blockId(1)], outputCount: 1 },
+  },
+  {
+    file: "summed-1h-v4.bin",
+    level: 6,
+    tenants: ["acme"],
+    rows: oneHourRows,
+    origin: { sources: [blockId(1)], outputCount: 1 },
+  },
+];
+
+/**
+ * The golden files contain blocks of each supported version of the format. Never regenerate these
+ * files, because they prove that stored data can still be read.
+ */
+describe("a stored block", () => {
+  it.each(golden)("can still be read: $file", async ({ file, level, tenants, rows: expected, origin }) => {
+    const { meta, bytes: object } = stored(file);
+    const formatVersion = Number(/-v(\d+)\./.exec(file)![1]);
+    const about = { formatVersion: meta.formatVersion, level: meta.level, origin: meta.origin };
+    expect(about).toEqual({ formatVersion, level, origin });
+    const read = await Promise.all(meta.datasets.map((dataset) => readDataset(object, dataset)));
+    const rows = Object.fromEntries(
+      read.map((columns, i) => [meta.datasets[i]!.tenant, sketchRows(columns)]),
+    );
+    expect(rows).toEqual(Object.fromEntries(tenants.map((tenant) => [tenant, expected[tenant]])));
+  });
+
+  it.each([
+    { file: "copied-v4.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, marks: 32 },
+    { file: "rollup-v4.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, marks: 0 },
+    { file: "rollup-v4.bin", kind: "hours", dropped: [], rowCount: 2, profiles: 16, marks: 0 },
+  ] as const)("has the sums of its $kind: $file", async ({ file, kind, profiles, ...want }) => {
+    const { rows, droppedLabels, marks } = await readSums(stored(file), kind);
+    expect({ dropped: droppedLabels, rowCount: rows.count, marks: marks.length }).toEqual(want);
+    expect(new Set(rows.total.low)).toEqual(new Set([profiles * 64_007]));
+    expect(new Set(rows.summed!.rowProfiles)).toEqual(new Set([profiles]));
+    expect(new Set(rows.durationNanos)).toEqual(new Set([profiles * 15e9]));
+    expect([rows.firstTimeMs![0], rows.timeMs.at(-1)]).toEqual([
+      evenRows[0]!.timeMs,
+      evenRows.at(-1)!.timeMs,
+    ]);
+  });
+
+  it.each(["copied-v4.bin", "rollup-v4.bin"])("has copies that estimate its samples: %s", async (file) => {
+    const copies = await readCopies(stored(file));
+    expect(copies).not.toEqual([]);
+    for (const { quantum, sumOf } of copies) {
+      expect([sumOf(""), sumOf("main")]).toEqual([32 * 64_007, 32 * 64_000]);
+      expect(Math.abs(sumOf("main;a") - 32 * 16_000)).toBeLessThan(4 * quantum);
+    }
+  });
+
+  it("is in the list of this test", () => {
+    expect([...golden.map(({ file }) => file), "rollup-v4.bin"].sort()).toEqual(readdirSync(folder).sort());
+  });
+});
+
+function stored(file: string): StoredBlock {
+  const bytes = new Uint8Array(readFileSync(join(folder, file)));
+  return { meta: readBlockMeta(bytes), bytes };
+}

@@ -1,0 +1,119 @@
+import { sum } from "@hearth/analysis/statistics";
+import { seededRandom } from "@hearth/runtime";
+import { describe, expect, it } from "@jest/globals";
+
+import { compareProfiles } from "../index.ts";
+import { CellBuilder, type Frame } from "../../test/cell-builder.ts";
+
+const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
+const HEAP = "memory:inuse_space:bytes:space:bytes";
+
+/** Each stack has its cores, or its gigabytes. A frame may end in `@` and its line. */
+type Costs = Readonly<Record<string, number>>;
+
+function compare(a: Costs, b: Costs, { profileTypeId = CPU, quantum = 0 } = {}) {
+  const builder = new CellBuilder();
+  const frameOf = (text: string): Frame => {
+    const [name = "", line = "1"] = text.split("@");
+    return name.includes(".")
+      ? [name, "/usr/local/go/src/x/y.go", 1]
+      : [`main.${name}`, "/app/main.go", Number(line)];
+  };
+  const sideOf = (costs: Costs) => {
+    const samples = Object.entries(costs).map(
+      ([stack, cost]) => [`main;${stack}`.split(";").map(frameOf), 1e9 * cost] as const,
+    );
+    return { cells: [builder.cell(samples, { quantum })], profileCount: 1, coveredMs: 1000 };
+  };
+  const sides = { tree: builder.tree, a: sideOf(a), b: sideOf(b), isGauge: profileTypeId === HEAP };
+  return compareProfiles(sides, { profileTypeId, isSameCode: true });
+}
+
+const USUAL = { "serve;list": 0.5, "serve;price": 0.3, "serve;ship": 0.2 };
+
+describe("the facts of a comparison", () => {
+  it.each<{ name: string; a?: Costs; b: Costs; profileTypeId?: string; want: string }>([
+    { name: "equal sides", b: USUAL, want: "CPU stayed at 1 core. No function measurably differs." },
+    {
+      name: "more load",
+      b: { "serve;list": 1, "serve;price": 0.6, "serve;ship": 0.4 },
+      want: "CPU rose from 1 core to 2 cores (+1 core). The difference is spread evenly across the code.",
+    },
+    {
+      name: "a new call",
+      b: { ...USUAL, "serve;export;render;sort.Slice;sort.partition": 4 },
+      want: "CPU rose from 1 core to 5 cores (+4 cores). All of it is under `main.render`, mostly in `sort.Slice`.",
+    },
+    {
+      name: "a fall",
+      b: { ...USUAL, "serve;price": 0.1 },
+      want: "CPU fell from 1 core to 0.8 cores (-0.2 cores). All of it is under `main.price`.",
+    },
+    {
+      name: "a path with several costly functions",
+      b: { ...USUAL, "serve;query;read": 0.4, "serve;query;sum": 0.35, "serve;query;sort": 0.25 },
+      want: "All of it is under `main.query`. The largest changes are in `main.read` (+0.4 cores), `main.sum` (+0.35 cores) and `main.sort` (+0.25 cores).",
+    },
+    {
+      name: "cost that moved",
+      b: { ...USUAL, "serve;price": 0, "serve;quote": 0.3 },
+      want: "stayed at 1 core. A change of +0.3 cores is under `main.quote`. The largest changes are in `main.price` (-0.3 cores) and",
+    },
+    {
+      name: "work that gave way to idle time",
+      b: { ...USUAL, "serve;price": 0, "ThreadPoolExecutor.getTask": 0.3 },
+      want: "A change of -0.3 cores is under `main.price`.",
+    },
+    {
+      name: "a function that is nearly all of the program",
+      a: { work: 0.98, log: 0.02 },
+      b: { work: 1.98, log: 0.02 },
+      want: "All of it is under `main.work`.",
+    },
+    {
+      name: "an old leak in two functions",
+      profileTypeId: HEAP,
+      a: { load: 0.05, "keep;key": 0.5, "keep;value": 0.5 },
+      b: { load: 0.05, "keep;key": 0.6, "keep;value": 0.6 },
+      want: "Live heap per instance rose from 1.05 GB to 1.25 GB (+200 MB). All of it is under `main.keep`",
+    },
+  ])("describe $name", ({ a = USUAL, b, want, ...options }) => {
+    expect(compare(a, b, options).finding?.summary).toContain(want);
+  });
+
+  it("name the line that gained most, and not the one that costs most", () => {
+    const usual = { ...USUAL, "export@10": 0.5, "export@20": 0.1 };
+    expect(compare(usual, { ...usual, "export@20": 0.4 }).difference.hotspot).toMatchObject({
+      functionName: "main.export",
+      file: "/app/main.go",
+      line: 20,
+    });
+  });
+
+  it("leave out what the error of an estimate explains", () => {
+    const b = { ...USUAL, "serve;list": 0.52, "serve;price": 0.6 };
+    const callersAt = (quantum: number) =>
+      compare(USUAL, b, { quantum }).difference.calls.map(({ caller }) => caller);
+    expect([callersAt(0), callersAt(1e6)]).toEqual([["main.price", "main.list"], ["main.price"]]);
+  });
+
+  it("have rows that add up to the difference, even with recursion", () => {
+    const random = seededRandom(1);
+    const pick = (): string => ["a", "b", "c", "sort.Slice", "runtime.gc"][Math.floor(5 * random.next())]!;
+    const costs = (): Costs =>
+      Object.fromEntries(
+        Array.from({ length: 12 }, (_, i) => [
+          Array.from({ length: 1 + (i % 5) }, pick).join(";"),
+          random.next(),
+        ]),
+      );
+    for (let round = 0; round < 50; round++) {
+      const [a, b] = [costs(), costs()];
+      const { calls } = compare(a, b).difference;
+      expect(sum(calls.map((call) => call.b - call.a)) / 1e9).toBeCloseTo(
+        sum(Object.values(b)) - sum(Object.values(a)),
+        6,
+      );
+    }
+  });
+});

@@ -1,0 +1,89 @@
+import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
+import { ThrottledError } from "@hearth/errors";
+import { ManualClock } from "@hearth/testing";
+import { ActiveItems } from "./active-items.ts";
+import { NOW_MS } from "../../test/support/fakes.ts";
+
+const MINUTE_MS = 60_000;
+
+function limitError(problem: string): ThrottledError {
+  return new ThrottledError({ reason: "series_limit", problem, setting: "" }, { retryAfterMs: 1 });
+}
+
+function activeItems(clock = new ManualClock(NOW_MS)): ActiveItems {
+  const tooMany = (counts: object) => limitError(JSON.stringify(counts));
+  return new ActiveItems({ clock, tooMany });
+}
+
+describe("ActiveItems", () => {
+  it("admits items up to the limit, refuses new ones above it, and still admits active ones", () => {
+    const active = activeItems();
+    expect(active.admit("acme", 2, () => ["1", "2", "1"])).toBeUndefined();
+    const refusal = active.admit("acme", 2, () => ["3"]);
+    expect(refusal?.message).toBe('{"tenant":"acme","limit":2,"active":2,"fresh":1}');
+    expect(active.admit("acme", 2, () => ["2", "1"])).toBeUndefined();
+    expect(active.admit("other", 2, () => ["3"])).toBeUndefined();
+  });
+
+  it("does not count the items of a profile that another limit refuses", () => {
+    const active = activeItems();
+    const refusal = limitError("another limit");
+    expect(
+      active.admit(
+        "acme",
+        1,
+        () => ["1"],
+        () => refusal,
+      ),
+    ).toBe(refusal);
+    expect(active.admit("acme", 1, () => ["2"])).toBeUndefined();
+  });
+
+  it("does not look at the items if there is no limit", () => {
+    const active = activeItems();
+    const look = (): string[] => {
+      throw new Error("looked");
+    };
+    expect(active.admit("acme", 0, look)).toBeUndefined();
+  });
+
+  it("still admits active items after the limit is lowered", () => {
+    const active = activeItems();
+    active.admit("acme", 3, () => ["1", "2", "3"]);
+    expect(active.admit("acme", 1, () => ["3"])).toBeUndefined();
+    expect(active.admit("acme", 1, () => ["4"])).toBeDefined();
+  });
+
+  it("counts items of the last 10 minutes and none older than 20, and admits a profile completely or not at all", () => {
+    const anyProfile = fc.record({
+      series: fc.array(fc.constantFrom("a", "b", "c", "d", "e", "f", "g"), { maxLength: 4 }),
+      waitMs: fc.constantFrom(0, MINUTE_MS, 5 * MINUTE_MS, 10 * MINUTE_MS, 20 * MINUTE_MS),
+    });
+    fc.assert(
+      fc.property(fc.array(anyProfile), fc.integer({ min: 1, max: 5 }), (profiles, limit) => {
+        const clock = new ManualClock(NOW_MS);
+        const active = activeItems(clock);
+        const seenMs = new Map<string, number>();
+        for (const { series, waitMs } of profiles) {
+          clock.jump(waitMs);
+          const nowMs = clock.monotonicMs();
+          const known = (isKnown: (ageMs: number) => boolean): string[] =>
+            [...seenMs.keys()].filter((each) => isKnown(nowMs - seenMs.get(each)!));
+          const least = known((ageMs) => ageMs <= 10 * MINUTE_MS);
+          const most = known((ageMs) => ageMs < 20 * MINUTE_MS);
+          const mustPass =
+            series.every((each) => least.includes(each)) || new Set([...most, ...series]).size <= limit;
+          const mustFail =
+            series.some((each) => !most.includes(each)) && new Set([...least, ...series]).size > limit;
+          const isRefused = active.admit("acme", limit, () => series) !== undefined;
+          expect({ isRefused: mustPass && isRefused, isAdmitted: mustFail && !isRefused }).toEqual({
+            isRefused: false,
+            isAdmitted: false,
+          });
+          for (const each of isRefused ? [] : series) seenMs.set(each, nowMs);
+        }
+      }),
+    );
+  });
+});

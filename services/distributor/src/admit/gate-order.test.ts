@@ -1,0 +1,46 @@
+import { ResourceExhaustedError } from "@hearth/errors";
+import { expect, it } from "@jest/globals";
+
+import { prepareProfiles } from "../prepare/prepare-profiles.ts";
+import { NOW_MS, pushedCpu, signal, testBench } from "../../test/support/fakes.ts";
+
+const REACHED_QUOTA = {
+  period_type: "hour",
+  period_limit_mb: 1,
+  limit_reset_time: NOW_MS / 1000 + 3600,
+  limit_reached: true,
+  sampling: { num_requests: 1, period: "1m" },
+  usage_groups: {},
+} as const;
+
+const ROOM_FOR_ONE_MB = (1.9 * pushedCpu("a").body.length) / 2 ** 20;
+
+type Setup = NonNullable<Parameters<typeof testBench>[0]>;
+
+/** Each gate lets only one profile pass. The order is that of docs/internals/architecture.md. */
+const GATES: (Setup & { refusal: string })[] = [
+  { refusal: "too many profiles", settings: { maxProfilesPerPush: 1 } },
+  { refusal: "ingestion_body_limit_mb", limits: { ingestionBodyLimitMb: ROOM_FOR_ONE_MB } },
+  { refusal: "reached", limits: { ingestionLimit: REACHED_QUOTA } },
+  { refusal: "push rate limit", limits: { ingestionBurstSizeMb: ROOM_FOR_ONE_MB, maxProfileSizeBytes: 0 } },
+  {
+    refusal: "no thread",
+    preparer: {
+      async prepareProfiles(task) {
+        if (task.inputs.length > 1) throw new ResourceExhaustedError("no thread");
+        return prepareProfiles(task);
+      },
+    },
+  },
+];
+
+it.each(GATES)("a push is refused with '$refusal' before it reaches any later gate", async (gate) => {
+  const setup: Setup = {};
+  for (const next of GATES.slice(GATES.indexOf(gate)))
+    Object.assign(setup, next, { limits: { ...setup.limits, ...next.limits } });
+  const { distributor } = testBench(setup);
+  await distributor.push("acme", [pushedCpu("a")], signal);
+  await expect(distributor.push("acme", [pushedCpu("b"), pushedCpu("c")], signal)).rejects.toThrow(
+    gate.refusal,
+  );
+});

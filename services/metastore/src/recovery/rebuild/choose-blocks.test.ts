@@ -1,0 +1,65 @@
+import { describe, expect, it } from "@jest/globals";
+import { SegmentSet } from "@hearth/block";
+import { atOnce, seededRandom } from "@hearth/runtime";
+import { type Candidate, chooseBlocks } from "../../../src/recovery/rebuild/choose-blocks.ts";
+import { START_MS, ulidAt } from "../../../test/support/blocks.ts";
+
+/** Each block is named by a letter. */
+const idOf = (name: string): string =>
+  ulidAt(START_MS + name.charCodeAt(0), seededRandom(name.charCodeAt(0)));
+const segments = (names: string): Candidate[] =>
+  Array.from(names, (name) => ({ id: idOf(name), level: 0, trust: "sound" }));
+
+/** A block with a later letter is from a later job. */
+function merged(name: string, from: string, trust: Candidate["trust"] = "sound"): Candidate {
+  const lineage = {
+    segments: SegmentSet.of(Array.from(from, idOf)).toString(),
+    oldestMs: 0,
+    token: name.charCodeAt(0),
+  };
+  return { id: idOf(name), level: 1, trust, origin: { sources: [], outputCount: 1, lineage } };
+}
+
+/** Returns a block that names its direct sources, but has no lineage. */
+function old(name: string, sources: string, level = 1, deletionsApplied = 0): Candidate {
+  const origin = { sources: Array.from(sources, idOf), outputCount: 1, deletionsApplied };
+  return { id: idOf(name), level, trust: "sound", origin };
+}
+
+function named(ids: Iterable<string>): string {
+  const set = new Set(ids);
+  return Array.from("abcklm")
+    .filter((name) => set.has(idOf(name)))
+    .join("");
+}
+
+/** Lists the chosen blocks, each replaced one as `block>successors`, and doubtful ones with `?`. */
+function choose(candidates: readonly Candidate[]): string {
+  const { chosen, replaced, doubtful } = atOnce(chooseBlocks(candidates));
+  const others = Array.from(replaced, ([id, successors]) => `${named([id])}>${named(successors)}`);
+  return [named(chosen), ...others.sort(), ...doubtful.map((id) => `${named([id])}?`)].join(" ");
+}
+
+describe("chooseBlocks", () => {
+  it.each<[string, string, Candidate[], string]>([
+    ["an output replaces its sources", "abc", [merged("k", "ab")], "ck a>k b>k"],
+    ["it does so after some of them are gone", "b", [merged("k", "ab")], "k b>k"],
+    ["the later of two equal outputs wins", "", [merged("k", "ab"), merged("l", "ab")], "l k>l"],
+    ["an unfinished job gives way", "a", [merged("k", "ab"), merged("l", "bc")], "al k>al"],
+    ["it wins if it has the last copy", "c", [merged("k", "ab"), merged("l", "bc")], "ck l>ck"],
+    ["of two last copies, one is only left out", "", [merged("k", "ab"), merged("l", "bc")], "l"],
+    ["a suspect gives way to its sources", "ab", [merged("k", "ab", "suspect")], "ab k>ab"],
+    ["it stays if a source is gone", "a", [merged("k", "ab", "suspect")], "k a>k"],
+    ["a barred block is never chosen", "a", [merged("k", "ab", "barred")], "a"],
+    ["old blocks are traced by their sources", "a", [old("k", "ab"), old("l", "k", 2)], "l a>l k>l"],
+    ["so are those in a lineage", "a", [old("k", "ab"), merged("l", "kc")], "l a>l k>l"],
+    ["the last old rewrite wins", "", [old("m", "a"), old("l", "m", 1, 7), old("k", "l", 1, 9)], "k l>k m>k"],
+    ["an old merge beats a rewrite", "", [old("l", "k", 1, 7), old("m", "k", 2)], "m l>m"],
+    ["two old last copies are both kept", "", [old("k", "ab"), old("l", "bc")], "kl k?"],
+    ["a block cannot replace itself", "", [old("k", "k")], "k"],
+    ["a block without sources stands alone", "a", [old("k", "")], "ak"],
+  ])("%s", (_, names, outputs, want) => {
+    const candidates = [...segments(names), ...outputs];
+    expect([choose(candidates), choose(candidates.toReversed())]).toEqual([want, want]);
+  });
+});

@@ -1,0 +1,115 @@
+import { describe, expect, it } from "@jest/globals";
+import { isLog } from "@hearth/block";
+import { compileDeletion } from "@hearth/block/deletions";
+import { DataLossError } from "@hearth/errors";
+import { costlyRuns, type RowSketch } from "@hearth/testing";
+import fc from "fast-check";
+import {
+  anyDeletions,
+  anyHistory,
+  anyMatchers,
+  anyQueries,
+  anyRange,
+  labelIs,
+  START,
+} from "../../../test/support/histories.ts";
+import {
+  damaged,
+  logSegment,
+  mergedOnce,
+  PPROF,
+  runQueries,
+  segment,
+  type StoredBlock,
+  TREE,
+} from "../../../test/support/query-blocks.ts";
+import { contentOf } from "../../../test/support/read-reports.ts";
+import type { LeafRequest } from "../../../src/leaf/leaf-request.ts";
+import { queryOf } from "../../../test/support/leaf-requests.ts";
+
+const rowOf = (service: string, id: number): RowSketch => ({
+  labels: { service_name: service, __profile_type__: "cpu", pod: "a" },
+  timeMs: START,
+  id,
+  samples: [["main;work", 1n]],
+});
+
+describe("logs", () => {
+  it("give the same answers as merged datasets, before and after a merge", async () => {
+    const anyScenario = fc.record({
+      matchers: anyMatchers,
+      range: anyRange,
+      queries: anyQueries,
+      deletions: anyDeletions,
+    });
+    await fc.assert(
+      fc.asyncProperty(anyHistory, anyScenario, async (history, { range, deletions, ...scenario }) => {
+        // Most rows are listed for the same segment twice, as if their push had been repeated.
+        const pushes = history.flatMap(({ row, segments }) => segments.map((number) => ({ row, number })));
+        const segments = [...Map.groupBy(pushes, ({ number }) => number).values()];
+        const build = (make: typeof segment): StoredBlock[] =>
+          segments.map((own) =>
+            make(
+              own.map(({ row }) => row),
+              own[0]!.number,
+            ),
+          );
+        const answer = async (blocks: readonly StoredBlock[]): Promise<unknown> => {
+          const compiled = new Map(blocks.map((_, position) => [position, deletions.map(compileDeletion)]));
+          const { reports, usage } = await runQueries(blocks, { ...scenario, ...range, deletions: compiled });
+          return [reports.map(contentOf), usage.profileCount];
+        };
+        const logs = build(logSegment);
+        fc.pre(logs.every(({ meta }) => meta.datasets.every(isLog)));
+        expect(await answer(logs)).toEqual(await answer(build(segment)));
+        const merged = [await mergedOnce(logs), await mergedOnce(build(segment))] as const;
+        expect(await answer(merged[0])).toEqual(await answer(merged[1]));
+      }),
+      { numRuns: costlyRuns(25) },
+    );
+  });
+
+  it.each<{ name: string; request: Partial<LeafRequest>; read: string[] }>([
+    { name: "labels", request: { queries: [queryOf("labelNames")] }, read: ["rows"] },
+    { name: "a flame graph", request: {}, read: ["batches", "rows"] },
+    {
+      name: "a flame graph of one pod",
+      request: { matchers: [labelIs("pod", "a")] },
+      read: ["batches", "rows"],
+    },
+    { name: "several queries", request: { queries: [TREE, PPROF] }, read: ["batches", "rows"] },
+  ])("cost one request per segment: $name", async ({ request, read }) => {
+    const blocks = [1, 2, 3].map((number) =>
+      logSegment(
+        [1, 2, 3].map((id) => rowOf("shop", number * 3 + id)),
+        number,
+      ),
+    );
+    const answer = await runQueries(blocks, request);
+    expect({ requestCount: answer.requestCount, read: [...answer.read].sort() }).toEqual({
+      requestCount: 3,
+      read,
+    });
+  });
+
+  it("are fetched from many segments at once, even if each segment has many of them", async () => {
+    const services = ["a", "b", "c", "d", "e"];
+    const blocks = Array.from({ length: 40 }, (_, number) =>
+      logSegment(
+        services.map((service) => rowOf(service, number)),
+        number,
+      ),
+    );
+    const { requestCount, roundTrips, usage } = await runQueries(blocks, {});
+    expect({ requestCount, profileCount: usage.profileCount }).toEqual({
+      requestCount: 40,
+      profileCount: 200n,
+    });
+    expect(roundTrips).toBeLessThan(10);
+  });
+
+  it.each(["rows", "batches"] as const)("are refused if the section %s is damaged", async (kind) => {
+    const block = damaged(logSegment([rowOf("shop", 1)], 1), [kind]);
+    await expect(runQueries([block], {})).rejects.toThrow(DataLossError);
+  });
+});

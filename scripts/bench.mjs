@@ -1,6 +1,6 @@
 // The entry point of `npm run bench`.
 import { helpOfBenchmark, MICRO, PROGRAMS } from "./benchmarks.mjs";
-import { listOf, refuseName, runEntryPoint, wantsHelp } from "./entry-points.mjs";
+import { listOf, rejectName, runEntryPoint, wantsHelp } from "./entry-points.mjs";
 
 const USAGE = `Usage: npm run bench -- NAME [options]
 
@@ -25,8 +25,8 @@ function main(args) {
     return 0;
   }
   const unknown = names.find((name) => !Object.hasOwn(MICRO, name));
-  if (unknown === first) return refuseName("benchmark", unknown, { ...PROGRAMS, ...MICRO });
-  if (unknown !== undefined) return refuseName("micro-benchmark", unknown, MICRO);
+  if (unknown === first) return rejectName("benchmark", unknown, { ...PROGRAMS, ...MICRO });
+  if (unknown !== undefined) return rejectName("micro-benchmark", unknown, MICRO);
   if (!wantsHelp(args)) return runEntryPoint({ file: "bench/micro/run.ts" }, names);
   for (const name of args) if (!wantsHelp([name])) console.log(helpOfBenchmark(name));
   return 0;

@@ -19,7 +19,7 @@ export const PROGRAMS = {
   },
   cluster: { about: "Compares one process with a cluster of 14.", file: "bench/system/cluster/run.ts" },
   estimates: {
-    about: "Checks estimates of real profiles against exact answers.",
+    about: "Checks estimates of real profiles against exact results.",
     needs: "Linux, and profiles recorded with a JDK and Go",
     file: "bench/system/estimates/run.ts",
   },

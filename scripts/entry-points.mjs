@@ -25,7 +25,7 @@ export function wantsHelp(args) {
 
 /**
  * Returns the help text of a program, which is the block comment that opens its file, provided that
- * the comment shows an npm command. Any other program has to answer `--help` itself.
+ * the comment shows an npm command. Any other program has to support `--help` itself.
  */
 export function usageOf(path) {
   if (path.startsWith("node_modules/")) return undefined;
@@ -65,7 +65,7 @@ export function listOf(table) {
 }
 
 /** Reports a name that is not in the table, and returns the exit code for wrong arguments. */
-export function refuseName(kind, name, table) {
+export function rejectName(kind, name, table) {
   console.error(`unknown ${kind} "${name}"; choose one of: ${Object.keys(table).join(", ")}`);
   return 2;
 }

@@ -1,5 +1,5 @@
 // The entry point of `npm run generate`.
-import { listOf, refuseName, runNode, wantsHelp } from "./entry-points.mjs";
+import { listOf, rejectName, runNode, wantsHelp } from "./entry-points.mjs";
 
 /**
  * The generators, in the order in which they run. The routine ones need no tools and accept
@@ -79,7 +79,7 @@ function main(args) {
   const flags = args.filter((arg) => arg === "--check");
   const given = args.filter((arg) => arg !== "--check");
   const unknown = given.find((name) => !Object.hasOwn(GENERATORS, name));
-  if (unknown !== undefined) return refuseName("generator", unknown, GENERATORS);
+  if (unknown !== undefined) return rejectName("generator", unknown, GENERATORS);
   if (flags.length > 0 && !given.every((name) => ROUTINE.includes(name))) {
     console.error(`--check works only with: ${ROUTINE.join(", ")}`);
     return 2;

@@ -1,5 +1,5 @@
 // The entry point of `npm run suite`.
-import { JEST, listOf, refuseName, runEntryPoint, runNode, wantsHelp } from "./entry-points.mjs";
+import { JEST, listOf, rejectName, runEntryPoint, runNode, wantsHelp } from "./entry-points.mjs";
 import { useServerBundle } from "./server-bundle.mjs";
 import { helpOfSuite, SUITES } from "./suites.mjs";
 
@@ -17,7 +17,7 @@ async function main([name, ...args]) {
     console.log(USAGE);
     return 0;
   }
-  if (!Object.hasOwn(SUITES, name)) return refuseName("suite", name, SUITES);
+  if (!Object.hasOwn(SUITES, name)) return rejectName("suite", name, SUITES);
   const suite = SUITES[name];
   if (suite.file !== undefined) return runEntryPoint(suite, args);
   if (wantsHelp(args)) {

@@ -127,7 +127,7 @@ export const SUITES = {
     jestFlags: ["--runInBand", "--maxConcurrency=3", "--testTimeout=120000"],
   },
   durability: {
-    about: "Kills servers under load and damages their files.",
+    about: "Kills servers under load and corrupts their files.",
     file: "test/faults/durability/run.ts",
   },
   raft: {

@@ -4,7 +4,7 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync }
 import { delimiter, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { refuseName, TOOLS_BIN, wantsHelp } from "./entry-points.mjs";
+import { rejectName, TOOLS_BIN, wantsHelp } from "./entry-points.mjs";
 import { SUITES } from "./suites.mjs";
 
 /**
@@ -70,7 +70,7 @@ async function main(suites) {
     return 0;
   }
   const unknown = suites.find((name) => !Object.hasOwn(SUITES, name));
-  if (unknown !== undefined) return refuseName("suite", unknown, SUITES);
+  if (unknown !== undefined) return rejectName("suite", unknown, SUITES);
   const missing = [];
   for (const name of new Set(suites.flatMap((suite) => SUITES[suite].tools ?? [])))
     if (!(await provide(name))) missing.push(name);
@@ -169,7 +169,7 @@ function go(packagePath) {
     run(["go", "install", `${packagePath}@v${version}`], { env: goEnvironment(folder) });
 }
 
-/** Builds a program from a module that `go install` refuses, because it replaces dependencies. */
+/** Builds a program from a module that `go install` rejects, because it replaces dependencies. */
 function goBuild(module) {
   return ({ name, folder }) => {
     const { Dir } = JSON.parse(run(["go", "mod", "download", "-json", module], { cwd: folder }));
@@ -178,7 +178,8 @@ function goBuild(module) {
 }
 
 function goEnvironment(folder) {
-  // Without cgo, the programs need no C compiler, and also run in the images of test/deploy/kubernetes.
+  // Without cgo, the programs need no C compiler, and also run in the images of
+  // test/deploy/kubernetes.
   return { ...process.env, GOBIN: join(folder, "bin"), CGO_ENABLED: "0", GOWORK: "off" };
 }
 

@@ -6,7 +6,7 @@ import { systemClock } from "@hearth/runtime";
 import { describeSizes, RepeatedBlock } from "../system/aging/repeated-block.ts";
 import { fleetColumns, type FleetService, type ProfileShape } from "./fleet-columns.ts";
 
-/** With fewer series, a rollup needs more picks than the copies have, and reads the samples. */
+/** With fewer series, a rollup needs more samples than the subsamples have, and reads them all. */
 const MANY_SERIES = 30;
 
 export interface FleetShape extends ProfileShape {

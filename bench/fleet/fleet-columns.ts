@@ -35,7 +35,7 @@ const SAMPLES_PER_SPAN = 3;
 export interface ProfileShape {
   /** The share of CPU samples that have a span ID. */
   readonly spanShare: number;
-  /** Whether an eBPF profiler repeats the CPU profiles of every pod. */
+  /** Whether an eBPF profiler duplicates the CPU profiles of every pod. */
   readonly hasEbpf: boolean;
 }
 

@@ -6,15 +6,15 @@ import { systemClock } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { bench, group } from "mitata";
 
-import { AnswerWarnings } from "../../services/query-frontend/src/answer-warnings.ts";
-import { DamagedBlocks } from "../../services/query-frontend/src/damage/damaged-blocks.ts";
+import { QueryWarnings } from "../../services/query-frontend/src/query-warnings.ts";
+import { CorruptBlocks } from "../../services/query-frontend/src/corruption/corrupt-blocks.ts";
 import { LABEL_SECTIONS } from "../../services/query-frontend/src/plan/planned-blocks.ts";
 import { PartialResults } from "../../services/query-frontend/src/partial-results.ts";
 import { QueryExecutor } from "../../services/query-frontend/src/execute/query-executor.ts";
 import { queryFrontendMetrics } from "../../services/query-frontend/src/metrics.ts";
 import { BlockSender } from "../../services/query-backend/src/worker/block-exchange.ts";
 
-const reading = { signal: new AbortController().signal, warnings: new AnswerWarnings() };
+const reading = { signal: new AbortController().signal, warnings: new QueryWarnings() };
 const BLOCKS = 280;
 const DATASETS = 5;
 const PODS = Array.from({ length: 20 }, (_, i) => `pod-${i}`);
@@ -65,7 +65,7 @@ function executor(blocks: () => BlockMeta[]): QueryExecutor {
       return Promise.resolve(create(InvokeResponseSchema, { reports: [{ report }] }));
     },
   };
-  const damagedBlocks = new DamagedBlocks({ metadata, clock: systemClock, logger: noopLogger });
+  const corruptBlocks = new CorruptBlocks({ metadata, clock: systemClock, logger: noopLogger });
   return new QueryExecutor(
     {
       leafBytes: 64 * 2 ** 20,
@@ -84,9 +84,9 @@ function executor(blocks: () => BlockMeta[]): QueryExecutor {
       backend,
       merger: { overlaps: async () => [] },
       partialResults: new PartialResults(Infinity),
-      damagedBlocks,
+      corruptBlocks,
       limitsFor: () => ({
-        failIncompleteAnswers: false,
+        failOnPartialResponse: false,
         allowEstimates: true,
         timeBudgetMs: 1000,
         symbolizerEnabled: true,

@@ -19,7 +19,7 @@ const TABLE: CommandTable = {
     return 7;
   }),
   misused: failing(new UsageError("wrong flag")),
-  refused: failing(new FailedPreconditionError("not now")),
+  rejected: failing(new FailedPreconditionError("not now")),
   broken: failing(new TypeError("a bug")),
 };
 const unknown = (name: string, advice = "see npm start -- --help"): string =>
@@ -30,25 +30,25 @@ describe("dispatch", () => {
     { line: "say it --loud twice", want: { exitCode: 7, stdout: "--loud twice" } },
     { line: "help say it", want: { exitCode: 7, stdout: "--help" } },
     { line: "misused", want: { exitCode: 2, stderr: "misused: wrong flag\n" } },
-    { line: "refused", want: { exitCode: 3, stderr: "refused: not now\n" } },
+    { line: "rejected", want: { exitCode: 3, stderr: "rejected: not now\n" } },
     {
-      line: "refused --json",
-      want: { exitCode: 3, stdout: '{"error":{"message":"not now"}}\n', stderr: "refused: not now\n" },
+      line: "rejected --json",
+      want: { exitCode: 3, stdout: '{"error":{"message":"not now"}}\n', stderr: "rejected: not now\n" },
     },
-    { line: "refused -- node app.js --json", want: { exitCode: 3, stderr: "refused: not now\n" } },
+    { line: "rejected -- node app.js --json", want: { exitCode: 3, stderr: "rejected: not now\n" } },
     {
       line: "broken",
       want: { exitCode: 3, stderr: expect.stringMatching(/^broken: TypeError: a bug\n +at /u) },
     },
     { line: "say", want: { exitCode: 2, stdout: expect.stringMatching(/say it +a summary/u) } },
-    { line: "refuse", want: { exitCode: 2, stderr: unknown("refuse", 'did you mean "refused"?') } },
+    { line: "reject", want: { exitCode: 2, stderr: unknown("reject", 'did you mean "rejected"?') } },
     { line: "constructor", want: { exitCode: 2, stderr: unknown("constructor") } },
     { line: "help nothing", want: { exitCode: 2, stderr: unknown("nothing") } },
     {
       line: "-no-such-flag",
       want: { exitCode: 2, stderr: expect.stringMatching(/^hearth: invalid settings/u) },
     },
-  ])("answers $line with exit code $want.exitCode", async ({ line, want }) => {
+  ])("responds to $line with exit code $want.exitCode", async ({ line, want }) => {
     expect(await hearth(line, TABLE)).toEqual({ stdout: "", stderr: "", ...want });
   });
 

@@ -30,7 +30,7 @@ export async function dispatch(
   }
   const words = argv[0] === "help" ? [...argv.slice(1), "--help"] : argv;
   const call = findCall(words, table);
-  if (!call) return answerUnknown(words, table, host);
+  if (!call) return handleUnknown(words, table, host);
   try {
     const { run } = await call.row.load();
     return await run({ name: call.name, argv: call.argv, host });
@@ -55,7 +55,7 @@ function findCall(argv: readonly string[], table: CommandTable): Call | undefine
   return undefined;
 }
 
-function answerUnknown(words: readonly string[], table: CommandTable, host: NodeJS.Process): number {
+function handleUnknown(words: readonly string[], table: CommandTable, host: NodeJS.Process): number {
   const family = Object.entries(table).filter(([name]) => name.startsWith(`${words[0]} `));
   if (family.length > 0 && namesNoCommand(words.slice(1))) {
     host.stdout.write(`Commands:\n${family.map(rowText).join("")}`);

@@ -24,9 +24,9 @@ info:
     of the `.proto` files, as the descriptions do.
 
 
-    If the answer to a query may be incomplete, or a part of the query was ignored, the response
+    If the result of a query may be incomplete, or a part of the query was ignored, the response
 
-    header `X-Hearth-Warning` says so. If the answer is an estimate, its last sentence states the
+    header `X-Hearth-Warning` says so. If the result is an estimate, its last sentence states the
     error.
 
 
@@ -50,7 +50,7 @@ tags:
   - name: Assistants
     description: The tools for coding assistants. See docs/guides/mcp.md.
   - name: Sign-in
-    description: Sessions for browsers, on every port. Without `-auth.file`, these routes answer 404.
+    description: Sessions for browsers, on every port. Without `-auth.file`, these routes respond with 404.
   - name: Operators
     description: Functions for operators. With `-admin-server.mode=exclusive`, only the admin port
       serves them. Without `-auth.file`, only callers on the server's own machine may change
@@ -351,7 +351,7 @@ paths:
           example: checkout{region=eu}
         - name: OTLP-Profiles-Development-Version
           in: header
-          description: The version of the messages. Any value but 1 is refused.
+          description: The version of the messages. Any value but 1 is rejected.
           schema:
             type: string
           example: "1"
@@ -378,7 +378,7 @@ paths:
           $ref: "#/components/responses/Forbidden"
         default:
           description: The export failed. The body is a `google.rpc.Status` in the encoding of the request, or
-            an `Error` if the request was refused before it was decoded.
+            an `Error` if the request was rejected before it was decoded.
           content:
             application/json:
               schema:
@@ -403,7 +403,7 @@ paths:
           example: checkout{region=eu}
         - name: OTLP-Profiles-Development-Version
           in: header
-          description: The version of the messages. Any value but 1 is refused.
+          description: The version of the messages. Any value but 1 is rejected.
           schema:
             type: string
           example: "1"
@@ -430,7 +430,7 @@ paths:
           $ref: "#/components/responses/Forbidden"
         default:
           description: The export failed. The body is a `google.rpc.Status` in the encoding of the request, or
-            an `Error` if the request was refused before it was decoded.
+            an `Error` if the request was rejected before it was decoded.
           content:
             application/json:
               schema:
@@ -828,7 +828,7 @@ paths:
       operationId: mcp
       tags:
         - Assistants
-      summary: Answer a coding assistant through the Model Context Protocol
+      summary: Serve a coding assistant through the Model Context Protocol
       parameters:
         - $ref: "#/components/parameters/Tenant"
       requestBody:
@@ -1308,7 +1308,7 @@ paths:
       operationId: releaseBlocks
       tags:
         - Operators
-      summary: Release quarantined blocks, or give up damaged ones
+      summary: Release quarantined blocks, or give up corrupt ones
       requestBody:
         required: true
         content:
@@ -1348,12 +1348,12 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Error"
-  /damaged-blocks:
+  /corrupt-blocks:
     get:
-      operationId: damagedBlocks
+      operationId: corruptBlocks
       tags:
         - Operators
-      summary: List the blocks that this frontend's queries found damaged
+      summary: List the blocks that this frontend's queries found corrupt
       responses:
         "200":
           description: "A page, or JSON if the request has `Accept: application/json`."
@@ -3511,21 +3511,21 @@ paths:
           $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
-  /hearth.v1.ClusterService/ListRefusedPushes:
+  /hearth.v1.ClusterService/ListRejectedPushes:
     post:
-      operationId: ClusterService_ListRefusedPushes
+      operationId: ClusterService_ListRejectedPushes
       tags:
         - hearth.v1.ClusterService
         - Operators
-      summary: ListRefusedPushes
-      description: Lists who was refused a push in the past hour because of their credentials, at any
+      summary: ListRejectedPushes
+      description: Lists whose pushes were rejected in the past hour for their credentials, at any
         reachable distributor.
       requestBody:
         required: true
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/hearth.v1.ListRefusedPushesRequest"
+              $ref: "#/components/schemas/hearth.v1.ListRejectedPushesRequest"
           application/proto: {}
       responses:
         "200":
@@ -3533,7 +3533,7 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/hearth.v1.ListRefusedPushesResponse"
+                $ref: "#/components/schemas/hearth.v1.ListRejectedPushesResponse"
             application/proto: {}
         "401":
           $ref: "#/components/responses/Unauthenticated"
@@ -3672,7 +3672,7 @@ components:
       description: The token is the password. The user name is ignored.
   headers:
     Warning:
-      description: Why the answer may be incomplete, which parameters were ignored, and the error of an
+      description: Why the result may be incomplete, which parameters were ignored, and the error of an
         estimate.
       schema:
         type: string
@@ -3695,7 +3695,7 @@ components:
             $ref: "#/components/schemas/Error"
     Forbidden:
       description: The caller lacks the role that docs/reference/roles.md lists, in this tenant or at all.
-        Changes from a page of another site are refused too.
+        Changes from a page of another site are rejected too.
       content:
         application/json:
           schema:
@@ -4638,7 +4638,7 @@ components:
     hearth.metastore.v1.JobClaim:
       type: object
       description: Identifies one assignment of a job to a worker. The token increases every time the job
-        is assigned, and the metastore refuses any claim whose token is outdated.
+        is assigned, and the metastore rejects any claim whose token is outdated.
       properties:
         job:
           type:
@@ -5037,7 +5037,7 @@ components:
           $ref: "#/components/schemas/hearth.v1.OwnCode"
         estimate:
           $ref: "#/components/schemas/hearth.v1.Estimate"
-          description: Absent if the answer is exact.
+          description: Absent if the result is exact.
         libraries:
           type: array
           items:
@@ -5060,7 +5060,7 @@ components:
             - string
             - integer
           format: int64
-          description: When the request was answered. This is not the time at which the profile was recorded.
+          description: When the response was sent. This is not the time at which the profile was recorded.
         outcome:
           $ref: "#/components/schemas/hearth.v1.ArrivalOutcome"
         sender:
@@ -5290,7 +5290,7 @@ components:
           description: Applies to both sides.
         isOtherCode:
           type: boolean
-          description: Asks for a judgment of the code, even if no version label tells the sides apart.
+          description: Asks for an evaluation of the code, even if no version label tells the sides apart.
     hearth.v1.CompareProfilesResponse:
       type: object
       properties:
@@ -5342,11 +5342,11 @@ components:
           $ref: "#/components/schemas/hearth.v1.OwnCode"
         finding:
           $ref: "#/components/schemas/hearth.v1.Finding"
-          description: Unset if a side is empty. If the code was judged, and is no leak, `change` is
+          description: Unset if a side is empty. If the code was evaluated, and is no leak, `change` is
             `same_work_change`.
         estimate:
           $ref: "#/components/schemas/hearth.v1.Estimate"
-          description: Absent if the answer is exact.
+          description: Absent if the result is exact.
         difference:
           $ref: "#/components/schemas/hearth.v1.Difference"
     hearth.v1.ComparedCallPair:
@@ -5514,15 +5514,15 @@ components:
           description: The number of releases after `since_version`, up to and including `version`.
     hearth.v1.Estimate:
       type: object
-      description: "Says that an answer comes from a part of the samples, because reading all would take
+      description: "Says that a result comes from a part of the samples, because reading all would take
         too long. The request header `X-Hearth-Exact: true` prevents that."
       properties:
-        quantum:
+        samplingInterval:
           type: number
           format: double
           description: The most that one of the samples stands for, in the unit of the profile type. In at
-            least 95% of cases, a value `v` is off by at most `2 * sqrt(v * quantum)`, and a
-            function that does not appear has less than `3 * quantum`.
+            least 95% of cases, a value `v` is off by at most `2 * sqrt(v * sampling_interval)`, and
+            a function that does not appear has less than `3 * sampling_interval`.
         total:
           type: number
           format: double
@@ -5587,7 +5587,7 @@ components:
             label. Unset if the peak is within the usual variation.
         estimate:
           $ref: "#/components/schemas/hearth.v1.Estimate"
-          description: Absent if the answer is exact.
+          description: Absent if the result is exact.
     hearth.v1.Finding:
       type: object
       description: The result of comparing two sets of profiles per function, with the load taken out. See
@@ -5617,8 +5617,8 @@ components:
             - "too_early": there are not enough profiles yet.
         summary:
           type: string
-          description: The facts, and then the judgment of the code, in plain English. Function names are
-            enclosed in backticks. `CompareProfiles` judges only if the sides run different
+          description: The facts, and then the evaluation of the code, in plain English. Function names are
+            enclosed in backticks. `CompareProfiles` evaluates it only if the sides run different
             versions.
         facts:
           type: string
@@ -5628,8 +5628,8 @@ components:
           type: number
           format: double
           description: "The headline number: the change in cost for the same work, as a fraction of the old
-            total. For a leak, it is the growth as a fraction of the old heap. Without a judgment,
-            it is the change in total."
+            total. For a leak, it is the growth as a fraction of the old heap. Without an
+            evaluation, it is the change in total."
         changeLow:
           type: number
           format: double
@@ -5797,7 +5797,7 @@ components:
           description: The level of all stacks that pass the filter. -1 means that there are no profiles.
         estimate:
           $ref: "#/components/schemas/hearth.v1.Estimate"
-          description: Absent if the answer is exact.
+          description: Absent if the result is exact.
     hearth.v1.GetGroupTotalsRequest:
       type: object
       properties:
@@ -5952,7 +5952,7 @@ components:
           description: The number of versions that ran the function, including those beyond the limit.
         estimate:
           $ref: "#/components/schemas/hearth.v1.Estimate"
-          description: Absent if the answer is exact.
+          description: Absent if the result is exact.
     hearth.v1.GetMetricHistoryRequest:
       type: object
       properties: {}
@@ -6259,7 +6259,7 @@ components:
           description: Returns only this many services, the most important ones. 0 returns all.
         skipChecks:
           type: boolean
-          description: Answers from the stored findings alone, without running the checks that are missing.
+          description: Uses the stored findings alone, without running the checks that are missing.
         skipLevels:
           type: boolean
           description: Saves a query, for callers that need only the events. Every `level` is then 0.
@@ -6348,12 +6348,12 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/hearth.v1.Process"
-          description: The processes in the order in which a profile passes through their parts.
-        missingParts:
+          description: The processes in the order in which a profile passes through their components.
+        missingComponents:
           type: array
           items:
             type: string
-          description: The parts that no process runs, such as `compaction-worker`.
+          description: The components that no process runs, such as `compaction-worker`.
         notes:
           type: array
           items:
@@ -6396,17 +6396,17 @@ components:
           type: number
           format: double
           description: The number of matching profiles, including those beyond `max_profiles`.
-    hearth.v1.ListRefusedPushesRequest:
+    hearth.v1.ListRejectedPushesRequest:
       type: object
       properties: {}
-    hearth.v1.ListRefusedPushesResponse:
+    hearth.v1.ListRejectedPushesResponse:
       type: object
       properties:
         senders:
           type: array
           items:
-            $ref: "#/components/schemas/hearth.v1.RefusedSender"
-          description: The 100 senders that were refused last, the most recent one first.
+            $ref: "#/components/schemas/hearth.v1.RejectedSender"
+          description: The 100 senders that were rejected last, the most recent one first.
         nowMs:
           type:
             - string
@@ -6537,7 +6537,7 @@ components:
             program.
         estimate:
           $ref: "#/components/schemas/hearth.v1.Estimate"
-          description: Absent if the answer is exact.
+          description: Absent if the result is exact.
     hearth.v1.ListUnsymbolizedBinariesRequest:
       type: object
       properties:
@@ -6633,7 +6633,7 @@ components:
         writesPerSecond:
           type: number
           format: double
-          description: The requests that segment writers have answered.
+          description: The requests that segment writers have handled.
         writeSecondsPerSecond:
           type: number
           format: double
@@ -6758,11 +6758,12 @@ components:
         name:
           type: string
           description: The host name and HTTP port. A process that has never responded is named by its address.
-        parts:
+        components:
           type: array
           items:
             type: string
-          description: The parts that the process runs, spelled as in `-target`. The value `all` is expanded.
+          description: The components that the process runs, spelled as in `-target`. The value `all` is
+            expanded.
         state:
           $ref: "#/components/schemas/hearth.v1.ProcessState"
         problem:
@@ -6783,7 +6784,7 @@ components:
           description: The resident set size.
         isMetastoreLeader:
           type: boolean
-        damagedBlockCount:
+        corruptBlockCount:
           type: integer
           minimum: 0
           description: The number of blocks that queries through this process could not read in the past hour.
@@ -6796,8 +6797,8 @@ components:
             have been half a minute ago.
     hearth.v1.ProcessState:
       type: string
-      description: "- `PROCESS_STATE_UNREACHABLE`: The process does not respond. Only its name, parts and
-        problem are set."
+      description: "- `PROCESS_STATE_UNREACHABLE`: The process does not respond. Only its name, components
+        and problem are set."
       enum:
         - PROCESS_STATE_UNSPECIFIED
         - PROCESS_STATE_READY
@@ -6882,9 +6883,9 @@ components:
           type: integer
           minimum: 0
           description: The number of checks that have failed. They are tried again after a few minutes.
-    hearth.v1.RefusedSender:
+    hearth.v1.RejectedSender:
       type: object
-      description: The pushes that were refused for one reason, from one sender and with one token.
+      description: The pushes that were rejected for one reason, from one sender and with one token.
       properties:
         reason:
           type: string
@@ -6907,7 +6908,7 @@ components:
             - string
             - integer
           format: int64
-          description: The time of the last refusal, in milliseconds since the Unix epoch.
+          description: The time of the last rejection, in milliseconds since the Unix epoch.
         forwardedFor:
           type: string
           description: The header `X-Forwarded-For`, which a proxy or the sender itself has set.
@@ -6968,7 +6969,7 @@ components:
     hearth.v1.SampleFilter:
       type: object
       description: Selects a part of the samples. A sample must pass every field that is not empty.
-        Functions are named as in the answers of `AnalysisService`, or as they were stored.
+        Functions are named as in the responses of `AnalysisService`, or as they were stored.
       properties:
         withFunctions:
           type: array

@@ -75,7 +75,7 @@ export const metastore: Dashboard = {
       },
       {
         title: "Quarantined blocks",
-        shows: "The blocks that compaction has set aside because their objects are missing or damaged.",
+        shows: "The blocks that compaction has set aside because their objects are missing or corrupt.",
         normal: "There are none.",
         action: "The page `/compaction` lists them. Restore and release them, or give them up.",
         unit: "count",
@@ -141,7 +141,7 @@ export const metastore: Dashboard = {
       {
         title: "Alarms",
         shows:
-          "How often each node has found its data damaged or different from the others' since it started.",
+          "How often each node has found its data corrupt or different from the others' since it started.",
         normal: "The panel is empty.",
         action: "Read the node's `/ready` and its log, and follow the runbook of HearthMetastoreAlarm.",
         unit: "count",
@@ -162,7 +162,7 @@ export const metastore: Dashboard = {
       },
       {
         title: "Size of the index",
-        shows: "The memory that the index uses on each node, and the limit at which pushes are refused.",
+        shows: "The memory that the index uses on each node, and the limit at which pushes are rejected.",
         normal: "It follows the number of blocks, and stays below 70% of the limit.",
         action: "Raise the metastore's memory limit, or shorten the retention period.",
         unit: "bytes",
@@ -173,7 +173,7 @@ export const metastore: Dashboard = {
       },
       {
         title: "Bucket ownership",
-        shows: "The value is 1 while the metastore owns its bucket. Without that, it refuses queries.",
+        shows: "The value is 1 while the metastore owns its bucket. Without that, it rejects queries.",
         normal: "It is 1.",
         action:
           "Another metastore uses the bucket, or this one has lost its volumes. The leader's log says which.",
@@ -221,15 +221,15 @@ export const metastore: Dashboard = {
         queries: { "{{reason}}": ofLeader(series("pyroscope_metastore_index_orphans_left"), "reason") },
       },
       {
-        title: "Refused dead letters",
+        title: "Rejected dead letters",
         shows: "The dead letters that each node could not register since it started.",
         normal: "The panel is empty.",
-        action: "Follow the runbook of HearthDeadLettersRefused.",
+        action: "Follow the runbook of HearthDeadLettersRejected.",
         unit: "count",
         whenEmpty: "None",
         queries: {
           "{{process}}: {{status}}": perProcess(
-            series("pyroscope_metastore_dlq_recovery_attempts_total", 'status=~"refused|given_up"'),
+            series("pyroscope_metastore_dlq_recovery_attempts_total", 'status=~"rejected|given_up"'),
             "status",
           ),
         },

@@ -20,7 +20,7 @@ const QUERIES = "pyroscope_query_frontend_queries_total";
 const SERVER_ERRORS = 'status=~"Internal|Unknown|Unavailable|DeadlineExceeded|DataLoss|ResourceExhausted"';
 
 const rejected = recentCount(series(ARRIVALS, 'outcome="rejected"'));
-const unauthorized = recentCount(series("pyroscope_auth_refusals_total", 'role="write"'));
+const unauthorized = recentCount(series("pyroscope_auth_rejections_total", 'role="write"'));
 const failed = recentCount(series(QUERIES, SERVER_ERRORS));
 const oldestSegment = series("pyroscope_metastore_compaction_oldest_waiting_seconds", 'level="0"');
 const memory = series("process_resident_memory_bytes");
@@ -35,23 +35,23 @@ export const overview: Dashboard = {
         title: "Is data arriving?",
         shows: "The number of profiles that are accepted per second.",
         normal: "It is steady, because agents push at fixed intervals.",
-        action: "If nothing is refused either, the agents do not reach Hearth. Check their logs.",
+        action: "If nothing is rejected either, the agents do not reach Hearth. Check their logs.",
         unit: "profilesPerSecond",
         stat: ["red", [0.001, "green"]],
         queries: { accepted: orZero(rate(series(ARRIVALS, 'outcome="accepted"'))) },
       },
       {
-        title: "Is any being refused?",
+        title: "Is any being rejected?",
         shows: "The profiles that got an error in the last five minutes. An unread request counts as one.",
         normal: "It is 0.",
         action: "The dashboard Write path shows the reasons, and Tenants shows who is affected.",
         unit: "count",
         stat: ["green", [0.5, "red"]],
-        queries: { "refused in 5 minutes": `round(${orZero(rejected)} + ${orZero(unauthorized)})` },
+        queries: { "rejected in 5 minutes": `round(${orZero(rejected)} + ${orZero(unauthorized)})` },
       },
       {
         title: "Are queries fast?",
-        shows: "The time within which 99% of the clients' queries are answered.",
+        shows: "The time within which 99% of the clients' queries are served.",
         normal: "It is a few seconds at most. Queries over weeks take longer.",
         action: "Check whether compaction keeps up, and then open the dashboard Read path.",
         unit: "seconds",
@@ -229,15 +229,15 @@ export const overview: Dashboard = {
         },
       },
       {
-        title: "Refused internal calls",
-        shows: "The calls of each process that other processes refuse because of its shared secret.",
+        title: "Rejected internal calls",
+        shows: "The calls of each process that other processes reject because of its shared secret.",
         normal: "There are none.",
         action: "Give all processes the same `-auth.secret-file`.",
         unit: "perSecond",
         whenEmpty: "None",
         queries: {
           "{{process}}": perProcess(
-            `rate(${series("pyroscope_auth_internal_refusals_total", 'direction="outgoing"')}[$__rate_interval])`,
+            `rate(${series("pyroscope_auth_internal_rejections_total", 'direction="outgoing"')}[$__rate_interval])`,
           ),
         },
       },

@@ -50,11 +50,11 @@ export function perProcess(expression: string, by = ""): string {
 }
 
 /**
- * Returns 0 in place of an empty result, but only while `witness` has series. A plain
+ * Returns 0 in place of an empty result, but only while `presence` has series. A plain
  * `or vector(0)` would look healthy even if nothing were scraped.
  */
-export function orZero(expression: string, witness = series("pyroscope_build_info")): string {
-  return `(${expression} or 0 * count(${witness}))`;
+export function orZero(expression: string, presence = series("pyroscope_build_info")): string {
+  return `(${expression} or 0 * count(${presence}))`;
 }
 
 function grouping(by: string): string {

@@ -5,7 +5,7 @@ const durations = series("pyroscope_request_duration_seconds_bucket", QUERY_ROUT
 
 export const queryLatency: Panel = {
   title: "Query latency",
-  shows: "The time until a client's query is answered.",
+  shows: "The time until a client's query is served.",
   normal: "It is a few seconds at most. Queries over weeks take longer.",
   action: "Find the slow step under Steps of a query, on the dashboard Read path.",
   unit: "seconds",
@@ -96,29 +96,29 @@ export const readPath: Dashboard = {
     ],
     Problems: [
       {
-        title: "Reads refused by backends",
-        shows: "The reads that backends refuse because too many are running. Frontends then try another one.",
+        title: "Reads rejected by backends",
+        shows: "The reads that backends reject because too many are running. Frontends then try another one.",
         normal: "There are none.",
         action: "Add query backends.",
         unit: "perSecond",
-        queries: { refused: rate(series("pyroscope_query_backend_refused_reads_total")) },
+        queries: { rejected: rate(series("pyroscope_query_backend_rejected_reads_total")) },
       },
       {
         title: "Incomplete queries",
-        shows: "The queries whose results lack the data of missing or damaged blocks.",
+        shows: "The queries whose results lack the data of missing or corrupt blocks.",
         normal: "There are none.",
         action:
-          "The page `/damaged-blocks` of a query frontend lists the blocks. Restore them, or give them up.",
+          "The page `/corrupt-blocks` of a query frontend lists the blocks. Restore them, or give them up.",
         unit: "perSecond",
         queries: { incomplete: rate(series("pyroscope_query_frontend_incomplete_queries_total")) },
       },
       {
-        title: "Damaged blocks",
+        title: "Corrupt blocks",
         shows: "The blocks that each frontend could not read within the last hour.",
         normal: "There are none.",
-        action: "Open the page `/damaged-blocks` of that frontend. Restore the blocks, or give them up.",
+        action: "Open the page `/corrupt-blocks` of that frontend. Restore the blocks, or give them up.",
         unit: "count",
-        queries: { "{{process}}": perProcess(series("pyroscope_query_frontend_damaged_blocks")) },
+        queries: { "{{process}}": perProcess(series("pyroscope_query_frontend_corrupt_blocks")) },
       },
     ],
     "Recording rules": [
@@ -144,7 +144,7 @@ export const readPath: Dashboard = {
         title: "Windows given up",
         shows: "The windows for which a rule has no samples, by reason.",
         normal: "There are none.",
-        action: "The command `hearth rules list` shows the limit or the receiver's answer.",
+        action: "The command `hearth rules list` shows the limit or the receiver's response.",
         unit: "perSecond",
         whenEmpty: "The ruler is off",
         queries: { "{{reason}}": rate(series("pyroscope_ruler_missed_windows_total"), "reason") },

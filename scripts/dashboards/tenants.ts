@@ -12,7 +12,7 @@ function topRates(metric: string, by: string, ...matchers: readonly string[]): s
 export const tenants: Dashboard = {
   name: "tenants",
   title: "Tenants",
-  description: "Shows who sends and queries the most, and who is refused. Each panel has the top ten.",
+  description: "Shows who sends and queries the most, and who is rejected. Each panel has the top ten.",
   hasTenants: true,
   rows: {
     Ingestion: [
@@ -53,7 +53,7 @@ export const tenants: Dashboard = {
       },
       {
         title: "Throttled data",
-        shows: "The data that is refused because the tenant exceeds its rate or its quota.",
+        shows: "The data that is rejected because the tenant exceeds its rate or its quota.",
         normal: "There is none.",
         action: "Raise the tenant's limits in its overrides, or have it send less.",
         unit: "bytesPerSecond",
@@ -78,7 +78,7 @@ export const tenants: Dashboard = {
         queries: { "{{tenant}}": topRates(QUERIES, "tenant") },
       },
       {
-        title: "Unanswered queries",
+        title: "Unsuccessful queries",
         shows: "The queries that are invalid, exceed a limit or fail. Canceled ones do not count.",
         normal: "There are none, apart from an occasional `InvalidArgument`.",
         action: "If one tenant is affected, check its limits. If all are, open the dashboard Read path.",

@@ -35,14 +35,14 @@ export const writePath: Dashboard = {
       },
       {
         title: "Push latency",
-        shows: "The time until a push is answered, which includes storing it in the bucket.",
+        shows: "The time until a push gets its response, which includes storing it in the bucket.",
         normal: "It is below a second. Most of it is the wait for the segment to close.",
         action: "Find the slow step under Steps of a push.",
         unit: "seconds",
         queries: percentiles(series("pyroscope_request_duration_seconds_bucket", PUSH_ROUTES)),
       },
     ],
-    "Refused profiles": [
+    "Rejected profiles": [
       {
         title: "Profiles not stored",
         shows: "The profiles that are rejected or dropped, by reason.",
@@ -55,22 +55,22 @@ export const writePath: Dashboard = {
         },
       },
       {
-        title: "Pushes refused for their token",
+        title: "Pushes rejected for their token",
         shows: "The pushes whose token is missing, unknown or expired, or lacks the role `write`.",
         normal: "There are none.",
         action: "Hearth's Server view lists the senders. Give them a valid token.",
         unit: "perSecond",
         whenEmpty: "None",
-        queries: { "{{reason}}": rate(series("pyroscope_auth_refusals_total", 'role="write"'), "reason") },
+        queries: { "{{reason}}": rate(series("pyroscope_auth_rejections_total", 'role="write"'), "reason") },
       },
       {
-        title: "Pushes refused by writers",
-        shows: "The pushes that segment writers refuse because too much data waits for the bucket.",
+        title: "Pushes rejected by writers",
+        shows: "The pushes that segment writers reject because too much data waits for the bucket.",
         normal: "There are none.",
         action: "Add segment writers, unless Steps of a push shows slow uploads.",
         unit: "perSecond",
         whenEmpty: "None",
-        queries: { refused: rate(series("pyroscope_segment_writer_refused_pushes_total")) },
+        queries: { rejected: rate(series("pyroscope_segment_writer_rejected_pushes_total")) },
       },
     ],
     Scraping: [
@@ -144,7 +144,7 @@ export const writePath: Dashboard = {
       {
         title: "Data waiting in writers",
         shows: "The size of the pushes that each segment writer has not stored yet.",
-        normal: "It is far below `-segment-writer.max-in-flight-bytes`, at which pushes are refused.",
+        normal: "It is far below `-segment-writer.max-in-flight-bytes`, at which pushes are rejected.",
         action: "Check the bucket's latency. If that is normal, add segment writers.",
         unit: "bytes",
         queries: { "{{process}}": perProcess(series("pyroscope_segment_writer_in_flight_bytes")) },

@@ -31,7 +31,7 @@ securitySchemes:
   basic: { type: http, scheme: basic, description: The token is the password. The user name is ignored. }
 headers:
   Warning:
-    description: Why the answer may be incomplete, which parameters were ignored, and the error of an estimate.
+    description: Why the result may be incomplete, which parameters were ignored, and the error of an estimate.
     schema: { type: string }
   Explanation:
     description: The JSON form of `hearth.v1.Explanation`, which says what was read, why, and how long it took.
@@ -44,14 +44,14 @@ responses:
       WWW-Authenticate:
         description: Asks for a bearer token, if the credentials are the problem.
         schema: { type: string }
-    content: &refusal
+    content: &rejection
       application/json:
         schema: { $ref: "#/components/schemas/Error" }
   Forbidden:
     description: >-
       The caller lacks the role that docs/reference/roles.md lists, in this tenant or at all. Changes from a
-      page of another site are refused too.
-    content: *refusal
+      page of another site are rejected too.
+    content: *rejection
   Error:
     description: >-
       The request failed. If its HTTP method is wrong (405), or an RPC has the wrong content type (415),

@@ -14,7 +14,7 @@ import { parse, stringify } from "yaml";
 
 import { MessageSchemas } from "./message-schemas.ts";
 import { publicServiceNames } from "./public-services.ts";
-import { type Paths, withRefusals } from "./refusals.ts";
+import { type Paths, withRejections } from "./rejections.ts";
 import { servicePaths, serviceTag } from "./rpc-operations.ts";
 
 interface PlainRoutes {
@@ -56,7 +56,7 @@ function describeApi(registry: FileRegistry): object {
     return service;
   });
   const rpcPaths = services.flatMap((service) => servicePaths(service, schemas));
-  // Plain routes may answer with messages too.
+  // Plain routes may respond with messages too.
   for (const [, name = ""] of text.matchAll(/#\/components\/schemas\/([\w.]+)/gu)) {
     const message = registry.getMessage(name);
     if (message) schemas.refer(message);
@@ -64,7 +64,7 @@ function describeApi(registry: FileRegistry): object {
   return {
     ...base,
     tags: [...base.tags, ...services.map(serviceTag)],
-    paths: withRefusals({
+    paths: withRejections({
       ...base.paths,
       ...(Object.fromEntries(rpcPaths.filter(([path]) => !(path in base.paths))) as Paths),
     }),

@@ -18,8 +18,8 @@ info:
     default value, and may write a 64-bit integer as a string. Requests may also use the field names
     of the `.proto` files, as the descriptions do.
 
-    If the answer to a query may be incomplete, or a part of the query was ignored, the response
-    header `X-Hearth-Warning` says so. If the answer is an estimate, its last sentence states the error.
+    If the result of a query may be incomplete, or a part of the query was ignored, the response
+    header `X-Hearth-Warning` says so. If the result is an estimate, its last sentence states the error.
 
     With `-auth.file`, a request needs a token with the role that docs/reference/roles.md lists. Otherwise, it
     gets the status 401 or 403.
@@ -34,7 +34,7 @@ tags:
   - name: Assistants
     description: The tools for coding assistants. See docs/guides/mcp.md.
   - name: Sign-in
-    description: Sessions for browsers, on every port. Without `-auth.file`, these routes answer 404.
+    description: Sessions for browsers, on every port. Without `-auth.file`, these routes respond with 404.
   - name: Operators
     description: >-
       Functions for operators. With `-admin-server.mode=exclusive`, only the admin port serves them.
@@ -132,7 +132,7 @@ paths:
           example: checkout{region=eu}
         - name: OTLP-Profiles-Development-Version
           in: header
-          description: The version of the messages. Any value but 1 is refused.
+          description: The version of the messages. Any value but 1 is rejected.
           schema: { type: string }
           example: "1"
       requestBody:
@@ -153,7 +153,7 @@ paths:
         default:
           description: >-
             The export failed. The body is a `google.rpc.Status` in the encoding of the request, or an
-            `Error` if the request was refused before it was decoded.
+            `Error` if the request was rejected before it was decoded.
           content:
             application/json:
               schema:
@@ -395,7 +395,7 @@ paths:
     post:
       operationId: mcp
       tags: [Assistants]
-      summary: Answer a coding assistant through the Model Context Protocol
+      summary: Serve a coding assistant through the Model Context Protocol
       parameters:
         - $ref: "#/components/parameters/Tenant"
       requestBody:
@@ -414,13 +414,13 @@ paths:
               schema: { type: string }
         "202":
           description: The message was a notification.
-        "400": &refusedMessage
+        "400": &rejectedMessage
           description: A JSON-RPC error, or an ordinary one for a batch or a body that is too large.
           content:
             application/json:
               schema: { type: object }
-        "406": *refusedMessage
-        "415": *refusedMessage
+        "406": *rejectedMessage
+        "415": *rejectedMessage
         default: *error
 
   /sign-in:
@@ -636,7 +636,7 @@ paths:
             text/html: *text
             application/json:
               schema: { $ref: "#/components/schemas/hearth.metastore.v1.GetCompactionReportResponse" }
-        default: &refusal
+        default: &rejection
           description: "The request failed. The body is a page, or JSON with `Accept: application/json`."
           content:
             text/html: *text
@@ -645,7 +645,7 @@ paths:
     post:
       operationId: releaseBlocks
       tags: [Operators]
-      summary: Release quarantined blocks, or give up damaged ones
+      summary: Release quarantined blocks, or give up corrupt ones
       requestBody:
         required: true
         content:
@@ -662,12 +662,12 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/hearth.metastore.v1.ReleaseBlocksResponse" }
         "302": &back { description: The request succeeded. The redirect leads back to the page. }
-        default: *refusal
-  /damaged-blocks:
+        default: *rejection
+  /corrupt-blocks:
     get:
-      operationId: damagedBlocks
+      operationId: corruptBlocks
       tags: [Operators]
-      summary: List the blocks that this frontend's queries found damaged
+      summary: List the blocks that this frontend's queries found corrupt
       responses: &page
         "200":
           description: *pageOrJson
@@ -699,7 +699,7 @@ paths:
                 promote: { type: string }
                 demote: { type: string }
                 current-term: { type: string, description: The term that the page shows. }
-      responses: { "302": *back, default: *refusal }
+      responses: { "302": *back, default: *rejection }
   /metastore-client-test:
     get:
       operationId: metastoreClientTestPage

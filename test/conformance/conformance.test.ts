@@ -6,7 +6,7 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { differences } from "./differences.ts";
 import { loadGoldenCase, loadGoldenCases } from "./golden-case.ts";
 import { checkRealProfile } from "./real-profiles.ts";
-import { replayCase, recordedAnswer } from "./replay-case.ts";
+import { replayCase, recordedResponse } from "./replay-case.ts";
 import { meaningOf } from "./meaning.ts";
 
 /** The timeout is generous, because five cases run at once and slow each other down. */
@@ -50,7 +50,7 @@ describe("responses agree with those of Grafana Pyroscope", () => {
   );
 
   it.concurrent.each(realFileNames(/./u))(
-    "%s gives the independently computed answer",
+    "%s gives the independently computed result",
     async (file) => {
       expect(await checkRealProfile(server.url, file)).toEqual([]);
     },
@@ -68,7 +68,7 @@ describe("a listed difference", () => {
       const [name = "", id = ""] = place.split("/");
       const golden = loadGoldenCase(name);
       const step = golden.steps.find((each) => each.id === id) ?? { id };
-      expect(meaningOf(step, recordedAnswer(golden, step))).not.toEqual(meaningOf(step, better));
+      expect(meaningOf(step, recordedResponse(golden, step))).not.toEqual(meaningOf(step, better));
     }
   });
 });

@@ -1,10 +1,10 @@
-import type { Answer } from "./golden-case.ts";
+import type { GoldenResponse } from "./golden-case.ts";
 import { withJoinedCallees } from "./joined-callees.ts";
 
 /** A deliberate difference between Hearth's response and the response recorded from Pyroscope. */
 export interface Difference {
   readonly reason: string;
-  readonly better: Answer;
+  readonly better: GoldenResponse;
 }
 
 /**

@@ -14,7 +14,7 @@ export interface GoldenCase {
    */
   readonly steps: readonly Step[];
   /** Pyroscope's recorded responses, keyed by step ID. */
-  readonly answers: ReadonlyMap<string, Answer>;
+  readonly responses: ReadonlyMap<string, GoldenResponse>;
 }
 
 /** A request as described in the case file. `buildRequest` converts it to HTTP. */
@@ -93,7 +93,7 @@ export interface FormPart {
   readonly profile?: string;
 }
 
-export interface Answer {
+export interface GoldenResponse {
   readonly status: number;
   /** The media type of the response, without parameters such as the charset. */
   readonly contentType: string;
@@ -114,7 +114,7 @@ export function loadGoldenCase(name: string): GoldenCase {
   const folder = join(golden, "cases", name);
   const file = JSON.parse(readFileSync(join(folder, "case.json"), "utf8")) as CaseFile;
   const sent = file.send.map((step, index) => ({ as: "status", ...step, id: step.id ?? `send-${index}` }));
-  return { name, about: file.about, steps: [...sent, ...file.ask], answers: readAnswers(folder) };
+  return { name, about: file.about, steps: [...sent, ...file.ask], responses: readResponses(folder) };
 }
 
 /** Reads one of the profile files used by the golden cases. */
@@ -128,8 +128,8 @@ interface CaseFile {
   readonly ask: readonly Step[];
 }
 
-function readAnswers(folder: string): Map<string, Answer> {
+function readResponses(folder: string): Map<string, GoldenResponse> {
   const lines = readFileSync(join(folder, "answers.jsonl"), "utf8").trimEnd().split("\n");
-  const answers = lines.map((line) => JSON.parse(line) as Answer & { id: string });
-  return new Map(answers.map(({ id, ...answer }) => [id, answer]));
+  const responses = lines.map((line) => JSON.parse(line) as GoldenResponse & { id: string });
+  return new Map(responses.map(({ id, ...response }) => [id, response]));
 }

@@ -1,21 +1,24 @@
-import { type Answer, loadGoldenCase } from "./golden-case.ts";
+import { type GoldenResponse, loadGoldenCase } from "./golden-case.ts";
 import type { PprofJson } from "./pprof-rows.ts";
 
 /** Both corrected recordings have at most this many locations in a stack. */
 const KEPT_LOCATIONS = 5;
 
 /**
- * Derives the right answer to a query with `aggregate_callees` from a recording that has all line
+ * Derives the right response to a query with `aggregate_callees` from a recording that has all line
  * numbers. Only the innermost frame of each stack loses its line.
  *
- * @param steps.id - the step whose answer is corrected.
+ * @param steps.id - the step whose response is corrected.
  * @param steps.from - the step that has the stacks. Its values are multiplied by `scale`.
  */
-export function withJoinedCallees(name: string, steps: { id: string; from: string; scale: bigint }): Answer {
-  const { answers } = loadGoldenCase(name);
-  const recorded = answers.get(steps.id)!;
+export function withJoinedCallees(
+  name: string,
+  steps: { id: string; from: string; scale: bigint },
+): GoldenResponse {
+  const { responses } = loadGoldenCase(name);
+  const recorded = responses.get(steps.id)!;
   const header = recorded.body as Required<PprofJson>;
-  const source = answers.get(steps.from)!.body as Required<PprofJson>;
+  const source = responses.get(steps.from)!.body as Required<PprofJson>;
   const location = [...source.location];
   const sums = new Map<string, bigint>();
   for (const { locationId: [leafId, ...callers] = [], value = [] } of source.sample) {

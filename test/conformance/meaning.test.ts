@@ -94,11 +94,11 @@ describe("meaningOf", () => {
   });
 
   it("reduces an error to its status and code", () => {
-    const refusal = {
+    const rejection = {
       status: 400,
       contentType: "application/json",
       body: { code: "invalid_argument", message: "no" },
     };
-    expect(meaningOf({ id: "" }, refusal)).toEqual({ status: 400, code: "invalid_argument" });
+    expect(meaningOf({ id: "" }, rejection)).toEqual({ status: 400, code: "invalid_argument" });
   });
 });

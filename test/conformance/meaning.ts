@@ -1,5 +1,5 @@
 import { diffRows, flameRows } from "./flame-rows.ts";
-import type { Answer, Step } from "./golden-case.ts";
+import type { GoldenResponse, Step } from "./golden-case.ts";
 import { dotRows, treeRows } from "./graph-rows.ts";
 import { pprofMeaning, type PprofJson } from "./pprof-rows.ts";
 
@@ -8,8 +8,8 @@ import { pprofMeaning, type PprofJson } from "./pprof-rows.ts";
  * its HTTP status and Connect code. A successful response is stripped of irrelevant differences in
  * ordering and numbering.
  */
-export function meaningOf(step: Step, answer: Answer): unknown {
-  const { status, contentType, body } = answer;
+export function meaningOf(step: Step, response: GoldenResponse): unknown {
+  const { status, contentType, body } = response;
   if (status >= 400) return { status, code: (body as ErrorBody | null)?.code };
   const kind = step.as ?? kindByMethod.get(step.rpc?.split("/").at(-1) ?? "") ?? "json";
   if (kind === "status") return { status };

@@ -1,17 +1,20 @@
-/** Pushes the files in `test/fixtures/profiles`, and compares query results with the expected answers. */
+/**
+ * Pushes the files in `test/fixtures/profiles`, and compares query results with the expected
+ * results.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { parseRecording } from "@hearth/formats";
 import { stableJavaName } from "@hearth/symbols";
 
-import { COUNTING_RATE_HZ, differencesFromJdk } from "../../libs/formats/test/jfr/jdk-answers.ts";
+import { COUNTING_RATE_HZ, differencesFromJdk } from "../../libs/formats/test/jfr/jdk-results.ts";
 import { expectedText, hashStacks, realFile, stacksOf } from "../../libs/formats/test/real-files.ts";
 import { firstDifference } from "./first-difference.ts";
 import { pprofStacks } from "./pprof-stacks.ts";
 import { StoredProfiles, type Stacks } from "./stored-profiles.ts";
 
-/** The fields of the expected answers that we compare. Each format has only some of them. */
+/** The fields of the expected results that we compare. Each format has only some of them. */
 interface Facts {
   readonly format: string;
   readonly name: string;
@@ -34,7 +37,7 @@ type Comparison = readonly [actual: unknown, expected: unknown];
 const UNREADABLE = new Set(["broken-ap44-killed.jfr", "broken-jdk17-first-second.jfr"]);
 const SCALES: Readonly<Record<string, number>> = { seconds: 1e9, microseconds: 1e3, bytes: 1 };
 
-/** Returns the differences from the expected answer. Each file is stored in a tenant of its own. */
+/** Returns the differences from the expected result. Each file is stored in a tenant of its own. */
 export async function checkRealProfile(url: string, file: string): Promise<string[]> {
   const response = await push(url, file);
   const text = await response.text();

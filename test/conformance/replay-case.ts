@@ -1,7 +1,7 @@
 import { buildRequest, type HttpRequest } from "./build-request.ts";
 import { differences } from "./differences.ts";
 import { firstDifference } from "./first-difference.ts";
-import type { Answer, GoldenCase, Step } from "./golden-case.ts";
+import type { GoldenResponse, GoldenCase, Step } from "./golden-case.ts";
 import { meaningOf } from "./meaning.ts";
 import { tolerances } from "./tolerances.ts";
 
@@ -20,14 +20,17 @@ export async function replayCase(
   const disagreements: string[] = [];
   const kept = new Map<string, string>();
   for (const step of golden.steps) {
-    const answer = await exchange(urlOf, buildRequest(withKept(step, kept), golden.name));
+    const response = await exchange(urlOf, buildRequest(withKept(step, kept), golden.name));
     for (const [name, field] of Object.entries(step.keep ?? {}))
-      kept.set(name, (answer.body as Record<string, string>)[field] ?? "");
-    const wanted = wantedAnswer(golden, step);
-    const meanings = [meaningOf(step, wanted), meaningOf(step, withComparableCode(wanted, answer))] as const;
+      kept.set(name, (response.body as Record<string, string>)[field] ?? "");
+    const wanted = wantedResponse(golden, step);
+    const meanings = [
+      meaningOf(step, wanted),
+      meaningOf(step, withComparableCode(wanted, response)),
+    ] as const;
     const tolerance = tolerances[`${golden.name}/${step.id}`];
     const difference = firstDifference(...(tolerance?.(...meanings) ?? meanings));
-    if (difference !== undefined) disagreements.push(`${step.id}: ${difference}${explanation(answer)}`);
+    if (difference !== undefined) disagreements.push(`${step.id}: ${difference}${explanation(response)}`);
   }
   return disagreements;
 }
@@ -42,27 +45,30 @@ function withKept(step: Step, kept: ReadonlyMap<string, string>): Step {
  * Prepares the actual response for comparison. If the expected response is an error without a
  * Connect code, only the HTTP status can be compared, so the body is dropped.
  */
-function withComparableCode(wanted: Answer, { body, ...answer }: Answer): Answer {
+function withComparableCode(wanted: GoldenResponse, { body, ...response }: GoldenResponse): GoldenResponse {
   const isBare = wanted.status >= 400 && (wanted.body as { code?: unknown } | null)?.code === undefined;
-  return { ...answer, body: isBare ? null : body };
+  return { ...response, body: isBare ? null : body };
 }
 
 /** Returns the body of an error response, for the test output. */
-function explanation({ status, body }: Answer): string {
+function explanation({ status, body }: GoldenResponse): string {
   return status < 400 ? "" : ` (${JSON.stringify(body)})`;
 }
 
-export function recordedAnswer({ name, answers }: GoldenCase, { id }: Pick<Step, "id">): Answer {
-  const answer = answers.get(id);
-  if (answer === undefined) throw new Error(`no recorded response: case=${name} step=${id}`);
-  return answer;
+export function recordedResponse({ name, responses }: GoldenCase, { id }: Pick<Step, "id">): GoldenResponse {
+  const response = responses.get(id);
+  if (response === undefined) throw new Error(`no recorded response: case=${name} step=${id}`);
+  return response;
 }
 
-function wantedAnswer(golden: GoldenCase, step: Step): Answer {
-  return differences[`${golden.name}/${step.id}`]?.better ?? recordedAnswer(golden, step);
+function wantedResponse(golden: GoldenCase, step: Step): GoldenResponse {
+  return differences[`${golden.name}/${step.id}`]?.better ?? recordedResponse(golden, step);
 }
 
-async function exchange(urlOf: (path: string) => string, { path, ...request }: HttpRequest): Promise<Answer> {
+async function exchange(
+  urlOf: (path: string) => string,
+  { path, ...request }: HttpRequest,
+): Promise<GoldenResponse> {
   const response = await fetch(urlOf(path) + path, { ...(request as RequestInit), redirect: "manual" });
   const text = await response.text();
   const contentType = response.headers.get("content-type")?.split(";")[0] ?? "";

@@ -82,8 +82,8 @@ describe("a real Prometheus behind TLS and a token, and two rulers", () => {
   const rulers: ServerProcess[] = [];
   let prometheus: Prometheus;
   let storage: ServerProcess;
-  /** Runs after Prometheus has accepted a request, and before the ruler gets the answer. */
-  let beforeAnswer: (() => Promise<void>) | undefined;
+  /** Runs after Prometheus has accepted a request, and before the ruler gets the response. */
+  let beforeResponse: (() => Promise<void>) | undefined;
 
   const api = (): Tenant => new Tenant(rulers[0]!.url, "acme");
   const until = (what: string, isDone: () => unknown): Promise<void> =>
@@ -92,10 +92,10 @@ describe("a real Prometheus behind TLS and a token, and two rulers", () => {
       what: () => `${what}\n${rulers.map(({ logs }) => logs).join("\n")}`,
     });
   const states = async (): Promise<string[]> => {
-    const answer = (await api().call("hearth.v1.RulerService/ListRuleStatuses", {})) as {
+    const response = (await api().call("hearth.v1.RulerService/ListRuleStatuses", {})) as {
       rules: { state: string }[];
     };
-    return answer.rules.map(({ state }) => state);
+    return response.rules.map(({ state }) => state);
   };
 
   async function startProxy(): Promise<string> {
@@ -111,7 +111,7 @@ describe("a real Prometheus behind TLS and a token, and two rulers", () => {
           headers,
           body: await buffer(request),
         });
-        await beforeAnswer?.();
+        await beforeResponse?.();
         return status;
       };
       forward().then(
@@ -123,7 +123,7 @@ describe("a real Prometheus behind TLS and a token, and two rulers", () => {
     return `https://localhost:${(proxy.address() as AddressInfo).port}`;
   }
 
-  /** Pushes a profile twice, as an agent does that has missed the answer. */
+  /** Pushes a profile twice, as an agent does that has missed the response. */
   async function push(service: string, pod: string, timeMs: number, value: number): Promise<void> {
     const profile = buildPprof({
       sampleTypes: [["cpu", "nanoseconds"]],
@@ -167,10 +167,10 @@ describe("a real Prometheus behind TLS and a token, and two rulers", () => {
 
   async function untilRecorded(timeMs: number): Promise<void> {
     await until("all rules have caught up", async () => {
-      const answer = (await api().call("hearth.v1.RulerService/ListRuleStatuses", {})) as {
+      const response = (await api().call("hearth.v1.RulerService/ListRuleStatuses", {})) as {
         rules: { lastSuccessMs?: number }[];
       };
-      return answer.rules.every(({ lastSuccessMs = 0 }) => lastSuccessMs > timeMs);
+      return response.rules.every(({ lastSuccessMs = 0 }) => lastSuccessMs > timeMs);
     });
   }
 
@@ -227,7 +227,7 @@ describe("a real Prometheus behind TLS and a token, and two rulers", () => {
   );
 
   it(
-    "adds up to the totals of queries through kill -9, repeated pushes and an outage",
+    "adds up to the totals of queries through kill -9, retried pushes and an outage",
     async () => {
       const stop = new AbortController();
       const pushing = (async () => {
@@ -248,9 +248,9 @@ describe("a real Prometheus behind TLS and a token, and two rulers", () => {
       try {
         // The rulers die when Prometheus has their samples, but they don't know that yet.
         const killed = Promise.withResolvers<void>();
-        beforeAnswer = () => killAll().then(killed.resolve);
+        beforeResponse = () => killAll().then(killed.resolve);
         await killed.promise;
-        beforeAnswer = undefined;
+        beforeResponse = undefined;
         await restartAll();
         await untilRecorded(Date.now() - DELAY_MS);
 

@@ -49,7 +49,7 @@ describe("a deletion that would remove more than intended", () => {
     { method: "DeleteTenant", request: { selector: "{}" }, want: /^400 .*selector/ },
     { method: "DeleteProfiles", request: { selector: "{}", from: TIME_MS }, want: /^400 .*from/ },
     { method: "DeleteProfiles", request: { selector: "{}", start: TIME_MS / 1000 }, want: /^400 .*seconds/ },
-  ])("is refused: $method $request", async ({ method, request, want }) => {
+  ])("is rejected: $method $request", async ({ method, request, want }) => {
     const path = `hearth.deletion.v1.ProfileDeletionService/${method}`;
     expect(await post("deleting", path, { ...request, reason: "test", requestedBy: "test" })).toMatch(want);
   });
@@ -58,13 +58,13 @@ describe("a deletion that would remove more than intended", () => {
 describe("a label that starts with a byte order mark", () => {
   it("stays different from the label without it", async () => {
     await push("marks", { service_name: "shop", "\ufeffservice_name": "other", pod: "\ufeffa" }, [profile()]);
-    const answer = await query("marks", "Series", { labelNames: ["pod", "service_name"] });
-    expect(answer).toContain('{"name":"pod","value":"\ufeffa"},{"name":"service_name","value":"shop"}');
+    const response = await query("marks", "Series", { labelNames: ["pod", "service_name"] });
+    expect(response).toContain('{"name":"pod","value":"\ufeffa"},{"name":"service_name","value":"shop"}');
   });
 });
 
 describe("a small query with a large cost", () => {
-  it("is refused if its tree repeats a long name too often", async () => {
+  it("is rejected if its tree repeats a long name too often", async () => {
     await push("tree", {}, [
       profile({ samples: [{ stack: times(600, () => "x".repeat(60_000)), values: [1] }] }),
     ]);
@@ -82,7 +82,7 @@ describe("a small query with a large cost", () => {
     expect(Buffer.from(tree, "base64").toString("latin1").split(name)).toHaveLength(41);
   });
 
-  it("is refused if it lists megabytes of label values", async () => {
+  it("is rejected if it lists megabytes of label values", async () => {
     const part = (prefix: number) =>
       profile({
         samples: times(1500, (index) => ({
@@ -97,8 +97,8 @@ describe("a small query with a large cost", () => {
 
   it("groups by a repeated label once", async () => {
     await push("groups", { pod: "a" }, [profile()]);
-    const answer = await query("groups", "SelectSeries", { step: 15, groupBy: ["pod", "pod"] });
-    expect(answer).toContain('"labels":[{"name":"pod","value":"a"}]');
+    const response = await query("groups", "SelectSeries", { step: 15, groupBy: ["pod", "pod"] });
+    expect(response).toContain('"labels":[{"name":"pod","value":"a"}]');
   });
 
   it.each([
@@ -121,15 +121,15 @@ describe("a small query with a large cost", () => {
       request: { labelSelector: `{a=~"(${"x".repeat(3000)}"}` },
       want: 'characters)"}',
     },
-  ])("is refused briefly with $name", async ({ request, want }) => {
-    const answer = await query("costly", "SelectSeries", { step: 15, ...request });
-    expect(answer).toMatch(/^400 /);
-    expect(answer).toContain(want);
+  ])("is rejected briefly with $name", async ({ request, want }) => {
+    const response = await query("costly", "SelectSeries", { step: 15, ...request });
+    expect(response).toMatch(/^400 /);
+    expect(response).toContain(want);
   });
 });
 
 describe("an invalid request", () => {
-  it("is refused if a relative time lacks its offset", async () => {
+  it("is rejected if a relative time lacks its offset", async () => {
     expect((await get(`pyroscope/render?query=${QUERY.profileTypeID}{}&from=now-`)).status).toBe(400);
   });
 
@@ -146,7 +146,7 @@ describe("an invalid request", () => {
     },
   );
 
-  it("is refused if maxNodes is not a number", async () => {
+  it("is rejected if maxNodes is not a number", async () => {
     const response = await get(`pyroscope/render?query=${QUERY.profileTypeID}{}&from=now-1h&maxNodes=abc`);
     expect(await response.text()).toContain("not a number of nodes");
   });
@@ -164,7 +164,7 @@ describe("an invalid request", () => {
     expect(`${response.status} ${await response.text()}`).toMatch(want);
   });
 
-  it("is refused if the message in its URL is not base64", async () => {
+  it("is rejected if the message in its URL is not base64", async () => {
     const response = await get("querier.v1.QuerierService/Series?encoding=proto&base64=1&message=!!!");
     expect(response.status).toBe(400);
   });
@@ -189,11 +189,11 @@ describe("an invalid request", () => {
   });
 
   it("is not told that others are stored if all of its profiles fail", async () => {
-    const answer = await push("failing", {}, [Buffer.from("junk"), Buffer.from("junk")]);
-    expect(answer).toContain("2 of 2 profiles failed; profile 0");
+    const response = await push("failing", {}, [Buffer.from("junk"), Buffer.from("junk")]);
+    expect(response).toContain("2 of 2 profiles failed; profile 0");
   });
 
-  it("is refused if it asks for the health of a huge name", async () => {
+  it("is rejected if it asks for the health of a huge name", async () => {
     const client = createClient(
       Health,
       createGrpcTransport({ baseUrl: server.url, idleConnectionTimeoutMs: 1 }),
@@ -204,12 +204,12 @@ describe("an invalid request", () => {
 });
 
 describe("a small upload that grows when it is stored", () => {
-  it("is refused if many profiles share large labels", async () => {
+  it("is rejected if many profiles share large labels", async () => {
     const profiles = times(100, () => profile());
     expect(await push("growing", { a: "x".repeat(100_000) }, profiles)).toMatch(/^400 .*labels and IDs/);
   });
 
-  it("is refused if its profiles exceed the limit only together", async () => {
+  it("is rejected if its profiles exceed the limit only together", async () => {
     const samples = times(300, (index) => ({ stack: ["main"], values: [1], labels: { id: String(index) } }));
     const labels = Object.fromEntries(times(20, (index) => [`a${index}`, "x".repeat(2000)]));
     expect(
@@ -228,21 +228,21 @@ describe("a small upload that grows when it is stored", () => {
     expect(await push("slow", {}, [profile()])).toMatch(/^429 /);
   });
 
-  it("is refused if sample types multiply its series", async () => {
+  it("is rejected if sample types multiply its series", async () => {
     const sampleTypes = times(100, (index) => [`type${index}`, "count"] as const);
     const samples = times(200, (index) => ({
       stack: ["main"],
       values: times(100, () => 1),
       labels: { id: String(index) },
     }));
-    const answer = await push("growing", { a: "x".repeat(2000) }, [profile({ sampleTypes, samples })]);
-    expect(answer).toMatch(/^400 .*expands to/);
+    const response = await push("growing", { a: "x".repeat(2000) }, [profile({ sampleTypes, samples })]);
+    expect(response).toMatch(/^400 .*expands to/);
   });
 
-  it("is refused if many services share long symbols", async () => {
+  it("is rejected if many services share long symbols", async () => {
     const samples = times(600, (index) => ({ stackIndex: 1, values: [1], attributeIndices: [index + 1] }));
     const profiles = [{ sampleType: { typeStrindex: 1, unitStrindex: 2 }, samples }];
-    const answer = await post("growing", "v1development/profiles", {
+    const response = await post("growing", "v1development/profiles", {
       resourceProfiles: [{ scopeProfiles: [{ profiles }] }],
       dictionary: {
         stringTable: ["", "events", "count", "service.name", "x".repeat(60_000)],
@@ -256,7 +256,7 @@ describe("a small upload that grows when it is stored", () => {
         ],
       },
     });
-    expect(answer).toMatch(/^400 .*expands to/);
+    expect(response).toMatch(/^400 .*expands to/);
   });
 });
 

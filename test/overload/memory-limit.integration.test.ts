@@ -30,7 +30,7 @@ async function ingest(name: string, format = "folded", body = "main;work 7"): Pr
 }
 
 it(
-  "scales the allowance for JSON in worker threads",
+  "scales the limit for JSON in worker threads",
   async () => {
     expect(await ingest("shop", "cpuprofile", "[".repeat(2 ** 21))).toContain(
       "limit=134217728 bytes (follows -memory-limit)",
@@ -40,7 +40,7 @@ it(
 );
 
 it(
-  "refuses new services once a tenant's part of the index is full, and suggests the known ones",
+  "rejects new services once a tenant's part of the index is full, and suggests the known ones",
   async () => {
     expect(await ingest("shop")).toMatch(/^200/u);
     expect(await ingest("cart")).toMatch(/^429.*part of the index is full/su);
@@ -53,7 +53,7 @@ it(
 );
 
 it(
-  "refuses a deletion that would take much memory",
+  "rejects a deletion that would take much memory",
   async () => {
     const selector = `{${["a", "b", "c"].map((name) => `${name}="${"x".repeat(4000)}"`).join()}}`;
     const response = await fetch(`${server.url}/hearth.deletion.v1.ProfileDeletionService/DeleteProfiles`, {
@@ -67,7 +67,7 @@ it(
 );
 
 it(
-  "refuses an upload that can never fit into memory, before it costs a thread",
+  "rejects an upload that can never fit into memory, before it costs a thread",
   async () => {
     const dir = join(folder.path, "generous");
     await using generous = await ServerProcess.start({

@@ -41,7 +41,7 @@ const GZIP = { "content-encoding": "gzip" };
 const MIB = 2 ** 20;
 const zeros = gzipSync(Buffer.alloc(100 * MIB));
 
-interface Answer {
+interface RawResponse {
   readonly status: number;
   readonly text: string;
 }
@@ -49,7 +49,7 @@ interface Answer {
 interface Attack {
   readonly name: string;
   /** The status and a part of the body, which show that the attack reached the code it aims at. */
-  readonly want: Answer;
+  readonly want: RawResponse;
   readonly path: string;
   readonly headers?: Record<string, string>;
   readonly body: () => Uint8Array;
@@ -217,11 +217,13 @@ describe("while one tenant overloads the server with pushes", () => {
     "other tenants can push, and memory stays bounded: $name",
     async ({ path, headers, body, times = 1, want, mayNotFit }) => {
       const content = body();
-      const send = (): Promise<Answer> =>
+      const send = (): Promise<RawResponse> =>
         post(server.url + path, { tenant: "attacker", headers, body: content });
-      const answers = await expectNoHarm(() => Promise.all(Array.from({ length: times }, send)));
+      const responses = await expectNoHarm(() => Promise.all(Array.from({ length: times }, send)));
       const wanted = { status: want.status, text: expect.stringContaining(want.text) };
-      const admitted = answers.filter(({ text }) => !(mayNotFit && text.includes("too many large requests")));
+      const admitted = responses.filter(
+        ({ text }) => !(mayNotFit && text.includes("too many large requests")),
+      );
       expect(admitted).toEqual(Array.from({ length: admitted.length || 1 }, () => wanted));
     },
     ATTACK_TIMEOUT_MS,
@@ -282,7 +284,7 @@ async function post(
     headers,
     body,
   }: { tenant: string; headers?: Record<string, string> | undefined; body: Uint8Array },
-): Promise<Answer> {
+): Promise<RawResponse> {
   const response = await fetch(url, {
     method: "POST",
     headers: { "x-scope-orgid": tenant, ...headers },

@@ -30,7 +30,7 @@ const query = encodeURIComponent(TYPE + names.labelSelector);
 
 /**
  * A few kilobytes of profiles describe 150 MB of labels here, and 7 MB of names. Each way to ask
- * for them must end at the same limit, before the server has built what it then refuses.
+ * for them must end at the same limit, before the server has built what it then rejects.
  */
 describe("a response that exceeds -query-frontend.max-response-size", () => {
   const folder = temporaryFolder("overload-responses");
@@ -136,7 +136,7 @@ describe("a response that exceeds -query-frontend.max-response-size", () => {
       },
     },
   ])(
-    "is refused: $path",
+    "is rejected: $path",
     async ({ path, message }) => {
       const { result, longestBlock, memoryGrowth } = await server.duringCalmest(MAX_BLOCK, () =>
         send(path, message),

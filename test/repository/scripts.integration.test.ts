@@ -25,7 +25,7 @@ const HELP: Record<string, (name: string) => string | undefined> = {
 };
 
 describe("--help", () => {
-  it.each(Object.keys(scripts).filter((name) => name !== "prestart"))("is answered by %s", (name) => {
+  it.each(Object.keys(scripts).filter((name) => name !== "prestart"))("is handled by %s", (name) => {
     expect(run(name, "--help")).toMatchObject({
       status: 0,
       stdout: expect.stringMatching(/usage|^ +npm (?:run|test) /imu),
@@ -49,7 +49,7 @@ describe("--help", () => {
     ["suite", "fuzz"],
     ["bench", "raft"],
     ["bench", "tree"],
-  ])("is answered by %s %s", (script, name) => {
+  ])("is handled by %s %s", (script, name) => {
     expect(run(script, `${name} --help`)).toEqual({
       status: 0,
       stdout: expect.stringContaining(`npm run ${script} -- ${name}`),
@@ -63,7 +63,7 @@ describe("a script that takes a name", () => {
     expect(run(script, "")).toEqual(run(script, "--help"));
   });
 
-  it.each(Object.keys(NAMES))("%s refuses an unknown one, and says which exist", (script) => {
+  it.each(Object.keys(NAMES))("%s rejects an unknown one, and says which exist", (script) => {
     const { status, stderr } = run(script, "constructor");
     expect(status).toBe(2);
     expect(stderr).toMatch(/^unknown \w+ "constructor"; choose one of: /u);

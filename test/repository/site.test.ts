@@ -58,7 +58,7 @@ describe("the pages of the site", () => {
     expect([...copies]).toEqual([["repository/deploy/rules/a.yaml", "deploy/rules/a.yaml"]]);
   });
 
-  it("are refused if a link is dead", () => {
+  it("are rejected if a link is dead", () => {
     expect(() => siteWith("[a](gone.md)")).toThrow("dead link: page=docs/guides/a.md link=gone.md");
   });
 });

@@ -22,7 +22,7 @@ export interface BlockObject {
    */
   readonly isPoisoned: boolean;
   /** Whether the object is corrupt and cannot be read. */
-  readonly isDamaged: boolean;
+  readonly isCorrupt: boolean;
 }
 
 export interface LetterObject {

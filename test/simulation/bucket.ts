@@ -76,8 +76,8 @@ export class Bucket {
   *retried<T>(operation: () => Steps<T | InDoubt>, withinMs = Infinity): Steps<T | InDoubt> {
     const untilMs = this.#world.queue.nowMs + withinMs;
     for (let attempt = 1; ; attempt++) {
-      const answer = yield* operation();
-      if (answer !== IN_DOUBT || attempt === ATTEMPTS || this.#world.queue.nowMs > untilMs) return answer;
+      const result = yield* operation();
+      if (result !== IN_DOUBT || attempt === ATTEMPTS || this.#world.queue.nowMs > untilMs) return result;
       yield* wait<void>((resume) => this.#world.queue.after(200 * 2 ** attempt, resume));
     }
   }

@@ -81,12 +81,12 @@ export class Deleter {
   *#delete(request: DeletionRequest): Steps<void> {
     const { deletions, metastore, world } = this.#deps;
     for (let attempt = 0; attempt < TRIES; attempt++) {
-      const answer = yield* metastore.call((node) => metastore.requestDeletion(node, request));
-      if (answer.type === "answered") {
-        if (answer.value === undefined) return;
-        deletions.acknowledged(answer.value);
+      const response = yield* metastore.call((node) => metastore.requestDeletion(node, request));
+      if (response.type === "responded") {
+        if (response.value === undefined) return;
+        deletions.acknowledged(response.value);
         world.seen.note("deletion acknowledged");
-        if (attempt > 0) world.seen.note("deletion request repeated");
+        if (attempt > 0) world.seen.note("deletion request retried");
         return;
       }
       yield* wait<void>((resume) => world.queue.after(this.#dice.between(50, 5_000), resume));

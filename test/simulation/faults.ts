@@ -83,7 +83,7 @@ export class Faults {
       case "jump-clock":
         node.clock.set(dice.between(-1, 1) * world.swarm.nodeSkewMs);
         break;
-      case "damage-object":
+      case "corrupt-object":
       case "lose-object":
         this.#harm(kind);
         break;
@@ -125,7 +125,7 @@ export class Faults {
   }
 
   /** Picks a random registered block, and corrupts or removes its object in the bucket. */
-  #harm(kind: "damage-object" | "lose-object"): void {
+  #harm(kind: "corrupt-object" | "lose-object"): void {
     const { bucket, ledger, world } = this.#deps;
     const ids = [...ledger.live.keys()];
     if (ids.length === 0) return;
@@ -135,6 +135,6 @@ export class Faults {
     ledger.harm(id);
     world.trace(() => `fault: ${kind} ${id}`);
     if (kind === "lose-object") bucket.objects.delete(keyOf(meta));
-    else if (object?.type === "block") bucket.objects.set(keyOf(meta), { ...object, isDamaged: true });
+    else if (object?.type === "block") bucket.objects.set(keyOf(meta), { ...object, isCorrupt: true });
   }
 }

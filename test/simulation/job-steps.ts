@@ -44,8 +44,8 @@ function* compact(job: CompactionJob, { bucket, world, code }: JobDeps): Steps<J
     const object = yield* bucket.retried(() => bucket.get(blockObjectKey(source)));
     if (object === IN_DOUBT) return STORAGE;
     if (object?.type !== "block") faults.push({ block: source.id, kind: "missing", reason: "no object" });
-    else if (object.isDamaged || versionOf(object.meta) !== versionOf(source))
-      faults.push({ block: source.id, kind: "damaged", reason: "another checksum" });
+    else if (object.isCorrupt || versionOf(object.meta) !== versionOf(source))
+      faults.push({ block: source.id, kind: "corrupt", reason: "another checksum" });
     else objects.set(source.id, object);
   }
   if (faults.length > 0) return failure("bad_input", "faulty sources", faults);
@@ -67,7 +67,7 @@ function* compact(job: CompactionJob, { bucket, world, code }: JobDeps): Steps<J
     const stored = yield* bucket.retried(() => bucket.put(blockObjectKey(output.meta), output));
     if (stored === IN_DOUBT) return STORAGE;
   }
-  if (dropped.repeatedRows > 0) world.seen.note("repeated rows merged");
+  if (dropped.duplicateRows > 0) world.seen.note("duplicate rows merged");
   if (dropped.deletedRows.size > 0)
     world.seen.note(job.deletions.isRewrite ? "block rewritten" : "deleted rows dropped by a merge");
   if (dropped.summedRows > 0) world.seen.note("rows summed");
@@ -82,7 +82,7 @@ function* deleteObjects(job: ObjectRemovalJob, { bucket, world }: JobDeps): Step
   const faults = job.successors.flatMap((block): SourceFault[] => {
     const object = bucket.objects.get(blockObjectKey(block));
     if (object?.type !== "block") return [{ block: block.id, kind: "missing", reason: "no object" }];
-    return object.isDamaged ? [{ block: block.id, kind: "damaged", reason: "another checksum" }] : [];
+    return object.isCorrupt ? [{ block: block.id, kind: "corrupt", reason: "another checksum" }] : [];
   });
   if (faults.length > 0) {
     world.seen.note("objects kept for a faulty block");

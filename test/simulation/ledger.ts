@@ -20,7 +20,7 @@ interface BlockLife {
    */
   removedMs: number | undefined;
   /**
-   * Whether an injected fault corrupted or removed the object. If so, the damage does not count as
+   * Whether an injected fault corrupted or removed the object. If so, the loss does not count as
    * a bug in the pipeline.
    */
   isHarmed: boolean;

@@ -14,7 +14,7 @@ import type { World } from "./world.ts";
 
 export interface MergedObjects {
   readonly outputs: readonly BlockObject[];
-  readonly repeatedRows: number;
+  readonly duplicateRows: number;
   readonly deletedRows: ReadonlyMap<string, number>;
   readonly summedRows: number;
 }
@@ -42,7 +42,7 @@ export function mergeObjects(
   const plan = planMerge(job.sources, isRewrite, job.outputLevel);
   const tier = tierOfLevel(job.outputLevel);
   const deletions = list.map(compileDeletion);
-  let repeatedRows = 0;
+  let duplicateRows = 0;
   let summedRows = 0;
   const deletedRows = new Map<string, number>();
   const merged = plan.outputs.flatMap(({ tenant, datasets }) => {
@@ -56,7 +56,7 @@ export function mergeObjects(
     );
     if (left.length < all.length) deletedRows.set(tenant, all.length - left.length);
     const distinct = [...new Set(left)].toSorted((a, b) => a - b);
-    repeatedRows += left.length - distinct.length;
+    duplicateRows += left.length - distinct.length;
     const isSum = tier !== undefined && tier.resolutionMs > 0;
     const rows = isSum ? sums.sumByTime(distinct, tier.resolutionMs) : distinct;
     summedRows += distinct.length - rows.length;
@@ -84,19 +84,19 @@ export function mergeObjects(
       rows: new Map([[tenant, rows]]),
       segments,
       isPoisoned: false,
-      isDamaged: false,
+      isCorrupt: false,
     };
   });
-  return { outputs, repeatedRows, deletedRows, summedRows };
+  return { outputs, duplicateRows, deletedRows, summedRows };
 }
 
-/** Simulates building a rollup. It keeps the rows for the judge to find. */
+/** Simulates building a rollup. It keeps the rows for the checker to find. */
 export function rollUpObjects(
   sources: readonly BlockObject[],
   period: RollupPeriod,
   { streams }: World,
 ): MergedObjects {
-  const dropped = { repeatedRows: 0, deletedRows: new Map(), summedRows: 0 };
+  const dropped = { duplicateRows: 0, deletedRows: new Map(), summedRows: 0 };
   const { tenant } = sources[0]!.meta;
   const rows = [...new Set(sources.flatMap((source) => source.rows.get(tenant)!))].filter((row) =>
     isIn(row, period),
@@ -111,7 +111,7 @@ export function rollUpObjects(
     rows: new Map([[tenant, rows]]),
     segments: new Set(),
     isPoisoned: false,
-    isDamaged: false,
+    isCorrupt: false,
   };
   return { outputs: [rollup], ...dropped };
 }

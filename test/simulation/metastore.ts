@@ -20,7 +20,7 @@ import {
   encodeRequestDeletion,
   encodeDecisions,
 } from "../../services/metastore/src/state/command-codec.ts";
-import type { BlockRefusal } from "../../services/metastore/src/state/command-result.ts";
+import type { BlockRejection } from "../../services/metastore/src/state/command-result.ts";
 import { type MatchingBlock, queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
 import { pollResponse } from "../../services/metastore/src/leader/job-broker.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
@@ -44,12 +44,14 @@ import {
  * The result of a call, as seen by the client. If the result is `unavailable`, the client cannot
  * tell whether the call took effect.
  */
-export type Answer<T> = { readonly type: "answered"; readonly value: T } | { readonly type: "unavailable" };
+export type RpcResult<T> =
+  | { readonly type: "responded"; readonly value: T }
+  | { readonly type: "unavailable" };
 
 /** Sees what the leader plans for a worker, and what it tells the worker. */
 export interface PollObserver {
   planned(state: MetastoreState, assignments: readonly Decision[], now: Now): void;
-  answered(state: MetastoreState, poll: Poll, plan: ReportPlan, result: PollResult): void;
+  polled(state: MetastoreState, poll: Poll, plan: ReportPlan, result: PollResult): void;
 }
 
 const UNAVAILABLE = { type: "unavailable" } as const;
@@ -63,35 +65,35 @@ export class Metastore {
   readonly #world: World;
   readonly #log: ReplicatedLog;
   readonly #bucket: Bucket;
-  readonly #judge: PollObserver;
+  readonly #checker: PollObserver;
 
-  constructor(world: World, log: ReplicatedLog, bucket: Bucket, judge: PollObserver) {
-    this.#judge = judge;
+  constructor(world: World, log: ReplicatedLog, bucket: Bucket, checker: PollObserver) {
+    this.#checker = checker;
     this.#world = world;
     this.#log = log;
     this.#bucket = bucket;
   }
 
   /** Calls the current leader. Requests and responses can get lost. */
-  *call<T>(serve: (node: MetaNode) => Steps<Answer<T>>): Steps<Answer<T>> {
+  *call<T>(serve: (node: MetaNode) => Steps<RpcResult<T>>): Steps<RpcResult<T>> {
     const { queue, streams, swarm } = this.#world;
     const { net } = streams;
-    return yield* wait<Answer<T>>((resume) => {
-      let isAnswered = false;
-      const answer = (value: Answer<T>): void => {
-        if (isAnswered) return;
-        isAnswered = true;
+    return yield* wait<RpcResult<T>>((resume) => {
+      let hasResponded = false;
+      const respond = (value: RpcResult<T>): void => {
+        if (hasResponded) return;
+        hasResponded = true;
         resume(value);
       };
       const lossRate = this.#world.isRough ? swarm.rpcLossRate : 0;
-      queue.after(swarm.rpcTimeoutMs, () => answer(UNAVAILABLE));
+      queue.after(swarm.rpcTimeoutMs, () => respond(UNAVAILABLE));
       if (net.chance(lossRate / 2)) return;
       queue.after(net.exponential(swarm.rpcDelayMs), () => {
         const node = this.#log.leader;
         if (!node?.canLead) return;
         node.machine.run(serve(node), (value) => {
           if (net.chance(lossRate / 2)) this.#world.trace(() => `${node.name}: a response is lost`);
-          else queue.after(net.exponential(swarm.rpcDelayMs), () => answer(value));
+          else queue.after(net.exponential(swarm.rpcDelayMs), () => respond(value));
         });
       });
     });
@@ -101,21 +103,21 @@ export class Metastore {
   *addBlocks(
     node: MetaNode,
     request: Pick<Registration, "packedBlocks">,
-  ): Steps<Answer<readonly BlockRefusal[]>> {
-    const { valid, refusals } = checkBlocks(request.packedBlocks);
+  ): Steps<RpcResult<readonly BlockRejection[]>> {
+    const { valid, rejections } = checkBlocks(request.packedBlocks);
     for (let left = valid, attempt = 1; left.length > 0; attempt++) {
-      const refused = attempt > LOOKUP_ATTEMPTS ? undefined : yield* this.#attempt(node, left);
-      if (!refused) return UNAVAILABLE;
-      const again = new Set(refused.flatMap(({ block, reason }) => (reason === LOOK_AGAIN ? [block] : [])));
+      const rejected = attempt > LOOKUP_ATTEMPTS ? undefined : yield* this.#attempt(node, left);
+      if (!rejected) return UNAVAILABLE;
+      const again = new Set(rejected.flatMap(({ block, reason }) => (reason === LOOK_AGAIN ? [block] : [])));
       if (again.size > 0) this.#world.seen.note("lookup overtaken by a removal");
-      refusals.push(...refused.filter(({ reason }) => reason !== LOOK_AGAIN));
+      rejections.push(...rejected.filter(({ reason }) => reason !== LOOK_AGAIN));
       left = left.filter(({ block }) => again.has(block.id));
     }
-    return { type: "answered", value: refusals };
+    return { type: "responded", value: rejections };
   }
 
   /** Returns undefined if the outcome is unknown. */
-  *#attempt(node: MetaNode, valid: readonly ValidBlock[]): Steps<BlockRefusal[] | undefined> {
+  *#attempt(node: MetaNode, valid: readonly ValidBlock[]): Steps<BlockRejection[] | undefined> {
     const { seen } = this.#world;
     const { state } = node;
     const { watermarks } = state.compaction.tombstones;
@@ -134,9 +136,9 @@ export class Metastore {
           object ? "block below a watermark had its object" : "block below a watermark had no object",
         );
     }
-    const refusals = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
+    const rejections = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
     const blocks = valid.filter(({ block }) => !gone.has(block.id));
-    if (blocks.length === 0) return refusals;
+    if (blocks.length === 0) return rejections;
     const ids = blocks.map(({ block }) => block.id);
     yield* this.#stall(node, ids);
     const proposed = yield* this.#log.propose(node, { type: "blocks", ids }, (envelope) =>
@@ -145,22 +147,22 @@ export class Metastore {
     if (proposed.type !== "applied") return undefined;
     if (proposed.result.type !== "blocks-added")
       throw new Error(`unexpected result of a registration: type=${proposed.result.type}`);
-    return [...refusals, ...proposed.result.refusals];
+    return [...rejections, ...proposed.result.rejections];
   }
 
   /**
-   * Holds up a repeated registration between the lookups and the proposal, so that the block's
+   * Holds up a retried registration between the lookups and the proposal, so that the block's
    * object can be removed in between. Only watermarks are safe against a delay of any length.
    */
   *#stall({ state }: MetaNode, ids: readonly string[]): Steps<void> {
     const { isRough, queue, streams, swarm } = this.#world;
-    const isRepeated = ids.some((id) => state.compaction.tombstones.has(id));
-    if (!isRough || !isRepeated || !streams.net.chance(swarm.stallRate)) return;
+    const isRetry = ids.some((id) => state.compaction.tombstones.has(id));
+    if (!isRough || !isRetry || !streams.net.chance(swarm.stallRate)) return;
     yield* wait<void>((resume) => queue.after(streams.net.between(0, MAX_STALL_MS), resume));
   }
 
   /** Handles a worker's poll for jobs, simulating the production `JobBroker`. */
-  *pollJobs(node: MetaNode, request: PollJobsRequest): Steps<Answer<PollJobsResponse>> {
+  *pollJobs(node: MetaNode, request: PollJobsRequest): Steps<RpcResult<PollJobsResponse>> {
     const { compaction } = this.#world.swarm;
     const poll = validatePoll(request, compaction);
     const plan = planReports(node.state, poll, this.#log.now(node));
@@ -170,13 +172,13 @@ export class Metastore {
     if (!reported) return UNAVAILABLE;
     // Unlike the broker, we let workers race for the same jobs, so that decisions go stale.
     const assignments = new JobScheduler(node.state, poll, this.#log.now(node)).assignJobs();
-    this.#judge.planned(node.state, assignments, this.#log.now(node));
+    this.#checker.planned(node.state, assignments, this.#log.now(node));
     if (assignments.length > 0 && !(yield* this.#record(node, poll.worker, assignments))) return UNAVAILABLE;
     const result = pollResult(node.state, poll, plan, reported.skipped);
-    this.#judge.answered(node.state, poll, plan, result);
+    this.#checker.polled(node.state, poll, plan, result);
     if (assignments.length === 0 && result.assigned.length > 0)
       this.#world.seen.note("job sent again after its response was lost");
-    return { type: "answered", value: pollResponse(result, node.state, compaction.leaseMs) };
+    return { type: "responded", value: pollResponse(result, node.state, compaction.leaseMs) };
   }
 
   /** Returns undefined if the outcome is unknown. */
@@ -199,20 +201,20 @@ export class Metastore {
    * @returns the number assigned to the deletion, or undefined if the request was rejected because
    *   of a limit.
    */
-  *requestDeletion(node: MetaNode, request: DeletionRequest): Steps<Answer<number | undefined>> {
+  *requestDeletion(node: MetaNode, request: DeletionRequest): Steps<RpcResult<number | undefined>> {
     const proposed = yield* this.#log.propose(node, { type: "deletion" }, (envelope) =>
       encodeRequestDeletion(request, envelope),
     );
     if (proposed.type !== "applied") return UNAVAILABLE;
     const { result } = proposed;
-    return { type: "answered", value: result.type === "deletion-requested" ? result.number : undefined };
+    return { type: "responded", value: result.type === "deletion-requested" ? result.number : undefined };
   }
 
   /**
    * Waits for the node to apply every entry committed so far, and then starts a query for the
    * tenant's blocks. The caller runs its steps, so that they can take longer than a call may.
    */
-  *blocksOf(node: MetaNode, tenant: string): Steps<Answer<Stepwise<MatchingBlock[]>>> {
+  *blocksOf(node: MetaNode, tenant: string): Steps<RpcResult<Stepwise<MatchingBlock[]>>> {
     const { committed } = this.#log;
     const { queue, swarm } = this.#world;
     for (let attempt = 0; node.applied < committed; attempt++) {
@@ -221,7 +223,7 @@ export class Metastore {
     }
     const query = { tenants: [tenant], startMs: 0, endMs: Infinity, predicates: [] };
     const { index, deletions } = node.state;
-    return { type: "answered", value: queryMetadata(index, deletions.scopes, query) };
+    return { type: "responded", value: queryMetadata(index, deletions.scopes, query) };
   }
 
   /**
@@ -260,11 +262,11 @@ export class Metastore {
       if (letter?.type === "letter") letters.push({ key, block: letter.block });
     }
     if (letters.length === 0) return true;
-    const answer = yield* this.addBlocks(node, {
+    const response = yield* this.addBlocks(node, {
       packedBlocks: letters.map(({ block }) => packBlockMeta(blockMetaFromWire(block))),
     });
-    if (answer.type === "unavailable") return false;
-    const reasons = new Map(answer.value.map(({ block, reason }) => [block, reason]));
+    if (response.type === "unavailable") return false;
+    const reasons = new Map(response.value.map(({ block, reason }) => [block, reason]));
     for (const { key, block } of letters) {
       if (!isSettled(reasons.get(block.id))) continue;
       this.#world.seen.note("dead letter registered");

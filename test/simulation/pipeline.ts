@@ -1,14 +1,14 @@
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { DEAD_LETTERS_PREFIX } from "@hearth/object-store";
 
-import { judgeOutput, isOld } from "../../services/metastore/src/leader/orphans/judge-sweep.ts";
+import { classifyOutput, isOld } from "../../services/metastore/src/leader/orphans/classify-orphans.ts";
 import { dueRemovals } from "../../services/metastore/src/planning/removals.ts";
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { BlockObject } from "./blocks.ts";
 import { Bucket } from "./bucket.ts";
 import { Deleter } from "./deleter.ts";
 import { Faults } from "./faults.ts";
-import { Judge } from "./judge.ts";
+import { Checker } from "./checker.ts";
 import { Ledger } from "./ledger.ts";
 import { isBlockKey, Metastore } from "./metastore.ts";
 import { MetaNode } from "./node.ts";
@@ -50,11 +50,11 @@ export class Pipeline implements Clients {
     const world = new World(seed, swarm);
     this.world = world;
     this.ledger = new Ledger(world.sums);
-    const judge = new Judge(world, this.ledger);
-    this.#bucket = new Bucket(world, judge);
-    this.log = new ReplicatedLog(world, nodesOf(world), judge);
-    judge.watch({ bucket: this.#bucket, log: this.log });
-    this.#metastore = new Metastore(world, this.log, this.#bucket, judge);
+    const checker = new Checker(world, this.ledger);
+    this.#bucket = new Bucket(world, checker);
+    this.log = new ReplicatedLog(world, nodesOf(world), checker);
+    checker.watch({ bucket: this.#bucket, log: this.log });
+    this.#metastore = new Metastore(world, this.log, this.#bucket, checker);
     this.#sweeper = new Sweeper(world, this.log, this.#bucket);
     this.#tierPlanner = new TierPlanner(world, this.log);
     const deps = {
@@ -147,7 +147,7 @@ export class Pipeline implements Clients {
   }
 
   /** Checks the invariants that must hold at the end of a run, after all work has finished. */
-  judgeEnd(): void {
+  checkEnd(): void {
     const { ledger } = this;
     const lost = [...ledger.acknowledged].find((id) => !ledger.registered.has(id));
     if (lost !== undefined)
@@ -161,7 +161,7 @@ export class Pipeline implements Clients {
     const stored = new Set<string>();
     for (const object of this.#blockObjects()) {
       stored.add(object.meta.id);
-      if (ledger.live.has(object.meta.id)) this.#judgeDeleted(object);
+      if (ledger.live.has(object.meta.id)) this.#checkDeleted(object);
     }
     for (const [id, { isHarmed }] of ledger.live) {
       if (!stored.has(id) && !isHarmed) throw new Violation("P3", `the block ${id} has no object at the end`);
@@ -172,7 +172,7 @@ export class Pipeline implements Clients {
    * Checks that a block contains no deleted rows (invariant P10). Quarantined blocks are exempt,
    * because compaction cannot rewrite them.
    */
-  #judgeDeleted({ meta, rows }: BlockObject): void {
+  #checkDeleted({ meta, rows }: BlockObject): void {
     const [{ state }] = this.log.nodes as [MetaNode];
     if (state.compaction.notes.isQuarantined(meta.id)) return;
     for (const [tenant, ofTenant] of rows) {
@@ -205,7 +205,7 @@ export class Pipeline implements Clients {
     const { includesOld } = this.world.swarm.orphans;
     if ((isOld(meta.id, orphans.sinceMs, this.world.trueMs) && !includesOld) || tombstones.has(meta.id))
       return true;
-    return meta.level > 0 && judgeOutput(meta, (id) => this.ledger.live.has(id)) !== "orphan";
+    return meta.level > 0 && classifyOutput(meta, (id) => this.ledger.live.has(id)) !== "orphan";
   }
 
   #recoverOn(node: MetaNode): void {

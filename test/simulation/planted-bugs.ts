@@ -79,12 +79,12 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: `${PLANNING}/check-outputs.ts`,
-        find: "if (before !== after + repeatedRows + deleted + summedRows) {",
+        find: "if (before !== after + duplicateRows + deleted + summedRows) {",
         replace: "if (before < after) {",
       },
       {
         file: "services/compaction-worker/src/run/check-outputs.ts",
-        find: "if (rowsIn === rowsOut + repeatedRows + deleted + summedRows) return undefined;",
+        find: "if (rowsIn === rowsOut + duplicateRows + deleted + summedRows) return undefined;",
         replace: "if (rowsIn >= rowsOut) return undefined;",
       },
       {
@@ -98,8 +98,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "job set aside forever",
     `${PLANNING}/job-scheduler.ts`,
-    "setback.untilMs <= this.#now.logMs",
-    "!setback.count",
+    "backoff.untilMs <= this.#now.logMs",
+    "!backoff.count",
   ),
   bug(
     "job quarantined instead of set aside",
@@ -162,10 +162,10 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "jobs.delete(claim.job);",
   ),
   bug(
-    "dead letters removed after a refusal",
+    "dead letters removed after a rejection",
     "services/metastore/src/leader/dead-letters/recover-dead-letters.ts",
-    "return refusal === undefined || refusal === OBJECT_GONE || refusal === GIVEN_UP;",
-    "return refusal !== OBJECT_GONE;",
+    "return rejection === undefined || rejection === OBJECT_GONE || rejection === GIVEN_UP;",
+    "return rejection !== OBJECT_GONE;",
   ),
   bug(
     "query skips blocks that left the index after its start",
@@ -245,8 +245,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "dead letters of removed orphans retried forever",
     "services/metastore/src/leader/dead-letters/recover-dead-letters.ts",
-    "return refusal === undefined || refusal === OBJECT_GONE || refusal === GIVEN_UP;",
-    "return refusal === undefined;",
+    "return rejection === undefined || rejection === OBJECT_GONE || rejection === GIVEN_UP;",
+    "return rejection === undefined;",
   ),
   bug(
     "block summed twice into the same tier",
@@ -295,8 +295,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "summed rows treated as missing",
     `${PLANNING}/check-outputs.ts`,
-    "if (before !== after + repeatedRows + deleted + summedRows) {",
-    "if (before !== after + repeatedRows + deleted) {",
+    "if (before !== after + duplicateRows + deleted + summedRows) {",
+    "if (before !== after + duplicateRows + deleted) {",
   ),
   bug(
     "sum omits a row but counts it",

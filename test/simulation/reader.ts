@@ -72,16 +72,16 @@ export class Reader {
     const endMs = (Math.ceil(world.trueMs / HOUR_MS) - world.streams.queries.integer(0, 3)) * HOUR_MS;
     const window = { startMs: endMs - world.streams.queries.pick([3, 30, 100]) * HOUR_MS, endMs };
     const objectOf = (id: string) => (ledger.live.get(id) ?? ledger.gone.get(id))!.object;
-    const answer = yield* metastore.call(function* (node) {
+    const response = yield* metastore.call(function* (node) {
       const found = yield* metastore.blocksOf(node, tenant);
       if (found.type === "unavailable") return found;
       const checkRollups = startRollupCheck(node.state, tenant, objectOf, window);
       return { ...found, value: { steps: found.value, checkRollups } };
     });
-    if (answer.type === "unavailable") return;
+    if (response.type === "unavailable") return;
     const startMs = log.logMs;
-    const blocks = yield* this.#finish(answer.value.steps);
-    if (answer.value.checkRollups()) world.seen.note("query used a rollup");
+    const blocks = yield* this.#finish(response.value.steps);
+    if (response.value.checkRollups()) world.seen.note("query used a rollup");
     this.#checkComplete(tenant, blocks, { expected, deleted });
     const chosen = world.streams.queries.shuffled(blocks.map(({ meta }) => meta)).slice(0, MAX_READS);
     for (const block of chosen) {

@@ -186,7 +186,7 @@ export class ReplicatedLog {
     const entry = this.entries[node.applied];
     if (!entry || node.applied >= this.#committed) return;
     const isFirst = node.applied === this.#firstApplied;
-    const judge = isFirst ? this.#observer.applying(node.state, entry) : undefined;
+    const checkResult = isFirst ? this.#observer.applying(node.state, entry) : undefined;
     const beforeNanos = node.state.lastStampNanos;
     const result = node.state.apply(entry.command);
     if (node.state.lastStampNanos < beforeNanos) throw new Violation("P1", "log time went back");
@@ -196,7 +196,7 @@ export class ReplicatedLog {
       this.#firstApplied++;
       this.logMs = Math.max(this.logMs, entry.stampMs);
     }
-    judge?.(result);
+    checkResult?.(result);
     const waiting = this.#waiting.get(node.applied);
     if (waiting?.node !== node) return;
     this.#waiting.delete(node.applied);

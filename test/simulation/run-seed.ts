@@ -56,7 +56,7 @@ export async function runSeed(seed: number, options: SeedOptions = {}): Promise<
       while (world.queue.nowMs < swarm.hours * HOUR_MS && world.queue.step()) events++;
       pipeline.calm();
       events += settle(pipeline);
-      pipeline.judgeEnd();
+      pipeline.checkEnd();
     }
     if (options.half !== "first") {
       await operate(world);

@@ -27,7 +27,7 @@ export interface Swarm {
   /** The probability that a push contains rows that are days old. */
   readonly oldRate: number;
   /** The probability that a client resends a recent push, even if the original succeeded. */
-  readonly repeatRate: number;
+  readonly retryRate: number;
   /**
    * The fraction of segments that are poisoned. Merging a poisoned segment always fails, with an
    * error that does not say which segment is at fault.
@@ -41,10 +41,10 @@ export interface Swarm {
    */
   readonly newCodeRate: number;
   /**
-   * The probability that the answer to a registration comes too late, so that the writer leaves a
+   * The probability that the response to a registration comes too late, so that the writer leaves a
    * dead letter for a block that is registered.
    */
-  readonly lateAnswerRate: number;
+  readonly lateResponseRate: number;
   /** The probability that the leader takes minutes to propose a block that has a tombstone. */
   readonly stallRate: number;
 
@@ -110,7 +110,7 @@ export const FAULT_KINDS = [
   "freeze-node",
   "change-leader",
   "jump-clock",
-  "damage-object",
+  "corrupt-object",
   "lose-object",
   "bucket-outage",
 ] as const;
@@ -122,11 +122,11 @@ export const RATES = [
   "lateRate",
   "oldRate",
   "sumsDeletedRate",
-  "repeatRate",
+  "retryRate",
   "poisonRate",
   "shortageRate",
   "newCodeRate",
-  "lateAnswerRate",
+  "lateResponseRate",
   "stallRate",
   "rpcLossRate",
   "bucketErrorRate",
@@ -151,7 +151,7 @@ export function drawSwarm(seed: number): Swarm {
   const calm = { ...swarm, compaction: { ...swarm.compaction, loneAgeMs } };
   return {
     ...(dice.chance(0.4) ? calm : withTiers(calm, dice)),
-    lateAnswerRate: dice.pick([0, 0.1, 0.4]),
+    lateResponseRate: dice.pick([0, 0.1, 0.4]),
     stallRate: dice.pick([0, 0.8]),
   };
 }
@@ -209,7 +209,7 @@ function drawRun(dice: Dice): Swarm {
     startMs: 0,
     oldRate: 0,
     sumsDeletedRate: 0,
-    lateAnswerRate: 0,
+    lateResponseRate: 0,
     stallRate: 0,
     tiers: NO_TIERS,
     nodes: dice.pick([1, 2, 3, 3]),
@@ -220,7 +220,7 @@ function drawRun(dice: Dice): Swarm {
     queryEveryMs: dice.between(10 * MINUTE, 60 * MINUTE),
     deleteEveryMs: dice.chance(0.35) ? 0 : dice.between(10 * MINUTE, 90 * MINUTE),
     lateRate: some(0.5),
-    repeatRate: some(0.4),
+    retryRate: some(0.4),
     poisonRate: dice.chance(0.7) ? 0 : dice.between(0, 0.05),
     newCodeRate: some(0.5),
     rpcLossRate: some(0.25),

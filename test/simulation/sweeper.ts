@@ -3,11 +3,11 @@ import { BLOCKS_PREFIX, DEAD_LETTERS_PREFIX, parseObjectKey, SEGMENTS_PREFIX } f
 import { encodeNoteOrphans } from "../../services/metastore/src/state/command-codec.ts";
 import {
   hasTooManyUnknown,
-  judgeOutput,
+  classifyOutput,
   isOld,
-} from "../../services/metastore/src/leader/orphans/judge-sweep.ts";
+} from "../../services/metastore/src/leader/orphans/classify-orphans.ts";
 import type { BlockPlace } from "../../services/metastore/src/block-index/block-place.ts";
-import { parseBlockKey } from "../../services/metastore/src/bucket/judge-object.ts";
+import { parseBlockKey } from "../../services/metastore/src/bucket/classify-object.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
 import type { MetaNode } from "./node.ts";
 import type { ReplicatedLog } from "./replicated-log.ts";
@@ -63,7 +63,7 @@ export class Sweeper {
     if (!this.#world.swarm.orphans.includesOld)
       for (const id of unknown.keys()) if (isOld(id, sinceMs, node.clock.nowMs())) unknown.delete(id);
     if (hasTooManyUnknown({ objectCount, unknownCount: unknown.size }, MAX_SHARE)) return;
-    const orphans = yield* this.#judge(node, [...unknown.values()]);
+    const orphans = yield* this.#classify(node, [...unknown.values()]);
     if (orphans) yield* this.#note(node, orphans, sweepStartMs);
   }
 
@@ -84,7 +84,7 @@ export class Sweeper {
     return { unknown, objectCount };
   }
 
-  *#judge(node: MetaNode, unknown: readonly Unknown[]): Steps<Unknown[] | undefined> {
+  *#classify(node: MetaNode, unknown: readonly Unknown[]): Steps<Unknown[] | undefined> {
     const orphans: Unknown[] = [];
     for (const object of unknown) {
       if (object.level > 0 && !node.state.compaction.orphans.has(object.id)) {
@@ -92,7 +92,7 @@ export class Sweeper {
         if (found === IN_DOUBT) return undefined;
         if (found?.type !== "block") continue;
         const { index } = node.state;
-        const verdict = judgeOutput(found.meta, (id) => index.has(id));
+        const verdict = classifyOutput(found.meta, (id) => index.has(id));
         if (verdict === "unfinished") this.#world.seen.note("output of an unfinished job kept");
         if (verdict !== "orphan") continue;
       }

@@ -1,5 +1,5 @@
 import {
-  applyAnswer,
+  applyResponse,
   applyEnd,
   applyLostLeases,
   hasReports,
@@ -19,12 +19,12 @@ import {
   leaseEndMs,
   nextPollMs,
   noPolls,
-  stepAnswered,
+  stepSucceeded,
   stepFailed,
 } from "../../services/compaction-worker/src/jobs/poll-timing.ts";
 import { noRest, stepRest } from "../../services/compaction-worker/src/jobs/rest.ts";
 import {
-  decodeAnswer,
+  decodePollResponse,
   encodePoll,
   reportSizeBytes,
 } from "../../services/compaction-worker/src/rpc/poll-codec.ts";
@@ -166,17 +166,17 @@ export class Worker {
       this.#history = stepFailed(this.#history, endedMs);
       return;
     }
-    const answer = decodeAnswer(response.value);
-    this.#history = stepAnswered(this.#history, { sentMs, endedMs, leaseMs: answer.leaseMs });
-    if (answer.refusals.length > 0) seen.note("report of a worker that had lost its job refused");
-    this.#follow(applyAnswer(this.#held, poll, answer));
+    const pollResult = decodePollResponse(response.value);
+    this.#history = stepSucceeded(this.#history, { sentMs, endedMs, leaseMs: pollResult.leaseMs });
+    if (pollResult.rejections.length > 0) seen.note("report of a worker that had lost its job rejected");
+    this.#follow(applyResponse(this.#held, poll, pollResult));
     this.#hasNews ||= hasReports(this.#held);
   }
 
   #follow({ held, start, stop, settled }: Change): void {
     this.#held = held;
-    for (const { claim, outcome, refusal } of settled) {
-      this.#world.trace(() => `${this.#name}: job ${claim.job} ${outcome.case}: ${refusal ?? "taken"}`);
+    for (const { claim, outcome, rejection } of settled) {
+      this.#world.trace(() => `${this.#name}: job ${claim.job} ${outcome.case}: ${rejection ?? "taken"}`);
     }
     for (const claim of stop) {
       for (const running of this.#running) if (isSameClaim(running.job.claim, claim)) this.#stop(running);

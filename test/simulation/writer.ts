@@ -110,13 +110,13 @@ export class Writer {
 
   /**
    * Returns the rows for the next push. If an earlier push failed, we retry it. Otherwise, we
-   * either generate new rows or repeat a recent push.
+   * either generate new rows or retry a recent push.
    */
   #push(): Rows {
     const failed = this.#failed.pop();
     if (failed) return failed;
     const { swarm } = this.#deps.world;
-    if (this.#pushes.length > 0 && this.#dice.chance(swarm.repeatRate)) return this.#dice.pick(this.#pushes);
+    if (this.#pushes.length > 0 && this.#dice.chance(swarm.retryRate)) return this.#dice.pick(this.#pushes);
     const tenants = TENANTS.filter(() => this.#dice.chance(0.6));
     const chosen = tenants.length > 0 ? tenants : [TENANTS[0]];
     const rows = new Map(
@@ -147,7 +147,7 @@ export class Writer {
       yield* wait<void>((resume) => world.queue.after(this.#dice.between(0, LONGEST_PAUSE_MS), resume));
     const registered = yield* this.#register(segment);
     world.trace(() => `${this.machine.name}: segment ${id} ${registered}`);
-    if (registered === "refused") return false;
+    if (registered === "rejected") return false;
     if (registered === "registered") {
       clients.acknowledged(segment, "registered", startMs);
       return true;
@@ -163,16 +163,16 @@ export class Writer {
     return true;
   }
 
-  *#register({ meta }: BlockObject): Steps<"registered" | "refused" | "unknown"> {
+  *#register({ meta }: BlockObject): Steps<"registered" | "rejected" | "unknown"> {
     const { metastore, world } = this.#deps;
     const { queue, swarm } = world;
     const request = { packedBlocks: [packBlockMeta(meta)] };
     const untilMs = queue.nowMs + swarm.registerTimeoutMs;
     do {
-      const answer = yield* metastore.call((node) => metastore.addBlocks(node, request));
-      if (answer.type === "answered") {
-        if (this.#dice.chance(swarm.lateAnswerRate)) break;
-        return answer.value.some(({ block }) => block === meta.id) ? "refused" : "registered";
+      const response = yield* metastore.call((node) => metastore.addBlocks(node, request));
+      if (response.type === "responded") {
+        if (this.#dice.chance(swarm.lateResponseRate)) break;
+        return response.value.some(({ block }) => block === meta.id) ? "rejected" : "registered";
       }
       yield* wait<void>((resume) => queue.after(this.#dice.between(50, 500), resume));
       // Occasionally retry past the deadline. This mimics a writer that wakes from a freeze and
@@ -192,7 +192,7 @@ export class Writer {
       rows,
       segments: new Set([id]),
       isPoisoned: this.#dice.chance(swarm.poisonRate),
-      isDamaged: false,
+      isCorrupt: false,
     };
   }
 

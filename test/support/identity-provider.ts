@@ -10,7 +10,7 @@ export const CLIENT = { id: "hearth", secret: "a secret of the client" };
 
 export interface IdentityProvider extends AsyncDisposable {
   readonly issuerUrl: string;
-  /** While this is true, the provider answers every request with 503. */
+  /** While this is true, the provider responds to every request with 503. */
   isDown: boolean;
 }
 

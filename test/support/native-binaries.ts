@@ -37,12 +37,12 @@ export async function pushNative(
 /** Returns the names in the flame graph of the service `native` at one time, from the root. */
 export async function nativeFrames(client: Client, timeMs: number): Promise<string[]> {
   const query = { profileTypeID: TYPE, labelSelector: "{}", start: timeMs, end: timeMs + 1 };
-  const answer = await post(
+  const response = await post(
     client,
     "querier.v1.QuerierService/SelectMergeStacktraces",
     JSON.stringify(query),
   );
-  return (JSON.parse(answer) as { flamegraph: { names: string[] } }).flamegraph.names.slice(1);
+  return (JSON.parse(response) as { flamegraph: { names: string[] } }).flamegraph.names.slice(1);
 }
 
 export async function uploadDebugInfo(

@@ -24,7 +24,9 @@ export const goldenFlags = [
   "-distributor.ingestion-burst-size-mb=10000",
 ] as const;
 
-/** The recorded answers have Pyroscope's time series and labels, so replaying them needs these. */
+/**
+ * The recorded responses have Pyroscope's time series and labels, so replaying them needs these.
+ */
 export const replayFlags = [
   ...goldenFlags,
   "-querier.series-as-pyroscope=true",

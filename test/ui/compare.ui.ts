@@ -142,7 +142,7 @@ browserTest("every pair that is offered works, and each side has its own time", 
   expect(await accessibilityFindings(page)).toEqual([]);
   await saveScreenshot(page, "compare-pairs");
   await choose(page, "2.13.2 with 2.14.0");
-  // The release is judged by the hour after its rollout, which then becomes "this period".
+  // The release is evaluated over the hour after its rollout, which then becomes "this period".
   const endMs = Number(paramOf(page, "bto"));
   for (const [pair, says] of [
     [/1.h before/u, "A mixes two releases"],

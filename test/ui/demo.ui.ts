@@ -44,7 +44,7 @@ browserTest("the demo shows the slow release once it is ready, and cleans up aft
   await expect(fetch(url)).rejects.toThrow("fetch failed");
 });
 
-browserTest("the demo refuses a port on which another server is listening", async (ui) => {
+browserTest("the demo rejects a port on which another server is listening", async (ui) => {
   const { port } = new URL(ui.shopUrl);
   const result = spawnSync(process.execPath, [DEMO, `--port=${port}`], {
     encoding: "utf8",

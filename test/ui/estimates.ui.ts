@@ -30,11 +30,13 @@ browserTest("an estimate states its error everywhere, and exact numbers are a cl
   await page.getByRole("menuitem", { name: "pprof" }).click();
   await page.getByRole("status").getByText(STATED).waitFor();
   await press(page, "e");
-  expect(await page.getByRole("dialog").innerText()).toMatch(/AnalyzeProfile took.* in (?:copies|rollups)/su);
+  expect(await page.getByRole("dialog").innerText()).toMatch(
+    /AnalyzeProfile took.* in (?:subsamples|rollups)/su,
+  );
   await saveScreenshot(page, "estimate-explained");
   await press(page, "Escape");
 
-  // The exact query gets no answer, so that there is time to cancel it.
+  // The exact query gets no response, so that there is time to cancel it.
   await page.route(/AnalyzeProfile$/u, () => undefined, { times: 1 });
   await page.route(/query-progress/u, (route) => route.fulfill({ json: { readCount: 8, finishedCount: 3 } }));
   await bar.getByText("Get exact numbers").click();

@@ -27,7 +27,7 @@ browserTest("a regression has one number in every view", async (ui) => {
   for (const link of links) {
     await page.click(link);
     await settle(page);
-    expect([link, (await percentsIn(page, ".judgment"))[0]]).toEqual([link, number]);
+    expect([link, (await percentsIn(page, ".evaluation"))[0]]).toEqual([link, number]);
     expect(await page.locator(".caveat").count()).toBe(0);
     await page.goBack();
     await settle(page);

@@ -11,7 +11,7 @@ import { choose, paramOf, press } from "./page-actions.ts";
 
 const HOUR_MS = 3_600_000;
 
-browserTest("the time picker refuses invalid times, and applies valid ones with Enter", async (ui) => {
+browserTest("the time picker rejects invalid times, and applies valid ones with Enter", async (ui) => {
   const page = await ui.open("?unknown=kept");
   await choose(page, "Last 3 hours UTC");
   expect(await page.innerText(".menu")).toMatch(/Last 7 days\s+Last 30 days/u);

@@ -18,7 +18,7 @@ import { choose, pushOneCore } from "./page-actions.ts";
 const headline = (page: Page): Promise<string> => page.getByRole("heading", { level: 1 }).innerText();
 const section = (page: Page, name: string): Promise<string> => page.getByRole("region", { name }).innerText();
 
-browserTest("a rejected push and a part that is not ready appear without a reload", async (ui) => {
+browserTest("a rejected push and a component that is not ready appear without a reload", async (ui) => {
   const server = await ui.startServer(["-validation.max-length-label-value=20"]);
   await pushOneCore(server.url, "cart");
   const page = await ui.open("status", { server });
@@ -61,7 +61,7 @@ browserTest("more tabs than the browser has connections share one stream", async
 for (const size of ["wide", "phone"] as const) {
   browserTest(`the operator pages share the layout (${size})`, async (ui) => {
     const page = await ui.open("status", { size, theme: size === "wide" ? "light" : "dark" });
-    for (const title of ["Metastore nodes", "Compaction", "Damaged blocks", "Deletions"]) {
+    for (const title of ["Metastore nodes", "Compaction", "Corrupt blocks", "Deletions"]) {
       await page.getByRole("link", { name: title, exact: true }).click();
       await page.locator(".server-nav [aria-current]", { hasText: title }).waitFor();
       await settle(page);

@@ -132,11 +132,11 @@ browserTest("binaries without symbols and warnings about incomplete results are 
     totalCount: 3,
     binaries: [{ fileName: "<jit>", buildId: "aa11", debugInfo: "DEBUG_INFO_STATE_MISSING" }],
   };
-  const headers = { "X-Hearth-Warning": "a block is damaged; ".repeat(400).trim() };
+  const headers = { "X-Hearth-Warning": "a block is corrupt; ".repeat(400).trim() };
   const page = await ui.open(CHECKOUT, {
     prepare: (each) => each.route("**/ListUnsymbolizedBinaries", (route) => route.fulfill({ json, headers })),
   });
-  expect(await page.innerText(".server-warning")).toContain("a block is damaged");
+  expect(await page.innerText(".server-warning")).toContain("a block is corrupt");
   expect((await page.locator(".server-warning").boundingBox())!.height).toBeLessThan(200);
   await choose(page, "3 binaries without symbols");
   expect(await page.innerText("dialog")).toMatch(/<jit>\s+aa11\s+0%\s+0%\s+missing.*2 more/su);

@@ -177,7 +177,7 @@ browserTest("a reader sees only what the role allows, and copies no secret", asy
   await saveScreenshot(page, "sign-in-forbidden-page");
 });
 
-browserTest("operators return to their page, and see refused pushes but no forms", async (ui) => {
+browserTest("operators return to their page, and see rejected pushes but no forms", async (ui) => {
   const page = await open(ui, "metastore-nodes");
   await signIn(page, "watcher");
   await page.getByRole("button", { name: "watcher" }).waitFor();
@@ -187,11 +187,11 @@ browserTest("operators return to their page, and see refused pushes but no forms
   await saveScreenshot(page, "sign-in-monitor");
 
   await page.goto("status");
-  const refused = await page.getByRole("region", { name: "Refused pushes" }).innerText();
-  expect(refused).toMatch(
+  const rejected = await page.getByRole("region", { name: "Unauthorized pushes" }).innerText();
+  expect(rejected).toMatch(
     /Missing role \(token “reader”\).*Unknown or revoked token.*cart-agent\/1.0.*2 requests/su,
   );
-  await saveScreenshot(page, "sign-in-refused-pushes");
+  await saveScreenshot(page, "sign-in-rejected-pushes");
   expect(await accessibilityFindings(page)).toEqual([]);
   await page.goto("./");
   await page.getByText("The token watcher does not have the role read").waitFor();

@@ -54,14 +54,14 @@ browserTest("a slow query shows the time that it has taken, until it ends", asyn
   const page = await ui.open("service?service=checkout", { willRoute: true });
   const timer = page.getByRole("timer");
   expect(await timer.count()).toBe(0);
-  const answer = Promise.withResolvers<void>();
-  await page.route(ANALYSES, (route) => answer.promise.then(() => route.continue()));
+  const response = Promise.withResolvers<void>();
+  await page.route(ANALYSES, (route) => response.promise.then(() => route.continue()));
   await page.keyboard.press("[");
   await timer.getByText(/^Still loading… [1-9]\d* s$/u).waitFor();
   const first = await timer.innerText();
   await timer.filter({ hasNotText: first }).waitFor();
   expect(await accessibilityFindings(page)).toEqual([]);
-  answer.resolve();
+  response.resolve();
   await settle(page);
   expect(await timer.count()).toBe(0);
 });

@@ -178,7 +178,7 @@ describe("a local file", () => {
     await expect(readFile(new Blob([Uint8Array.of(255, 0, 7, 7)]))).rejects.toThrow("looks like binary data");
   });
 
-  it("is refused if it only resembles folded stacks", async () => {
+  it("is rejected if it only resembles folded stacks", async () => {
     await expect(readFile(new File(["a;b 1 2\n"], "diff.folded"))).rejects.toThrow("two counts");
   });
 
@@ -196,6 +196,7 @@ describe("a local file", () => {
 it("a comparison colors only the differences that exceed the sampling error", () => {
   const values = { self: [0, 100, 100], selfB: [0, 120, 200] };
   const tree = frameTree({ names: [], owners: [], name: [0, 2, 3], parent: [0, 0, 0], ...values });
-  const colored = (quantum: number) => [1, 2].filter((frame) => heatOf({ ...tree, quantum }, frame) > 0);
+  const colored = (samplingInterval: number) =>
+    [1, 2].filter((frame) => heatOf({ ...tree, samplingInterval }, frame) > 0);
   expect([colored(0), colored(1)]).toEqual([[1, 2], [2]]);
 });

@@ -1,4 +1,4 @@
-/** Asks a server for answers, and reads what they say about their accuracy. */
+/** Queries a server, and reads what the responses say about their accuracy. */
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 
@@ -10,13 +10,13 @@ export const EXACT = { "x-hearth-exact": "true" };
 
 export type Call = readonly [method: string, request: object];
 
-export interface Answer<Body> {
+export interface QueryResponse<Body> {
   readonly body: Body;
   readonly warning: string | undefined;
   readonly explanation: string | undefined;
 }
 
-export interface FlameAnswer {
+export interface FlameResponse {
   readonly flamegraph?: {
     readonly names: readonly string[];
     readonly levels: readonly { readonly values: readonly string[] }[];
@@ -24,12 +24,12 @@ export interface FlameAnswer {
   };
 }
 
-/** An exact answer may take longer than the five minutes that `fetch` would wait. */
+/** An exact result may take longer than the five minutes that `fetch` would wait. */
 export async function ask<Body>(
   url: string,
   [method, request]: Call,
   extraHeaders: object = {},
-): Promise<Answer<Body>> {
+): Promise<QueryResponse<Body>> {
   const headers = { "content-type": "application/json", "x-scope-orgid": TENANT, ...extraHeaders };
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     httpRequest(`${url}/${method}`, { method: "POST", headers, agent: false }, resolve)
@@ -47,7 +47,7 @@ export async function ask<Body>(
 }
 
 /** Returns the total of each node by its path, without the nodes that stand for omitted ones. */
-export function nodesOf({ flamegraph }: FlameAnswer): Map<string, number> {
+export function nodesOf({ flamegraph }: FlameResponse): Map<string, number> {
   const nodes = new Map<string, number>();
   let parents = [{ path: "", end: Infinity }];
   for (const { values } of flamegraph?.levels ?? []) {

@@ -27,7 +27,7 @@ type Options = ReturnType<typeof parseArgs<{ options: typeof MEASURE_OPTIONS }>>
 export type Send = <Body>(call: Call, headers?: object) => Promise<Body>;
 
 /**
- * Makes one or more calls, and returns a note on the answers. It throws if one of them is wrong.
+ * Makes one or more calls, and returns a note on the results. It throws if one of them is wrong.
  */
 export type Question = (send: Send) => Promise<string>;
 
@@ -50,7 +50,7 @@ export function remembered<T>(path: string, make: () => T): T {
 
 /**
  * Asks the named questions about ranges of each length, and prints what they cost. It sets the exit
- * code if an answer is missing, incomplete or wrong, or if it has cost the server a thread.
+ * code if a result is missing, incomplete or wrong, or if it has cost the server a thread.
  */
 export async function measure(
   data: TimeSpan,
@@ -95,7 +95,7 @@ async function run(server: ServerProcess, question: Question, headers: object): 
   async function send<Body>(call: Call, ownHeaders?: object): Promise<Body> {
     const { body, warning, explanation } = await ask<Body>(url, call, { ...headers, ...ownHeaders });
     notes.push(...[warning, explanation].filter((note) => note !== undefined));
-    if (warning && !warning.startsWith(ESTIMATE_WARNING_START)) throw new Error("the answer has a warning");
+    if (warning && !warning.startsWith(ESTIMATE_WARNING_START)) throw new Error("the result has a warning");
     return body;
   }
   resetPeakOf(pid);

@@ -3,7 +3,7 @@ import { crc32 } from "node:zlib";
 
 import {
   type DatasetMeta,
-  decodeCopies,
+  decodeSubsamples,
   decodeNames,
   decodeSeriesSection,
   decodeSymbols,
@@ -18,7 +18,7 @@ import { stringAt, type StringColumn, type Symbols } from "@hearth/symbols";
 import { encodeSymbolSections } from "../../../libs/block/src/arrange-symbols.ts";
 import { SectionReader, SectionWriter } from "../../../libs/block/src/codec/section-bytes.ts";
 import { compressSection, openSection } from "../../../libs/block/src/codec/section-codec.ts";
-import { encodeCopies } from "../../../libs/block/src/copies/copies-section.ts";
+import { encodeSubsamples } from "../../../libs/block/src/subsamples/subsamples-section.ts";
 import { sectionOf } from "../../../libs/block/src/dataset-reader.ts";
 import { encodeSeriesSection } from "../../../libs/block/src/sections/series-section.ts";
 import { buildIdOf, changesOf, podInRelease } from "./aging-service.ts";
@@ -55,7 +55,7 @@ export class Original {
       compressed("series", relabel(this.raw("series"), release)),
       ...this.#symbols(this.meta.sections, release),
       ...(hasSection(this.meta, "minutes") ? [this.#minutes(release)] : []),
-      ...(hasSection(this.meta, "copies") ? this.#copies(release) : []),
+      ...(hasSection(this.meta, "subsamples") ? this.#subsamples(release) : []),
     ];
     this.#latest = { release, parts };
     return parts;
@@ -81,7 +81,7 @@ export class Original {
     return compressed("minutes", writer.written());
   }
 
-  #copies(release: number): Part[] {
+  #subsamples(release: number): Part[] {
     const content = new SectionWriter();
     const append = ({ bytes, ...section }: Part): Section => {
       content.bytes(bytes);
@@ -93,15 +93,18 @@ export class Original {
       if (!moved.has(offset)) moved.set(offset, parts().map(append));
       return moved.get(offset)!;
     };
-    const copies = decodeCopies(this.raw("copies"), this.meta, "original").map((copy) => ({
-      ...copy,
-      symbols: move(copy.symbols[0]!, () => this.#symbols(copy.symbols, release)),
-      types: copy.types.map((type) => ({
+    const subsamples = decodeSubsamples(this.raw("subsamples"), this.meta, "original").map((subsample) => ({
+      ...subsample,
+      symbols: move(subsample.symbols[0]!, () => this.#symbols(subsample.symbols, release)),
+      types: subsample.types.map((type) => ({
         ...type,
-        picks: move(type.picks, () => [this.stored(type.picks)])[0]!,
+        retained: move(type.retained, () => [this.stored(type.retained)])[0]!,
       })),
     }));
-    return [compressed("copies", encodeCopies(copies)), uncompressed("picks", content.written())];
+    return [
+      compressed("subsamples", encodeSubsamples(subsamples)),
+      uncompressed("retained", content.written()),
+    ];
   }
 }
 

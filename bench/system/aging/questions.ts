@@ -5,7 +5,7 @@ import { stepFor } from "@hearth/analysis";
 import type { AgedBucket } from "./aged-bucket.ts";
 import { SERVICE } from "./aged-columns.ts";
 import { INTERVAL_MS } from "./aging-service.ts";
-import { ANALYSIS, type Call, CPU, EXACT, type FlameAnswer, nodesOf, percent, QUERIER } from "./ask.ts";
+import { ANALYSIS, type Call, CPU, EXACT, type FlameResponse, nodesOf, percent, QUERIER } from "./ask.ts";
 import type { Question, Send } from "./measure.ts";
 
 interface History {
@@ -86,7 +86,7 @@ export function agingQuestions(bucket: AgedBucket, { startMs, endMs }: TimeSpan)
 /** Asks for a flame graph, whose total must be `cpuMs`. */
 export function wholeFlameGraph(call: Call, cpuMs: number, headers?: object): Question {
   return async (send) => {
-    const total = BigInt((await send<FlameAnswer>(call, headers)).flamegraph?.total ?? 0);
+    const total = BigInt((await send<FlameResponse>(call, headers)).flamegraph?.total ?? 0);
     const expected = BigInt(Math.round(cpuMs)) * 1_000_000n;
     if (total !== expected) throw new Error(`wrong total: actual=${total} expected=${expected}`);
     return "";
@@ -107,9 +107,9 @@ export function grafanaChart(request: { start: number; step: number; groupBy?: s
 
 function plainQuestion(call: Call, headers?: object): Question {
   return async (send) => {
-    const answer = JSON.stringify(await send(call, headers));
-    // Only a short answer, such as the counts of checks, is worth showing.
-    return answer.length < 300 ? answer : `${Math.ceil(answer.length / 1000)} KB`;
+    const response = JSON.stringify(await send(call, headers));
+    // Only a short response, such as the counts of checks, is worth showing.
+    return response.length < 300 ? response : `${Math.ceil(response.length / 1000)} KB`;
   };
 }
 

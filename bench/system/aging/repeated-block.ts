@@ -1,6 +1,6 @@
 /**
  * Generating a month would take hours, so we store generated blocks again at other times. The
- * repeats have the same samples and picks, so their sampling errors don't cancel out.
+ * repeats have the same samples and subsamples, so their sampling errors don't cancel out.
  */
 import { randomBytes } from "node:crypto";
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";

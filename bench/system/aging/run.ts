@@ -11,7 +11,7 @@
  *     [--days 30]
  *
  * `ask` writes compacted blocks, registers them and starts a server. It prints the CPU time and the
- * peak memory of each question about the last `--hours`, and fails if one gets no answer or a wrong
+ * peak memory of each question about the last `--hours`, and fails if one gets no result or a wrong
  * total. A range ends in the middle of an hour if there is enough data before that. The other
  * questions are pod, slot (one pod at any time), details (of a function, in Drilldown), pprof,
  * series, chart, labels, history, top, findings, and difference (from the exact flame graph).

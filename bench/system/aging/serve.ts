@@ -46,7 +46,7 @@ export async function compact(dir: string, flags: readonly string[]): Promise<vo
   );
 }
 
-/** Starts a server that does nothing but answer, and waits until it has warmed up. */
+/** Starts a server that does nothing but serve queries, and waits until it has warmed up. */
 export async function startForQuestions(dir: string, flags: readonly string[]): Promise<ServerProcess> {
   const server = await start(dir, [
     "-compaction-worker.start-delay=24h",

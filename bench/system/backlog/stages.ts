@@ -3,7 +3,7 @@
  * and the unprefixed name of the histogram that times the stage.
  */
 const STAGES = [
-  ["segment: close to answer", "segment_flush_segment_duration_seconds"],
+  ["segment: close to response", "segment_flush_segment_duration_seconds"],
   ["segment: build", "segment_flush_heads_duration_seconds"],
   ["segment: upload", "segment_writer_upload_duration_seconds"],
   ["segment: register", "segment_writer_store_metadata_duration_seconds"],

@@ -12,7 +12,7 @@ import { S3TestServer } from "@hearth/testing";
 
 import { Cluster, metricOf, REDUNDANT_SIZES } from "../../../test/faults/cluster/cluster.ts";
 import { flood } from "../../../test/faults/cluster/flood.ts";
-import { PARTS } from "../../../test/faults/durability/parts.ts";
+import { COMPONENTS } from "../../../test/faults/durability/components.ts";
 import { goldenFlags, ServerProcess } from "../../../test/support/server-process.ts";
 import { temporaryFolder } from "../../../test/support/temporary-folder.ts";
 
@@ -86,7 +86,7 @@ function report(load: string, { name, processes }: System, usages: readonly Usag
   const pushes =
     rate > 0 ? `${rate.toFixed(0)} profiles/s, ${costMs(usages).toFixed(2)} ms of CPU each, ` : "";
   const cores = Object.keys(processes).map(
-    (part, n) => `${part} ${perSecond(({ cpuSeconds }) => cpuSeconds[n]!).toFixed(3)}`,
+    (component, n) => `${component} ${perSecond(({ cpuSeconds }) => cpuSeconds[n]!).toFixed(3)}`,
   );
   console.log(
     `${name}, ${load}: ${pushes}${failed} failed, ${Math.round(3600 * perSecond(({ putCount }) => putCount))} PUT/h`,
@@ -123,7 +123,9 @@ try {
   await using clusterS3 = await S3TestServer.start();
   await using server = await ServerProcess.start(optionsFor(singleS3));
   await using cluster = await Cluster.start({ ...optionsFor(clusterS3), sizes: REDUNDANT_SIZES });
-  const processes = Object.fromEntries(PARTS.map((part) => [part, cluster.members(part)]));
+  const processes = Object.fromEntries(
+    COMPONENTS.map((component) => [component, cluster.members(component)]),
+  );
   await compare([
     { name: "one process", s3: singleS3, entries: [server], processes: { all: [server] } },
     { name: "cluster", s3: clusterS3, entries: cluster.members("distributor"), processes },

@@ -1,14 +1,14 @@
-/** Compares estimates with exact answers, and sets the exit code if they miss a target. */
+/** Compares estimates with exact results, and sets the exit code if they miss a target. */
 import { errorOf } from "@hearth/analysis/estimate";
 import { seededRandom } from "@hearth/runtime";
 
 import {
   ANALYSIS,
-  type Answer,
+  type QueryResponse,
   ask,
   CPU,
   EXACT,
-  type FlameAnswer,
+  type FlameResponse,
   nodesOf,
   percent,
   QUERIER,
@@ -69,7 +69,7 @@ export class Checks {
           end: start + LENGTH_MS,
         };
         if (!this.#exactGraphs.has(title)) {
-          const { body } = await ask<FlameAnswer>(
+          const { body } = await ask<FlameResponse>(
             url,
             [method, { ...request, maxNodes: EXACT_NODES }],
             EXACT,
@@ -105,7 +105,7 @@ export class Checks {
     this.#counts.foundChanges += foundChanges;
   }
 
-  judgeComparisons(): void {
+  checkComparisons(): void {
     const { comparisons, falseChanges, foundChanges } = this.#counts;
     if (comparisons === 0) return;
     report(
@@ -118,7 +118,7 @@ export class Checks {
     );
   }
 
-  #compare(url: string, pods: readonly number[], versionOfB: string): Promise<Answer<Comparison>> {
+  #compare(url: string, pods: readonly number[], versionOfB: string): Promise<QueryResponse<Comparison>> {
     const { startMs: start } = this.#pushed;
     const side = (half: readonly number[], version: string): object => ({
       labelSelector: `{service_name="javac",version="${version}",pod=~"pod-(${half.join("|")})"}`,
@@ -139,36 +139,45 @@ export class Checks {
 
 function growsBeyondError(
   { totalA = 0, totalB = 0 }: Comparison["functions"][number],
-  answer: Answer<Comparison>,
+  response: QueryResponse<Comparison>,
 ): boolean {
-  const [{ a, b }, quantum] = [answer.body, quantumOf(answer)];
-  const error = Math.hypot(errorOf(totalA, quantum) / a.total, errorOf(totalB, quantum) / b.total);
+  const [{ a, b }, samplingInterval] = [response.body, samplingIntervalOf(response)];
+  const error = Math.hypot(
+    errorOf(totalA, samplingInterval) / a.total,
+    errorOf(totalB, samplingInterval) / b.total,
+  );
   return totalB / b.total - totalA / a.total > error;
 }
 
-function checkBounds(title: string, answer: Answer<FlameAnswer>, exact: ReadonlyMap<string, number>): void {
-  const [shown, quantum] = [nodesOf(answer.body), quantumOf(answer)];
+function checkBounds(
+  title: string,
+  response: QueryResponse<FlameResponse>,
+  exact: ReadonlyMap<string, number>,
+): void {
+  const [shown, samplingInterval] = [nodesOf(response.body), samplingIntervalOf(response)];
   const within = [...shown].filter(
-    ([path, value]) => Math.abs(value - (exact.get(path) ?? 0)) <= errorOf(value, quantum),
+    ([path, value]) => Math.abs(value - (exact.get(path) ?? 0)) <= errorOf(value, samplingInterval),
   );
   const [share, isTotalExact] = [within.length / shown.size, shown.get(";total") === exact.get(";total")];
   report(
     shown.size > 1 && isTotalExact && share >= TARGETS.withinBounds,
-    `${title}: ${percent(share)} of ${shown.size} nodes within bounds, ${isTotalExact ? "exact" : "WRONG"} total; ${sourceOf(answer, title.startsWith("cpu"))}`,
+    `${title}: ${percent(share)} of ${shown.size} nodes within bounds, ${isTotalExact ? "exact" : "WRONG"} total; ${sourceOf(response, title.startsWith("cpu"))}`,
   );
 }
 
-function quantumOf({ warning = "" }: Answer<unknown>): number {
-  return Number(/quantum=(\d+)/u.exec(warning)?.[1] ?? 0);
+function samplingIntervalOf({ warning = "" }: QueryResponse<unknown>): number {
+  return Number(/sampling_interval=(\d+)/u.exec(warning)?.[1] ?? 0);
 }
 
-function sourceOf(answer: Answer<unknown>, isCpu: boolean): string {
-  const quantum = quantumOf(answer);
-  if (quantum === 0) return "NOT AN ESTIMATE";
-  const { plans } = JSON.parse(answer.explanation!) as { plans: { datasets?: object }[] };
+function sourceOf(response: QueryResponse<unknown>, isCpu: boolean): string {
+  const samplingInterval = samplingIntervalOf(response);
+  if (samplingInterval === 0) return "NOT AN ESTIMATE";
+  const { plans } = JSON.parse(response.explanation!) as { plans: { datasets?: object }[] };
   const kinds = new Set(plans.flatMap(({ datasets = {} }) => Object.keys(datasets)));
-  const size = isCpu ? `${Math.round(quantum / SAMPLE_NANOS)} samples` : `${Math.round(quantum / 1024)} KiB`;
-  return `a pick is ${size}, from ${[...kinds].join(" and ")}`;
+  const size = isCpu
+    ? `${Math.round(samplingInterval / SAMPLE_NANOS)} samples`
+    : `${Math.round(samplingInterval / 1024)} KiB`;
+  return `the sampling interval is ${size}, from ${[...kinds].join(" and ")}`;
 }
 
 function report(isMet: boolean, text: string): void {

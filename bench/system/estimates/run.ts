@@ -1,7 +1,7 @@
 /**
- * Checks estimates of real profiles against exact answers:
+ * Checks estimates of real profiles against exact results:
  *
- *   npm run bench -- estimates DIR [--budgets 300ms,1ms] [--from copies,rollups] [--comparisons 25]
+ *   npm run bench -- estimates DIR [--budgets 300ms,1ms] [--from subsamples,rollups] [--comparisons 25]
  *     [--graphs javac,heap] [--keep FOLDER]
  *
  * It pushes the profiles in DIR as those of 32 pods, and lets the server compact them. For each
@@ -40,7 +40,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     budgets: { type: "string", default: "300ms,1ms" },
-    from: { type: "string", default: "copies,rollups" },
+    from: { type: "string", default: "subsamples,rollups" },
     comparisons: { type: "string", default: "25" },
     graphs: { type: "string", default: "javac,heap" },
     keep: { type: "string" },
@@ -63,20 +63,20 @@ try {
       await checks.comparisons(server.url, Number(values.comparisons));
     }
   }
-  checks.judgeComparisons();
+  checks.checkComparisons();
 } finally {
   temporary.remove();
 }
 
-/** Stores the recordings in `dir`/copies, and the same blocks with rollups in `dir`/rollups. */
+/** Stores the recordings in `dir`/subsamples, and the same blocks with rollups in `dir`/rollups. */
 async function store(recordings: string, dir: string): Promise<Pushed> {
-  const [copies, rollups] = [join(dir, "copies"), join(dir, "rollups")];
-  mkdirSync(copies, { recursive: true });
-  const pushed = await push(recordings, copies);
+  const [subsamples, rollups] = [join(dir, "subsamples"), join(dir, "rollups")];
+  mkdirSync(subsamples, { recursive: true });
+  const pushed = await push(recordings, subsamples);
   // Segments wait this long for others before they are merged.
   await sleep(MINUTE_MS);
-  await compact(copies, [NO_ROLLUPS]);
-  cpSync(copies, rollups, { recursive: true });
+  await compact(subsamples, [NO_ROLLUPS]);
+  cpSync(subsamples, rollups, { recursive: true });
   await compact(rollups, [ROLLUPS]);
   return pushed;
 }

@@ -20,7 +20,7 @@ export function printReport(servers: readonly Server[], { options, history, live
   for (const title of Object.keys(servers[0]!.figures).sort()) {
     printComparison(title, servers, ({ figures }) => [figures[title]!]);
   }
-  printRow("wrong answers and failed pushes", servers, ({ faultCount }) => String(faultCount));
+  printRow("wrong results and failed pushes", servers, ({ faultCount }) => String(faultCount));
   printRow("digest of two whole trees", servers, ({ digest }) => digest.toString(36));
 }
 

@@ -26,9 +26,9 @@ export async function post({ url, tenant }: Target, method: string, request: obj
 /** Runs all due checks as the monitor does, and returns their number. */
 export async function refresh(target: Target): Promise<number> {
   for (let count = 0; ;) {
-    const answer = await post(target, "hearth.v1.AnalysisService/RefreshFindings", { maxAgeMs: 7_200_000 });
-    const counts = JSON.parse(answer) as Record<string, number | undefined>;
-    if (counts["failedChecks"]) throw new Error(`checks failed: ${answer}`);
+    const response = await post(target, "hearth.v1.AnalysisService/RefreshFindings", { maxAgeMs: 7_200_000 });
+    const counts = JSON.parse(response) as Record<string, number | undefined>;
+    if (counts["failedChecks"]) throw new Error(`checks failed: ${response}`);
     count += counts["completedChecks"] ?? 0;
     await post(target, "hearth.v1.AnalysisService/ListFindings", {});
     if (!counts["pendingChecks"]) return count;

@@ -12,7 +12,7 @@ import { parseArgs } from "node:util";
 
 import { defaultsOf } from "@hearth/config";
 import { metastoreSettings } from "@hearth/metastore";
-import { scaleAllowances } from "@hearth/runtime";
+import { scaleLimits } from "@hearth/runtime";
 
 import { temporaryFolder } from "../../../test/support/temporary-folder.ts";
 import { startLog } from "../../micro/metastore.bench.ts";
@@ -30,7 +30,7 @@ const { values } = parseArgs({
 });
 const { signal } = new AbortController();
 const { trailingLogs, snapshotThresholdEntries } = defaultsOf(metastoreSettings);
-scaleAllowances(512 * MIB);
+scaleLimits(512 * MIB);
 const folder = temporaryFolder("log-memory");
 process.once("exit", () => folder.remove());
 await using log = await startLog(folder.path, trailingLogs);

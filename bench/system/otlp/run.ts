@@ -88,6 +88,6 @@ async function post(url: string, contentType: string, body: Uint8Array | string)
   const headers = { "content-type": contentType, "x-scope-orgid": "bench" };
   const response = await fetch(url, { method: "POST", headers, body });
   const text = await response.text();
-  if (!response.ok) throw new Error(`${url} answered ${response.status}: ${text}`);
+  if (!response.ok) throw new Error(`${url} responded with ${response.status}: ${text}`);
   return text;
 }

@@ -90,7 +90,7 @@ async function openGroup({ dir, name, peers }: NodeSettings): Promise<RaftGroup<
       logger: noopLogger,
       requestMetrics: requestMetrics(new MetricRegistry()),
       observer: { onProblem: fail, onWrite: () => void batches++, onApply() {}, onSnapshot() {} },
-      transportObserver: { onFrame() {}, onDropped() {}, onRefused() {} },
+      transportObserver: { onFrame() {}, onDropped() {}, onRejected() {} },
       versions: { oldest: 1, newest: 1 },
       onVerdict() {},
       onFailure: fail,

@@ -105,7 +105,7 @@ async function measureThree(): Promise<void> {
     await leader.kill();
     const others = nodes.filter((node) => node !== leader);
     leader = await leaderOf(others);
-    await firstAnswer(leader);
+    await firstResponse(leader);
     pauses.push(performance.now() - startMs);
     const again = new Node(settings[at]!);
     nodes[at] = again;
@@ -118,7 +118,7 @@ async function measureThree(): Promise<void> {
   const startMs = performance.now();
   const closing = leader.close();
   const next = await leaderOf(nodes.filter((node) => node !== leader));
-  await firstAnswer(next);
+  await firstResponse(next);
   print(`handover when the leader shuts down: ${(performance.now() - startMs).toFixed(0)} ms`);
   await closing;
   await Promise.all(nodes.filter((node) => node !== leader).map((node) => node.close()));
@@ -148,7 +148,7 @@ async function leaderOf(nodes: readonly Node[]): Promise<Node> {
   }
 }
 
-async function firstAnswer(node: Node): Promise<void> {
+async function firstResponse(node: Node): Promise<void> {
   for (;;) {
     const { operations } = await node.load({ kind: "propose", clients: 1, seconds: 0.01 });
     if (operations > 0) return;

@@ -4,7 +4,8 @@
  *   npm run bench -- sample-labels [JFR FILE...]
  *
  * It covers the way from a gzipped body to an encoded segment. HTTP and storage, which cost about
- * the same with and without labels, are left out. Without arguments, it uses test/fixtures/profiles.
+ * the same with and without labels, are left out. Without arguments, it uses
+ * test/fixtures/profiles.
  */
 import { readFileSync } from "node:fs";
 import { basename } from "node:path";

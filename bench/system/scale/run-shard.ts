@@ -78,8 +78,8 @@ export function runShard({ streams, stepMs }: ShardLoad): { hour: ShardHour; sta
     state.compaction.addBlock(segment, nowAt(nowMs));
     count(tally, segment);
     if (atMs % 2_000 >= stepMs) continue;
-    const { assigned, refusals } = applyPoll(state, { ...POLL, reports }, nowAt(nowMs));
-    invariant(refusals.length === 0, `a report was refused: ${refusals[0]?.reason}`);
+    const { assigned, rejections } = applyPoll(state, { ...POLL, reports }, nowAt(nowMs));
+    invariant(rejections.length === 0, `a report was rejected: ${rejections[0]?.reason}`);
     reports = assigned.map((claim) => ({
       claim,
       outcome: runJob(state.compaction.jobs.get(claim.job)!, state, tally),

@@ -84,7 +84,7 @@ export function applyOneSecond(state: MetastoreState, shards: readonly ShardLoad
 
 /**
  * Lets a worker poll `count` times. Each time it reports a job of segments, and takes the next one.
- * Returns the CPU time per poll: to apply it, and for the leader to plan and answer it.
+ * Returns the CPU time per poll: to apply it, and for the leader to plan and respond.
  */
 export function runPolls(state: MetastoreState, count: number, nowMs: number) {
   const totals = { applyMs: 0, allMs: 0 };
@@ -104,14 +104,14 @@ export function runPolls(state: MetastoreState, count: number, nowMs: number) {
         apply,
       }),
     );
-    invariant(result.refusals.length === 0, "the report is accepted");
-    const answer = timed(() => {
+    invariant(result.rejections.length === 0, "the report is accepted");
+    const polled = timed(() => {
       const response = pollResponse(result, state, POLL.settings.leaseMs);
       toBinary(PollJobsResponseSchema, response);
       return response.compactions;
     });
-    invariant(answer.value[0]?.level === 0, "there are enough segments");
-    reports = answer.value.map((job) =>
+    invariant(polled.value[0]?.level === 0, "there are enough segments");
+    reports = polled.value.map((job) =>
       create(JobReportSchema, {
         claim: job.claim,
         outcome: {
@@ -120,7 +120,7 @@ export function runPolls(state: MetastoreState, count: number, nowMs: number) {
         },
       }),
     );
-    totals.allMs += cpuMs + answer.cpuMs;
+    totals.allMs += cpuMs + polled.cpuMs;
   }
   return { applyMs: totals.applyMs / count, leaderMs: (totals.allMs - totals.applyMs) / count };
 }

@@ -4,7 +4,9 @@ import { ServerApi, type Fetch, type ServerAddress } from "./server-api.ts";
 
 const POLL_MS = 1000;
 
-/** Returns a `fetch` that shows the progress of each exact query while it waits for the answer. */
+/**
+ * Returns a `fetch` that shows the progress of each exact query while it waits for the response.
+ */
 export function withProgress(
   { address, fetch }: { readonly address: ServerAddress; readonly fetch: Fetch },
   clock: Clock,
@@ -28,7 +30,7 @@ export function withProgress(
     if (!request.headers["x-hearth-exact"]) return fetch(target, request);
     const id = systemRandom.fill(new Uint8Array(12)).join("-");
     const done = new AbortController();
-    const answer = fetch(target, { ...request, headers: { ...request.headers, "x-hearth-query-id": id } });
-    return Promise.race([answer, follow(id, done.signal)]).finally(() => done.abort());
+    const response = fetch(target, { ...request, headers: { ...request.headers, "x-hearth-query-id": id } });
+    return Promise.race([response, follow(id, done.signal)]).finally(() => done.abort());
   };
 }

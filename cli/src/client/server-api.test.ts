@@ -22,8 +22,8 @@ it.each([
 ])(
   "advises by the facts of $code, not by its words: $want",
   async ({ status, token = "", labelSelector = "{}", want, ...body }) => {
-    const answer = async () => Response.json({ ...body, message }, { status });
-    const api = new ServerApi({ url: "http://hearth", tenant: "", token }, "read", answer);
+    const fakeFetch = async () => Response.json({ ...body, message }, { status });
+    const api = new ServerApi({ url: "http://hearth", tenant: "", token }, "read", fakeFetch);
     const call = api.call(
       QuerierService.method.diff,
       { left: { labelSelector } },

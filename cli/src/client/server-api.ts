@@ -16,7 +16,7 @@ import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
 import { splitWarning, type StatedEstimate } from "@hearth/wording/estimates";
 import { parseExplanation, type ExplainedCall } from "@hearth/wording/explanations";
 import { UsageError } from "../command.ts";
-import { accessAdvice, hasInvalidSelector, readRefusal, RefusedError } from "./refusal.ts";
+import { accessAdvice, hasInvalidSelector, readRejection, RequestRejectedError } from "./rejection.ts";
 
 export interface ServerAddress {
   readonly url: string;
@@ -31,15 +31,17 @@ export interface ServerAddress {
 /** How uploads wait for a server that is busy or restarting. */
 export const RETRIES: RetryPolicy = { attempts: 6, minBackoffMs: 500, maxBackoffMs: 15_000, isRetryable };
 
-type Answer = Pick<Response, "ok" | "status" | "arrayBuffer"> & { readonly headers: Pick<Headers, "get"> };
+type FetchResponse = Pick<Response, "ok" | "status" | "arrayBuffer"> & {
+  readonly headers: Pick<Headers, "get">;
+};
 export type Fetch = (
   address: string,
   request: { method: string; headers: Record<string, string>; body?: string | Blob; signal: AbortSignal },
-) => Promise<Answer>;
+) => Promise<FetchResponse>;
 
 /**
  * An HTTP client for the server's public API. A failed call throws {@link UnavailableError} if a
- * retry might succeed, and {@link RefusedError} otherwise. The error includes the
+ * retry might succeed, and {@link RequestRejectedError} otherwise. The error includes the
  * server's message.
  */
 export class ServerApi implements ApiClient {
@@ -52,7 +54,7 @@ export class ServerApi implements ApiClient {
   readonly #role: string;
   readonly #fetch: Fetch;
 
-  /** @param role - the role that the calls need, which the advice for a refused token names. */
+  /** @param role - the role that the calls need, which the advice for a rejected token names. */
   constructor(server: ServerAddress, role: string, fetchImplementation: Fetch) {
     this.address = server;
     this.#role = role;
@@ -73,7 +75,7 @@ export class ServerApi implements ApiClient {
       return fromJson(output, JSON.parse(text), { ignoreUnknownFields: true });
     } catch (cause) {
       throw new FailedPreconditionError(
-        `the answer is not from Hearth; check --url: url=${this.address.url}`,
+        `the response is not from Hearth; check --url: url=${this.address.url}`,
         { cause },
       );
     }
@@ -116,7 +118,7 @@ export class ServerApi implements ApiClient {
       ...(token !== "" && { authorization: `Bearer ${token}` }),
     };
     const request = content ? { method: "POST", body: content.body } : { method: "GET" };
-    let response: Answer;
+    let response: FetchResponse;
     let bytes: Uint8Array;
     try {
       response = await this.#fetch(`${url.replace(/(?<!\/)\/+$/u, "")}/${path}`, {
@@ -140,10 +142,10 @@ export class ServerApi implements ApiClient {
       );
     }
     if (!response.ok) {
-      const refusal = readRefusal(response.status, new TextDecoder().decode(bytes));
+      const rejection = readRejection(response.status, new TextDecoder().decode(bytes));
       throw hasTemporaryStatus(response)
-        ? new UnavailableError(refusal.message)
-        : new RefusedError(refusal, accessAdvice(refusal, { role: this.#role, token, withheld }));
+        ? new UnavailableError(rejection.message)
+        : new RequestRejectedError(rejection, accessAdvice(rejection, { role: this.#role, token, withheld }));
     }
     const { warning, estimate } = splitWarning(response.headers.get("x-hearth-warning"));
     if (warning) this.warnings.add(warning);
@@ -157,7 +159,7 @@ export class ServerApi implements ApiClient {
 /** Returns an error handler that reports an invalid selector in `request` as a usage error. */
 function blameSelector(request: object): (error: unknown) => Promise<never> {
   return async (error) => {
-    const isInvalid = error instanceof RefusedError && error.refusal.code === "invalid_argument";
+    const isInvalid = error instanceof RequestRejectedError && error.response.code === "invalid_argument";
     if (!isInvalid || !(await hasInvalidSelector(request))) throw error;
     throw new UsageError(
       `${error.message}; a selector looks like '{region="eu"}', with quotes around each value`,
@@ -165,6 +167,6 @@ function blameSelector(request: object): (error: unknown) => Promise<never> {
   };
 }
 
-function hasTemporaryStatus({ status }: Answer): boolean {
+function hasTemporaryStatus({ status }: FetchResponse): boolean {
   return status >= 500 || status === 408 || status === 429;
 }

@@ -54,8 +54,8 @@ export async function uploadProfile(
     toBinary(ProfileSchema, create(ProfileSchema, { timeNanos: from! }));
   const body = detected === "pprof" && timeMs !== undefined ? new Blob([content, timeField()]) : file;
   const send = () => api.post(`ingest?${query.toString()}`, body, signal);
-  const answer = await retry(send, RETRIES, { clock: systemClock, random: systemRandom }, signal);
-  return answer.startsWith("{") ? ((JSON.parse(answer) as { warnings?: string[] }).warnings ?? []) : [];
+  const response = await retry(send, RETRIES, { clock: systemClock, random: systemRandom }, signal);
+  return response.startsWith("{") ? ((JSON.parse(response) as { warnings?: string[] }).warnings ?? []) : [];
 }
 
 /**

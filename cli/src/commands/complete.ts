@@ -25,14 +25,15 @@ export function completionOf(table: Table): Command {
     run: async ([shell = ""]) =>
       new RootCommand().setup("hearth", programName().replace(/^npm .*/u, "hearth"), shell),
   });
-  const answerShell = defineCommand({
+  const completeForShell = defineCommand({
     description: "",
     arguments: [new Argument("[words...]")],
     examples: [],
     wrapsProgram: true,
     run: (words, _, context) => complete(words, table, context),
   });
-  const run: Command = (invocation) => (invocation.argv[0] === "--" ? answerShell : printScript)(invocation);
+  const run: Command = (invocation) =>
+    (invocation.argv[0] === "--" ? completeForShell : printScript)(invocation);
   return Object.assign(run, { parser: printScript.parser! });
 }
 

@@ -6,7 +6,7 @@ import { formatBytes } from "@hearth/wording/numbers";
 import { CPU_TYPE_ID } from "@hearth/wording/profile-types";
 import { Argument, Option } from "commander";
 import { connect, queryOptions } from "../client/connection.ts";
-import { RefusedError } from "../client/refusal.ts";
+import { RequestRejectedError } from "../client/rejection.ts";
 import { UNTIL_KILLED } from "../command.ts";
 import { defineCommand } from "../define-command.ts";
 import { saveFile } from "../output/save-file.ts";
@@ -34,7 +34,7 @@ export const run = defineCommand<SourceFlags & { output: string }>({
     const profile = await api
       .get(`api/v1/pgo?${query.toString()}`, UNTIL_KILLED)
       .catch(async (error: unknown) => {
-        if (!(error instanceof RefusedError) || error.refusal.code !== "not_found") throw error;
+        if (!(error instanceof RequestRejectedError) || error.response.code !== "not_found") throw error;
         // This fails too, but with the names of the services and types that do exist.
         const range = new Sources(flags, context).range({ from: flags.from ?? "24h", to: flags.to });
         await ServerSource.open(new Server(api, api.address, UNTIL_KILLED), {

@@ -99,9 +99,9 @@ function summaryOf(report: RebuildIndexResponse, isComplete: boolean): string {
   const { missing = 0, ...others } = report.problemCounts;
   const kinds = Object.entries(others).map(([kind, count]) => `${count} ${kind}`);
   return [
-    tookOver && "The metastore now owns the bucket, since no previous owner answered.",
+    tookOver && "The metastore now owns the bucket, since no previous owner responded.",
     `The index is ${isComplete ? "rebuilt" : "only partly rebuilt"}: ${plural(blockCount, "block")}, of which this run added ${added.toLocaleString("en-US")}.`,
-    discarded > 0 && `Discarded: ${discarded}. These objects only repeat others, and will be removed.`,
+    discarded > 0 && `Discarded: ${discarded}. These objects only duplicate others, and will be removed.`,
     dropped > 0 &&
       `Dropped: ${dropped}. The bucket lacks these blocks, so they have left the index. If it is an older copy, the profiles that arrived after it was made are lost.`,
     missing > 0 &&

@@ -75,6 +75,6 @@ async function fetchProfile(url: URL, seconds: number): Promise<Uint8Array<Array
   if (statusCode === 200) return [body as Uint8Array<ArrayBuffer>];
   const hint = statusCode === 404 ? '; does the program import _ "net/http/pprof"?' : "";
   throw new FailedPreconditionError(
-    `${shown} answered ${statusCode}: ${shorten(Buffer.from(body).toString().trim())}${hint}`,
+    `${shown} responded with ${statusCode}: ${shorten(Buffer.from(body).toString().trim())}${hint}`,
   );
 }

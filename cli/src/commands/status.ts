@@ -8,7 +8,7 @@ export const run = defineCommand<ServerFlags>({
   description: "Tells whether all processes are ready, and whether the tenant's profiles arrive.",
   options: serverOptions("monitor or read"),
   examples: ["status", "status --url https://profiles.example.com --json"],
-  notes: ["Exit codes: 0 healthy, 1 there is a problem, 3 the server did not answer."],
+  notes: ["Exit codes: 0 healthy, 1 there is a problem, 3 the server did not respond."],
   async run(_, flags, context) {
     const sources = new Sources(flags, context);
     const report = await reportStatus(sources.server);

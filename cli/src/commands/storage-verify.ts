@@ -69,7 +69,7 @@ async function verify(maintenance: Maintenance, bytesPerSecond: number, terminal
   const isIntact = [...kinds.keys()].every((kind) => kind === "unregistered");
   const found = Array.from(kinds, ([kind, count]) => `${count} ${kind}`).join(", ");
   const verdict = found
-    ? `${found}. See docs/operations/backup-and-recovery.md#damaged-blocks.`
+    ? `${found}. See docs/operations/backup-and-recovery.md#corrupt-blocks.`
     : "all are intact.";
   terminal.result(
     { isIntact, hasIndex: index !== undefined, blockCount, sizeBytes, problems },

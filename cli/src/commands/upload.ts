@@ -5,7 +5,7 @@ import { parseMoment, Server } from "@hearth/reports";
 import { systemClock } from "@hearth/runtime";
 import { Argument, Option } from "commander";
 import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
-import { RefusedError } from "../client/refusal.ts";
+import { RequestRejectedError } from "../client/rejection.ts";
 import { labelOption, uploadProfile, uploadTarget } from "../client/upload-profile.ts";
 import { EXIT, UNTIL_KILLED, UsageError } from "../command.ts";
 import { defineCommand, positiveInteger } from "../define-command.ts";
@@ -64,7 +64,7 @@ export const run = defineCommand<Flags>({
         // If the server is away, the other files would fail too, and as slowly.
         if (!(error instanceof DomainError) || isRetryable(error)) throw error;
         const isTooOld =
-          error instanceof RefusedError && error.refusal.setting === "-validation.reject-older-than";
+          error instanceof RequestRejectedError && error.response.setting === "-validation.reject-older-than";
         const problem = failureText(error) + (isTooOld ? "; add --time now" : "");
         files.push({ path, isUploaded: false, problem });
         terminal.note(`upload: ${path}: ${problem}`);

@@ -56,27 +56,29 @@ function paragraphText({ headline, text, tone }: Paragraph, screen: Screen): str
 function tableText(table: Table, screen: Screen): string {
   const { columns, rows } = table;
   const titles = columns.map(({ title }) => spell(title, SHORT_NAMES).toUpperCase());
-  const room = (screen.width ?? Infinity) - GAP.length * (columns.length - 1);
+  const availableWidth = (screen.width ?? Infinity) - GAP.length * (columns.length - 1);
   const widthsOf = (texts: readonly string[][]): number[] =>
     titles.map((title, at) =>
       texts.reduce((most, row) => Math.max(most, stringWidth(row[at]!)), stringWidth(title)),
     );
   // If space is short, the folders of files go first.
-  const roomy = cellsOf(table, SHORT_NAMES);
+  const wideCells = cellsOf(table, SHORT_NAMES);
   const cells =
-    sumOf(widthsOf(roomy)) <= room ? roomy : cellsOf(table, { ...SHORT_NAMES, location: basename });
+    sumOf(widthsOf(wideCells)) <= availableWidth
+      ? wideCells
+      : cellsOf(table, { ...SHORT_NAMES, location: basename });
   const widths = widthsOf(cells);
   // Names matter more than bars.
   const hasBars =
     screen.width !== undefined &&
     rows[0]?.share !== undefined &&
-    sumOf(widths) + BAR_WIDTH + GAP.length <= room;
-  while (sumOf(widths) > room) {
+    sumOf(widths) + BAR_WIDTH + GAP.length <= availableWidth;
+  while (sumOf(widths) > availableWidth) {
     const widest = Math.max(...widths.filter((_, at) => !columns[at]!.isNumber));
     if (widest <= MIN_TEXT_WIDTH) break;
     widths[widths.findLastIndex((width, at) => width === widest && !columns[at]!.isNumber)] = Math.min(
       widest - 1,
-      room,
+      availableWidth,
     );
   }
   const lineOf = (texts: readonly string[], share: number): string => {

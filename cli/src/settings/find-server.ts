@@ -19,7 +19,7 @@ export interface Search<S extends CommandSchemas> {
  *
  * @param prefers - tells which processes of an installation are of use to the command.
  * @throws {SettingsError} if `argv` is invalid.
- * @throws {FailedPreconditionError} if several installations fit, or the server does not answer.
+ * @throws {FailedPreconditionError} if several installations fit, or the server does not respond.
  */
 export async function findServer<S extends CommandSchemas>(
   { schemas, argv }: { readonly schemas: S; readonly argv: readonly string[] },
@@ -28,8 +28,8 @@ export async function findServer<S extends CommandSchemas>(
 ): Promise<Search<S>> {
   const { given, wish } = readWish(schemas, argv, host);
   const sockets = await liveSockets(host.getuid?.());
-  const answers = await Promise.all(sockets.map(serverBehind));
-  const servers = answers.filter((server) => server !== undefined);
+  const responses = await Promise.all(sockets.map(serverBehind));
+  const servers = responses.filter((server) => server !== undefined);
   const choice = chooseServer(servers, wish);
   if (choice.type === "several") {
     const lines = choice.servers.map(({ pid, bucket }) => `\n  -server-pid=${pid}  for the bucket ${bucket}`);
@@ -38,12 +38,12 @@ export async function findServer<S extends CommandSchemas>(
     );
   }
   if (choice.type === "none") {
-    // A server that hangs would miss the roll call too, and lose its bucket.
+    // A server that hangs would miss the liveness probe too, and lose its bucket.
     const bucket = wish.withFile?.bucket ?? "";
-    const hanging = sockets.find((path, at) => answers[at] === undefined && isSocketOf(bucket, path));
+    const hanging = sockets.find((path, at) => responses[at] === undefined && isSocketOf(bucket, path));
     if (hanging !== undefined) {
       throw new FailedPreconditionError(
-        `a server of this bucket is running but does not answer; try again, or stop it: socket=${hanging}`,
+        `a server of this bucket is running but does not respond; try again, or stop it: socket=${hanging}`,
       );
     }
     if (wish.pid === undefined) return { given, server: undefined };

@@ -13,7 +13,7 @@ function write(name: string, content: string): string {
   return join(folder, name);
 }
 
-async function expectRefusal(path: string): Promise<void> {
+async function expectRejection(path: string): Promise<void> {
   const error = await readForAssistant(path, path).catch((thrown: unknown) => thrown);
   expect(String(error)).toContain("is not a profile");
   expect(String(error)).not.toContain("canary");
@@ -25,12 +25,12 @@ it.each([
   ["key.cpuprofile", '{"key": canary}'],
   ["pins", "canary 1234\n"],
   ["database.txt", "user=ann;password=canary;port 5432\n"],
-])("shows nothing of %s", (name, content) => expectRefusal(write(name, content)));
+])("shows nothing of %s", (name, content) => expectRejection(write(name, content)));
 
 it.each(["folded", "lines"])("is not fooled by a link that ends in .%s", async (extension) => {
   const link = join(folder, `link.${extension}`);
   symlinkSync(write(`secret-${extension}`, "ann;canary 1234\n"), link);
-  await expectRefusal(link);
+  await expectRejection(link);
 });
 
 it("reads folded stacks by their extension, and quotes no defective line", async () => {

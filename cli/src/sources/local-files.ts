@@ -42,7 +42,7 @@ export async function findFiles(name: string, path: string): Promise<string[] | 
 /**
  * Returns a file's bytes. A regular file is read only when they are needed.
  *
- * @param stdin - without it, pipes and devices are refused too, because one may be standard input.
+ * @param stdin - without it, pipes and devices are rejected too, because one may be standard input.
  */
 export async function openFile(path: string, stdin: NodeJS.ReadableStream | undefined): Promise<File> {
   if (path === "-" && stdin) return new File([await buffer(stdin)], "stdin");

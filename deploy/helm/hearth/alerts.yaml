@@ -61,23 +61,23 @@ groups:
           sum by (namespace, job) (rate(pyroscope_query_frontend_incomplete_queries_total{job=~".*hearth.*"}[5m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "Queries omit data because blocks are missing or damaged."
+          summary: "Queries omit data because blocks are missing or corrupt."
           runbook_url: docs/operations/runbooks.md#hearthqueriesincomplete
       - alert: HearthWritersOverloaded
         expr: |
-          sum by (namespace, job) (rate(pyroscope_segment_writer_refused_pushes_total{job=~".*hearth.*"}[5m])) > 0
+          sum by (namespace, job) (rate(pyroscope_segment_writer_rejected_pushes_total{job=~".*hearth.*"}[5m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "Segment writers refuse pushes because too much data waits for the bucket."
+          summary: "Segment writers reject pushes because too much data waits for the bucket."
           runbook_url: docs/operations/runbooks.md#hearthwritersoverloaded
       - alert: HearthBackendsOverloaded
         expr: |
-          sum by (namespace, job) (rate(pyroscope_query_backend_refused_reads_total{job=~".*hearth.*"}[5m])) > 0
+          sum by (namespace, job) (rate(pyroscope_query_backend_rejected_reads_total{job=~".*hearth.*"}[5m])) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "Query backends refuse reads because too many are running."
+          summary: "Query backends reject reads because too many are running."
           runbook_url: docs/operations/runbooks.md#hearthbackendsoverloaded
       - alert: HearthThreadsStuck
         expr: |
@@ -94,7 +94,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "Profiles of the tenant {{ $labels.tenant }} are refused as {{ $labels.reason }}."
+          summary: "Profiles of the tenant {{ $labels.tenant }} are rejected as {{ $labels.reason }}."
           runbook_url: docs/operations/runbooks.md#hearthtenantthrottled
       - alert: HearthOverridesInvalid
         expr: |
@@ -104,14 +104,14 @@ groups:
         annotations:
           summary: "The limits per tenant cannot be loaded."
           runbook_url: docs/operations/runbooks.md#hearthoverridesinvalid
-      - alert: HearthPushesRefused
+      - alert: HearthPushesRejected
         expr: |
-          sum by (namespace, job, reason) (rate(pyroscope_auth_refusals_total{job=~".*hearth.*", role="write"}[5m])) > 0
+          sum by (namespace, job, reason) (rate(pyroscope_auth_rejections_total{job=~".*hearth.*", role="write"}[5m])) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "Pushes are refused as {{ $labels.reason }}."
-          runbook_url: docs/operations/runbooks.md#hearthpushesrefused
+          summary: "Pushes are rejected as {{ $labels.reason }}."
+          runbook_url: docs/operations/runbooks.md#hearthpushesrejected
       - alert: HearthTokenExpiring
         expr: |
           min by (namespace, job, token) (pyroscope_auth_token_expiry_timestamp_seconds{job=~".*hearth.*"}) - time() < 14 * 86400
@@ -128,14 +128,14 @@ groups:
         annotations:
           summary: "The file with the {{ $labels.file }} cannot be loaded, so changes to it have no effect."
           runbook_url: docs/operations/runbooks.md#hearthauthfileinvalid
-      - alert: HearthInternalTokenRefused
+      - alert: HearthInternalTokenRejected
         expr: |
-          sum by (namespace, job) (rate(pyroscope_auth_internal_refusals_total{job=~".*hearth.*", direction="outgoing"}[2m])) > 0
+          sum by (namespace, job) (rate(pyroscope_auth_internal_rejections_total{job=~".*hearth.*", direction="outgoing"}[2m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Hearth's processes refuse each other's calls, because their shared secrets differ."
-          runbook_url: docs/operations/runbooks.md#hearthinternaltokenrefused
+          summary: "Hearth's processes reject each other's calls, because their shared secrets differ."
+          runbook_url: docs/operations/runbooks.md#hearthinternaltokenrejected
       - alert: HearthCertificateExpiring
         expr: |
           min by (namespace, job, certificate) (pyroscope_tls_certificate_expiry_timestamp_seconds{job=~".*hearth.*"}) - time() < 7 * 86400
@@ -167,7 +167,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "The metastore does not own its bucket, and refuses queries."
+          summary: "The metastore does not own its bucket, and rejects queries."
           runbook_url: docs/operations/runbooks.md#hearthbucketnotowned
       - alert: HearthDeadLetters
         expr: |
@@ -177,14 +177,14 @@ groups:
         annotations:
           summary: "Segment writers cannot register their segments with the metastore."
           runbook_url: docs/operations/runbooks.md#hearthdeadletters
-      - alert: HearthDeadLettersRefused
+      - alert: HearthDeadLettersRejected
         expr: |
-          pyroscope_metastore_dlq_recovery_attempts_total{job=~".*hearth.*", status=~"refused|given_up"} > 0
-          unless pyroscope_metastore_dlq_recovery_attempts_total{job=~".*hearth.*", status=~"refused|given_up"} == pyroscope_metastore_dlq_recovery_attempts_total{job=~".*hearth.*", status=~"refused|given_up"} offset 1h
+          pyroscope_metastore_dlq_recovery_attempts_total{job=~".*hearth.*", status=~"rejected|given_up"} > 0
+          unless pyroscope_metastore_dlq_recovery_attempts_total{job=~".*hearth.*", status=~"rejected|given_up"} == pyroscope_metastore_dlq_recovery_attempts_total{job=~".*hearth.*", status=~"rejected|given_up"} offset 1h
         labels: { severity: warning }
         annotations:
           summary: "Acknowledged profiles are missing, because dead letters ended as {{ $labels.status }}."
-          runbook_url: docs/operations/runbooks.md#hearthdeadlettersrefused
+          runbook_url: docs/operations/runbooks.md#hearthdeadlettersrejected
       - alert: HearthMetastoreNoLeader
         expr: |
           count by (namespace, job) (max_over_time(pyroscope_metastore_raft_state{job=~".*hearth.*"}[1h]))
@@ -253,7 +253,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} blocks are missing or damaged, and cannot be compacted."
+          summary: "{{ $value }} blocks are missing or corrupt, and cannot be compacted."
           runbook_url: docs/operations/runbooks.md#hearthblocksquarantined
       - alert: HearthCleanupHeld
         expr: |

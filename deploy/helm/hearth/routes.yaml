@@ -1,4 +1,4 @@
-# Which service answers which public path. The Ingress, the HTTPRoute and the proxy of the cluster
+# Which service handles which public path. The Ingress, the HTTPRoute and the proxy of the cluster
 # tests are all generated from this table.
 #
 # path:    a prefix of whole path elements, as in Kubernetes: /ingest matches /ingest/x, but not

@@ -119,7 +119,7 @@ pyroscope:
   persistence:
     # Keeps the index on a PersistentVolume. Otherwise, it is lost with its pod.
     enabled: true
-    # Confirms that the index may be lost. Without this, `enabled: false` is refused.
+    # Confirms that the index may be lost. Without this, `enabled: false` is rejected.
     allowDataLoss: false
     # Size of each volume. Without object storage, it also holds all profiles.
     size: 10Gi
@@ -408,7 +408,7 @@ auth:
     scopes: [email, profile]
     # Claim that lists a user's groups.
     groupsClaim: groups
-  # Confirms that an Ingress or HTTPRoute may publish Hearth without authentication. Without this, that is refused.
+  # Confirms that an Ingress or HTTPRoute may publish Hearth without authentication. Without this, that is rejected.
   allowOpenIngress: false
 
 # TLS on the ports for clients and operators. Probes, Services, the ServiceMonitor and ingress-nginx follow it. An HTTPRoute also needs a BackendTLSPolicy.
@@ -438,7 +438,7 @@ ingress:
   hosts: []
   # Certificates, such as `[{secretName: tls, hosts: [profiles.example.com]}]`. Most controllers need TLS for gRPC.
   tls: []
-  # How paths match. ingress-nginx refuses dots in a `Prefix`, whereas the load balancers of AWS and Google need `Prefix`.
+  # How paths match. ingress-nginx rejects dots in a `Prefix`, whereas the load balancers of AWS and Google need `Prefix`.
   # @schema {enum: [ImplementationSpecific, Prefix]}
   pathType: ImplementationSpecific
   # Labels for both Ingresses.

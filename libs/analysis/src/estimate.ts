@@ -5,26 +5,26 @@
 
 /** The JSON form of `hearth.v1.Estimate`, which documents the fields. */
 export interface Estimate {
-  readonly quantum: number;
+  readonly samplingInterval: number;
   readonly total: number;
   readonly errorPercent?: number;
 }
 
 /** The warning about an estimate starts with these words. It comes last, and has no semicolon. */
-export const ESTIMATE_WARNING_START = "this answer is an estimate";
+export const ESTIMATE_WARNING_START = "this result is an estimate";
 
 /** Returns how far an estimated value may be off in either direction, in at least 95% of cases. */
-export function errorOf(value: number, quantum: number): number {
-  // With fewer than three picks, the square root would promise too much.
-  return Math.max(2 * Math.sqrt(value * quantum), 3 * quantum);
+export function errorOf(value: number, samplingInterval: number): number {
+  // With fewer than three retained samples, the square root would promise too much.
+  return Math.max(2 * Math.sqrt(value * samplingInterval), 3 * samplingInterval);
 }
 
 /**
  * Tells whether sampling alone could explain the difference of two values. The usual bound is
  * doubled, because one in twenty unchanged values may exceed it, and a graph has thousands.
  *
- * @param quantum - 0 if the values are exact.
+ * @param samplingInterval - 0 if the values are exact.
  */
-export function isSamplingNoise(a: number, b: number, quantum = 0): boolean {
-  return Math.abs(b - a) < 2 * errorOf(a + b, quantum);
+export function isSamplingNoise(a: number, b: number, samplingInterval = 0): boolean {
+  return Math.abs(b - a) < 2 * errorOf(a + b, samplingInterval);
 }

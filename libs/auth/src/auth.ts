@@ -2,12 +2,12 @@ import type { IncomingHttpHeaders } from "node:http";
 
 import type { Clock } from "@hearth/runtime";
 import type { MetricRegistry } from "@hearth/telemetry";
-import { type Caller, type Identity, refusalError, type RequiredRole } from "@hearth/tenancy";
+import { type Caller, type Identity, authRejectionError, type RequiredRole } from "@hearth/tenancy";
 
 import { Authenticator, type AuthenticatorDeps } from "./authenticator.ts";
 import type { AuditEvent, AuditLog } from "./observation/audit-log.ts";
 import { type AuthMetrics, authMetrics } from "./observation/metrics.ts";
-import { RefusedPushes } from "./observation/refused-pushes.ts";
+import { RejectedPushes } from "./observation/rejected-pushes.ts";
 import type { Session } from "./sessions/session.ts";
 import { shortHash } from "./tokens/token.ts";
 
@@ -32,7 +32,7 @@ interface OpenStream {
 /** Decides who may do what on the client port and the admin port, and keeps track of it. */
 export class Auth {
   readonly audit: AuditLog;
-  readonly refusedPushes: RefusedPushes;
+  readonly rejectedPushes: RejectedPushes;
   readonly file: AuthDeps["file"];
   readonly secrets: AuthDeps["secrets"];
   readonly #authenticator: Authenticator;
@@ -41,7 +41,7 @@ export class Auth {
 
   constructor(deps: AuthDeps) {
     this.audit = deps.audit;
-    this.refusedPushes = new RefusedPushes(deps.clock);
+    this.rejectedPushes = new RejectedPushes(deps.clock);
     this.file = deps.file;
     this.secrets = deps.secrets;
     this.#authenticator = new Authenticator(deps);
@@ -58,25 +58,25 @@ export class Auth {
 
   /** @throws {UnauthenticatedError | PermissionDeniedError} unless the caller has the role. */
   admit(caller: Caller, { action, role }: GuardedAction): void {
-    const refusal = caller.refusalFor(role);
-    if (refusal === undefined) {
+    const rejection = caller.rejectionFor(role);
+    if (rejection === undefined) {
       if (caller.identity?.type === "anonymous" && role !== "none")
         this.#metrics.anonymousRequests.inc({ role });
       return;
     }
-    this.noteRefusal(caller, { action, role }, refusal.reason);
-    if (role === "write") this.refusedPushes.add(caller, refusal);
-    throw refusalError(refusal);
+    this.noteRejection(caller, { action, role }, rejection.reason);
+    if (role === "write") this.rejectedPushes.add(caller, rejection);
+    throw authRejectionError(rejection);
   }
 
-  /** Counts and logs a refusal. `reason` becomes a metric label, so it must be a constant. */
-  noteRefusal(
+  /** Counts and logs a rejection. `reason` becomes a metric label, so it must be a constant. */
+  noteRejection(
     caller: Caller,
     { role, ...event }: GuardedAction & Pick<AuditEvent, "identity" | "target">,
     reason: string,
   ): void {
-    this.#metrics.refusals.inc({ reason, role });
-    this.audit.recordRefusal(caller, { ...event, outcome: reason });
+    this.#metrics.rejections.inc({ reason, role });
+    this.audit.recordRejection(caller, { ...event, outcome: reason });
   }
 
   /** Has {@link applyChanges} end a stream whose caller loses its role before `over` aborts. */
@@ -89,8 +89,8 @@ export class Auth {
   /** Applies revocations and expiries to what is already open. Call this after each reload. */
   applyChanges(): void {
     for (const { caller, role, end } of this.#streams) {
-      const refusal = caller.identifyAgain().refusalFor(role);
-      if (refusal) end(refusalError(refusal));
+      const rejection = caller.identifyAgain().rejectionFor(role);
+      if (rejection) end(authRejectionError(rejection));
     }
     const { lastUsesUnixMs } = this.#authenticator;
     for (const sha256 of lastUsesUnixMs.keys())

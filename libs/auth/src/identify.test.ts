@@ -94,7 +94,7 @@ describe("a session", () => {
     expect(auth.identify({ cookie: cookieOf(session) }).problem).toBe("invalid_session");
   });
 
-  it("is refused if another secret sealed it, or if any bit has changed", () => {
+  it("is rejected if another secret sealed it, or if any bit has changed", () => {
     const { auth, cookieOf, session } = setUp();
     const sealed = Buffer.from(encodeSession(session, auth.secrets.current, seededRandom(1)), "base64url");
     const changed = Array.from(sealed, (byte, i) =>

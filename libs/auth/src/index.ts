@@ -1,7 +1,7 @@
 export { Auth } from "./auth.ts";
 export { AuthFiles } from "./auth-files.ts";
 export { AuditLog, isAudited } from "./observation/audit-log.ts";
-export type { RefusedSender } from "./observation/refused-pushes.ts";
+export type { RejectedSender } from "./observation/rejected-pushes.ts";
 export { InternalToken } from "./secrets/internal-token.ts";
 export { seal, unseal } from "./secrets/seal.ts";
 export { Secrets } from "./secrets/secrets.ts";

@@ -62,7 +62,7 @@ export interface BlockOrigin {
 
 /**
  * Says where a block's profiles came from, through any number of merges. Two blocks of a tenant
- * repeat each other exactly if they share a segment, even after all blocks in between are gone.
+ * duplicate each other exactly if they share a segment, even after all blocks in between are gone.
  */
 export interface Lineage {
   /** The segments from which the block has its tenant's profiles, as the text of a `SegmentSet`. */
@@ -109,8 +109,8 @@ export type SectionKind =
   | "names"
   | "samples"
   | "symbols"
-  | "copies"
-  | "picks"
+  | "subsamples"
+  | "retained"
   | "minutes"
   | "hours"
   | "ids"
@@ -121,7 +121,13 @@ export type SectionCodec = "none" | "zstd";
 /**
  * Sections that a dataset may lack, because their content can be derived from the other sections.
  */
-export const OPTIONAL_SECTIONS: readonly SectionKind[] = ["copies", "picks", "minutes", "hours", "ids"];
+export const OPTIONAL_SECTIONS: readonly SectionKind[] = [
+  "subsamples",
+  "retained",
+  "minutes",
+  "hours",
+  "ids",
+];
 
 /**
  * Returns whether a dataset is a log: the batches of its pushes, stored as they arrived. All other

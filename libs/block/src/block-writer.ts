@@ -28,11 +28,11 @@ import { encodeProfiles, type StoredRows } from "./sections/profiles-section.ts"
 import { SamplesWriter } from "./sections/samples-writer.ts";
 import { encodeSeriesSection } from "./sections/series-section.ts";
 import { symbolCounts } from "./sections/symbols-section.ts";
-import { PageSampler } from "./copies/page-sampler.ts";
-import { encodeCopySections } from "./copies/write-copies.ts";
+import { PageSampler } from "./subsamples/page-sampler.ts";
+import { encodeSubsampleSections } from "./subsamples/write-subsamples.ts";
 import { encodeMinutes } from "./sums/summed-section.ts";
 import { encodeSymbolSections } from "./arrange-symbols.ts";
-import { sequence } from "./copies/picks.ts";
+import { sequence } from "./subsamples/retained-samples.ts";
 
 /**
  * From this level on, blocks stay for more than a few minutes. It then pays to sort their stack
@@ -40,9 +40,9 @@ import { sequence } from "./copies/picks.ts";
  */
 export const SETTLED_LEVEL = 2;
 
-/** Smaller datasets are so quick to read that they get no copies, and no sums of minutes. */
+/** Smaller datasets are so quick to read that they get no subsamples, and no sums of minutes. */
 const DOWNSAMPLED_FROM = { values: 2 ** 14, rows: 512 };
-const COPY_RATIO = 8;
+const SUBSAMPLE_RATIO = 8;
 
 const ALIGNMENT = 8;
 const PADDING = new Uint8Array(ALIGNMENT);
@@ -54,7 +54,7 @@ const PADDING = new Uint8Array(ALIGNMENT);
 export interface BlockIdentity extends Pick<BlockMeta, "tenant" | "shard" | "level" | "createdBy"> {}
 
 export interface BlockWriterOptions {
-  /** The sizes from which a dataset gets copies and sums of minutes. Only tests change them. */
+  /** The sizes from which a dataset gets subsamples and sums of minutes. Only tests change them. */
   readonly downsampledFrom?: typeof DOWNSAMPLED_FROM;
   /** The newest version of the format that the block may have. By default, any. */
   readonly maxFormatVersion?: number;
@@ -161,13 +161,15 @@ export class BlockWriter {
         };
         const tables = { series, rows: stored.rows, symbols };
         const head = { ...name, labelSets: indexedLabelSets(tables) };
-        // The IDs cost less than copies, so they pay off sooner.
+        // The IDs cost less than subsamples, so they pay off sooner.
         const hasIds = level > 0 && (valueCount >= least.values / 4 || rows.count >= least.rows);
         const ids = hasIds ? [samples.ids.finish(series, stored)] : [];
-        const picks = sampler?.picks.build(keys ?? sequence(rows.count));
+        const retained = sampler?.retained.build(keys ?? sequence(rows.count));
         const derived = [
           ...(level > 0 && rows.count >= least.rows ? encodeMinutes(tables, level) : []),
-          ...(picks ? encodeCopySections(tables, picks, { ratio: COPY_RATIO, hasSamples: true }) : []),
+          ...(retained
+            ? encodeSubsampleSections(tables, retained, { ratio: SUBSAMPLE_RATIO, hasSamples: true })
+            : []),
           ...ids,
         ];
         this.#add(head, [tables], encodeSections(tables, { stored, derived }, memory), [first]);
@@ -299,9 +301,9 @@ function* encodeSections(
   yield { kind: "series", raw: encodeSeriesSection(columns.series, memory), compression: "normal" };
   yield { kind: "profiles", raw: encodeProfiles(stored), compression: "own" };
   // The small sections lie together, so that one request fetches them.
-  yield* derived.filter(({ kind }) => kind !== "picks" && kind !== "ids");
+  yield* derived.filter(({ kind }) => kind !== "retained" && kind !== "ids");
   yield* encodeSymbolSections(columns.symbols, memory);
-  yield* derived.filter(({ kind }) => kind === "picks" || kind === "ids");
+  yield* derived.filter(({ kind }) => kind === "retained" || kind === "ids");
 }
 
 /**

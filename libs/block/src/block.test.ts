@@ -105,7 +105,7 @@ describe("block", () => {
     expect(decodeBlockMeta(encodeBlockMeta(meta))).not.toHaveProperty("origin");
   });
 
-  it("is either refused or read correctly after any single bit flip", async () => {
+  it("is either rejected or read correctly after any single bit flip", async () => {
     const rows = merged([
       {
         labels: { service_name: "shop", pod: "a" },
@@ -124,11 +124,11 @@ describe("block", () => {
     const { bytes } = blockOf([rows]);
     const outcomes = new Set<string>();
     for (let at = 0; at < bytes.length; at++) {
-      const damaged = bytes.slice();
-      damaged[at]! ^= 1 << (at % 8);
-      outcomes.add(await outcome(damaged, JSON.stringify(sketchRows(rows), bigintAsText)));
+      const corrupt = bytes.slice();
+      corrupt[at]! ^= 1 << (at % 8);
+      outcomes.add(await outcome(corrupt, JSON.stringify(sketchRows(rows), bigintAsText)));
     }
-    expect(outcomes).toEqual(new Set(["refused", "read correctly"]));
+    expect(outcomes).toEqual(new Set(["rejected", "read correctly"]));
   });
 });
 
@@ -141,7 +141,7 @@ async function outcome(object: Uint8Array, expected: string): Promise<string> {
       ? "read correctly"
       : "read differently";
   } catch (error) {
-    return (error as Error).name === "DataLossError" ? "refused" : String(error);
+    return (error as Error).name === "DataLossError" ? "rejected" : String(error);
   }
 }
 
@@ -229,7 +229,7 @@ describe("buildSegment", () => {
     expect(failures).toEqual([{ dataset: 0, message }]);
   });
 
-  it("leaves out a dataset with names that the index refuses, and keeps the others", () => {
+  it("leaves out a dataset with names that the index rejects, and keeps the others", () => {
     const types = Array.from({ length: 4_097 }, (_, n) => ({
       ...row,
       labels: { __profile_type__: `t${n}` },

@@ -26,7 +26,7 @@ interface Range {
  *
  * @param block - the block ID, used in error messages.
  * @returns the decompressed bytes of every requested section.
- * @throws {DataLossError} if a section is missing or damaged.
+ * @throws {DataLossError} if a section is missing or corrupt.
  */
 export async function fetchSections(
   dataset: DatasetMeta,

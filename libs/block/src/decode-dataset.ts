@@ -17,7 +17,7 @@ export const DATASET_SECTIONS: readonly SectionKind[] = ["series", "profiles", "
  *
  * @param sections - the decompressed {@link DATASET_SECTIONS}.
  * @param symbolMemory - the allocator for the symbols. It is not used for the other columns.
- * @throws {DataLossError} if a section is damaged or contradicts the metadata.
+ * @throws {DataLossError} if a section is corrupt or contradicts the metadata.
  */
 export function decodeDataset(
   dataset: DatasetMeta,

@@ -69,12 +69,12 @@ describe("fetchBlockMeta", () => {
       object: bytes.slice(8),
       problem: "object size does not match",
     },
-    { name: "a damaged bit in the metadata", object: flipped, problem: "metadata is damaged" },
-  ])("refuses $name", async ({ object, problem }) => {
+    { name: "a flipped bit in the metadata", object: flipped, problem: "metadata is corrupt" },
+  ])("rejects $name", async ({ object, problem }) => {
     await expect(fetchFrom(object)).rejects.toThrow(problem);
   });
 
-  it("refuses metadata above the limit without reading it", async () => {
+  it("rejects metadata above the limit without reading it", async () => {
     await expect(fetchFrom(bytes, 10)).rejects.toThrow("too large");
   });
 });

@@ -26,8 +26,8 @@ export interface FetchedBlockMeta {
  * @param object.sizeBytes - the size of the whole object.
  * @param object.maxMetaBytes - the size limit for the metadata. Larger metadata is rejected without
  *   being fetched.
- * @throws {DataLossError} if the object is not a block, has the wrong length, or has a damaged
- *   trailer or damaged metadata.
+ * @throws {DataLossError} if the object is not a block, has the wrong length, or has a corrupt
+ *   trailer or corrupt metadata.
  * @throws {UnsupportedVersionError} if the block has a format that this build cannot read.
  */
 export async function fetchBlockMeta(
@@ -50,7 +50,7 @@ export async function fetchBlockMeta(
       ? tail.subarray(metaOffset - tailStart, metaOffset - tailStart + metaSizeBytes)
       : await reader.read(metaOffset, metaSizeBytes, signal);
   if (bytes.length !== metaSizeBytes || crc32(bytes) !== metaCrc) {
-    throw new DataLossError("block: metadata is damaged");
+    throw new DataLossError("block: metadata is corrupt");
   }
   return { meta: decodeBlockMeta(bytes), metaSizeBytes };
 }

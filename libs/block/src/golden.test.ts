@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 import { sketchRows } from "@hearth/testing";
-import { readCopies, readSums } from "../test/support/downsampled.ts";
+import { readSubsamples, readSums } from "../test/support/downsampled.ts";
 import { readBlockMeta } from "../test/support/read-block-meta.ts";
 import {
   evenRows,
@@ -109,14 +109,17 @@ describe("a stored block", () => {
     ]);
   });
 
-  it.each(["copied-v4.bin", "rollup-v4.bin"])("has copies that estimate its samples: %s", async (file) => {
-    const copies = await readCopies(stored(file));
-    expect(copies).not.toEqual([]);
-    for (const { quantum, sumOf } of copies) {
-      expect([sumOf(""), sumOf("main")]).toEqual([32 * 64_007, 32 * 64_000]);
-      expect(Math.abs(sumOf("main;a") - 32 * 16_000)).toBeLessThan(4 * quantum);
-    }
-  });
+  it.each(["copied-v4.bin", "rollup-v4.bin"])(
+    "has subsamples that estimate its samples: %s",
+    async (file) => {
+      const subsamples = await readSubsamples(stored(file));
+      expect(subsamples).not.toEqual([]);
+      for (const { samplingInterval, sumOf } of subsamples) {
+        expect([sumOf(""), sumOf("main")]).toEqual([32 * 64_007, 32 * 64_000]);
+        expect(Math.abs(sumOf("main;a") - 32 * 16_000)).toBeLessThan(4 * samplingInterval);
+      }
+    },
+  );
 
   it("is in the list of this test", () => {
     expect([...golden.map(({ file }) => file), "rollup-v4.bin"].sort()).toEqual(readdirSync(folder).sort());

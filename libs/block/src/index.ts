@@ -61,9 +61,9 @@ export { SegmentSet } from "./segment-set.ts";
 export { faultsOfBlock, VERIFY_READ_BYTES, verifyBlock } from "./verify-block.ts";
 export { maySucceed } from "./successor.ts";
 export { type Tier, TIERS, tierOfLevel } from "./tiers.ts";
-export { type Copy, decodeCopies } from "./copies/copies-section.ts";
-export { fetchPicks, pageOfPicks, thinPage } from "./copies/read-copy.ts";
-export { RepeatFilter } from "./repeat-filter.ts";
+export { type Subsample, decodeSubsamples } from "./subsamples/subsamples-section.ts";
+export { fetchRetainedSamples, pageOfRetainedSamples, downsamplePage } from "./subsamples/read-subsample.ts";
+export { DuplicateFilter } from "./duplicate-filter.ts";
 export {
   DAY_MS,
   dayOf,
@@ -86,7 +86,7 @@ export {
   type SummedRows,
 } from "./sums/summed-section.ts";
 
-export { rowsCostMs, samplesCostMs, SURVEYED_QUANTA } from "./read-cost.ts";
+export { rowsCostMs, samplesCostMs, SAMPLING_INTERVALS } from "./read-cost.ts";
 export { HOLD_CLASS_MS } from "./sums/summed-rows.ts";
 export { typedRows } from "./typed-rows.ts";
-export { seedOf } from "./copies/picks.ts";
+export { seedOf } from "./subsamples/retained-samples.ts";

@@ -1,7 +1,7 @@
 import { compareLabels, type Labels } from "@hearth/labels";
 import { EBPF } from "@hearth/labels/identity";
 import type { ProfileColumns } from "@hearth/profile";
-import { allowance } from "@hearth/runtime";
+import { scaledLimit } from "@hearth/runtime";
 
 import { type DatasetMeta, INDEXED_LABELS } from "./block-meta.ts";
 
@@ -31,7 +31,7 @@ export const INDEX_BYTES = {
 
 /** Returns the default quota of a tenant, in terms of {@link INDEX_BYTES}. */
 export function defaultIndexQuotaBytes(): number {
-  return allowance(128 * 2 ** 20);
+  return scaledLimit(128 * 2 ** 20);
 }
 
 /**

@@ -28,5 +28,8 @@ export function samplesCostMs(
   return (NANOS.value * sampleCount + perStack * stacktraceCount + NANOS.symbolByte * symbolBytes) / 1e6;
 }
 
-/** A survey prices these limits on the quantum, which reach from 1 to beyond the largest total. */
-export const SURVEYED_QUANTA: readonly number[] = Array.from({ length: 107 }, (_, i) => 2 ** (i / 2));
+/**
+ * A dry run prices these limits on the sampling interval, which reach from 1 to beyond the largest
+ * total.
+ */
+export const SAMPLING_INTERVALS: readonly number[] = Array.from({ length: 107 }, (_, i) => 2 ** (i / 2));

@@ -18,7 +18,7 @@ export interface PageSource extends PagedDataset {
   readonly block: string;
   readonly meta: DatasetMeta;
   readonly reader: RangeReader;
-  /** Bypasses all buffers. A page that seems damaged is read once more with it. */
+  /** Bypasses all buffers. A page that seems corrupt is read once more with it. */
   readonly direct: RangeReader;
   /** Holds the current page, and is reset for the next. */
   readonly arena: Arena;
@@ -38,7 +38,7 @@ interface WantedPage {
  * Neighboring pages are fetched together, and one request ahead.
  *
  * @param selected - row indexes in ascending order.
- * @throws {DataLossError} if a page is damaged in two reads.
+ * @throws {DataLossError} if a page is corrupt in two reads.
  */
 export async function* readSamplePages(
   source: PageSource,
@@ -49,7 +49,7 @@ export async function* readSamplePages(
   const decode = ({ page, crc, selected }: WantedPage, bytes: Uint8Array): SamplePage => {
     if (crc32(bytes) !== crc)
       throw new DataLossError(
-        `block: section is damaged: block=${source.block} section=samples page=${page}`,
+        `block: section is corrupt: block=${source.block} section=samples page=${page}`,
       );
     source.arena.reset();
     return decodeSamplePage({ page, bytes, selected }, source, firstSample, source.arena);

@@ -33,7 +33,7 @@ describe.each(readdirSync(folder))("verifying %s", (file) => {
   });
 
   it("does not take a failed read for corruption", async () => {
-    const reader = { read: () => Promise.reject(new UnavailableError("no answer")) };
+    const reader = { read: () => Promise.reject(new UnavailableError("no response")) };
     await expect(verifyBlock(reader, meta, never)).rejects.toThrow(UnavailableError);
   });
 });

@@ -33,7 +33,7 @@ describe("ByteWriter and ByteReader", () => {
     { name: "an integer beyond 2^53", bytes: Array(9).fill(0xff), read: (r: ByteReader) => r.integer() },
     { name: "a truncated string", bytes: [5, 65], read: (r: ByteReader) => r.string() },
     { name: "a truncated 32-bit number", bytes: [1, 2, 3], read: (r: ByteReader) => r.uint32() },
-  ])("refuse $name", ({ bytes, read }) => {
+  ])("reject $name", ({ bytes, read }) => {
     expect(() => read(new ByteReader(Uint8Array.from(bytes)))).toThrow("end of data");
   });
 });

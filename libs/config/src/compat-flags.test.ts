@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
-import { judgeFlag, judgeYamlPath } from "./compat-flags.ts";
+import { classifyFlag, classifyYamlPath } from "./compat-flags.ts";
 
-describe("judgeFlag", () => {
+describe("classifyFlag", () => {
   it.each([
     "memberlist.join",
     "memberlist.cluster-label",
@@ -35,21 +35,21 @@ describe("judgeFlag", () => {
     "compaction-worker.small-object-size-bytes",
     "compaction-worker.metrics-exporter.rules-source.client-address",
   ])("-%s is ignored", (flag) => {
-    expect(judgeFlag(flag, "x")?.type).toBe("ignored");
+    expect(classifyFlag(flag, "x")?.type).toBe("ignored");
   });
 
   it.each([
-    { flag: "server.grpc-tls-client-auth", value: "/cert.pem", want: "refused" },
-    { flag: "server.cluster-validation.grpc.enabled", value: "true", want: "refused" },
-    { flag: "metastore.raft.snapshots-import-dir", value: "/old", want: "refused" },
-    { flag: "server.http-listen-network", value: "tcp4", want: "refused" },
+    { flag: "server.grpc-tls-client-auth", value: "/cert.pem", want: "rejected" },
+    { flag: "server.cluster-validation.grpc.enabled", value: "true", want: "rejected" },
+    { flag: "metastore.raft.snapshots-import-dir", value: "/old", want: "rejected" },
+    { flag: "server.http-listen-network", value: "tcp4", want: "rejected" },
     { flag: "server.http-listen-network", value: "tcp", want: "ignored" },
     { flag: "server.grpc-tls-client-auth", value: "", want: "ignored" },
-    { flag: "metastore.grpc-client-config.tls-enabled", value: "true", want: "refused" },
-    { flag: "metastore.grpc-client-config.tls-enabled", value: undefined, want: "refused" },
+    { flag: "metastore.grpc-client-config.tls-enabled", value: "true", want: "rejected" },
+    { flag: "metastore.grpc-client-config.tls-enabled", value: undefined, want: "rejected" },
     { flag: "metastore.grpc-client-config.tls-enabled", value: "false", want: "ignored" },
   ])("-$flag=$value, which would be dangerous to ignore, is $want", ({ flag, value, want }) => {
-    expect(judgeFlag(flag, value)?.type).toBe(want);
+    expect(classifyFlag(flag, value)?.type).toBe(want);
   });
 
   it.each([
@@ -60,13 +60,13 @@ describe("judgeFlag", () => {
     "storage.s4.bucket",
     "compaction-worker.job-concurency",
   ])("-%s is unknown", (flag) => {
-    expect(judgeFlag(flag, "x")).toBeUndefined();
+    expect(classifyFlag(flag, "x")).toBeUndefined();
   });
 });
 
-describe("judgeYamlPath", () => {
+describe("classifyYamlPath", () => {
   it.each([
-    { path: "metastore.raft.snapshots_import_dir", value: "/old", want: "refused" },
+    { path: "metastore.raft.snapshots_import_dir", value: "/old", want: "rejected" },
     { path: "metastore.raft.snapshots_import_dir", value: "", want: "ignored" },
     { path: "memberlist", value: { join: ["a"] }, want: "ignored" },
     { path: "segment_writer.lifecycler", value: { ring: {} }, want: "ignored" },
@@ -74,14 +74,14 @@ describe("judgeYamlPath", () => {
     { path: "storage.s3.http.idle_conn_timeout", value: "1s", want: "ignored" },
     { path: "limits.max_global_series_per_tenant", value: 5000, want: "ignored" },
     { path: "server.http_tls_config.cert", value: "", want: "ignored" },
-    { path: "server.http_tls_config.cert", value: "PEM", want: "refused" },
+    { path: "server.http_tls_config.cert", value: "PEM", want: "rejected" },
     { path: "storage.gcs.http", value: { tls_handshake_timeout: "5s" }, want: "ignored" },
     { path: "server.cluster_validation", value: { http: { enabled: false } }, want: "ignored" },
-    { path: "server.cluster_validation.http.enabled", value: true, want: "refused" },
-    { path: "server.grpc_listen_network", value: "tcp6", want: "refused" },
+    { path: "server.cluster_validation.http.enabled", value: true, want: "rejected" },
+    { path: "server.grpc_listen_network", value: "tcp6", want: "rejected" },
     { path: "memberlists", value: {}, want: undefined },
     { path: "server.nonsense", value: 1, want: undefined },
   ])("$path: $value is $want", ({ path, value, want }) => {
-    expect(judgeYamlPath(path, value)?.type).toBe(want);
+    expect(classifyYamlPath(path, value)?.type).toBe(want);
   });
 });

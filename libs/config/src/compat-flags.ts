@@ -191,7 +191,7 @@ const IGNORED: readonly CompatRule[] = [
   },
 ];
 
-const REFUSED: readonly CompatRule[] = [
+const REJECTED: readonly CompatRule[] = [
   {
     reason: "use -retention-period (limits.retention_period) to limit how long profiles are kept",
     flags: ["compactor.blocks-retention-period", "retention"],
@@ -205,7 +205,7 @@ const REFUSED: readonly CompatRule[] = [
   },
   {
     reason:
-      "-server.grpc-tls-ca-path, -server.grpc-tls-cert-path and -server.grpc-tls-key-path enable mutual TLS for all calls between parts",
+      "-server.grpc-tls-ca-path, -server.grpc-tls-cert-path and -server.grpc-tls-key-path enable mutual TLS for all calls between components",
     flags: ["server.grpc-tls-*", "*.{grpc-client-config,frontend-client}.tls-*"],
     yaml: ["server.grpc_tls_config", "*.grpc_client_config.tls_*"],
   },
@@ -246,29 +246,29 @@ const REFUSED: readonly CompatRule[] = [
 /** How to treat a setting that no schema declares. */
 export type CompatVerdict =
   | { readonly type: "ignored"; readonly reason: string }
-  | { readonly type: "refused"; readonly reason: string };
+  | { readonly type: "rejected"; readonly reason: string };
 
 /**
  * Decides whether to ignore or reject a Pyroscope flag that Hearth does not have.
  *
  * @returns the verdict, or `undefined` if the name is not a known Pyroscope flag.
  */
-export function judgeFlag(name: string, value: string | undefined): CompatVerdict | undefined {
-  return judge(name, value ?? "true", { refused: REFUSED_FLAGS, ignored: IGNORED_FLAGS });
+export function classifyFlag(name: string, value: string | undefined): CompatVerdict | undefined {
+  return classify(name, value ?? "true", { rejected: REJECTED_FLAGS, ignored: IGNORED_FLAGS });
 }
 
 /**
- * Like {@link judgeFlag}, but for a key in the configuration file. We ignore a whole section only
- * if every key inside it can be ignored. If it contains a refused key, we return undefined so that
- * the caller checks each key individually.
+ * Like {@link classifyFlag}, but for a key in the configuration file. We ignore a whole section
+ * only if every key inside it can be ignored. If it contains a rejected key, we return undefined so
+ * that the caller checks each key individually.
  *
  * @param value - the key's value, converted from YAML to a plain JavaScript value.
  */
-export function judgeYamlPath(path: string, value: unknown): CompatVerdict | undefined {
-  const verdict = judge(path, value, { refused: REFUSED_YAML, ignored: IGNORED_YAML });
+export function classifyYamlPath(path: string, value: unknown): CompatVerdict | undefined {
+  const verdict = classify(path, value, { rejected: REJECTED_YAML, ignored: IGNORED_YAML });
   if (verdict?.type !== "ignored" || typeof value !== "object" || value === null) return verdict;
   const isHarmless = Object.entries(value).every(
-    ([key, nested]) => judgeYamlPath(`${path}.${key}`, nested)?.type === "ignored",
+    ([key, nested]) => classifyYamlPath(`${path}.${key}`, nested)?.type === "ignored",
   );
   return isHarmless ? verdict : undefined;
 }
@@ -277,16 +277,16 @@ type CompiledRules = readonly { readonly pattern: RegExp; readonly reason: strin
 
 const IGNORED_FLAGS = compile(IGNORED, "flags");
 const IGNORED_YAML = compile(IGNORED, "yaml");
-const REFUSED_FLAGS = compile(REFUSED, "flags");
-const REFUSED_YAML = compile(REFUSED, "yaml");
+const REJECTED_FLAGS = compile(REJECTED, "flags");
+const REJECTED_YAML = compile(REJECTED, "yaml");
 
-function judge(
+function classify(
   name: string,
   value: unknown,
-  rules: { refused: CompiledRules; ignored: CompiledRules },
+  rules: { rejected: CompiledRules; ignored: CompiledRules },
 ): CompatVerdict | undefined {
-  const refused = rules.refused.find((rule) => rule.pattern.test(name));
-  if (refused !== undefined) return { type: isOff(value) ? "ignored" : "refused", reason: refused.reason };
+  const rejected = rules.rejected.find((rule) => rule.pattern.test(name));
+  if (rejected !== undefined) return { type: isOff(value) ? "ignored" : "rejected", reason: rejected.reason };
   const ignored = rules.ignored.find((rule) => rule.pattern.test(name));
   return ignored && { type: "ignored", reason: ignored.reason };
 }

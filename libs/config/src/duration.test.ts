@@ -23,7 +23,7 @@ describe("parseDuration", () => {
     expect(parseDuration(text)).toBeCloseTo(want, 9);
   });
 
-  it.each(["", "5", "s", "5 m", "5x", "1h-3m", "1..5s", "1e3s", "--5m", "Infinity"])("refuses %p", (text) => {
+  it.each(["", "5", "s", "5 m", "5x", "1h-3m", "1..5s", "1e3s", "--5m", "Infinity"])("rejects %p", (text) => {
     expect(parseDuration(text)).toBeUndefined();
   });
 });

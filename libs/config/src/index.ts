@@ -1,6 +1,6 @@
 export { buildCatalog, type AllSettings, type Schemas } from "./catalog.ts";
 export { commandForThisServer, commandLine, programName, shellWord } from "./command-line.ts";
-export { judgeYamlPath } from "./compat-flags.ts";
+export { classifyYamlPath } from "./compat-flags.ts";
 export { referenceInFile, referenceInValue } from "./expand-variables.ts";
 export { fileProblem } from "./file-problem.ts";
 export { formatDuration, parseDuration } from "./duration.ts";

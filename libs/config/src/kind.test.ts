@@ -91,7 +91,7 @@ describe("parsing a value", () => {
     { kind: kinds.levels, text: "[9]", want: "0: must be at most 5, not 9" },
     { kind: kinds.levels, text: "[1, 2, 3]", want: "must have at most 2 entries" },
     { kind: kinds.levels, text: "[soon]", want: '0: must be a number or now, not "soon"' },
-  ])("$kind.name refuses $text: $want", ({ kind, text, want }) => {
+  ])("$kind.name rejects $text: $want", ({ kind, text, want }) => {
     expect(() => kind.parse(text)).toThrow(want);
   });
 });

@@ -229,7 +229,7 @@ describe("-config.expand-env", () => {
     });
   });
 
-  it("is off by default, and every setting with a variable is refused", () => {
+  it("is off by default, and every setting with a variable is rejected", () => {
     expect(problemsFrom({ file, env })).toEqual([
       "storage.filesystem.dir contains ${DIR}, which was not replaced: set -config.expand-env",
       "storage.key contains ${KEY}, which was not replaced: set -config.expand-env",
@@ -245,7 +245,7 @@ describe("-config.expand-env", () => {
   });
 
   it.each(["${KEY:hidden}", "${KEY-hidden}", "${KEY:=hidden}", "$(KEY)"])(
-    "refuses the form %s, without showing its default",
+    "rejects the form %s, without showing its default",
     (form) => {
       expect(
         problemsFrom({ file: `storage: { key: '${form}' }`, env, argv: ["-config.expand-env"] }),
@@ -479,7 +479,7 @@ it("warns about a PYROSCOPE_ variable only if it matches a setting", () => {
 });
 
 it.each(["metastore", "frontend_worker"])(
-  "refuses TLS within the ignored client settings of %s",
+  "rejects TLS within the ignored client settings of %s",
   (section) => {
     const file = `${section}: { grpc_client_config: { max_send_msg_size: 1, tls_enabled: true } }`;
     expect(problemsFrom({ file })).toEqual([

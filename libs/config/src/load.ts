@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { closest, InvalidArgumentError } from "@hearth/errors";
 import { isClientVariable } from "./command-line.ts";
 import { buildCatalog, type AllSettings, type Catalog, type Entry, type Schemas } from "./catalog.ts";
-import { isOff, judgeFlag, judgeYamlPath, type CompatVerdict } from "./compat-flags.ts";
+import { isOff, classifyFlag, classifyYamlPath, type CompatVerdict } from "./compat-flags.ts";
 import { expandVariables, referenceInFile, referenceInValue, unsetVariables } from "./expand-variables.ts";
 import { fileProblem } from "./file-problem.ts";
 import { parseFlags, type FlagShape, type GivenFlag } from "./flags.ts";
@@ -67,7 +67,7 @@ export const sourceSettings = defineSettings("Configuration file", {
     yaml: false,
     default: false,
     common: true,
-    doc: "Replace ${NAME} and ${NAME:-default} in the file of -config.file with environment variables. A setting whose value still contains a variable is refused.",
+    doc: "Replace ${NAME} and ${NAME:-default} in the file of -config.file with environment variables. A setting whose value still contains a variable is rejected.",
   }),
 });
 
@@ -165,7 +165,7 @@ class Loader {
     const { root } = file;
     const assignments = root
       ? file.readSettings(root, this.#catalog, "", (path, value) =>
-          this.#judged(path, judgeYamlPath(path, value)),
+          this.#applyVerdict(path, classifyYamlPath(path, value)),
         )
       : [];
     this.#problems.push(...file.problems);
@@ -217,7 +217,7 @@ class Loader {
   }
 
   /**
-   * Refuses a value that still refers to a variable. Its text would otherwise be used as a key, a
+   * Rejects a value that still refers to a variable. Its text would otherwise be used as a key, a
    * bucket or a directory, and fail with an error that hides the cause.
    */
   #variableProblem(entry: Entry): string | undefined {
@@ -252,7 +252,7 @@ class Loader {
       else this.#parse(entry, text, { where: `-${name}`, rank: RANK.flag });
       return;
     }
-    const verdict = this.#judged(`-${name}`, judgeFlag(name, value));
+    const verdict = this.#applyVerdict(`-${name}`, classifyFlag(name, value));
     if (verdict === "unknown")
       this.#unknown(
         `-${name}`,
@@ -265,9 +265,9 @@ class Loader {
    * Decides how to treat a setting that Hearth does not declare, given the verdict of the Pyroscope
    * compatibility rules. Ignored settings are recorded so that we can warn about them later.
    */
-  #judged(name: string, verdict: CompatVerdict | undefined): UnknownKey {
+  #applyVerdict(name: string, verdict: CompatVerdict | undefined): UnknownKey {
     if (verdict === undefined) return "unknown";
-    if (verdict.type === "refused") return { problem: `is not supported: ${verdict.reason}` };
+    if (verdict.type === "rejected") return { problem: `is not supported: ${verdict.reason}` };
     this.#ignore(name, verdict.reason);
     return "ignored";
   }

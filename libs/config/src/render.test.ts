@@ -9,7 +9,7 @@ const schemas = {
   server: defineSettings("Server", {
     port: setting.int({ flag: "server.port", default: 4040, doc: "Port." }),
     timeoutMs: setting.durationMs({ flag: "server.timeout", default: "1m30s", doc: "Time out." }),
-    parts: setting.list({ flag: "target", default: ["all"], doc: "Parts." }),
+    components: setting.list({ flag: "target", default: ["all"], doc: "Components." }),
   }),
   storage: defineSettings("Storage", {
     key: setting.secret({ flag: "storage.key", default: "", doc: "Key." }),
@@ -17,7 +17,7 @@ const schemas = {
   }),
 };
 const settings = {
-  server: { port: 1, timeoutMs: 90_000, parts: ["all"] },
+  server: { port: 1, timeoutMs: 90_000, components: ["all"] },
   storage: { key: "s3cret", verbose: false },
 };
 
@@ -66,7 +66,7 @@ describe("settingsReference", () => {
   Also \`HEARTH_SERVER_PORT\`, \`server.port\`.
 - \`-server.timeout\` (duration, default \`1m30s\`): Time out.
   Also \`HEARTH_SERVER_TIMEOUT\`, \`server.timeout\`.
-- \`-target\` (list, default \`all\`): Parts.
+- \`-target\` (list, default \`all\`): Components.
   Also \`HEARTH_TARGET\`, \`target\`.
 
 ## Storage

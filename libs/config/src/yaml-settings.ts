@@ -25,7 +25,7 @@ export interface Assignment {
 /** How to treat an unknown key: report it as unknown, ignore it, or report a specific problem. */
 export type UnknownKey = "unknown" | "ignored" | { readonly problem: string };
 
-type Judge = (path: string, value: unknown) => UnknownKey;
+type KeyClassifier = (path: string, value: unknown) => UnknownKey;
 
 /**
  * Reads a YAML file. Problems are collected, each with its line and column, so that they can all be
@@ -75,13 +75,13 @@ export class YamlFile {
    *
    * @param basePath - the path that the keys are relative to. Use `""` for the top level of a
    *   configuration file and `limits` for a tenant's overrides.
-   * @param judge - decides how to treat an unknown key.
+   * @param classify - decides how to treat an unknown key.
    */
   readSettings(
     map: YAMLMap,
     catalog: Catalog,
     basePath: string,
-    judge: Judge = () => "unknown",
+    classify: KeyClassifier = () => "unknown",
   ): Assignment[] {
     const assignments: Assignment[] = [];
     for (const { key, value } of map.items) {
@@ -92,29 +92,29 @@ export class YamlFile {
           assignments.push(...this.#readValue(entry, value as Node, path));
       } else if (catalog.yamlSections.has(path)) {
         const section = value === null ? undefined : this.asMap(value, path);
-        if (section) assignments.push(...this.readSettings(section, catalog, path, judge));
+        if (section) assignments.push(...this.readSettings(section, catalog, path, classify));
       } else {
-        assignments.push(...this.#readUnknown({ key, value, path }, catalog, judge));
+        assignments.push(...this.#readUnknown({ key, value, path }, catalog, classify));
       }
     }
     return assignments;
   }
 
   /**
-   * Handles a key that is not in the catalog. If `judge` does not recognize the key either, we
+   * Handles a key that is not in the catalog. If `classify` does not recognize the key either, we
    * descend into any nested keys, because a compatibility rule may match a nested key without
    * matching its parent.
    */
   #readUnknown(
     { key, value, path }: { key: unknown; value: unknown; path: string },
     catalog: Catalog,
-    judge: Judge,
+    classify: KeyClassifier,
   ): Assignment[] {
-    const verdict = judge(path, this.#plain(value));
+    const verdict = classify(path, this.#plain(value));
     if (verdict === "ignored") return [];
     const section = this.#resolve(value);
     if (verdict === "unknown" && isMap(section) && section.items.length > 0) {
-      return this.readSettings(section, catalog, path, judge);
+      return this.readSettings(section, catalog, path, classify);
     }
     this.report(key, verdict === "unknown" ? unknownKey(path, catalog) : `${path} ${verdict.problem}`);
     return [];

@@ -90,7 +90,7 @@ export class CodeMap {
     this.#runFirstRow = this.#rows.count;
   }
 
-  /** Forgets the rows of the current run, after its source has turned out to be damaged. */
+  /** Forgets the rows of the current run, after its source has turned out to be corrupt. */
   dropRun(): void {
     this.#rows.count = this.#runFirstRow;
   }

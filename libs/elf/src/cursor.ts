@@ -10,16 +10,16 @@ export class Cursor extends VarintReader {
   readonly #section: string;
 
   constructor(bytes: Uint8Array, section: string) {
-    super(bytes, (problem) => damagedSection(section, `a number is ${problem}`));
+    super(bytes, (problem) => corruptSection(section, `a number is ${problem}`));
     this.#section = section;
   }
 
-  damaged(problem: string): InvalidArgumentError {
-    return damagedSection(this.#section, problem);
+  corrupt(problem: string): InvalidArgumentError {
+    return corruptSection(this.#section, problem);
   }
 
   seek(offset: number): this {
-    if (!(offset >= 0 && offset <= this.bytes.length)) throw this.damaged("it ends too early");
+    if (!(offset >= 0 && offset <= this.bytes.length)) throw this.corrupt("it ends too early");
     this.position = offset | 0;
     return this;
   }
@@ -27,7 +27,7 @@ export class Cursor extends VarintReader {
   /** Moves on by `count` bytes, and returns the position before them. */
   skip(count: number): number {
     const { position } = this;
-    if (count > this.bytes.length - position) throw this.damaged("it ends too early");
+    if (count > this.bytes.length - position) throw this.corrupt("it ends too early");
     this.position = (position + count) | 0;
     return position;
   }
@@ -78,13 +78,13 @@ export class Cursor extends VarintReader {
 
   /** Returns the string at `offset`, without its zero byte and without moving. */
   textAt(offset: number): Uint8Array {
-    if (!(offset >= 0 && offset < this.bytes.length)) throw this.damaged("a string lies outside of it");
+    if (!(offset >= 0 && offset < this.bytes.length)) throw this.corrupt("a string lies outside of it");
     const rest = this.bytes.subarray(offset, offset + MAX_TEXT_BYTES);
     const end = rest.indexOf(0);
     return end < 0 ? rest : rest.subarray(0, end);
   }
 }
 
-function damagedSection(section: string, problem: string): InvalidArgumentError {
-  return new InvalidArgumentError(`the section ${section} is damaged: ${problem}`);
+function corruptSection(section: string, problem: string): InvalidArgumentError {
+  return new InvalidArgumentError(`the section ${section} is corrupt: ${problem}`);
 }

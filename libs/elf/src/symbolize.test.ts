@@ -101,15 +101,15 @@ describe("a file that Alloy has stripped", () => {
 });
 
 describe("a file whose DWARF cannot be used", () => {
-  const damaged = fixtureFile("c-gcc-fixed");
-  damaged.fill(0x81, damaged.indexOf("GNU C17") - 4000, damaged.indexOf("GNU C17"));
+  const corrupt = fixtureFile("c-gcc-fixed");
+  corrupt.fill(0x81, corrupt.indexOf("GNU C17") - 4000, corrupt.indexOf("GNU C17"));
 
   it.each([
     {
       name: "c-gcc-fixed",
-      file: damaged,
+      file: corrupt,
       options: {},
-      want: { problem: expect.stringContaining("is damaged") },
+      want: { problem: expect.stringContaining("is corrupt") },
     },
     { name: "cpp-clang", options: { memoryBytes: 100_000 }, want: { isOverBudget: true } },
     {
@@ -131,7 +131,7 @@ describe("a file whose DWARF cannot be used", () => {
 it.each([
   { file: buildElf({ is32Bit: true }), want: "only 64-bit little-endian" },
   { file: buildElf({}), want: "no executable code" },
-])("refuses a file that it cannot index: $want", async ({ file, want }) => {
+])("rejects a file that it cannot index: $want", async ({ file, want }) => {
   await expect(indexOf(file)).rejects.toThrow(want);
 });
 
@@ -145,7 +145,7 @@ it("keeps the names that a profile has, and the addresses that are in no functio
   expect(lines.functionIndex[0]).toBe(symbols.lines.functionIndex[0]);
 });
 
-it("notices any damaged byte of an index, or gives the same frames", async () => {
+it("notices any corrupt byte of an index, or gives the same frames", async () => {
   const fixture = FIXTURES["c-gcc-pie"]!;
   const { bytes } = await indexOf(fixtureFile("c-gcc-pie"));
   const want = JSON.stringify(await framesIn(bytes, profileOf(fixture, 0)));

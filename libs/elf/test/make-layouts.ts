@@ -54,13 +54,13 @@ function link(name: string, flags: string): Layout {
     run("nm -n shop").matchAll(/(\w+) T work/gu),
     (row) => Number(`0x${row[1]}`) + 4,
   );
-  const answer = run(`addr2line -fp -e shop ${addresses.map((each) => each.toString(16)).join(" ")}`);
+  const output = run(`addr2line -fp -e shop ${addresses.map((each) => each.toString(16)).join(" ")}`);
   return {
     name,
     files: { binary: read("shop"), "debug file": read("shop.debug") },
     image: { start: segments[0]!.address, limit: segments.at(-1)!.address + segments.at(-1)!.size },
     code: segments.find(({ isCode }) => isCode)!,
     addresses,
-    functions: answer.match(/^\w+/gmu)!,
+    functions: output.match(/^\w+/gmu)!,
   };
 }

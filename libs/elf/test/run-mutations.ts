@@ -18,6 +18,6 @@ for (let done = 1; done <= count; done++) {
   if (await indexMutation(Number(values.first) + done - 1)) indexedCount++;
   if (done % PROGRESS_SEEDS === 0 || done === count)
     process.stdout.write(
-      `${done} of ${count} files: ${indexedCount} indexed, ${done - indexedCount} refused\n`,
+      `${done} of ${count} files: ${indexedCount} indexed, ${done - indexedCount} rejected\n`,
     );
 }

@@ -1,7 +1,7 @@
 import { UnavailableError } from "./domain-error.ts";
 
 /**
- * Messages for the system errors that make a file inaccessible without damaging it. The data is
+ * Messages for the system errors that make a file inaccessible without corrupting it. The data is
  * readable again once the cause is fixed. These errors must never be treated as corruption, because
  * we would then reject or replace an intact file.
  */
@@ -35,7 +35,7 @@ const MKDIR_PROBLEMS: Readonly<Record<string, string>> = {
 const NETWORK_CALLS: ReadonlySet<unknown> = new Set(["listen", "bind", "connect", "getaddrinfo"]);
 
 /**
- * Thrown when the disk is temporarily unusable. The data is not damaged, so the operation can be
+ * Thrown when the disk is temporarily unusable. The data is not corrupt, so the operation can be
  * retried. Because clients see the error message, it does not include the file path.
  */
 export class DiskError extends UnavailableError {

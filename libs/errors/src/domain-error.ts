@@ -167,7 +167,7 @@ export class UnimplementedError extends DomainError {
   readonly code = Code.Unimplemented;
 }
 
-/** Stored data is damaged: a checksum, offset or length is wrong. */
+/** Stored data is corrupt: a checksum, offset or length is wrong. */
 export class DataLossError extends DomainError {
   readonly code = Code.DataLoss;
 }

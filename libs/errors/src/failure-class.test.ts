@@ -26,7 +26,7 @@ it.each([
   ["a timeout", "transient", new DeadlineExceededError("")],
   ["a wrong state of the system", "transient", new FailedPreconditionError("")],
   ["a full disk", "transient", Object.assign(new Error("write"), { code: "ENOSPC" })],
-  ["a refusal while memory is short", "transient", new MemoryLimitError(use)],
+  ["a rejection while memory is short", "transient", new MemoryLimitError(use)],
   ["a fixed limit", "too_large", new ResourceExhaustedError("")],
   [
     "a wrapped class",
@@ -34,7 +34,7 @@ it.each([
     new UnavailableError("", { cause: new MemoryLimitError(use, "too_large") }),
   ],
   ["a failed allocation in a decoder", "too_large", new DataLossError("", { cause: failedAllocation() })],
-  ["damage", "bad_input", new DataLossError("", { cause: new RangeError("offset") })],
+  ["corruption", "bad_input", new DataLossError("", { cause: new RangeError("offset") })],
   ["an invalid file", "bad_input", new InvalidArgumentError("")],
   ["a defect", "bad_input", new TypeError("undefined")],
 ])("classifies %s as %s", (_, want, error) => {

@@ -1,6 +1,6 @@
 /**
  * Thrown when a bug has put the program into a state that should be impossible. Execution must
- * stop, because failing is better than returning a wrong answer.
+ * stop, because failing is better than returning a wrong result.
  */
 export class InvariantError extends Error {
   override readonly name = "InvariantError";

@@ -1,7 +1,7 @@
 import { ResourceExhaustedError, type FailureClass } from "./domain-error.ts";
 import { RETRY_AFTER_MS } from "./retryable.ts";
 
-/** Work was refused or stopped, because the process was about to run out of memory. */
+/** Work was rejected or stopped, because the process was about to run out of memory. */
 export class MemoryLimitError extends ResourceExhaustedError {
   constructor(
     { usedBytes, limitBytes }: { readonly usedBytes: number; readonly limitBytes: number },

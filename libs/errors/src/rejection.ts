@@ -40,7 +40,7 @@ export type RejectionReason = keyof typeof GENERAL_REMEDIES;
 
 export const REJECTION_REASONS = Object.keys(GENERAL_REMEDIES) as readonly RejectionReason[];
 
-/** Says why a request or a profile was refused. It is plain data, so threads can exchange it. */
+/** Says why a request or a profile was rejected. It is plain data, so threads can exchange it. */
 export interface Rejection {
   readonly reason: RejectionReason;
   /** The complete message for the client. */

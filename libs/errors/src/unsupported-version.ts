@@ -12,7 +12,7 @@ export function isInRange(version: number, { oldest, newest }: VersionRange): bo
 }
 
 /**
- * The data has a version that this build cannot read. It is not damaged, so it must never be
+ * The data has a version that this build cannot read. It is not corrupt, so it must never be
  * repaired, quarantined or removed.
  */
 export class UnsupportedVersionError extends FailedPreconditionError {

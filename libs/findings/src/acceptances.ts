@@ -1,5 +1,5 @@
 /*
- * Acceptances are applied to answers, and never to stored checks. Accepting and undoing therefore
+ * Acceptances are applied to results, and never to stored checks. Accepting and undoing therefore
  * take effect at once, and an accepted regression is still followed until it ends.
  */
 import type { ChangeEvent, CheckedFinding, Release, ServiceChanges } from "./changes/change-report.ts";

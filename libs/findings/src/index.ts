@@ -35,7 +35,7 @@ export { buildOf, newVersionOf } from "./regressions/builds.ts";
 export type { Acceptance, Estimate, Finding, FindingCause } from "./regressions/finding.ts";
 export { compareCells, NO_SAMPLES, tooEarly, type FindingOptions } from "./regressions/compare-cells.ts";
 export { findLastingChange } from "./regressions/lasting-change.ts";
-export { judgeFixedWork, type FixedWorkVerdict } from "./regressions/fixed-work.ts";
+export { evaluateFixedWork, type FixedWorkVerdict } from "./regressions/fixed-work.ts";
 export { chooseSides, type ChosenSides, type SidesQuestion } from "./sides/choose-sides.ts";
 export type { Difference } from "./difference/difference.ts";
 export {

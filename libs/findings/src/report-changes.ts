@@ -34,7 +34,7 @@ import { isRegression } from "./verdicts.ts";
 export interface ChangeOptions extends ScanIntervals, DriftOptions {
   /**
    * The grid's last `periodSteps` steps are the current period, and the `periodSteps` steps before
-   * them are the previous period. Any earlier steps serve only as history for judging changes.
+   * them are the previous period. Any earlier steps serve only as history for evaluating changes.
    */
   readonly grid: TimeGrid;
   readonly periodSteps: number;
@@ -281,7 +281,7 @@ function historyOf(
     const known = records.filter((record) => isAbout(program, record));
     return reviewProgram({ ...own, program }, trend, options, known);
   });
-  // A spike has no finding that could name a program, so it is judged by the whole service.
+  // A spike has no finding that could name a program, so it is evaluated against the whole service.
   const totals =
     reviews.length > 1
       ? trend && movesOfTotals(timelineOf(service, trend, options.grid), [], options)

@@ -30,7 +30,7 @@ describe("a scheduled job", () => {
     { every: 60, minutes: 1, step: 4 },
     { every: 360, minutes: 3, step: 30 },
     { every: 1440, minutes: 7, step: 120 },
-  ])("is judged if it runs for $minutes of every $every minutes", ({ step, ...schedule }) => {
+  ])("is evaluated if it runs for $minutes of every $every minutes", ({ step, ...schedule }) => {
     const [slow, harmless] = [SLOW, USUAL].map((costs) =>
       findingIn(job(schedule, [USUAL, costs]).refresh(24 * schedule.every, step)),
     );

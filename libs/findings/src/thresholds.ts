@@ -155,7 +155,7 @@ export const MIN_ENDPOINT_SHARE = 0.02;
 export const MIN_DOMINANT_SHARE = 2 / 3;
 
 /** Code with this share of side A has enough samples to show the traffic of its endpoint. */
-export const MIN_WITNESS_SHARE = 0.005;
+export const MIN_REFERENCE_SHARE = 0.005;
 
 /** A function with this share of the program, such as a middleware, serves all kinds of request. */
 export const MIN_TRUNK_SHARE = 0.5;

@@ -39,41 +39,41 @@ export const VERDICTS = {
 export type Verdict = keyof typeof VERDICTS;
 
 /** A finding, or undefined before the first check. The API has verdicts as plain strings. */
-type Judged = { readonly verdict: string; readonly acceptance?: object | undefined } | undefined;
+type Evaluated = { readonly verdict: string; readonly acceptance?: object | undefined } | undefined;
 
 /** Looks up a finding's verdict. A missing one, or one from a newer server, means "cannot tell". */
-export function meaningOf(finding: Judged): Meaning {
+export function meaningOf(finding: Evaluated): Meaning {
   const isKnown = finding !== undefined && Object.hasOwn(VERDICTS, finding.verdict);
   return VERDICTS[isKnown ? (finding.verdict as Verdict) : "unclear"];
 }
 
-export function isRegression(finding: Judged): boolean {
+export function isRegression(finding: Evaluated): boolean {
   return meaningOf(finding).code === "worse";
 }
 
 /** Returns whether the code got worse, and nobody has accepted that. */
-export function isOpen(finding: Judged): boolean {
+export function isOpen(finding: Evaluated): boolean {
   return isRegression(finding) && !finding?.acceptance;
 }
 
 /** Returns whether the code got better or worse. Only then is it to be named as a cause. */
-export function isCodeChange(finding: Judged): boolean {
+export function isCodeChange(finding: Evaluated): boolean {
   return isRegression(finding) || meaningOf(finding).code === "better";
 }
 
-export function isUndecided(finding: Judged): boolean {
+export function isUndecided(finding: Evaluated): boolean {
   return meaningOf(finding).code === "unknown";
 }
 
 type Worded = { readonly summary: string; readonly facts?: string | undefined };
 
-/** Opens a summary with the facts. Checks reword their judgments, so this is the last step. */
+/** Opens a summary with the facts. Checks reword their evaluations, so this is the last step. */
 export function withFacts<Told extends Worded>(finding: Told): Told {
   return { ...finding, summary: `${finding.facts ?? ""} ${finding.summary}`.trim() };
 }
 
-/** Returns the rest of such a summary, which is empty if the code was not judged. */
-export function judgmentOf({ summary, facts = "" }: Worded): string {
+/** Returns the rest of such a summary, which is empty if the code was not evaluated. */
+export function evaluationOf({ summary, facts = "" }: Worded): string {
   return summary.slice(facts.length).trim();
 }
 

@@ -369,7 +369,7 @@ describe("checks", () => {
     expect(eventsOf(service.refresh(200))).toEqual(["slower by 2"]);
   });
 
-  it("answer an earlier time from the profiles up to that time, and keep the later answer", () => {
+  it("evaluate an earlier time from the profiles up to that time, and keep the later result", () => {
     const service = new CheckedService(phases([0, "1", USUAL], [100, "2", SLOW], [200, "1", USUAL]));
     const latest = service.refresh(300).report;
     expect(service.review(115).report.services[0]?.releases[0]?.finding).toBeUndefined();

@@ -243,7 +243,7 @@ describe("a regression", () => {
     ["on the same instances is no release", { script: latest(SLOW, false), minutes: [100] }, [""]],
     ["on many instances", { script: withdrawn(() => SLOW), pods: 12, minutes: [65, 90] }, ["1>2", ""]],
     [
-      "that a later check cannot judge",
+      "that a later check cannot evaluate",
       {
         script: atOnce((minute, isNew) =>
           minute >= 71 ? { ...rewritten, price: 1e9 } : isNew ? SLOW : USUAL,
@@ -268,7 +268,7 @@ describe("a regression", () => {
 
   it.each<[string, Story, string[]]>([
     [
-      "is judged when its version ends early",
+      "is evaluated when its version ends early",
       {
         script: (minute) => ({
           ...inARow(minute, 0)!,

@@ -39,7 +39,7 @@ export function isContentCoding(name: string): name is ContentCoding {
  * Undoes one content coding. It is CPU-bound, so call it in a worker thread.
  *
  * @throws {ProfileTooLargeError} if decompression yields more than `maxSizeBytes`.
- * @throws {RejectedError} if the body is damaged.
+ * @throws {RejectedError} if the body is corrupt.
  */
 export function decodeContent(body: Uint8Array, coding: ContentCoding, maxSizeBytes: number): Uint8Array {
   try {

@@ -16,7 +16,7 @@ export function realFile(name: string): Buffer {
   return gunzipSync(readFileSync(join(FOLDER, "files", `${name}.gz`)));
 }
 
-/** Returns the answer that an independent reader computed for a real profile. */
+/** Returns the result that an independent reader computed for a real profile. */
 export function expectedText(name: string, extension: "json" | "tsv" = "json"): string {
   return gunzipSync(readFileSync(join(FOLDER, "expected", `${name}.${extension}.gz`))).toString();
 }
@@ -33,7 +33,7 @@ export function stacksOf(profiles: Iterable<ParsedProfile>, sampleType = 0): Map
   return stacks;
 }
 
-/** Computes the `stacksSha256` field of the expected answers. */
+/** Computes the `stacksSha256` field of the expected results. */
 export function hashStacks(stacks: ReadonlyMap<string, number | bigint | string>): string {
   const lines = [...stacks.keys()].sort().map((stack) => `${stack} ${stacks.get(stack)}\n`);
   return createHash("sha256").update(lines.join("")).digest("hex");

@@ -82,7 +82,7 @@ export const NAMESPACE_LABELS: readonly string[] = [
 /** The labels that can name a container within its pod, in order of preference. */
 export const CONTAINER_LABELS: readonly string[] = ["container", "k8s.container.name", "k8s_container_name"];
 
-/** This label marks the profiles of an eBPF profiler, which may repeat those of an SDK. */
+/** This label marks the profiles of an eBPF profiler, which may duplicate those of an SDK. */
 export const EBPF = { name: "profiler", value: "ebpf" } as const;
 
 /** Profiles that differ in one of these labels come from different programs or recorders. */

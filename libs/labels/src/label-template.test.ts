@@ -19,7 +19,7 @@ describe("parseLabelTemplate", () => {
     expect(template.expand(labels)).toBe(want);
   });
 
-  it.each(["${", "${labels.}", "${namespace}", "a${labels.x"])("refuses %s", (text) => {
+  it.each(["${", "${labels.}", "${namespace}", "a${labels.x"])("rejects %s", (text) => {
     expect(() => parseLabelTemplate(text)).toThrow("${ must begin a placeholder of the form ${labels.name}");
   });
 });

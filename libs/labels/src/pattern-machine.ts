@@ -158,7 +158,7 @@ export class PatternMachine {
     }
     work.spend(TRANSITION_STEPS + from.positions.length);
     const next = this.#stateAt(targets, this.#hasAssertions ? representative(character) : EDGE, work);
-    this.#makeRoom(TRANSITION_BYTES);
+    this.#reserve(TRANSITION_BYTES);
     from.next.set(character, next);
     return next;
   }
@@ -177,7 +177,7 @@ export class PatternMachine {
     const known = this.#states.get(key);
     if (known) return known;
     const state: State = { positions, before, next: new Map(), accepts: undefined };
-    this.#makeRoom(STATE_BYTES + key.length + positions.length * 8);
+    this.#reserve(STATE_BYTES + key.length + positions.length * 8);
     this.#states.set(key, state);
     return state;
   }
@@ -186,7 +186,7 @@ export class PatternMachine {
    * Reserves `sizeBytes` in the state cache. If there is not enough room, the cache is cleared
    * first.
    */
-  #makeRoom(sizeBytes: number): void {
+  #reserve(sizeBytes: number): void {
     if (this.#stateBytes + sizeBytes > this.#maxStateBytes) {
       this.#states.clear();
       this.#stateBytes = 0;

@@ -1,6 +1,6 @@
 import { RE2JS, RE2JSException } from "re2js";
 import { InvalidArgumentError, shorten } from "@hearth/errors";
-import { allowance, RecentMap } from "@hearth/runtime";
+import { scaledLimit, RecentMap } from "@hearth/runtime";
 import { MatcherBudget } from "./matcher-budget.ts";
 import { PatternMachine } from "./pattern-machine.ts";
 import { patternSize } from "./pattern-size.ts";
@@ -85,7 +85,7 @@ export function compileEngine(pattern: string): RE2JS {
 
 function cachedPattern(pattern: string, budget: MatcherBudget, isSearch: boolean): PatternPredicate {
   budget.addPattern(pattern);
-  cache ??= new RecentMap(allowance(CACHE_BYTES));
+  cache ??= new RecentMap(scaledLimit(CACHE_BYTES));
   const key = (isSearch ? "s" : "m") + pattern;
   let compiled = cache.get(key);
   if (compiled) budget.addInstructions(compiled.instructionCount);

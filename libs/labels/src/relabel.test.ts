@@ -139,7 +139,7 @@ describe("relabeling", () => {
       want: "requires modulus",
     },
     { name: "the regex is invalid", rule: { targetLabel: "a", regex: "(" }, want: "error parsing regexp" },
-  ])("is refused when $name", ({ rule, want }) => {
+  ])("is rejected when $name", ({ rule, want }) => {
     expect(() => createRelabeler([rule])).toThrow(want);
   });
 });

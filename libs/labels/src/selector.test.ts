@@ -84,7 +84,7 @@ describe("parseSelector", () => {
     { selector: '{a="\\x4"}', want: "1:4: parse error: illegal character in escape sequence" },
     { selector: '{a="\\ud800"}', want: "1:4: parse error: escape sequence is an invalid Unicode code point" },
     { selector: '"cpu"', want: '1:1: parse error: unexpected string "\\"cpu\\""' },
-  ])("refuses $selector", ({ selector, want }) => {
+  ])("rejects $selector", ({ selector, want }) => {
     expect(() => parseSelector(selector)).toThrow(want);
   });
 
@@ -105,7 +105,7 @@ describe("parseSelector", () => {
       limit: "the limit is 10000",
     },
     { what: "many matchers", selector: `{${'a!="b",'.repeat(101)}}`, limit: "the limit is 100 per request" },
-  ])("refuses $what, and names the limit", ({ selector, limit }) => {
+  ])("rejects $what, and names the limit", ({ selector, limit }) => {
     expect(() => parseSelector(selector)).toThrow(limit);
   });
 
@@ -123,7 +123,7 @@ describe("parseSelector", () => {
     },
   );
 
-  it("refuses look-ahead and overlong patterns", () => {
+  it("rejects look-ahead and overlong patterns", () => {
     expect(() => parseSelector('{a=~"(?=a)"}')).toThrow("1:2: parse error: error parsing regexp: ");
     expect(() => parseSelector(`{a=~"${"a".repeat(4097)}."}`)).toThrow("regular expression is too long");
   });
@@ -228,7 +228,7 @@ describe("a matcher", () => {
   });
 
   it.each(["a)(b", "(a", "a)", "[", "a\\"])(
-    "refuses the pattern %s, although anchoring could make it valid",
+    "rejects the pattern %s, although anchoring could make it valid",
     (value) => {
       expect(() => createMatcher({ name: "l", operator: "=~", value })).toThrow("error parsing regexp");
     },
@@ -259,7 +259,7 @@ describe("a profile type", () => {
     { id: "", count: 1 },
     { id: "cpu", count: 1 },
     { id: "a:b:c:d:e:f:g", count: 7 },
-  ])("refuses '$id'", ({ id, count }) => {
+  ])("rejects '$id'", ({ id, count }) => {
     expect(() => parseProfileType(id)).toThrow(
       `profile-type selection must be of the form <name>:<sample-type>:<sample-unit>:<period-type>:<period-unit>(:delta), got(${count}): "${id}"`,
     );

@@ -87,7 +87,7 @@ describe("validateLabels", () => {
         `profile with labels '{__name__="process_cpu", pod="a", pod="a", service_name="app"}' has duplicate label name: 'pod'; send each name once`,
       ],
     },
-  ])("refuses $name", ({ labels, want: [reason, message] }) => {
+  ])("rejects $name", ({ labels, want: [reason, message] }) => {
     expect(validateLabels(sortLabels(labels), limits)).toMatchObject({ reason, message });
   });
 
@@ -121,7 +121,7 @@ describe("sanitizeLabels", () => {
       want: [label("a_b", "1")],
     },
     {
-      name: "two values for one name are refused",
+      name: "two values for one name are rejected",
       labels: [label("a.b", "1"), label("a_b", "2")],
       want: {
         reason: "duplicate_label_names",
@@ -129,7 +129,7 @@ describe("sanitizeLabels", () => {
       },
     },
     {
-      name: "other characters are refused",
+      name: "other characters are rejected",
       labels: [label("a-b", "1")],
       want: {
         reason: "invalid_labels",

@@ -14,7 +14,7 @@ export type QueryLimits = Pick<
   | "maxFlamegraphNodesOnSelectMergeProfile"
   | "maxAsyncQueryConcurrency"
   | "seriesAsPyroscope"
-  | "failIncompleteAnswers"
+  | "failOnPartialResponse"
   | "allowEstimates"
   | "timeBudgetMs"
   | "includeStrippedProfiles"
@@ -43,7 +43,7 @@ export function combineQueryLimits(tenants: readonly QueryLimits[]): QueryLimits
     // instead of `smallestPositive`.
     maxAsyncQueryConcurrency: Math.min(...tenants.map((limits) => limits.maxAsyncQueryConcurrency)),
     seriesAsPyroscope: tenants.every((limits) => limits.seriesAsPyroscope),
-    failIncompleteAnswers: tenants.some((limits) => limits.failIncompleteAnswers),
+    failOnPartialResponse: tenants.some((limits) => limits.failOnPartialResponse),
     allowEstimates: tenants.every((limits) => limits.allowEstimates),
     timeBudgetMs: Math.max(...tenants.map((limits) => limits.timeBudgetMs)),
     includeStrippedProfiles: tenants.every((limits) => limits.includeStrippedProfiles),

@@ -35,7 +35,7 @@ describe("allowedMaxNodes", () => {
       want: "max flamegraph nodes limit 9223372036854775807 is greater than allowed 1048576",
     },
     { requested: -1n, want: "max flamegraph nodes limit must be set (max allowed 1048576)" },
-  ])("refuses $requested", ({ requested, want }) => {
+  ])("rejects $requested", ({ requested, want }) => {
     expect(() => allowedMaxNodes(requested, defaults)).toThrow(want);
   });
 

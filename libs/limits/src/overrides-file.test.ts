@@ -121,7 +121,7 @@ describe("parseOverrides", () => {
       text: "overrides: { acme: { distributor_sampling: { usage_groups: { a: { probability: 1.5 } } } } }",
       want: "usage_groups.a.probability",
     },
-  ])("refuses $name", ({ text, want }) => {
+  ])("rejects $name", ({ text, want }) => {
     const read = (): unknown => parseOverrides("o.yaml", text);
     expect(read).toThrow(OverridesError);
     expect(read).toThrow(want);

@@ -1,6 +1,6 @@
 import {
   buildCatalog,
-  judgeYamlPath,
+  classifyYamlPath,
   referenceInFile,
   referenceInValue,
   YamlFile,
@@ -31,11 +31,11 @@ export function parseOverrides(
   text: string,
   onIgnored: (warning: string) => void = () => {},
 ): Overrides {
-  const judge = (path: string, value: unknown): UnknownKey => {
+  const classify = (path: string, value: unknown): UnknownKey => {
     // Even a period of 0 matters here: it exempts the tenant from the default retention.
-    const verdict = judgeYamlPath(path, path.endsWith("retention_period") ? true : value);
+    const verdict = classifyYamlPath(path, path.endsWith("retention_period") ? true : value);
     if (verdict === undefined) return "unknown";
-    if (verdict.type === "refused") return { problem: `is not supported: ${verdict.reason}` };
+    if (verdict.type === "rejected") return { problem: `is not supported: ${verdict.reason}` };
     onIgnored(`override without effect, ${verdict.reason}: ${path.replace("limits.", "")}`);
     return "ignored";
   };
@@ -49,7 +49,7 @@ export function parseOverrides(
     for (const tenant of file.asMap(value, "overrides")?.items ?? []) {
       const limits = file.asMap(tenant.value, `the overrides of ${keyText(tenant.key)}`);
       const firstProblem = file.problems.length;
-      const assignments = limits ? file.readSettings(limits, catalog, "limits", judge) : [];
+      const assignments = limits ? file.readSettings(limits, catalog, "limits", classify) : [];
       for (const { entry, value: limit, path } of assignments) {
         const reference = referenceInValue(entry.setting, limit);
         if (reference) file.report(tenant.key, `${path} contains ${reference.shown}`);

@@ -49,24 +49,24 @@ export const querying = {
     default: false,
     doc: "If a client names no aggregation, as Grafana does, SelectSeries adds up the profiles of each step, as Pyroscope does. Charts then change with the zoom. Hearth's own UI still spreads them. New profiles from the SDKs for Go and Node.js also keep their uncorrected times.",
   }),
-  failIncompleteAnswers: setting.bool({
-    flag: "querier.fail-incomplete-answers",
-    yaml: "limits.fail_incomplete_answers",
+  failOnPartialResponse: setting.bool({
+    flag: "querier.fail-on-partial-response",
+    yaml: "limits.fail_on_partial_response",
     default: false,
-    doc: "A query fails if stored profiles would be missing from its answer, for example because a block is damaged. Otherwise the answer has a warning header, which Grafana does not show.",
+    doc: "A query fails if stored profiles would be missing from its result, for example because a block is corrupt. Otherwise the response has a warning header, which Grafana does not show.",
   }),
   allowEstimates: setting.bool({
     flag: "querier.allow-estimates",
     yaml: "limits.allow_estimates",
     default: true,
-    doc: "Answer a query from a part of the samples if reading all would exceed -querier.time-budget. Totals stay exact, and the answer states its error. With false, every query is exact, and may take up to -query-frontend.exact-timeout.",
+    doc: "Answer a query from a part of the samples if reading all would exceed -querier.time-budget. Totals stay exact, and the result states its error. With false, every query is exact, and may take up to -query-frontend.exact-timeout.",
   }),
   timeBudgetMs: setting.durationMs({
     flag: "querier.time-budget",
     yaml: "limits.query_time_budget",
     default: "1s",
     min: "1ms",
-    doc: "A query whose predicted CPU time is within this budget is exact. Any other reads downsampled copies, and a larger budget buys finer ones.",
+    doc: "A query whose predicted CPU time is within this budget is exact. Any other reads downsampled data, and a larger budget buys more precision.",
   }),
   includeStrippedProfiles: setting.bool({
     flag: "query-backend.include-stripped-profiles",

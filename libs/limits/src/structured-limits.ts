@@ -93,7 +93,7 @@ const ingestionLimit = z
 
 /**
  * An ingestion quota. Hearth does not measure the usage itself. An external system sets
- * `limit_reached` when the quota is used up, and Hearth then refuses requests.
+ * `limit_reached` when the quota is used up, and Hearth then rejects requests.
  */
 export type IngestionLimit = NonNullable<z.infer<typeof ingestionLimit>>;
 export { ingestionLimit };

@@ -193,7 +193,7 @@ describe("runtimeConfigSettings", () => {
     });
   });
 
-  it("refuse URLs", () => {
+  it("reject URLs", () => {
     expect(() => load(["-runtime-config.file=https://x/y"])).toThrow("must name files, not https://x/y");
   });
 

@@ -6,7 +6,7 @@ import {
   blockObjectKey,
   deadLetterKey,
   parseObjectKey,
-  refusedLetterKey,
+  rejectedLetterKey,
 } from "./object-keys.ts";
 
 const id = "01J2VJQPYDC160REPAD2VN88XN";
@@ -34,10 +34,10 @@ describe("a dead letter", () => {
   it.each([
     { tenant: "anonymous", want: `segments/7/anonymous/${id}/block.bin` },
     { tenant: "acme", want: `blocks/7/acme/${id}/block.bin` },
-  ])("of tenant $tenant has keys for its block and for its refused copy", ({ tenant, want }) => {
+  ])("of tenant $tenant has keys for its block and for its rejected copy", ({ tenant, want }) => {
     const letter = { type: "deadLetter", shard: 7, tenant, id } as const;
     expect(blockKeyOfLetter(letter)).toBe(want);
-    expect(parseObjectKey(refusedLetterKey(letter))).toEqual({ ...letter, type: "refusedLetter" });
+    expect(parseObjectKey(rejectedLetterKey(letter))).toEqual({ ...letter, type: "rejectedLetter" });
   });
 });
 
@@ -54,7 +54,7 @@ describe("parts of a key", () => {
     { name: "a shard beyond 32 bits", part: { shard: 2 ** 32 } },
     { name: "an id that is not a ULID", part: { id: "../../../etc/passwd" } },
     { name: "a ULID in lower case", part: { id: id.toLowerCase() } },
-  ])("refuses $name", ({ part }) => {
+  ])("rejects $name", ({ part }) => {
     const block = { tenant: "acme", shard: 7, level: 1, id, ...part };
     expect(() => blockObjectKey(block)).toThrow(InvalidArgumentError);
     expect(() => deadLetterKey(block)).toThrow(InvalidArgumentError);
@@ -71,7 +71,7 @@ describe("parseObjectKey", () => {
     { key: `dlq/12/acme/${id}/meta.pb`, want: { type: "deadLetter", shard: 12, tenant: "acme", id } },
     {
       key: `dlq-refused/12/acme/${id}/meta.pb`,
-      want: { type: "refusedLetter", shard: 12, tenant: "acme", id },
+      want: { type: "rejectedLetter", shard: 12, tenant: "acme", id },
     },
   ])("parses $key", ({ key, want }) => {
     expect(parseObjectKey(key)).toEqual(want);

@@ -37,9 +37,9 @@ export const BLOCKS_PREFIX = "blocks/";
 export const DEBUG_INFO_PREFIX = "debug-info/";
 export const TENANTS_PREFIX = "tenants/";
 export const DEAD_LETTERS_PREFIX = "dlq/";
-export const REFUSED_LETTERS_PREFIX = "dlq-refused/";
+export const REJECTED_LETTERS_PREFIX = "dlq-refused/";
 export const METASTORE_OWNER_KEY = "metastore/owner.json";
-export const METASTORE_ROLL_CALL_KEY = "metastore/roll-call";
+export const METASTORE_LIVENESS_PROBE_KEY = "metastore/roll-call";
 export const METASTORE_DELETIONS_PREFIX = "metastore/deletions/";
 export const METASTORE_RETENTION_KEY = "metastore/retention.json";
 export const RULES_CHANGED_KEY = "rules/changed";
@@ -63,7 +63,7 @@ export type ParsedKey =
   | LetterKey;
 
 export interface LetterKey {
-  readonly type: "deadLetter" | "refusedLetter";
+  readonly type: "deadLetter" | "rejectedLetter";
   readonly shard: number;
   readonly tenant: string;
   readonly id: string;
@@ -95,8 +95,8 @@ export function deadLetterKey(block: BlockLocation): string {
 /**
  * Returns the key that a dead letter is moved to if the metastore refuses to register its block.
  */
-export function refusedLetterKey({ shard, tenant, id }: LetterKey): string {
-  return `${REFUSED_LETTERS_PREFIX}${shard}/${tenant}/${id}/meta.pb`;
+export function rejectedLetterKey({ shard, tenant, id }: LetterKey): string {
+  return `${REJECTED_LETTERS_PREFIX}${shard}/${tenant}/${id}/meta.pb`;
 }
 
 /** Returns the key of the block that a dead letter belongs to. */
@@ -120,7 +120,7 @@ export function parseObjectKey(key: string): ParsedKey | undefined {
     case "dlq/meta.pb":
       return { type: "deadLetter", shard, tenant, id };
     case "dlq-refused/meta.pb":
-      return { type: "refusedLetter", shard, tenant, id };
+      return { type: "rejectedLetter", shard, tenant, id };
     default:
       return undefined;
   }

@@ -42,7 +42,7 @@ describe("storage settings", () => {
     ["s3.bucketname=b", "storage.s3.bucket-name"],
     ["backend=gcs gcs.bucket-name=b gcs.service-account=/key.json", "GOOGLE_APPLICATION_CREDENTIALS"],
     ["backend=azure", "-storage.azure.container-name"],
-  ])("%s is refused with advice", (flags, advice) => {
+  ])("%s is rejected with advice", (flags, advice) => {
     expect(() => parse(flags)).toThrow(advice);
   });
 

@@ -10,7 +10,7 @@ const { signal } = new AbortController();
 const range = { offset: 1, length: 2 };
 
 describe("a bucket that is read through a port", () => {
-  it("returns bytes, and tells missing objects from damaged ones", async () => {
+  it("returns bytes, and tells missing objects from corrupt ones", async () => {
     const store = new MemoryObjectStore({ clock: systemClock });
     await store.put("whole", Uint8Array.of(1, 2, 3), {}, signal);
     await store.put("short", Uint8Array.of(1), {}, signal);

@@ -108,7 +108,7 @@ export function describeObjectStore(name: string, open: () => Promise<StoreUnder
       { offset: 90, length: 11 },
       { offset: 100, length: 1 },
       { offset: 0, length: 2 ** 40 },
-    ])("refuses a range beyond the end: $offset +$length", async (range) => {
+    ])("rejects a range beyond the end: $offset +$length", async (range) => {
       await store.put("k", pattern(100), {}, signal);
       await expect(store.getRange("k", range, signal)).rejects.toThrow(DataLossError);
     });
@@ -118,7 +118,7 @@ export function describeObjectStore(name: string, open: () => Promise<StoreUnder
       { offset: -1, length: 5 },
       { offset: 0.5, length: 5 },
       { offset: 0, length: Number.NaN },
-    ])("refuses the range $offset +$length", async (range) => {
+    ])("rejects the range $offset +$length", async (range) => {
       await store.put("k", pattern(100), {}, signal);
       await expect(store.getRange("k", range, signal)).rejects.toThrow(InvalidArgumentError);
     });
@@ -149,7 +149,7 @@ export function describeObjectStore(name: string, open: () => Promise<StoreUnder
       { name: "that is too long", key: "x/".repeat(512) + "x" },
       { name: "with a part that is too long", key: `a/${"y".repeat(256)}` },
       { name: "in a reserved folder", key: ".staging/a" },
-    ])("refuses a key $name", async ({ key }) => {
+    ])("rejects a key $name", async ({ key }) => {
       await expect(store.put(key, Uint8Array.of(1), {}, signal)).rejects.toThrow(InvalidArgumentError);
       await expect(store.get(key, signal)).rejects.toThrow(InvalidArgumentError);
       await expect(store.delete(key, signal)).rejects.toThrow(InvalidArgumentError);

@@ -73,7 +73,7 @@ export class KeptRows {
     const hash = finish(mix(mix(mix(at.series, timeMs | 0), rest), word0));
     for (let found = this.#identities.firstWith(hash); found >= 0; found = this.#identities.nextWith(hash)) {
       const words = this.#idWords;
-      const isRepeat =
+      const isDuplicate =
         this.#series[found] === at.series &&
         this.#timeMs[found] === timeMs &&
         this.#timeRestNanos[found] === rest &&
@@ -81,7 +81,7 @@ export class KeptRows {
         words[found * ID_WORDS + 1] === word1 &&
         words[found * ID_WORDS + 2] === word2 &&
         words[found * ID_WORDS + 3] === word3;
-      if (isRepeat) return false;
+      if (isDuplicate) return false;
     }
     const index = this.#identities.add(hash);
     this.#grow(index + 1);

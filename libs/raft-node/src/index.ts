@@ -4,7 +4,7 @@ export { ANY_TERM } from "./admin/check-term.ts";
 export type { Build } from "./admin/node-info.ts";
 export { raftNodeService } from "./admin/raft-node-service.ts";
 export { STATE_NAMES } from "./admin/state-name.ts";
-export type { StateVerdict } from "./check/judge-states.ts";
+export type { StateVerdict } from "./check/evaluate-states.ts";
 export type { VerdictReport } from "./check/member-check.ts";
 export { type Directory, openDirectory } from "./disk/directory.ts";
 export { diskProblem, StuckWrites } from "./disk/disk-watch.ts";

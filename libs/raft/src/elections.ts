@@ -78,8 +78,8 @@ export function stepPreVote(raft: RaftState, request: PreVote): void {
     (request.term === raft.term &&
       (raft.vote === request.from || (raft.vote === undefined && raft.leader === undefined)));
   const isGranted = isVoteFree && raft.log.isUpToDate(request.lastIndex, request.lastTerm);
-  // If we grant the pre-vote, we reply with the proposed term. If we refuse, we reply with our own
-  // term, so that a candidate with an outdated term can catch up.
+  // If we grant the pre-vote, we reply with the proposed term. If we reject it, we reply with our
+  // own term, so that a candidate with an outdated term can catch up.
   const response: PreVoteResponse = {
     type: "pre-vote-response",
     from: raft.id,

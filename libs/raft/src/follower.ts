@@ -157,7 +157,7 @@ function takeMembership(raft: RaftState, entry: LogEntry): boolean {
 }
 
 function acknowledge(raft: RaftState, to: string, matchIndex: number): void {
-  answer(raft, to, matchIndex, undefined);
+  respond(raft, to, matchIndex, undefined);
 }
 
 /**
@@ -168,10 +168,10 @@ function acknowledge(raft: RaftState, to: string, matchIndex: number): void {
 function reject(raft: RaftState, { from, prev }: Append): void {
   const { log } = raft;
   const hintIndex = log.lastAtMost(prev.term, prev.index);
-  answer(raft, from, 0, { index: prev.index, hintIndex, hintTerm: log.term(hintIndex) ?? 0 });
+  respond(raft, from, 0, { index: prev.index, hintIndex, hintTerm: log.term(hintIndex) ?? 0 });
 }
 
-function answer(
+function respond(
   raft: RaftState,
   to: string,
   matchIndex: number,

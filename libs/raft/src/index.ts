@@ -20,7 +20,7 @@ export {
   type Membership,
   type MembershipTarget,
 } from "./membership.ts";
-export type { ChangeRefusal } from "./membership-change.ts";
+export type { ChangeRejection } from "./membership-change.ts";
 export type { Append, Message, SnapshotMeta } from "./message.ts";
 export { isQuorum, quorumIndex } from "./quorum.ts";
 export { RaftCore, type PeerStatus } from "./raft-core.ts";
@@ -32,4 +32,4 @@ export {
   type RaftStart,
 } from "./raft-state.ts";
 export type { RaftStatus, Ready, ReadyWrite } from "./ready.ts";
-export type { TransferRefusal } from "./transfer.ts";
+export type { TransferRejection } from "./transfer.ts";

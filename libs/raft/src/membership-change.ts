@@ -3,11 +3,11 @@ import { firstStep, isJoint, type MembershipTarget } from "./membership.ts";
 import type { RaftState } from "./raft-state.ts";
 
 /**
- * The reason why a membership change was refused. Changes follow Raft §6, so every change to the
+ * The reason why a membership change was rejected. Changes follow Raft §6, so every change to the
  * set of voters goes through a joint configuration.
  */
 
-export type ChangeRefusal =
+export type ChangeRejection =
   | "not-leader"
   /** The previous membership change has not finished. */
   | "change-under-way"
@@ -21,9 +21,9 @@ export type ChangeRefusal =
 
 /**
  * Starts a membership change. Returns the index of the first log entry for the change, or the
- * reason why the change was refused.
+ * reason why the change was rejected.
  */
-export function startChange(raft: RaftState, target: MembershipTarget): number | ChangeRefusal {
+export function startChange(raft: RaftState, target: MembershipTarget): number | ChangeRejection {
   if (raft.role !== "leader") return "not-leader";
   if (raft.memberships.currentIndex > raft.commit || isJoint(raft.membership)) return "change-under-way";
   if (raft.log.term(raft.commit) !== raft.term) return "not-settled";

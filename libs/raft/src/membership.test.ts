@@ -46,7 +46,7 @@ describe("membership changes", () => {
     ).toEqual([]);
   });
 
-  it("are refused if quorums before and after a step might not overlap", () => {
+  it("are rejected if quorums before and after a step might not overlap", () => {
     expect(
       wrongSeeds(5_000, (chance) => {
         const [current, next] = [anyMembership(chance), anyMembership(chance)];

@@ -149,7 +149,7 @@ export interface StaleTerm extends Envelope {
   readonly type: "stale-term";
 }
 
-/** Asks the leader which index must be applied before a read can be answered. */
+/** Asks the leader which index must be applied before a read can be served. */
 export interface ReadIndex extends Envelope {
   readonly type: "read-index";
   /**

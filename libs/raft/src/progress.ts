@@ -1,4 +1,4 @@
-/** An Append that has not been answered yet. */
+/** An Append that has not been acknowledged yet. */
 interface InFlight {
   readonly lastIndex: number;
   readonly sizeBytes: number;
@@ -33,8 +33,8 @@ export class Progress {
   /** The number of ticks since the peer last responded. */
   #silentTicks = 0;
   /**
-   * The ID of the latest round of read heartbeats that the peer has answered in this term. By
-   * answering, the peer confirms that we are still the leader.
+   * The ID of the latest round of read heartbeats that the peer has responded to in this term. By
+   * responding, the peer confirms that we are still the leader.
    */
   readId = 0;
   /**

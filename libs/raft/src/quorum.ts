@@ -20,7 +20,7 @@ export function isQuorum(membership: Membership, has: (node: NodeId) => boolean)
 export function voteOutcome(membership: Membership, votes: ReadonlyMap<NodeId, boolean>): VoteOutcome {
   if (isQuorum(membership, (node) => votes.get(node) === true)) return "won";
   // The election stays open as long as we could still win with the votes of the nodes that haven't
-  // answered yet.
+  // responded yet.
   return isQuorum(membership, (node) => votes.get(node) !== false) ? "open" : "lost";
 }
 

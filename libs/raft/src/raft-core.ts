@@ -20,7 +20,7 @@ import type { LogEntry, LogPosition, NodeId } from "./entry.ts";
 import { stepAppend, stepHeartbeat, stepInstallSnapshot } from "./follower.ts";
 import { tickLeader } from "./leader.ts";
 import { decodeMembership, type Membership, type MembershipTarget } from "./membership.ts";
-import { startChange, type ChangeRefusal } from "./membership-change.ts";
+import { startChange, type ChangeRejection } from "./membership-change.ts";
 import type { Append, Heartbeat, InstallSnapshot, Message } from "./message.ts";
 import type { ProgressState } from "./progress.ts";
 import type { TailLimits } from "./raft-log.ts";
@@ -33,15 +33,15 @@ import {
   type RaftDeps,
   type RaftStart,
 } from "./raft-state.ts";
-import { startRead, stepReadIndex, stepReadIndexResponse, type ReadRefusal } from "./reads.ts";
+import { startRead, stepReadIndex, stepReadIndexResponse, type ReadRejection } from "./reads.ts";
 import { hasReady, statusOf, takeReady, type RaftStatus, type Ready } from "./ready.ts";
-import { startTransfer, stepTimeoutNow, type TransferRefusal } from "./transfer.ts";
+import { startTransfer, stepTimeoutNow, type TransferRejection } from "./transfer.ts";
 
 export type ProposalOutcome =
   | { readonly type: "accepted"; readonly index: number; readonly term: number }
-  | { readonly type: "refused"; readonly reason: ProposalRefusal };
+  | { readonly type: "rejected"; readonly reason: ProposalRejection };
 
-export type ProposalRefusal = "not-leader" | "transferring" | "too-much-uncommitted";
+export type ProposalRejection = "not-leader" | "transferring" | "too-much-uncommitted";
 
 /** The leader's view of another member. */
 export interface PeerStatus {
@@ -115,7 +115,7 @@ export class RaftCore {
     if (raft.halt || message.to !== raft.id) return;
     if (isElectionUnwanted(raft, message)) return;
     if (message.term > raft.term) stepHigherTerm(raft, message);
-    if (message.term < raft.term && !answerLowerTerm(raft, message)) return;
+    if (message.term < raft.term && !handleLowerTerm(raft, message)) return;
     if (isLeaderMessage(message) && !acceptLeader(raft, message)) return;
     dispatch(raft, message);
   }
@@ -126,10 +126,10 @@ export class RaftCore {
    */
   propose(payload: Uint8Array): ProposalOutcome {
     const raft = this.#raft;
-    if (raft.halt || raft.role !== "leader") return { type: "refused", reason: "not-leader" };
-    if (raft.transferTarget !== undefined) return { type: "refused", reason: "transferring" };
+    if (raft.halt || raft.role !== "leader") return { type: "rejected", reason: "not-leader" };
+    if (raft.transferTarget !== undefined) return { type: "rejected", reason: "transferring" };
     if (raft.uncommittedBytes + payload.length > raft.settings.maxUncommittedBytes) {
-      return { type: "refused", reason: "too-much-uncommitted" };
+      return { type: "rejected", reason: "too-much-uncommitted" };
     }
     const { index, term } = appendAsLeader(raft, "command", payload);
     return { type: "accepted", index, term };
@@ -137,9 +137,9 @@ export class RaftCore {
 
   /**
    * Starts a membership change. Returns the index of the first log entry for the change, or the
-   * reason why the change was refused.
+   * reason why the change was rejected.
    */
-  changeMembership(target: MembershipTarget): number | ChangeRefusal {
+  changeMembership(target: MembershipTarget): number | ChangeRejection {
     return this.#raft.halt ? "not-leader" : startChange(this.#raft, target);
   }
 
@@ -148,12 +148,12 @@ export class RaftCore {
    *
    * @param readId - an ID that this process has never used before. A retry also needs a new ID.
    */
-  readIndex(readId: number): ReadRefusal | undefined {
+  readIndex(readId: number): ReadRejection | undefined {
     return this.#raft.halt ? "no-leader" : startRead(this.#raft, readId);
   }
 
   /** Starts transferring leadership to `target`. */
-  transfer(target: NodeId): TransferRefusal | undefined {
+  transfer(target: NodeId): TransferRejection | undefined {
     return this.#raft.halt ? "not-leader" : startTransfer(this.#raft, target);
   }
 
@@ -323,7 +323,7 @@ function stepHigherTerm(raft: RaftState, message: Message): void {
  * @returns true for vote and pre-vote requests, which the caller must still process despite their
  *   old term.
  */
-function answerLowerTerm(raft: RaftState, message: Message): boolean {
+function handleLowerTerm(raft: RaftState, message: Message): boolean {
   if (message.type === "vote" || message.type === "pre-vote") return true;
   if (isLeaderMessage(message)) {
     const { id: from, term } = raft;

@@ -20,7 +20,7 @@ export interface RaftSettings {
   readonly maxAppendEntries: number;
   readonly maxAppendBytes: number;
   /**
-   * The maximum total payload size of uncommitted entries. The leader refuses proposals that would
+   * The maximum total payload size of uncommitted entries. The leader rejects proposals that would
    * exceed it.
    */
   readonly maxUncommittedBytes: number;
@@ -84,7 +84,7 @@ export interface Halt {
   /**
    * The kind of failure:
    *
-   * - `corrupt`: acknowledged entries are missing or damaged, or the node's state is incorrect.
+   * - `corrupt`: acknowledged entries are missing or corrupt, or the node's state is incorrect.
    * - `fatal`: a Raft invariant was violated, a write failed, or an entry requires a newer version
    *   of Hearth.
    */

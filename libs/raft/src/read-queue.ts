@@ -62,7 +62,7 @@ export class ReadQueue {
    * Queues a read until the next round of heartbeats confirms our leadership.
    *
    * @param index - the current commit index. The log must be applied up to this index before the
-   *   read is answered.
+   *   read is served.
    */
   add(origin: ReadOrigin, index: number): void {
     this.#waiting.push({ origin, roundId: ++this.#roundId, index });

@@ -9,13 +9,13 @@ import { sendHeartbeats } from "./replication.ts";
  * started. It does not add an entry to the log (Raft §8, thesis §6.4).
  */
 
-export type ReadRefusal = "no-leader" | "too-many-reads";
+export type ReadRejection = "no-leader" | "too-many-reads";
 
 /**
  * Starts a read by asking the leader for the read index. This node must apply the log up to that
- * index before it answers the read.
+ * index before it serves the read.
  */
-export function startRead(raft: RaftState, readId: number): ReadRefusal | undefined {
+export function startRead(raft: RaftState, readId: number): ReadRejection | undefined {
   if (raft.leader === undefined) return "no-leader";
   const { bootId } = raft.deps;
   if (raft.role === "leader") {

@@ -20,7 +20,7 @@ export interface Ready {
    * this node's disk.
    */
   readonly committed: { readonly from: number; readonly to: number } | undefined;
-  /** The confirmed reads. Each can be answered once the log has been applied up to its `index`. */
+  /** The confirmed reads. Each can be served once the log has been applied up to its `index`. */
   readonly reads: readonly ConfirmedRead[];
   /** The IDs of reads that failed. A retry must use a new ID. */
   readonly failedReads: readonly number[];

@@ -7,13 +7,13 @@ import { sendAppends } from "./replication.ts";
 
 /** Implements the transfer of leadership to another voter (Raft thesis §3.10). */
 
-export type TransferRefusal = "not-leader" | "not-a-voter";
+export type TransferRejection = "not-leader" | "not-a-voter";
 
 /**
- * Starts transferring leadership to `target`. This node refuses proposals until the target has
+ * Starts transferring leadership to `target`. This node rejects proposals until the target has
  * become leader, or until the transfer times out after `electionTicks`.
  */
-export function startTransfer(raft: RaftState, target: NodeId): TransferRefusal | undefined {
+export function startTransfer(raft: RaftState, target: NodeId): TransferRejection | undefined {
   if (raft.role !== "leader") return "not-leader";
   const progress = raft.progress.get(target);
   if (!progress || !isVoter(raft.membership, target)) return "not-a-voter";

@@ -1,5 +1,5 @@
 import type { Finding, Release } from "@hearth/findings";
-import { judgmentOf } from "@hearth/findings/verdicts";
+import { evaluationOf } from "@hearth/findings/verdicts";
 import type { TimeRange } from "@hearth/wording/time-range";
 import { describeAcceptance } from "@hearth/wording/verdicts";
 
@@ -30,7 +30,7 @@ export async function acceptRelease(
   const version = choice.version ?? onlyVersion(open.map(versionOf), serviceName, "open finding");
   const { acceptance } = await server.analysis("acceptRelease", { serviceName, version, note });
   const covered = lasting.filter((each) => versionOf(each) === version);
-  const summaries = new Set(covered.flatMap(({ finding }) => (finding ? judgmentOf(finding) : [])));
+  const summaries = new Set(covered.flatMap(({ finding }) => (finding ? evaluationOf(finding) : [])));
   // The release may be yet to come, but the version may also be mistyped.
   const warning = text`${nameOf(serviceName, version)} has no finding now. The acceptance covers the release if it gets one.`;
   return {

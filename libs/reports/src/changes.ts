@@ -1,6 +1,6 @@
 import type { Finding } from "@hearth/findings";
 import { blindSpotOf } from "@hearth/findings/blind-spot";
-import { isCodeChange, judgmentOf } from "@hearth/findings/verdicts";
+import { isCodeChange, evaluationOf } from "@hearth/findings/verdicts";
 import { describeCoincidence, describeEvent, sidesOfEvent, untoldRelease } from "@hearth/wording/events";
 import { formatFilters, ID_LABELS, parseFilters, splitSelector } from "@hearth/wording/filters";
 import { formatEstimate } from "@hearth/wording/numbers";
@@ -111,7 +111,7 @@ export async function explainService(server: Server, selection: Selection): Prom
   const release = untoldRelease({ events, releases }, events.filter(isLastingRegression), range);
   if (release?.finding) {
     const headline = text`${value(shortVersion(release.version))} arrived at ${formatTime(release.timeMs, range.toMs)}.`;
-    blocks.push({ ...paragraph(sentence(judgmentOf(release.finding)), toneOf(release.finding)), headline });
+    blocks.push({ ...paragraph(sentence(evaluationOf(release.finding)), toneOf(release.finding)), headline });
     blocks.push(...acceptanceNote(release));
   }
   if (release?.finding?.verdict !== "unclear") blocks.push(...blindSpotNotes([source.type.id]));

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import { judgeFixedWork, type Comparison, type FixedWorkVerdict } from "@hearth/findings";
+import { evaluateFixedWork, type Comparison, type FixedWorkVerdict } from "@hearth/findings";
 import { blindSpotOf } from "@hearth/findings/blind-spot";
 import { isRegression } from "@hearth/findings/verdicts";
 import { formatEstimate, formatShare } from "@hearth/wording/numbers";
@@ -62,7 +62,7 @@ const NOTES = {
   unchanged: "",
 };
 
-interface Judged extends FixedWorkVerdict {
+interface EvaluatedWorkload extends FixedWorkVerdict {
   readonly workload: Workload;
   readonly comparison: Comparison | undefined;
 }
@@ -96,17 +96,17 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
   const found = await findWorkloads(sides);
   const { isPaired = false } = sides.a;
   const noise = options.noise ?? (isPaired ? PAIRED_NOISE : isTimed(a) ? TIME_NOISE : COUNT_NOISE);
-  const judged = found.workloads
+  const evaluated = found.workloads
     .map((workload) =>
-      judge(workload, typeId, { ...options, noise, isPaired, testCount: found.workloads.length }),
+      evaluate(workload, typeId, { ...options, noise, isPaired, testCount: found.workloads.length }),
     )
     .sort((x, y) => Number(y.verdict === "slower") - Number(x.verdict === "slower") || y.change - x.change);
   const gaps = [...new Set([...found.gaps, ...a.gaps, ...b.gaps, ...coverageGaps(sides, options)])];
   const invisible = Math.max(MAX_INVISIBLE_CHANGE, options.maxIncrease);
-  if (judged.some((each) => each.workload.costs && each.smallestVisibleChange > invisible))
+  if (evaluated.some((each) => each.workload.costs && each.smallestVisibleChange > invisible))
     gaps.push("The runs differ so much that even twice the cost might not show. Record more of them.");
-  gaps.push(...judged.filter((each) => each.verdict === "unclear").map(describeDoubt));
-  const [worst] = judged;
+  gaps.push(...evaluated.filter((each) => each.verdict === "unclear").map(describeDoubt));
+  const [worst] = evaluated;
   const verdict =
     worst?.verdict === "slower" ? "regression" : gaps.length > 0 || !worst ? "inconclusive" : "passed";
   const calls =
@@ -120,7 +120,7 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
     noise,
     a: a.facts,
     b: b.facts,
-    results: judged.map(factsOf),
+    results: evaluated.map(factsOf),
     calls,
     gaps,
   } as const;
@@ -131,7 +131,7 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
         verdict === "inconclusive" ? gaps.join(" ") : explain(worst!, sides.a, options.maxIncrease),
       ),
       ...(verdict === "regression" ? gaps.map((gap) => paragraph(gap, "quiet")) : []),
-      ...(worst?.workload.costs ? [resultTable(judged, a)] : []),
+      ...(worst?.workload.costs ? [resultTable(evaluated, a)] : []),
       ...(rows.length > 0 ? [table("call", [">Of A", "Your code → what it calls", "Line"], rows)] : []),
     ],
     link: b.link(),
@@ -152,15 +152,23 @@ function coverageGaps(sides: Sides<CheckedSide>, { maxIncrease }: CheckOptions):
   return gap === undefined ? [] : [gap];
 }
 
-function judge(workload: Workload, typeId: string, options: Parameters<typeof judgeFixedWork>[1]): Judged {
+function evaluate(
+  workload: Workload,
+  typeId: string,
+  options: Parameters<typeof evaluateFixedWork>[1],
+): EvaluatedWorkload {
   const { runs, costs } = workload;
   const levels = costs ? meanCosts(costs) : { a: 1, b: 1 };
   const comparison = runs.a.length > 0 && runs.b.length > 0 ? compareRuns(runs, typeId, levels) : undefined;
-  return { ...judgeFixedWork({ ...workload, finding: comparison?.finding }, options), workload, comparison };
+  return {
+    ...evaluateFixedWork({ ...workload, finding: comparison?.finding }, options),
+    workload,
+    comparison,
+  };
 }
 
 /** Splits the increase among the call pairs, and lists the largest parts, also negative ones. */
-function changedCalls({ comparison, basis }: Judged, minShare: number) {
+function changedCalls({ comparison, basis }: EvaluatedWorkload, minShare: number) {
   if (!comparison) return [];
   const scale = basis === "total" ? comparison.scales.rate : comparison.scales.work;
   return comparison.calls
@@ -171,7 +179,7 @@ function changedCalls({ comparison, basis }: Judged, minShare: number) {
     .sort((x, y) => y.change - x.change);
 }
 
-function explain(worst: Judged, { source, isPaired }: CheckedSide, maxIncrease: number): Text {
+function explain(worst: EvaluatedWorkload, { source, isPaired }: CheckedSide, maxIncrease: number): Text {
   const { verdict, change, workload, comparison, smallestVisibleChange } = worst;
   const subject = workload.name === "" ? "The same work" : value(workload.name);
   const resource = typeNoun(source.type);
@@ -198,7 +206,7 @@ function explain(worst: Judged, { source, isPaired }: CheckedSide, maxIncrease: 
   return `Nothing clearly needs more ${resource}; ${limit}.${blind}`;
 }
 
-function describeDoubt({ workload, comparison, change }: Judged): string {
+function describeDoubt({ workload, comparison, change }: EvaluatedWorkload): string {
   const cause = comparison?.finding?.causes[0];
   const name = cause ? quote(cause.functionName) : "A part of the code";
   const where = workload.name === "" ? "" : ` in ${quote(workload.name)}`;
@@ -208,8 +216,8 @@ function describeDoubt({ workload, comparison, change }: Judged): string {
   );
 }
 
-function resultTable(judged: readonly Judged[], { type }: Source): Block {
-  const rows = judged.map(({ workload: { name, costs }, verdict, basis }) => {
+function resultTable(evaluated: readonly EvaluatedWorkload[], { type }: Source): Block {
+  const rows = evaluated.map(({ workload: { name, costs }, verdict, basis }) => {
     const { a, b } = meanCosts(costs!);
     const runs = `${costs!.a.length}, ${costs!.b.length}`;
     const note = verdict === "slower" && basis === "functions" ? "slower in a part" : NOTES[verdict];
@@ -225,12 +233,12 @@ function resultTable(judged: readonly Judged[], { type }: Source): Block {
       ...(verdict === "slower" && { tone: "more" as const }),
     };
   });
-  const per = judged[0]!.workload.name === "" ? "" : " per op";
+  const per = evaluated[0]!.workload.name === "" ? "" : " per op";
   return table("benchmark", ["Benchmark", `>A${per}`, `>B${per}`, ">Change", ">Runs", ""], rows);
 }
 
-function factsOf({ workload: { name, costs }, ...judged }: Judged): object {
-  const { verdict, basis, change, changeLow, changeHigh, smallestVisibleChange } = judged;
+function factsOf({ workload: { name, costs }, ...evaluated }: EvaluatedWorkload): object {
+  const { verdict, basis, change, changeLow, changeHigh, smallestVisibleChange } = evaluated;
   return { name, costs, verdict, basis, change, changeLow, changeHigh, smallestVisibleChange };
 }
 

@@ -20,7 +20,7 @@ describe("findRelease", () => {
     expect(findRelease(releases, version)?.timeMs).toBe(timeMs);
   });
 
-  it("refuses an ambiguous start", () => {
+  it("rejects an ambiguous start", () => {
     expect(() => findRelease(releases, "1.2")).toThrow('several releases start with "1.2": "1.2.0", "1.2.1"');
   });
 });

@@ -43,9 +43,10 @@ export function reportComparison({ a, b }: Sides<Source>, limit: number): Promis
 }
 
 /**
- * Lets the server compare two selections. The facts come first, and then any judgment of the code.
+ * Lets the server compare two selections. The facts come first, and then any evaluation of the
+ * code.
  *
- * @param isOtherCode - asks for a judgment, even if no version label tells the sides apart.
+ * @param isOtherCode - asks for an evaluation, even if no version label tells the sides apart.
  */
 export async function reportServerComparison(
   { a, b }: Sides<ServerSource>,
@@ -64,7 +65,7 @@ export async function reportServerComparison(
       paragraph(text`B: ${b.describe()}`),
       { ...paragraph(sentence(detail)), headline: sentence(headline) },
       ...differenceBlocks(difference, a.type, limit),
-      ...judgmentBlocks(comparison, finding, a.type),
+      ...evaluationBlocks(comparison, finding, a.type),
     ],
     link: compareLink({ a, b }),
     comparison,
@@ -208,7 +209,7 @@ function compareLink({ a, b }: Sides<ServerSource>): string | undefined {
   });
 }
 
-function judgmentBlocks(comparison: Comparison, finding: Finding, { isGauge }: ProfileType): Block[] {
+function evaluationBlocks(comparison: Comparison, finding: Finding, { isGauge }: ProfileType): Block[] {
   const { headline, detail } = statementOf(finding);
   if (headline === "") return [];
   return [

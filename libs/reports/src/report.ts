@@ -1,5 +1,5 @@
 /*
- * A report is an answer in two forms: blocks of text for people and assistants, and data for
+ * A report is a result in two forms: blocks of text for people and assistants, and data for
  * programs. The blocks don't say how they look, so that a terminal, a Markdown summary and an MCP
  * result can each lay them out. Text from profiles is untrusted, and reaches a reader only through
  * `spell`, which removes control characters.
@@ -17,7 +17,7 @@ export interface Report<Data = object> {
   readonly lead?: string | undefined;
   /** The profiles in which to look at `lead`, if they are only a part of those that were named. */
   readonly leadSource?: string;
-  /** The answer as JSON, with full names and exact values. */
+  /** The result as JSON, with full names and exact values. */
   readonly data: Data;
 }
 

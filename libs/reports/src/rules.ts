@@ -91,12 +91,12 @@ export async function createRule(server: Server, wanted: NewRule): Promise<Repor
     throw new AlreadyExistsError(
       `the rule ${quote(wanted.id)} already exists; delete it, or choose another ID`,
     );
-  const answer = await server.api.call(
+  const response = await server.api.call(
     RecordingRulesService.method.upsertRecordingRule,
     request,
     server.signal,
   );
-  const rule = toJson(RecordingRuleSchema, answer.rule!) as Json<RecordingRule>;
+  const rule = toJson(RecordingRuleSchema, response.rule!) as Json<RecordingRule>;
   return {
     blocks: [
       {

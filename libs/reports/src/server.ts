@@ -28,11 +28,11 @@ export interface ApiClient {
     request: MessageInitShape<Q>,
     signal: AbortSignal,
   ): Promise<Uint8Array>;
-  /** The warnings of all responses so far. They usually mean that an answer is incomplete. */
+  /** The warnings of all responses so far. They usually mean that a result is incomplete. */
   readonly warnings: Set<string>;
   /** Has an entry for each response so far that was an estimate. */
   readonly estimates: StatedEstimate[];
-  /** Whether further calls ask for exact answers. */
+  /** Whether further calls ask for exact results. */
   isExact: boolean;
 }
 
@@ -74,7 +74,7 @@ export class Server {
     this.#site = site;
   }
 
-  /** Calls `AnalysisService`, and returns the answer in the form that `@hearth/analysis` has. */
+  /** Calls `AnalysisService`, and returns the response in the form that `@hearth/analysis` has. */
   async analysis<Method extends keyof Analyses>(
     name: Method,
     request: AnalysisRequest<Method>,

@@ -10,9 +10,9 @@ describe("describeCluster", () => {
     const state = "PROCESS_STATE_NOT_READY";
     const text = textOf({
       processes: [
-        { name: "writer", parts: ["segment-writer"], state, problem: "no metastore" },
-        { name: "node-0", parts: ["metastore"], state, problem: "no leader" },
-        { name: "node-1", parts: ["metastore"], state, problem: "no leader" },
+        { name: "writer", components: ["segment-writer"], state, problem: "no metastore" },
+        { name: "node-0", components: ["metastore"], state, problem: "no leader" },
+        { name: "node-1", components: ["metastore"], state, problem: "no leader" },
       ],
     });
     expect(text).toContain("node-0 is not ready.");
@@ -22,9 +22,9 @@ describe("describeCluster", () => {
     ]);
   });
 
-  it("names the senders whose pushes are refused", () => {
+  it("names the senders whose pushes are rejected", () => {
     const sender = { reason: "no_credentials", address: "10.0.0.7", count: "3", lastTimeMs: "1000" };
-    expect(textOf({ refused: { nowMs: "6000", senders: [sender] } })).toMatch(
+    expect(textOf({ rejected: { nowMs: "6000", senders: [sender] } })).toMatch(
       /5.s ago.*10\.0\.0\.7.*No token/u,
     );
   });

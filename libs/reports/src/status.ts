@@ -4,7 +4,7 @@ import { ClusterService } from "@hearth/proto/hearth/v1";
 import { arrivalsProblem } from "@hearth/wording/arrivals";
 import { clusterProblem, describeStorage, isReady, stateOf, type Cluster } from "@hearth/wording/health";
 import { formatBytes, formatCount, formatNumber } from "@hearth/wording/numbers";
-import { describeRefusedSender } from "@hearth/wording/refused-pushes";
+import { describeRejectedSender } from "@hearth/wording/rejected-pushes";
 import { formatAgo, formatDuration } from "@hearth/wording/times";
 
 import { fetchArrivals, summarizeArrivals } from "./arrivals.ts";
@@ -20,16 +20,16 @@ export interface Status {
 
 /**
  * Describes the health of an installation and of a tenant's pushes. The two need different roles,
- * so a part that the server refuses is left out.
+ * so a part that the server rejects is left out.
  *
- * @throws {DomainError} if the server is unavailable, or refuses both.
+ * @throws {DomainError} if the server is unavailable, or rejects both.
  */
 export async function reportStatus(
   server: Server,
 ): Promise<Report<Status> & { readonly hasOnlyPushProblem: boolean }> {
   const [cluster, arrivals] = await Promise.all([
-    fetchCluster(server).catch(refusal),
-    fetchArrivals(server, { limit: 100 }).catch(refusal),
+    fetchCluster(server).catch(rejection),
+    fetchArrivals(server, { limit: 100 }).catch(rejection),
   ]);
   if (cluster instanceof Error && arrivals instanceof Error) throw arrivals;
   const known = {
@@ -55,28 +55,28 @@ export async function reportStatus(
 }
 
 async function fetchCluster({ api, signal }: Server): Promise<Cluster> {
-  const { listProcesses, getMetricHistory, listRefusedPushes } = ClusterService.method;
+  const { listProcesses, getMetricHistory, listRejectedPushes } = ClusterService.method;
   const options = { alwaysEmitImplicit: true };
-  const [processes, { current }, refused] = await Promise.all([
+  const [processes, { current }, rejected] = await Promise.all([
     api.call(listProcesses, {}, signal),
     api
       .call(getMetricHistory, {}, signal)
       .then((history) => toJson(getMetricHistory.output, history, options) as Cluster),
-    api.call(listRefusedPushes, {}, signal),
+    api.call(listRejectedPushes, {}, signal),
   ]);
   return {
     ...(toJson(listProcesses.output, processes, options) as Cluster),
     current,
-    refused: toJson(listRefusedPushes.output, refused, options) as Cluster["refused"],
+    rejected: toJson(listRejectedPushes.output, rejected, options) as Cluster["rejected"],
   };
 }
 
-/** Lists the processes, the load, and the senders whose credentials were refused. */
+/** Lists the processes, the load, and the senders whose credentials were rejected. */
 export function describeCluster(cluster: Cluster): Block[] {
   const { processes = [], notes = [], current = {} } = cluster;
   const problem = clusterProblem(cluster);
   const noteOf = (each: (typeof processes)[number]): string => {
-    if (!each.problem) return processes.length > 1 ? (each.parts?.join(", ") ?? "") : "";
+    if (!each.problem) return processes.length > 1 ? (each.components?.join(", ") ?? "") : "";
     const first = processes.find((other) => other.problem === each.problem)!;
     return first === each ? each.problem : `the same problem as ${first.name}`;
   };
@@ -103,20 +103,20 @@ export function describeCluster(cluster: Cluster): Block[] {
       `Received: ${formatNumber(acceptedProfilesPerSecond)} profiles/s. Queried: ${formatNumber(readsPerSecond)} reads/s. ` +
         `Blocks: ${formatCount(blocks)}, and ${formatCount(waitingSegments)} segments wait for compaction.`,
     ),
-    ...describeRefusals(cluster),
+    ...describeRejections(cluster),
   ];
 }
 
-function describeRefusals({ refused: { senders = [], nowMs } = {} }: Cluster): Block[] {
+function describeRejections({ rejected: { senders = [], nowMs } = {} }: Cluster): Block[] {
   const rows = senders.slice(0, MAX_SENDERS).map((sender) => {
-    const { title, remedy, origin } = describeRefusedSender(sender);
+    const { title, remedy, origin } = describeRejectedSender(sender);
     const ago = formatAgo(Number(nowMs) - Number(sender.lastTimeMs));
     return { cells: [formatCount(Number(sender.count)), ago, value(origin), `${title}. ${remedy}`] };
   });
-  return rows.length > 0 ? [table("sender", [">Refused", "Last", "Sender", ""], rows, senders.length)] : [];
+  return rows.length > 0 ? [table("sender", [">Rejected", "Last", "Sender", ""], rows, senders.length)] : [];
 }
 
-function refusal(error: unknown): DomainError {
+function rejection(error: unknown): DomainError {
   if (error instanceof DomainError && !isRetryable(error)) return error;
   throw error;
 }

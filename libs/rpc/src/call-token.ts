@@ -5,15 +5,15 @@ import { UnavailableError } from "@hearth/errors";
  * `Authorization`, so that it can never be mistaken for a client's token.
  */
 export const INTERNAL_TOKEN_HEADER = "x-hearth-internal-token";
-/** The `WWW-Authenticate` header that tells a refused token from the other reasons for a 401. */
+/** The `WWW-Authenticate` header that tells a rejected token from the other reasons for a 401. */
 export const INTERNAL_CHALLENGE = "Hearth-Internal";
 
 /** Provides the token for calls to other processes. It may change between calls. */
 export interface CallToken {
   /** Undefined if this process has no shared secret. */
   readonly current: string | undefined;
-  /** Called when the process at `origin` has refused a call because of its token. */
-  noteRefusedBy(origin: string): void;
+  /** Called when the process at `origin` has rejected a call because of its token. */
+  noteRejectedBy(origin: string): void;
 }
 
 export function tokenHeader(token: CallToken | undefined): Record<string, string> {
@@ -22,17 +22,17 @@ export function tokenHeader(token: CallToken | undefined): Record<string, string
 }
 
 /**
- * Returns an error if a response says that our token was refused. It is `unavailable`, because it
+ * Returns an error if a response says that our token was rejected. It is `unavailable`, because it
  * may reach a client, whose own credentials are fine. SDKs would drop their profile after a 401.
  */
-export function tokenRefusal(
+export function tokenRejection(
   responseHeader: Headers,
   { origin, token }: { readonly origin: string; readonly token?: CallToken | undefined },
 ): UnavailableError | undefined {
   if (responseHeader.get("www-authenticate") !== INTERNAL_CHALLENGE) return undefined;
-  token?.noteRefusedBy(origin);
+  token?.noteRejectedBy(origin);
   return new UnavailableError(
-    "another process refused the internal token; give all processes the same -auth.secret-file",
+    "another process rejected the internal token; give all processes the same -auth.secret-file",
     { operatorFacts: `address=${origin}` },
   );
 }

@@ -1,6 +1,6 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { LabelValuesResponseSchema } from "@hearth/proto/types/v1";
-import { atOnce, scaleAllowances } from "@hearth/runtime";
+import { atOnce, scaleLimits } from "@hearth/runtime";
 import { afterEach, expect, it } from "@jest/globals";
 
 import { decodeInParts } from "./decode-in-parts.ts";
@@ -9,7 +9,7 @@ const MIB = 2 ** 20;
 const encoded = (names: string[]): Uint8Array =>
   toBinary(LabelValuesResponseSchema, create(LabelValuesResponseSchema, { names }));
 
-afterEach(() => scaleAllowances(Infinity));
+afterEach(() => scaleLimits(Infinity));
 
 it("decodes a long list in many steps", () => {
   const names = Array.from({ length: 1000 }, (_, n) => String(n).padEnd(500));
@@ -18,10 +18,10 @@ it("decodes a long list in many steps", () => {
   expect(atOnce(steps()).names).toEqual(names);
 });
 
-it("refuses a response that is too large for the memory limit, before the first step", () => {
+it("rejects a response that is too large for the memory limit, before the first step", () => {
   const start = () => decodeInParts(LabelValuesResponseSchema, new Uint8Array(5 * MIB));
   expect(start).not.toThrow();
-  scaleAllowances(512 * MIB);
+  scaleLimits(512 * MIB);
   expect(start).toThrow("limit_bytes=4194304 (follows -memory-limit)");
 });
 

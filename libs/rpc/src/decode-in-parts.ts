@@ -1,7 +1,7 @@
 import { create, type DescMessage, mergeFromBinary, type MessageShape } from "@bufbuild/protobuf";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { InternalError, InvalidArgumentError } from "@hearth/errors";
-import { allowance, type Stepwise } from "@hearth/runtime";
+import { scaledLimit, type Stepwise } from "@hearth/runtime";
 
 import { binaryOptions } from "./codec-options.ts";
 
@@ -23,7 +23,7 @@ export function decodeInParts<O extends DescMessage>(
   schema: O,
   bytes: Uint8Array,
 ): Stepwise<MessageShape<O>> {
-  const limitBytes = Math.max(MIN_LIMIT_BYTES, allowance(MAX_BYTES));
+  const limitBytes = Math.max(MIN_LIMIT_BYTES, scaledLimit(MAX_BYTES));
   if (bytes.length > limitBytes)
     throw tooLarge(schema, `size_bytes=${bytes.length} limit_bytes=${limitBytes} (follows -memory-limit)`);
   return mergeParts(schema, bytes);

@@ -12,7 +12,7 @@ type Call = Parameters<ReturnType<Interceptor>>[0];
 
 /**
  * Returns an interceptor that converts a handler's errors to `ConnectError`s for the client. Errors
- * caused by bugs or damaged data are also logged. Interceptors that wrap this one must not throw
+ * caused by bugs or corrupt data are also logged. Interceptors that wrap this one must not throw
  * errors of their own, because those errors would not be converted.
  */
 export function errorInterceptor(logger: Logger): Interceptor {

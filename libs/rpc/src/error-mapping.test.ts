@@ -121,7 +121,7 @@ describe("RetryInfo", () => {
     );
   });
 
-  it("decodes damaged bytes to undefined, and never throws", () => {
+  it("decodes corrupt bytes to undefined, and never throws", () => {
     fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         const delayMs = decodeRetryInfo(bytes);

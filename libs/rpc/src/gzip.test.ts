@@ -41,7 +41,7 @@ describe("gzip", () => {
     { name: "bytes that are not gzip", bytes: Buffer.from("hello there"), code: Code.InvalidArgument },
     { name: "a truncated stream", bytes: gzipSync("hello").subarray(0, 15), code: Code.InvalidArgument },
     { name: "a wrong checksum", bytes: withLastByte(gzipSync("hello"), 99), code: Code.InvalidArgument },
-  ])("refuses $name", async ({ bytes, code }) => {
+  ])("rejects $name", async ({ bytes, code }) => {
     await expect(gzipCompression.decompress(bytes, 1000)).rejects.toMatchObject({ code });
   });
 });

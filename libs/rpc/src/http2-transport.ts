@@ -5,7 +5,7 @@ import { connect as connectTls } from "node:tls";
 import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
 
-import { type CallToken, tokenHeader, tokenRefusal } from "./call-token.ts";
+import { type CallToken, tokenHeader, tokenRejection } from "./call-token.ts";
 import { binaryOptions } from "./codec-options.ts";
 import { toConnectError } from "./error-mapping.ts";
 import { type ClientTls, type ClosableTransport, tlsOptions } from "./undici-transport.ts";
@@ -79,8 +79,8 @@ function sendToken(settings: Http2TransportSettings): Interceptor {
     try {
       return await next(request);
     } catch (error) {
-      const refusal = error instanceof ConnectError && tokenRefusal(error.metadata, settings);
-      throw refusal ? toConnectError(refusal) : error;
+      const rejection = error instanceof ConnectError && tokenRejection(error.metadata, settings);
+      throw rejection ? toConnectError(rejection) : error;
     }
   };
 }

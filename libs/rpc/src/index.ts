@@ -41,5 +41,5 @@ export { needsTenant, requestGate, type AdmitCall } from "./request-gate.ts";
 export { unaryMethods, type UnaryMethod } from "./unary-methods.ts";
 export { undiciTransport, type ClientTls, type ClosableTransport } from "./undici-transport.ts";
 export { acceptsOption } from "./accept-options.ts";
-export { type AnswerForm, answerFormKey, encodedMessage, writtenAnswer } from "./answer-form.ts";
+export { type ResponseForm, responseFormKey, encodedMessage, writtenResponse } from "./response-form.ts";
 export { sentMessageKey, unknownFieldsOf } from "./unknown-fields.ts";

@@ -35,8 +35,8 @@ export interface ServiceRegistration {
    * Whether to reject JSON requests that contain unknown fields. Set this for services where
    * silently ignoring a misspelled field would do harm.
    */
-  readonly refusesUnknownFields?: boolean | undefined;
-  /** Throws to refuse an admitted call before its body is read. */
+  readonly rejectsUnknownFields?: boolean | undefined;
+  /** Throws to reject an admitted call before its body is read. */
   readonly checkHeaders?: ((headers: Headers) => void) | undefined;
   /** A port for clients refuses to serve a service without roles, such as an internal one. */
   readonly roles?: ServiceRoles | undefined;
@@ -125,10 +125,10 @@ export function mountServices(
   registrations: readonly ServiceRegistration[],
   readMaxBytes: number,
 ): void {
-  for (const { service, implementation, readMaxBytes: own, refusesUnknownFields } of registrations) {
+  for (const { service, implementation, readMaxBytes: own, rejectsUnknownFields } of registrations) {
     router.service(service, implementation, {
       readMaxBytes: own ?? readMaxBytes,
-      ...(refusesUnknownFields && { jsonOptions: { ...jsonOptions, ignoreUnknownFields: false } }),
+      ...(rejectsUnknownFields && { jsonOptions: { ...jsonOptions, ignoreUnknownFields: false } }),
     });
   }
 }

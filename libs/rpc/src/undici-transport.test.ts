@@ -39,8 +39,8 @@ describe("a call over the network", () => {
       seen = { url: request.url, method: request.method, ...request.headers };
       response.end(toBinary(PushResponseSchema, create(PushResponseSchema, { failures: [{ batch: 7 }] })));
     });
-    const answer = await end.client.push({ tenant: "acme" }, { timeoutMs: 1500, headers: { "x-a": "b" } });
-    expect(answer.failures[0]?.batch).toBe(7);
+    const received = await end.client.push({ tenant: "acme" }, { timeoutMs: 1500, headers: { "x-a": "b" } });
+    expect(received.failures[0]?.batch).toBe(7);
     expect(seen).toMatchObject({
       url: "/hearth.segmentwriter.v1.SegmentWriterService/Push",
       method: "POST",

@@ -7,8 +7,8 @@ import { traceHeaders } from "@hearth/telemetry";
 import { buildConnector, type Dispatcher, Pool } from "undici";
 
 import { abortReason } from "./abort-reason.ts";
-import { type CallToken, tokenHeader, tokenRefusal } from "./call-token.ts";
-import { decodeAnswer, errorOf } from "./connect-answer.ts";
+import { type CallToken, tokenHeader, tokenRejection } from "./call-token.ts";
+import { decodeResponse, errorOf } from "./connect-response.ts";
 import { encodeRequest } from "./encode-request.ts";
 import { methodPath } from "./service-registration.ts";
 
@@ -85,7 +85,7 @@ export function undiciTransport(settings: UndiciTransportSettings): ClosableTran
       using limit = deadline(limitMs, systemClock, signal);
       const path = methodPath(method);
       const body = encodeRequest(method.input, input);
-      const answer = await post(
+      const response = await post(
         pool,
         { path, body, header, timeoutMs: Math.min(limitMs, remainingMs(signal)), signal: limit.signal },
         settings,
@@ -95,9 +95,9 @@ export function undiciTransport(settings: UndiciTransportSettings): ClosableTran
         stream: false,
         service: method.parent,
         method,
-        header: answer.header,
+        header: response.header,
         trailer: new Headers(),
-        message: decodeAnswer(method.output, answer.body),
+        message: decodeResponse(method.output, response.body),
       };
     },
     stream: (method) =>
@@ -150,11 +150,11 @@ async function post(
     const response = await untilAborted(sent, request.signal);
     const body = await readBounded(response, settings.readMaxBytes);
     const header = webHeaders(response.headers);
-    // A port that expects TLS answers like this. We treat it like a failed connection.
+    // A port that expects TLS responds like this. We treat it like a failed connection.
     if (response.statusCode === 400 && header.get("content-type")?.startsWith("text/plain"))
       throw new Error(Buffer.from(body).toString().trim());
     if (response.statusCode !== 200)
-      throw tokenRefusal(header, settings) ?? errorOf(response.statusCode, header, body);
+      throw tokenRejection(header, settings) ?? errorOf(response.statusCode, header, body);
     return { header, body };
   } catch (error) {
     if (request.signal.aborted) throw abortReason(request.signal);

@@ -1,5 +1,5 @@
 /*
- * Decoders drop the fields that they don't know. That is right for pushes, but the answer to a
+ * Decoders drop the fields that they don't know. That is right for pushes, but the result of a
  * query may then not be what its client asked for. This file finds such fields in the bytes that
  * the client sent.
  */

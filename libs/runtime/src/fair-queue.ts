@@ -1,4 +1,4 @@
-import { Debts } from "./debts.ts";
+import { VirtualTimes } from "./virtual-times.ts";
 
 /**
  * A queue of waiting tasks that is fair to their owners, such as tenants. Each owner's tasks are
@@ -8,7 +8,7 @@ import { Debts } from "./debts.ts";
 export class FairQueue<T extends { readonly owner: string }> {
   /** The waiting tasks of each owner. Among equals, the first owner in the map is served next. */
   readonly #waiting = new Map<string, T[]>();
-  readonly #debts = new Debts();
+  readonly #virtualTimes = new VirtualTimes();
 
   get isEmpty(): boolean {
     return this.#waiting.size === 0;
@@ -35,20 +35,20 @@ export class FairQueue<T extends { readonly owner: string }> {
 
   /** Like {@link take}, but skips the owners whose next task is not eligible. */
   takeIf(isEligible: (task: T) => boolean): T | undefined {
-    const owner = this.#debts.next(this.#eligibleOwners(isEligible));
+    const owner = this.#virtualTimes.next(this.#eligibleOwners(isEligible));
     if (owner === undefined) return undefined;
     const queue = this.#waiting.get(owner)!;
     const task = queue.shift();
     // Move this owner to the back of the line.
     this.#waiting.delete(owner);
     if (queue.length > 0) this.#waiting.set(owner, queue);
-    if (this.isEmpty) this.#debts.clear();
+    if (this.isEmpty) this.#virtualTimes.clear();
     return task;
   }
 
   /** Adds to what an owner has used. All costs of a queue need the same unit, such as time. */
   charge(owner: string, cost: number): void {
-    this.#debts.charge(owner, cost);
+    this.#virtualTimes.charge(owner, cost);
   }
 
   /** Removes a task from the queue. Returns false if the task was not queued. */

@@ -1,13 +1,13 @@
 export { mapAhead } from "./ahead.ts";
-export { allowance, scaleAllowances } from "./allowance.ts";
+export { scaledLimit, scaleLimits } from "./scaled-limit.ts";
 export { throwIfAborted, untilAborted, itemsUntilAborted } from "./abort.ts";
 export { MAX_TIMER_MS, runningMs, sleepInBackground, systemClock, type Clock } from "./clock.ts";
 export { childController, deadline, remainingMs } from "./deadline.ts";
-export { Debts } from "./debts.ts";
+export { VirtualTimes } from "./virtual-times.ts";
 export { FairQueue } from "./fair-queue.ts";
 export { hedged, type Runner } from "./hedge.ts";
 export { joinBytes, limitBytes } from "./join-bytes.ts";
-export { Ledger } from "./ledger.ts";
+export { ResourcePool } from "./resource-pool.ts";
 export { type Encoding, ResponseLimit, sizeOf } from "./response-limit.ts";
 export { releaseBytes, releaseTransferred } from "./release-bytes.ts";
 export { makeFolders } from "./make-folders.ts";

@@ -58,7 +58,7 @@ describe("parseTimeNanos", () => {
     "2026-02-30T10:00:00Z",
     "now-1h30",
     "99999999999999999999",
-  ])("refuses '%s'", (text) => {
+  ])("rejects '%s'", (text) => {
     expect(parseTimeNanos(text, NOW)).toBeUndefined();
     expect(parseTimeMs(text, 0)).toBeNaN();
   });

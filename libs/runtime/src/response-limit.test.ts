@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { ResponseLimit } from "./response-limit.ts";
 
 describe("ResponseLimit", () => {
-  it("never overestimates JSON, so it refuses nothing that fits", () => {
+  it("never overestimates JSON, so it rejects nothing that fits", () => {
     fc.assert(
       fc.property(fc.jsonValue({ stringUnit: anyCodePoint }), (value) => {
         expect(ResponseLimit.NONE.checkValue(value, "json")).toBeLessThanOrEqual(
@@ -23,7 +23,7 @@ describe("ResponseLimit", () => {
     );
   });
 
-  it("refuses a terabyte of repeated strings without visiting all of them", () => {
+  it("rejects a terabyte of repeated strings without visiting all of them", () => {
     const row = Array.from({ length: 10_000 }, () => ({ name: "x".repeat(10_000) }));
     const table = Array.from({ length: 10_000 }, () => row);
     expect(() => new ResponseLimit(2 ** 20).checkValue(table, "binary")).toThrow(

@@ -35,7 +35,7 @@ export class ResponseLimit {
    * stops as soon as the limit is reached.
    *
    * @returns a lower bound of the encoded size. It is close for strings and bytes, which are the
-   *   parts that can take much more room encoded than in memory.
+   *   parts that can take much more space encoded than in memory.
    * @throws {InvalidArgumentError} if that bound exceeds the limit.
    */
   checkValue(value: unknown, encoding: Encoding): number {

@@ -1,6 +1,6 @@
 /*
  * A process that gets a tenth of a core needs ten times as long for everything, including noticing
- * that the disk has answered. Time limits would then blame storage and peers for our own slowness.
+ * that the disk has responded. Time limits would then blame storage and peers for our own slowness.
  * So we measure the time in which the process had work to do but could not run, and `deadline`
  * leaves that time out. Waiting for a disk or a peer is not a stall, since the process is idle.
  *

@@ -26,11 +26,11 @@ import { dropOverlongTimeouts } from "./limits/overlong-timeouts.ts";
 import { type HealthStatus, healthService } from "./operations/health.ts";
 import { countRequests, type RequestCounting } from "./observation/http-metrics.ts";
 import { alsoListenOnLoopback, listenOn } from "./connections/listen-addresses.ts";
-import { answerUnrouted } from "./routing/not-found.ts";
+import { handleUnrouted } from "./routing/not-found.ts";
 import { observe, type RequestObserver } from "./observation/observed-requests.ts";
 import { admitCalls, guardOperatorRoutes, type OperatorAccess } from "./access/operator-access.ts";
 import { plainErrorHandler } from "./routing/plain-errors.ts";
-import { compressPlainAnswers } from "./routing/response-gzip.ts";
+import { compressPlainResponses } from "./routing/response-gzip.ts";
 import { reportCutResponses, ResponseMemory } from "./limits/response-memory.ts";
 import { requestPath } from "./routing/request-path.ts";
 import { RequestMemory } from "./limits/request-memory.ts";
@@ -117,7 +117,7 @@ export interface ServerDeps {
   readonly internalToken?: InternalToken | undefined;
   /** The functions for operators on a client-facing listener, and who may change things there. */
   readonly operator?: OperatorFunctions | undefined;
-  /** Learns how requests end, including those that are refused before they reach a handler. */
+  /** Learns how requests end, including those that are rejected before they reach a handler. */
   readonly observer?: RequestObserver | undefined;
   /** The limit that all ports of a process share. By default, `settings.limits` makes one. */
   readonly connections?: OpenConnections | undefined;
@@ -187,7 +187,7 @@ export class HearthServer implements AsyncDisposable {
     const counting = deps.callers && { metrics: deps.metrics, clock: deps.clock };
     const direct = directRoute({ ...settings, ...rpc, counting, nextRequestId });
     const guard = browserGuard({ trustedHosts: [], ...settings, ...rpc, auth, declared });
-    const refusesStranger = internalGuard(deps.internalToken, settings.tls !== undefined);
+    const rejectsUnauthenticated = internalGuard(deps.internalToken, settings.tls !== undefined);
     const memory = deps.callers && new RequestMemory(settings.maxRequestMemoryBytes ?? 0, deps);
     const responses =
       deps.callers && new ResponseMemory(settings.maxResponseMemoryBytes ?? 0, reportCutResponses(deps));
@@ -201,16 +201,16 @@ export class HearthServer implements AsyncDisposable {
       this.#server,
       { ...settings, callers, memory, ownerOf },
       (request, response, caller) => {
-        if (refusesStranger(request, response)) return true;
+        if (rejectsUnauthenticated(request, response)) return true;
         this.#drain.noteRequest(request.url ?? "");
         if (this.#drain.hasBegun) closeAfterResponse(request, response);
-        // Nearly every answer depends on the tenant, which shared caches know nothing about. Routes
-        // with public content replace this header.
+        // Nearly every response depends on the tenant, which shared caches know nothing about.
+        // Routes with public content replace this header.
         if (deps.callers) response.setHeader("cache-control", "private, no-store");
         responses?.follow(request, response, ownerOf(caller));
         if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
         // Skip the fast path while the server is closing, so that new requests reach Fastify, which
-        // refuses them.
+        // rejects them.
         return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));
       },
     );
@@ -342,7 +342,7 @@ function addRoutes(
     done();
   });
   if (counting) countRequests(app, counting);
-  answerUnrouted(app);
+  handleUnrouted(app);
   app.setErrorHandler(plainErrorHandler(deps.logger));
   void app.register(
     async (scope) => {
@@ -351,7 +351,7 @@ function addRoutes(
         if (deps.callers) guardRoutes(plain, deps.auth, declared);
         traceRequests(plain);
         countPlainResponses(plain);
-        compressPlainAnswers(plain);
+        compressPlainResponses(plain);
         for (const addTo of deps.routes) await addTo(plain);
         await plain.register(async (guarded) => {
           const { routes, access } = deps.operator ?? NO_OPERATOR;

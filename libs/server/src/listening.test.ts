@@ -14,7 +14,7 @@ describe.each([
   { name: "without a configured address", configured: "" },
   { name: "at localhost", configured: "localhost" },
 ])("a server $name", ({ configured }) => {
-  it.each(loopback)("answers at %s", async (host) => {
+  it.each(loopback)("responds at %s", async (host) => {
     await using running = await startServer({ settings: { host: configured } });
     const response = await fetch(`http://${host}:${running.port}/live`);
     expect(response.status).toBe(200);

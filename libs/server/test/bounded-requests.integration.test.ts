@@ -46,7 +46,7 @@ describe.each(protocols)("a call over $protocol", ({ create }) => {
     it.each([
       { name: "uncompressed", options: {} },
       { name: "compressed", options: { sendCompression: compressionGzip } },
-    ])("$name, is refused only if it has too many fields", async ({ options }) => {
+    ])("$name, is rejected only if it has too many fields", async ({ options }) => {
       await using server = await startServer({ services });
       const transport = create({
         baseUrl: server.baseUrl,
@@ -79,7 +79,7 @@ describe.each(protocols)("a call over $protocol", ({ create }) => {
   });
 });
 
-it("large JSON is refused for a service without jsonToBinary, and the message suggests protobuf", async () => {
+it("large JSON is rejected for a service without jsonToBinary, and the message suggests protobuf", async () => {
   await using server = await startServer({ services });
   const baseUrl = server.baseUrl;
   const transport = createConnectTransport({ baseUrl, httpVersion: "1.1", useBinaryFormat: false });

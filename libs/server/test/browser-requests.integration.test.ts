@@ -63,7 +63,9 @@ const sendHttp2: Send = async (port, { path, type = "application/json", method =
     { endStream: false },
   );
   const status = new Promise<number>((resolve, reject) => {
-    stream.once("response", (answer) => resolve(Number(answer[":status"]))).once("error", reject);
+    stream
+      .once("response", (responseHeaders) => resolve(Number(responseHeaders[":status"])))
+      .once("error", reject);
   });
   stream.end(type.includes("json") && method === "POST" ? "{}" : "");
   await text(stream);

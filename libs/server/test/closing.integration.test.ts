@@ -86,7 +86,7 @@ describe("closing the server", () => {
     const server = await startServer({ settings: { gracefulShutdownTimeoutMs: 3_600_000 } });
     const partial = connectTcp(server.port, "127.0.0.1");
     await new Promise((resolve) => partial.write("GET /ready HTTP/1.1\r\nHo", resolve));
-    // By the time that this request has been answered, the server has read the other one's bytes.
+    // By the time that this request has completed, the server has read the other one's bytes.
     await (await fetch(`${server.baseUrl}/ready`)).text();
     const cut = once(partial.resume(), "close");
     await server[Symbol.asyncDispose]();
@@ -213,7 +213,7 @@ describe("a request with its own read timeout", () => {
 describe("a silent HTTP/1.1 connection", () => {
   const settings = { limits: { ...defaultLimits, stallTimeoutMs: 250 } };
 
-  it("stays open while the server works on the answer, but not once the answer has stalled", async () => {
+  it("stays open while the server works on the response, but not once the response has stalled", async () => {
     const routes = (app: FastifyInstance): void =>
       void app.get("/slow", needs("none"), async ({ raw }, reply) => {
         reply.hijack();

@@ -25,7 +25,7 @@ import {
   TlsMetrics,
 } from "../src/index.ts";
 import type { HttpTlsSettings } from "../src/tls/http-tls-settings.ts";
-import { CA_PATH, NODE, STRANGER } from "./support/certificates.ts";
+import { CA_PATH, NODE, UNTRUSTED } from "./support/certificates.ts";
 import { startServer } from "./support/start-server.ts";
 
 const ca = readFileSync(CA_PATH);
@@ -98,7 +98,7 @@ describe("a port with TLS", () => {
     expect([response.status, await response.text()]).toEqual([400, expect.stringContaining("use https://")]);
   });
 
-  it("refuses HTTP/2 that the handshake has not negotiated", async () => {
+  it("rejects HTTP/2 that the handshake has not negotiated", async () => {
     await using server = await listen((await openTls()).tls);
     const socket = connect({ port: server.port, host: "127.0.0.1", ca });
     socket.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
@@ -111,13 +111,13 @@ describe("a port with TLS", () => {
   const aes256 = { cipherSuites: ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"] };
   const cbc = { ...tls12, ciphers: "ECDHE-ECDSA-AES128-SHA" };
   it.each<[string, Partial<HttpTlsSettings>, ConnectionOptions, boolean]>([
-    ["a stranger's certificate that it has not asked for", {}, pairOf(STRANGER), true],
+    ["an untrusted certificate that it has not asked for", {}, pairOf(UNTRUSTED), true],
     ["no certificate where it is optional", optional, {}, true],
     ["a valid certificate where it is optional", optional, pairOf(NODE), true],
-    ["a stranger's certificate where it is optional", optional, pairOf(STRANGER), false],
+    ["an untrusted certificate where it is optional", optional, pairOf(UNTRUSTED), false],
     ["no certificate where it is required", required, {}, false],
     ["a valid certificate where it is required", required, pairOf(NODE), true],
-    ["a stranger's certificate where it is required", required, pairOf(STRANGER), false],
+    ["an untrusted certificate where it is required", required, pairOf(UNTRUSTED), false],
     ["TLS 1.2 by default", {}, tls12, true],
     ["TLS 1.2 below the minimum", { minVersion: "VersionTLS13" }, tls12, false],
     ["TLS 1.2 without any suite for it", { cipherSuites: ["TLS_AES_128_GCM_SHA256"] }, tls12, false],
@@ -176,7 +176,7 @@ describe("reloading", () => {
     keyPath: join(dir, "tls.key"),
     caPath: join(dir, "ca.crt"),
   };
-  const trustsStranger = { ca: readFileSync(STRANGER.certPath) };
+  const trustsSelfSigned = { ca: readFileSync(UNTRUSTED.certPath) };
 
   function openCopies(clientAuth = "VerifyClientCertIfGiven", nowMs = 0) {
     copyFileSync(NODE.certPath, paths.certPath);
@@ -188,18 +188,21 @@ describe("reloading", () => {
   it("keeps the old pair until both files have been replaced", async () => {
     const { tls, registry, reloads } = await openCopies();
     await using server = await listen(tls);
-    copyFileSync(STRANGER.certPath, paths.certPath);
+    copyFileSync(UNTRUSTED.certPath, paths.certPath);
     await tls.reload();
     await tls.reload();
     expect(await isServed(server.port)).toBe(true);
     expect((await registry.expose()).body).toContain('tls_last_reload_successful{certificate="http"} 0');
 
-    copyFileSync(STRANGER.keyPath, paths.keyPath);
+    copyFileSync(UNTRUSTED.keyPath, paths.keyPath);
     await tls.reload();
     await tls.reload();
-    expect([await isServed(server.port), await isServed(server.port, trustsStranger)]).toEqual([false, true]);
+    expect([await isServed(server.port), await isServed(server.port, trustsSelfSigned)]).toEqual([
+      false,
+      true,
+    ]);
     expect(reloads).toEqual([expect.stringContaining("must be a matching certificate and key"), "success"]);
-    const expiry = new X509Certificate(trustsStranger.ca).validToDate.getTime() / 1000;
+    const expiry = new X509Certificate(trustsSelfSigned.ca).validToDate.getTime() / 1000;
     expect((await registry.expose()).body).toContain(
       `expiry_timestamp_seconds{certificate="http"} ${expiry}`,
     );
@@ -209,18 +212,18 @@ describe("reloading", () => {
   it("stops admitting the clients of an authority that was removed", async () => {
     const { tls } = await openCopies("RequireAndVerifyClientCert");
     await using server = await listen(tls);
-    copyFileSync(STRANGER.certPath, paths.caPath);
+    copyFileSync(UNTRUSTED.certPath, paths.caPath);
     await tls.reload();
     expect(await isServed(server.port, pairOf(NODE))).toBe(false);
-    expect(await isServed(server.port, pairOf(STRANGER))).toBe(true);
+    expect(await isServed(server.port, pairOf(UNTRUSTED))).toBe(true);
   });
 
   const truncated = (path: string) => `${readFileSync(path, "utf8")}${String(ca).slice(0, 200)}`;
   const otherKey = generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" });
   it.each([
     { path: paths.certPath, text: "", problem: "-cert-path must name a PEM file" },
-    { path: paths.certPath, text: truncated(NODE.certPath), problem: "-cert-path contains a damaged" },
-    { path: paths.caPath, text: truncated(CA_PATH), problem: "-ca-path contains a damaged" },
+    { path: paths.certPath, text: truncated(NODE.certPath), problem: "-cert-path contains a corrupt" },
+    { path: paths.caPath, text: truncated(CA_PATH), problem: "-ca-path contains a corrupt" },
     { path: paths.keyPath, text: otherKey, problem: "must be a matching certificate and key" },
   ])("keeps the last good files, but refuses to start: $problem", async ({ path, text, problem }) => {
     const { tls, reloads } = await openCopies();
@@ -233,8 +236,8 @@ describe("reloading", () => {
 
   it("does not switch to a certificate that has expired", async () => {
     const { tls, reloads } = await openCopies(undefined, Date.UTC(2200, 0));
-    copyFileSync(STRANGER.certPath, paths.certPath);
-    copyFileSync(STRANGER.keyPath, paths.keyPath);
+    copyFileSync(UNTRUSTED.certPath, paths.certPath);
+    copyFileSync(UNTRUSTED.keyPath, paths.keyPath);
     await tls.reload();
     expect(reloads).toEqual([expect.stringContaining("expired at")]);
   });
@@ -249,7 +252,7 @@ describe("the settings", () => {
     [{ ...NODE, clientAuth: "RequireAnyClientCert" }, "only for certificates that it verifies"],
     [{ ...NODE, minVersion: "VersionTLS10" }, "must be VersionTLS12 or VersionTLS13"],
     [{ ...NODE, cipherSuites: ["TLS_RSA_WITH_RC4_128_SHA"] }, "does not support TLS_RSA_WITH_RC4_128_SHA"],
-  ])("refuse case %#", (changes, problem) => {
+  ])("reject case %#", (changes, problem) => {
     const problems = httpTlsSettings.check({ ...defaultsOf(httpTlsSettings), ...changes });
     expect(problems).toEqual([expect.stringContaining(problem)]);
   });

@@ -89,7 +89,7 @@ describe.each(TRANSPORTS)("an internal call by $name", ({ make }) => {
     expect(server.events).toHaveLength(tenant === "defect" ? 1 : 0);
   });
 
-  it("is refused if its message is too large", async () => {
+  it("is rejected if its message is too large", async () => {
     await using server = await start();
     const client = createClient(SegmentWriterService, make(server.baseUrl));
     const call = client.push({ batches: [{ columns: new Uint8Array(300_000) }] });
@@ -135,7 +135,7 @@ describe("the direct route", () => {
       status: 501,
       code: "unimplemented",
     },
-  ])("refuses $name with $status", async ({ headers, status, code }) => {
+  ])("rejects $name with $status", async ({ headers, status, code }) => {
     await using server = await start();
     const init = { method: "POST", headers: { ...PROTO_TYPE, ...headers }, body: "\n" };
     const response = await fetch(server.baseUrl + PUSH, init);

@@ -90,13 +90,13 @@ describe.each(TRANSPORTS)("$name", ({ make }) => {
     });
   });
 
-  it("refuses calls without a tenant", async () => {
+  it("rejects calls without a tenant", async () => {
     await using server = await start();
     const client = createClient(QuerierService, make(server.baseUrl));
     await expect(client.labelNames({})).rejects.toMatchObject({ code: Code.Unauthenticated });
   });
 
-  it("refuses a message that is too large", async () => {
+  it("rejects a message that is too large", async () => {
     await using server = await start();
     const client = createClient(PusherService, make(server.baseUrl));
     const rawProfile = new Uint8Array(100 << 10);
@@ -159,8 +159,8 @@ describe("an invalid gRPC call", () => {
 
   it("returns 404 for an unknown method", async () => {
     await using server = await start();
-    const answer = await rawGrpc(server.port, "/querier.v1.QuerierService/Nothing", Buffer.alloc(0));
-    expect(answer[":status"]).toBe(404);
+    const response = await rawGrpc(server.port, "/querier.v1.QuerierService/Nothing", Buffer.alloc(0));
+    expect(response[":status"]).toBe(404);
   });
 });
 
@@ -217,7 +217,7 @@ describe("connections", () => {
     expect(status).toBe(200);
   });
 
-  it("refuse repeated tenant headers that disagree", async () => {
+  it("reject repeated tenant headers that disagree", async () => {
     await using server = await start();
     const socket = connectTcp(server.port, "127.0.0.1");
     socket.write(

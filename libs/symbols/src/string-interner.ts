@@ -5,7 +5,7 @@ import { copyString, pickStrings, viewOf } from "./pick-strings.ts";
 import { doubledSlots, placeSlot } from "./slot-table.ts";
 
 const encoder = new TextEncoder();
-/** Room for a short string, so that `internString` does not allocate an array for each. */
+/** A buffer for a short string, so that `internString` does not allocate an array for each. */
 const encoded = new Uint8Array(1024);
 
 /**

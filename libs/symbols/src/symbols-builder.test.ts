@@ -165,7 +165,7 @@ describe("checkSymbols", () => {
       name: "columns of different lengths",
       broken: { ...valid, locations: { ...valid.locations, isFolded: new Uint8Array(1) } },
     },
-  ])("refuses $name", ({ broken }) => {
+  ])("rejects $name", ({ broken }) => {
     expect(() => checkSymbols(broken)).toThrow(/^symbols: /);
   });
 });

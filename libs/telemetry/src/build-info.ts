@@ -13,7 +13,7 @@ export interface BuildInfo {
  * Builds the response for `/api/v1/status/buildinfo`. We report the Node version as `goVersion`,
  * because that is where clients look for the runtime version.
  */
-export function buildInfoAnswer(build: BuildInfo): {
+export function buildInfoResponse(build: BuildInfo): {
   status: "success";
   data: BuildInfo & { goVersion: string };
 } {

@@ -1,6 +1,6 @@
 export { BoundedLabel } from "./bounded-label.ts";
 export { buckets, linearBuckets } from "./buckets.ts";
-export { buildInfoAnswer, registerBuildInfo, type BuildInfo } from "./build-info.ts";
+export { buildInfoResponse, registerBuildInfo, type BuildInfo } from "./build-info.ts";
 export { noopLogger, type LogEvent, type LogFields, type Logger } from "./logger.ts";
 export {
   counter,

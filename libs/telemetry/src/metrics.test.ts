@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { BoundedLabel } from "./bounded-label.ts";
 import { buckets, exponentialBuckets } from "./buckets.ts";
-import { buildInfoAnswer, registerBuildInfo } from "./build-info.ts";
+import { buildInfoResponse, registerBuildInfo } from "./build-info.ts";
 import { counter, gauge, histogram, MetricRegistry, unprefixed } from "./metrics.ts";
 
 async function samples(registry: MetricRegistry): Promise<string[]> {
@@ -113,7 +113,7 @@ describe("build info", () => {
   });
 
   it("is returned with the runtime's version", () => {
-    expect(buildInfoAnswer(build)).toEqual({
+    expect(buildInfoResponse(build)).toEqual({
       status: "success",
       data: { ...build, goVersion: expect.stringMatching(/^node\d+\.\d+\.\d+$/) },
     });

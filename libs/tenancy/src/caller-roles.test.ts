@@ -3,7 +3,7 @@ import fc from "fast-check";
 
 import { Caller } from "./caller.ts";
 import type { Grant, Identity, Role } from "./identity.ts";
-import { refusalError } from "./refusal.ts";
+import { authRejectionError } from "./rejection.ts";
 import { TENANT_HEADER } from "./tenant-id.ts";
 
 const grant = (tenants: readonly string[] | "all", ...roles: Role[]): Grant => ({
@@ -106,7 +106,7 @@ describe("a caller with an identity", () => {
       message: "the token t has expired",
     },
   ])("is told: $message", ({ caller, status, message }) => {
-    const error = refusalError(caller.refusalFor("edit")!);
+    const error = authRejectionError(caller.rejectionFor("edit")!);
     expect([error.name, error.message]).toEqual([`${status}Error`, expect.stringContaining(message)]);
   });
 });

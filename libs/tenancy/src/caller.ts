@@ -4,7 +4,7 @@ import { UnauthenticatedError } from "@hearth/errors";
 
 import { CLUSTER_ROLES, covers, type Identity, type RequiredRole } from "./identity.ts";
 import { isDirectAndLocal } from "./local-request.ts";
-import type { Refusal } from "./refusal.ts";
+import type { AuthRejection } from "./rejection.ts";
 import { checkTenantId, DEFAULT_TENANT, noTenant, parseTenants, TENANT_HEADER } from "./tenant-id.ts";
 
 export interface CallerSettings {
@@ -28,7 +28,8 @@ export interface CallingRequest {
 export class Caller {
   /**
    * The caller's tenants, sorted and distinct. The list is empty if the caller names no valid
-   * tenant, or one in which it has no role, so that strangers leave no trace under a tenant's name.
+   * tenant, or one in which it has no role, so that unauthenticated clients leave no trace under a
+   * tenant's name.
    */
   readonly tenants: readonly string[];
   /** Says what is wrong with the tenants that the caller named, if it named any. */
@@ -75,11 +76,11 @@ export class Caller {
 
   /** Returns whether the caller has `role` in every tenant that it names. */
   may(role: RequiredRole): boolean {
-    return this.refusalFor(role) === undefined;
+    return this.rejectionFor(role) === undefined;
   }
 
-  /** Returns why the caller must be refused where `role` is required, or undefined to admit it. */
-  refusalFor(role: RequiredRole): Refusal | undefined {
+  /** Returns why the caller must be rejected where `role` is required, or undefined to admit it. */
+  rejectionFor(role: RequiredRole): AuthRejection | undefined {
     const { identity } = this;
     if (identity === undefined || role === "none") return undefined;
     if (identity.problem) return { reason: identity.problem, role, identity };

@@ -8,7 +8,7 @@ export {
   type Role,
   ROLES,
 } from "./identity.ts";
-export { type Refusal, refusalError, type RefusalReason } from "./refusal.ts";
+export { type AuthRejection, authRejectionError, type AuthRejectionReason } from "./rejection.ts";
 export { onlyTenant, shareOf, tenantOfPush } from "./tenant-list.ts";
 export { checkTenantId, DEFAULT_TENANT, TENANT_HEADER } from "./tenant-id.ts";
 export { authorityOf, hostName, isLoopback } from "./local-request.ts";

@@ -46,7 +46,7 @@ describe("parseTenants", () => {
       header: "a|b/c",
       want: "tenant ID 'b/c' contains unsupported character '/'",
     },
-  ])("refuses $name", ({ header, want }) => {
+  ])("rejects $name", ({ header, want }) => {
     expect(() => parseTenants(header)).toThrow(UnauthenticatedError);
     expect(() => parseTenants(header)).toThrow(want);
   });

@@ -23,7 +23,7 @@ export class CheckedReader {
     const value = this.#input.number(MAX_VARINT_BYTES);
     this.#check63Bits(start);
     if (value >= limit)
-      throw new DataLossError(`damaged data: number out of range: value=${value} limit=${limit}`);
+      throw new DataLossError(`corrupt data: number out of range: value=${value} limit=${limit}`);
     return value;
   }
 
@@ -51,9 +51,9 @@ export class CheckedReader {
 }
 
 function unexpectedEnd(): DataLossError {
-  return new DataLossError("damaged data: unexpected end");
+  return new DataLossError("corrupt data: unexpected end");
 }
 
 function tooLarge(): DataLossError {
-  return new DataLossError("damaged data: number exceeds 63 bits");
+  return new DataLossError("corrupt data: number exceeds 63 bits");
 }

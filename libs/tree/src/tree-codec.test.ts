@@ -45,12 +45,12 @@ describe("encodeTree, decodeTree", () => {
     expect(decodeTree(new Uint8Array())).toEqual(emptyTree());
   });
 
-  it("decode damaged bytes to some tree, or throw DataLossError", () => {
+  it("decode corrupt bytes to some tree, or throw DataLossError", () => {
     const bytes = encodeTree(folded("main;handle;query 5", "main;handle 300", "gc 70000"));
     fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.nat(255), fc.boolean(), (at, byte, cut) => {
-        const damaged = cut ? bytes.slice(0, at) : bytes.with(at, byte);
-        expect(outcome(() => decodeTree(damaged))).toMatch(/^(tree|DataLossError)$/);
+        const corrupt = cut ? bytes.slice(0, at) : bytes.with(at, byte);
+        expect(outcome(() => decodeTree(corrupt))).toMatch(/^(tree|DataLossError)$/);
       }),
     );
   });
@@ -67,7 +67,7 @@ describe("encodeTree, decodeTree", () => {
       bytes: [1, 0, 1, 1, 1, 255, 255, 255, 255, 255, 255, 255, 255, 255, 1],
     },
     { name: "trailing bytes", bytes: [1, 0, 1, 1, 1, 1, 0] },
-  ])("refuse $name", ({ bytes }) => {
+  ])("reject $name", ({ bytes }) => {
     expect(() => decodeTree(Uint8Array.from(bytes))).toThrow(DataLossError);
   });
 });

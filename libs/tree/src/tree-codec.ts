@@ -99,7 +99,7 @@ function decodeNames(input: CheckedReader): StringColumn {
 
 function decodeParent(input: CheckedReader, node: number): number {
   const distance = input.uint(node + 1);
-  if (distance === 0) throw new DataLossError(`damaged tree: a node is its own parent: node=${node}`);
+  if (distance === 0) throw new DataLossError(`corrupt tree: a node is its own parent: node=${node}`);
   return node - distance;
 }
 

@@ -1,22 +1,22 @@
 import { errorOf, ESTIMATE_WARNING_START, type Estimate } from "@hearth/analysis/estimate";
 
-/** An estimate as the warning header states it. Unlike a body, every kind of answer has that. */
-export interface StatedEstimate extends Pick<Estimate, "quantum"> {
+/** An estimate as the warning header states it. Unlike a body, every kind of result has that. */
+export interface StatedEstimate extends Pick<Estimate, "samplingInterval"> {
   /** Says which value the error is about, in words that the percentage completes. */
   readonly claim: string;
   /** How far that value may be off, in percent of it. */
   readonly errorPercent: number;
 }
 
-/** Separates the estimate in `X-Hearth-Warning` from the warnings about an incomplete answer. */
+/** Separates the estimate in `X-Hearth-Warning` from the warnings about an incomplete result. */
 export function splitWarning(header: string | null): { warning: string; estimate?: StatedEstimate } {
   const sentences = (header ?? "").split("; ");
   const last = sentences.pop()!;
   const found =
     last.startsWith(ESTIMATE_WARNING_START) &&
-    /^[^:]*: ([^+]+) \+\/-([\d.e+]+)% \(quantum=([\d.e+]+)/u.exec(last);
+    /^[^:]*: ([^+]+) \+\/-([\d.e+]+)% \(sampling_interval=([\d.e+]+)/u.exec(last);
   if (!found) return { warning: header ?? "" };
-  const estimate = { quantum: Number(found[3]), claim: found[1]!, errorPercent: Number(found[2]) };
+  const estimate = { samplingInterval: Number(found[3]), claim: found[1]!, errorPercent: Number(found[2]) };
   return { warning: sentences.join("; "), estimate };
 }
 
@@ -30,7 +30,7 @@ export function describeEstimate({ claim, errorPercent }: StatedEstimate): strin
 }
 
 /** Says how large something may be although an estimate does not have it. */
-export function describeMissed({ quantum, total }: Estimate): string {
-  const percent = Math.min(100, (100 * errorOf(0, quantum)) / total);
+export function describeMissed({ samplingInterval, total }: Estimate): string {
+  const percent = Math.min(100, (100 * errorOf(0, samplingInterval)) / total);
   return `estimate could have missed up to ${Number(percent.toPrecision(2))}% of the total of all stacks`;
 }

@@ -27,7 +27,7 @@ export function describePlan(plan: Json<PlanExplanation>): string[] {
   ];
 }
 
-/** Behind a load balancer, another frontend may have answered, which knows of no reads. */
+/** Behind a load balancer, another frontend may have responded, which knows of no reads. */
 export function describeProgress({ readCount, finishedCount = 0 }: Json<QueryProgress>): string {
   return `Reading all samples…${readCount ? ` ${finishedCount} of ${plural(readCount, "part")}` : ""}`;
 }

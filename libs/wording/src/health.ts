@@ -1,7 +1,7 @@
 import type {
   GetMetricHistoryResponse,
   ListProcessesResponse,
-  ListRefusedPushesResponse,
+  ListRejectedPushesResponse,
   Process,
 } from "@hearth/proto/hearth/v1";
 
@@ -12,12 +12,12 @@ import { formatDuration } from "./times.ts";
 export type Cluster = Json<ListProcessesResponse> &
   Json<GetMetricHistoryResponse> & {
     /** Undefined without authentication. */
-    readonly refused?: Json<ListRefusedPushesResponse> | undefined;
+    readonly rejected?: Json<ListRejectedPushesResponse> | undefined;
   };
 
 const BACKLOG_SECONDS = 15 * 60;
 /** The slowest agents push once per minute. */
-const RECENT_REFUSAL_MS = 120_000;
+const RECENT_REJECTION_MS = 120_000;
 /** The readings of correct clocks differ too, because some come from the last heartbeat. */
 const MAX_CLOCK_GAP_MS = 60_000;
 const YEAR_SECONDS = 365 * 86_400;
@@ -48,15 +48,15 @@ export function describeStorage({ current = {} }: Cluster): string {
 /** Describes the installation's worst problem, if it has any. */
 export function clusterProblem({
   processes = [],
-  missingParts = [],
+  missingComponents = [],
   current = {},
-  refused = {},
+  rejected = {},
 }: Cluster): string | undefined {
   // A process that is missing, unreachable or a metastore is usually why others are not ready.
-  if (missingParts.length > 0) return `No ${missingParts[0]} is running`;
+  if (missingComponents.length > 0) return `No ${missingComponents[0]} is running`;
   const failing =
     processes.find(({ state }) => state === "PROCESS_STATE_UNREACHABLE") ??
-    processes.find((each) => !isReady(each) && each.parts?.includes("metastore")) ??
+    processes.find((each) => !isReady(each) && each.components?.includes("metastore")) ??
     processes.find((each) => !isReady(each));
   if (failing) return `${processes.length === 1 ? "The server" : failing.name} is ${stateOf(failing)}`;
   const clocks = processes.filter(({ timeMs }) => Number(timeMs) > 0);
@@ -64,12 +64,12 @@ export function clusterProblem({
   const gapMs = Number(clocks.at(-1)?.timeMs ?? 0) - Number(clocks[0]?.timeMs ?? 0);
   if (gapMs > MAX_CLOCK_GAP_MS)
     return `The clock of ${clocks.at(-1)?.name} is ${formatDuration(gapMs)} ahead of ${clocks[0]?.name}`;
-  if (current.quarantinedBlocks || processes.some((each) => each.damagedBlockCount))
-    return "Some blocks are damaged";
+  if (current.quarantinedBlocks || processes.some((each) => each.corruptBlockCount))
+    return "Some blocks are corrupt";
   if (current.rejectedReadsPerSecond) return "Query backends are overloaded";
   if ((current.oldestWaitingSeconds ?? 0) > BACKLOG_SECONDS) return "Compaction is falling behind";
-  const isRefusing = refused.senders?.some(
-    ({ lastTimeMs }) => Number(refused.nowMs) - Number(lastTimeMs) < RECENT_REFUSAL_MS,
+  const isRejecting = rejected.senders?.some(
+    ({ lastTimeMs }) => Number(rejected.nowMs) - Number(lastTimeMs) < RECENT_REJECTION_MS,
   );
-  return isRefusing ? "Some pushes are refused for their credentials" : undefined;
+  return isRejecting ? "Some pushes are rejected for their credentials" : undefined;
 }

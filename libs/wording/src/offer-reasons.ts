@@ -1,5 +1,5 @@
 /**
- * The answers to the offer of a debug file. The protocol has no code for them, so these texts are
+ * The responses to the offer of a debug file. The protocol has no code for them, so these texts are
  * its constants and must not change. Alloy asks again later only after `in_progress`, profilecli
  * fails only after `disabled`, and the command skips a file only after one that says it exists.
  */

@@ -7,8 +7,8 @@ import type { ProfileType } from "./profile-types.ts";
 export interface Scaling {
   /** The factor by which side B's values are multiplied to make them comparable with side A's. */
   readonly scale: number;
-  /** See {@link comparedQuantum}. */
-  readonly quantum: number;
+  /** See {@link comparedSamplingInterval}. */
+  readonly samplingInterval: number;
   readonly isSameWork: boolean;
   /** Formats a value of A, or a scaled value of B. Omits "cores" or "threads": see `caption`. */
   readonly format: Format;
@@ -24,12 +24,12 @@ export function scalingOf(
 ): Scaling {
   const { a, b, scales } = comparison;
   const scale = scales[normalization];
-  const quantum = comparedQuantum(comparison, scale);
+  const samplingInterval = comparedSamplingInterval(comparison, scale);
   if (normalization === "share") {
     const format: Format = (value) => formatShare(value / a.total);
     return {
       scale,
-      quantum,
+      samplingInterval,
       isSameWork: false,
       format,
       caption: "Shares of each side’s total.",
@@ -44,7 +44,7 @@ export function scalingOf(
   const isRescaled = isSameWork && !type.isGauge;
   return {
     scale,
-    quantum,
+    samplingInterval,
     isSameWork,
     format: (value) => type.formatShortLevel(levelOf(value)),
     caption: isRescaled ? `${unit} B is scaled to the same work as A.` : unit,
@@ -53,14 +53,14 @@ export function scalingOf(
 }
 
 /** Returns the most that a sample of A or of the scaled B stands for, or 0 if both are exact. */
-export function comparedQuantum(
+export function comparedSamplingInterval(
   { a, b, estimate }: Pick<Comparison, "a" | "b" | "estimate">,
   scale: number,
 ): number {
   if (!estimate) return 0;
-  const { quantum, total } = estimate;
+  const { samplingInterval, total } = estimate;
   // After a filter by function, the totals no longer reveal which side the estimate describes.
   const isFiltered = [a, b].every((side) => Math.abs(side.total / total - 1) > 1e-6);
   const totals = [a.total, b.total * scale, ...(isFiltered ? [total, total * scale] : [])];
-  return (quantum / total) * Math.max(...totals);
+  return (samplingInterval / total) * Math.max(...totals);
 }

@@ -1,5 +1,5 @@
 import type { Acceptance, Finding, FindingCause } from "@hearth/findings";
-import { isCodeChange, judgmentOf, meaningOf } from "@hearth/findings/verdicts";
+import { isCodeChange, evaluationOf, meaningOf } from "@hearth/findings/verdicts";
 
 import { formatEstimate } from "./numbers.ts";
 
@@ -39,9 +39,9 @@ export function describeAcceptance(
   return `Accepted${acceptedBy && ` by ${acceptedBy}`}: ${note}`;
 }
 
-/** Returns the judgment of a finding, for the places that tell of a release or a regression. */
+/** Returns the evaluation of a finding, for the places that tell of a release or a regression. */
 export function statementOf(finding: Finding): Statement {
-  return splitStatement(judgmentOf(finding));
+  return splitStatement(evaluationOf(finding));
 }
 
 /** Splits a text of the server after its first sentence. */

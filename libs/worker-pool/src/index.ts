@@ -1,5 +1,5 @@
 export { decodeFailure, encodeFailure, type Failure } from "./failure.ts";
-export { OwnerRoom } from "./owner-room.ts";
+export { FairShareLimiter } from "./fair-share-limiter.ts";
 export { beginWork, reportProgress } from "./progress.ts";
 export { type RunningThread, RunningThreads } from "./running-threads.ts";
 export { serveCalls } from "./serve-calls.ts";
@@ -10,8 +10,13 @@ export { type PoolTask, WorkerPool } from "./worker-pool.ts";
 export { runPoolTask, type TaskCall, transferring, workerTask, type WorkerTask } from "./worker-task.ts";
 export { lowerThreadPriority } from "./low-priority.ts";
 export { MemoryGuard, useOf } from "./memory/memory-guard.ts";
-export { type Lane, MemoryLedger, type MemoryLedgerSettings } from "./memory/memory-ledger.ts";
+export { type Lane, MemoryPool, type MemoryPoolSettings } from "./memory/memory-pool.ts";
 export { type MemoryNeed, SMALL_TASK_BYTES, THRESHOLDS } from "./memory/memory-need.ts";
 export { processMemory, sizeThreadHeaps, type ThreadHeap } from "./memory/process-memory.ts";
-export { askForMemory, makeRoomFor, reportCacheSize, shareMemoryLimit } from "./memory/thread-memory.ts";
+export {
+  askForMemory,
+  collectGarbageBefore,
+  reportCacheSize,
+  shareMemoryLimit,
+} from "./memory/thread-memory.ts";
 export { collectWhenGrown } from "./memory/thread-garbage.ts";

@@ -38,7 +38,7 @@ export interface ThreadMemory {
   readonly cacheBytes: number;
 }
 
-/** The watchdog judges a thread's current work by these figures. */
+/** The watchdog evaluates a thread's current work by these figures. */
 export interface ThreadWork {
   /** This number changes with every step. */
   readonly steps: number;

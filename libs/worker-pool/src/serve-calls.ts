@@ -16,13 +16,13 @@ export type ToThread<Input> =
   | { readonly type: "call"; readonly id: number; readonly input: Input }
   | { readonly type: "cancel"; readonly id: number; readonly reason: Failure };
 
-/** A thread's response to a call. Its `id` identifies the call being answered. */
+/** A thread's response to a call. Its `id` identifies that call. */
 export type FromThread<Output> =
   | { readonly type: "result"; readonly id: number; readonly output: Output }
   | { readonly type: "failure"; readonly id: number; readonly failure: Failure };
 
 /**
- * The main thread answers every caller and guards the memory, so it must not have to share a
+ * The main thread responds to every caller and guards the memory, so it must not have to share a
  * processor equally with each busy worker. This gives it three times a worker's time.
  */
 const WORKER_NICENESS = 5;
@@ -46,7 +46,7 @@ export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): v
   const port = parentPort;
   const running = new Map<number, AbortController>();
 
-  async function answer(id: number, input: Input): Promise<void> {
+  async function handleCall(id: number, input: Input): Promise<void> {
     const abort = new AbortController();
     if (running.size === 0) readMeter().restart();
     running.set(id, abort);
@@ -69,7 +69,7 @@ export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): v
     if (message.type === "start") {
       shareProgress(message.progress);
       shareMeter(message.meter);
-    } else if (message.type === "call") void answer(message.id, message.input);
+    } else if (message.type === "call") void handleCall(message.id, message.input);
     else running.get(message.id)?.abort(decodeFailure(message.reason));
   });
 }

@@ -4,7 +4,7 @@ import { CanceledError, Code, MemoryLimitError, NotFoundError, StalledError } fr
 import { nextRound } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 
-import { MemoryLedger, RunningThreads, StatefulThreads } from "../src/index.ts";
+import { MemoryPool, RunningThreads, StatefulThreads } from "../src/index.ts";
 
 import type { Command } from "../test/stateful-worker.ts";
 
@@ -20,7 +20,7 @@ describe("StatefulThreads", () => {
   let ports: MessagePort[];
   /** The owner of each request that was sent to a thread. */
   let senders: string[];
-  let memory: MemoryLedger;
+  let memory: MemoryPool;
   let peaks: number[];
   const call = (command: Command, { owner = "blue", slot = 0, signal = never, mib = 0 } = {}) =>
     threads.call({ command, owner }, { slot, owner, need: { kind: "read", bytes: mib * MIB } }, signal);
@@ -29,7 +29,7 @@ describe("StatefulThreads", () => {
     ports = [];
     senders = [];
     peaks = [];
-    memory = new MemoryLedger(
+    memory = new MemoryPool(
       { limitBytes: 200 * MIB, maxTaskBytes: 170 * MIB, shares: new Map() },
       {
         clock: new ManualClock(),
@@ -94,7 +94,7 @@ describe("StatefulThreads", () => {
   });
 
   it.each<Command>(["crash", "exit"])(
-    "refuses only the call that does %s, even of the same owner",
+    "rejects only the call that does %s, even of the same owner",
     async (command) => {
       const outcomes = Promise.allSettled([
         call("receive"),
@@ -113,7 +113,7 @@ describe("StatefulThreads", () => {
     expect(senders).toHaveLength(4);
   });
 
-  it("runs the calls of a full thread again one at a time, and refuses one that fails alone", async () => {
+  it("runs the calls of a full thread again one at a time, and rejects one that fails alone", async () => {
     using running = new RunningThreads();
     const outcomes = Promise.allSettled([call("receive", { owner: "red" }), call("receive")]);
     await call("threadId");
@@ -128,7 +128,7 @@ describe("StatefulThreads", () => {
     expect(threads.slots).toEqual([]);
   });
 
-  it("doesn't refuse a call for what an earlier suspect has left in the thread", async () => {
+  it("doesn't reject a call for what an earlier suspect has left in the thread", async () => {
     using running = new RunningThreads();
     const [first, second] = [call("receive", { owner: "red" }), call("receive")];
     await call("threadId");
@@ -172,7 +172,7 @@ describe("StatefulThreads", () => {
     while (ports.length < threadCount) await nextRound();
   }
 
-  it("closes even while a thread listens on a port, and refuses later calls", async () => {
+  it("closes even while a thread listens on a port, and rejects later calls", async () => {
     const running = call("receive").catch((error: unknown) => error);
     await call("threadId");
     await threads[Symbol.asyncDispose]();

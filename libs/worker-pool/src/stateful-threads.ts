@@ -2,7 +2,7 @@ import type { Transferable } from "node:worker_threads";
 import { failureClassOf, ResourceExhaustedError, StalledError, UnavailableError } from "@hearth/errors";
 import { OwnerSemaphore, untilAborted } from "@hearth/runtime";
 
-import type { MemoryLedger } from "./memory/memory-ledger.ts";
+import type { MemoryPool } from "./memory/memory-pool.ts";
 import { type MemoryNeed, SMALL_TASK_BYTES } from "./memory/memory-need.ts";
 import { type CallOptions, Thread, ThreadLostError } from "./thread.ts";
 
@@ -20,8 +20,8 @@ export interface StatefulThreadsOptions<Request> {
   readonly onVacated?: (slot: number) => void;
   /** The slot in which the calls of a lost thread run again, one at a time. */
   readonly retrySlot: number;
-  /** The ledger in which calls reserve their memory. */
-  readonly memory?: MemoryLedger | undefined;
+  /** The pool in which calls reserve their memory. */
+  readonly memory?: MemoryPool | undefined;
   /**
    * The error messages for calls made after shutdown (`closed`), and for calls whose thread exits
    * before responding (`died`).
@@ -64,7 +64,7 @@ const PATIENCE = 4;
  *
  * Threads start lazily, on their first call. If a thread is lost, we cannot tell which of its calls
  * was the cause. So the suspects run again one at a time, in a thread of their own, and
- * only one that fails alone is refused. Calls wait only for memory, so the caller must limit their
+ * only one that fails alone is rejected. Calls wait only for memory, so the caller must limit their
  * number.
  */
 export class StatefulThreads<Request, Output> implements AsyncDisposable {
@@ -94,11 +94,11 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
    * @throws {StalledError | MemoryLimitError} if the call has stalled a thread or filled the memory
    *   by itself.
    * @throws {UnavailableError} if the threads have been shut down, or if the call has killed one.
-   * @throws what `MemoryLedger.reserve` throws.
+   * @throws what `MemoryPool.reserve` throws.
    */
   async call(request: Request, target: SlotCall, signal: AbortSignal): Promise<Output> {
     signal.throwIfAborted();
-    // The attempts outlive an abort, because the memory is in use until the thread has answered.
+    // The attempts outlive an abort, because the memory is in use until the thread has responded.
     return (await untilAborted(this.#attempt(request, target, signal), signal)) as Output;
   }
 

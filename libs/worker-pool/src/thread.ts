@@ -4,7 +4,7 @@ import { systemClock } from "@hearth/runtime";
 
 import type { FromThread, ToThread } from "./serve-calls.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
-import type { Reservation } from "./memory/memory-ledger.ts";
+import type { Reservation } from "./memory/memory-pool.ts";
 import { MemoryMeter } from "./memory/thread-memory.ts";
 import { Progress } from "./progress.ts";
 import {
@@ -37,7 +37,7 @@ export interface CallOptions {
   readonly reservation?: Reservation | undefined;
 }
 
-/** A call's thread has ended before it answered. Pools never pass this error on. */
+/** A call's thread has ended before it responded. Pools never pass this error on. */
 export class ThreadLostError extends Error {
   /** Whether the thread was working for the call's owner at that moment. */
   readonly wasRunning: boolean;
@@ -86,7 +86,7 @@ const NO_MEMORY: ThreadMemory = {
   cacheBytes: 0,
 };
 
-/** A worker thread and its unanswered calls. Every pool is made of these. */
+/** A worker thread and its pending calls. Every pool is made of these. */
 export class Thread implements RunningThread {
   readonly role: string;
   readonly worker: Worker;

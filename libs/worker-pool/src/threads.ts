@@ -1,7 +1,7 @@
 import type { MessagePort } from "node:worker_threads";
 import { MemoryLimitError, StalledError, UnavailableError } from "@hearth/errors";
 import { OwnerSemaphore, sleepInBackground, systemClock } from "@hearth/runtime";
-import type { MemoryLedger, Reservation } from "./memory/memory-ledger.ts";
+import type { MemoryPool, Reservation } from "./memory/memory-pool.ts";
 import { type MemoryNeed, SMALL_TASK_BYTES } from "./memory/memory-need.ts";
 import { Thread, ThreadLostError } from "./thread.ts";
 import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
@@ -29,8 +29,8 @@ export interface ThreadsSettings {
   readonly idleTimeoutMs: number;
   /** Whether the first thread stays however long it is idle, unless memory is scarce. */
   readonly keepsFirstThread?: boolean;
-  /** The ledger in which tasks reserve their memory. */
-  readonly memory?: MemoryLedger | undefined;
+  /** The pool in which tasks reserve their memory. */
+  readonly memory?: MemoryPool | undefined;
 }
 
 /** A task to run in a thread. */

@@ -77,7 +77,7 @@ export class Watchdog {
   }
 }
 
-/** A thread answers only between calls of native code, so the next check does not wait for it. */
+/** A thread responds only between calls of native code, so the next check does not wait for it. */
 async function measure(thread: WatchedThread, stall: Stall): Promise<void> {
   stall.isMeasuring = true;
   // The thread may be starting or ending.

@@ -5,7 +5,7 @@ import { ResourceExhaustedError, UnavailableError } from "@hearth/errors";
 import { untilAborted } from "@hearth/runtime";
 
 import type { MemoryNeed } from "./memory/memory-need.ts";
-import { OwnerRoom } from "./owner-room.ts";
+import { FairShareLimiter } from "./fair-share-limiter.ts";
 import type { TaskThreads } from "./threads.ts";
 import { bytesIn, type WorkerTask } from "./worker-task.ts";
 
@@ -13,8 +13,8 @@ export interface WorkerPoolSettings<Tasks = unknown> {
   /** File that exports the tasks. */
   readonly entry: URL;
   /**
-   * The maximum number of queued tasks. Once the queue is full, new tasks are refused unless their
-   * owner is below its fair share (see {@link OwnerRoom}).
+   * The maximum number of queued tasks. Once the queue is full, new tasks are rejected unless their
+   * owner is below its fair share (see {@link FairShareLimiter}).
    */
   readonly maxQueued: number;
   /**
@@ -61,7 +61,7 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   readonly #threads: TaskThreads;
   readonly #entryPath: string;
   /** Counts the running and queued tasks, including tasks whose callers have already aborted. */
-  readonly #outstanding: OwnerRoom;
+  readonly #outstanding: FairShareLimiter;
   /** Tasks whose callers are still waiting. */
   readonly #awaited = new Set<Promise<unknown>>();
   #isClosed = false;
@@ -69,7 +69,7 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   constructor(settings: WorkerPoolSettings<Tasks>, threads: TaskThreads) {
     this.#settings = settings;
     this.#threads = threads;
-    this.#outstanding = new OwnerRoom(settings.maxQueued + threads.maxThreads);
+    this.#outstanding = new FairShareLimiter(settings.maxQueued + threads.maxThreads);
     this.#entryPath = fileURLToPath(settings.entry);
   }
 

@@ -18,9 +18,9 @@ export const reverse = workerTask((input: { bytes: Uint8Array }) => {
 });
 
 export const fail = workerTask(
-  async (kind: "refuse" | "limit" | "bug" | "plain" | "text"): Promise<never> => {
+  async (kind: "reject" | "limit" | "bug" | "plain" | "text"): Promise<never> => {
     switch (kind) {
-      case "refuse":
+      case "reject":
         throw new InvalidArgumentError("bad columns: row=3");
       case "limit":
         throw new ResourceExhaustedError(
@@ -42,7 +42,7 @@ export const spin = workerTask((): never => {
   for (;;);
 });
 
-/** Fails as a decoder does that takes every error for damage. */
+/** Fails as a decoder does that takes every error for corruption. */
 export const allocate = workerTask((sizeBytes: number) => {
   try {
     return new ArrayBuffer(sizeBytes).byteLength;

@@ -1,14 +1,14 @@
 /*
- * Runs the real ledger and guard against a simulated process, in which each task has a thread of
- * its own. A task grows to its peak, stays for a while, and leaves garbage behind. A seed decides
- * all.
+ * Runs the real memory pool and guard against a simulated process, in which each task has a thread
+ * of its own. A task grows to its peak, stays for a while, and leaves garbage behind. A seed
+ * decides all.
  */
 import { seededRandom } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
 import { CHECK_MS, type GuardedThread, MemoryGuard, useOf } from "../src/memory/memory-guard.ts";
-import { BACKGROUND_WAIT_MS, MemoryLedger, type Reservation } from "../src/memory/memory-ledger.ts";
+import { BACKGROUND_WAIT_MS, MemoryPool, type Reservation } from "../src/memory/memory-pool.ts";
 import type { TaskKind } from "../src/memory/memory-need.ts";
 
 const MIB = 2 ** 20;
@@ -43,7 +43,7 @@ class SimulatedProcess {
   readonly ended: string[] = [];
   /** How long each task of each client has waited. */
   readonly waitsMs = new Map<string, number[]>();
-  readonly ledger: MemoryLedger;
+  readonly memoryPool: MemoryPool;
   peakBytes = 0;
   readonly #clock = new ManualClock();
   readonly #random: ReturnType<typeof seededRandom>;
@@ -62,7 +62,7 @@ class SimulatedProcess {
       ["compaction", 32 * MIB],
     ] as const);
     const measure = () => useOf(this.#usedBytes(), threads.all);
-    this.ledger = new MemoryLedger(
+    this.memoryPool = new MemoryPool(
       { limitBytes: LIMIT_BYTES, maxTaskBytes: 240 * MIB, shares },
       { clock, measure },
     );
@@ -74,25 +74,27 @@ class SimulatedProcess {
     this.#guard = new MemoryGuard(LIMIT_BYTES, {
       clock,
       memory,
-      ledger: this.ledger,
+      memoryPool: this.memoryPool,
       threads,
       onAction() {},
     });
   }
 
-  /** Runs until the clients have stopped and all their tasks are done. A refusal makes it throw. */
+  /**
+   * Runs until the clients have stopped and all their tasks are done. A rejection makes it throw.
+   */
   async run(clients: readonly Client[]): Promise<void> {
     const endMs = this.#clock.monotonicMs() + LOAD_MS;
     const working = Promise.all(clients.map((client) => this.#workUntil(endMs, client)));
     while (
       this.#clock.monotonicMs() < endMs ||
-      this.ledger.portions.reserved + this.ledger.waitingCount > 0
+      this.memoryPool.portions.reserved + this.memoryPool.waitingCount > 0
     ) {
       if (this.#clock.monotonicMs() > endMs + 60_000) throw new Error("the queues never empty");
       for (const task of this.#threads.all) task.step();
       this.peakBytes = Math.max(this.peakBytes, this.#usedBytes());
       this.#guard.check();
-      const sum = Object.values(this.ledger.portions).reduce((all, bytes) => all + bytes);
+      const sum = Object.values(this.memoryPool.portions).reduce((all, bytes) => all + bytes);
       if (sum !== LIMIT_BYTES) throw new Error(`the portions add up to ${sum}`);
       await this.#clock.advance(CHECK_MS);
     }
@@ -102,7 +104,7 @@ class SimulatedProcess {
   async #workUntil(endMs: number, { name, kind, maxMib }: Client): Promise<void> {
     while (this.#clock.monotonicMs() < endMs) {
       const askedMs = this.#clock.monotonicMs();
-      using reservation = await this.ledger.reserve(
+      using reservation = await this.memoryPool.reserve(
         { kind, bytes: Math.ceil(maxMib * this.#random.next()) * MIB },
         name,
         never,

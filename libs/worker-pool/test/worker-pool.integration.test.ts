@@ -119,10 +119,10 @@ describe("WorkerPool", () => {
   });
 
   it("restores errors from the worker", async () => {
-    const refusal = await pool.run("fail", "refuse", [], signal).catch((error: unknown) => error);
-    expect(refusal).toBeInstanceOf(InvalidArgumentError);
-    expect(refusal).toMatchObject({ code: Code.InvalidArgument, message: "bad columns: row=3" });
-    expect(refusal).toMatchObject({ stack: expect.stringContaining("example-worker.ts") });
+    const rejection = await pool.run("fail", "reject", [], signal).catch((error: unknown) => error);
+    expect(rejection).toBeInstanceOf(InvalidArgumentError);
+    expect(rejection).toMatchObject({ code: Code.InvalidArgument, message: "bad columns: row=3" });
+    expect(rejection).toMatchObject({ stack: expect.stringContaining("example-worker.ts") });
 
     const limit = await pool.run("fail", "limit", [], signal).catch((error: unknown) => error);
     expect(limit).toBeInstanceOf(ResourceExhaustedError);
@@ -164,7 +164,7 @@ describe("WorkerPool", () => {
     expect(await next).toBe(10);
   });
 
-  it("refuses tasks when the queue is full, and accepts them again later", async () => {
+  it("rejects tasks when the queue is full, and accepts them again later", async () => {
     const accepted = [1, 2, 3].map((value) => pool.run("double", value, [], signal));
     await expect(pool.run("double", 4, [], signal)).rejects.toThrow(ResourceExhaustedError);
     expect(await Promise.all(accepted)).toEqual([2, 4, 6]);
@@ -234,7 +234,7 @@ describe("WorkerPool", () => {
     expect(await Promise.all(accepted)).toEqual([2, 4, 6]);
   });
 
-  it("finishes its tasks when it is closed, and refuses new ones", async () => {
+  it("finishes its tasks when it is closed, and rejects new ones", async () => {
     const running = pool.run("double", 1, [], signal);
     await pool[Symbol.asyncDispose]();
     await pool[Symbol.asyncDispose]();

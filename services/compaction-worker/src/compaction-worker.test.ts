@@ -74,11 +74,11 @@ describe("a compaction", () => {
     expect(body).toMatch(/jobs_completed_total\{tenant="",level="0",status="success"\} 1/u);
     expect(body).toMatch(/jobs_in_progress\{tenant="",level="0"\} 0/u);
     expect(body).toMatch(/blocks_deleted_total\{status="success"\} 4/u);
-    expect(body).toMatch(/repeated_rows_total\{level="0"\} 6/u);
+    expect(body).toMatch(/duplicate_rows_total\{level="0"\} 6/u);
     expect(body).toMatch(/time_to_compaction_seconds_count\{tenant="",level="0"\} 1/u);
   });
 
-  it("reports missing and damaged sources, and the others are compacted without them", async () => {
+  it("reports missing and corrupt sources, and the others are compacted without them", async () => {
     const harness = makeHarness();
     const [first, second] = await storeSegments(harness, 4);
     await harness.bucket.delete(blockObjectKey(first!.meta), signal);
@@ -209,7 +209,7 @@ describe("polls", () => {
     expect(harness.metastore.requests).toHaveLength(before + 1);
   });
 
-  it("repeat a report until a poll that contains it is answered", async () => {
+  it("repeat a report until a poll that contains it succeeds", async () => {
     let lost = 0;
     const pollFault = ({ reports }: PollJobsRequest) => ({ replyIsLost: reports.length > 0 && lost++ < 2 });
     const harness = makeHarness({ pollFault });
@@ -220,7 +220,7 @@ describe("polls", () => {
     expect(outcomes(harness.metastore)).toEqual(["compacted", "deleted"]);
   });
 
-  it("log a warning when the report of a compaction is refused", async () => {
+  it("log a warning when the report of a compaction is rejected", async () => {
     const { pause, open } = gate();
     const harness = makeHarness({ pause });
     await storeSegments(harness, 4);
@@ -229,15 +229,17 @@ describe("polls", () => {
     harness.metastore.revokeAll();
     open();
     await harness.clock.advance(1000);
-    const refusals = harness.events.filter(({ message }) => message === "the metastore refused a job report");
-    expect(refusals).toMatchObject([
+    const rejections = harness.events.filter(
+      ({ message }) => message === "the metastore rejected a job report",
+    );
+    expect(rejections).toMatchObject([
       { level: "warn", fields: { job: 1, token: 1, reason: "no such claim" } },
     ]);
     // The job runs again, and its outputs overwrite the earlier ones.
     expect(outcomes(harness.metastore)).toEqual(["compacted", "deleted"]);
   });
 
-  it("start a job only once when the first answer is lost", async () => {
+  it("start a job only once when the first response is lost", async () => {
     const { pause, seen } = gate();
     const harness = makeHarness({
       pause,

@@ -9,7 +9,7 @@ import { Sleeper, TaskGroup, withTimeLimit, type Clock, type Random } from "@hea
 import type { Logger } from "@hearth/telemetry";
 
 import {
-  applyAnswer,
+  applyResponse,
   applyClosing,
   applyEnd,
   applyLostLeases,
@@ -21,14 +21,14 @@ import {
   type Change,
   type HeldJobs,
   type Poll,
-  type PollAnswer,
+  type PollResponse,
   type WorkerLimits,
 } from "./jobs/held-jobs.ts";
 import { isSameClaim, type Job, type JobReport } from "./jobs/job.ts";
-import { leaseEndMs, nextPollMs, noPolls, stepAnswered, stepFailed } from "./jobs/poll-timing.ts";
+import { leaseEndMs, nextPollMs, noPolls, stepSucceeded, stepFailed } from "./jobs/poll-timing.ts";
 import { noRest, stepRest } from "./jobs/rest.ts";
 import type { CompactionWorkerMetrics } from "./metrics.ts";
-import { decodeAnswer, encodePoll, reportSizeBytes } from "./rpc/poll-codec.ts";
+import { decodePollResponse, encodePoll, reportSizeBytes } from "./rpc/poll-codec.ts";
 import type { JobRunner } from "./run/job-runner.ts";
 
 /** The subset of the metastore API that a compaction worker uses. */
@@ -178,7 +178,7 @@ export class CompactionWorker implements AsyncDisposable {
     if (this.#deps.clock.monotonicMs() < leaseEndMs(this.#history)) return;
     const change = applyLostLeases(this.#held);
     if (change.stop.length === 0) return;
-    this.#deps.logger.warn("leases expired without an answered poll; stopping jobs", {
+    this.#deps.logger.warn("leases expired without a successful poll; stopping jobs", {
       jobs: change.stop.length,
       leaseMs: this.#history.leaseMs,
     });
@@ -192,12 +192,12 @@ export class CompactionWorker implements AsyncDisposable {
     const poll = planPoll(this.#held, sentMs < this.#rest.untilMs);
     this.#hasNews = false;
     try {
-      const answer = await this.#send(poll, sentMs);
+      const response = await this.#send(poll, sentMs);
       const endedMs = clock.monotonicMs();
       if (this.#history.failureCount > 0) this.#deps.logger.info("the metastore is reachable again");
-      this.#history = stepAnswered(this.#history, { sentMs, endedMs, leaseMs: answer.leaseMs });
+      this.#history = stepSucceeded(this.#history, { sentMs, endedMs, leaseMs: response.leaseMs });
       metrics.polls.inc({ status: "success" });
-      this.#follow(applyAnswer(this.#held, poll, answer));
+      this.#follow(applyResponse(this.#held, poll, response));
       this.#hasNews ||= hasReports(this.#held);
     } catch (error) {
       metrics.polls.inc({ status: "failure" });
@@ -209,7 +209,7 @@ export class CompactionWorker implements AsyncDisposable {
    * Sends a poll to the metastore. We must stop the jobs as soon as their leases expire, even if
    * the poll hangs, so the timeout is capped at the time remaining on the leases.
    */
-  async #send(poll: Poll, sentMs: number): Promise<PollAnswer> {
+  async #send(poll: Poll, sentMs: number): Promise<PollResponse> {
     const leftMs = isRunning(this.#held) ? leaseEndMs(this.#history) - sentMs : Infinity;
     const { requestTimeoutMs } = this.#options;
     const ms = leftMs > 0 ? Math.min(requestTimeoutMs, leftMs) : requestTimeoutMs;
@@ -220,7 +220,7 @@ export class CompactionWorker implements AsyncDisposable {
       (signal) => this.#deps.jobs.pollJobs(request, signal),
       this.#abandon.signal,
     );
-    return decodeAnswer(response);
+    return decodePollResponse(response);
   }
 
   /** Records a failed poll. Only the first failure of an outage is logged. */
@@ -233,7 +233,7 @@ export class CompactionWorker implements AsyncDisposable {
 
   #follow({ held, start, stop, settled }: Change): void {
     this.#held = held;
-    for (const report of settled) this.#noteRefusal(report);
+    for (const report of settled) this.#noteRejection(report);
     for (const claim of stop) {
       this.#deps.metrics.stoppedJobs.inc();
       for (const [job, controller] of this.#stops) if (isSameClaim(job.claim, claim)) controller.abort();
@@ -242,16 +242,16 @@ export class CompactionWorker implements AsyncDisposable {
   }
 
   /**
-   * Counts and logs a job report that the metastore refused. If the report was for a successful
-   * compaction, we log a warning, because the work was wasted. Other refusals are logged at debug
+   * Counts and logs a job report that the metastore rejected. If the report was for a successful
+   * compaction, we log a warning, because the work was wasted. Other rejections are logged at debug
    * level, since they may just mean that the report was a duplicate.
    */
-  #noteRefusal({ claim, outcome, refusal }: Change["settled"][number]): void {
-    if (refusal === undefined) return;
-    this.#deps.metrics.refusedReports.inc();
+  #noteRejection({ claim, outcome, rejection }: Change["settled"][number]): void {
+    if (rejection === undefined) return;
+    this.#deps.metrics.rejectedReports.inc();
     const level = outcome.case === "compacted" ? "warn" : "debug";
-    const fields = { ...claim, outcome: outcome.case, reason: refusal };
-    this.#deps.logger[level]("the metastore refused a job report", fields);
+    const fields = { ...claim, outcome: outcome.case, reason: rejection };
+    this.#deps.logger[level]("the metastore rejected a job report", fields);
   }
 
   async #run(job: Job): Promise<void> {
@@ -259,7 +259,7 @@ export class CompactionWorker implements AsyncDisposable {
     this.#stops.set(job, controller);
     const outcome = await this.#deps.runner.run(job, controller.signal);
     this.#stops.delete(job);
-    // A bucket that refuses removals may still allow merges.
+    // A bucket that rejects removals may still allow merges.
     if (job.type === "compaction") this.#rest = stepRest(this.#rest, outcome, this.#deps.clock.monotonicMs());
     this.#end({ claim: job.claim, outcome });
   }

@@ -46,9 +46,11 @@ export function compactionWorkerMetrics(registry: MetricRegistry) {
       "compaction_worker_verified_bytes_total",
       "Total size of blocks that were read back and found intact before their sources were removed.",
     ),
-    repeatedRows: counter("compaction_worker_repeated_rows_total", "Duplicate rows dropped by compactions.", [
-      "level",
-    ]),
+    duplicateRows: counter(
+      "compaction_worker_duplicate_rows_total",
+      "Duplicate rows dropped by compactions.",
+      ["level"],
+    ),
     deletedRows: counter(
       "compaction_worker_deleted_rows_total",
       "Rows dropped by compactions because they were deleted on request.",
@@ -60,9 +62,9 @@ export function compactionWorkerMetrics(registry: MetricRegistry) {
       ["level"],
     ),
     polls: counter("compaction_worker_polls_total", "Polls for jobs, by outcome.", ["status"]),
-    refusedReports: counter(
-      "compaction_worker_refused_reports_total",
-      "Job reports that the metastore refused.",
+    rejectedReports: counter(
+      "compaction_worker_rejected_reports_total",
+      "Job reports that the metastore rejected.",
     ),
     stoppedJobs: counter(
       "compaction_worker_stopped_jobs_total",

@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import type { BucketSource, ObjectStore } from "@hearth/object-store";
 import { type Clock, type Random, RateLimit, UlidFactory } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import type { MemoryLedger } from "@hearth/worker-pool";
+import type { MemoryPool } from "@hearth/worker-pool";
 
 import { CompactionWorker, type JobSource } from "./compaction-worker.ts";
 import { startDelayMs, tempDir, type CompactionWorkerSettings } from "./config.ts";
@@ -29,7 +29,7 @@ export interface CompactionWorkerServiceDeps {
    * Whether the process also runs other services. If so, compaction lets them start first.
    */
   readonly isShared: boolean;
-  readonly memory?: MemoryLedger | undefined;
+  readonly memory?: MemoryPool | undefined;
   /** Called when the worker cannot continue. */
   readonly onFatal: (problem: string) => void;
 }

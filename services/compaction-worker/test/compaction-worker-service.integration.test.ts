@@ -117,16 +117,16 @@ describe("CompactionWorkerService", () => {
     expect(await readdir(folder)).toEqual(["bucket"]);
   });
 
-  it("reports missing and damaged segments", async () => {
-    const [missing, damaged, whole] = [await storeSegment(1), await storeSegment(2), await storeSegment(3)];
+  it("reports missing and corrupt segments", async () => {
+    const [missing, corrupt, whole] = [await storeSegment(1), await storeSegment(2), await storeSegment(3)];
     await store.delete(blockObjectKey(missing), signal);
-    const bytes = await store.get(blockObjectKey(damaged), signal);
-    const { offset } = damaged.datasets[0]!.sections.find(({ kind }) => kind === "batches")!;
-    await store.put(blockObjectKey(damaged), bytes.fill(0xff, offset, offset + 100), {}, signal);
+    const bytes = await store.get(blockObjectKey(corrupt), signal);
+    const { offset } = corrupt.datasets[0]!.sections.find(({ kind }) => kind === "batches")!;
+    await store.put(blockObjectKey(corrupt), bytes.fill(0xff, offset, offset + 100), {}, signal);
     const failed = metastore.whenTaken("failed");
     await using _ = await startService();
     await failed;
-    expect(metastore.quarantined).toEqual(new Set([missing.id, damaged.id]));
+    expect(metastore.quarantined).toEqual(new Set([missing.id, corrupt.id]));
     expect(metastore.index.has(whole.id)).toBe(true);
   });
 

@@ -117,7 +117,7 @@ describe("ThreadMerger", () => {
     expect(await faults()).toEqual([]);
     for (const corrupt of [bytes.with(0, bytes[0]! ^ 1), bytes.slice(0, -1), new Uint8Array()]) {
       await store.put(key, corrupt, {}, signal);
-      expect(await faults()).toEqual(["damaged"]);
+      expect(await faults()).toEqual(["corrupt"]);
     }
     await rm(join(folder, key));
     expect(await faults()).toEqual(["missing"]);

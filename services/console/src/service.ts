@@ -4,8 +4,8 @@ import type { ServiceRegistration } from "@hearth/rpc";
 import { needs } from "@hearth/server";
 import type { FastifyInstance } from "fastify";
 
-import type { DamagedBlock } from "./damage-page/damaged-blocks-page.ts";
-import { registerDamagedBlocksRoute } from "./damage-page/damaged-blocks-routes.ts";
+import type { CorruptBlock } from "./corruption-page/corrupt-blocks-page.ts";
+import { registerCorruptBlocksRoute } from "./corruption-page/corrupt-blocks-routes.ts";
 import { type ClusterDeps, clusterService } from "./status/cluster-service.ts";
 import { limitsService } from "./status/limits-service.ts";
 import { type ScrapeDeps, scrapeService } from "./status/scrape-service.ts";
@@ -13,8 +13,8 @@ import { registerDeletionsPage } from "./ui/operator-routes.ts";
 
 export interface ConsoleDeps extends ClusterDeps, ScrapeDeps {
   readonly limits: LimitsSource;
-  /** Returns the damaged blocks that the queries of this process have found. */
-  readonly damagedBlocks: () => readonly DamagedBlock[];
+  /** Returns the corrupt blocks that the queries of this process have found. */
+  readonly corruptBlocks: () => readonly CorruptBlock[];
 }
 
 /** The part of the console that runs next to a query frontend: status APIs and operator pages. */
@@ -45,6 +45,6 @@ export class ConsoleService {
 
   registerOperatorRoutes(app: FastifyInstance): void {
     registerDeletionsPage(app);
-    registerDamagedBlocksRoute(app, this.#deps.damagedBlocks);
+    registerCorruptBlocksRoute(app, this.#deps.corruptBlocks);
   }
 }

@@ -34,7 +34,7 @@ export const distributorSettings = defineSettings(
       flag: "distributor.max-queued-profiles",
       default: 4096,
       min: 1,
-      doc: "Maximum number of decoding tasks that wait for a thread. When it is exceeded, requests are refused and clients retry.",
+      doc: "Maximum number of decoding tasks that wait for a thread. When it is exceeded, requests are rejected and clients retry.",
     }),
     placementIntervalMs: setting.durationMs({
       flag: "adaptive-placement.placement-rules-update-interval",
@@ -57,7 +57,7 @@ export const distributorSettings = defineSettings(
       flag: "distributor.mirror.timeout",
       default: "10s",
       min: "1ms",
-      doc: "Time limit for sending a copy. Failed copies are not repeated.",
+      doc: "Time limit for sending a copy. Failed copies are not retried.",
     }),
     mirrorMaxInFlightBytes: setting.sizeBytes({
       flag: "distributor.mirror.max-in-flight-bytes",

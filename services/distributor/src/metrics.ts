@@ -87,7 +87,7 @@ export function distributorMetrics(registry: MetricRegistry) {
     ),
     sentBytes: histogram(
       "segment_writer_client_sent_bytes",
-      "Size of requests to segment writers, including repeated ones.",
+      "Size of requests to segment writers, including retried ones.",
       buckets.messageBytes,
       ["shard", "tenant", "addr"],
     ),

@@ -6,7 +6,7 @@ import type { Clock, Random } from "@hearth/runtime";
 import { incomingRequestKey } from "@hearth/server";
 import { noopLogger, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import { tenantOfPush } from "@hearth/tenancy";
-import { type MemoryLedger, Threads } from "@hearth/worker-pool";
+import { type MemoryPool, Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 import type { FetchIndexUsage } from "./admit/index-quota.ts";
 import { ArrivalRecorder, reportOf } from "./arrivals/arrival-recorder.ts";
@@ -29,7 +29,7 @@ import { registerOtlpRoutes } from "./receive/otlp/otlp-routes.ts";
 import { push } from "./receive/push-rpc.ts";
 
 export interface DistributorServiceDeps {
-  readonly memory?: MemoryLedger | undefined;
+  readonly memory?: MemoryPool | undefined;
   readonly router: Router;
   /** See `SegmentWriterService.untilFlushMs`. It is absent if the writers are other processes. */
   readonly untilFlushMs?: (() => number) | undefined;

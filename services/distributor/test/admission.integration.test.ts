@@ -35,7 +35,7 @@ describe("RateLimiter", () => {
     expect(() => limiter.take("acme", 1, rate)).toThrow("push rate limit");
   });
 
-  it("takes no tokens for a refused request, nor from other tenants", () => {
+  it("takes no tokens for a rejected request, nor from other tenants", () => {
     const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
     expect(() => limiter.take("acme", 3 * MIB, rate)).toThrow("push rate limit");
     limiter.check("acme", 2 * MIB, rate);
@@ -91,7 +91,7 @@ describe("RateLimiter", () => {
 });
 
 describe("a request above the rate limit", () => {
-  it("is refused before it is decompressed, and is counted", async () => {
+  it("is rejected before it is decompressed, and is counted", async () => {
     const bench = testBench({
       limits: { ingestionRateMb: 1, ingestionBurstSizeMb: 1, maxProfileSizeBytes: MIB },
     });
@@ -209,16 +209,16 @@ describe("a reached quota", () => {
     sampling: { num_requests: 0, period: "1m" },
     usage_groups: {},
   } as const;
-  const refusal = {
+  const rejection = {
     code: Code.ResourceExhausted,
     message: "limit of 1.0 GiB/hour reached, next reset at 2026-03-02T10:01:30Z",
     retryAfterMs: 90_000,
   };
 
-  it("refuses all requests until it is reset", async () => {
+  it("rejects all requests until it is reset", async () => {
     const bench = testBench({ limits: { ingestionLimit: quota } });
     const pushed = bench.distributor.push("acme", [pushedCpu("api"), pushedCpu("api")], signal);
-    await expect(pushed).rejects.toMatchObject(refusal);
+    await expect(pushed).rejects.toMatchObject(rejection);
     const series = 'discarded_samples_total{reason="ingest_limit_reached",tenant="acme"}';
     expect(await bench.metric(series)).toBe(2);
   });
@@ -251,7 +251,7 @@ describe("a request above the tenant's size limit", () => {
       name: "after decompression",
       body: gzipSync(buildPprof({ ...cpuSketch, strings: ["x".repeat(200_000)] })),
     },
-  ])("is refused completely: $name", async ({ body }) => {
+  ])("is rejected completely: $name", async ({ body }) => {
     const bench = testBench({ limits });
     const profiles = [pushedCpu("api"), { ...pushedCpu("api"), body }];
     await expect(bench.distributor.push("acme", profiles, signal)).rejects.toThrow(
@@ -266,7 +266,7 @@ describe("a request above the tenant's size limit", () => {
 describe("the limit of active series", () => {
   const limits = { maxActiveSeriesPerTenant: 2 };
 
-  it("refuses and counts profiles of new series, and admits those of active ones", async () => {
+  it("rejects and counts profiles of new series, and admits those of active ones", async () => {
     const bench = testBench({ limits });
     const profiles = [pushedCpu("a"), pushedCpu("b"), pushedCpu("c")];
     const outcomes = await bench.distributor.push("acme", profiles, signal);
@@ -303,7 +303,7 @@ describe("estimateDecompressedBytes", () => {
 });
 
 describe("the limit of distinct label names", () => {
-  it("refuses profiles with new names and admits those with known ones", async () => {
+  it("rejects profiles with new names and admits those with known ones", async () => {
     const bench = testBench({ limits: { maxLabelNamesPerTenant: 20 } });
     const withLabels = (labels: Record<string, string>) =>
       pushedCpu("api", { samples: [{ stack: ["main"], values: [1], labels }] });
@@ -314,14 +314,14 @@ describe("the limit of distinct label names", () => {
         signal,
       );
     expect(await push("a")).toEqual([undefined]);
-    const [refusal] = await push(...Array.from({ length: 20 }, (_, n) => `b${n}`));
-    expect(refusal).toMatchObject({ code: Code.ResourceExhausted });
-    expect(refusal?.message).toContain("-validation.max-label-names-per-tenant");
+    const [rejection] = await push(...Array.from({ length: 20 }, (_, n) => `b${n}`));
+    expect(rejection).toMatchObject({ code: Code.ResourceExhausted });
+    expect(rejection?.message).toContain("-validation.max-label-names-per-tenant");
     expect(await push("a")).toEqual([undefined]);
   });
 });
 
-it("refuses profiles with new profile types above the limit, and admits those with known ones", async () => {
+it("rejects profiles with new profile types above the limit, and admits those with known ones", async () => {
   const bench = testBench({ limits: { maxProfileTypesPerTenant: 3 } });
   const push = (...types: readonly string[]) => {
     const sampleTypes = types.map((type): [string, string] => [type, "bytes"]);
@@ -329,13 +329,13 @@ it("refuses profiles with new profile types above the limit, and admits those wi
     return bench.distributor.push("acme", [pushedCpu("api", { sampleTypes, samples })], signal);
   };
   expect(await push("a", "b")).toEqual([undefined]);
-  const [refusal] = await push("a", "c", "d");
-  expect(refusal).toMatchObject({ code: Code.ResourceExhausted });
-  expect(refusal?.message).toContain("active=2 new=2 max_profile_types_per_tenant=3");
+  const [rejection] = await push("a", "c", "d");
+  expect(rejection).toMatchObject({ code: Code.ResourceExhausted });
+  expect(rejection?.message).toContain("active=2 new=2 max_profile_types_per_tenant=3");
   expect(await push("b", "c")).toEqual([undefined]);
 });
 
-it("refuses a request with too many profiles, and reports the limit", async () => {
+it("rejects a request with too many profiles, and reports the limit", async () => {
   const bench = testBench({ settings: { maxProfilesPerPush: 2 } });
   const push = (...services: readonly string[]) =>
     bench.distributor.push(

@@ -83,7 +83,7 @@ describe("profiles of one series", () => {
     const bench = benchOf();
     await push(bench, nth(0)).done;
     const stored = Promise.withResolvers<void>();
-    bench.writer.answer = () => stored.promise.then(() => create(PushResponseSchema));
+    bench.writer.handler = () => stored.promise.then(() => create(PushResponseSchema));
     const waiting = push(bench, nth(1));
     await turns();
     bench.clock.jump(PERIOD_MS);
@@ -196,7 +196,7 @@ describe("an aggregated profile that is pushed again", () => {
     bench.writer.fail(new UnavailableError("no"));
     bench.clock.jump(PERIOD_MS);
     expect(await failing).toMatchObject([{ code: Code.Unavailable }]);
-    bench.writer.answer = () => create(PushResponseSchema);
+    bench.writer.handler = () => create(PushResponseSchema);
     const again = push(bench, nth(1)).done;
     await turns();
     bench.clock.jump(PERIOD_MS);
@@ -207,7 +207,7 @@ describe("an aggregated profile that is pushed again", () => {
     const bench = benchOf();
     bench.writer.fail(new UnavailableError("no"));
     expect(await push(bench, nth(0)).done).toMatchObject([{ code: Code.Unavailable }]);
-    bench.writer.answer = () => create(PushResponseSchema);
+    bench.writer.handler = () => create(PushResponseSchema);
     expect(await push(bench, nth(0)).done).toEqual([undefined]);
     const [first, second] = bench.writer.columns;
     expect(second!.rows.profileId).toEqual(first!.rows.profileId);

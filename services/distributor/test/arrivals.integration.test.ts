@@ -62,11 +62,11 @@ const { registry, collector } = server;
 /** Sends a request as a new tenant, and returns all arrivals of that tenant. */
 async function arrivalsOf(
   sent: Sent,
-  answer?: (client: AbortController, recorded: Promise<void>) => Promise<never>,
+  handler?: (client: AbortController, recorded: Promise<void>) => Promise<never>,
 ): Promise<Arrival[]> {
   const tenant = server.newTenant(sent.limits);
   const client = new AbortController();
-  if (answer) tenant.writer.answer = () => answer(client, tenant.recorded());
+  if (handler) tenant.writer.handler = () => handler(client, tenant.recorded());
   await tenant.send(sent, client.signal).catch((error: unknown) => {
     if (!client.signal.aborted) throw error;
   });

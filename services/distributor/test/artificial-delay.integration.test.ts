@@ -96,10 +96,10 @@ describe("the artificial delay", () => {
   it("includes the time for storing the profile", async () => {
     const bench = testBench({ limits, settings });
     const app = await testApp(bench);
-    const { answer } = bench.writer;
-    bench.writer.answer = (request, aborts) => {
+    const { handler } = bench.writer;
+    bench.writer.handler = (request, aborts) => {
       bench.clock.jump(8000);
-      return answer(request, aborts);
+      return handler(request, aborts);
     };
     const sleeping = bench.clock.nextSleepMs((ms) => isNearTarget(ms + 8000));
     const response = ingest(app);
@@ -166,9 +166,9 @@ describe("the distributor with an artificial delay", () => {
     await app.register(async (scope) => service.registerRoutes(scope));
     await app.ready();
     const sleeping = clock.nextSleepMs(isNearTarget);
-    const answer = ingest(app);
+    const response = ingest(app);
     await sleeping;
     await app.close();
-    expect((await answer).statusCode).toBe(200);
+    expect((await response).statusCode).toBe(200);
   });
 });

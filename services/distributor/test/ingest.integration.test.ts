@@ -66,7 +66,7 @@ describe("a pprof profile in the body of /ingest", () => {
     expect(bench.writer.requests).toHaveLength(1);
   });
 
-  it("is refused if the body is empty", async () => {
+  it("is rejected if the body is empty", async () => {
     const bench = testBench();
     const response = await upload(bench, { body: "" });
     expect(response.statusCode).toBe(400);
@@ -178,7 +178,7 @@ describe("a pprof profile in a form", () => {
       want: 'expected a pprof profile, but the body looks like text that begins with "no profile"',
       status: 422,
     },
-  ])("is refused $name", async ({ parts, want, status }) => {
+  ])("is rejected $name", async ({ parts, want, status }) => {
     const bench = testBench();
     const response = await upload(bench, form(parts));
     expect(response.statusCode).toBe(status);
@@ -189,7 +189,7 @@ describe("a pprof profile in a form", () => {
     expect(bench.writer.requests).toEqual([]);
   });
 
-  it("is refused if the form is invalid", async () => {
+  it("is rejected if the form is invalid", async () => {
     const sent = { body: "nothing", headers: { "content-type": "multipart/form-data; boundary=x" } };
     expect(await upload(testBench(), sent)).toMatchObject({ statusCode: 400 });
     const unbounded = { body: "nothing", headers: { "content-type": "multipart/form-data" } };

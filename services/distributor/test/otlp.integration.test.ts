@@ -71,7 +71,7 @@ describe("OTLP over HTTP", () => {
     const bench = testBench();
     const body = binary(exportOf([{ ...cpuProfile, timeUnixNano: NOW_NANOS + nanos }]));
     const stored = Promise.withResolvers<PushResponse>();
-    bench.writer.answer = () => {
+    bench.writer.handler = () => {
       if (bench.writer.requests.length === 2) stored.resolve(create(PushResponseSchema));
       return stored.promise;
     };
@@ -180,7 +180,7 @@ describe("OTLP over HTTP", () => {
     const profiles = Array.from({ length: 1001 }, () => ({ originalPayload: Uint8Array.of(1) }));
     const response = await post(testBench(), binary(exportOf(profiles)));
     expect(response.statusCode).toBe(400);
-    expect(response.payload).toContain("1001 of 1001 profiles were refused");
+    expect(response.payload).toContain("1001 of 1001 profiles were rejected");
   });
 
   it("responds in the encoding of the request", async () => {
@@ -210,7 +210,7 @@ describe("OTLP over HTTP", () => {
     const { partialSuccess } = fromBinary(ExportProfilesServiceResponseSchema, response.rawPayload);
     expect(partialSuccess?.rejectedProfiles).toBe(2n);
     expect(partialSuccess?.errorMessage).toMatch(
-      /^2 of 3 profiles were refused; profile 0: .* the others are stored$/,
+      /^2 of 3 profiles were rejected; profile 0: .* the others are stored$/,
     );
     expect(bench.writer.columns[0]?.rows.count).toBe(1);
     const series = 'discarded_samples_total{reason="not_in_ingestion_window",tenant="acme"}';
@@ -292,10 +292,10 @@ describe("OTLP over HTTP", () => {
       const bench = testBench();
       const response = await post(bench, body, headers);
       expect(response.statusCode).toBe(status);
-      const isJsonAnswer = response.headers["content-type"] === "application/json";
-      const answered = isJsonAnswer ? response.json<{ code: number }>() : statusOf(response.rawPayload);
-      expect(answered.code).toBe(code);
-      expect(isJsonAnswer).toBe(headers === isJson);
+      const isJsonResponse = response.headers["content-type"] === "application/json";
+      const errorBody = isJsonResponse ? response.json<{ code: number }>() : statusOf(response.rawPayload);
+      expect(errorBody.code).toBe(code);
+      expect(isJsonResponse).toBe(headers === isJson);
       expect(bench.writer.requests).toEqual([]);
     },
   );
@@ -320,7 +320,7 @@ describe("OTLP over HTTP", () => {
     expect([response.statusCode, "retry-after" in response.headers]).toEqual([429, mayRetry]);
   });
 
-  it("refuses bodies that are too large", async () => {
+  it("rejects bodies that are too large", async () => {
     const small = { limits: { ingestionBodyLimitMb: 0.0001 } };
     expect(await post(testBench(small), binary(sent))).toMatchObject({ statusCode: 413 });
     const compressedZeros = gzipSync(Buffer.alloc(100_000));
@@ -333,7 +333,7 @@ describe("OTLP over HTTP", () => {
   it.each([
     { frameCount: 3, frameBytes: 500_000, want: "after decompression" },
     { frameCount: 1025, frameBytes: 0, want: "more than 1024 zstd frames" },
-  ])("refuses $frameCount zstd frames of $frameBytes bytes", async ({ frameCount, frameBytes, want }) => {
+  ])("rejects $frameCount zstd frames of $frameBytes bytes", async ({ frameCount, frameBytes, want }) => {
     const frame = zstdCompressSync(Buffer.alloc(frameBytes));
     const body = Buffer.alloc(frame.length * frameCount, frame);
     const response = await post(testBench({ limits: { ingestionBodyLimitMb: 1 } }), body, {
@@ -390,7 +390,7 @@ describe("OTLP as an RPC", () => {
     expect((await header.promise).get("server-timing")).toBe(`artificial_delay;dur=${delayMs}`);
   });
 
-  it("reports refused profiles", async () => {
+  it("reports rejected profiles", async () => {
     const { partialSuccess } = await clientOf(testBench()).export(exportOf([cpuProfile, tooOld]));
     expect(partialSuccess?.rejectedProfiles).toBe(1n);
     await expect(clientOf(testBench()).export(exportOf([tooOld]))).rejects.toMatchObject({
@@ -466,7 +466,7 @@ describe("usage groups of an export", () => {
     expect(columns!.series[0]!.labels).toContainEqual({ name: "__sampled__", value: "true" });
   });
 
-  it("are refused above their quota", async () => {
+  it("are rejected above their quota", async () => {
     const bench = testBench({ limits: { usageGroups, ingestionLimit: quota } });
     const response = await post(bench, binary(sent));
     expect(response.statusCode).toBe(429);
@@ -480,8 +480,8 @@ describe("usage groups of an export", () => {
     const both = { ...sent, resourceProfiles: [...sent.resourceProfiles, ...other.resourceProfiles] };
     const response = await post(bench, binary(both));
     expect(response.statusCode).toBe(200);
-    const answer = fromBinary(ExportProfilesServiceResponseSchema, response.rawPayload);
-    expect(answer.partialSuccess?.rejectedProfiles).toBe(2n);
+    const decoded = fromBinary(ExportProfilesServiceResponseSchema, response.rawPayload);
+    expect(decoded.partialSuccess?.rejectedProfiles).toBe(2n);
     expect(bench.writer.services).toEqual(["db"]);
   });
 

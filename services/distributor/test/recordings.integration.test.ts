@@ -153,7 +153,7 @@ describe("two requests that are in flight at the same time", () => {
     const sent = [];
     for (const request of [first, second]) {
       const arrived = Promise.withResolvers<void>();
-      bench.writer.answer = () => (arrived.resolve(), stored.promise);
+      bench.writer.handler = () => (arrived.resolve(), stored.promise);
       sent.push(send(bench, request));
       await arrived.promise;
       bench.clock.jump(1000);
@@ -202,7 +202,7 @@ describe("a recording", () => {
     const bench = testBench();
     bench.writer.fail(new UnavailableError("no segment could be stored"));
     await send(bench, { query: { from: "now-2s" } });
-    bench.writer.answer = () => create(PushResponseSchema);
+    bench.writer.handler = () => create(PushResponseSchema);
     for (const from of ["now-1s", "now-2s"]) await send(bench, { query: { from } });
     expect(new Set(bench.writer.columns.map(({ rows }) => rows.profileId.join())).size).toBe(2);
   });
@@ -239,7 +239,7 @@ describe("a recording", () => {
     });
   });
 
-  it("is answered with a warning if part of it was skipped", async () => {
+  it("gets a warning if part of it was skipped", async () => {
     const response = await send(testBench(), { body: Buffer.concat([jfr, jfr.subarray(0, 100)]) });
     expect(response.json()).toEqual({ warnings: [expect.stringContaining("chunk 2 is truncated")] });
   });

@@ -314,7 +314,7 @@ const CASES: readonly Case[] = [
     name: "a busy segment writer",
     reason: "overloaded",
     remedy: /^retry; .* add distributors/,
-    writer: (writer) => writer.refuseBatches([{ batch: 0, code: Code.ResourceExhausted, message: "busy" }]),
+    writer: (writer) => writer.rejectBatches([{ batch: 0, code: Code.ResourceExhausted, message: "busy" }]),
   },
   {
     name: "a segment writer that is down",
@@ -335,7 +335,7 @@ const CASES: readonly Case[] = [
       ),
   },
   {
-    name: "a segment writer that refuses the call",
+    name: "a segment writer that rejects the call",
     reason: "invalid_request",
     remedy: /^correct the request/,
     only: ["push", "ingest", "OTLP over gRPC"],
@@ -427,10 +427,10 @@ describe("a rejection", () => {
     const grpc = PROTOCOLS.find(({ name }) => name === "Push over gRPC")!;
     const tenant = server.newTenant();
     const message = "x".repeat(5000);
-    tenant.writer.refuseBatches([{ batch: 0, code: Code.ResourceExhausted, message }]);
-    const answer = await tenant.send(grpc.encode({}));
-    expect([...answer.headers].flat().join().length).toBeLessThan(8192);
-    expect(grpc.errorOf(answer)?.message).toBe(message);
+    tenant.writer.rejectBatches([{ batch: 0, code: Code.ResourceExhausted, message }]);
+    const response = await tenant.send(grpc.encode({}));
+    expect([...response.headers].flat().join().length).toBeLessThan(8192);
+    expect(grpc.errorOf(response)?.message).toBe(message);
   });
 
   it("names only settings that exist, wherever it is raised", () => {

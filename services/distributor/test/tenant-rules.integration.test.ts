@@ -69,10 +69,10 @@ const dropIf = (name: string, regex: string) => relabelRule({ action: "drop", so
 const api = { api: '{service_name="api"}' };
 const neverSampled = { usage_groups: { api: { probability: 0 } } };
 const ATTRIBUTES_ARE_FITTED = "collectors add attributes that the sender does not control";
-const REFUSED_UNREAD: Difference = {
+const REJECTED_UNREAD: Difference = {
   ...rejected("body_size_limit_exceeded"),
   discarded: [],
-  because: "HTTP routes refuse the request by its headers, and never learn what it holds",
+  because: "HTTP routes reject the request by its headers, and never learn what it holds",
 };
 
 const ROWS: readonly Row[] = [
@@ -217,8 +217,8 @@ const ROWS: readonly Row[] = [
     limits: { ingestionBodyLimitMb: 1e-3 },
     profiles: [{ samples: [{ stack: "f".repeat(2000), value: 1 }] }],
     want: rejected("body_size_limit_exceeded"),
-    ingest: REFUSED_UNREAD,
-    otlp: REFUSED_UNREAD,
+    ingest: REJECTED_UNREAD,
+    otlp: REJECTED_UNREAD,
   },
   {
     rule: "the size of a profile",
@@ -440,7 +440,7 @@ const WITHOUT_ROW: Readonly<Record<string, readonly Limit[]>> = {
     "maxFlamegraphNodesMax",
     "maxFlamegraphNodesOnSelectMergeProfile",
     "maxAsyncQueryConcurrency",
-    "failIncompleteAnswers",
+    "failOnPartialResponse",
     "allowEstimates",
     "timeBudgetMs",
     // Its effect on stored times differs by protocol, and is tested with each.

@@ -4,7 +4,7 @@ import { callerOf, countWork, needs, readBody, type Routes } from "@hearth/serve
 import { shareOf } from "@hearth/tenancy";
 import type { FastifyRequest } from "fastify";
 
-import type { AnswerDeps, McpRequest } from "./answer.ts";
+import type { RespondDeps, McpRequest } from "./respond.ts";
 
 export interface McpSettings {
   /** The URL at which people open the UI, or an empty string if only the request can tell. */
@@ -21,8 +21,8 @@ const CONCURRENT_CALLS = { perOwner: 4, total: 16 };
 /** A decoded response and what a tool makes of it take about this many times its size. */
 const DECODED_GROWTH = 8;
 
-/** Serves `POST /mcp`. Every request stands alone, so any query frontend can answer it. */
-export function mcpRoutes(settings: McpSettings, deps: AnswerDeps): Routes {
+/** Serves `POST /mcp`. Every request stands alone, so any query frontend can serve it. */
+export function mcpRoutes(settings: McpSettings, deps: RespondDeps): Routes {
   const calls = new OwnerSemaphore(CONCURRENT_CALLS);
   return (app) => {
     app.post("/mcp", needs("read"), async (request, reply) => {
@@ -35,12 +35,12 @@ export function mcpRoutes(settings: McpSettings, deps: AnswerDeps): Routes {
         settings.externalUrl || originOf(request) + settings.baseUrl.replace(/(?<!\/)\/+$/u, "") + app.prefix;
       const site = { url, tenant: settings.multitenancyEnabled ? tenants.join("|") : "" };
       // Most servers never get such a request, so they need not load the SDK.
-      const { answer } = await import("./answer.ts");
+      const { respond } = await import("./respond.ts");
       const limits: Pick<McpRequest, "onResponse" | "inTurn"> = {
         onResponse: (sizeBytes) => countWork(request.raw, DECODED_GROWTH * sizeBytes),
         inTurn: (call, signal) => calls.run(shareOf(tenants), call, signal),
       };
-      const response = await answer(
+      const response = await respond(
         { headers: headersOf(request), body, caller, site, ...limits },
         deps,
         gone.signal,

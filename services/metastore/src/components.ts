@@ -134,7 +134,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   );
   const ownerReader = ownerOnlyReader(reader, ownership);
   /** The reader for everything that tells clients about profiles or deletions. */
-  const queryReader: Reader = { read: (signal, answer) => catchUp.guard(ownerReader).read(signal, answer) };
+  const queryReader: Reader = { read: (signal, compute) => catchUp.guard(ownerReader).read(signal, compute) };
   const registry = new BlockRegistry({
     ...shared,
     proposer,
@@ -198,7 +198,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   const services: readonly ServiceRegistration[] = [
     indexService({
       clock,
-      fullProblem: () => (isLeader() ? stateMachine.limit.refusal : undefined),
+      fullProblem: () => (isLeader() ? stateMachine.limit.rejection : undefined),
       registry,
       blockFormat,
       reader: ownerReader,

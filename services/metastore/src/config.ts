@@ -86,7 +86,7 @@ export const metastoreSettings = defineSettings(
       flag: "metastore.raft.trailing-logs",
       default: 18_432,
       min: 0,
-      doc: "Number of log entries to keep before a snapshot, up to 128 MiB, or less with a -memory-limit below 2 GiB. With them, a lagging node can catch up without the snapshot, and a damaged snapshot can be replaced by an older one.",
+      doc: "Number of log entries to keep before a snapshot, up to 128 MiB, or less with a -memory-limit below 2 GiB. With them, a lagging node can catch up without the snapshot, and a corrupt snapshot can be replaced by an older one.",
     }),
     snapshotCompression: setting.choice({
       flag: "metastore.snapshot-compression",

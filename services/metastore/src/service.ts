@@ -2,7 +2,7 @@ import { commandLine } from "@hearth/config";
 import type { DiskError } from "@hearth/errors";
 import { nameOf } from "@hearth/raft";
 import { undiciTransport, type ClosableTransport, type ServiceRegistration } from "@hearth/rpc";
-import { allowance, TaskGroup } from "@hearth/runtime";
+import { scaledLimit, TaskGroup } from "@hearth/runtime";
 import { compactionSettingsOf } from "./compaction/config.ts";
 import { createComponents, type Components, type MetastoreServiceDeps } from "./components.ts";
 import type { MetastoreSettings } from "./config.ts";
@@ -95,7 +95,7 @@ export class MetastoreService implements AsyncDisposable {
   }
 
   /**
-   * Opens the node's files and starts serving. If the files are damaged, the node keeps running but
+   * Opens the node's files and starts serving. If the files are corrupt, the node keeps running but
    * does not become ready, and {@link readinessProblem} reports the reason.
    *
    * @throws {KvLockedError} if another process is using the files.
@@ -190,9 +190,9 @@ export class MetastoreService implements AsyncDisposable {
       this.#ownership?.problem;
     if (problem !== undefined) {
       this.#caughtUpSinceMs = undefined;
-      // Anybody can cause a refusal, so it only explains a problem, and never is one by itself.
-      const refusal = this.#deps.internalToken?.recentProblem;
-      return refusal === undefined ? problem : `${problem}; the cause may be: ${refusal}`;
+      // Anybody can cause a rejection, so it only explains a problem, and never is one by itself.
+      const rejection = this.#deps.internalToken?.recentProblem;
+      return rejection === undefined ? problem : `${problem}; the cause may be: ${rejection}`;
     }
     const nowMs = this.#deps.clock.monotonicMs();
     this.#caughtUpSinceMs ??= nowMs;
@@ -284,7 +284,7 @@ export class MetastoreService implements AsyncDisposable {
     tasks.spawn("storage forecast", (stop) => forecastStorageUntil(forecast, stop));
     tasks.spawn("clocks", (stop) => parts.groupClock.compareUntil(stop));
     tasks.spawn("bucket owner", (stop) => ownership.watchUntil(stop));
-    tasks.spawn("roll calls", (stop) => ownership.answerUntil(stop));
+    tasks.spawn("liveness probes", (stop) => ownership.respondUntil(stop));
     tasks.spawn("catch-up", (stop) => catchUp.keepUpUntil(stop));
   }
 
@@ -322,7 +322,7 @@ export class MetastoreService implements AsyncDisposable {
         tls: this.#deps.peerTls,
         ...clusterOf(settings),
         trailingEntries: settings.trailingLogs,
-        trailingBytes: allowance(TRAILING_BYTES),
+        trailingBytes: scaledLimit(TRAILING_BYTES),
         retainedSnapshots: settings.snapshotsRetain,
         snapshotCompression: settings.snapshotCompression,
         snapshotBytesPerSecond:

@@ -27,17 +27,17 @@ export class StateReader {
   }
 
   /**
-   * Waits until the local state is up to date, then returns the result of `answer(state)`.
+   * Waits until the local state is up to date, then returns the result of `compute(state)`.
    *
-   * @param answer - computes the result. This callback must be synchronous, because the state can
+   * @param compute - computes the result. This callback must be synchronous, because the state can
    *   change as soon as the callback returns.
    * @throws {UnavailableError} if this node cannot confirm that its state is current.
    */
-  async read<T>(signal: AbortSignal, answer: (state: MetastoreState) => T): Promise<T> {
+  async read<T>(signal: AbortSignal, compute: (state: MetastoreState) => T): Promise<T> {
     const { log, stateMachine, clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
     await log.readIndex(signal);
     metrics.readIndexWaitSeconds.observe((clock.monotonicMs() - startMs) / 1000);
-    return answer(stateMachine.state);
+    return compute(stateMachine.state);
   }
 }

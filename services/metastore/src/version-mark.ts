@@ -1,7 +1,7 @@
 /**
  * A file beside the log names the newest state version that the node's files may contain. Commands
  * and snapshots state their versions too, but reading them means opening LevelDB, which rewrites
- * its files. The mark lets us refuse another version's files without touching them.
+ * its files. The mark lets us reject another version's files without touching them.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ const FILE = "state-version";
 /**
  * Checks that this build can read a node's files. Nothing is created or changed.
  *
- * @returns the version in the mark, or undefined if the node is new or its mark is damaged.
+ * @returns the version in the mark, or undefined if the node is new or its mark is corrupt.
  * @throws {FailedPreconditionError} if the files belong to a version that this build cannot read.
  */
 export async function expectReadableFiles(raftDir: string): Promise<number | undefined> {

@@ -87,7 +87,7 @@ describe("a single metastore node", () => {
     const added = await index.addBlocks({
       packedBlocks: [packedBlock(first), packedBlock(second)],
     });
-    expect(added).toMatchObject({ refusals: [], blockFormat: 4 });
+    expect(added).toMatchObject({ rejections: [], blockFormat: 4 });
     const { blocks } = await index.getBlocks({ ids });
     expect(blocks.map(blockMetaFromWire)).toEqual([block(first), block(second)]);
   });
@@ -144,12 +144,12 @@ describe("a single metastore node", () => {
     expect(await readFile(mark, "utf8")).toBe(`${STATE_VERSION}\n`);
   });
 
-  it("names refused blocks, and registers the others", async () => {
+  it("names rejected blocks, and registers the others", async () => {
     await using metastore = await startMetastore();
     const index = createClient(IndexService, transportOf(metastore));
     const packedBlocks = [packedBlock(first), packedBlock("not-a-ulid"), packedBlock(second, { shard: 0 })];
-    const { refusals } = await index.addBlocks({ packedBlocks });
-    expect(refusals.map(({ block, reason }) => ({ block, reason }))).toEqual([
+    const { rejections } = await index.addBlocks({ packedBlocks });
+    expect(rejections.map(({ block, reason }) => ({ block, reason }))).toEqual([
       { block: "not-a-ulid", reason: "the id is not a ulid" },
       { block: second, reason: "the shard is out of range" },
     ]);
@@ -217,7 +217,7 @@ describe("a single metastore node", () => {
     expect(blocks.map(blockMetaFromWire)).toEqual([block(first)]);
   });
 
-  it("refuses the files of a node with another name: it is up, but not ready, and says why", async () => {
+  it("rejects the files of a node with another name: it is up, but not ready, and says why", async () => {
     await (await startMetastore())[Symbol.asyncDispose]();
     await using metastore = await startMetastore({ serverId: "another" });
     expect(metastore.readinessProblem()).toContain("IDENTITY_DIFFERS");
@@ -247,11 +247,11 @@ describe("a single metastore node", () => {
     const index = createClient(IndexService, transportOf(metastore));
     const old = ulidAt(START_MS - 2 * 3_600_000, random);
     const packedBlocks = [packedBlock(old)];
-    expect((await index.addBlocks({ packedBlocks })).refusals).toMatchObject([
+    expect((await index.addBlocks({ packedBlocks })).rejections).toMatchObject([
       { reason: expect.stringMatching(/^the object does not exist/u) },
     ]);
     await objectStore.put(blockObjectKey(block(old)), new Uint8Array(1), {}, never);
-    expect((await index.addBlocks({ packedBlocks })).refusals).toEqual([]);
+    expect((await index.addBlocks({ packedBlocks })).rejections).toEqual([]);
     expect((await index.getBlocks({ ids: [old] })).blocks).toHaveLength(1);
   });
 });

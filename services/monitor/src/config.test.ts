@@ -22,7 +22,7 @@ describe("the settings for alerts", () => {
     { change: { bearerToken: "hunter2\nx" }, flag: "bearer-token" },
     { change: { basicAuthPassword: "hunter2" }, flag: "basic-auth-password" },
     { change: { headers: "X-Key: hunter2" }, flag: "headers" },
-  ])("refuse $change, without showing secrets", ({ change, flag }) => {
+  ])("reject $change, without showing secrets", ({ change, flag }) => {
     const problems = alertSettings.check({ ...valid, ...change });
     expect(problems).toEqual([expect.stringMatching(`^-alerts.${flag} `)]);
     expect(problems.join()).not.toContain("hunter2");

@@ -53,7 +53,7 @@ export class MonitorApi {
 
   /**
    * Returns for how long a tenant has certainly sent no profiles, which is 0 or less for an active
-   * one. The answer comes from the metastore, so it costs no request to the bucket.
+   * one. The response comes from the metastore, so it costs no request to the bucket.
    */
   async idleMs(tenant: string, signal: AbortSignal): Promise<number> {
     const querier = createClient(QuerierService, this.#deps.publicApi(Caller.forTenants([tenant])));

@@ -42,6 +42,6 @@ export const queryBackendSettings = defineSettings("Query backend", {
     flag: "query-backend.max-concurrent-reads",
     default: 100,
     min: 1,
-    doc: "Maximum number of reads that run or wait. Further reads are refused, and the frontend tries another backend. Tenants below their fair share may exceed the limit, until there are twice as many reads in total.",
+    doc: "Maximum number of reads that run or wait. Further reads are rejected, and the frontend tries another backend. Tenants below their fair share may exceed the limit, until there are twice as many reads in total.",
   }),
 });

@@ -24,7 +24,7 @@ import { SumSelector, UnsuitableRollup } from "./leaf/select/select-sums.ts";
 /** The number of segments that a leaf fetches ahead of the one that it is reading. */
 const SEGMENTS_AHEAD = 24;
 
-/** Surveys and sums take little from each of many datasets, so they read further ahead. */
+/** Dry runs and sums take little from each of many datasets, so they read further ahead. */
 const SUMS_AHEAD = 4;
 
 export interface LeafDeps {
@@ -60,22 +60,22 @@ export async function executeLeaf(
   deps: LeafDeps,
   signal: AbortSignal,
 ): Promise<InvokeResponse> {
-  // If a copy is unreadable, we start again and read that block's full samples instead. Nothing is
-  // lost then, so we report damage only if the samples are unreadable too.
+  // If a subsample is unreadable, we start again and read that block's full samples instead.
+  // Nothing is lost then, so we report corruption only if the samples are unreadable too.
   let fetchedBytes = 0n;
-  for (const faultyCopies = new Set<string>(); ;) {
-    const knownCount = faultyCopies.size;
-    const answer = await attempt(request, deps, faultyCopies, signal);
-    fetchedBytes += answer.usage!.fetchedBytes;
-    if (faultyCopies.size === knownCount) return { ...answer, usage: { ...answer.usage!, fetchedBytes } };
+  for (const faultySubsamples = new Set<string>(); ;) {
+    const knownCount = faultySubsamples.size;
+    const result = await attempt(request, deps, faultySubsamples, signal);
+    fetchedBytes += result.usage!.fetchedBytes;
+    if (faultySubsamples.size === knownCount) return { ...result, usage: { ...result.usage!, fetchedBytes } };
   }
 }
 
-/** The answer is incomplete if the attempt has added any blocks to `faultyCopies`. */
+/** The result is incomplete if the attempt has added any blocks to `faultySubsamples`. */
 async function attempt(
   request: LeafRequest,
   deps: LeafDeps,
-  faultyCopies: Set<string>,
+  faultySubsamples: Set<string>,
   signal: AbortSignal,
 ): Promise<InvokeResponse> {
   const { tables, slicer } = deps;
@@ -96,7 +96,7 @@ async function attempt(
     request,
     needs,
     results,
-    faultyCopies,
+    faultySubsamples,
     stacks: new DatasetStacks(leafTables, needs),
     sums: new SumSelector(request, sources),
     postponed: new Map<DatasetMeta, Postponed>(),
@@ -107,7 +107,7 @@ async function attempt(
   const skip = (source: DatasetSource, error: unknown): undefined => {
     if (error instanceof UnsuitableRollup || (source.isRollup && isFault(error)))
       unusableRollups[source.blockId] ||= isFault(error);
-    else if (source.draw?.copy && error instanceof DataLossError) faultyCopies.add(source.blockId);
+    else if (source.draw?.subsample && error instanceof DataLossError) faultySubsamples.add(source.blockId);
     else omissions.add(source, error);
   };
   const readAhead = deps.readAhead * (request.downsampling && !readsSamples(needs) ? SUMS_AHEAD : 1);
@@ -136,7 +136,8 @@ async function attempt(
   const readers = [...first.readers, ...(second?.readers ?? [])];
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
   const reports = accumulators.map((accumulator) => ({ report: accumulator.report(request.responseLimit) }));
-  const shown = sums.usage.quantum > 0 && accumulators.flatMap((accumulator) => accumulator.shown?.() ?? []);
+  const shown =
+    sums.usage.samplingInterval > 0 && accumulators.flatMap((accumulator) => accumulator.shown?.() ?? []);
   return create(InvokeResponseSchema, {
     reports,
     usage: {

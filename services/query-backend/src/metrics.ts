@@ -9,9 +9,9 @@ export function queryBackendMetrics(registry: MetricRegistry) {
     runningLeaves: gauge("query_backend_inflight_reads", "Reads that are running."),
     threads: gauge("query_backend_threads", "Query threads that are running."),
     cacheBytes: gauge("query_backend_cache_bytes", "Memory of the caches of all query threads."),
-    refusedLeaves: counter(
-      "query_backend_refused_reads_total",
-      "Reads refused because too many were running.",
+    rejectedLeaves: counter(
+      "query_backend_rejected_reads_total",
+      "Reads rejected because too many were running.",
     ),
     leafSeconds: histogram(
       "query_backend_read_duration_seconds",

@@ -8,7 +8,7 @@ import {
 import { implement, timeLimitMs, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import { type MemoryLedger, OwnerRoom, type TaskThreads } from "@hearth/worker-pool";
+import { type MemoryPool, FairShareLimiter, type TaskThreads } from "@hearth/worker-pool";
 import { shareOf } from "@hearth/tenancy";
 import type { QueryBackendSettings } from "./config.ts";
 import { countNaming, queryBackendMetrics, type QueryBackendMetrics } from "./metrics.ts";
@@ -20,7 +20,7 @@ export interface QueryBackendServiceDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly bucket: BucketSource;
-  readonly memory?: MemoryLedger | undefined;
+  readonly memory?: MemoryPool | undefined;
 }
 
 /**
@@ -32,12 +32,12 @@ export class QueryBackendService implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #metrics: QueryBackendMetrics;
   readonly #workers: QueryWorkers;
-  readonly #running: OwnerRoom;
+  readonly #running: FairShareLimiter;
   /** Only the reads of a remote bucket pass through this thread. */
   readonly #reads: WatchedReads | undefined;
 
   constructor(settings: QueryBackendSettings, deps: QueryBackendServiceDeps) {
-    this.#running = new OwnerRoom(settings.maxConcurrentLeaves);
+    this.#running = new FairShareLimiter(settings.maxConcurrentLeaves);
     this.#settings = settings;
     this.#clock = deps.clock;
     this.#metrics = queryBackendMetrics(deps.registry);
@@ -59,7 +59,7 @@ export class QueryBackendService implements AsyncDisposable {
     });
   }
 
-  /** The RPC services that the query backend exposes to the other parts of Hearth. */
+  /** The RPC services that the query backend exposes to the other components of Hearth. */
   get services(): readonly ServiceRegistration[] {
     return [
       implement(QueryBackendRpc, {
@@ -86,7 +86,7 @@ export class QueryBackendService implements AsyncDisposable {
     const limit = this.#settings.maxConcurrentLeaves;
     const tenant = shareOf(request.tenants);
     if (!this.#running.hasPlaceFor(tenant)) {
-      this.#metrics.refusedLeaves.inc();
+      this.#metrics.rejectedLeaves.inc();
       throw new ResourceExhaustedError(
         `too many concurrent reads: running=${this.#running.count} limit=${limit} (-query-backend.max-concurrent-reads); ` +
           "retry in a moment",

@@ -9,7 +9,7 @@ it.each([
   {
     name: "blames a bucket that hangs",
     readMs: 1e6,
-    want: "object storage failed to answer reads for 29500 ms; retry",
+    want: "object storage failed to respond to reads for 29500 ms; retry",
   },
   { name: "does not blame a bucket that serves a long query", readMs: 1000, want: "timeout" },
 ])("WatchedReads $name", async ({ readMs, want }) => {

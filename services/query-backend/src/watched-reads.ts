@@ -2,7 +2,7 @@ import { RETRY, storageFailure, UnavailableError } from "@hearth/errors";
 import type { BucketReader, ByteRange } from "@hearth/object-store";
 import { childController, deadline, runningMs, untilAborted, type Clock } from "@hearth/runtime";
 
-/** The time that the answer needs to reach the caller before its deadline. */
+/** The time that the response needs to reach the caller before its deadline. */
 const MARGIN_MS = 500;
 
 /**
@@ -51,7 +51,7 @@ export class WatchedReads implements BucketReader {
       silence.abort(
         new UnavailableError(
           storageFailure({
-            problem: `object storage failed to answer reads for ${silentMs} ms`,
+            problem: `object storage failed to respond to reads for ${silentMs} ms`,
             remedy: RETRY,
           }),
         ),

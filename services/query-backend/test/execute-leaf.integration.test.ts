@@ -110,7 +110,7 @@ function sumByStack(
 const podIs = (pod: string): LabelMatcher => ({ name: "pod", matches: (value) => value === pod });
 
 describe("executeLeaf", () => {
-  it("sums a tree over blocks and counts repeated profiles once", async () => {
+  it("sums a tree over blocks and counts duplicate profiles once", async () => {
     await fc.assert(
       fc.asyncProperty(anyBlocks, async (blocks) => {
         const report = await runQueries(sameRowsSameSamples(blocks), queryOf("tree"));
@@ -271,7 +271,7 @@ describe("executeLeaf", () => {
     });
   });
 
-  it("time series: refuses exemplars that repeat long labels too often", async () => {
+  it("time series: rejects exemplars that repeat long labels too often", async () => {
     const labels = { service_name: "shop", long: "x".repeat(60_000) };
     const rows = Array.from({ length: 600 }, (_, id): RowSketch => ({
       labels,
@@ -363,7 +363,7 @@ describe("executeLeaf", () => {
     expect(together.reports).toEqual(alone);
   });
 
-  it("refuses a dataset of a tenant that the request does not name", async () => {
+  it("rejects a dataset of a tenant that the request does not name", async () => {
     await expect(runQueries(blocks, queryOf("labelNames"), { tenants: ["other"] })).rejects.toThrow(
       /tenant that is not part of the request/,
     );

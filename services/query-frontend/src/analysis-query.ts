@@ -1,5 +1,5 @@
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 
 import type { AnalysisTask } from "./merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
@@ -16,6 +16,6 @@ export function analysisQuery<Input extends DescMessage, Output extends DescMess
   return async (frontend, request, call) => {
     frontend.merger.warmUpAnalysis();
     const task = { ...(await fetchTask(frontend, request, call)), estimate: call.reading?.estimate };
-    return writtenAnswer(output, call, (format) => frontend.merger.analysis(task, format, call));
+    return writtenResponse(output, call, (format) => frontend.merger.analysis(task, format, call));
   };
 }

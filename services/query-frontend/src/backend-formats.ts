@@ -14,7 +14,7 @@ interface Backend {
 export class BackendFormats {
   readonly #backends: () => readonly Backend[];
   readonly #formats: VersionRange;
-  /** The last answer from each address. */
+  /** The last response from each address. */
   #known = new Map<string, number>();
 
   constructor(backends: () => readonly Backend[], formats: VersionRange = BLOCK_FORMATS) {
@@ -24,7 +24,7 @@ export class BackendFormats {
 
   /**
    * Asks all backends, and returns the newest format that this process and all of them can read. A
-   * backend that does not respond counts with its last answer, or as old if it has given none.
+   * backend that does not respond counts with its last response, or as old if it has given none.
    */
   async ask(signal: AbortSignal): Promise<number> {
     const asked = this.#backends().map(

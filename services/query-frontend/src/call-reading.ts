@@ -13,7 +13,7 @@ const MAX_EXPLAINED_PLANS = 6;
 const MAX_ID_LENGTH = 64;
 
 /**
- * Holds what a client has asked for in its headers, such as an exact answer or an explanation.
+ * Holds what a client has asked for in its headers, such as an exact result or an explanation.
  * While the call runs, it collects what the client is told: the progress, the plans and the error
  * of an estimate.
  */
@@ -22,7 +22,7 @@ export class CallReading {
   /** The ID under which the client asks for the progress, or an empty string. */
   readonly id: string;
   readonly progress = { readCount: 0, finishedCount: 0 };
-  /** The coarsest estimate that went into the answer, and the largest error of what it shows. */
+  /** The coarsest estimate that went into the result, and the largest error of what it shows. */
   #estimate: Estimate | undefined;
   #stated: StatedError | undefined;
   /** Undefined unless the client has asked for an explanation. */
@@ -48,9 +48,9 @@ export class CallReading {
   }
 
   noteEstimate(next: Estimate, shown?: ShownValues): void {
-    if (next.total === 0 || next.quantum === 0) return;
-    const { quantum = 0, total = 1 } = this.#estimate ?? {};
-    if (next.quantum / next.total > quantum / total) this.#estimate = next;
+    if (next.total === 0 || next.samplingInterval === 0) return;
+    const { samplingInterval = 0, total = 1 } = this.#estimate ?? {};
+    if (next.samplingInterval / next.total > samplingInterval / total) this.#estimate = next;
     const stated = statedErrorOf(next, shown);
     if (stated.percent > (this.#stated?.percent ?? 0)) this.#stated = stated;
   }
@@ -62,13 +62,13 @@ export class CallReading {
     return estimate;
   }
 
-  /** The sentence for the warning header, if the answer is an estimate. */
+  /** The sentence for the warning header, if the result is an estimate. */
   get warning(): string | undefined {
     if (!this.#stated) return undefined;
     const { claim, percent } = this.#stated;
     return (
       `${ESTIMATE_WARNING_START} from a part of the samples: ${claim} +/-${percent}% ` +
-      `(quantum=${this.#estimate!.quantum}), send the header X-Hearth-Exact: true for exact numbers`
+      `(sampling_interval=${this.#estimate!.samplingInterval}), send the header X-Hearth-Exact: true for exact numbers`
     );
   }
 
@@ -90,8 +90,9 @@ interface StatedError {
   readonly percent: number;
 }
 
-function statedErrorOf({ quantum, total }: Estimate, shown: ShownValues | undefined): StatedError {
-  const percentOf = (value: number): number => Math.ceil((1000 * errorOf(value, quantum)) / value) / 10;
+function statedErrorOf({ samplingInterval, total }: Estimate, shown: ShownValues | undefined): StatedError {
+  const percentOf = (value: number): number =>
+    Math.ceil((1000 * errorOf(value, samplingInterval)) / value) / 10;
   const value = shown?.leastFound ?? total;
   if (value === 0)
     return { claim: "none of them passed the filter, so the result may be off by", percent: 100 };

@@ -43,7 +43,7 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     flag: "query-frontend.max-concurrent-queries-per-tenant",
     default: 100,
     min: 1,
-    doc: "Maximum number of queries that one tenant runs concurrently. Further queries are refused, so that no tenant can take all threads and memory. A flame graph with a timeline counts as two.",
+    doc: "Maximum number of queries that one tenant runs concurrently. Further queries are rejected, so that no tenant can take all threads and memory. A flame graph with a timeline counts as two.",
   }),
   asyncQueriesEnabled: setting.bool({
     flag: "query-frontend.async-queries-enabled",
@@ -54,31 +54,31 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
   maxReadBytes: setting.sizeBytes({
     flag: "query-frontend.max-read-bytes-per-query",
     default: 0,
-    doc: "Refuse queries that would read more than this from object storage. 0 means no limit.",
+    doc: "Reject queries that would read more than this from object storage. 0 means no limit.",
   }),
   maxResponseBytes: setting.sizeBytes({
     flag: "query-frontend.max-response-size",
     default: 64 * 2 ** 20,
     min: 1024,
-    doc: "Refuse queries and other calls whose response would be larger than this before compression. The partial results of a query may be eight times as large.",
+    doc: "Reject queries and other calls whose response would be larger than this before compression. The partial results of a query may be eight times as large.",
   }),
   maxPartialResultsBytes: setting.sizeBytes({
     flag: "query-frontend.max-partial-results-size",
     default: 512 * 2 ** 20,
     min: 1024,
-    doc: "Memory for the partial results of all running queries together. A query that finds no room is refused, unless its tenant is within its fair share.",
+    doc: "Memory for the partial results of all running queries together. A query that does not fit is rejected, unless its tenant is within its fair share.",
   }),
   maxMetadataBytes: setting.sizeBytes({
     flag: "query-frontend.max-metadata-size",
     default: 2 * 2 ** 30,
     min: 1024,
-    doc: "Memory for the metadata of all running queries together, at about 1.2 kB for each service in each block. A query that finds no room is refused, unless its tenant is within its fair share.",
+    doc: "Memory for the metadata of all running queries together, at about 1.2 kB for each service in each block. A query that does not fit is rejected, unless its tenant is within its fair share.",
   }),
   maxPointsPerSeries: setting.int({
     flag: "query-frontend.max-points-per-series",
     default: 1_000_000,
     min: 1,
-    doc: "Refuse time series whose range has more steps than this.",
+    doc: "Reject time series whose range has more steps than this.",
   }),
   pricePerCoreHour: setting.float({
     flag: "query-frontend.price-per-core-hour",
@@ -102,13 +102,13 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
   workerMergeBytes: setting.sizeBytes({
     flag: "query-frontend.worker-merge-size",
     default: 256 * 2 ** 10,
-    doc: "Partial answers whose total size exceeds this are merged in a worker thread.",
+    doc: "Partial results whose total size exceeds this are merged in a worker thread.",
   }),
   mergeWorkers: setting.int({
     flag: "query-frontend.merge-workers",
     default: 0,
     min: 0,
     max: 1024,
-    doc: "Maximum number of worker threads for analyses and for merging large answers. 0: derived from the processors and -memory-limit.",
+    doc: "Maximum number of worker threads for analyses and for merging large results. 0: derived from the processors and -memory-limit.",
   }),
 });

@@ -2,7 +2,7 @@ import type { DescMethod, DescService, Message, MessageInitShape, MessageShape }
 import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
 import {
   acceptsOption,
-  answerFormKey,
+  responseFormKey,
   callerKey,
   implement,
   type ServiceRegistration,
@@ -12,13 +12,13 @@ import {
 } from "@hearth/rpc";
 import { onlyReads } from "@hearth/server";
 
-import { AnswerWarnings, WARNING_HEADER } from "./answer-warnings.ts";
+import { QueryWarnings, WARNING_HEADER } from "./query-warnings.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { unusedFields } from "./request/unused-fields.ts";
 import { SourcePreference } from "./source-preference.ts";
 import { CallReading, EXPLANATION_HEADER } from "./call-reading.ts";
 
-/** The function that answers a method. */
+/** The function that handles a method. */
 export type Query<Method extends Pick<DescMethod, "input" | "output">, Frontend = QueryFrontend> = (
   frontend: Frontend,
   request: MessageShape<Method["input"]>,
@@ -69,9 +69,9 @@ function queryHandler<Frontend extends QueryFrontend>(
     call.warnings.addIgnored("unknown fields", await unknownFieldsOf(context));
     call.warnings.addIgnored("fields", unusedFields(request));
     try {
-      const answer = await frontend.counter.count(call.tenants, () => query(frontend, request, call));
+      const response = await frontend.counter.count(call.tenants, () => query(frontend, request, call));
       if (reading.warning) call.warnings.add(reading.warning);
-      return answer;
+      return response;
     } finally {
       if (reading.explanation) context.responseHeader.set(EXPLANATION_HEADER, reading.explanation);
       warn(context, call.warnings);
@@ -88,9 +88,9 @@ function callOf({ service, values, requestHeader, signal }: HandlerContext): Que
     wantsOwnCharts: acceptsOption(requestHeader, "hearth-charts"),
     sources: prefersSdk ? new SourcePreference() : undefined,
     identity: values.get(callerKey)?.identity,
-    answerForm: values.get(answerFormKey),
+    responseForm: values.get(responseFormKey),
     signal,
-    warnings: new AnswerWarnings(),
+    warnings: new QueryWarnings(),
   };
 }
 
@@ -101,7 +101,7 @@ function callOf({ service, values, requestHeader, signal }: HandlerContext): Que
  */
 function warn(
   { protocolName, responseHeader, responseTrailer }: HandlerContext,
-  { header }: AnswerWarnings,
+  { header }: QueryWarnings,
 ): void {
   if (header === undefined) return;
   responseHeader.set(WARNING_HEADER, header);

@@ -21,13 +21,13 @@ export function queryFrontendMetrics(registry: MetricRegistry) {
       "Ratio of planned to fetched bytes of a query.",
       linearBuckets({ start: 0.25, step: 0.25, count: 16 }),
     ),
-    damagedBlocks: gauge(
-      "query_frontend_damaged_blocks",
-      "Blocks that queries could not read within the last hour; /damaged-blocks lists them.",
+    corruptBlocks: gauge(
+      "query_frontend_corrupt_blocks",
+      "Blocks that queries could not read within the last hour; /corrupt-blocks lists them.",
     ),
     incompleteQueries: counter(
       "query_frontend_incomplete_queries_total",
-      "Queries that omitted data because a block is damaged or missing.",
+      "Queries that omitted data because a block is corrupt or missing.",
     ),
     checks: counter(
       "query_frontend_regression_checks_total",
@@ -36,7 +36,7 @@ export function queryFrontendMetrics(registry: MetricRegistry) {
     ),
     mergeSeconds: histogram(
       "query_frontend_merge_duration_seconds",
-      "Time to merge, truncate and encode an answer, by thread: main or worker.",
+      "Time to merge, truncate and encode a response, by thread: main or worker.",
       [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
       ["place"],
     ),

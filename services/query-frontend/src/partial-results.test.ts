@@ -4,11 +4,11 @@ import { describe, expect, it } from "@jest/globals";
 import { PartialResults } from "./partial-results.ts";
 
 describe("PartialResults", () => {
-  it("refuses a query that could never fit as invalid", () => {
+  it("rejects a query that could never fit as invalid", () => {
     expect(() => new PartialResults(100).hold("acme").add(101)).toThrow(InvalidArgumentError);
   });
 
-  it("refuses one of two queries that do not fit together, and lets the other finish", () => {
+  it("rejects one of two queries that do not fit together, and lets the other finish", () => {
     const results = new PartialResults(100);
     const [first, second] = [results.hold("acme"), results.hold("acme")];
     first.add(50);

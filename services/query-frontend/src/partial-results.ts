@@ -1,5 +1,5 @@
 import { InvalidArgumentError, ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
-import { Ledger } from "@hearth/runtime";
+import { ResourcePool } from "@hearth/runtime";
 
 const RESULTS = { name: "partial results", setting: "-query-frontend.max-partial-results-size" };
 
@@ -9,7 +9,7 @@ export interface HeldResults extends Disposable {
    * Counts a result that has just arrived.
    *
    * @throws {InvalidArgumentError} if this query alone exceeds the budget.
-   * @throws {ResourceExhaustedError} if there is no room at the moment.
+   * @throws {ResourceExhaustedError} if too little memory is available at the moment.
    */
   add(sizeBytes: number): void;
 }
@@ -17,22 +17,22 @@ export interface HeldResults extends Disposable {
 /**
  * One budget for the partial results of all running queries. A query that finds it used up fails
  * instead of waiting, because queries that wait for each other's memory would never finish. A
- * tenant within its fair share is not refused, so one tenant cannot lock out the others.
+ * tenant within its fair share is not rejected, so one tenant cannot lock out the others.
  */
 export class PartialResults {
-  readonly #bytes: Ledger;
+  readonly #bytes: ResourcePool;
   readonly #subject: typeof RESULTS;
 
   /** Creates a budget. `subject` names its contents and its setting in errors. */
   constructor(budgetBytes: number, subject = RESULTS) {
     this.#subject = subject;
-    this.#bytes = new Ledger({ capacity: budgetBytes });
+    this.#bytes = new ResourcePool({ capacity: budgetBytes });
   }
 
   /**
    * Starts counting for one query.
    *
-   * @param initialBytes - results that were admitted before, and are therefore not refused now.
+   * @param initialBytes - results that were admitted before, and are therefore not rejected now.
    */
   hold(tenant: string, initialBytes = 0): HeldResults {
     let heldBytes = initialBytes;
@@ -43,20 +43,20 @@ export class PartialResults {
       isReleased = true;
     };
     const add = (sizeBytes: number): void => {
-      // A read may still answer after its query has failed.
+      // A read may still return after its query has failed.
       if (isReleased) return;
       heldBytes += sizeBytes;
       this.#bytes.add(tenant, sizeBytes);
-      const refusal = this.#refusal(tenant, heldBytes);
-      if (!refusal) return;
-      // Make room at once, so that the other queries are not refused too.
+      const rejection = this.#rejection(tenant, heldBytes);
+      if (!rejection) return;
+      // Make room at once, so that the other queries are not rejected too.
       release();
-      throw refusal;
+      throw rejection;
     };
     return { add, [Symbol.dispose]: release };
   }
 
-  #refusal(tenant: string, heldBytes: number): Error | undefined {
+  #rejection(tenant: string, heldBytes: number): Error | undefined {
     const { name, setting } = this.#subject;
     const limit = `limit_bytes=${this.#bytes.capacity} (${setting})`;
     if (heldBytes > this.#bytes.capacity) {

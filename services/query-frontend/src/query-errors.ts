@@ -34,14 +34,17 @@ export function isMissingObject(error: unknown): boolean {
  * service's name to the error message to show which service is down. A failure of the bucket is
  * passed on unchanged.
  */
-export async function withServiceName<T>(part: string, work: Promise<T>): Promise<T> {
+export async function withServiceName<T>(component: string, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
     if (isStorageFailure(error) || !(error instanceof UnavailableError)) throw error;
     const { message, retryAfterMs } = error;
     const options = { cause: error, ...(retryAfterMs !== undefined && { retryAfterMs }) };
-    throw new UnavailableError(`the ${part} is unavailable, see /ready for details: ${message}`, options);
+    throw new UnavailableError(
+      `the ${component} is unavailable, see /ready for details: ${message}`,
+      options,
+    );
   }
 }
 

@@ -1,11 +1,11 @@
 import type { QueryLimits } from "@hearth/limits";
 import type { BuildLocation } from "@hearth/object-store";
-import type { AnswerForm } from "@hearth/rpc";
+import type { ResponseForm } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Identity } from "@hearth/tenancy";
 import type { IndexState } from "@hearth/tenant-store/debug-files";
 
-import type { QueryContext } from "./answer-warnings.ts";
+import type { QueryContext } from "./query-warnings.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import type { QueryExecutor } from "./execute/query-executor.ts";
 import type { MetadataClient } from "./clients.ts";
@@ -44,5 +44,5 @@ export interface QueryCall extends QueryContext {
    * Tells the handler whether it has to return a message object, or can respond with pre-encoded
    * protobuf or JSON bytes.
    */
-  readonly answerForm: AnswerForm;
+  readonly responseForm: ResponseForm;
 }

@@ -3,13 +3,13 @@ import type { ServiceRegistration } from "@hearth/rpc";
 import { type Clock, TaskGroup } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { StoredFindings, TenantAcceptances, type TenantDeletions } from "@hearth/tenant-store";
-import type { MemoryLedger, TaskThreads, Threads } from "@hearth/worker-pool";
+import type { MemoryPool, TaskThreads, Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 
 import { AsyncQueries, type AsyncQueriesDeps } from "./async/async-queries.ts";
 import type { QueryFrontendSettings } from "./config.ts";
-import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
-import { type RepairDeps, withRepairs } from "./damage/repairs.ts";
+import { type CorruptBlock, CorruptBlocks } from "./corruption/corrupt-blocks.ts";
+import { type RepairDeps, withRepairs } from "./corruption/repairs.ts";
 import type { MetadataClient } from "./clients.ts";
 import { PartialResults } from "./partial-results.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
@@ -23,7 +23,7 @@ import { warmUp, type WarmUpDeps } from "./warm-up.ts";
 
 export interface QueryFrontendServiceDeps extends AsyncQueriesDeps, RepairDeps {
   readonly metadata: MetadataClient;
-  readonly memory?: MemoryLedger | undefined;
+  readonly memory?: MemoryPool | undefined;
   readonly tenantDeletions: TenantDeletions;
   /** The threads of a query backend in the same process, which then run the short merges. */
   readonly queryThreads?: TaskThreads | undefined;
@@ -55,18 +55,18 @@ export class QueryFrontendService implements AsyncDisposable {
   readonly #merger: Merger;
   readonly #asyncQueries: AsyncQueries | undefined;
   readonly #tenantDeletions: TenantDeletions;
-  readonly #damagedBlocks: DamagedBlocks;
+  readonly #corruptBlocks: CorruptBlocks;
   readonly #tasks: TaskGroup;
 
   constructor(settings: QueryFrontendSettings, deps: QueryFrontendServiceDeps) {
     this.#tenantDeletions = deps.tenantDeletions;
-    this.#damagedBlocks = new DamagedBlocks(deps);
+    this.#corruptBlocks = new CorruptBlocks(deps);
     const metrics = queryFrontendMetrics(deps.registry);
-    deps.registry.onScrape(() => metrics.damagedBlocks.set(this.#damagedBlocks.list().length));
+    deps.registry.onScrape(() => metrics.corruptBlocks.set(this.#corruptBlocks.list().length));
     const partialResults = new PartialResults(settings.maxPartialResultsBytes);
     this.#tasks = new TaskGroup((name, error) => deps.logger.warn("background task failed", { name, error }));
     const backend = withRepairs(deps, this.#tasks);
-    const measured = { ...deps, backend, metrics, partialResults, damagedBlocks: this.#damagedBlocks };
+    const measured = { ...deps, backend, metrics, partialResults, corruptBlocks: this.#corruptBlocks };
     this.#merger = new Merger(settings, measured);
     const blockCostBytes = deps.isBucketLocal ? LOCAL_BLOCK_COST_BYTES : BLOCK_COST_BYTES;
     const plan = { ...settings, blockCostBytes, timeoutMs: settings.queryTimeoutMs };
@@ -98,8 +98,8 @@ export class QueryFrontendService implements AsyncDisposable {
 
   /** Starts the background tasks. */
   start(): void {
-    this.#tenantDeletions.register("damagedBlocks", ({ tenant }) => this.#damagedBlocks.forget(tenant));
-    this.#tasks.spawn("damaged blocks", (stop) => this.#damagedBlocks.recheckUntil(stop));
+    this.#tenantDeletions.register("corruptBlocks", ({ tenant }) => this.#corruptBlocks.forget(tenant));
+    this.#tasks.spawn("corrupt blocks", (stop) => this.#corruptBlocks.recheckUntil(stop));
     this.#asyncQueries?.start();
   }
 
@@ -114,8 +114,8 @@ export class QueryFrontendService implements AsyncDisposable {
   }
 
   /** Returns the blocks that queries have recently failed to read, for display to operators. */
-  damagedBlocks(): readonly DamagedBlock[] {
-    return this.#damagedBlocks.list();
+  corruptBlocks(): readonly CorruptBlock[] {
+    return this.#corruptBlocks.list();
   }
 
   /** Adds the HTTP query API for older clients. */

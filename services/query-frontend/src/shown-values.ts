@@ -6,14 +6,14 @@ export interface ShownValues {
   readonly isChart: boolean;
   /** The total of a graph, or the average point of a chart's smallest series. It may be 0. */
   readonly least: number;
-  /** The same without the series that have no picks, or 0 if none has any. */
+  /** The same without the series that have no retained samples, or 0 if none has any. */
   readonly leastFound: number;
 }
 
 /**
  * Adds up what the leaves have found. Returns undefined if the query has no filter by function.
  *
- * @param maxSeries - how many of the largest series the answer keeps, or 0 for all.
+ * @param maxSeries - how many of the largest series the result keeps, or 0 for all.
  */
 export function* shownValuesOf(
   leaves: readonly (readonly ShownSum[])[],
@@ -34,7 +34,7 @@ export function* shownValuesOf(
   }
   if (byKey.size === 0) return undefined;
   const kept = [...byKey.values()].sort((a, b) => b.total - a.total).slice(0, maxSeries || undefined);
-  // However short the steps are, a point rests on the picks of at least one whole row.
+  // However short the steps are, a point rests on the retained samples of at least one whole row.
   const values = Float64Array.from(
     kept,
     ({ total, rowCount, firstBucket, lastBucket }) =>

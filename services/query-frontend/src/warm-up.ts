@@ -8,7 +8,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
-import { AnswerWarnings } from "./answer-warnings.ts";
+import { QueryWarnings } from "./query-warnings.ts";
 import { CallReading } from "./call-reading.ts";
 import { LABEL_SECTIONS } from "./plan/planned-blocks.ts";
 import { series } from "./queries/labels/series.ts";
@@ -68,9 +68,9 @@ async function browse(frontend: QueryFrontend, tenant: string, signal: AbortSign
   const call: QueryCall = {
     tenants: [tenant],
     acceptsUtf8LabelNames: true,
-    answerForm: { type: "binary" },
+    responseForm: { type: "binary" },
     reading: new CallReading(new Headers(), frontend.clock),
-    warnings: new AnswerWarnings(),
+    warnings: new QueryWarnings(),
     signal,
   };
   const endMs = Math.floor(frontend.clock.nowMs());

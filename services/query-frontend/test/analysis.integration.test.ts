@@ -9,12 +9,12 @@ import { noopLogger } from "@hearth/telemetry";
 import { describe, expect, it } from "@jest/globals";
 
 import { fetchOwnCodePrefixes } from "../src/queries/functions/own-code-prefixes.ts";
-import { encodeAnalysis } from "../src/merge/analysis-answers.ts";
-import { review } from "../src/merge/findings/findings-answers.ts";
+import { encodeAnalysis } from "../src/merge/analysis-responses.ts";
+import { review } from "../src/merge/findings/findings-responses.ts";
 import { QueryParameters } from "../src/request/query-parameters.ts";
 import { queryServices } from "../src/query-services.ts";
 import { changes } from "../src/findings/changes-route.ts";
-import { encodedColumns, encodedFrames, timeSeriesReport } from "./answers.ts";
+import { encodedColumns, encodedFrames, timeSeriesReport } from "./responses.ts";
 import { callOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 
 const HOUR_MS = 3_600_000;
@@ -45,7 +45,7 @@ function setUp(limits: Partial<QueryLimits> = {}, tenantSetting = async () => "[
   test.frontend.merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
   test.frontend.merger.review = async (task) => review(task, ResponseLimit.NONE);
   test.frontend.merger.check = () => Promise.reject(new Error("checks.test.ts covers the checks"));
-  test.backend.answer = ({ queries: [first] = [] }) =>
+  test.backend.handler = ({ queries: [first] = [] }) =>
     first?.query?.case === "usage"
       ? usageReport(first.query.value as UsageQuery)
       : first?.query?.case === "tree"
@@ -114,7 +114,7 @@ describe("AnalysisService", () => {
     expect(call.warnings.header).toContain("more than 20 tenants");
   });
 
-  it("refuses a long search", async () => {
+  it("rejects a long search", async () => {
     const request = { profileTypeId, ...hoursAgo(1, 0), options: { search: "x".repeat(1025) } };
     await expect(setUp().client.analyzeProfile(request)).rejects.toThrow("options.search is too long");
   });
@@ -137,7 +137,7 @@ describe("AnalysisService", () => {
     [{ maxFunctions: 101 }, "max_functions must be at most 100"],
     [{ stepMs: -1n }, "step_ms must be between"],
     [{ stepMs: 1n }, "the step is too small"],
-  ])("refuses history request %#", async (fields, message) => {
+  ])("rejects history request %#", async (fields, message) => {
     const request = { profileTypeId, ...hoursAgo(1, 0), ...fields };
     await expect(setUp().client.getFunctionHistory(request)).rejects.toThrow(message);
   });
@@ -149,7 +149,7 @@ describe("AnalysisService", () => {
     await expect(setUp().client.listProfiles({ ...hoursAgo(1, 0), ...fields })).rejects.toThrow(message);
   });
 
-  it("refuses call pairs that repeat long names too often", () => {
+  it("rejects call pairs that repeat long names too often", () => {
     const names = (prefix: string) =>
       Array.from({ length: 20 }, (_, n) => `${prefix}${n}`.padEnd(60_000, "x"));
     const callees = names("fmt.F");
@@ -191,7 +191,7 @@ describe("group totals", () => {
     { name: "are limited in bytes", pod: "a".repeat(512 * 1024), maxGroups: 0, count: 1, isTruncated: true },
   ])("$name", async ({ pod, maxGroups, count, isTruncated }) => {
     const { client, backend } = setUp();
-    backend.answer = () => timeSeriesReport([seriesOf(pod, 0), seriesOf("b", 7)]);
+    backend.handler = () => timeSeriesReport([seriesOf(pod, 0), seriesOf("b", 7)]);
     const groups = [
       { labelValues: ["", "b"], total: 7 },
       { labelValues: ["", pod], total: 0 },

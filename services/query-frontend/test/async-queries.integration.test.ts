@@ -9,7 +9,7 @@ import { ManualClock, settled } from "@hearth/testing";
 import { beforeEach, describe, expect, it, jest } from "@jest/globals";
 
 import { AsyncQueries } from "../src/async/async-queries.ts";
-import { encodedColumns, treeReport } from "./answers.ts";
+import { encodedColumns, treeReport } from "./responses.ts";
 import { callOf, END_MS, querierClient, START_MS, testFrontend } from "./fakes.ts";
 
 const MINUTE_MS = 60_000;
@@ -38,7 +38,7 @@ beforeEach(() => {
  */
 function start(state: "healthy" | "slow" | "frozen" = "healthy") {
   const test = testFrontend({ maxAsyncQueryConcurrency: 2 });
-  test.backend.answer = ({ queries }, signal) => {
+  test.backend.handler = ({ queries }, signal) => {
     if (state !== "healthy") return untilAborted(new Promise<never>(() => {}), signal);
     if (queries?.[0]?.query?.case === "tree") return treeReport("main;x 5");
     return { case: "pprof", value: { columns: encodedColumns("main;x 5") } };

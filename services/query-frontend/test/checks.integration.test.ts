@@ -7,7 +7,7 @@ import { ResponseLimit, untilAborted } from "@hearth/runtime";
 import { ManualClock, settled } from "@hearth/testing";
 import { describe, expect, it, jest } from "@jest/globals";
 
-import { chooseSidesOf, measurePair, review } from "../src/merge/findings/findings-answers.ts";
+import { chooseSidesOf, measurePair, review } from "../src/merge/findings/findings-responses.ts";
 import { clientOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 
 const MINUTE_MS = 60_000;
@@ -33,7 +33,7 @@ function setUp(serviceCount: number, bucket = new MemoryObjectStore({ clock: new
   merger.review = async (task) => review(task, ResponseLimit.NONE);
   merger.sides = async (task) => chooseSidesOf(task);
   const check = jest.spyOn(merger, "check").mockImplementation(async (task) => measurePair(task));
-  test.backend.answer = ({ queries: [first] = [] }) =>
+  test.backend.handler = ({ queries: [first] = [] }) =>
     first?.query?.case === "usage"
       ? usageReport(first.query.value as UsageQuery, serviceCount)
       : { case: "cells", value: {} };
@@ -239,7 +239,7 @@ describe("an acceptance", () => {
     { request: { ...release, note: "x".repeat(501) }, error: "note is too long: length=501 limit=500" },
     { request: { note: "why" }, error: "service_name is required" },
     { request: { ...release, note: "why" }, tenants: ["acme", "other"], error: "a single tenant" },
-  ])("is refused with: $error", async ({ request, tenants, error }) => {
+  ])("is rejected with: $error", async ({ request, tenants, error }) => {
     await expect(clientOf(AnalysisService, setUp(0), tenants).acceptRelease(request)).rejects.toThrow(error);
   });
 });

@@ -21,10 +21,10 @@ import { ManualClock } from "@hearth/testing";
 import { Threads } from "@hearth/worker-pool";
 import { afterAll } from "@jest/globals";
 
-import { AnswerWarnings } from "../src/answer-warnings.ts";
+import { QueryWarnings } from "../src/query-warnings.ts";
 import type { AsyncQueries } from "../src/async/async-queries.ts";
 import { queryFrontendSettings, type QueryFrontendSettings } from "../src/config.ts";
-import { DamagedBlocks } from "../src/damage/damaged-blocks.ts";
+import { CorruptBlocks } from "../src/corruption/corrupt-blocks.ts";
 import type { BackendClient, MetadataClient } from "../src/clients.ts";
 import { PartialResults } from "../src/partial-results.ts";
 import { QueryExecutor } from "../src/execute/query-executor.ts";
@@ -52,7 +52,7 @@ export const noLimits: QueryLimits = {
   maxFlamegraphNodesOnSelectMergeProfile: false,
   maxAsyncQueryConcurrency: 5,
   seriesAsPyroscope: false,
-  failIncompleteAnswers: false,
+  failOnPartialResponse: false,
   allowEstimates: true,
   timeBudgetMs: 1000,
   includeStrippedProfiles: false,
@@ -111,7 +111,7 @@ export class FakeMetastore implements MetadataClient {
 }
 
 /**
- * A fake query backend that records each request and responds with the result of `answer`.
+ * A fake query backend that records each request and responds with the result of `handler`.
  * Responses are serialized and parsed again, as they would be over the network.
  */
 export class FakeBackend implements BackendClient {
@@ -120,13 +120,13 @@ export class FakeBackend implements BackendClient {
   omissions: MessageInitShape<typeof OmissionSchema>[] = [];
   /** The indexes with which each of the next leaves has named its frames. */
   indexes: Record<string, string>[] = [];
-  answer: (request: InvokeRequest, signal: AbortSignal) => Report | Promise<Report> = () => ({
+  handler: (request: InvokeRequest, signal: AbortSignal) => Report | Promise<Report> = () => ({
     case: undefined,
   });
 
   async invoke(request: InvokeRequest, signal: AbortSignal) {
     this.requests.push(request);
-    const report = await this.answer(request, signal);
+    const report = await this.handler(request, signal);
     const response = create(InvokeResponseSchema, {
       reports: [{ report }],
       usage: { fetchedBytes: 10n },
@@ -152,7 +152,7 @@ export interface TestFrontend {
   readonly frontend: CheckingFrontend;
   readonly metastore: FakeMetastore;
   readonly backend: FakeBackend;
-  readonly damagedBlocks: DamagedBlocks;
+  readonly corruptBlocks: CorruptBlocks;
   readonly metrics: MetricRegistry;
   readonly clock: ManualClock;
 }
@@ -176,7 +176,7 @@ export function testFrontend(
   const clock = new TestClock();
   const registry = new MetricRegistry();
   const metrics = queryFrontendMetrics(registry);
-  const damagedBlocks = new DamagedBlocks({ metadata: metastore, clock, logger: noopLogger });
+  const corruptBlocks = new CorruptBlocks({ metadata: metastore, clock, logger: noopLogger });
   const partialResults = new PartialResults(settings.maxPartialResultsBytes);
   const merger = new Merger(settings, { clock, metrics, partialResults, mergeThreads });
   mergers.push(merger);
@@ -195,7 +195,7 @@ export function testFrontend(
         merger,
         limitsFor,
         partialResults,
-        damagedBlocks,
+        corruptBlocks,
         clock,
         metrics,
         logger: noopLogger,
@@ -219,16 +219,16 @@ export function testFrontend(
     clock,
     settings,
   };
-  return { frontend, metastore, backend, damagedBlocks, metrics: registry, clock };
+  return { frontend, metastore, backend, corruptBlocks, metrics: registry, clock };
 }
 
 export function callOf(overrides: Partial<QueryCall> = {}): QueryCall {
   return {
     tenants: ["acme"],
     acceptsUtf8LabelNames: true,
-    answerForm: { type: "message" },
+    responseForm: { type: "message" },
     signal: new AbortController().signal,
-    warnings: new AnswerWarnings(),
+    warnings: new QueryWarnings(),
     ...overrides,
   };
 }
@@ -287,15 +287,15 @@ export function clientOf<Service extends DescService>(
   return createClient(service, inProcessTransport(queryServices(frontend, asyncQueries), interceptors));
 }
 
-type BackendAnswer = ReturnType<TestFrontend["backend"]["answer"]>;
+type BackendResponse = ReturnType<TestFrontend["backend"]["handler"]>;
 
 /**
  * Creates a frontend that splits every query into two backend requests, so that it has to merge the
  * reports `first` and `second`.
  */
-export function frontendOfTwoReads(first: BackendAnswer, second: BackendAnswer): TestFrontend {
+export function frontendOfTwoReads(first: BackendResponse, second: BackendResponse): TestFrontend {
   const test = testFrontend({}, { leafBytes: 1 });
   test.metastore.blocks = [[blockMeta({ id: "A", shard: 1 }), blockMeta({ id: "B", shard: 2 })]];
-  test.backend.answer = ({ blocks = [] }) => (blocks[0]?.id === "A" ? first : second);
+  test.backend.handler = ({ blocks = [] }) => (blocks[0]?.id === "A" ? first : second);
   return test;
 }

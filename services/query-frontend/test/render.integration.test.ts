@@ -1,7 +1,7 @@
 import { UnavailableError } from "@hearth/errors";
 import { beforeEach, describe, expect, it } from "@jest/globals";
 
-import { encodedColumns, timeSeriesReport, treeReport } from "./answers.ts";
+import { encodedColumns, timeSeriesReport, treeReport } from "./responses.ts";
 import { NOW_MS, type Report, START_MS, type TestFrontend, testFrontend } from "./fakes.ts";
 import { renderApp } from "./render-app.ts";
 
@@ -12,7 +12,7 @@ let test: TestFrontend;
 
 beforeEach(() => {
   test = testFrontend();
-  test.backend.answer = ({ queries = [] }) => {
+  test.backend.handler = ({ queries = [] }) => {
     if (queries[0]?.query?.case === "tree") return treeReport("main 3", "main;x 5");
     return timeSeries([undefined, 1n, 7]);
   };
@@ -48,8 +48,8 @@ async function getText(path: string, parameters: Parameters) {
 }
 
 async function get(path: string, parameters: Parameters) {
-  const answer = await getText(path, parameters);
-  return { status: answer.statusCode, body: answer.json<unknown>() };
+  const response = await getText(path, parameters);
+  return { status: response.statusCode, body: response.json<unknown>() };
 }
 
 describe("GET /pyroscope/render", () => {
@@ -91,7 +91,7 @@ describe("GET /pyroscope/render", () => {
   });
 
   it("groups the timeline by the first label", async () => {
-    test.backend.answer = ({ queries = [] }) =>
+    test.backend.handler = ({ queries = [] }) =>
       queries[0]?.query?.case === "tree"
         ? treeReport("main 3")
         : timeSeries(["a", 1n, 7], ["b", 2n, 5], [undefined, 3n, 1]);
@@ -126,7 +126,7 @@ describe("GET /pyroscope/render", () => {
       samples: [0, 0, 0, 0],
     },
   ])("$name", async ({ end, bucket, samples }) => {
-    test.backend.answer = ({ queries = [] }) =>
+    test.backend.handler = ({ queries = [] }) =>
       queries[0]?.query?.case === "tree" ? treeReport("main 7") : timeSeries([undefined, bucket, 7]);
     expect(await render({ until: end })).toMatchObject({ body: { timeline: { samples } } });
   });
@@ -134,7 +134,7 @@ describe("GET /pyroscope/render", () => {
   it("shows only the largest groups if there are many", async () => {
     test = testFrontend({}, { workerMergeBytes: 1e9 });
     const pods = Array.from({ length: 3000 }, (_, n): [string, bigint, number] => [`pod-${n}`, 1n, n + 1]);
-    test.backend.answer = ({ queries = [] }) =>
+    test.backend.handler = ({ queries = [] }) =>
       queries[0]?.query?.case === "tree" ? treeReport("main 3") : timeSeries(...pods);
     const { body } = await render({ groupBy: "pod" });
     const { groups } = body as { groups: object };
@@ -154,7 +154,7 @@ describe("GET /pyroscope/render", () => {
     expect(body).toMatchObject({ message: expect.stringContaining(`"${name}" is not a time: "yesterday"`) });
   });
 
-  it("refuses a graph with more nodes than anybody can read", async () => {
+  it("rejects a graph with more nodes than anybody can read", async () => {
     const { status, body } = await render({ format: "dot", maxNodes: 1_000_000 });
     expect(status).toBe(400);
     expect(body).toMatchObject({ message: expect.stringContaining("limit=1000 max_nodes=1000000") });
@@ -206,7 +206,7 @@ describe("GET /pyroscope/render", () => {
       status: 400,
       message: "max flamegraph nodes",
     },
-  ])("refuses $name", async ({ parameters, status, message }) => {
+  ])("rejects $name", async ({ parameters, status, message }) => {
     expect(await render(parameters)).toMatchObject({
       status,
       body: { message: expect.stringContaining(message) },
@@ -214,11 +214,11 @@ describe("GET /pyroscope/render", () => {
   });
 
   it("returns a Graphviz graph as text", async () => {
-    test.backend.answer = () => ({ case: "pprof", value: { columns: encodedColumns("main;x 5") } });
+    test.backend.handler = () => ({ case: "pprof", value: { columns: encodedColumns("main;x 5") } });
     const parameters = { query: `${type}{}`, from, until, format: "dot" };
-    const answer = await getText("/pyroscope/render", parameters);
-    expect(answer.headers["content-type"]).toMatch(/^text\/plain/u);
-    expect(answer.body).toMatch(/^digraph "app" \{/u);
+    const response = await getText("/pyroscope/render", parameters);
+    expect(response.headers["content-type"]).toMatch(/^text\/plain/u);
+    expect(response.body).toMatch(/^digraph "app" \{/u);
     test.metastore.blocks = [[]];
     expect((await getText("/pyroscope/render", parameters)).body).toBe("");
   });
@@ -236,7 +236,7 @@ describe("GET /pyroscope/render-diff", () => {
   const sides = { leftFrom: from, leftUntil: until, rightFrom: from, rightUntil: until };
 
   it("draws a diff of both sides", async () => {
-    test.backend.answer = ({ matchers = [] }) =>
+    test.backend.handler = ({ matchers = [] }) =>
       matchers[0]?.value === "1" ? treeReport("main 3", "main;x 5") : treeReport("main;y 4");
     const leftQuery = `${type}{version="1"}`;
     const rightQuery = `${type}{version="2"}`;
@@ -265,7 +265,7 @@ describe("GET /pyroscope/render-diff", () => {
   });
 
   it("omits the ticks of an empty side", async () => {
-    test.backend.answer = ({ matchers = [] }) =>
+    test.backend.handler = ({ matchers = [] }) =>
       matchers[0]?.value === "1" ? treeReport("main 3") : treeReport();
     const queries = { leftQuery: `${type}{version="1"}`, rightQuery: `${type}{version="2"}` };
     const { body } = await get("/pyroscope/render-diff", { ...queries, ...sides });
@@ -273,7 +273,7 @@ describe("GET /pyroscope/render-diff", () => {
     expect(body).not.toHaveProperty("rightTicks");
   });
 
-  it("refuses sides with different profile types", async () => {
+  it("rejects sides with different profile types", async () => {
     const other = "process_cpu:cpu:nanoseconds:cpu:nanoseconds{}";
     expect(
       await get("/pyroscope/render-diff", { leftQuery: `${type}{}`, rightQuery: other, ...sides }),
@@ -297,7 +297,7 @@ describe("GET /pyroscope/label-values", () => {
   });
 
   it("lists the values of any other label", async () => {
-    test.backend.answer = () => ({ case: "labelValues", value: { values: ["b", "a"] } });
+    test.backend.handler = () => ({ case: "labelValues", value: { values: ["b", "a"] } });
     expect(await get("/pyroscope/label-values", { label: "pod" })).toEqual({ status: 200, body: ["a", "b"] });
     expect(test.metastore.queries).toMatchObject([lastHour]);
   });
@@ -306,7 +306,7 @@ describe("GET /pyroscope/label-values", () => {
     expect(await get("/pyroscope/label-values", { label: "__name__" })).toEqual({ status: 200, body: null });
   });
 
-  it("refuses a request without a label", async () => {
+  it("rejects a request without a label", async () => {
     expect(await get("/pyroscope/label-values", {})).toMatchObject({
       status: 400,
       body: { code: "invalid_argument", message: expect.stringContaining("label parameter is required") },
@@ -315,10 +315,10 @@ describe("GET /pyroscope/label-values", () => {
 });
 
 describe("requests without a tenant", () => {
-  it("are refused", async () => {
+  it("are rejected", async () => {
     const app = renderApp(test.frontend);
-    const answer = await app.inject({ url: "/pyroscope/render" });
-    expect({ status: answer.statusCode, body: answer.json<unknown>() }).toEqual({
+    const response = await app.inject({ url: "/pyroscope/render" });
+    expect({ status: response.statusCode, body: response.json<unknown>() }).toEqual({
       status: 401,
       body: expect.objectContaining({
         code: "unauthenticated",
@@ -354,9 +354,9 @@ describe("the time range of an HTTP query", () => {
       expect([NOW_MS - Number(startTimeMs), NOW_MS - Number(endTimeMs)]).toEqual(times.agoMs);
     });
 
-    it.each(["1h", "yesterday", "now/d", "now-5mx"])("refuses %s", async (text) => {
-      const answer = await getText(path, { ...fixed, [fromName]: text });
-      expect(answer).toMatchObject({ statusCode: 400, body: expect.stringContaining("is not a time") });
+    it.each(["1h", "yesterday", "now/d", "now-5mx"])("rejects %s", async (text) => {
+      const response = await getText(path, { ...fixed, [fromName]: text });
+      expect(response).toMatchObject({ statusCode: 400, body: expect.stringContaining("is not a time") });
     });
   });
 });

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { ProfileFormat } from "@hearth/proto/querier/v1";
 
-import { encodedColumns, timeSeriesReport, treeReport } from "./answers.ts";
+import { encodedColumns, timeSeriesReport, treeReport } from "./responses.ts";
 import { blockMeta, END_MS, querierClient, START_MS, type TestFrontend, testFrontend } from "./fakes.ts";
 import { renderApp } from "./render-app.ts";
 
@@ -15,7 +15,7 @@ let test: TestFrontend;
 
 beforeEach(() => {
   test = testFrontend();
-  test.backend.answer = ({ queries = [] }) => {
+  test.backend.handler = ({ queries = [] }) => {
     const kind = queries[0]?.query?.case;
     return kind === "labelNames" || kind === "labelValues" ? { case: kind, value: {} } : { case: undefined };
   };
@@ -66,33 +66,33 @@ async function warningOfPath(path: string): Promise<unknown> {
   return headers["x-hearth-warning"];
 }
 
-describe("an incomplete answer", () => {
+describe("an incomplete result", () => {
   beforeEach(() => {
-    test.backend.omissions = [{ block: 0, dataset: 0, reason: "damaged" }];
+    test.backend.omissions = [{ block: 0, dataset: 0, reason: "corrupt" }];
   });
 
   it.each(calls)("has a warning in header and trailer: $name", async ({ call }) => {
-    const incomplete = expect.stringContaining("the answer is incomplete");
+    const incomplete = expect.stringContaining("the result is incomplete");
     expect(await warningsOf(call)).toEqual({ header: incomplete, trailer: incomplete });
   });
 
   it.each(paths)("has a warning in the header: %s", async (path) => {
-    expect(await warningOfPath(path)).toContain("the answer is incomplete");
+    expect(await warningOfPath(path)).toContain("the result is incomplete");
   });
 });
 
-describe("with fail_incomplete_answers", () => {
+describe("with fail_on_partial_response", () => {
   beforeEach(() => {
-    const { answer } = test.backend;
-    test = testFrontend({ failIncompleteAnswers: true });
-    test.backend.answer = answer;
+    const { handler } = test.backend;
+    test = testFrontend({ failOnPartialResponse: true });
+    test.backend.handler = handler;
   });
 
-  it.each(calls)("only an incomplete answer is an error: $name", async ({ call }) => {
+  it.each(calls)("only an incomplete result is an error: $name", async ({ call }) => {
     await call(querierClient(test), {});
     test.metastore.blocks = [[blockMeta({ id: "01J2VJQPYDC160REPAD2VN88XP" })]];
-    test.backend.omissions = [{ block: 0, dataset: 0, reason: "damaged" }];
-    await expect(call(querierClient(test), {})).rejects.toThrow(/is incomplete.*fail-incomplete-answers/u);
+    test.backend.omissions = [{ block: 0, dataset: 0, reason: "corrupt" }];
+    await expect(call(querierClient(test), {})).rejects.toThrow(/is incomplete.*fail-on-partial-response/u);
   });
 
   it("profiles that the metastore has not registered yet ask for a retry", async () => {
@@ -101,9 +101,9 @@ describe("with fail_incomplete_answers", () => {
   });
 });
 
-describe("an answer with clamped values", () => {
+describe("a result with clamped values", () => {
   beforeEach(() => {
-    test.backend.answer = ({ queries = [] }) => {
+    test.backend.handler = ({ queries = [] }) => {
       switch (queries[0]?.query?.case) {
         case "tree":
           return treeReport(HUGE, `other;${HUGE}`);
@@ -123,7 +123,7 @@ describe("an answer with clamped values", () => {
   );
 });
 
-describe("an answer without unregistered blocks", () => {
+describe("a result without unregistered blocks", () => {
   beforeEach(() => {
     test.metastore.newBlocksWait = true;
   });
@@ -132,7 +132,7 @@ describe("an answer without unregistered blocks", () => {
     expect(await warningsOf(call)).toMatchObject({ header: expect.stringContaining("newest profiles") });
   });
 
-  it("has a warning even if the index alone answers it", async () => {
+  it("has a warning even if the index alone serves it", async () => {
     const call: Call = (client, options) => client.profileTypes(range, options);
     expect(await warningsOf(call)).toMatchObject({ header: expect.stringContaining("newest profiles") });
   });
@@ -142,7 +142,7 @@ describe("an answer without unregistered blocks", () => {
   });
 });
 
-describe("a complete answer", () => {
+describe("a complete result", () => {
   it.each(calls)("has no warning: $name", async ({ call }) => {
     expect(await warningsOf(call)).toEqual({ header: null, trailer: null });
   });

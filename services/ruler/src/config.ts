@@ -40,7 +40,7 @@ export const rulerSettings = defineSettings(
     maxCatchUpMs: setting.durationMs({
       flag: "ruler.max-catch-up",
       default: "55m",
-      doc: "After an outage, windows that ended longer ago than this are skipped. By default, Prometheus refuses samples that are more than an hour old.",
+      doc: "After an outage, windows that ended longer ago than this are skipped. By default, Prometheus rejects samples that are more than an hour old.",
     }),
     tenantLabel: setting.string({
       flag: "ruler.tenant-label",

@@ -29,7 +29,7 @@ export interface EvaluationTask {
   readonly rule: RecordingRule;
   readonly previous: RuleProgress;
   readonly window: Window;
-  /** The room that the tenant's other rules leave for samples. */
+  /** The capacity that the tenant's other rules leave for samples. */
   readonly maxBytes: number;
 }
 
@@ -150,8 +150,8 @@ export class Evaluator {
     const watched = (previous.watched ?? []).filter(({ definition }) => definition === definitionOf(rule));
     for (const window of watched.filter(({ dueMs }) => dueMs <= nowMs)) {
       // The check is only advice, so its failure must not hold up the rule.
-      const answer = await this.#query({ tenant, rule, window }, stop).catch(() => throwIfAborted(stop));
-      const [recorded, total] = [window.total, totalOf(answer?.groups ?? [])];
+      const response = await this.#query({ tenant, rule, window }, stop).catch(() => throwIfAborted(stop));
+      const [recorded, total] = [window.total, totalOf(response?.groups ?? [])];
       if (total - recorded <= total * ROUNDING) continue;
       metrics.lateWindows.inc();
       logger.warn("profiles arrived too late for a recording rule", {

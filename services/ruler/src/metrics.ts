@@ -12,13 +12,13 @@ export function rulerMetrics(registry: MetricRegistry) {
     ),
     requests: counter(
       "ruler_remote_write_requests_total",
-      "Remote write requests, by result: accepted, refused, or failed and to be repeated.",
+      "Remote write requests, by result: accepted, rejected, or failed and to be retried.",
       ["result"],
     ),
     sentSamples: counter("ruler_sent_samples_total", "Samples that the receiver has accepted."),
     missedWindows: counter(
       "ruler_missed_windows_total",
-      "Windows of recording rules that were given up, by reason: too_old, refused by the receiver, or invalid, as when a rule exceeds a limit.",
+      "Windows of recording rules that were given up, by reason: too_old, rejected by the receiver, or invalid, as when a rule exceeds a limit.",
       ["reason"],
     ),
     lateWindows: counter(
@@ -33,7 +33,7 @@ export function rulerMetrics(registry: MetricRegistry) {
   });
   // Without a first value of 0, `increase` would miss the first event.
   for (const result of ["success", "failure"]) metrics.evaluations.inc({ result }, 0);
-  for (const result of ["accepted", "refused", "failed"]) metrics.requests.inc({ result }, 0);
-  for (const reason of ["too_old", "refused", "invalid"]) metrics.missedWindows.inc({ reason }, 0);
+  for (const result of ["accepted", "rejected", "failed"]) metrics.requests.inc({ result }, 0);
+  for (const reason of ["too_old", "rejected", "invalid"]) metrics.missedWindows.inc({ reason }, 0);
   return metrics;
 }

@@ -1,7 +1,7 @@
 /*
  * The progress of a tenant's rules, and the pure steps that change it.
  *
- * A receiver accepts a series' newest sample again if it is unchanged, but refuses another value
+ * A receiver accepts a series' newest sample again if it is unchanged, but rejects another value
  * for the same time, and any older sample. Each sample therefore counts exactly once if:
  *
  * 1. a window's samples are stored before they are sent, and never change afterwards;
@@ -36,11 +36,11 @@ const ruleSchema = z.object({
   /** Everything before this time has been evaluated or given up. It is the time of `samples`. */
   endMs: z.number(),
   samples: z.array(sampleSchema),
-  /** True while the receiver has not answered for `samples`. */
+  /** True while the receiver has not acknowledged `samples`. */
   isPending: z.boolean(),
   /** The latest window, and possibly an older one before it. */
   watched: z.array(watchedSchema).optional(),
-  /** Since this time, all answers to the rule's queries have been incomplete. */
+  /** Since this time, all results of the rule's queries have been incomplete. */
   incompleteSinceMs: z.number().optional(),
   /** Names the stage at which the last attempt failed, if it did. */
   failure: z.enum(["query", "window", "delivery"]).optional(),
@@ -69,7 +69,7 @@ export type Progress = z.infer<typeof progressSchema>;
 export const NO_PROGRESS: Progress = { revision: "", ruler: "", rules: [], retiredEndMs: 0 };
 
 /**
- * How long a rule waits for a complete answer. The cause may be permanent, as with a damaged block,
+ * How long a rule waits for a complete result. The cause may be permanent, as with a corrupt block,
  * so the rule then records what it gets, with a warning.
  */
 const INCOMPLETE_WAIT_MS = 10 * 60_000;
@@ -81,7 +81,7 @@ const FIRST_PAUSE_MS = 5 * 60_000;
 const MAX_PAUSE_MS = 30 * 60_000;
 
 /**
- * A position this far in the future stems from a wrong clock. Prometheus refuses such samples, so
+ * A position this far in the future stems from a wrong clock. Prometheus rejects such samples, so
  * the rule can go back without contradicting any.
  */
 const MAX_AHEAD_MS = 10 * 60_000;
@@ -105,7 +105,7 @@ export type Evaluation =
       readonly samples: Sample[];
       readonly watched: WatchedWindow[];
       readonly warning: string | undefined;
-      /** Whether the query has warned about its answer, for example because it left out a block. */
+      /** Whether the query has warned about its result, for example because it left out a block. */
       readonly isIncomplete: boolean;
     }
   /** The window can never be recorded. */
@@ -118,7 +118,7 @@ export type Evaluation =
 export type Delivery =
   | { readonly type: "accepted" }
   /** The receiver will never accept these samples. */
-  | { readonly type: "refused"; readonly problem: string }
+  | { readonly type: "rejected"; readonly problem: string }
   /** The samples may or may not have arrived. */
   | { readonly type: "failed"; readonly problem: string };
 
@@ -199,7 +199,7 @@ export function afterEvaluation(
   // A sample cannot be corrected later. Still, the window must not grow too old while it waits.
   const hasTime = endMs >= oldestEndMs({ ...timing, nowMs: nowMs + 2 * timing.intervalMs });
   if (incompleteSinceMs !== undefined && nowMs - incompleteSinceMs < INCOMPLETE_WAIT_MS && hasTime) {
-    const error = { text: `waiting for a complete answer: ${warning}`, timeMs: nowMs };
+    const error = { text: `waiting for a complete result: ${warning}`, timeMs: nowMs };
     return { ...rule, incompleteSinceMs, failure: "query", error };
   }
   const evaluated = {
@@ -213,7 +213,7 @@ export function afterEvaluation(
   return hasReceiver && samples.length > 0 ? { ...evaluated, isPending: true } : succeeded(evaluated);
 }
 
-/** Applies the receiver's answer to the request that had the samples of all pending rules. */
+/** Applies the receiver's response to the request that had the samples of all pending rules. */
 export function afterDelivery(rule: RuleProgress, delivery: Delivery, nowMs: number): RuleProgress {
   if (delivery.type === "accepted") return rule.isPending ? succeeded(rule) : rule;
   const failed: RuleProgress = {
@@ -221,7 +221,7 @@ export function afterDelivery(rule: RuleProgress, delivery: Delivery, nowMs: num
     failure: "delivery",
     error: { text: delivery.problem, timeMs: nowMs },
   };
-  // Until the receiver answers, the rules without pending samples cannot continue either.
+  // Until the receiver responds, the rules without pending samples cannot continue either.
   if (delivery.type === "failed") return failed;
   return rule.isPending ? { ...failed, isPending: false } : rule;
 }

@@ -14,8 +14,8 @@ it("gives the receiver's status to the tenant, and its text only to the log", as
     { client, logger, clock: systemClock, metrics: rulerMetrics(new MetricRegistry()) },
   );
   expect(await receiver.deliver("acme", [], new AbortController().signal)).toEqual({
-    type: "refused",
-    problem: "the receiver refused the samples with status 400",
+    type: "rejected",
+    problem: "the receiver rejected the samples with status 400",
   });
-  expect(events).toMatchObject([{ fields: { answer: "no backend at 10.0.0.7" } }]);
+  expect(events).toMatchObject([{ fields: { response: "no backend at 10.0.0.7" } }]);
 });

@@ -29,7 +29,7 @@ type Batch = readonly Pick<RuleProgress, "endMs" | "samples">[];
  * These statuses are about the samples. Any other, such as 401 or 404, may go away when the
  * operator corrects a setting, so the samples are kept.
  */
-const REFUSALS = new Set([400, 409, 413, 422]);
+const REJECTIONS = new Set([400, 409, 413, 422]);
 /** After these pauses and attempts, the samples wait for the next round. */
 const RETRY_PAUSES_MS = [200, 1000];
 
@@ -50,16 +50,16 @@ export class Receiver {
     await nextRound();
     const body = snappy.compress(message);
     for (let attempt = 0; ; attempt++) {
-      const { delivery, answer, error } = await this.#send(tenant, body, stop);
+      const { delivery, response, error } = await this.#send(tenant, body, stop);
       this.#deps.metrics.requests.inc({ result: delivery.type });
       if (delivery.type === "accepted") return delivery;
       const pauseMs = RETRY_PAUSES_MS[attempt];
       // After a timeout, further attempts would keep other tenants waiting for too long.
-      if (delivery.type === "refused" || pauseMs === undefined || error instanceof DeadlineExceededError) {
+      if (delivery.type === "rejected" || pauseMs === undefined || error instanceof DeadlineExceededError) {
         this.#deps.logger.warn("cannot deliver recorded samples", {
           tenant,
           problem: delivery.problem,
-          answer,
+          response,
           error,
         });
         return delivery;
@@ -73,21 +73,21 @@ export class Receiver {
     tenant: string,
     body: Uint8Array,
     stop: AbortSignal,
-  ): Promise<{ delivery: Delivery; answer?: string; error?: unknown }> {
+  ): Promise<{ delivery: Delivery; response?: string; error?: unknown }> {
     try {
       const request = { method: "POST", url: this.#url, headers: this.#headers(tenant), body } as const;
       const { status, text } = await this.#deps.client.exchange(request, stop);
       if (status < 300) return { delivery: { type: "accepted" } };
-      const delivery: Delivery = REFUSALS.has(status)
-        ? { type: "refused", problem: `the receiver refused the samples with status ${status}` }
-        : { type: "failed", problem: `the receiver answered with status ${status}` };
-      return { delivery, answer: text };
+      const delivery: Delivery = REJECTIONS.has(status)
+        ? { type: "rejected", problem: `the receiver rejected the samples with status ${status}` }
+        : { type: "failed", problem: `the receiver responded with status ${status}` };
+      return { delivery, response: text };
     } catch (error) {
       throwIfAborted(stop);
       const { code } = error as { code?: unknown };
       const problem =
         error instanceof DeadlineExceededError
-          ? "the receiver did not answer within -ruler.timeout"
+          ? "the receiver did not respond within -ruler.timeout"
           : `cannot reach the receiver${typeof code === "string" ? `: ${code}` : ""}`;
       return { delivery: { type: "failed", problem }, error };
     }

@@ -161,7 +161,7 @@ export class Round {
     return {
       rules: rules.map((rule) => afterDelivery(rule, delivery, clock.nowMs())),
       count() {
-        if (delivery.type === "refused") metrics.missedWindows.inc({ reason: "refused" }, pending.length);
+        if (delivery.type === "rejected") metrics.missedWindows.inc({ reason: "rejected" }, pending.length);
         if (delivery.type === "accepted")
           metrics.sentSamples.inc(pending.reduce((sum, { samples }) => sum + samples.length, 0));
       },

@@ -187,10 +187,10 @@ describe("after a failure in the second window", () => {
   it.each([
     { name: "a 503 is retried", write: { status: 503 }, error: "status 503", want: [1, 2, 3] },
     { name: "a wrong token loses nothing", write: { status: 401 }, error: "status 401", want: [1, 2, 3] },
-    { name: "refused samples are given up", write: { status: 400 }, error: "refused", want: [1, 3] },
+    { name: "rejected samples are given up", write: { status: 400 }, error: "rejected", want: [1, 3] },
     { name: "a failed query is repeated", query: DOWN, error: "down", want: [1, 2, 3] },
     {
-      name: "an incomplete answer is not used",
+      name: "an incomplete result is not used",
       query: { isProvisional: true },
       error: "metastore",
       want: [1, 2, 3],

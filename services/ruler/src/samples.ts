@@ -25,7 +25,7 @@ export interface SampleOptions {
 /**
  * Turns the totals of a rule's query into samples. A label of the profiles replaces an external
  * label of the same name. Groups that end up with the same labels are summed, because a receiver
- * refuses two samples of one series. Dots in names become underscores, which all receivers accept.
+ * rejects two samples of one series. Dots in names become underscores, which all receivers accept.
  *
  * @returns undefined if the samples exceed `maxBytes`.
  */

@@ -33,16 +33,16 @@ export interface Profile {
   readonly value: number;
 }
 
-/** A fault of a query or of a remote write request. `status` replaces the receiver's answer. */
+/** A fault of a query or of a remote write request. `status` replaces the receiver's response. */
 export type CallFault = Fault & {
   readonly status?: number;
   readonly isProvisional?: boolean;
-  /** The answer has this warning, and only half of each total. */
+  /** The result has this warning, and only half of each total. */
   readonly warning?: string;
 };
 
 export interface Ruler extends AsyncDisposable {
-  /** Returns the value of one series, such as `missed_windows_total{reason="refused"}`. */
+  /** Returns the value of one series, such as `missed_windows_total{reason="rejected"}`. */
   metric(name: string): Promise<number>;
 }
 
@@ -179,9 +179,12 @@ export class Cluster implements AsyncDisposable {
     if (delayMs) await this.clock.sleep(delayMs);
     if (error) throw error;
     if (status) return { status, text: "no" };
-    const answer = this.receiver.write(request.headers?.["x-scope-orgid"] ?? "", request.body as Uint8Array);
+    const response = this.receiver.write(
+      request.headers?.["x-scope-orgid"] ?? "",
+      request.body as Uint8Array,
+    );
     if (replyIsLost) throw new Error("the connection was reset");
-    return { status: answer, text: "" };
+    return { status: response, text: "" };
   }
 
   #publicApi({ tenants }: Caller) {

@@ -8,7 +8,7 @@ interface Point {
 
 /**
  * A model of Prometheus's remote write receiver. It accepts a series' newest sample again if the
- * value is the same, and refuses a whole request that has any other sample that is not newer.
+ * value is the same, and rejects a whole request that has any other sample that is not newer.
  */
 export class ModelReceiver {
   /** The points of each series, which is named by its tenant and its labels. */

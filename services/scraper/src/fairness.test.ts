@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { ScrapeSettings } from "../src/config.ts";
 import { JsonItems } from "../src/discovery/json-items.ts";
 import type { Get } from "../src/http/http-get.ts";
-import { BaselineRoom, Buffers } from "../src/scraping/memory.ts";
+import { BaselineMemory, Buffers } from "../src/scraping/memory.ts";
 import { INTERVAL_MS, jobsOf, ONLY_MEMORY, respond, World } from "../test/world.ts";
 
 function podOf(namespace: string, name: string, container: object = {}) {
@@ -110,7 +110,7 @@ it("finds the next event after a broken line", () => {
   expect(found.map(({ text }) => text)).toEqual(['{"a":["b', "{}"]);
 });
 
-describe("the room for targets", () => {
+describe("the capacity for targets", () => {
   it("is shared by tenants, however many namespaces the first one has", async () => {
     const cluster = startCluster({ red: ["a", "b", "c"], blue: ["blue"] }, { maxTargets: 6 });
     cluster.add(...podsOf("a", 5), ...podsOf("b", 5), ...podsOf("c", 5));
@@ -153,12 +153,12 @@ describe.each([
   });
 
   it("as baselines", () => {
-    const room = new BaselineRoom(100);
+    const baselines = new BaselineMemory(100);
     const keep = (owner: typeof red, sizeBytes: number) => {
-      const holder = { owner, dropBaseline: (): void => void room.replace(holder, 0) };
-      return room.replace(holder, sizeBytes)?.reason;
+      const holder = { owner, dropBaseline: (): void => void baselines.replace(holder, 0) };
+      return baselines.replace(holder, sizeBytes)?.reason;
     };
     for (let count = 0; count < 20; count++) keep(red, 5);
-    expect([keep(other, 10), keep(red, 5), room.usedBytes]).toEqual([undefined, "baseline_memory", 100]);
+    expect([keep(other, 10), keep(red, 5), baselines.usedBytes]).toEqual([undefined, "baseline_memory", 100]);
   });
 });

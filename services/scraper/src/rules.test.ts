@@ -21,7 +21,7 @@ const TASK = {
   timeMs: 1000,
   intervalMs: 500,
   encoding: "",
-  answer: "totals",
+  valueKind: "totals",
   previous: undefined,
 } as const;
 
@@ -31,7 +31,7 @@ function scrape(...sketches: (Partial<PprofSketch> & Pick<PprofSketch, "samples"
   return sketches.map((sketch) => {
     const body = new Uint8Array(buildPprof({ sampleTypes: MEMORY, ...sketch }));
     const result = prepareScrape({ ...TASK, body, previous });
-    if (result.type === "refused") throw new Error(result.problem.message);
+    if (result.type === "rejected") throw new Error(result.problem.message);
     previous = result.baseline;
     return { outcome: result.outcome, totals: result.profile && totalsOf(result.profile) };
   });
@@ -127,11 +127,11 @@ describe("deltas", () => {
       body: buildPprof({ sampleTypes: MEMORY, samples: [{ stack: ["a"], values: [1] }] }),
       reason: "malformed",
     },
-  ])("are refused for $name", ({ body, reason }) => {
+  ])("are rejected for $name", ({ body, reason }) => {
     expect(prepareScrape({ ...TASK, body: new Uint8Array(body) })).toMatchObject({ problem: { reason } });
   });
 
-  it("never fail unexpectedly, whichever byte is damaged", () => {
+  it("never fail unexpectedly, whichever byte is corrupt", () => {
     const intact = buildPprof({ sampleTypes: MEMORY, ...before });
     fc.assert(
       fc.property(fc.nat(intact.length - 1), fc.nat(255), (at, byte) => {
@@ -159,7 +159,7 @@ describe("jobs", () => {
   });
 
   it.each(["localhost:6060", "shop=localhost", "shop=ftp://a:1", "shop=http://ada:secret@a:1"])(
-    "refuse the target %s",
+    "reject the target %s",
     (text) => expect(scrapeSettings.check({ ...DEFAULTS, targets: [text] })).toHaveLength(1),
   );
 
@@ -173,11 +173,11 @@ describe("jobs", () => {
     [{ profiling_config: { pprof_config: { cpu: {} } } }, "cpu is not built in"],
     [{ static_config: [] }, 'Unrecognized key: "static_config"'],
     [{ job_name: "first" }, "the same job_name"],
-  ])("refuse %j", (keys, message) => {
+  ])("reject %j", (keys, message) => {
     expect(() => jobsOf({ job_name: "first" }, { job_name: "second", ...keys })).toThrow(message);
   });
 
-  it("refuse a tenant without multi-tenancy", () => {
+  it("reject a tenant without multi-tenancy", () => {
     const defaults = { ...DEFAULTS, targets: ["a=a:1"], tenant: "acme", multitenancyEnabled: false };
     expect(() => parseJobs("", defaults)).toThrow("needs -auth.multitenancy-enabled");
   });
@@ -192,9 +192,9 @@ describe("jobs", () => {
       ],
     });
     expect(targetsOf({ labels: { __address__: "a" } }, job!)).toMatchObject([
-      { url: "http://a/debug/pprof/block?host=a", answer: "recording" },
-      { url: "http://a/debug/pprof/mutex?host=a", answer: "totals" },
-      { url: "http://a/debug/pprof/delta_heap?host=a", answer: "deltas" },
+      { url: "http://a/debug/pprof/block?host=a", valueKind: "recording" },
+      { url: "http://a/debug/pprof/mutex?host=a", valueKind: "totals" },
+      { url: "http://a/debug/pprof/delta_heap?host=a", valueKind: "deltas" },
     ]);
   });
 });
@@ -288,7 +288,7 @@ it("a delta covers the time before its scrape, and follows the first scrape with
   const intervals = [1000, 1500, 2500].map((timeMs) => {
     const body = new Uint8Array(buildPprof({ sampleTypes: MEMORY, samples: [] }));
     const result = prepareScrape({ ...TASK, timeMs, body, previous });
-    if (result.type === "refused") throw new Error(result.problem.message);
+    if (result.type === "rejected") throw new Error(result.problem.message);
     previous = result.baseline;
     const { timeNanos, durationNanos } = decodePprof(gunzipSync(result.profile!));
     return `${timeNanos / 1_000_000n}+${durationNanos / 1_000_000n}`;

@@ -71,7 +71,7 @@ describe("replicas", () => {
         await clock.advance(random.next() * 4 * INTERVAL_MS);
       }
       expect(world.stored.size).toBeGreaterThan(50);
-      expect(world.repeatCount).toBeGreaterThan(20);
+      expect(world.duplicateCount).toBeGreaterThan(20);
       expect(Math.min(...gapsMs(world))).toBe(0);
       expect([...world.stored.values()].filter(({ bytes, durationMs }) => bytes !== durationMs)).toEqual([]);
     },
@@ -146,11 +146,11 @@ describe("discovery", () => {
   it("keeps the targets of a name while DNS fails, but not once the name is gone", async () => {
     const world = new World();
     let code: string | undefined;
-    const answer = async <T>(records: T): Promise<T> => (code ? Promise.reject({ code }) : records);
+    const lookUp = async <T>(records: T): Promise<T> => (code ? Promise.reject({ code }) : records);
     const resolver = {
-      resolveSrv: () => answer([{ name: "a.test", port: 1, priority: 0, weight: 0 }]),
-      resolve4: () => answer([]),
-      resolve6: () => answer(["::1"]),
+      resolveSrv: () => lookUp([{ name: "a.test", port: 1, priority: 0, weight: 0 }]),
+      resolve4: () => lookUp([]),
+      resolve6: () => lookUp(["::1"]),
     };
     const dns_sd_configs = [{ names: ["srv"] }, { names: ["six"], type: "AAAA", port: 2 }];
     const { list } = world.start({
@@ -210,11 +210,11 @@ describe("discovery", () => {
       respond(JSON.stringify({ items: [pod(name)], metadata: { resourceVersion: "7", continue: next } }));
     const watches = [new PassThrough(), new PassThrough(), new PassThrough()] as const;
     const [first, second, third] = watches.map((watch) => respond(watch));
-    const answers = [respond("", 403), page("a", "next"), page("b"), first, second, page("d"), third];
+    const responses = [respond("", 403), page("a", "next"), page("b"), first, second, page("d"), third];
     const asked: string[] = [];
     const api: Get = async ({ pathname, searchParams }) => {
       asked.push(`${pathname} ${searchParams.get("continue") ?? searchParams.get("resourceVersion")}`);
-      return answers.shift()!;
+      return responses.shift()!;
     };
     const kubernetes_sd_configs = [{ role: "pod", namespaces: { names: ["shop"] } }];
     const { list } = world.start({
@@ -293,7 +293,7 @@ describe("a hostile target", () => {
       reason: "redirect",
     },
     { name: "sends without end", handler: (_, out) => out.write(Buffer.alloc(2000)), reason: "too_large" },
-    { name: "never answers", handler: expire, reason: "timeout" },
+    { name: "never responds", handler: expire, reason: "timeout" },
     { name: "stalls in its body", handler: (_, out) => out.write("a", expire), reason: "timeout" },
     {
       name: "switches protocols",
@@ -301,22 +301,22 @@ describe("a hostile target", () => {
       reason: "unreachable",
     },
     {
-      name: "is another server, whose answer must stay private",
+      name: "is another server, whose response must stay private",
       handler: (_, out) => out.writeHead(403).end("private"),
       reason: "status",
-      message: "the target answered with status 403",
+      message: "the target responded with status 403",
     },
     {
       name: "is being profiled by somebody else",
       handler: (_, out) => out.writeHead(500, { "x-go-pprof": "1" }).end("already in use\n"),
       reason: "status",
-      message: "the target answered with status 500: already in use",
+      message: "the target responded with status 500: already in use",
     },
     {
       name: "compresses the text of an error",
       handler: (_, out) => out.writeHead(500, { "x-go-pprof": "1", "content-encoding": "br" }).end("binary"),
       reason: "status",
-      message: "the target answered with status 500",
+      message: "the target responded with status 500",
     },
   ])("fails with $reason if it $name", async ({ name: _name, handler, ...problem }) => {
     await expect(downloadFrom(handler, 1000)).rejects.toMatchObject({ problem });

@@ -12,7 +12,7 @@ import type { JobConfig } from "./jobs/job-config.ts";
 import { scraperMetrics } from "./metrics.ts";
 import { messageOf, type Problem } from "./problem.ts";
 import { Job, type JobDeps } from "./scraping/job.ts";
-import { BaselineRoom, Buffers } from "./scraping/memory.ts";
+import { BaselineMemory, Buffers } from "./scraping/memory.ts";
 import { Replicas, type ReplicasDeps } from "./scraping/replicas.ts";
 import { Shares } from "./scraping/shares.ts";
 import { listTargets } from "./scraping/target-list.ts";
@@ -61,8 +61,8 @@ export class Scraper implements AsyncDisposable {
       isReplicated: deps.peers !== undefined,
       maxProfileBytes: settings.maxProfileBytes,
       buffers: new Buffers(settings.maxBufferBytes),
-      baselineRoom: new BaselineRoom(settings.maxBaselineBytes),
-      targetRoom: new Shares(settings.maxTargets),
+      baselineMemory: new BaselineMemory(settings.maxBaselineBytes),
+      targetShares: new Shares(settings.maxTargets),
       scrapes: this.#scrapes,
       metrics: scraperMetrics(deps.registry),
     };
@@ -143,7 +143,7 @@ export class Scraper implements AsyncDisposable {
   }
 
   #setGauges(): void {
-    const { metrics, buffers, baselineRoom } = this.#shared;
+    const { metrics, buffers, baselineMemory } = this.#shared;
     metrics.targets.reset();
     for (const job of this.#jobs) {
       const counts = { up: 0, down: 0, pending: 0 };
@@ -152,7 +152,7 @@ export class Scraper implements AsyncDisposable {
         metrics.targets.set({ scrape_job: job.config.name, state }, count);
     }
     metrics.bufferBytes.set(buffers.usedBytes);
-    metrics.baselineBytes.set(baselineRoom.usedBytes);
+    metrics.baselineBytes.set(baselineMemory.usedBytes);
     metrics.replicas.set(this.#replicas.count);
     metrics.configIsValid.set(this.#reloadFailure === undefined ? 1 : 0);
   }

@@ -2,7 +2,7 @@ import { Resolver } from "node:dns/promises";
 import { ReloadingFile } from "@hearth/config";
 import type { ServiceRegistration } from "@hearth/rpc";
 import { OwnerSemaphore } from "@hearth/runtime";
-import { type MemoryLedger, Threads, WorkerPool } from "@hearth/worker-pool";
+import { type MemoryPool, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { ScrapeSettings } from "./config.ts";
 import type * as tasks from "./delta/scrape-worker.ts";
@@ -29,7 +29,7 @@ const DNS_TIMEOUT_MS = 2000;
 export async function openScraper(
   settings: ScrapeSettings & JobDefaults,
   deps: Omit<ScraperDeps, "connect" | "resolver" | "prepare" | "jobs"> & {
-    readonly memory?: MemoryLedger | undefined;
+    readonly memory?: MemoryPool | undefined;
   },
 ): Promise<ScraperService> {
   const parse = (text: string): JobConfig[] => parseJobs(text, settings);

@@ -108,7 +108,7 @@ describe.each(KINDS)("with %s discovery, the scraper takes up", (kind) => {
     }
   });
 
-  it("the targets that it had no room for, as another tenant frees it", async () => {
+  it("the targets that it had no capacity for, as another tenant frees it", async () => {
     const fleet = new Fleet(kind);
     fleet.others = ["bank", "mail"].map((name) => ({
       job_name: name,
@@ -134,7 +134,7 @@ describe.each(KINDS)("with %s discovery, the scraper takes up", (kind) => {
 
 it.each([
   { name: "all of them fit", count: 5 },
-  { name: "there is still no room", count: 12 },
+  { name: "there is still no capacity", count: 12 },
 ])("pods are not listed again while $name", async ({ count }) => {
   const fleet = new Fleet("kubernetes");
   fleet.deploy(hosts("shop", count));

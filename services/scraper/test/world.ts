@@ -53,7 +53,7 @@ export class World {
   /** Like the real store, it keeps one profile per ID. */
   readonly stored = new Map<string, StoredDelta>();
   readonly fetched: string[] = [];
-  repeatCount = 0;
+  duplicateCount = 0;
   /** The shares of scrapes that fail, and of pushes whose response is lost. */
   failureRate = 0;
   isDistributorDown = false;
@@ -105,7 +105,7 @@ export class World {
         const payload = gunzipSync(samples[0]!.rawProfile);
         const { timeNanos, durationNanos, samples: values } = decodePprof(payload);
         const id = profileIdOf({ tenant, labels, timeNanos, payload, uploadId: samples[0]!.ID }).join();
-        if (this.stored.has(id)) this.repeatCount++;
+        if (this.stored.has(id)) this.duplicateCount++;
         this.stored.set(id, {
           tenant,
           instance: labelValue(labels, "instance"),

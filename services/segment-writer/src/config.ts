@@ -38,7 +38,7 @@ export const segmentWriterSettings = defineSettings(
       flag: "segment-writer.max-in-flight-bytes",
       default: 256 << 20,
       min: 1 << 20,
-      doc: "Maximum size of pushed profiles that wait to be stored. When it is exceeded, pushes are refused with resource_exhausted.",
+      doc: "Maximum size of pushed profiles that wait to be stored. When it is exceeded, pushes are rejected with resource_exhausted.",
     }),
     flushConcurrency: setting.int({
       flag: "segment-writer.flush-concurrency",

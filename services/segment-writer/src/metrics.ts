@@ -65,14 +65,14 @@ export function segmentWriterMetrics(registry: MetricRegistry) {
     ),
     flushSegmentSeconds: histogram(
       "segment_flush_segment_duration_seconds",
-      "Time from closing a segment to answering its pushes.",
+      "Time from closing a segment to responding to its pushes.",
       buckets.storeSeconds,
       ["shard"],
     ),
     flushes: counter("segment_writer_flushes_total", "Number of flushed segments, by reason.", ["reason"]),
-    refusedPushes: counter(
-      "segment_writer_refused_pushes_total",
-      "Number of pushes refused because too many bytes were waiting.",
+    rejectedPushes: counter(
+      "segment_writer_rejected_pushes_total",
+      "Number of pushes rejected because too many bytes were waiting.",
       ["tenant"],
     ),
     failedDatasets: counter(

@@ -49,18 +49,18 @@ describe("SegmentWriter", () => {
     expect(numbers.map((number) => number - numbers[0]!)).toEqual([0, 1, 2]);
   });
 
-  it("answers a push on an idle system after the linger, once it is stored and registered", async () => {
+  it("responds to a push on an idle system after the linger, once it is stored and registered", async () => {
     const { writer, clock, bucket, index } = makeHarness();
-    let answeredAtMs = 0;
-    const answer = writer.push(push("p1"), signal).then((failures) => {
-      answeredAtMs = clock.monotonicMs();
+    let respondedAtMs = 0;
+    const result = writer.push(push("p1"), signal).then((failures) => {
+      respondedAtMs = clock.monotonicMs();
       return failures;
     });
     await clock.advance(9);
     expect(index.calls).toEqual([]);
     await clock.advance(1);
-    expect(await answer).toEqual([]);
-    expect(answeredAtMs).toBe(10);
+    expect(await result).toEqual([]);
+    expect(respondedAtMs).toBe(10);
     const { segments } = await readBucket(bucket);
     expect(segments).toMatchObject([{ shard: 1, batches: ["acme/api/p1"] }]);
     expect([...index.registered]).toEqual(segments.map(({ id }) => id));
@@ -81,8 +81,8 @@ describe("SegmentWriter", () => {
       const pushFor = async (durationMs: number): Promise<void> => {
         for (let step = 0; step < durationMs / 25; step++) {
           const startMs = clock.monotonicMs();
-          const answer = writer.push(push(`p${startMs}`, { shard: 1 + (step % shards) }), signal);
-          waitsMs.push(answer.then(() => clock.monotonicMs() - startMs));
+          const result = writer.push(push(`p${startMs}`, { shard: 1 + (step % shards) }), signal);
+          waitsMs.push(result.then(() => clock.monotonicMs() - startMs));
           await clock.advance(25);
         }
       };
@@ -95,7 +95,7 @@ describe("SegmentWriter", () => {
     },
   );
 
-  it("answers a few pushes in a row after the linger, and then says when it will flush next", async () => {
+  it("responds to a few pushes in a row after the linger, and then says when it will flush next", async () => {
     const { writer, clock } = makeHarness();
     const gapsMs = [];
     for (let i = 0; i < 4; i++) {
@@ -115,51 +115,51 @@ describe("SegmentWriter", () => {
 
   it("stores 200 concurrent pushes in one object", async () => {
     const { writer, clock, bucket } = makeHarness();
-    const answers = Array.from({ length: 200 }, (_, i) =>
+    const results = Array.from({ length: 200 }, (_, i) =>
       writer.push(push(`p${i}`, { tenant: `t${i % 7}` }), signal),
     );
     await clock.advance(10);
-    await Promise.all(answers);
+    await Promise.all(results);
     expect((await readBucket(bucket)).segments).toHaveLength(1);
   });
 
   it("registers segments of several shards with few proposals", async () => {
     const { writer, clock, bucket, index } = makeHarness({ indexFault: () => ({ delayMs: 5 }) });
-    const answers = [1, 2, 3, 4].map((shard) => writer.push(push("p", { shard }), signal));
+    const results = [1, 2, 3, 4].map((shard) => writer.push(push("p", { shard }), signal));
     await clock.advance(20);
-    await Promise.all(answers);
+    await Promise.all(results);
     expect((await readBucket(bucket)).segments.map(({ shard }) => shard)).toEqual([1, 2, 3, 4]);
     expect(index.calls.map(({ packedBlocks }) => packedBlocks.length)).toEqual([1, 3]);
   });
 
   it("flushes a full segment immediately", async () => {
     const { writer, clock, builder } = makeHarness({ settings: { maxSegmentBytes: 2000 } });
-    const answers = Array.from({ length: 9 }, (_, i) => writer.push(push("x".repeat(500) + i), signal));
+    const results = Array.from({ length: 9 }, (_, i) => writer.push(push("x".repeat(500) + i), signal));
     await clock.advance(0);
     expect(builder.inputs.map(({ datasets }) => datasets[0]?.batches.length)).toEqual([3, 3, 3]);
-    await Promise.all(answers);
+    await Promise.all(results);
   });
 
   it("keeps small pushes out of the segment of a push that fills it", async () => {
     const { writer, clock, builder } = makeHarness({ settings: { maxSegmentBytes: 2000 } });
     const large = push("x".repeat(2000), { tenant: "large" });
     const pushes = [push("p1"), large, push("p2")];
-    const answers = pushes.map((each) => writer.push(each, signal));
+    const results = pushes.map((each) => writer.push(each, signal));
     await clock.advance(500);
-    await Promise.all(answers);
+    await Promise.all(results);
     const tenants = builder.inputs.map(({ datasets }) => datasets.map(({ tenant }) => tenant));
     expect(tenants).toEqual([["acme"], ["large"], ["acme"]]);
   });
 
   it("lets the next segment grow while one is being built", async () => {
     const { writer, clock, builder } = makeHarness({ buildPlan: () => 1200 });
-    const answers: Promise<unknown>[] = [];
+    const results: Promise<unknown>[] = [];
     for (let ms = 0; ms < 2000; ms += 100) {
-      answers.push(writer.push(push(`p${ms}`), signal));
+      results.push(writer.push(push(`p${ms}`), signal));
       await clock.advance(100);
     }
     await clock.advance(5000);
-    await Promise.all(answers);
+    await Promise.all(results);
     expect(builder.inputs.map(({ datasets }) => datasets[0]?.batches.length)).toEqual([1, 12, 7]);
   });
 
@@ -168,13 +168,13 @@ describe("SegmentWriter", () => {
       settings: { flushConcurrency: 2 },
       buildPlan: () => 100,
     });
-    const answers = [1, 2, 3, 4, 5].map((shard) => writer.push(push("p", { shard }), signal));
+    const results = [1, 2, 3, 4, 5].map((shard) => writer.push(push("p", { shard }), signal));
     await clock.advance(10);
     expect(builder.inputs).toHaveLength(2);
     await clock.advance(100);
     expect(builder.inputs).toHaveLength(4);
     await clock.advance(200);
-    await Promise.all(answers);
+    await Promise.all(results);
   });
 
   it("fails the batches of a dataset that cannot be decoded, and stores all others", async () => {
@@ -203,8 +203,8 @@ describe("SegmentWriter", () => {
   it("lets all callers retry if their segment could not be stored", async () => {
     const error = new UnavailableError("down");
     const { writer, clock, index } = makeHarness({ storeFault: () => ({ error }) });
-    const answers = ["p1", "p2"].map((text) => writer.push(push(text), signal));
-    const rejections = Promise.allSettled(answers);
+    const results = ["p1", "p2"].map((text) => writer.push(push(text), signal));
+    const rejections = Promise.allSettled(results);
     await clock.advance(3000);
     for (const result of await rejections) {
       expect(result).toMatchObject({ status: "rejected", reason: { code: Code.Unavailable } });
@@ -218,8 +218,8 @@ describe("SegmentWriter", () => {
     { name: "terminates a hanging build and lets callers retry", plan: Infinity, want: UnavailableError },
   ])("$name", async ({ plan, want }) => {
     const { writer, clock } = makeHarness({ buildPlan: () => plan });
-    const answer = writer.push(push("p1"), signal);
-    const failure = failureOf(answer);
+    const result = writer.push(push("p1"), signal);
+    const failure = failureOf(result);
     await clock.advance(40_000);
     expect(await failure).toBeInstanceOf(want);
   });
@@ -228,9 +228,9 @@ describe("SegmentWriter", () => {
     const { writer, clock, bucket, index } = makeHarness({
       indexFault: () => ({ error: new UnavailableError("no leader") }),
     });
-    const answer = writer.push(push("p1"), signal);
+    const result = writer.push(push("p1"), signal);
     await clock.advance(2010);
-    expect(await answer).toEqual([]);
+    expect(await result).toEqual([]);
     const { segments, deadLetters } = await readBucket(bucket);
     expect([...deadLetters]).toEqual(segments.map(({ id }) => id));
     expect(index.registered.size).toBe(0);
@@ -250,24 +250,24 @@ describe("SegmentWriter", () => {
     }
   });
 
-  it("neither acknowledges nor writes a dead letter for a block that the metastore refuses", async () => {
-    const { writer, clock, bucket } = makeHarness({ indexFault: () => ({ refusal: "unknown format" }) });
+  it("neither acknowledges nor writes a dead letter for a block that the metastore rejects", async () => {
+    const { writer, clock, bucket } = makeHarness({ indexFault: () => ({ rejection: "unknown format" }) });
     const failure = failureOf(writer.push(push("p1"), signal));
     await clock.advance(10);
     expect(await failure).toMatchObject({ code: Code.Unavailable });
     expect((await readBucket(bucket)).deadLetters.size).toBe(0);
   });
 
-  it("refuses pushes above the memory limit, and accepts them again once there is room", async () => {
+  it("rejects pushes above the memory limit, and accepts them again once there is room", async () => {
     const { writer, clock } = makeHarness({ settings: { maxInFlightBytes: 3000 } });
     const text = "x".repeat(1000);
-    const answers = [1, 2].map(() => writer.push(push(text), signal));
-    const refused = writer.push(push(text), signal);
-    await expect(refused).rejects.toThrow(ResourceExhaustedError);
-    await expect(refused).rejects.toThrow(/in_flight_bytes=2512 push_bytes=1256 limit_bytes=3000/u);
-    await expect(refused).rejects.toMatchObject({ retryAfterMs: 500 });
+    const results = [1, 2].map(() => writer.push(push(text), signal));
+    const rejected = writer.push(push(text), signal);
+    await expect(rejected).rejects.toThrow(ResourceExhaustedError);
+    await expect(rejected).rejects.toThrow(/in_flight_bytes=2512 push_bytes=1256 limit_bytes=3000/u);
+    await expect(rejected).rejects.toMatchObject({ retryAfterMs: 500 });
     await clock.advance(10);
-    await Promise.all(answers);
+    await Promise.all(results);
     expect(writer.inFlightBytes).toBe(0);
     const again = writer.push(push(text), signal);
     await clock.advance(500);
@@ -287,16 +287,16 @@ describe("SegmentWriter", () => {
     expect(segments.flatMap(({ batches }) => batches)).toEqual(["acme/api/p1"]);
   });
 
-  it("stores and answers all accepted pushes when it is closed, and refuses new ones", async () => {
+  it("stores and acknowledges all accepted pushes when it is closed, and rejects new ones", async () => {
     const { writer, clock, bucket } = makeHarness({ storeFault: () => ({ delayMs: 100 }) });
-    const answers = [1, 2].map((shard) => writer.push(push("p", { shard }), signal));
+    const results = [1, 2].map((shard) => writer.push(push("p", { shard }), signal));
     const closed = writer[Symbol.asyncDispose]();
     await expect(writer.push(push("late"), signal)).rejects.toThrow(UnavailableError);
     await clock.advance(99);
     expect((await readBucket(bucket)).segments).toEqual([]);
     await clock.advance(1);
     await closed;
-    expect(await Promise.all(answers)).toEqual([[], []]);
+    expect(await Promise.all(results)).toEqual([[], []]);
     await writer[Symbol.asyncDispose]();
     await settled();
     expect(clock.sleeperCount).toBe(0);
@@ -304,9 +304,9 @@ describe("SegmentWriter", () => {
 
   it("exports the metrics that dashboards use", async () => {
     const { writer, clock, registry } = makeHarness();
-    const answer = writer.push(push("p1"), signal);
+    const result = writer.push(push("p1"), signal);
     await clock.advance(10);
-    await answer;
+    await result;
     const { body } = await registry.expose();
     for (const line of [
       'segment_writer_segment_ingest_bytes_count{shard="1",tenant="acme"} 1',

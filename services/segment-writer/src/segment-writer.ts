@@ -116,10 +116,10 @@ export class SegmentWriter implements AsyncDisposable {
     // That way, the small pushes already buffered do not have to wait while the large push is
     // processed.
     if (pushSizeBytes(push) >= this.#settings.maxSegmentBytes) this.#close(shard, "full");
-    const answer = shard.openSegment(startedMs).add(push);
+    const completion = shard.openSegment(startedMs).add(push);
     this.#decideFlush(shard);
     try {
-      return await untilAborted(answer, signal);
+      return await untilAborted(completion, signal);
     } catch (error) {
       if (signal.aborted) metrics.waitTimeouts.inc({ tenant: push.tenant });
       throw error;
@@ -156,7 +156,7 @@ export class SegmentWriter implements AsyncDisposable {
     }
     const sizeBytes = pushSizeBytes(push);
     if (this.#inFlightBytes + sizeBytes > maxInFlightBytes) {
-      metrics.refusedPushes.inc({ tenant: push.tenant });
+      metrics.rejectedPushes.inc({ tenant: push.tenant });
       // While the bucket fails, pushes pile up, and more segment writers would not help.
       if (this.#storageFailure && this.#inFlightBytes > 0) throw this.#storageFailure;
       throw new ResourceExhaustedError(
@@ -247,12 +247,12 @@ export class SegmentWriter implements AsyncDisposable {
     try {
       const failed = await this.#flushSlots.run(() => this.#store(shard, segment));
       this.#storageFailure = undefined;
-      answerAll(segment, failed);
+      respondToAll(segment, failed);
       for (const { tenant } of failedDatasets(segment, failed)) metrics.failedDatasets.inc({ tenant });
     } catch (error) {
       this.#storageFailure = isStorageFailure(error) ? error : undefined;
       logger.error("segment was not stored", { shard: shard.id, error });
-      for (const { answer } of segment.pushes) answer.reject(pushError(error));
+      for (const { completion } of segment.pushes) completion.reject(pushError(error));
     } finally {
       this.#charge(-segment.sizeBytes);
       const elapsedSeconds = (clock.monotonicMs() - startedMs) / 1000;
@@ -290,8 +290,8 @@ export class SegmentWriter implements AsyncDisposable {
         tenant: largest,
         error,
       });
-      for (const { tenant, answer } of segment.pushes)
-        if (tenant === largest) answer.reject(pushError(error));
+      for (const { tenant, completion } of segment.pushes)
+        if (tenant === largest) completion.reject(pushError(error));
       const kept = segment.datasets.flatMap(({ tenant }, index) => (tenant === largest ? [] : index));
       const datasets = kept.map((index) => segment.datasets[index]!);
       const built = await this.#build({ ...segment, datasets }, rebuildsLeft - 1);
@@ -303,8 +303,8 @@ export class SegmentWriter implements AsyncDisposable {
   }
 }
 
-function answerAll(segment: ClosedSegment, failed: ReadonlyMap<number, string>): void {
-  for (const push of segment.pushes) push.answer.resolve(batchFailures(push, failed));
+function respondToAll(segment: ClosedSegment, failed: ReadonlyMap<number, string>): void {
+  for (const push of segment.pushes) push.completion.resolve(batchFailures(push, failed));
 }
 
 function failedDatasets(segment: ClosedSegment, failed: ReadonlyMap<number, string>): { tenant: string }[] {

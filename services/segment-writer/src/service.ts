@@ -5,7 +5,7 @@ import { SegmentWriterService as SegmentWriterRpc } from "@hearth/proto/hearth/s
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { withTimeLimit, type Clock, type Random } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import { type MemoryLedger, Threads } from "@hearth/worker-pool";
+import { type MemoryPool, Threads } from "@hearth/worker-pool";
 
 import { flushConcurrency, type SegmentWriterSettings } from "./config.ts";
 import { segmentWriterMetrics, type SegmentWriterMetrics } from "./metrics.ts";
@@ -17,7 +17,7 @@ import { SegmentPipeline } from "./segment/segment-pipeline.ts";
 import { SegmentUploader } from "./upload/segment-uploader.ts";
 
 export interface SegmentWriterServiceDeps {
-  readonly memory?: MemoryLedger | undefined;
+  readonly memory?: MemoryPool | undefined;
   /** The object store that segments are uploaded to. The caller is responsible for closing it. */
   readonly objectStore: ObjectStore;
   readonly index: BlockIndex;

@@ -71,7 +71,7 @@ describe("SegmentWriterService", () => {
         batches: batches.map((bytes) => ({ serviceName: "api", columns: bytes })),
       });
     const kept = columns(1);
-    const answers = Promise.all([
+    const responses = Promise.all([
       push("acme", kept),
       // These are too many batches for a log, which would leave the duplicates to its readers.
       push("acme", ...Array.from({ length: 15 }, () => columns(1))),
@@ -80,7 +80,7 @@ describe("SegmentWriterService", () => {
     ]);
     await new Promise(setImmediate);
     await service[Symbol.asyncDispose]();
-    const [first, again, other, broken] = await answers;
+    const [first, again, other, broken] = await responses;
     expect([first.failures, again.failures, other.failures]).toEqual([[], [], []]);
     expect(broken.failures).toMatchObject([{ batch: 0, code: Code.InvalidArgument }]);
     // For an in-process push, the buffer is transferred to the build thread rather than copied,
@@ -103,12 +103,12 @@ describe("SegmentWriterService", () => {
     { name: "an invalid tenant", request: { tenant: "a/b" } },
     { name: "no shard", request: { shard: 0 } },
     { name: "no batches", request: { batches: [] } },
-  ])("refuses a push with $name", async ({ request }) => {
+  ])("rejects a push with $name", async ({ request }) => {
     const good = { tenant: "acme", shard: 1, batches: [{ serviceName: "api", columns: columns(1) }] };
     await expect(client.push({ ...good, ...request })).rejects.toThrow(InvalidArgumentError);
   });
 
-  it("answers accepted pushes when it is closed, and refuses new ones", async () => {
+  it("responds to accepted pushes when it is closed, and rejects new ones", async () => {
     const request = { tenant: "acme", shard: 1, batches: [{ serviceName: "api", columns: columns(1) }] };
     const accepted = client.push(request);
     await new Promise(setImmediate);

@@ -34,7 +34,7 @@ interface PushSketch {
 interface Tracked extends PushSketch {
   /** One string per batch, in the form `tenant/service/text`. */
   readonly batches: readonly string[];
-  answerCount: number;
+  responseCount: number;
   failedBatches: ReadonlySet<number>;
   error: unknown;
 }
@@ -58,11 +58,11 @@ const scenario: fc.Arbitrary<Scenario> = fc.record({
 });
 
 describe("a segment writer with faults", () => {
-  it("answers every push once, and only acknowledges what is stored and registered", async () => {
+  it("responds to every push once, and only acknowledges what is stored and registered", async () => {
     await fc.assert(
       fc.asyncProperty(scenario, async (scenario) => {
         const result = await simulate(scenario);
-        checkAnswers(scenario, result);
+        checkResponses(scenario, result);
         checkAcknowledged(result);
         expect(result.maxInFlightBytes).toBeLessThanOrEqual(MAX_IN_FLIGHT_BYTES);
         expect(result.inFlightBytesAtEnd).toBe(0);
@@ -85,19 +85,19 @@ async function simulate({ seed, faultRate, pushes }: Scenario) {
   });
   const { writer, clock, bucket, index } = harness;
   const tracked: Tracked[] = [];
-  const answers: Promise<void>[] = [];
+  const responses: Promise<void>[] = [];
   let maxInFlightBytes = 0;
   for (const [number, sketch] of pushes.entries()) {
     await clock.advance(sketch.gapMs);
     const push = track(sketch, number);
     tracked.push(push);
-    answers.push(run(harness, push, number));
+    responses.push(run(harness, push, number));
     maxInFlightBytes = Math.max(maxInFlightBytes, writer.inFlightBytes);
   }
   const closed = writer[Symbol.asyncDispose]();
   await clock.advance(600_000);
   await closed;
-  await Promise.all(answers);
+  await Promise.all(responses);
   return {
     tracked,
     ...(await readBucket(bucket)),
@@ -111,7 +111,7 @@ async function simulate({ seed, faultRate, pushes }: Scenario) {
 function track(sketch: PushSketch, number: number): Tracked {
   const texts = sketch.services.map((_, index) => textOf(sketch, number, index));
   const batches = sketch.services.map((service, index) => `${sketch.tenant}/${service}/${texts[index]}`);
-  return { ...sketch, batches, answerCount: 0, failedBatches: new Set(), error: undefined };
+  return { ...sketch, batches, responseCount: 0, failedBatches: new Set(), error: undefined };
 }
 
 /**
@@ -128,11 +128,11 @@ async function run(
   number: number,
 ): Promise<void> {
   const caller = new AbortController();
-  const answered = new AbortController();
+  const completed = new AbortController();
   const { tenant, shard, services, patienceMs } = push;
   const batches = services.map((service, index) => batch(service, textOf(push, number, index)));
   if (patienceMs !== undefined) {
-    clock.sleep(patienceMs, answered.signal).then(
+    clock.sleep(patienceMs, completed.signal).then(
       () => caller.abort(new UnavailableError("caller disconnected")),
       () => {},
     );
@@ -143,8 +143,8 @@ async function run(
   } catch (error) {
     push.error = error;
   } finally {
-    push.answerCount++;
-    answered.abort();
+    push.responseCount++;
+    completed.abort();
   }
 }
 
@@ -169,11 +169,11 @@ function indexFault(random: Random): IndexFault {
   return faults[Math.floor(random.next() * faults.length)] ?? {};
 }
 
-function checkAnswers({ faultRate }: Scenario, { tracked }: Result): void {
+function checkResponses({ faultRate }: Scenario, { tracked }: Result): void {
   const poisoned = new Set(tracked.filter(({ isBad }) => isBad).map((push) => datasetOf(push, 0)));
   const allowed = new Set<Code>([Code.ResourceExhausted, ...(faultRate > 0 ? [Code.Unavailable] : [])]);
   for (const push of tracked) {
-    expect(push.answerCount).toBe(1);
+    expect(push.responseCount).toBe(1);
     const isExpected =
       push.error instanceof DomainError && (push.patienceMs !== undefined || allowed.has(push.error.code));
     expect(push.error === undefined || isExpected).toBe(true);

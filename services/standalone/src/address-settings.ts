@@ -3,7 +3,7 @@ import { defineSettings, setting } from "@hearth/config";
 import { DomainError } from "@hearth/errors";
 
 const FORMS =
-  "host:port, several separated by commas, dns:///host:port, kubernetes:///headless-service.namespace:port, or dnssrv+name. Not used for a part that runs in this process.";
+  "host:port, several separated by commas, dns:///host:port, kubernetes:///headless-service.namespace:port, or dnssrv+name. Not used for a component that runs in this process.";
 
 /** The settings for the addresses of Hearth services that run in other processes. */
 export const addressSettings = defineSettings(

@@ -6,7 +6,7 @@ import { diskErrorOf, type DiskError } from "@hearth/errors";
 import type { RuntimeLimits } from "@hearth/limits";
 import { AdaptivePlacement } from "@hearth/placement";
 import { outboundAgent } from "@hearth/rpc/outbound";
-import { scaleAllowances, systemClock } from "@hearth/runtime";
+import { scaleLimits, systemClock } from "@hearth/runtime";
 import {
   accessOnAdminPort,
   accessOnClientPort,
@@ -47,20 +47,24 @@ import { readContainerLimits } from "./memory/container-limits.ts";
 import { startMemoryWatch } from "./memory/start-memory-watch.ts";
 import { startThreadWatch } from "./start-thread-watch.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
-import type { Part } from "./parts/part.ts";
-import { addGateway } from "./parts/public-apis.ts";
-import { startCompactionWorker } from "./parts/start-compaction-worker.ts";
-import { processStatus, processUi } from "./parts/start-console.ts";
-import { startDistributor } from "./parts/start-distributor.ts";
-import { startMcp } from "./parts/start-mcp.ts";
-import { startMonitor } from "./parts/start-monitor.ts";
-import { startQueryFrontend } from "./parts/start-query-frontend.ts";
-import { startRuler } from "./parts/start-ruler.ts";
-import { startScraper } from "./parts/start-scraper.ts";
-import { startSelfProfiler } from "./parts/start-self-profiler.ts";
-import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
+import type { Component } from "./components/component.ts";
+import { addGateway } from "./components/public-apis.ts";
+import { startCompactionWorker } from "./components/start-compaction-worker.ts";
+import { processStatus, processUi } from "./components/start-console.ts";
+import { startDistributor } from "./components/start-distributor.ts";
+import { startMcp } from "./components/start-mcp.ts";
+import { startMonitor } from "./components/start-monitor.ts";
+import { startQueryFrontend } from "./components/start-query-frontend.ts";
+import { startRuler } from "./components/start-ruler.ts";
+import { startScraper } from "./components/start-scraper.ts";
+import { startSelfProfiler } from "./components/start-self-profiler.ts";
+import {
+  startMetastore,
+  startQueryBackend,
+  startSegmentWriter,
+} from "./components/start-storage-components.ts";
 import { ProcessContext } from "./process-context.ts";
-import { withDependencyChecks } from "./parts/dependency-checks.ts";
+import { withDependencyChecks } from "./components/dependency-checks.ts";
 import { schemas, type HearthSettings } from "./settings.ts";
 
 /** The services and routes that one listener serves, and how it identifies tenants. */
@@ -85,7 +89,7 @@ export interface StartOptions {
 }
 
 /** An unrecoverable failure in one of the services that this process runs. */
-interface PartFailure {
+interface ComponentFailure {
   readonly problem: string;
   readonly cause: unknown;
 }
@@ -93,12 +97,12 @@ interface PartFailure {
 const DISK_POLL_MS = 1_000;
 
 /**
- * Manages one run of the server, from startup to shutdown. It starts the parts (services) selected
+ * Manages one run of the server, from startup to shutdown. It starts the components selected
  * by `-target`, connects them and opens the ports. On shutdown, it closes everything in reverse
  * order.
  *
- * Parts always talk to each other through RPC clients. A call stays in memory if both parts run in
- * this process, and goes over the network otherwise.
+ * Components always talk to each other through RPC clients. A call stays in memory if both
+ * components run in this process, and goes over the network otherwise.
  */
 export class HearthProcess implements AsyncDisposable {
   readonly #settings: HearthSettings;
@@ -106,19 +110,19 @@ export class HearthProcess implements AsyncDisposable {
   readonly #options: StartOptions;
   readonly #logger: RootLogger;
   readonly #context: ProcessContext;
-  /** Follows `#readiness`, which is replaced once the parts have started. */
+  /** Follows `#readiness`, which is replaced once the components have started. */
   readonly #currentReadiness: Pick<Readiness, "evaluate"> = {
     evaluate: (...options) => this.#readiness.evaluate(...options),
   };
   readonly #health = new ProcessHealth(this.#currentReadiness);
-  readonly #failed = Promise.withResolvers<PartFailure>();
+  readonly #failed = Promise.withResolvers<ComponentFailure>();
   readonly #fail = (problem: string, cause?: unknown): void => this.#failed.resolve({ problem, cause });
   #readiness = new Readiness([], systemClock);
   #publicServer: HearthServer | undefined;
 
   constructor(settings: HearthSettings, options: StartOptions) {
     this.#budget = planBudget(settings, options.givenFlags, readContainerLimits());
-    scaleAllowances(this.#budget.memoryBytes);
+    scaleLimits(this.#budget.memoryBytes);
     this.#settings = this.#budget.settings;
     this.#options = options;
     this.#logger = createLogger(settings.logging, { clock: systemClock, sink: process.stderr });
@@ -145,24 +149,24 @@ export class HearthProcess implements AsyncDisposable {
     const status = processStatus(this.#context, this.#currentReadiness);
     this.#context.services.push(status.service);
     const limits = await this.#context.openLimits();
-    const parts = await this.#startParts(limits, status, threads);
+    const components = await this.#startComponents(limits, status, threads);
     const ui = await processUi(this.#context, limits);
     const checks = await withDependencyChecks(
       this.#context,
-      parts.flatMap((part) => part.checks),
+      components.flatMap((component) => component.checks),
     );
     this.#readiness = new Readiness(checks, this.#context.clock);
     await this.#options.beforeListening?.();
     const publicServer = await this.#listen(
       publicListener(this.#settings),
-      this.#publicContent(parts, ui.public),
+      this.#publicContent(components, ui.public),
     );
     this.#publicServer = publicServer;
     await this.#context.resources.use(status).start(publicServer.port);
     const adminServer =
       this.#settings.adminServer.mode === "disabled"
         ? undefined
-        : await this.#listen(adminListener(this.#settings), this.#adminContent(parts, ui.admin));
+        : await this.#listen(adminListener(this.#settings), this.#adminContent(components, ui.admin));
     const internalServer = this.#hasInternalListener
       ? await this.#listen(internalListener(this.#context), {
           services: this.#context.services,
@@ -171,7 +175,7 @@ export class HearthProcess implements AsyncDisposable {
       : undefined;
     this.#serveCommands({ port: publicServer.port, adminPort: adminServer?.port });
     this.#health.start(this.#context.services.map(({ service }) => service.typeName));
-    for (const part of parts) part.onListening?.();
+    for (const component of components) component.onListening?.();
     // Loading has left much garbage, and there is no optimized code to lose yet.
     // Like the warm-up, this pays only for a server that will run for a while.
     if (this.#settings.queryBackend.warmUp) processMemory.collect();
@@ -219,7 +223,7 @@ export class HearthProcess implements AsyncDisposable {
     this.#health.beginShutdown();
     if (outage && !stop.aborted) return "restart";
     if (failure && !outage) {
-      this.#logger.error("stopping because a part failed", { problem: failure.problem });
+      this.#logger.error("stopping because a component failed", { problem: failure.problem });
       return 1;
     }
     this.#logger.info("stopping");
@@ -295,9 +299,13 @@ export class HearthProcess implements AsyncDisposable {
     );
   }
 
-  async #startParts(limits: RuntimeLimits, status: ProcessStatus, threads: RunningThreads): Promise<Part[]> {
+  async #startComponents(
+    limits: RuntimeLimits,
+    status: ProcessStatus,
+    threads: RunningThreads,
+  ): Promise<Component[]> {
     const context = this.#context;
-    const parts: Part[] = [];
+    const components: Component[] = [];
     if (context.runs("metastore")) {
       const retentionMsOf = (tenant: string): number => limits.limitsFor(tenant).retentionPeriodMs;
       const tierAgesMsOf = (tenant: string): Record<string, number> => {
@@ -315,50 +323,55 @@ export class HearthProcess implements AsyncDisposable {
         placement,
         blockReaders: () => status.senders(),
       };
-      parts.push(await startMetastore(context, deps, this.#fail));
+      components.push(await startMetastore(context, deps, this.#fail));
     }
     const writer = context.runs("segment-writer") ? await startSegmentWriter(context) : undefined;
     const backend = context.runs("query-backend") ? await startQueryBackend(context) : undefined;
     if (context.runs("compaction-worker"))
-      parts.push(await startCompactionWorker(context, limits, this.#fail));
+      components.push(await startCompactionWorker(context, limits, this.#fail));
     if (context.runs("distributor") || context.runs("query-frontend")) await context.followDeletions();
-    if (context.runs("distributor")) parts.push(await startDistributor(context, limits, writer));
-    if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits, backend)));
-    addGateway(context, parts);
+    if (context.runs("distributor")) components.push(await startDistributor(context, limits, writer));
     if (context.runs("query-frontend"))
-      parts.push(await startMcp(context), await startRuler(context, limits));
-    if (context.runs("scraper")) parts.push(await startScraper(context));
-    if (context.runs("monitor")) parts.push(await startMonitor(context));
-    parts.push(await startSelfProfiler(context, threads));
-    return parts;
+      components.push(...(await startQueryFrontend(context, limits, backend)));
+    addGateway(context, components);
+    if (context.runs("query-frontend"))
+      components.push(await startMcp(context), await startRuler(context, limits));
+    if (context.runs("scraper")) components.push(await startScraper(context));
+    if (context.runs("monitor")) components.push(await startMonitor(context));
+    components.push(await startSelfProfiler(context, threads));
+    return components;
   }
 
   /**
    * Returns the services and routes to serve on the public port. They include the operator services
    * and pages, unless `-admin-server.mode` is `exclusive`.
    */
-  #publicContent(parts: readonly Part[], ui: Routes): ListenerContent {
+  #publicContent(components: readonly Component[], ui: Routes): ListenerContent {
     const { mode, httpListenPort } = this.#settings.adminServer;
     const hasMoved = mode === "exclusive";
-    const operator = operatorFunctions(parts, accessOnClientPort(this.#settings.adminServer));
+    const operator = operatorFunctions(components, accessOnClientPort(this.#settings.adminServer));
     return {
       services: [
-        ...parts.flatMap((part) => part.publicServices),
+        ...components.flatMap((component) => component.publicServices),
         ...(hasMoved ? movedServices(operator.services, httpListenPort) : []),
         ...clientFeatures({ hasRuler: this.#settings.ruler.enabled }),
       ],
-      routes: [ui, ...parts.flatMap((part) => part.routes), this.#operations({ probesOnly: hasMoved })],
+      routes: [
+        ui,
+        ...components.flatMap((component) => component.routes),
+        this.#operations({ probesOnly: hasMoved }),
+      ],
       operator: hasMoved ? undefined : operator,
-      observer: parts.find((part) => part.observer)?.observer,
+      observer: components.find((component) => component.observer)?.observer,
       callers: this.#settings.process,
     };
   }
 
-  #adminContent(parts: readonly Part[], ui: Routes): ListenerContent {
+  #adminContent(components: readonly Component[], ui: Routes): ListenerContent {
     return {
       services: [],
       routes: [ui, this.#operations({ probesOnly: false })],
-      operator: operatorFunctions(parts, accessOnAdminPort(this.#settings.adminServer)),
+      operator: operatorFunctions(components, accessOnAdminPort(this.#settings.adminServer)),
       callers: this.#settings.process,
     };
   }
@@ -402,10 +415,10 @@ export class HearthProcess implements AsyncDisposable {
   }
 }
 
-function operatorFunctions(parts: readonly Part[], access: OperatorAccess): OperatorFunctions {
+function operatorFunctions(components: readonly Component[], access: OperatorAccess): OperatorFunctions {
   return {
-    services: parts.flatMap((part) => part.operatorServices),
-    routes: parts.flatMap((part) => part.operatorRoutes),
+    services: components.flatMap((component) => component.operatorServices),
+    routes: components.flatMap((component) => component.operatorRoutes),
     access,
   };
 }

@@ -46,7 +46,7 @@ import {
 import { createLogger, MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
 import { DebugInfoStore } from "@hearth/tenant-store/debug-files";
-import { type MemoryLedger, Threads } from "@hearth/worker-pool";
+import { type MemoryPool, Threads } from "@hearth/worker-pool";
 import { maxCallMs } from "./call-limit.ts";
 import { mutualTlsSettings } from "./mutual-tls-settings.ts";
 import type { HearthSettings } from "./settings.ts";
@@ -54,7 +54,7 @@ import type { HearthSettings } from "./settings.ts";
 const THREAD_IDLE_MS = 30_000;
 
 /**
- * Holds everything that the parts of a process share: settings, the object store, metrics and
+ * Holds everything that the components of a process share: settings, the object store, metrics and
  * clients. This class opens the shared resources, and `HearthProcess` closes them by disposing of
  * {@link resources}.
  */
@@ -64,7 +64,7 @@ export class ProcessContext {
   readonly loadedSettings: HearthSettings;
   readonly logger: RootLogger;
   /** It is set before any service starts. */
-  memory: MemoryLedger | undefined;
+  memory: MemoryPool | undefined;
   readonly clock: Clock = systemClock;
   readonly random: Random = systemRandom;
   readonly registry: MetricRegistry;
@@ -73,8 +73,8 @@ export class ProcessContext {
   /** The connections of all ports. */
   readonly connections: OpenConnections;
   /**
-   * Owns the parts of this process and every resource that the process has opened. Disposing this
-   * stack closes them all in reverse order.
+   * Owns the components of this process and every resource that the process has opened. Disposing
+   * this stack closes them all in reverse order.
    */
   readonly resources: AsyncDisposableStack = new AsyncDisposableStack();
   readonly tasks: TaskGroup;
@@ -92,8 +92,8 @@ export class ProcessContext {
   readonly debugInfo: DebugInfoStore = new DebugInfoStore(this);
   readonly tenantSettings: TenantSettings = new TenantSettings(this);
   /**
-   * Owns the object store, so that the store is closed after all parts, even if it was opened later
-   * than they were.
+   * Owns the object store, so that the store is closed after all components, even if it was opened
+   * later than they were.
    */
   readonly #storage = new AsyncDisposableStack();
   readonly #pools = new Map<string, ServicePool>();
@@ -149,11 +149,11 @@ export class ProcessContext {
 
   /**
    * Returns the worker thread pool shared by the distributor and the segment writer, or an empty
-   * object if this process does not run both parts. Sharing a pool is cheaper than having two,
+   * object if this process does not run both components. Sharing a pool is cheaper than having two,
    * because every thread compiles and keeps its own copy of the code.
    *
-   * Resources are closed in reverse order, so call this before starting a part that uses the pool.
-   * Otherwise the pool would be closed while the part is still running.
+   * Resources are closed in reverse order, so call this before starting a component that uses the
+   * pool. Otherwise the pool would be closed while the component is still running.
    */
   ingestThreads(): { readonly threads?: Threads } {
     const { distributor, segmentWriter } = this.settings;
@@ -187,7 +187,7 @@ export class ProcessContext {
   /**
    * Returns the object store, opening it on first use. A process that never calls this method does
    * not need access to the bucket. The store is added to {@link resources}, and is closed after the
-   * parts that use it.
+   * components that use it.
    */
   openObjectStore(): Promise<ObjectStore> {
     this.#objectStore ??= this.#openObjectStore().catch((error: unknown) => {
@@ -208,7 +208,7 @@ export class ProcessContext {
     const store = this.#storage.use(await openObjectStore(storage, this, this.tasks.signal));
     const writes = this.runs("segment-writer") || this.runs("compaction-worker") || this.runs("metastore");
     if (storage.backend !== "filesystem") {
-      // The remaining parts can work without the bucket, and open it on demand.
+      // The remaining components can work without the bucket, and open it on demand.
       if (writes || this.runs("query-backend"))
         await checkAtStartup(store, writes ? "write" : "read", this, this.tasks.signal);
     } else {
@@ -328,8 +328,8 @@ export class ProcessContext {
   }
 
   /**
-   * Makes a running metastore's RPC services available to the other parts of this process. Call
-   * this before starting any part that uses the metastore.
+   * Makes a running metastore's RPC services available to the other components of this process.
+   * Call this before starting any component that uses the metastore.
    */
   addMetastore(metastore: MetastoreService): void {
     this.services.push(...metastore.services);
@@ -340,8 +340,8 @@ export class ProcessContext {
   }
 
   /**
-   * Connects {@link tenantDeletions} to the metastore. Call this before starting a part that keeps
-   * tenants' data outside of blocks. Later calls do nothing.
+   * Connects {@link tenantDeletions} to the metastore. Call this before starting a component that
+   * keeps tenants' data outside of blocks. Later calls do nothing.
    */
   async followDeletions(): Promise<void> {
     if (this.#deletionsClient) return;
@@ -354,8 +354,8 @@ export class ProcessContext {
   }
 
   /**
-   * Returns a transport for calling the `target` part. Calls stay in memory if this process runs
-   * that part, and otherwise go over the network to `address`.
+   * Returns a transport for calling the `target` component. Calls stay in memory if this process
+   * runs that component, and otherwise go over the network to `address`.
    *
    * Calls to the metastore are routed to its leader. If this process runs a metastore node, we call
    * that node's Raft group and ignore `address`, because the address could point to a different
@@ -383,7 +383,7 @@ export class ProcessContext {
 
   /**
    * Returns a pool of connections to all the processes that `address` resolves to. The pool is
-   * opened on first use and shared by all parts.
+   * opened on first use and shared by all components.
    */
   async openPool(address: string): Promise<ServicePool> {
     const known = this.#pools.get(address);

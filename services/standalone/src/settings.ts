@@ -22,8 +22,8 @@ const { workerMergeBytes, mergeWorkers, ...queryFields } = queryFrontendSettings
 const frontendFields = { ...queryFields, ...monitorSettings.fields, workerMergeBytes, mergeWorkers };
 
 /**
- * The schemas of all server settings. A process accepts every setting, regardless of which parts it
- * runs.
+ * The schemas of all server settings. A process accepts every setting, regardless of which
+ * components it runs.
  */
 export const schemas = {
   ...sharedSchemas,

@@ -95,7 +95,7 @@ function literally(text: string): string {
 }
 
 describe.each(PLACES)("an empty -target in $place", ({ nameOf, provide }) => {
-  it.each(["", ",", " "])("is refused: %j", (text) => {
+  it.each(["", ",", " "])("is rejected: %j", (text) => {
     const name = nameOf(schemas.process.fields.target) ?? "";
     expect(problemsFrom(provide([[name, text]]))).toEqual([
       expect.stringMatching(/^-target must not be empty: .*all, /u),
@@ -120,7 +120,7 @@ describe.each(PLACES)("an invalid value in $place", ({ nameOf, provide }) => {
 });
 
 describe.each(PLACES)("a variable that was not replaced in $place", ({ nameOf, provide }) => {
-  it("is refused for each setting, with a mention of -config.expand-env for those that take text", () => {
+  it("is rejected for each setting, with a mention of -config.expand-env for those that take text", () => {
     for (const { setting } of catalog.entries) {
       const name = nameOf(setting);
       if (name === undefined || setting.kind.name === "yaml") continue;

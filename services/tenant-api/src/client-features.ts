@@ -2,7 +2,7 @@ import { FeatureFlagsService } from "@hearth/proto/capabilities/v1";
 import { Version } from "@hearth/proto/version/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 
-/** The requests are empty, and strangers may send them. */
+/** The requests are empty, and unauthenticated clients may send them. */
 const OPTIONS = { roles: "none", readMaxBytes: 64 * 2 ** 10 } as const;
 
 /** Returns the services that tell clients which features and API version the server supports. */

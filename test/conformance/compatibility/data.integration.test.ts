@@ -21,7 +21,7 @@ import {
 } from "./frozen-release.ts";
 
 const TIMEOUT_MS = 180_000;
-/** Nobody answers a roll call here, so there is no need to wait for long. */
+/** Nobody responds to a liveness probe here, so there is no need to wait for long. */
 const QUICK_TAKEOVER = "-metastore.takeover-wait=1s";
 
 async function rebuild(dir: string): Promise<void> {
@@ -73,7 +73,7 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
   }
 
   it(
-    "gives the same answers, and the commands keep their exit codes and the fields of their JSON",
+    "gives the same results, and the commands keep their exit codes and the fields of their JSON",
     async () => {
       using folder = await unpack(version);
       await upgrade(folder.path, version);
@@ -96,7 +96,7 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
   );
 
   it(
-    "gives the same answers after compaction",
+    "gives the same results after compaction",
     async () => {
       using folder = await unpack(version);
       const inBucket = (pattern: string): string[] => globSync(pattern, { cwd: join(folder.path, "bucket") });
@@ -119,7 +119,7 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
   );
 
   it(
-    "gives the same answers after rebuild-index, from the bucket alone",
+    "gives the same results after rebuild-index, from the bucket alone",
     async () => {
       using folder = await unpack(version);
       await rebuild(folder.path);

@@ -25,8 +25,8 @@ const WITHOUT_WORKER = "-target=distributor,segment-writer,metastore,query-front
 /** Each tenant has its blocks in another form. `shop` also has all data other than profiles. */
 export const TENANTS = ["shop", "gathered", "sums-5m", "sums-1h", "busy"] as const;
 
-/** A claim is a lease that soon expires, and Hearth never reads a refused letter again. */
-const NOT_WRITTEN = new Set<TenantData>([TENANT_DATA.checkClaims, TENANT_DATA.refusedLetters]);
+/** A claim is a lease that soon expires, and Hearth never reads a rejected letter again. */
+const NOT_WRITTEN = new Set<TenantData>([TENANT_DATA.checkClaims, TENANT_DATA.rejectedLetters]);
 
 const CONFIG = `multitenancy_enabled: true
 limits:

@@ -54,7 +54,7 @@ export const operations: readonly Operation[] = Object.entries(description.paths
   })),
 );
 
-/** Ajv's strict mode refuses unknown keywords and references to missing schemas. */
+/** Ajv's strict mode rejects unknown keywords and references to missing schemas. */
 export const ajv = new Ajv2020({
   schemas: description.components["schemas"] ?? {},
   allowUnionTypes: true,

@@ -15,7 +15,7 @@ import { ajv, description, type Operation, operations, responseProblems } from "
 const TENANT = { "x-scope-orgid": "acme" };
 const HOUR_MS = 3_600_000;
 const JSON_BODY = { "content-type": "application/json" };
-/** Every port answers probes and signs people in, so these are not functions for operators. */
+/** Every port responds to probes and signs people in, so these are not functions for operators. */
 const EVERY_PORT_TAGS = new Set(["Probes", "Sign-in", "grpc.health.v1.Health"]);
 
 describe("the description", () => {
@@ -61,7 +61,7 @@ describe("a server", () => {
     });
     const uploads = [
       await send(operationOf("POST /ingest"), { headers: TENANT, body: "main;work 7\nmain 2\n" }),
-      // The route for PGO refuses profiles without start lines.
+      // The route for PGO rejects profiles without start lines.
       await fetch(`${server.url}/ingest?name=checkout&format=pprof`, {
         method: "POST",
         headers: TENANT,
@@ -104,7 +104,7 @@ describe("a server", () => {
     return fetch(`${server.url}${filled}?${query}`, { method, redirect: "manual", ...init });
   }
 
-  /** Sends the smallest request of an operation, which changes nothing or is refused. */
+  /** Sends the smallest request of an operation, which changes nothing or is rejected. */
   function sendEmpty(operation: Operation, headers: Record<string, string>): Promise<Response> {
     const isJson = operation.requestBody?.content["application/json"] !== undefined;
     return send(operation, {
@@ -152,7 +152,7 @@ describe("a server", () => {
     expect(wrong.map(({ route }) => route)).toEqual([]);
   });
 
-  it("answers each operation as described, and needs a tenant exactly where one is described", async () => {
+  it("responds to each operation as described, and needs a tenant exactly where one is described", async () => {
     const problems: string[] = [];
     for (const operation of operations.filter(isUnary)) {
       const { route, parameters = [] } = operation;
@@ -191,7 +191,7 @@ describe("a server", () => {
     ["hearth.v1.AnalysisService/CompareProfiles", { profileTypeId: profileType, a: selection, b: selection }],
     ["hearth.v1.ArrivalsService/ListArrivals", {}],
   ])(
-    "answers %s about a stored profile as described",
+    "responds to %s about a stored profile as described",
     async (method, request) => {
       const operation = operationOf(`POST /${method}`);
       expect(ajv.validate(operation.requestBody?.content["application/json"]?.schema ?? false, request)).toBe(

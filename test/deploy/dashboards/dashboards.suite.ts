@@ -34,7 +34,7 @@ const RARE_PANELS = new Set([
   "Blocks with deleted profiles",
   "Orphan sweeps",
   "Orphans left",
-  "Refused dead letters",
+  "Rejected dead letters",
 ]);
 const normalQueries = queries.filter(
   ({ name }) => !failureQueries.has(name) && !RARE_PANELS.has(name.split(" / ")[1]!),
@@ -154,7 +154,7 @@ describe.each([...INSTALLATIONS])("the healthy installation $name", (installatio
 
 describe("the variables", () => {
   it.each(dashboards)("of $title offer Hearth's namespaces, jobs and tenants", async (dashboard) => {
-    const parts = [
+    const components = [
       "compaction-worker",
       "distributor",
       "metastore",
@@ -162,7 +162,7 @@ describe("the variables", () => {
       "query-frontend",
       "segment-writer",
     ];
-    const jobs = parts.map((part) => `hearth-${part}`);
+    const jobs = components.map((component) => `hearth-${component}`);
     const tenants = dashboard.uid === "hearth-tenants" ? { tenant: ["ads", "scraped", "shop"] } : {};
     expect((await viewerOf({}).variables(dashboard)).options).toEqual({
       namespace: [NAMESPACE],
@@ -187,11 +187,11 @@ describe("the variables", () => {
 describe("the cluster's dashboards", () => {
   const viewer = (): Viewer => viewerOf({ namespace: NAMESPACE });
 
-  it("count the very first refusals, each once", async () => {
+  it("count the very first rejections, each once", async () => {
     const garbage = { tenant: "shop", profile: Buffer.from("garbage") };
     for (const options of [garbage, garbage, { tenant: "shop", token: "wrong" }])
       await push(site.pushUrl, options);
-    const name = "Overview / Is any being refused? / refused in 5 minutes";
+    const name = "Overview / Is any being rejected? / rejected in 5 minutes";
     await waitForValues(viewer(), [name], { sinceUnixMs: systemClock.nowMs(), above: 2 });
     expect(Object.values(await viewer().read(name))).toEqual([3]);
   });

@@ -26,9 +26,9 @@ export const FAILURES: readonly Failure[] = [
   {
     name: "clients send garbage, too much, or a wrong token",
     shownBy: [
-      "Overview / Is any being refused? / refused in 5 minutes",
+      "Overview / Is any being rejected? / rejected in 5 minutes",
       "Write path / Profiles not stored / {{outcome}}: {{reason}}",
-      "Write path / Pushes refused for their token / {{reason}}",
+      "Write path / Pushes rejected for their token / {{reason}}",
       "Tenants / Rejected profiles / {{tenant}}: {{reason}}",
       "Tenants / Throttled data / {{tenant}}: {{reason}}",
     ],
@@ -54,7 +54,7 @@ export const FAILURES: readonly Failure[] = [
     start: ({ receiver }) => (receiver.status = 503),
   },
   {
-    name: "the receiver refuses recorded samples",
+    name: "the receiver rejects recorded samples",
     shownBy: ["Read path / Windows given up / {{reason}}"],
     start: ({ receiver }) => (receiver.status = 400),
     end: ({ receiver }) => (receiver.status = 204),
@@ -63,7 +63,7 @@ export const FAILURES: readonly Failure[] = [
     name: "a segment disappears from the bucket",
     shownBy: [
       "Read path / Incomplete queries / incomplete",
-      "Read path / Damaged blocks / {{process}}",
+      "Read path / Corrupt blocks / {{process}}",
       "Metastore and compaction / Quarantined blocks / quarantined",
     ],
     async start({ pushUrl, buckets: { cluster: s3 } }) {
@@ -98,18 +98,18 @@ export const FAILURES: readonly Failure[] = [
   },
   {
     name: "a process gets another secret",
-    shownBy: ["Overview / Refused internal calls / {{process}}"],
+    shownBy: ["Overview / Rejected internal calls / {{process}}"],
     start: ({ dir }) => writeFileSync(join(dir, "secret-of-secured"), "fedcba9876543210".repeat(4)),
     // The readiness check calls the metastore.
     repeat: ({ secured }) => secured.waitUntilReady({ orLogs: /^/u }),
     end: ({ dir }) => writeFileSync(join(dir, "secret-of-secured"), FILES.secret),
   },
   {
-    name: "the bucket refuses requests",
+    name: "the bucket rejects requests",
     shownBy: [
       "Overview / Do queries fail? / failed in 5 minutes",
       "Overview / Bucket failures / {{operation}}",
-      "Tenants / Unanswered queries / {{tenant}}: {{status}}",
+      "Tenants / Unsuccessful queries / {{tenant}}: {{status}}",
     ],
     // Uploads of segments still work, so that queries keep needing data that is not cached.
     start({ buckets }) {
@@ -121,8 +121,8 @@ export const FAILURES: readonly Failure[] = [
   {
     name: "a slow bucket meets a burst of pushes and queries",
     shownBy: [
-      "Write path / Pushes refused by writers / refused",
-      "Read path / Reads refused by backends / refused",
+      "Write path / Pushes rejected by writers / rejected",
+      "Read path / Reads rejected by backends / rejected",
     ],
     start: ({ buckets }) => (buckets.cluster.plan = () => ({ delayMs: 1_500 })),
     repeat: ({ pushUrl, queryUrl }) =>
@@ -145,7 +145,7 @@ export const FAILURES: readonly Failure[] = [
     },
   },
   {
-    name: "the damaged follower falls behind",
+    name: "the corrupt follower falls behind",
     shownBy: ["Metastore and compaction / Replication lag / {{peer}}"],
     normalUpTo: 50,
   },

@@ -1,6 +1,6 @@
 /**
  * Starts everything that one Prometheus watches: a cluster with the labels that the chart's
- * ServiceMonitor gives it, a single process with those of the Compose file, and a stranger.
+ * ServiceMonitor gives it, a single process with those of the Compose file, and a foreign server.
  */
 import { once } from "node:events";
 import { copyFileSync, writeFileSync } from "node:fs";
@@ -13,7 +13,7 @@ import { S3TestServer } from "@hearth/testing";
 import { Cluster, TEST_CERTIFICATE } from "../../faults/cluster/cluster.ts";
 import { plantedFaults } from "../../overload/containment/planted-faults.ts";
 import { TYPE } from "../../integration/deletion/deletion-client.ts";
-import { type Part, PARTS } from "../../faults/durability/parts.ts";
+import { type Component, COMPONENTS } from "../../faults/durability/components.ts";
 import { ServerProcess } from "../../support/server-process.ts";
 import { KnownLoad, smallProfile } from "./known-load.ts";
 import { Prometheus, type Target } from "./prometheus.ts";
@@ -39,7 +39,7 @@ export const FILES = {
 };
 
 /** A Pyroscope that runs beside Hearth exports many of the same metrics. */
-const STRANGER_METRICS = `pyroscope_build_info{goversion="go1.25.1"} 1\nprocess_resident_memory_bytes 1\n`;
+const FOREIGN_METRICS = `pyroscope_build_info{goversion="go1.25.1"} 1\nprocess_resident_memory_bytes 1\n`;
 
 export type Site = Awaited<ReturnType<typeof startSite>>;
 
@@ -61,14 +61,19 @@ export async function startSite(dir: string, opened: AsyncDisposableStack) {
     await Cluster.start({ dir, sizes, flags, optionsOf: () => ({ env: plantedFaults(dir) }) }),
   );
   const secured = opened.use(await startSecuredFrontend(dir, cluster, flags));
-  const urlsOf = (part: Part): string[] => cluster.members(part).map(({ url }) => url);
+  const urlsOf = (component: Component): string[] => cluster.members(component).map(({ url }) => url);
 
   const prometheus = opened.use(
     await Prometheus.start(dir, [
-      ...PARTS.flatMap((part) => urlsOf(part).map((url, index) => podTarget(url, part, index))),
+      ...COMPONENTS.flatMap((component) =>
+        urlsOf(component).map((url, index) => podTarget(url, component, index)),
+      ),
       podTarget(secured.url, "query-frontend", sizes["query-frontend"]),
       { url: single.url, labels: { job: "hearth" } },
-      { url: await serve(opened, answerAsStranger), labels: { namespace: NAMESPACE, job: "pyroscope" } },
+      {
+        url: await serve(opened, respondAsForeignServer),
+        labels: { namespace: NAMESPACE, job: "pyroscope" },
+      },
     ]),
   );
   const urls = { push: urlsOf("distributor"), query: urlsOf("query-frontend") };
@@ -132,9 +137,9 @@ function startSecuredFrontend(
 ): Promise<ServerProcess> {
   copyFileSync(`${TEST_CERTIFICATE}.crt`, join(dir, "certificate"));
   const addresses = (["metastore", "query-backend", "distributor"] as const).map(
-    (part) =>
-      `-${part}.address=${cluster
-        .members(part)
+    (component) =>
+      `-${component}.address=${cluster
+        .members(component)
         .map(({ rpcAddress }) => rpcAddress)
         .join()}`,
   );
@@ -151,8 +156,8 @@ function startSecuredFrontend(
   });
 }
 
-const answerAsStranger: RequestListener = (_request, response) =>
-  response.setHeader("content-type", "text/plain; version=0.0.4").end(STRANGER_METRICS);
+const respondAsForeignServer: RequestListener = (_request, response) =>
+  response.setHeader("content-type", "text/plain; version=0.0.4").end(FOREIGN_METRICS);
 
 async function serve(opened: AsyncDisposableStack, listener: RequestListener): Promise<string> {
   const server = createServer(listener);
@@ -160,8 +165,10 @@ async function serve(opened: AsyncDisposableStack, listener: RequestListener): P
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** The Prometheus Operator names a job after its Service, and the chart has one for each part. */
-export function podTarget(url: string, part: Part, index: number): Target {
-  const job = `hearth-${part}`;
+/**
+ * The Prometheus Operator names a job after its Service, and the chart has one for each component.
+ */
+export function podTarget(url: string, component: Component, index: number): Target {
+  const job = `hearth-${component}`;
   return { url, labels: { namespace: NAMESPACE, job, service: job, pod: `${job}-${index}` } };
 }

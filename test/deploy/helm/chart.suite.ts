@@ -291,7 +291,7 @@ describe("the chart", () => {
     ["tls.clientCa.existingSecret=ca", "Client certificates need TLS"],
     [CLIENT_CERTIFICATES, "Set tls.probeSecret"],
     ["tls.existingSecret=tls,serviceMonitor.enabled=true", "Set serviceMonitor.tlsConfig.serverName"],
-  ])("refuses %s", async (values, message) => {
+  ])("rejects %s", async (values, message) => {
     await expect(render("--set", values)).rejects.toThrow(message);
   });
 });
@@ -315,7 +315,7 @@ if (pyroscopeChart !== undefined) {
   describe.each(globSync(join(pyroscopeChart, "{values*,ci/**/*values}.yaml")))(
     "the unmodified %s",
     (path) => {
-      it("works, or is refused with remedies", async () => {
+      it("works, or is rejected with remedies", async () => {
         expect(await render("--values", path).catch(String)).toMatch(
           /^kind: StatefulSet$|cannot be installed with these values:\n- /mu,
         );

@@ -136,7 +136,7 @@ describe("the eBPF profiler", () => {
     ["ebpf.tls.serverName=example.com", "Hearth serves plain HTTP"],
     ["ebpf.tenant=acme", "multi-tenancy is off"],
     ["ebpf.resources.requests.memory=2Gi", "Set ebpf.resources.limits.memory"],
-  ])("refuses %s", async (values, message) => {
+  ])("rejects %s", async (values, message) => {
     await expect(renderProfiler(values)).rejects.toThrow(message);
   });
 });

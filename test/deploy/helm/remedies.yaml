@@ -1,4 +1,4 @@
-# What the chart asks for when it refuses the values files of Pyroscope's chart.
+# What the chart asks for when it rejects the values files of Pyroscope's chart.
 pyroscope:
   image: { repository: hearth }
   persistence: { enabled: true }

@@ -6,8 +6,8 @@ healthy:
   objstore_bucket_operations_total{}: "0+60x30"
   process_start_time_seconds{}: "1x9 2x9 3x10"
   pyroscope_auth_last_reload_successful{file="tokens"}: "1x30"
-  pyroscope_auth_refusals_total{role="read"}: "0+60x30"
-  pyroscope_auth_refusals_total{role="write"}: "0x24 9x5"
+  pyroscope_auth_rejections_total{role="read"}: "0+60x30"
+  pyroscope_auth_rejections_total{role="write"}: "0x24 9x5"
   pyroscope_auth_token_expiry_timestamp_seconds{token="a"}: "1300000x30"
   pyroscope_clock_timestamp_seconds{}: "9+60x30"
   pyroscope_discarded_bytes_total{reason="rate_limited"}: "1x30"
@@ -22,7 +22,7 @@ healthy:
   pyroscope_metastore_raft_peer_match_index{peer="b"}: "0 50+60x29"
   pyroscope_metastore_raft_state{state="Leader"}: "1x30"
   pyroscope_metastore_raft_voters{}: "1x9 3x20"
-  pyroscope_query_backend_refused_reads_total{}: "1x30"
+  pyroscope_query_backend_rejected_reads_total{}: "1x30"
   pyroscope_query_frontend_incomplete_queries_total{}: "1x30"
   pyroscope_request_duration_seconds_bucket{route="ingest",le="+Inf"}: "0+60x30"
   pyroscope_request_duration_seconds_bucket{route="ingest",le="2.5"}: "0+60x30"
@@ -33,9 +33,9 @@ healthy:
   pyroscope_request_duration_seconds_count{route="querier_v1_querierservice_series",status_code="500"}: "0+1x30"
   pyroscope_ruler_lag_seconds{}: "0x30"
   pyroscope_ruler_missed_windows_total{reason="invalid"}: "0+1x30"
-  pyroscope_ruler_missed_windows_total{reason="refused"}: "1x30"
+  pyroscope_ruler_missed_windows_total{reason="rejected"}: "1x30"
   pyroscope_runtime_config_last_reload_successful{}: "1x30"
-  pyroscope_segment_writer_refused_pushes_total{}: "1x30"
+  pyroscope_segment_writer_rejected_pushes_total{}: "1x30"
   pyroscope_segment_writer_store_metadata_dlq{}: "1x30"
   pyroscope_tls_certificate_expiry_timestamp_seconds{certificate="http"}: "700000x30"
   pyroscope_tls_last_reload_successful{certificate="http"}: "1x28 0x1"
@@ -71,9 +71,9 @@ HearthQueriesFailing:
 HearthQueriesIncomplete:
   pyroscope_query_frontend_incomplete_queries_total{}: "0+60x30"
 HearthWritersOverloaded:
-  pyroscope_segment_writer_refused_pushes_total{}: "0+60x30"
+  pyroscope_segment_writer_rejected_pushes_total{}: "0+60x30"
 HearthBackendsOverloaded:
-  pyroscope_query_backend_refused_reads_total{}: "0+60x30"
+  pyroscope_query_backend_rejected_reads_total{}: "0+60x30"
 HearthThreadsStuck, for good:
   pyroscope_thread_stall_seconds{role="query"}: "0+60x30"
 HearthThreadsStuck, again and again:
@@ -82,16 +82,16 @@ HearthTenantThrottled:
   pyroscope_discarded_bytes_total{reason="rate_limited"}: "0+60x30"
 HearthOverridesInvalid:
   pyroscope_runtime_config_last_reload_successful{}: "0x30"
-HearthPushesRefused:
-  pyroscope_auth_refusals_total{role="write"}: "0+1x30"
+HearthPushesRejected:
+  pyroscope_auth_rejections_total{role="write"}: "0+1x30"
 HearthTokenExpiring, soon:
   pyroscope_auth_token_expiry_timestamp_seconds{token="a"}: "1200000x30"
 HearthTokenExpiring, already:
   pyroscope_auth_token_expiry_timestamp_seconds{token="a"}: "60x30"
 HearthAuthFileInvalid:
   pyroscope_auth_last_reload_successful{file="tokens"}: "0x30"
-HearthInternalTokenRefused:
-  pyroscope_auth_internal_refusals_total{direction="outgoing"}: "0+9x30"
+HearthInternalTokenRejected:
+  pyroscope_auth_internal_rejections_total{direction="outgoing"}: "0+9x30"
 HearthCertificateExpiring:
   pyroscope_tls_certificate_expiry_timestamp_seconds{certificate="raft"}: "600000x30"
 HearthCertificateInvalid:
@@ -102,8 +102,8 @@ HearthBucketNotOwned:
   pyroscope_metastore_bucket_owned{}: "0x30"
 HearthDeadLetters:
   pyroscope_segment_writer_store_metadata_dlq{}: "0+60x30"
-HearthDeadLettersRefused:
-  pyroscope_metastore_dlq_recovery_attempts_total{status="refused"}: "_x20 1x10"
+HearthDeadLettersRejected:
+  pyroscope_metastore_dlq_recovery_attempts_total{status="rejected"}: "_x20 1x10"
 HearthMetastoreNoLeader:
   pyroscope_metastore_raft_state{state="Leader"}: "1x25 stale"
 HearthMetastoreGroupShrunk, by nodes that were removed and stopped:
@@ -138,4 +138,4 @@ HearthOrphansLeft, after a day:
 HearthRecordingRulesBehind:
   pyroscope_ruler_lag_seconds{}: "0+60x30"
 HearthRecordedSamplesLost:
-  pyroscope_ruler_missed_windows_total{reason="refused"}: "1x24 2x5"
+  pyroscope_ruler_missed_windows_total{reason="rejected"}: "1x24 2x5"

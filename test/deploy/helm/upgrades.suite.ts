@@ -65,7 +65,7 @@ describe("an upgrade", () => {
     expect(servicesNamed(await upgrade([existing], ...balanced), "hearth")).toMatchObject([existing]);
   });
 
-  it("is refused if it would leave the index behind", async () => {
+  it("is rejected if it would leave the index behind", async () => {
     expect(await stepsOf(onBucket, MICROSERVICES)).toMatch(
       /scale statefulset hearth --[^]*exec hearth-metastore-0 /u,
     );

@@ -5,7 +5,7 @@ import { hashToken, newToken } from "@hearth/auth";
 import { systemRandom } from "@hearth/runtime";
 
 import { TEST_CERTIFICATE } from "../../faults/cluster/cluster.ts";
-import { describeLoad, judgeLoad } from "../../faults/cluster/load-report.ts";
+import { describeLoad, checkLoad } from "../../faults/cluster/load-report.ts";
 import { SteadyLoad } from "../../faults/cluster/steady-load.ts";
 import { push, queryStored, TENANT } from "../../faults/durability/client.ts";
 import { imageValues, type Images } from "./images.ts";
@@ -51,7 +51,7 @@ export async function testAuthentication(release: Release, images: Images): Prom
   await during("remove anonymous, add a secret", () =>
     distribute(namespace, { tokens: [oldToken], sharedSecrets: [oldSecret, secret] }),
   );
-  await expectRefusal(proxy.url, undefined);
+  await expectRejection(proxy.url, undefined);
   await during("add a token, swap the secrets", () =>
     distribute(namespace, { tokens: [oldToken, token], sharedSecrets: [secret, oldSecret] }),
   );
@@ -59,18 +59,18 @@ export async function testAuthentication(release: Release, images: Images): Prom
   await during("remove the old token and secret", () =>
     distribute(namespace, { tokens: [token], sharedSecrets: [secret] }),
   );
-  await expectRefusal(proxy.url, oldToken);
+  await expectRejection(proxy.url, oldToken);
 
   const report = await load.finish();
   say(describeLoad(report));
   assert.deepEqual(report.offenses, []);
   assert.deepEqual(await namespace.pods(), pods, "rotation must not restart any pod");
   for (const { name } of pods) assert.doesNotMatch(await namespace.kubectl("logs", name), /internal token/u);
-  await step("call the internal ports as a stranger", () => expectClosedPorts(namespace));
+  await step("call the internal ports as an unauthenticated client", () => expectClosedPorts(namespace));
   await step("helm test", () => release.test());
   await checkTls(release);
   // A busy machine may miss the limits on latency, which should not hide the results above.
-  assert.deepEqual(judgeLoad(report), []);
+  assert.deepEqual(checkLoad(report), []);
 }
 
 function filesOf({ tokens, sharedSecrets, admitsAnonymous }: Credentials): Record<string, string> {
@@ -96,9 +96,9 @@ async function distribute(namespace: Namespace, credentials: Credentials): Promi
     await eventually(async () => assert.equal(await reloadsOf(name), count + 2));
 }
 
-async function expectRefusal(url: string, token: string | undefined): Promise<void> {
-  await assert.rejects(push(url, [{ service: "refused", second: 1 }], { token }), { status: 401 });
-  await assert.rejects(queryStored(url, "refused", 1, { token }), { status: 401 });
+async function expectRejection(url: string, token: string | undefined): Promise<void> {
+  await assert.rejects(push(url, [{ service: "rejected", second: 1 }], { token }), { status: 401 });
+  await assert.rejects(queryStored(url, "rejected", 1, { token }), { status: 401 });
 }
 
 async function expectClosedPorts(namespace: Namespace): Promise<void> {

@@ -49,19 +49,19 @@ export async function testModeSwitch(release: Release, images: Images): Promise<
 }
 
 /**
- * Checks that Helm refuses the change, and then runs the commands in its message as printed. We
+ * Checks that Helm rejects the change, and then runs the commands in its message as printed. We
  * leave out the last step, so that the next switch has to deal with outdated volumes.
  */
 async function followSteps(release: Release, changes: Readonly<Record<string, unknown>>): Promise<void> {
   const { namespace } = release;
   const pods = await namespace.pods();
-  const refusal = await release.submit(changes).then(() => "Helm accepted the switch", String);
-  assert.match(refusal, /would start without the index/u);
+  const rejection = await release.submit(changes).then(() => "Helm accepted the switch", String);
+  assert.match(rejection, /would start without the index/u);
   assert.deepEqual(await namespace.pods(), pods);
 
   const folder = temporaryFolder("switch");
   try {
-    for (const text of refusal.split("\n* ").slice(1, -1)) {
+    for (const text of rejection.split("\n* ").slice(1, -1)) {
       if (text.includes("`helm upgrade` again")) await release.submit(changes);
       if (text.includes("aws s3 sync"))
         await namespace.kubectl("cp", `${join(folder.path, "hearth-profiles")}/.`, `s3:${BUCKET_DIR}`);

@@ -14,7 +14,7 @@ import { parseArgs } from "node:util";
 
 import { systemClock } from "@hearth/runtime";
 
-import { describeLoad, judgeLoad } from "../../faults/cluster/load-report.ts";
+import { describeLoad, checkLoad } from "../../faults/cluster/load-report.ts";
 import { SteadyLoad } from "../../faults/cluster/steady-load.ts";
 import { earlierSources } from "../../support/last-release.ts";
 import { testAuthentication } from "./authentication.ts";
@@ -81,7 +81,7 @@ async function testSingleBinary(release: Release): Promise<void> {
   say(describeLoad(report));
   // With a single pod, downtime during a restart is expected. We therefore disable the latency
   // limits, but still check that no data was lost.
-  assert.deepEqual(judgeLoad(report, { p99Ms: Infinity, maxMs: Infinity }), []);
+  assert.deepEqual(checkLoad(report, { p99Ms: Infinity, maxMs: Infinity }), []);
 }
 
 async function testMicroservices(release: Release): Promise<void> {
@@ -102,7 +102,7 @@ async function testMicroservices(release: Release): Promise<void> {
   await disruptMicroservices(release, load);
   const report = await load.finish();
   say(describeLoad(report));
-  assert.deepEqual(judgeLoad(report), []);
+  assert.deepEqual(checkLoad(report), []);
 }
 
 async function testLostIndex(release: Release): Promise<void> {
@@ -121,7 +121,7 @@ async function testLostIndex(release: Release): Promise<void> {
 
   await step("lose the index, and rebuild it", () => rebuildLostIndex(release));
   const { offenses } = await step("find every profile again", () => load.finish());
-  assert.deepEqual(judgeLoad({ ...report, offenses }), []);
+  assert.deepEqual(checkLoad({ ...report, offenses }), []);
   await step("helm test", () => release.test());
 }
 

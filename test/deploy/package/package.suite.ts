@@ -320,7 +320,7 @@ describe.each(users)("the installed server on Node $nodeVersion", (user) => {
     expect(threads.filter((name) => !loaded.includes(`/${name}\n`))).toEqual([]);
   });
 
-  it("answers the client commands and MCP", async () => {
+  it("serves the client commands and MCP", async () => {
     await using session = await shopSession(server.url, emptyFolder(user.path("client")));
     const env = { ...user.env, ...session.env };
     const masks = [[join(import.meta.dirname, "..", "..", "integration", "cli"), "$TESTS"]] as const;

@@ -1,14 +1,14 @@
 import { join } from "node:path";
 
-import { type Part, PARTS } from "../durability/parts.ts";
+import { type Component, COMPONENTS } from "../durability/components.ts";
 import { replayFlags, type ServerOptions, ServerProcess } from "../../support/server-process.ts";
 import { stablePorts } from "../../support/stable-ports.ts";
 import { type NameServer, startNameServer } from "./name-server.ts";
 
 export interface ClusterOptions extends Pick<ServerOptions, "isTuned"> {
   readonly dir: string;
-  /** How many processes to run for each part. Defaults to 1. */
-  readonly sizes: Partial<Record<Part, number>>;
+  /** How many processes to run for each component. Defaults to 1. */
+  readonly sizes: Partial<Record<Component, number>>;
   /** Flags passed to every process. They must include the bucket configuration. */
   readonly flags: readonly string[];
   /** The entry point of the build that the first processes run. Later ones run this clone. */
@@ -19,7 +19,7 @@ export interface ClusterOptions extends Pick<ServerOptions, "isTuned"> {
    */
   readonly listsOnlyReady?: boolean;
   /** Returns further options of one process. Its flags and variables are added to the others. */
-  readonly optionsOf?: (part: Part, index: number) => Omit<ServerOptions, "dir">;
+  readonly optionsOf?: (component: Component, index: number) => Omit<ServerOptions, "dir">;
 }
 
 /** The process counts for a small cluster that can survive the loss of any one process. */
@@ -59,7 +59,7 @@ export const mutualTlsFlags = ["-server.grpc-tls", "-metastore.raft.tls"].flatMa
  */
 export class Cluster implements AsyncDisposable {
   readonly #options: ClusterOptions;
-  readonly #members = new Map<string, ServerProcess[]>(PARTS.map((part) => [part, []]));
+  readonly #members = new Map<string, ServerProcess[]>(COMPONENTS.map((component) => [component, []]));
   /**
    * The display name of every process that this cluster has started, including processes that have
    * since stopped.
@@ -86,8 +86,8 @@ export class Cluster implements AsyncDisposable {
     this.#options = options;
   }
 
-  members(part: Part): readonly ServerProcess[] {
-    return this.#members.get(part)!;
+  members(component: Component): readonly ServerProcess[] {
+    return this.#members.get(component)!;
   }
 
   /** The most recent output of each process, for inclusion in test failure messages. */
@@ -96,13 +96,13 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Scales a part up or down to `count` processes. Scaling down stops the highest-numbered
+   * Scales a component up or down to `count` processes. Scaling down stops the highest-numbered
    * processes.
    */
-  async scale(part: Part, count: number): Promise<void> {
-    const members = this.#members.get(part)!;
+  async scale(component: Component, count: number): Promise<void> {
+    const members = this.#members.get(component)!;
     await Promise.all(members.splice(count).map((member) => stop(member, "SIGTERM")));
-    while (members.length < count) await this.#launch(part, members.length);
+    while (members.length < count) await this.#launch(component, members.length);
     await Promise.all(members.map((member) => member.waitUntilReady()));
   }
 
@@ -110,17 +110,17 @@ export class Cluster implements AsyncDisposable {
    * Stops a process with the given signal, starts a replacement, and waits for the replacement to
    * become ready.
    */
-  async restart(part: Part, index: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
-    const member = await this.replace(part, index, signal);
-    if (this.#options.listsOnlyReady && part !== "metastore") this.#unlisted.add(member);
+  async restart(component: Component, index: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
+    const member = await this.replace(component, index, signal);
+    if (this.#options.listsOnlyReady && component !== "metastore") this.#unlisted.add(member);
     await member.waitUntilReady();
     this.#unlisted.delete(member);
   }
 
   /** Like {@link restart}, but for a replacement that may never become ready. */
-  async replace(part: Part, index: number, signal: "SIGTERM" | "SIGKILL"): Promise<ServerProcess> {
-    await stop(this.members(part)[index]!, signal);
-    return this.#launch(part, index);
+  async replace(component: Component, index: number, signal: "SIGTERM" | "SIGKILL"): Promise<ServerProcess> {
+    await stop(this.members(component)[index]!, signal);
+    return this.#launch(component, index);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -137,35 +137,43 @@ export class Cluster implements AsyncDisposable {
     );
     while (this.#raftPeers.length < (sizes.metastore ?? 1))
       this.#raftPeers.push(`127.0.0.1:${await this.#newPort()}`);
-    for (const part of PARTS) for (let n = 0; n < (sizes[part] ?? 1); n++) await this.#launch(part, n);
+    for (const component of COMPONENTS)
+      for (let n = 0; n < (sizes[component] ?? 1); n++) await this.#launch(component, n);
     for (const member of this.#history.keys()) await member.waitUntilReady();
     this.#isStarted = true;
   }
 
-  async #launch(part: Part, index: number): Promise<ServerProcess> {
-    const members = this.#members.get(part)!;
+  async #launch(component: Component, index: number): Promise<ServerProcess> {
+    const members = this.#members.get(component)!;
     const before = members[index];
     const addresses = ["metastore", "segment-writer", "query-backend", "distributor"].map(
       (callee) => `-${callee}.address=dnssrvnoa+_grpc._tcp.${callee}.hearth.test`,
     );
     const peers = this.#raftPeers;
     const raft =
-      part === "metastore" && peers.length > 1
+      component === "metastore" && peers.length > 1
         ? [`-metastore.raft.server-id=${peers[index]}`, `-metastore.raft.bootstrap-peers=${peers.join()}`]
         : [];
-    const { flags = [], env, ...own } = this.#options.optionsOf?.(part, index) ?? {};
+    const { flags = [], env, ...own } = this.#options.optionsOf?.(component, index) ?? {};
     const nodeOptions = [this.#names?.env["NODE_OPTIONS"], env?.["NODE_OPTIONS"]].join(" ").trim();
     const member = await ServerProcess.launch({
       ...own,
-      dir: join(this.#options.dir, `${part}-${index}`),
-      flags: [...replayFlags, `-target=${part}`, ...addresses, ...raft, ...this.#options.flags, ...flags],
+      dir: join(this.#options.dir, `${component}-${index}`),
+      flags: [
+        ...replayFlags,
+        `-target=${component}`,
+        ...addresses,
+        ...raft,
+        ...this.#options.flags,
+        ...flags,
+      ],
       ports: { http: before ? portOf(before.url) : await this.#newPort(), rpc: await this.#newPort() },
       isTuned: this.#options.isTuned,
       build: this.#isStarted ? undefined : this.#options.earlierBuild,
       env: { ...env, NODE_OPTIONS: nodeOptions },
     });
     members[index] = member;
-    this.#history.set(member, `${part}-${index} at ${member.rpcAddress}`);
+    this.#history.set(member, `${component}-${index} at ${member.rpcAddress}`);
     return member;
   }
 

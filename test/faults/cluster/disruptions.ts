@@ -1,6 +1,6 @@
 import { systemClock } from "@hearth/runtime";
 
-import { type Part, PARTS } from "../durability/parts.ts";
+import { type Component, COMPONENTS } from "../durability/components.ts";
 import { waitUntil } from "../../support/wait-until.ts";
 import { type Cluster, metricOf } from "./cluster.ts";
 
@@ -26,20 +26,20 @@ const FREEZE_MS = 11_000;
 const MIN_READY_MS = 1_500;
 
 export const disruptions: readonly Disruption[] = [
-  ...PARTS.map((part) => ({
-    name: `restart each ${part}`,
+  ...COMPONENTS.map((component) => ({
+    name: `restart each ${component}`,
     isGraceful: true,
-    run: (cluster: Cluster) => restartEach(cluster, part),
+    run: (cluster: Cluster) => restartEach(cluster, component),
   })),
-  ...PARTS.map((part) => ({
-    name: `kill a ${part}`,
+  ...COMPONENTS.map((component) => ({
+    name: `kill a ${component}`,
     isGraceful: false,
-    run: async (cluster: Cluster) => cluster.restart(part, await busiest(cluster, part), "SIGKILL"),
+    run: async (cluster: Cluster) => cluster.restart(component, await busiest(cluster, component), "SIGKILL"),
   })),
-  ...(["metastore", "segment-writer", "query-backend"] as const).map((part) => ({
-    name: `freeze a ${part}`,
+  ...(["metastore", "segment-writer", "query-backend"] as const).map((component) => ({
+    name: `freeze a ${component}`,
     isGraceful: false,
-    run: (cluster: Cluster) => freeze(cluster, part),
+    run: (cluster: Cluster) => freeze(cluster, component),
   })),
   ...(
     [
@@ -48,64 +48,68 @@ export const disruptions: readonly Disruption[] = [
       ["query-backend", 3],
       ["query-backend", 1],
     ] as const
-  ).map(([part, count]) => ({
-    name: `scale ${part}s to ${count}`,
+  ).map(([component, count]) => ({
+    name: `scale ${component}s to ${count}`,
     isGraceful: true,
-    run: (cluster: Cluster) => scale(cluster, part, count),
+    run: (cluster: Cluster) => scale(cluster, component, count),
   })),
 ];
 
-/** The metric that `busiest` compares in order to find the busiest process of each part. */
-const WORK: Partial<Record<Part, string>> = {
+/** The metric that `busiest` compares in order to find the busiest process of each component. */
+const WORK: Partial<Record<Component, string>> = {
   metastore: 'pyroscope_metastore_raft_state{state="Leader"}',
   "segment-writer": "pyroscope_segment_writer_flushes_total",
   "query-backend": "pyroscope_query_backend_read_duration_seconds_count",
 };
 
-/** Restarts the processes of a part one by one, beginning with the index `from`. */
-export async function restartEach(cluster: Cluster, part: Part, { from = 0 } = {}): Promise<void> {
-  for (let index = from; index < cluster.members(part).length; index++) {
-    await cluster.restart(part, index, "SIGTERM");
+/** Restarts the processes of a component one by one, beginning with the index `from`. */
+export async function restartEach(cluster: Cluster, component: Component, { from = 0 } = {}): Promise<void> {
+  for (let index = from; index < cluster.members(component).length; index++) {
+    await cluster.restart(component, index, "SIGTERM");
     await systemClock.sleep(MIN_READY_MS);
   }
 }
 
 /**
- * Finds the busiest process that runs `part`, suspends it for a while, and then replaces it. This
- * simulates the loss of a machine: the process stops responding, but its connections stay open.
+ * Finds the busiest process that runs `component`, suspends it for a while, and then replaces it.
+ * This simulates the loss of a machine: the process stops responding, but its connections stay
+ * open.
  */
-async function freeze(cluster: Cluster, part: Part): Promise<void> {
-  const index = await busiest(cluster, part);
-  process.kill(cluster.members(part)[index]!.pid, "SIGSTOP");
+async function freeze(cluster: Cluster, component: Component): Promise<void> {
+  const index = await busiest(cluster, component);
+  process.kill(cluster.members(component)[index]!.pid, "SIGSTOP");
   await systemClock.sleep(FREEZE_MS);
-  await cluster.restart(part, index, "SIGKILL");
+  await cluster.restart(component, index, "SIGKILL");
 }
 
-async function scale(cluster: Cluster, part: Part, count: number): Promise<void> {
-  const before = cluster.members(part).length;
-  await cluster.scale(part, count);
-  if (count > before) await busiest(cluster, part, before);
+async function scale(cluster: Cluster, component: Component, count: number): Promise<void> {
+  const before = cluster.members(component).length;
+  await cluster.scale(component, count);
+  if (count > before) await busiest(cluster, component, before);
 }
 
 /**
- * Returns the index of the busiest process that runs `part`, ignoring indexes below `from`. Waits
- * until at least one of these processes has done some work. If `WORK` has no metric for the part,
- * simply returns `from`.
+ * Returns the index of the busiest process that runs `component`, ignoring indexes below `from`.
+ * Waits until at least one of these processes has done some work. If `WORK` has no metric for the
+ * component, simply returns `from`.
  */
-async function busiest(cluster: Cluster, part: Part, from = 0): Promise<number> {
-  const metric = WORK[part];
+async function busiest(cluster: Cluster, component: Component, from = 0): Promise<number> {
+  const metric = WORK[component];
   if (metric === undefined) return from;
   let work: number[] = [];
   const hasWork = async (): Promise<boolean> => {
     await systemClock.sleep(200);
     work = await Promise.all(
       cluster
-        .members(part)
+        .members(component)
         .slice(from)
         .map((member) => metricOf(member, metric)),
     );
     return Math.max(...work) > 0;
   };
-  await waitUntil(hasWork, { timeoutMs: 60_000, what: () => `a ${part} from number ${from} on has work` });
+  await waitUntil(hasWork, {
+    timeoutMs: 60_000,
+    what: () => `a ${component} from number ${from} on has work`,
+  });
   return from + work.indexOf(Math.max(...work));
 }

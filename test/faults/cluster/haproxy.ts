@@ -20,8 +20,8 @@ export async function startHaproxy(
   { command, dir }: { readonly command: string; readonly dir: string },
 ): Promise<{ readonly url: string } & AsyncDisposable> {
   const bind = `127.0.0.1:${(await stablePorts(1))[0]}`;
-  const hostsOf = (part: PublicService): string[] =>
-    cluster.members(part).map(({ url }) => new URL(url).host);
+  const hostsOf = (component: PublicService): string[] =>
+    cluster.members(component).map(({ url }) => new URL(url).host);
   const servers = { distributor: hostsOf("distributor"), "query-frontend": hostsOf("query-frontend") };
   const file = join(dir, "haproxy.cfg");
   writeFileSync(file, haproxyConfig({ bind, servers, checksReadiness: true }));
@@ -35,7 +35,7 @@ export async function startHaproxy(
   };
   const url = `http://${bind}`;
   try {
-    const answers = (): Promise<boolean> =>
+    const responds = (): Promise<boolean> =>
       fetch(`${url}/grpc.health.v1.Health/Check`, {
         method: "POST",
         headers: { "content-type": "application/json" },
@@ -44,7 +44,7 @@ export async function startHaproxy(
         ({ ok }) => ok,
         () => false,
       );
-    await waitUntil(answers, { timeoutMs: 20_000, what: () => `haproxy answers\n${logs}` });
+    await waitUntil(responds, { timeoutMs: 20_000, what: () => `haproxy responds\n${logs}` });
   } catch (error) {
     await close();
     throw error;

@@ -41,14 +41,14 @@ export interface InterruptionLimits {
  *
  * @returns a description of each problem, or an empty array if the run passed.
  */
-export function judgeLoad(
+export function checkLoad(
   { acknowledgedCount, requests, offenses }: LoadReport,
   { p99Ms, maxMs }: InterruptionLimits = { p99Ms: 3_000, maxMs: 10_000 },
 ): string[] {
   const problems = [...offenses];
   if (acknowledgedCount === 0) problems.push("no push was acknowledged");
   const pushes = requests.filter(({ kind }) => kind === "push");
-  for (const [name, records] of Object.entries({ all: pushes, repeated: pushes.filter(wasRepeated) })) {
+  for (const [name, records] of Object.entries({ all: pushes, retried: pushes.filter(wasRetried) })) {
     const { p99 } = figuresOf(records.map(({ durationMs }) => durationMs));
     if (p99 > p99Ms)
       problems.push(`${name} pushes took ${seconds(p99)} at p99; the limit is ${seconds(p99Ms)}`);
@@ -68,7 +68,7 @@ export function describeLoad({ acknowledgedCount, requests }: LoadReport): strin
   const phases = Array.from(
     Map.groupBy(requests, ({ phase }) => phase),
     ([phase, records]) => {
-      const error = records.find(wasRepeated)?.errors[0]?.replaceAll(/\s+/gu, " ").slice(0, 200);
+      const error = records.find(wasRetried)?.errors[0]?.replaceAll(/\s+/gu, " ").slice(0, 200);
       return describePhase(phase, records) + (error === undefined ? "" : `\n    ${error}`);
     },
   );
@@ -81,12 +81,12 @@ function describePhase(name: string, requests: readonly RequestRecord[]): string
   const columns = (["push", "query"] as const).map((kind) => {
     const records = requests.filter((record) => record.kind === kind);
     const { count, p99, max } = figuresOf(records.map(({ durationMs }) => durationMs));
-    return `${kind}: ${count}, ${records.filter(wasRepeated).length} repeated, p99 ${seconds(p99)}, max ${seconds(max)}`;
+    return `${kind}: ${count}, ${records.filter(wasRetried).length} retried, p99 ${seconds(p99)}, max ${seconds(max)}`;
   });
   return [name.padEnd(36), ...columns.map((column) => column.padEnd(48))].join(" ").trimEnd();
 }
 
-function wasRepeated({ errors }: RequestRecord): boolean {
+function wasRetried({ errors }: RequestRecord): boolean {
   return errors.length > 0;
 }
 

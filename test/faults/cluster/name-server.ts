@@ -9,13 +9,13 @@ export interface NameServer extends AsyncDisposable {
 }
 
 /**
- * Starts a DNS server that answers every query with SRV records for 127.0.0.1. It stands in for
+ * Starts a DNS server that responds to every query with SRV records for 127.0.0.1. It stands in for
  * Kubernetes headless services, except that instances are distinguished by port rather than by pod
  * address.
  */
 export async function startNameServer(portsOf: (name: string) => readonly number[]): Promise<NameServer> {
   const socket = createSocket("udp4", (query, from) =>
-    socket.send(answer(query, portsOf), from.port, from.address),
+    socket.send(respond(query, portsOf), from.port, from.address),
   );
   await once(socket.bind(0, "127.0.0.1"), "listening");
   const preload = `process.getBuiltinModule("dns").setServers(["127.0.0.1:${socket.address().port}"])`;
@@ -26,7 +26,7 @@ export async function startNameServer(portsOf: (name: string) => readonly number
 }
 
 /** Builds the response to a DNS query. See RFC 1035 §4.1 for the message format. */
-function answer(query: Buffer, portsOf: (name: string) => readonly number[]): Buffer {
+function respond(query: Buffer, portsOf: (name: string) => readonly number[]): Buffer {
   const labels: string[] = [];
   let at = HEADER_BYTES;
   for (; query[at]; at += query[at]! + 1) labels.push(query.toString("latin1", at + 1, at + 1 + query[at]!));

@@ -20,7 +20,7 @@ import { replayCoreCases } from "./core-cases.ts";
 import { disruptions } from "./disruptions.ts";
 import { findHaproxy, startHaproxy } from "./haproxy.ts";
 import { LIVE_MEMORY_ENV } from "./live-memory.ts";
-import { describeLoad, judgeLoad } from "./load-report.ts";
+import { describeLoad, checkLoad } from "./load-report.ts";
 import { print } from "./print.ts";
 import { trySlowBucket } from "./slow-bucket.ts";
 import { SteadyLoad } from "./steady-load.ts";
@@ -86,7 +86,7 @@ async function disruptUnderLoad(cluster: Cluster, url: string): Promise<string[]
   const avoidable = report.requests.filter(({ phase, errors }) => graceful.has(phase) && errors.length > 0);
   return [
     ...failures,
-    ...judgeLoad(report),
+    ...checkLoad(report),
     ...avoidable.map(({ phase, errors }) => `${phase}: a request failed: ${errors[0]}`),
   ];
 }

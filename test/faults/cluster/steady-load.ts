@@ -55,7 +55,7 @@ interface Service {
  * ```ts
  * await using load = SteadyLoad.start({ url });
  * await load.during("kill a writer", () => killWriter());
- * const problems = judgeLoad(await load.finish());
+ * const problems = checkLoad(await load.finish());
  * ```
  */
 export class SteadyLoad implements AsyncDisposable {

@@ -3,15 +3,15 @@ import { join } from "node:path";
 import { BLOCK_FORMATS } from "@hearth/block";
 import { systemClock } from "@hearth/runtime";
 
-import type { Part } from "../durability/parts.ts";
+import type { Component } from "../durability/components.ts";
 import { runProgram } from "../../support/commands.ts";
 import { waitUntil } from "../../support/wait-until.ts";
 import { type Cluster, metricOf } from "./cluster.ts";
 import { type Disruption, restartEach } from "./disruptions.ts";
 
 /** The worst order for an upgrade: those who write blocks come before those who read them. */
-const WRITERS_FIRST: readonly Part[] = ["distributor", "segment-writer", "metastore", "query-frontend"];
-const READERS: readonly Part[] = ["compaction-worker", "query-backend"];
+const WRITERS_FIRST: readonly Component[] = ["distributor", "segment-writer", "metastore", "query-frontend"];
+const READERS: readonly Component[] = ["compaction-worker", "query-backend"];
 /**
  * Longer than a metastore node needs to hear all heartbeats, and than a segment waits for a merge.
  */
@@ -32,8 +32,12 @@ export async function buildEarlier(sources: string): Promise<string> {
   return join(sources, "dist", "start.js");
 }
 
-function upgradeEach(part: Part): Disruption {
-  return { name: `upgrade each ${part}`, isGraceful: true, run: (cluster) => restartEach(cluster, part) };
+function upgradeEach(component: Component): Disruption {
+  return {
+    name: `upgrade each ${component}`,
+    isGraceful: true,
+    run: (cluster) => restartEach(cluster, component),
+  };
 }
 
 async function waitForNewestFormat(cluster: Cluster): Promise<void> {

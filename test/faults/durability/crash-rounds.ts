@@ -4,8 +4,8 @@ import { ServerProcess, type ServerOptions } from "../../support/server-process.
 import { waitUntil } from "../../support/wait-until.ts";
 import { pushUntilItFails } from "./client.ts";
 import type { Ledger } from "./ledger.ts";
-import { Parts } from "./parts.ts";
-import { repeatPushes } from "./repeat-pushes.ts";
+import { Components } from "./components.ts";
+import { retryPushes } from "./retry-pushes.ts";
 import { checkSettled } from "./settled-bucket.ts";
 import { verify } from "./verify.ts";
 
@@ -49,8 +49,8 @@ export async function crashRound(
   try {
     const offenses = [
       ...(await check(server, ledger, "after the restart")),
-      ...(await repeatPushes(server.url, ledger, random)),
-      ...(await check(server, ledger, "after the repeats")),
+      ...(await retryPushes(server.url, ledger, random)),
+      ...(await check(server, ledger, "after the retries")),
     ];
     await crashUnderLoad(server, ledger, random);
     return { offenses, acknowledgedCount: ledger.acknowledgedCount - before };
@@ -73,8 +73,8 @@ export async function finalCheck(options: ServerOptions, ledger: Ledger): Promis
  * Stop any server that uses `dir` before calling this.
  */
 export async function settle(dir: string): Promise<readonly string[]> {
-  await using parts = await Parts.start(dir, ["metastore", "compaction-worker"]);
-  return (await checkSettled(parts.stores)).map((problem) => `in the bucket: ${problem}`);
+  await using components = await Components.start(dir, ["metastore", "compaction-worker"]);
+  return (await checkSettled(components.stores)).map((problem) => `in the bucket: ${problem}`);
 }
 
 /** With a probability of 25%, launches the server and kills it during startup. */
@@ -98,6 +98,6 @@ async function crashUnderLoad(server: ServerProcess, ledger: Ledger, random: Ran
 }
 
 async function check(server: ServerProcess, ledger: Ledger, when: string): Promise<string[]> {
-  const { offenses, refusals } = await verify(server.url, ledger);
-  return [...offenses, ...refusals].map((offense) => `${when}: ${offense}`);
+  const { offenses, rejections } = await verify(server.url, ledger);
+  return [...offenses, ...rejections].map((offense) => `${when}: ${offense}`);
 }

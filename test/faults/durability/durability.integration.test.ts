@@ -5,11 +5,11 @@ import { seededRandom } from "@hearth/runtime";
 
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { crashRound, finalCheck } from "./crash-rounds.ts";
-import { DAMAGES, dataFilesIn, oneOfEachKind } from "./damage.ts";
-import { tryDamage } from "./damage-trial.ts";
+import { CORRUPTIONS, dataFilesIn, oneOfEachKind } from "./corruption.ts";
+import { tryCorruption } from "./corruption-trial.ts";
 import { checkAll, killRound } from "./kill-rounds.ts";
 import { Ledger } from "./ledger.ts";
-import { Parts } from "./parts.ts";
+import { Components } from "./components.ts";
 import { durabilityFlags } from "./quick-flags.ts";
 import { checkSettled } from "./settled-bucket.ts";
 
@@ -23,7 +23,7 @@ const SEED = 20_261_123;
  * busy machine.
  */
 const TIMEOUT_MS = 180_000;
-const DAMAGE_TIMEOUT_MS = 300_000;
+const CORRUPTION_TIMEOUT_MS = 300_000;
 
 describe("a server killed under load", () => {
   const folder = temporaryFolder("durability");
@@ -53,40 +53,43 @@ describe("a server killed under load", () => {
   );
 
   it(
-    "responds correctly or reports the loss when one of its files is damaged",
+    "responds correctly or reports the loss when one of its files is corrupt",
     async () => {
       // Each trial has to restart the server, so we test only half of the files to save time.
       const files = oneOfEachKind(dataFilesIn(options.dir), random).filter((_, index) => index % 2 === 0);
-      const trials = files.map((file, index) => ({ file, damage: DAMAGES[index % DAMAGES.length]! }));
+      const trials = files.map((file, index) => ({
+        file,
+        corruption: CORRUPTIONS[index % CORRUPTIONS.length]!,
+      }));
       const offenses = [];
       for (const trial of trials) {
-        const outcome = await tryDamage({ ...options, ledger }, trial, random);
+        const outcome = await tryCorruption({ ...options, ledger }, trial, random);
         if (outcome.type === "offense") offenses.push({ ...trial, ...outcome });
       }
       expect(offenses).toEqual([]);
     },
-    DAMAGE_TIMEOUT_MS,
+    CORRUPTION_TIMEOUT_MS,
   );
 });
 
-describe("segment writer, metastore and compaction worker, killed while the other parts continue", () => {
-  const folder = temporaryFolder("durability-parts");
+describe("segment writer, metastore and compaction worker, killed while the other components continue", () => {
+  const folder = temporaryFolder("durability-components");
   const ledger = new Ledger();
   const random = seededRandom(SEED);
-  let parts: Parts;
+  let components: Components;
 
   beforeAll(async () => {
-    parts = await Parts.start(join(folder.path, "data"));
+    components = await Components.start(join(folder.path, "data"));
   }, TIMEOUT_MS);
   afterAll(async () => {
-    await parts[Symbol.asyncDispose]();
+    await components[Symbol.asyncDispose]();
     folder.remove();
   }, TIMEOUT_MS);
 
   it.each([1, 2, 3])(
     "have every acknowledged profile after the restart: round %i",
     async (round) => {
-      const { offenses, acknowledgedCount } = await killRound(parts, ledger, random, round);
+      const { offenses, acknowledgedCount } = await killRound(components, ledger, random, round);
       expect(offenses).toEqual([]);
       expect(acknowledgedCount).toBeGreaterThan(0);
     },
@@ -96,8 +99,8 @@ describe("segment writer, metastore and compaction worker, killed while the othe
   it(
     "leave only registered objects in the bucket, and have every profile exactly once",
     async () => {
-      expect(await checkSettled(parts.stores)).toEqual([]);
-      expect(await checkAll(parts, ledger, "at the end")).toEqual([]);
+      expect(await checkSettled(components.stores)).toEqual([]);
+      expect(await checkAll(components, ledger, "at the end")).toEqual([]);
     },
     TIMEOUT_MS,
   );

@@ -5,9 +5,9 @@ import { Ledger, valueOf } from "./ledger.ts";
 describe("Ledger", () => {
   const ledger = new Ledger();
   const acknowledged = ledger.send("api");
-  const unanswered = ledger.send("api");
+  const unacknowledged = ledger.send("api");
   ledger.acknowledge(acknowledged);
-  const [one, two] = [valueOf(acknowledged), valueOf(unanswered)];
+  const [one, two] = [valueOf(acknowledged), valueOf(unacknowledged)];
 
   it.each([
     {

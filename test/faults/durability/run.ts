@@ -1,14 +1,14 @@
 /**
  * Runs the long version of the durability tests:
  *
- *   npm run suite -- durability [--rounds 50] [--damages 60] [--kind one|parts|both] [--seed N]
+ *   npm run suite -- durability [--rounds 50] [--corruptions 60] [--kind one|components|both] [--seed N]
  *
  * With `--kind one`, the test crashes a single server repeatedly. It then starts the server on
- * several copies of its data directory, each with one damaged file.
+ * several copies of its data directory, each with one corrupt file.
  *
- * With `--kind parts`, the test kills random combinations of the segment writer, the metastore and
- * the compaction worker, while the other parts keep running. `--kind both` splits the rounds
- * between the two modes.
+ * With `--kind components`, the test kills random combinations of the segment writer, the metastore
+ * and the compaction worker, while the other components keep running. `--kind both` splits the
+ * rounds between the two modes.
  *
  * At the end, the bucket must contain exactly the blocks in the index. The exit code is 1 if any
  * data was lost, duplicated, altered or left behind.
@@ -20,24 +20,24 @@ import { seededRandom, systemClock, type Random } from "@hearth/runtime";
 
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { crashRound, finalCheck, settle } from "./crash-rounds.ts";
-import { DAMAGES, dataFilesIn, oneOfEachKind, type Damage } from "./damage.ts";
-import { tryDamage } from "./damage-trial.ts";
+import { CORRUPTIONS, dataFilesIn, oneOfEachKind, type Corruption } from "./corruption.ts";
+import { tryCorruption } from "./corruption-trial.ts";
 import { checkAll, killRound } from "./kill-rounds.ts";
 import { Ledger } from "./ledger.ts";
-import { Parts } from "./parts.ts";
+import { Components } from "./components.ts";
 import { durabilityFlags } from "./quick-flags.ts";
 import { checkSettled, leaveOrphan } from "./settled-bucket.ts";
 
 const { values } = parseArgs({
   options: {
     rounds: { type: "string", default: "50" },
-    damages: { type: "string", default: "60" },
+    corruptions: { type: "string", default: "60" },
     kind: { type: "string", default: "both" },
     seed: { type: "string", default: String(systemClock.nowMs() % 1_000_000) },
   },
 });
 const rounds = Number(values.rounds);
-const damageCount = Number(values.damages);
+const corruptionCount = Number(values.corruptions);
 const seed = Number(values.seed);
 const { kind } = values;
 
@@ -48,18 +48,20 @@ const options = { dir, flags: durabilityFlags(dir) };
 const ledger = new Ledger();
 let offenseCount = 0;
 let acknowledgedCount = 0;
-let damageSummary = "none";
+let corruptionSummary = "none";
 
 const startMs = systemClock.monotonicMs();
-say(`durability: rounds=${rounds} kind=${kind} damages=${damageCount} seed=${seed} folder=${folder.path}`);
-const roundsOfParts = kind === "parts" ? rounds : kind === "both" ? Math.ceil(rounds / 2) : 0;
-if (roundsOfParts > 0) await killParts(roundsOfParts);
-if (roundsOfParts < rounds) await crashServer(rounds - roundsOfParts);
+say(
+  `durability: rounds=${rounds} kind=${kind} corruptions=${corruptionCount} seed=${seed} folder=${folder.path}`,
+);
+const roundsOfComponents = kind === "components" ? rounds : kind === "both" ? Math.ceil(rounds / 2) : 0;
+if (roundsOfComponents > 0) await killComponents(roundsOfComponents);
+if (roundsOfComponents < rounds) await crashServer(rounds - roundsOfComponents);
 if (offenseCount === 0) folder.remove();
 
 const elapsedSeconds = Math.round((systemClock.monotonicMs() - startMs) / 1000);
 say(
-  `durability: ${rounds} rounds, ${acknowledgedCount} acknowledged profiles; damages: ${damageSummary}; ` +
+  `durability: ${rounds} rounds, ${acknowledgedCount} acknowledged profiles; corruptions: ${corruptionSummary}; ` +
     `${offenseCount} offenses; ${elapsedSeconds} s; seed ${seed}` +
     (offenseCount === 0 ? "" : `; data is kept in ${folder.path}`),
 );
@@ -75,58 +77,58 @@ async function crashServer(count: number): Promise<void> {
   report(await settle(dir));
   report(await finalCheck(options, ledger));
   acknowledgedCount += ledger.acknowledgedCount;
-  const outcomes = await tryDamages();
-  damageSummary = [...outcomes].map(([type, times]) => `${times} ${type}`).join(", ") || "none";
+  const outcomes = await tryCorruptions();
+  corruptionSummary = [...outcomes].map(([type, times]) => `${times} ${type}`).join(", ") || "none";
 }
 
-async function killParts(count: number): Promise<void> {
-  const partsLedger = new Ledger();
-  await using parts = await Parts.start(join(folder.path, "parts"));
+async function killComponents(count: number): Promise<void> {
+  const componentsLedger = new Ledger();
+  await using components = await Components.start(join(folder.path, "components"));
   for (let round = 1; round <= count; round++) {
-    const kills = await killRound(parts, partsLedger, random, round);
+    const kills = await killRound(components, componentsLedger, random, round);
     report(kills.offenses);
     say(
       `round ${round} of ${count}: killed ${kills.killed.join(", ")}; ` +
         `${kills.acknowledgedCount} acknowledged, ${elapsed()}`,
     );
   }
-  report((await checkSettled(parts.stores)).map((problem) => `in the bucket: ${problem}`));
-  report(await checkAll(parts, partsLedger, "at the end"));
-  acknowledgedCount += partsLedger.acknowledgedCount;
-  if (offenseCount > 0) say(parts.logs);
+  report((await checkSettled(components.stores)).map((problem) => `in the bucket: ${problem}`));
+  report(await checkAll(components, componentsLedger, "at the end"));
+  acknowledgedCount += componentsLedger.acknowledgedCount;
+  if (offenseCount > 0) say(components.logs);
 }
 
 function elapsed(): string {
   return `${Math.round((systemClock.monotonicMs() - startMs) / 1000)} s`;
 }
 
-async function tryDamages(): Promise<Map<string, number>> {
+async function tryCorruptions(): Promise<Map<string, number>> {
   const counts = new Map<string, number>();
-  for (const [index, { file, damage }] of planDamages(random).entries()) {
-    const outcome = await tryDamage({ ...options, ledger }, { file, damage }, random);
+  for (const [index, { file, corruption }] of planCorruptions(random).entries()) {
+    const outcome = await tryCorruption({ ...options, ledger }, { file, corruption }, random);
     counts.set(outcome.type, (counts.get(outcome.type) ?? 0) + 1);
     if (outcome.type === "offense") report(outcome.offenses);
     say(
-      `damage ${index + 1} of ${damageCount}: ${damage} in ${file}: ${JSON.stringify(outcome).slice(0, 200)}`,
+      `corruption ${index + 1} of ${corruptionCount}: ${corruption} in ${file}: ${JSON.stringify(outcome).slice(0, 200)}`,
     );
   }
   return counts;
 }
 
 /**
- * Chooses which files to damage and how. The plan first covers every combination of file kind and
- * damage kind, and fills any remaining trials with random choices.
+ * Chooses which files to corrupt and how. The plan first covers every combination of file kind and
+ * corruption kind, and fills any remaining trials with random choices.
  */
-function planDamages(random: Random): { file: string; damage: Damage }[] {
+function planCorruptions(random: Random): { file: string; corruption: Corruption }[] {
   const files = dataFilesIn(options.dir);
   const systematic = oneOfEachKind(files, random).flatMap((file) =>
-    DAMAGES.map((damage) => ({ file, damage })),
+    CORRUPTIONS.map((corruption) => ({ file, corruption })),
   );
-  const arbitrary = Array.from({ length: damageCount }, () => ({
+  const arbitrary = Array.from({ length: corruptionCount }, () => ({
     file: files[Math.floor(random.next() * files.length)]!,
-    damage: DAMAGES[Math.floor(random.next() * DAMAGES.length)]!,
+    corruption: CORRUPTIONS[Math.floor(random.next() * CORRUPTIONS.length)]!,
   }));
-  return [...systematic, ...arbitrary].slice(0, damageCount);
+  return [...systematic, ...arbitrary].slice(0, corruptionCount);
 }
 
 function report(offenses: readonly string[]): void {

@@ -8,7 +8,7 @@ export interface Verdict {
    */
   readonly offenses: readonly string[];
   /** The errors and missing-data warnings that the server returned. */
-  readonly refusals: readonly string[];
+  readonly rejections: readonly string[];
 }
 
 /**
@@ -18,7 +18,7 @@ export async function verify(url: string, ledger: Ledger): Promise<Verdict> {
   const verdicts = await Promise.all(ledger.services.map((service) => verifyService(url, ledger, service)));
   return {
     offenses: verdicts.flatMap(({ offenses }) => offenses),
-    refusals: verdicts.flatMap(({ refusals }) => refusals),
+    rejections: verdicts.flatMap(({ rejections }) => rejections),
   };
 }
 
@@ -29,12 +29,15 @@ async function verifyService(url: string, ledger: Ledger, service: string): Prom
     // Don't compare the totals if the server warned about missing data. The three queries read
     // different sections of a block, so each may be missing different data.
     if (warning !== undefined) {
-      return { offenses: ledger.check(service, stored.points, { isIncomplete: true }), refusals: [warning] };
+      return {
+        offenses: ledger.check(service, stored.points, { isIncomplete: true }),
+        rejections: [warning],
+      };
     }
     const offenses = [...ledger.check(service, stored.points), ...disagreements(service, stored)];
-    return { offenses, refusals: [] };
+    return { offenses, rejections: [] };
   } catch (error) {
-    if (error instanceof RequestFailedError) return { offenses: [], refusals: [error.message] };
+    if (error instanceof RequestFailedError) return { offenses: [], rejections: [error.message] };
     throw error;
   }
 }

@@ -87,8 +87,8 @@ export class OperatedServer implements AsyncDisposable {
     tenant = this.tenant,
   ): Promise<number> {
     const query = { ...range, profileTypeID: TYPE, labelSelector: "{}" };
-    const answer = await tenant.call("querier.v1.QuerierService/SelectMergeStacktraces", query);
-    return Number((answer as { flamegraph?: { total?: string } }).flamegraph?.total ?? 0) / PROFILE_VALUE;
+    const response = await tenant.call("querier.v1.QuerierService/SelectMergeStacktraces", query);
+    return Number((response as { flamegraph?: { total?: string } }).flamegraph?.total ?? 0) / PROFILE_VALUE;
   }
 
   segments(): string[] {

@@ -11,7 +11,7 @@ import { ServerProcess } from "../../support/server-process.ts";
 
 const STATUS_TIMEOUT_MS = 1_000;
 const CALL_TIMEOUT_MS = 15_000;
-const MAX_ANSWER_BYTES = 64 << 20;
+const MAX_RESPONSE_BYTES = 64 << 20;
 const HOST = "127.0.0.1";
 const SLOW_DISK = join(import.meta.dirname, "slow-disk.ts");
 
@@ -58,7 +58,7 @@ export class GroupNode implements AsyncDisposable {
       maxConnections: 8,
       connectTimeoutMs: STATUS_TIMEOUT_MS,
       defaultTimeoutMs: CALL_TIMEOUT_MS,
-      readMaxBytes: MAX_ANSWER_BYTES,
+      readMaxBytes: MAX_RESPONSE_BYTES,
     });
     this.admin = createClient(RaftNodeService, this.#transport);
     this.metastore = metastoreClients(this.#transport);

@@ -151,13 +151,18 @@ export class Load implements AsyncDisposable {
     const block = ulids.next();
     const request = { packedBlocks: [blockMeta(block, this.#tenant)] };
     const startMs = systemClock.monotonicMs();
-    const answer = await this.#attempt("write", startMs, () =>
+    const response = await this.#attempt("write", startMs, () =>
       index.addBlocks(request, { timeoutMs: OPERATION_TIMEOUT_MS }),
     );
     const endMs = systemClock.monotonicMs();
-    const isAcknowledged = answer !== undefined && answer.refusals.length === 0;
-    if (answer && !isAcknowledged) {
-      this.#failures.push({ what: "write", startMs, endMs, reason: answer.refusals[0]?.reason ?? "refused" });
+    const isAcknowledged = response !== undefined && response.rejections.length === 0;
+    if (response && !isAcknowledged) {
+      this.#failures.push({
+        what: "write",
+        startMs,
+        endMs,
+        reason: response.rejections[0]?.reason ?? "rejected",
+      });
     }
     this.#registrations.push({ block, startMs, endMs: isAcknowledged ? endMs : undefined });
     if (isAcknowledged) this.#acknowledgedMs.push(endMs);

@@ -10,7 +10,7 @@ import { waitUntil } from "../../support/wait-until.ts";
 import type { RaftCluster } from "./raft-cluster.ts";
 
 /** The services other than the metastore that are needed to push and query profiles. */
-const OTHER_PARTS = "distributor,segment-writer,query-frontend,query-backend";
+const OTHER_COMPONENTS = "distributor,segment-writer,query-frontend,query-backend";
 const SERVICES = 4;
 /** How long each client pauses between pushes. */
 const PAUSE_MS = 25;
@@ -43,7 +43,7 @@ export interface PushReport {
  *   call.
  */
 export async function pushWhileLeaderIsKilled(cluster: RaftCluster, run: string): Promise<PushReport> {
-  await using server = await startOtherParts(cluster, run);
+  await using server = await startOtherComponents(cluster, run);
   const services = Array.from({ length: SERVICES }, (_, number) => `${run}-${number}`);
   const clients = new PushClients(server.url, services);
   const running = clients.run();
@@ -65,11 +65,11 @@ export async function pushWhileLeaderIsKilled(cluster: RaftCluster, run: string)
   return { ...clients.figures, violations, foundAfterMs: systemClock.monotonicMs() - endMs };
 }
 
-function startOtherParts(cluster: RaftCluster, run: string): Promise<ServerProcess> {
+function startOtherComponents(cluster: RaftCluster, run: string): Promise<ServerProcess> {
   const addresses = cluster.members.map((slot) => cluster.node(slot).rpcAddress);
   const flags = [
     ...goldenFlags,
-    `-target=${OTHER_PARTS}`,
+    `-target=${OTHER_COMPONENTS}`,
     `-metastore.address=${addresses.join(",")}`,
     `-storage.filesystem.dir=${cluster.bucketDir}`,
   ];
@@ -86,8 +86,8 @@ function startOtherParts(cluster: RaftCluster, run: string): Promise<ServerProce
 async function untilFound(url: string, ledger: Ledger): Promise<readonly string[]> {
   const endMs = systemClock.monotonicMs() + FOUND_WITHIN_MS;
   for (;;) {
-    const { offenses, refusals } = await verify(url, ledger);
-    const problems = [...offenses, ...refusals];
+    const { offenses, rejections } = await verify(url, ledger);
+    const problems = [...offenses, ...rejections];
     if (problems.length === 0 || systemClock.monotonicMs() > endMs) return problems;
     await systemClock.sleep(RETRY_MS);
   }

@@ -12,8 +12,8 @@ import type { RaftCluster } from "./raft-cluster.ts";
  * group is working.
  */
 const STEADY = 20;
-const ANSWER_WITHIN_MS = 30_000;
-const ANSWER_TIMEOUT_MS = 10_000;
+const RESPOND_WITHIN_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 
 export interface RoundReport {
   readonly fault: FaultName;
@@ -78,7 +78,7 @@ export async function seenByEach(cluster: RaftCluster, tenant: string): Promise<
       try {
         seen.set(
           `${slot}`,
-          await readTenant(cluster.node(slot).metastore.metadataQuery, tenant, ANSWER_TIMEOUT_MS),
+          await readTenant(cluster.node(slot).metastore.metadataQuery, tenant, RESPONSE_TIMEOUT_MS),
         );
         return true;
       } catch (error) {
@@ -86,7 +86,7 @@ export async function seenByEach(cluster: RaftCluster, tenant: string): Promise<
         return false;
       }
     };
-    await waitUntil(ask, { timeoutMs: ANSWER_WITHIN_MS, what: () => `node ${slot} responds: ${reason}` });
+    await waitUntil(ask, { timeoutMs: RESPOND_WITHIN_MS, what: () => `node ${slot} responds: ${reason}` });
   }
   return seen;
 }

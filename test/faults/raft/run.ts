@@ -123,7 +123,7 @@ async function runPushes(cluster: RaftCluster): Promise<void> {
     );
     complain(report.violations);
     if (report.errorsForMs > MAX_ERRORS_FOR_MS) {
-      complain([`pushes were refused for ${Math.round(report.errorsForMs)} ms`]);
+      complain([`pushes were rejected for ${Math.round(report.errorsForMs)} ms`]);
     }
   }
 }

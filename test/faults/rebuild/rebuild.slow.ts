@@ -39,7 +39,7 @@ describe("a server that lost its metastore's folders", () => {
   afterAll(() => folder.remove());
 
   it(
-    "returns the same data after the index is rebuilt offline, and damaged objects are listed",
+    "returns the same data after the index is rebuilt offline, and corrupt objects are listed",
     async () => {
       await using first = await ServerProcess.start(options);
       await pushAll(first.url);
@@ -130,7 +130,7 @@ describe("a command beside a running server, which sees only the name of its con
       process.kill(server.pid, "SIGSTOP");
       const flags = [`-storage.filesystem.dir=${join(folder.path, "bucket", "team")}`, NO_WAIT];
       const result = await runRebuildCommand(flags).finally(() => process.kill(server.pid, "SIGCONT"));
-      expect(result).toMatchObject({ exitCode: 3, stderr: expect.stringContaining("does not answer") });
+      expect(result).toMatchObject({ exitCode: 3, stderr: expect.stringContaining("does not respond") });
     },
     TIMEOUT_MS,
   );

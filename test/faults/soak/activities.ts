@@ -87,13 +87,13 @@ async function dashboards({ day, callers: { shop, apps } }: World): Promise<stri
     const questions = callsAbout(start, end);
     // Two panels refresh every time, and the expensive ones take turns.
     const names = [...panels.slice(0, 2), panels[2 + (round % (panels.length - 2))]!];
-    const answers = await Promise.all([
+    const responses = await Promise.all([
       ...names.map((name) => shop.call(...questions[name]!)),
       apps.call(`${QUERIER}/Series`, { start, end, labelNames: ["service_name", "__profile_type__"] }),
     ]);
-    count += answers.length;
+    count += responses.length;
   });
-  return `${count} queries were answered.`;
+  return `${count} queries were served.`;
 }
 
 /** Each import has the day's rollup built again. */
@@ -168,7 +168,7 @@ async function longRanges({ day, callers: { fleet, archive } }: World): Promise<
   await day.every(2 * REFRESH_MS, async (round) => {
     const end = systemClock.nowMs();
     const week = { start: end - 7 * DAY_MS, end };
-    const answers = await Promise.all([
+    const responses = await Promise.all([
       archive.call(...callsAbout(week.start, end)[panels[round % panels.length]!]!),
       fleet.call(`${QUERIER}/SelectMergeStacktraces`, {
         ...week,
@@ -178,9 +178,9 @@ async function longRanges({ day, callers: { fleet, archive } }: World): Promise<
       fleet.call(`${ANALYSIS}/ListTopFunctions`, week),
       fleet.call(`${ANALYSIS}/ListChanges`, { ...week, includePoints: true, skipChecks: true }),
     ]);
-    count += answers.length;
+    count += responses.length;
   });
-  return `${count} queries about a week were answered.`;
+  return `${count} queries about a week were served.`;
 }
 
 async function minutesUntilFound(

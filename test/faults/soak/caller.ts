@@ -11,7 +11,7 @@ const RETRY_PAUSE_MS = 1_000;
 /** This is longer than any fault. */
 const GIVE_UP_MS = 120_000;
 
-/** An estimate is a complete answer, and frames lack names while a debug file is being indexed. */
+/** An estimate is a complete result, and frames lack names while a debug file is being indexed. */
 const HARMLESS_WARNINGS = new RegExp(
   `^some native frames show addresses|^${ESTIMATE_WARNING_START}[^;]*$`,
   "u",
@@ -28,9 +28,9 @@ export class Caller {
   }
 
   /**
-   * Returns the text of the first complete answer. One with a warning counts as a failed attempt.
+   * Returns the text of the first complete result. One with a warning counts as a failed attempt.
    *
-   * @throws if the request is refused as invalid, or still fails after two minutes.
+   * @throws if the request is rejected as invalid, or still fails after two minutes.
    */
   async call(path: string, body: object): Promise<string> {
     this.requestCount++;
@@ -47,8 +47,8 @@ export class Caller {
     }
   }
 
-  async json<Answer>(path: string, body: object): Promise<Answer> {
-    return JSON.parse(await this.call(path, body)) as Answer;
+  async json<Body>(path: string, body: object): Promise<Body> {
+    return JSON.parse(await this.call(path, body)) as Body;
   }
 
   /** Returns a service's flame graph of a half-open range. Only its heaviest nodes have names. */

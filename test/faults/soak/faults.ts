@@ -2,7 +2,7 @@ import { systemClock } from "@hearth/runtime";
 
 import { metricOf } from "../cluster/cluster.ts";
 import { restartEach } from "../cluster/disruptions.ts";
-import { type Part, PARTS } from "../durability/parts.ts";
+import { type Component, COMPONENTS } from "../durability/components.ts";
 import { type Day, MINUTE_MS, type Span } from "./day.ts";
 import type { Site } from "./site.ts";
 
@@ -77,13 +77,13 @@ export async function leaderOf({ cluster }: Site): Promise<number> {
   return (await Promise.all(states)).indexOf(1);
 }
 
-function kill(part: Part, index: number): Fault {
-  const inject = ({ cluster }: Site): Promise<void> => cluster.restart(part, index, "SIGKILL");
-  return { name: `kill -9 ${part}-${index}`, kind: "kill", inject };
+function kill(component: Component, index: number): Fault {
+  const inject = ({ cluster }: Site): Promise<void> => cluster.restart(component, index, "SIGKILL");
+  return { name: `kill -9 ${component}-${index}`, kind: "kill", inject };
 }
 
 async function restartOthers({ cluster }: Site): Promise<void> {
-  for (const part of PARTS) await restartEach(cluster, part, { from: 1 });
+  for (const component of COMPONENTS) await restartEach(cluster, component, { from: 1 });
 }
 
 /** Requests that were sent meanwhile take effect afterwards, long after their senders gave up. */

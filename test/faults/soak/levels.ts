@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 
 import { metricOf } from "../cluster/cluster.ts";
-import { PARTS } from "../durability/parts.ts";
+import { COMPONENTS } from "../durability/components.ts";
 import type { ServerProcess } from "../../support/server-process.ts";
 import type { Span } from "./day.ts";
 import { leaderOf } from "./faults.ts";
@@ -125,7 +125,7 @@ export function levelOf({ measure, points }: Line, { startMs, endMs }: Span): Le
 function ofUntouched(read: (process: ServerProcess) => number | Promise<number>): Measure["read"] {
   return async ({ cluster }) => {
     const values: Record<string, number> = {};
-    for (const part of PARTS) values[part] = await read(cluster.members(part)[0]!);
+    for (const component of COMPONENTS) values[component] = await read(cluster.members(component)[0]!);
     return values;
   };
 }

@@ -67,7 +67,9 @@ export async function writeReport(dir: string, outcome: Outcome): Promise<void> 
     "## Failed attempts and logged errors",
     describeIncidents(incidents, day),
     "## The cluster's own profiles",
-    ...Object.entries(ownProfiles).map(([part, text]) => `### ${part}\n\n\`\`\`text\n${text.trim()}\n\`\`\``),
+    ...Object.entries(ownProfiles).map(
+      ([component, text]) => `### ${component}\n\n\`\`\`text\n${text.trim()}\n\`\`\``,
+    ),
   ];
   writeFileSync(join(dir, "README.md"), `${sections.join("\n\n")}\n`);
   for (const measure of measures)

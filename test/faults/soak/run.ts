@@ -19,11 +19,11 @@ import { testToken } from "@hearth/auth/testing";
 import { systemClock } from "@hearth/runtime";
 
 import { agingProgram } from "../../../bench/system/aging/aging-service.ts";
-import { describeLoad, judgeLoad } from "../cluster/load-report.ts";
+import { describeLoad, checkLoad } from "../cluster/load-report.ts";
 import { print } from "../cluster/print.ts";
 import { SteadyLoad } from "../cluster/steady-load.ts";
 import { TENANT as LEDGER_TENANT } from "../durability/client.ts";
-import { PARTS } from "../durability/parts.ts";
+import { COMPONENTS } from "../durability/components.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { ACTIVITIES, type World } from "./activities.ts";
 import { Caller } from "./caller.ts";
@@ -151,7 +151,7 @@ async function injectFaults({ site, day }: World, injected: InjectedFault[]): Pr
   await day.until(day.endMs);
   const report = await load.finish();
   // A push waits for the end of an outage, so its duration says nothing here.
-  const problems = judgeLoad(report, { p99Ms: Infinity, maxMs: Infinity });
+  const problems = checkLoad(report, { p99Ms: Infinity, maxMs: Infinity });
   assert.ok(problems.length === 0, [...problems, describeLoad(report)].join("\n"));
   return `Through ${injected.length} faults, each of ${report.acknowledgedCount} acknowledged profiles was found exactly once.`;
 }
@@ -161,7 +161,7 @@ function checkLimits({ site: { cluster, cgroups } }: World): string {
     [...cgroups].filter(([, cgroup]) => cgroup.killCount() > 0).map(([name]) => name),
     [],
   );
-  const members = PARTS.flatMap((part) => cluster.members(part));
+  const members = COMPONENTS.flatMap((component) => cluster.members(component));
   assert.ok(
     members.every(({ isRunning }) => isRunning),
     "a process has ended by itself",
@@ -191,9 +191,9 @@ async function checkAlerts({ site: { prometheus }, day }: World): Promise<string
 
 async function readOwnProfiles({ site: { url, installation }, day }: World): Promise<Record<string, string>> {
   const profiles: Record<string, string> = {};
-  for (const part of PARTS) {
-    const args = ["top", `{service_name="hearth", target=~".*${part}.*"}`, `--from=${5 * day.hourMs}ms`];
-    profiles[part] = await installation
+  for (const component of COMPONENTS) {
+    const args = ["top", `{service_name="hearth", target=~".*${component}.*"}`, `--from=${5 * day.hourMs}ms`];
+    profiles[component] = await installation
       .run(installation.program, [...args, `--url=${url}`], { HEARTH_TOKEN: testToken("hearth") })
       .catch((error: Error) => error.message);
   }

@@ -9,7 +9,7 @@ import { Cluster, type ClusterOptions, REDUNDANT_SIZES } from "../cluster/cluste
 import { findHaproxy, startHaproxy } from "../cluster/haproxy.ts";
 import { Prometheus } from "../../deploy/dashboards/prometheus.ts";
 import { podTarget } from "../../deploy/dashboards/site.ts";
-import { type Part, PARTS } from "../durability/parts.ts";
+import { type Component, COMPONENTS } from "../durability/components.ts";
 import { buildRelease, Installation } from "../../deploy/package/installation.ts";
 import { buildAllocator } from "../../interop/scraping/allocator.ts";
 import { createMemoryCgroup, type MemoryCgroup } from "../../support/cgroup.ts";
@@ -17,7 +17,7 @@ import { stablePorts } from "../../support/stable-ports.ts";
 import { writeSettings } from "./settings.ts";
 
 /** These are at most half of the chart's limits, because the load is that of a small team. */
-export const LIMITS_MIB: Readonly<Record<Part, number>> = {
+export const LIMITS_MIB: Readonly<Record<Component, number>> = {
   distributor: 512,
   "segment-writer": 512,
   metastore: 512,
@@ -49,21 +49,21 @@ export async function startSite({ dir, logsDir, hourMs }: SiteOptions, opened: A
   opened.use(spawn(await buildAllocator(dir), [scraped], { stdio: "ignore" }));
 
   const cgroups = new Map<string, MemoryCgroup>();
-  for (const part of PARTS) {
-    for (let index = 0; index < REDUNDANT_SIZES[part]; index++) {
-      const name = `${part}-${index}`;
-      cgroups.set(name, opened.use(createMemoryCgroup(name, LIMITS_MIB[part] * 2 ** 20)));
+  for (const component of COMPONENTS) {
+    for (let index = 0; index < REDUNDANT_SIZES[component]; index++) {
+      const name = `${component}-${index}`;
+      cgroups.set(name, opened.use(createMemoryCgroup(name, LIMITS_MIB[component] * 2 ** 20)));
       mkdirSync(join(dir, name));
     }
   }
-  const optionsOf: ClusterOptions["optionsOf"] = (part, index) => ({
+  const optionsOf: ClusterOptions["optionsOf"] = (component, index) => ({
     program: installation.program,
     env: { PATH: installation.env["PATH"], NODE_COMPILE_CACHE: installation.path("cache") },
     // Like a pod, a session gets its own share of the processors. Otherwise, worker threads would
     // yield to every other process, and not just to their own main thread.
-    launcher: ["setsid", ...cgroups.get(`${part}-${index}`)!.launcher],
-    flags: part === "query-frontend" ? ["-target=query-frontend,scraper"] : [],
-    onLog: (text) => appendFileSync(join(logsDir, `${part}-${index}.log`), text),
+    launcher: ["setsid", ...cgroups.get(`${component}-${index}`)!.launcher],
+    flags: component === "query-frontend" ? ["-target=query-frontend,scraper"] : [],
+    onLog: (text) => appendFileSync(join(logsDir, `${component}-${index}.log`), text),
   });
   const flags = [
     ...versitygw.flags(store.port, BUCKET),
@@ -73,8 +73,8 @@ export async function startSite({ dir, logsDir, hourMs }: SiteOptions, opened: A
     await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags, optionsOf, listsOnlyReady: true }),
   );
   const { url } = opened.use(await startHaproxy(cluster, { command: haproxy, dir }));
-  const targets = PARTS.flatMap((part) =>
-    cluster.members(part).map((member, index) => podTarget(member.url, part, index)),
+  const targets = COMPONENTS.flatMap((component) =>
+    cluster.members(component).map((member, index) => podTarget(member.url, component, index)),
   );
   const prometheus = opened.use(
     await Prometheus.start(dir, targets, {

@@ -22,7 +22,7 @@ const FAULTS = [
 ] as const satisfies S3Fault[];
 
 it.concurrent.each(FAULTS)(
-  "nothing is lost, duplicated or taken for damage during %s",
+  "nothing is lost, duplicated or taken for corruption during %s",
   async (fault) => {
     await using hearth = await S3Installation.start(["-storage.request-timeout=1s", "-log.level=info"]);
     const { s3, server, worker } = hearth;
@@ -62,7 +62,7 @@ it.concurrent.each(FAULTS)(
     fail();
     await hearth.until("the merged segments are removed", () => segments().length === orphans.length);
     await hearth.expectAllProfiles();
-    expect(server.logs).not.toMatch(/quarantin|damaged/u);
+    expect(server.logs).not.toMatch(/quarantin|corrupt/u);
   },
   600_000,
 );

@@ -30,7 +30,7 @@ describe("a process that depends on the bucket through other processes", () => {
       "-storage.max-retries=1",
     );
     const addresses = ["segment-writer", "metastore", "query-backend"].map(
-      (part) => `-${part}.address=${rpcAddress}`,
+      (component) => `-${component}.address=${rpcAddress}`,
     );
     edge = await start("-target=distributor,query-frontend", ...addresses);
     acme = new Tenant(edge.url, "acme");
@@ -56,7 +56,7 @@ describe("a process that depends on the bucket through other processes", () => {
       await expect(fault === "hang" ? acme.push("shop", "b", Date.now()) : read()).rejects.toThrow(blame);
       const isBlamed = async () =>
         (await (await fetch(`${edge.url}/ready`)).text()).startsWith("object storage not ready: ") &&
-        /answered with 503.*problem="object storage failed/u.test(edge.logs);
+        /failed with 503.*problem="object storage failed/u.test(edge.logs);
       await waitUntil(isBlamed, { timeoutMs: 30_000, what: () => `the bucket is blamed\n${edge.logs}` });
     },
     TIMEOUT_MS,

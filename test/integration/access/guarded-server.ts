@@ -66,7 +66,7 @@ export async function startGuardedServer(): Promise<GuardedServer> {
   };
 }
 
-/** Asks a port what it serves. The answer comes from the declarations that it enforces. */
+/** Asks a port what it serves. The response comes from the declarations that it enforces. */
 export async function declaredRoutes(url: string): Promise<DeclaredRoute[]> {
   const response = await fetch(`${url}/api/v1/status/routes`, { headers: bearer("monitor") });
   return ((await response.json()) as { routes: DeclaredRoute[] }).routes;

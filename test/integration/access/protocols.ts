@@ -15,7 +15,7 @@ export interface Attempt {
   readonly body?: Uint8Array;
 }
 
-export interface Answer {
+export interface RawResponse {
   readonly outcome: "admitted" | 401 | 403;
   readonly headers: IncomingHttpHeaders;
   /** The headers, the trailers and the start of the body. */
@@ -77,7 +77,7 @@ export class RawClient implements Disposable {
     attempt: Attempt,
     given: Readonly<Record<string, string>>,
     withholdsBody = false,
-  ): Promise<Answer> {
+  ): Promise<RawResponse> {
     const { method, path, contentType, body } = attempt;
     const length = withholdsBody ? 1000 : body?.length;
     const headers = { ...given, ...(body && { "content-type": contentType, "content-length": length }) };
@@ -88,11 +88,11 @@ export class RawClient implements Disposable {
     if (withholdsBody) sent.flushHeaders?.();
     else if (!sent.writableEnded) sent.end(body);
     const [response] = await once(sent, "response");
-    const answer = attempt.isHttp2
+    const received = attempt.isHttp2
       ? await read(sent as Duplex, response)
       : await read(response, { ...response.headers, ":status": response.statusCode });
     if (withholdsBody || STREAMS.has(path)) sent.destroy();
-    return answer;
+    return received;
   }
 
   [Symbol.dispose](): void {
@@ -102,7 +102,7 @@ export class RawClient implements Disposable {
 }
 
 /** Reads until the body ends, or until a stream has sent a message, which shows that it is open. */
-async function read(body: Readable, headers: IncomingHttpHeaders): Promise<Answer> {
+async function read(body: Readable, headers: IncomingHttpHeaders): Promise<RawResponse> {
   let text = JSON.stringify(headers);
   const isFramed = /grpc|connect\+/u.test(headers["content-type"] ?? "");
   await new Promise<void>((resolve) => {
@@ -119,7 +119,7 @@ async function read(body: Readable, headers: IncomingHttpHeaders): Promise<Answe
   const status = Number(headers[":status"]);
   const says = (grpc: number, name: string): boolean =>
     isFramed && new RegExp(`grpc-status\\W+${grpc}\\b|"code":"${name}"`, "u").test(text);
-  // Only our own 401 has a challenge. The GitHub API answers 401 to callers without a GitHub
+  // Only our own 401 has a challenge. The GitHub API responds with 401 to callers without a GitHub
   // session.
   const isChallenged = (status === 401 || says(16, "unauthenticated")) && "www-authenticate" in headers;
   const outcome = isChallenged ? 401 : status === 403 || says(7, "permission_denied") ? 403 : "admitted";

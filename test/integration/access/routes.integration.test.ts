@@ -17,7 +17,7 @@ import {
   TENANT,
   TOKENS,
 } from "./guarded-server.ts";
-import { type Answer, type Attempt, attemptsFor, RawClient } from "./protocols.ts";
+import { type RawResponse, type Attempt, attemptsFor, RawClient } from "./protocols.ts";
 import { ROLES_PAGE, rolesPage } from "./roles-page.ts";
 
 const TIMEOUT_MS = 180_000;
@@ -26,7 +26,7 @@ const DELETE_TENANT = "/hearth.deletion.v1.ProfileDeletionService/DeleteTenant";
 interface Credentials {
   readonly name: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** The status of a refusal, and the roles that are not refused. */
+  /** The status of a rejection, and the roles that are not rejected. */
   readonly status: 401 | 403;
   readonly roles: readonly RequiredRole[];
 }
@@ -95,7 +95,7 @@ describe("the declarations", () => {
     expect(routes.client).toEqual(expect.arrayContaining(routes.admin.filter(({ path }) => path !== "/")));
   });
 
-  it("let strangers, readers and monitors call only what has no side effects", () => {
+  it("let unauthenticated clients, readers and monitors call only what has no side effects", () => {
     const changing = routes.client
       .filter(({ role }) => ["none", "read", "monitor"].includes(role))
       .filter(({ method, path }) => !["GET", "HEAD"].includes(method) && !acceptsGet.has(path))
@@ -108,7 +108,7 @@ describe("the declarations", () => {
 });
 
 it(
-  "docs/reference/openapi.yaml describes every refusal, and each route that needs a role has both",
+  "docs/reference/openapi.yaml describes every rejection, and each route that needs a role has both",
   async () => {
     const open = new Set(
       routes.client
@@ -119,7 +119,7 @@ it(
     for (const operation of operations) {
       const { route, responses, requestBody } = operation;
       if (!open.has(route) && !(responses["401"] && responses["403"])) problems.push(`${route}: 401 or 403`);
-      // A stream's refusal is its last message.
+      // A stream's rejection is its last message.
       if (requestBody?.content["application/connect+json"]) continue;
       const [method = "", path = ""] = route.split(" ");
       for (const headers of [{}, bearer("foreign"), { origin: "http://evil.test" }]) {
@@ -145,38 +145,38 @@ describe.each(["client", "admin"] as const)("on the %s port, every route and pro
     "applies its role to $name",
     async ({ headers, status, roles }) => {
       using client = new RawClient(server.urls[port]);
-      const judge = async (attempt: Attempt & { role: RequiredRole }) => {
+      const check = async (attempt: Attempt & { role: RequiredRole }) => {
         const { role, method, path, protocol, isHttp2 } = attempt;
-        const answer = await client.send(attempt, { ...headers, "x-scope-orgid": TENANT });
+        const response = await client.send(attempt, { ...headers, "x-scope-orgid": TENANT });
         const isAllowed = role === "none" || roles.includes(role);
         const isRight = isAllowed
-          ? answer.outcome === "admitted" && !answer.text.includes("no org id")
-          : isClearRefusal(answer, attempt, status);
-        return isRight ? [] : [{ method, path, protocol, isHttp2, role, text: answer.text.slice(0, 500) }];
+          ? response.outcome === "admitted" && !response.text.includes("no org id")
+          : isClearRejection(response, attempt, status);
+        return isRight ? [] : [{ method, path, protocol, isHttp2, role, text: response.text.slice(0, 500) }];
       };
       const attempts = attemptsOn(port);
       expect(attempts.length).toBeGreaterThan(100);
-      expect((await Array.fromAsync(mapAhead(attempts, 8, judge))).flat()).toEqual([]);
+      expect((await Array.fromAsync(mapAhead(attempts, 8, check))).flat()).toEqual([]);
     },
     TIMEOUT_MS,
   );
 
   it(
-    "refuses a request before its body has arrived",
+    "rejects a request before its body has arrived",
     async () => {
       using client = new RawClient(server.urls[port]);
       const attempts = attemptsOn(port).filter(({ role, body }) => role !== "none" && body);
-      const answers = await Array.fromAsync(
+      const responses = await Array.fromAsync(
         mapAhead(attempts, 8, (attempt) => client.send(attempt, {}, true)),
       );
-      expect(new Set(answers.map(({ outcome }) => outcome))).toEqual(new Set([401]));
+      expect(new Set(responses.map(({ outcome }) => outcome))).toEqual(new Set([401]));
     },
     TIMEOUT_MS,
   );
 });
 
-function isClearRefusal(
-  { outcome, headers, text }: Answer,
+function isClearRejection(
+  { outcome, headers, text }: RawResponse,
   { method, role }: Attempt & { role: RequiredRole },
   status: number,
 ): boolean {
@@ -205,7 +205,7 @@ describe("a guarded server", () => {
   });
 
   it.each(["shop|ads", "ads", "shop:x|ads"])(
-    "refuses a query for %s with a token for one of them",
+    "rejects a query for %s with a token for one of them",
     async (tenants) => {
       const headers = { ...bearer("read"), "x-scope-orgid": tenants };
       expect(await call("/querier.v1.QuerierService/ProfileTypes", headers)).toMatchObject({ status: 403 });
@@ -228,7 +228,7 @@ describe("a guarded server", () => {
     },
   );
 
-  it("leaves no trace of the tenant of a refused push", async () => {
+  it("leaves no trace of the tenant of a rejected push", async () => {
     for (const headers of [{}, bearer("wrong"), bearer("write"), bearer("monitor")])
       for (const path of ["/ingest?name=a", "/push.v1.PusherService/Push"])
         for (const type of ["application/json", "text/unknown"])
@@ -236,11 +236,11 @@ describe("a guarded server", () => {
     expect(await metrics()).not.toContain("intruder");
   });
 
-  it("keeps the reasons of readiness from strangers", async () => {
+  it("keeps the reasons of readiness from unauthenticated clients", async () => {
     const ready = (path: string, headers: Record<string, string>) =>
       fetch(server.urls.client + path, { headers });
-    const refused = await ready("/ready?verbose", {});
-    expect([refused.status, refused.headers.has("www-authenticate")]).toEqual([401, true]);
+    const rejected = await ready("/ready?verbose", {});
+    expect([rejected.status, rejected.headers.has("www-authenticate")]).toEqual([401, true]);
     expect(await (await ready("/ready", { accept: "application/json" })).json()).toEqual({ ready: true });
     expect(await (await ready("/ready?verbose", bearer("monitor"))).json()).toHaveProperty("checks");
   });

@@ -171,7 +171,7 @@ describe("a token", () => {
   it.each([
     ["wrong", /unknown.*sign in.*invalid_token/u],
     ["old", /token:old.*sign in.*expired_token/u],
-  ])("that is %s is refused and logged", async (token, line) => {
+  ])("that is %s is rejected and logged", async (token, line) => {
     expect(await new Visitor().signIn(token)).toMatchObject({ status: 401, setCookies: [] });
     expect(lastAudit()).toMatch(line);
   });
@@ -180,12 +180,12 @@ describe("a token", () => {
     const token = testToken("reader");
     const visitor = new Visitor();
     const large = new URLSearchParams({ token, more: "x".repeat(5000) });
-    const answers = [
+    const responses = [
       await visitor.send(`sign-in?token=${token}`, { method: "POST" }),
       await visitor.send("sign-in", { method: "POST", body: large }),
       await visitor.signIn("reader", { headers: { origin: "http://127.0.0.1:1" } }),
     ];
-    expect([answers.map(({ status }) => status), visitor.cookies.size]).toEqual([[400, 413, 403], 0]);
+    expect([responses.map(({ status }) => status), visitor.cookies.size]).toEqual([[400, 413, 403], 0]);
   });
 
   it.each([
@@ -281,16 +281,20 @@ describe("OIDC", () => {
     expect(lastAudit()).toContain(reason);
   });
 
-  it("refuses a replayed code, even with a copy of the cookie", async () => {
+  it("rejects a replayed code, even with a copy of the cookie", async () => {
     const [visitor, thief] = [new Visitor(), new Visitor()];
     const callback = await visitor.callbackFor("ann");
     thief.cookies.set("hearth_sign_in", visitor.cookies.get("hearth_sign_in")!);
-    const answers = [await visitor.send(callback), await visitor.send(callback), await thief.send(callback)];
-    expect([answers.map(({ status }) => status), thief.cookies.size]).toEqual([[303, 400, 401], 0]);
+    const responses = [
+      await visitor.send(callback),
+      await visitor.send(callback),
+      await thief.send(callback),
+    ];
+    expect([responses.map(({ status }) => status), thief.cookies.size]).toEqual([[303, 400, 401], 0]);
     expect(lastAudit()).toContain("invalid_grant");
   });
 
-  it("refuses somebody else's code, with their state or with one's own", async () => {
+  it("rejects somebody else's code, with their state or with one's own", async () => {
     const victim = new Visitor();
     const own = new URL(await victim.callbackFor("bob"));
     const foreign = new URL(await new Visitor().callbackFor("ann"));
@@ -300,14 +304,14 @@ describe("OIDC", () => {
     ]);
   });
 
-  it("refuses an ID token with another nonce", async () => {
+  it("rejects an ID token with another nonce", async () => {
     const visitor = new Visitor();
     const callback = await visitor.callbackFor("ann", "", (start) => start.replace("nonce=", "nonce=x"));
     expect((await visitor.send(callback)).status).toBe(401);
     expect(lastAudit()).toContain("nonce");
   });
 
-  it("refuses a callback after ten minutes", async () => {
+  it("rejects a callback after ten minutes", async () => {
     const visitor = new Visitor();
     const callback = await visitor.callbackFor("ann");
     await clock.advance(600_000);
@@ -340,7 +344,7 @@ describe("the start", () => {
     [{ clientSecret: "both" }, "client-secret"],
     [{ redirectUrls: [] }, "redirect-url"],
     [{ redirectUrls: [PUBLIC_URL] }, "redirect-url"],
-  ])("refuses the settings %j", (change, flag) => {
+  ])("rejects the settings %j", (change, flag) => {
     expect(oidcSettings.check({ ...settings, ...change })).toEqual([
       expect.stringContaining(`-auth.oidc.${flag} `),
     ]);

@@ -149,11 +149,11 @@ describe("the cells of a comparison", () => {
   /** Pretends that the backends can hold only this many cells. */
   async function limitedTo(maxCells: number): Promise<TestFrontend> {
     const test = await frontendOver(twoPods, UNCOMPACTED);
-    const { answer } = test.backend;
-    test.backend.answer = (request, signal) => {
+    const { handler } = test.backend;
+    test.backend.handler = (request, signal) => {
       const query = request.queries?.[0]?.query;
       if (query?.case === "cells") query.value.maxCells = maxCells;
-      return answer(request, signal);
+      return handler(request, signal);
     };
     return test;
   }
@@ -164,7 +164,7 @@ describe("the cells of a comparison", () => {
     expect(a.cells).toMatchObject([{ profileCount: 2, values: Float64Array.of(2) }]);
   });
 
-  it("are refused if even the coarsest are too many", async () => {
+  it("are rejected if even the coarsest are too many", async () => {
     await expect(compare(await limitedTo(0))).rejects.toThrow("too many stacks or groups");
   });
 });

@@ -15,7 +15,7 @@ import {
   type StoredBlock,
 } from "../../../services/query-backend/test/support/query-blocks.ts";
 import type { QueryFrontendSettings } from "../../../services/query-frontend/src/config.ts";
-import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analysis-answers.ts";
+import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analysis-responses.ts";
 import { type TestFrontend, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
 
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
@@ -72,9 +72,9 @@ export async function frontendOver(
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   const types = new Set(profiles.flat().map(({ labels }) => labels["__profile_type__"]!));
   test.metastore.labelSets = Array.from(types, (type) => ({ __profile_type__: type }));
-  test.backend.answer = async (request) => {
-    const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
-    return answer.reports[0]!.report;
+  test.backend.handler = async (request) => {
+    const response = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
+    return response.reports[0]!.report;
   };
   return test;
 }

@@ -167,23 +167,23 @@ describe("ListTopFunctions", () => {
     clientOf(AnalysisService, await frontendOver(fleet, UNCOMPACTED, settings));
 
   it("limits the functions and their services, but not the totals", async () => {
-    const answer = await (await fleetClient(PRICES)).listTopFunctions({ ...RANGE, maxFunctions: 1 });
-    expect(answer).toMatchObject({
+    const response = await (await fleetClient(PRICES)).listTopFunctions({ ...RANGE, maxFunctions: 1 });
+    expect(response).toMatchObject({
       unit: "cores",
       currency: "EUR",
       functionCount: 2,
       totalMonthlyCost: expect.closeTo(78 * 0.04 * 730),
       functions: [{ name: "main.run", amount: expect.closeTo(66), serviceCount: 11 }],
     });
-    expect(answer.functions[0]?.services.map(({ serviceName }) => serviceName).join(" ")).toBe(
+    expect(response.functions[0]?.services.map(({ serviceName }) => serviceName).join(" ")).toBe(
       "s11 s10 s9 s8 s7 s6 s5 s4 s3 s2",
     );
   });
 
   it("searches, and shows no costs without a price", async () => {
-    const answer = await (await fleetClient()).listTopFunctions({ ...RANGE, search: "PRICE" });
-    expect(answer).toMatchObject({ functionCount: 1, functions: [{ name: "main.price" }], currency: "" });
-    expect([answer.totalMonthlyCost, answer.functions[0]?.monthlyCost]).toEqual([undefined, undefined]);
+    const response = await (await fleetClient()).listTopFunctions({ ...RANGE, search: "PRICE" });
+    expect(response).toMatchObject({ functionCount: 1, functions: [{ name: "main.price" }], currency: "" });
+    expect([response.totalMonthlyCost, response.functions[0]?.monthlyCost]).toEqual([undefined, undefined]);
   });
 
   it("does not average over the future", async () => {

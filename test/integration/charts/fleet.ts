@@ -82,9 +82,9 @@ export async function store(
   for (const level of tiers) blocks = await mergedOnce(blocks, level);
   const test = testFrontend({ seriesAsPyroscope }, { leafBytes, workerMergeBytes: Infinity });
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
-  test.backend.answer = async (request) => {
-    const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
-    return answer.reports[0]!.report;
+  test.backend.handler = async (request) => {
+    const response = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
+    return response.reports[0]!.report;
   };
   return test;
 }

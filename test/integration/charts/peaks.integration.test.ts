@@ -199,7 +199,7 @@ describe("a comparison", () => {
     });
   });
 
-  it("judges the code without versions only on request", async () => {
+  it("evaluates the code without versions only on request", async () => {
     const fleet = await fleetOf(CPU, 1, (minute) => [{ costs: slowdown(minute) }]);
     expect([(await fleet.compareHalves()).verdict, (await fleet.compareHalves(true)).verdict]).toEqual([
       "changed",

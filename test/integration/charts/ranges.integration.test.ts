@@ -148,9 +148,9 @@ it.each([
     );
     const { querier } = await worldOf(rows, "rollups");
     const request = { ...requestOf(CPU, spanOf(1037 + step, 14_000)), profileTypeID: CPU, step, groupBy };
-    const { answer, read } = await explained((options) => querier.selectSeries(request, options));
-    const values = answer.series.flatMap(({ points }) => points.map(({ value }) => value));
-    const wanted = (4e9 * step) / answer.series.length;
+    const { result, read } = await explained((options) => querier.selectSeries(request, options));
+    const values = result.series.flatMap(({ points }) => points.map(({ value }) => value));
+    const wanted = (4e9 * step) / result.series.length;
     expect(errorOf(values.slice(2, -2), wanted)).toBeLessThan(1e-6);
     // Where sums meet the single profiles at the ends, up to half a profile may change its step.
     expect(errorOf(values, wanted)).toBeLessThan(7.5 / step);

@@ -20,7 +20,7 @@ export const STAGES = {
 
 export type World = ReturnType<typeof openWorld>;
 
-/** The budget is tiny, so queries read sums and copies wherever there are any. */
+/** The budget is tiny, so queries read sums and subsamples wherever there are any. */
 export async function worldOf(rows: readonly RowSketch[], stage: keyof typeof STAGES): Promise<World> {
   const { level, blockMs, rolledUpHours } = STAGES[stage];
   const byBlock = Map.groupBy(rows, ({ timeMs }) => Math.floor((timeMs - ORIGIN_MS) / blockMs));

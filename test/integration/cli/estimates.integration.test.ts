@@ -63,7 +63,7 @@ it.each(["--search", "--callers"])("top %s says how much it could have missed", 
 
 it("--explain names the data that was read", async () => {
   const { stdout, stderr } = await hearth("top busy --explain --json");
-  expect(stderr).toMatch(/AnalyzeProfile took \d+ ms.* in (?:copies|rollups)/su);
+  expect(stderr).toMatch(/AnalyzeProfile took \d+ ms.* in (?:subsamples|rollups)/su);
   expect(JSON.parse(stdout)).toMatchObject({ explanations: [{}, { method: "AnalyzeProfile" }] });
 });
 

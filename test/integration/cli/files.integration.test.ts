@@ -1,4 +1,6 @@
-/** The commands that need no server. test/deploy/package runs the same transcript from the tarball. */
+/**
+ * The commands that need no server. test/deploy/package runs the same transcript from the tarball.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync } from "node:fs";
@@ -39,10 +41,10 @@ it("saves the profile of a server that is stopped, and ends as that did", async 
 });
 
 describe("get, as folded stacks", () => {
-  interface Answer {
+  interface Expected {
     readonly [list: `top${string}`]: readonly Stack[] | undefined;
-    readonly events?: Readonly<Record<string, Answer>>;
-    readonly profiles?: readonly Answer[];
+    readonly events?: Readonly<Record<string, Expected>>;
+    readonly profiles?: readonly Expected[];
   }
 
   interface Stack {
@@ -81,12 +83,12 @@ describe("get, as folded stacks", () => {
   const names = realFileNames(/^(?!broken-|upload-|ap44-empty|gperftools|austin-micro|ap44-wall)/u);
 
   it.each(names)("has the top stack of %s", async (name) => {
-    const file = JSON.parse(expectedText(name)) as Answer;
-    const answer = EVENTS.map((event) => file.events?.[event]).find(Boolean) ?? file.profiles?.[0] ?? file;
-    const list = (answer["topByCount"] ??
-      answer["topByLastType"] ??
-      answer["topBySamples"] ??
-      answer["top"])!;
+    const file = JSON.parse(expectedText(name)) as Expected;
+    const summary = EVENTS.map((event) => file.events?.[event]).find(Boolean) ?? file.profiles?.[0] ?? file;
+    const list = (summary["topByCount"] ??
+      summary["topByLastType"] ??
+      summary["topBySamples"] ??
+      summary["top"])!;
     const tied = list.filter(
       ({ value }, index) => index === 0 || (value !== undefined && value === list[0]!.value),
     );
@@ -95,7 +97,7 @@ describe("get, as folded stacks", () => {
 
   it("has the weight of the top stack if that is ranked by events, which stand for several samples", async () => {
     const name = "ap44-wall-monotonic.jfr";
-    const [top] = (JSON.parse(expectedText(name)) as Answer).events!["profiler.WallClockSample"]![
+    const [top] = (JSON.parse(expectedText(name)) as Expected).events!["profiler.WallClockSample"]![
       "topByCount"
     ]!;
     expect(await get(name)).toContainEqual([comparable(top!.stack), top!.sums!.samples * 20e6]);
@@ -103,7 +105,7 @@ describe("get, as folded stacks", () => {
 
   it("has the values of the first stacks if they are ranked by a type that is always 0", async () => {
     const name = "austin-micro-sign.pprof";
-    const listed = (JSON.parse(expectedText(name)) as Answer)["topByLastType"]!.filter(
+    const listed = (JSON.parse(expectedText(name)) as Expected)["topByLastType"]!.filter(
       ({ stack }) => stack !== "",
     );
     const want = listed.slice(0, 3).map(({ stack, values }) => [stack, values![1]]);

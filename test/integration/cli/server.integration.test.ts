@@ -147,7 +147,7 @@ describe("the MCP tools", () => {
       /\(\d+ more functions\)/u,
     ],
     ["ingest_status", { service: "cart" }, /"cart" \| .* ago \| accepted/u],
-  ])("answers %s for %j, with its time range and a link", async (name, input, want) => {
+  ])("responds to %s for %j, with its time range and a link", async (name, input, want) => {
     const { text } = await assistant.call(name, name === "ingest_status" ? input : { ...RANGE, ...input });
     expect(text).toMatch(want);
     expect(text).toMatch(new RegExp(`2026-03-10 \\d\\d:\\d\\d to .*\\nUI: ${server.url}/`, "su"));
@@ -160,7 +160,7 @@ describe("the MCP tools", () => {
     ["top_functions", { service: "checkout", from: "yesterday" }, "is not a time"],
     ["top_functions", { service: "checkout", from: "2026-03-01T00:00Z" }, "max_query_length"],
     ["top_functions", { service: "checkout", version: "2.14.0" }, "version"],
-  ])("refuses %s for %j", async (name, input, want) => {
+  ])("rejects %s for %j", async (name, input, want) => {
     expect(await assistant.call(name, { ...RANGE, ...input })).toEqual({
       isError: true,
       text: expect.stringContaining(want),
@@ -188,7 +188,7 @@ describe("the MCP tools", () => {
     { name: "a batch", body: "[]", status: 400 },
     { name: "a large body", body: " ".repeat(70_000), status: 400 },
     { name: "a page of another site", body: "{}", headers: { origin: "https://evil.example" }, status: 403 },
-  ])("refuses $name", async ({ body, headers, status }) => {
+  ])("rejects $name", async ({ body, headers, status }) => {
     const request = { method: "POST", body, headers: { "content-type": "application/json", ...headers } };
     expect((await fetch(`${server.url}/mcp`, request)).status).toBe(status);
   });

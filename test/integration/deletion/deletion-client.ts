@@ -51,7 +51,7 @@ export class Tenant {
       this.call("querier.v1.QuerierService/LabelValues", { ...selection, name: "pod" }),
       this.call("querier.v1.QuerierService/Series", { ...selection, labelNames: ["pod"] }),
       this.call("querier.v1.QuerierService/ProfileTypes", range),
-    ])) as [SeriesAnswer, FlameAnswer, ProfileAnswer, ValuesAnswer, SetsAnswer, TypesAnswer];
+    ])) as [SeriesResponse, FlameResponse, ProfileResponse, ValuesResponse, SetsResponse, TypesResponse];
     return {
       pods: (series.series ?? []).flatMap(({ labels }) => labels.map(({ value }) => value)).sort(),
       functions: (flame.flamegraph?.names ?? []).filter((name) => name.startsWith("work_")).sort(),
@@ -69,18 +69,18 @@ export class Tenant {
     return stats.dataIngested ?? false;
   }
 
-  async delete(request: object, method = "DeleteProfiles"): Promise<DeletionAnswer> {
-    return (await this.call(`${DELETION}/${method}`, request)) as DeletionAnswer;
+  async delete(request: object, method = "DeleteProfiles"): Promise<DeletionResponse> {
+    return (await this.call(`${DELETION}/${method}`, request)) as DeletionResponse;
   }
 
   async deletion(number: string): Promise<Deletion> {
-    const answer = (await this.call(`${DELETION}/GetDeletion`, { number })) as { deletion: Deletion };
-    return answer.deletion;
+    const response = (await this.call(`${DELETION}/GetDeletion`, { number })) as { deletion: Deletion };
+    return response.deletion;
   }
 
   async deletions(): Promise<readonly Deletion[]> {
-    const answer = (await this.call(`${DELETION}/ListDeletions`, {})) as { deletions?: Deletion[] };
-    return answer.deletions ?? [];
+    const response = (await this.call(`${DELETION}/ListDeletions`, {})) as { deletions?: Deletion[] };
+    return response.deletions ?? [];
   }
 
   /**
@@ -120,7 +120,7 @@ export interface Deletion {
   readonly state: string;
 }
 
-export interface DeletionAnswer {
+export interface DeletionResponse {
   readonly deletion?: Deletion;
   readonly reach?: {
     readonly wholeBlocks?: string;
@@ -129,21 +129,21 @@ export interface DeletionAnswer {
   };
 }
 
-interface SeriesAnswer {
+interface SeriesResponse {
   readonly series?: readonly { readonly labels: readonly { readonly value: string }[] }[];
 }
-interface FlameAnswer {
+interface FlameResponse {
   readonly flamegraph?: { readonly names?: readonly string[] };
 }
-interface ProfileAnswer {
+interface ProfileResponse {
   readonly stringTable?: readonly string[];
 }
-interface ValuesAnswer {
+interface ValuesResponse {
   readonly names?: readonly string[];
 }
-interface SetsAnswer {
+interface SetsResponse {
   readonly labelsSet?: readonly { readonly labels: readonly { readonly value: string }[] }[];
 }
-interface TypesAnswer {
+interface TypesResponse {
   readonly profileTypes?: readonly { readonly ID: string }[];
 }

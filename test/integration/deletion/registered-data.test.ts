@@ -41,7 +41,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   findings: ["check-runner.ts", "check-session.ts"],
   changes: ["reporter.ts", "alertmanager.ts"],
   checkClaims: ["checker.ts"],
-  damagedBlocks: ["damaged-blocks.ts"],
+  corruptBlocks: ["corrupt-blocks.ts"],
   settings: ["/settings.v1.SettingsService", "tenant-settings.ts"],
   recordingRules: ["/settings.v1.RecordingRulesService"],
   // In memory, rulers keep only the names of the tenants that have rules.

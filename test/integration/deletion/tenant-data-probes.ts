@@ -24,7 +24,7 @@ function lastHour(mark: string): object {
 
 /**
  * How to test each kind of data, in the order in which the probes must run. Data that takes hours
- * or a damaged block to come about, or that no API serves, names its unit test instead.
+ * or a corrupt block to come about, or that no API serves, names its unit test instead.
  */
 export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }> = {
   async profiles({ distributor, frontend }, mark) {
@@ -70,7 +70,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     return () => frontend.call("hearth.v1.AnalysisService/ListAcceptances", {});
   },
   checkClaims: { testedIn: "services/monitor/src/checks.test.ts" },
-  damagedBlocks: { testedIn: "services/query-frontend/src/damage/forget-tenant.test.ts" },
+  corruptBlocks: { testedIn: "services/query-frontend/src/corruption/forget-tenant.test.ts" },
   async settings({ frontend }, mark) {
     await frontend.call("settings.v1.SettingsService/Set", { setting: { name: mark, value: "1" } });
     return () => frontend.call("settings.v1.SettingsService/Get", {});

@@ -39,8 +39,10 @@ describe("every kind of a tenant's data, in separate processes,", () => {
     for (const [kind, probe] of Object.entries(PROBES))
       if (typeof probe === "function") reads.push([kind, await probe(clients, mark)]);
     return async () => {
-      const answers = await Promise.all(reads.map(([, read]) => read()));
-      return reads.filter((_, index) => JSON.stringify(answers[index]).includes(mark)).map(([kind]) => kind);
+      const responses = await Promise.all(reads.map(([, read]) => read()));
+      return reads
+        .filter((_, index) => JSON.stringify(responses[index]).includes(mark))
+        .map(([kind]) => kind);
     };
   }
 
@@ -58,7 +60,7 @@ describe("every kind of a tenant's data, in separate processes,", () => {
     };
     storage = await startStorage("1h");
     const addresses = ["metastore", "query-backend", "distributor"].map(
-      (part) => `-${part}.address=${storage.rpcAddress}`,
+      (component) => `-${component}.address=${storage.rpcAddress}`,
     );
     frontend = await ServerProcess.start({
       dir: folder.path,

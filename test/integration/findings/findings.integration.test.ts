@@ -50,8 +50,8 @@ describe("findings, through two query frontends", () => {
 
   const push = (tenant: string, service: string, at: History["at"], more: Partial<History> = {}) =>
     pushHistory(new Tenant(main.url, tenant), { service, startMs: START_MS, toMinute: 60, at, ...more });
-  const call = async <Answer>(tenant: string, method: string, request: object = {}, server = main) =>
-    (await new Tenant(server.url, tenant).call(`hearth.v1.AnalysisService/${method}`, request)) as Answer;
+  const call = async <Body>(tenant: string, method: string, request: object = {}, server = main) =>
+    (await new Tenant(server.url, tenant).call(`hearth.v1.AnalysisService/${method}`, request)) as Body;
   const changes = (tenant: string, request: object = {}, server = main) =>
     call<ChangeReport>(
       tenant,
@@ -71,7 +71,7 @@ describe("findings, through two query frontends", () => {
       }),
     );
     const addresses = ["metastore", "query-backend", "distributor"].map(
-      (part) => `-${part}.address=${main.rpcAddress}`,
+      (component) => `-${component}.address=${main.rpcAddress}`,
     );
     const flags = [
       ...FLAGS,
@@ -310,7 +310,7 @@ describe("findings, through two query frontends", () => {
       expect(await explain({ "x-scope-orgid": "assisted" })).toMatch(
         /2 needs about.*\.go:\d+.*&tenant=assisted$/su,
       );
-      expect(await explain({ "x-scope-orgid": "stranger" })).toMatch(/^the server has no profiles/u);
+      expect(await explain({ "x-scope-orgid": "unknown-tenant" })).toMatch(/^the server has no profiles/u);
       await expect(explain({})).rejects.toMatchObject({ code: 401 });
     },
     TIMEOUT_MS,

@@ -1,7 +1,7 @@
 import type { LabelTotalsReport } from "@hearth/analysis";
 import type { ChangeReport, ServiceFinding } from "@hearth/findings";
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
-import { judgmentOf } from "@hearth/findings/verdicts";
+import { evaluationOf } from "@hearth/findings/verdicts";
 
 import { connectAssistant } from "../cli/mcp-clients.ts";
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";
@@ -42,12 +42,12 @@ describe("the programs of a node", () => {
 
   const push = (tenant: string, service: string, at: History["at"], more: Partial<History> = {}) =>
     pushHistory(new Tenant(server.url, tenant), { service, startMs: START_MS, toMinute: 60, at, ...more });
-  const call = async <Answer>(tenant: string, method: string, request: object = {}) =>
-    (await new Tenant(server.url, tenant).call(`hearth.v1.AnalysisService/${method}`, request)) as Answer;
+  const call = async <Body>(tenant: string, method: string, request: object = {}) =>
+    (await new Tenant(server.url, tenant).call(`hearth.v1.AnalysisService/${method}`, request)) as Body;
   const changes = (tenant: string, request: object = {}) =>
     call<ChangeReport>(tenant, "ListChanges", { ...RANGE, ...request });
   const summariesOf = ({ services }: ChangeReport) =>
-    services.flatMap(({ releases }) => releases.map(({ finding }) => finding && judgmentOf(finding)));
+    services.flatMap(({ releases }) => releases.map(({ finding }) => finding && evaluationOf(finding)));
   const coresOf = async (tenant: string, labelSelector = "{}") => {
     const { profileTypes, omitsEbpf } = await call<LabelTotalsReport>(tenant, "GetLabelTotals", {
       ...RANGE,

@@ -36,12 +36,12 @@ describe("large requests", () => {
   let url: string;
 
   beforeAll(async () => {
-    const storageParts = ["metastore", "segment-writer", "query-backend", "compaction-worker"];
-    const { rpcAddress } = await startParts(storageParts);
+    const storageComponents = ["metastore", "segment-writer", "query-backend", "compaction-worker"];
+    const { rpcAddress } = await startComponents(storageComponents);
     const addresses = ["metastore", "segment-writer", "query-backend"].map(
-      (part) => `-${part}.address=${rpcAddress}`,
+      (component) => `-${component}.address=${rpcAddress}`,
     );
-    url = (await startParts(["distributor", "query-frontend"], ...addresses)).url;
+    url = (await startComponents(["distributor", "query-frontend"], ...addresses)).url;
   }, TIMEOUT_MS);
 
   afterAll(async () => {
@@ -49,9 +49,17 @@ describe("large requests", () => {
     folder.remove();
   });
 
-  async function startParts(parts: readonly string[], ...addresses: string[]): Promise<ServerProcess> {
+  async function startComponents(
+    components: readonly string[],
+    ...addresses: string[]
+  ): Promise<ServerProcess> {
     // Raise the push timeout, because the default can be too short on a busy machine.
-    const flags = [...goldenFlags, "-distributor.push.timeout=120s", `-target=${parts.join()}`, ...addresses];
+    const flags = [
+      ...goldenFlags,
+      "-distributor.push.timeout=120s",
+      `-target=${components.join()}`,
+      ...addresses,
+    ];
     const server = await ServerProcess.start({ dir: folder.path, flags });
     started.push(server);
     return server;
@@ -122,7 +130,8 @@ describe("large requests", () => {
       headers: { ...TENANT, "content-type": type },
       body: body as string | Uint8Array<ArrayBuffer>,
     });
-    if (response.status !== 200) throw new Error(`answered ${response.status}: ${await response.text()}`);
+    if (response.status !== 200)
+      throw new Error(`responded with ${response.status}: ${await response.text()}`);
   }
 
   /**

@@ -24,9 +24,9 @@ import { readFile as readAdHoc, treeOf } from "../../../services/tenant-api/src/
 type Stacks = Record<string, number>;
 
 describe("a real file", () => {
-  const isRefused = /first-second|ap44-killed/u;
+  const isRejected = /first-second|ap44-killed/u;
 
-  it.each(realFileNames(/^(?!upload-|perf-|ap44-empty)/u).filter((name) => !isRefused.test(name)))(
+  it.each(realFileNames(/^(?!upload-|perf-|ap44-empty)/u).filter((name) => !isRejected.test(name)))(
     "has the same stacks on every path: %s",
     async (name) => {
       const file = realFile(name);
@@ -47,8 +47,8 @@ describe("a real file", () => {
     expect(stored.map(totalOf)).toEqual(expect.arrayContaining(counts));
   });
 
-  it.each(realFileNames(isRefused))("is refused on every path: %s", async (name) => {
-    await expectRefusal(realFile(name), /^jfr: /u);
+  it.each(realFileNames(isRejected))("is rejected on every path: %s", async (name) => {
+    await expectRejection(realFile(name), /^jfr: /u);
   });
 
   it.each([
@@ -117,12 +117,12 @@ describe("a bad file", () => {
     ["pprof with a name that is not UTF-8", valid.with(valid.indexOf("mark"), 0xff), /not valid UTF-8/u],
     ["gzip inside gzip", gzipSync(gzipSync(valid)), /compressed twice/u],
     ["truncated gzip", gzipSync(valid).subarray(0, -9), /gzip/u],
-  ])("is refused on every path: %s", async (_name, file, message) => {
-    await expectRefusal(file, message);
+  ])("is rejected on every path: %s", async (_name, file, message) => {
+    await expectRejection(file, message);
   });
 });
 
-async function expectRefusal(file: Uint8Array, message: RegExp): Promise<void> {
+async function expectRejection(file: Uint8Array, message: RegExp): Promise<void> {
   await expect(ingested(file)).rejects.toThrow(message);
   expect(() => adHoc(file)).toThrow(message);
   await expect(inBrowser(file)).rejects.toThrow(message);

@@ -30,7 +30,7 @@ export interface BlockSketch {
   readonly level: number;
   readonly rows: readonly RowSketch[];
   readonly shard?: number;
-  /** Whether the block is from before there were copies and minutes. */
+  /** Whether the block is from before there were subsamples and minutes. */
   readonly isOld?: boolean;
   readonly pageValues?: number;
 }

@@ -6,7 +6,7 @@ import type { RowSketch } from "@hearth/testing";
 import { beforeAll, describe, expect, it } from "@jest/globals";
 
 import { downsampledBlock, readSums, rollupOf } from "../../../libs/block/test/support/downsampled.ts";
-import { damaged, type StoredBlock } from "../../../services/query-backend/test/support/query-blocks.ts";
+import { corrupt, type StoredBlock } from "../../../services/query-backend/test/support/query-blocks.ts";
 import { renderApp } from "../../../services/query-frontend/test/render-app.ts";
 import { storeBlocks } from "./bucket.ts";
 import {
@@ -67,12 +67,12 @@ function rowsOf(count: number, labelsOf: (id: number) => object, value = 1000n):
 }
 
 describe("an estimate", () => {
-  it("says so, explains itself, and is not an incomplete answer", async () => {
-    const { answer, warning, plans, read } = await graphOf(
-      open(fleet.stored, { failIncompleteAnswers: true }),
+  it("says so, explains itself, and is not an incomplete result", async () => {
+    const { result, warning, plans, read } = await graphOf(
+      open(fleet.stored, { failOnPartialResponse: true }),
     );
-    expect(answer).not.toEqual(nodes);
-    expect(warning).toMatch(/^this answer is an estimate[^;]*X-Hearth-Exact[^;]*$/u);
+    expect(result).not.toEqual(nodes);
+    expect(warning).toMatch(/^this result is an estimate[^;]*X-Hearth-Exact[^;]*$/u);
     expect(plans).toMatchObject([{ query: "tree", reason: expect.stringContaining("budget") }]);
     expect(plans[0]!.fetchedBytes).toBeGreaterThan(0);
     expect(read).toContain("rollups");
@@ -82,7 +82,7 @@ describe("an estimate", () => {
     const query = { query: `${CPU}{}`, from: `${ALL.range.startMs}`, until: `${ALL.range.endMs}` };
     const request = { url: "/pyroscope/render", query, headers: { "x-scope-orgid": "acme" } };
     const { headers } = await renderApp(open().test.frontend).inject(request);
-    expect(Object.values(headers)).toContainEqual(expect.stringContaining("this answer is an estimate"));
+    expect(Object.values(headers)).toContainEqual(expect.stringContaining("this result is an estimate"));
   });
 
   it("opens no block for the hours that rollups serve", async () => {
@@ -97,10 +97,10 @@ describe("an estimate", () => {
     const rows = rowsOf(100, () => ({})).map((row): RowSketch => ({ ...row, samples: [["0x7f", 9n]] }));
     let now = CALM;
     const world = openWorld(await storeBlocks([{ level: 2, rows }], [FIRST_HOUR]), CLUSTER, () => now);
-    expect((await graphOf(world)).answer.get("app!0x7f")).toBe(900);
+    expect((await graphOf(world)).result.get("app!0x7f")).toBe(900);
     now = { ...CALM, hasDebugFile: true };
-    const { answer, read } = await graphOf(world);
-    expect([answer.get(NATIVE_NAME), read]).toEqual([900, ["rollups"]]);
+    const { result, read } = await graphOf(world);
+    expect([result.get(NATIVE_NAME), read]).toEqual([900, ["rollups"]]);
   });
 
   it.each(["analyzeProfile", "getFunctionHistory", "getLineCosts", "compareProfiles"] as const)(
@@ -121,10 +121,10 @@ describe("an estimate", () => {
       // The range cuts the last profiles of its last hour, so a rollup cannot serve that one.
       const { analysis } = open(
         fleet.stored.map((block) =>
-          block.meta.maxTimeMs < FIRST_MS + 6 * HOUR_MS ? damaged(block, ["samples"]) : block,
+          block.meta.maxTimeMs < FIRST_MS + 6 * HOUR_MS ? corrupt(block, ["samples"]) : block,
         ),
       );
-      expect((await analysis[method](request)).estimate?.quantum).toBeGreaterThan(0);
+      expect((await analysis[method](request)).estimate?.samplingInterval).toBeGreaterThan(0);
     },
   );
 
@@ -139,7 +139,7 @@ describe("an estimate", () => {
     const one = await analysis.listTopFunctions(requestOf(ALL));
     const both = await analysis.listTopFunctions({ ...requestOf(ALL), profileTypeId: "" });
     expect(both.estimate).toMatchObject({
-      quantum: one.estimate!.quantum,
+      samplingInterval: one.estimate!.samplingInterval,
       total: one.estimate!.total + 4000,
     });
   });
@@ -154,25 +154,25 @@ describe("an estimate", () => {
       a: a!,
       b: b!,
     });
-    expect(estimate?.quantum).toBeGreaterThan(0);
+    expect(estimate?.samplingInterval).toBeGreaterThan(0);
     expect(functions.filter(({ isSignificant }) => isSignificant)).toEqual([]);
   });
 });
 
-describe("an answer is exact", () => {
+describe("a result is exact", () => {
   it.each([
     { name: "if the header asks for that", headers: EXACT, limits: {} },
     { name: "if the tenant allows no estimates", headers: {}, limits: { allowEstimates: false } },
     { name: "if it fits the budget", headers: {}, limits: { timeBudgetMs: 60_000 } },
   ])("$name", async ({ headers, limits }) => {
     expect(await graphOf(open(fleet.stored, limits), ALL, headers)).toMatchObject({
-      answer: nodes,
+      result: nodes,
       warning: "",
       read: ["blocks"],
     });
   });
 
-  it("or refused, if the header is misspelled", () =>
+  it("or rejected, if the header is misspelled", () =>
     expect(graphOf(open(), ALL, { "X-Hearth-Exact": "yes" })).rejects.toThrow("must be true or false"));
 
   const own = requestOf(ALL);
@@ -243,8 +243,8 @@ describe("a label that a rollup has dropped", () => {
     expect((await readSums(rollup, "hours")).droppedLabels).toEqual(["request"]);
     const world = open([block, rollup]);
     expect((await graphOf(world)).read).toEqual(["rollups"]);
-    expect((await graphOf(world, { ...ALL, labels: { request: "r7" } })).answer.get("")).toBe(2000);
-    expect((await graphOf(world, { ...ALL, labels: { request: "" } })).answer.get("")).toBe(0);
+    expect((await graphOf(world, { ...ALL, labels: { request: "r7" } })).result.get("")).toBe(2000);
+    expect((await graphOf(world, { ...ALL, labels: { request: "" } })).result.get("")).toBe(0);
     const { labels } = await world.analysis.getLabelTotals(requestOf(ALL));
     expect(labels.find(({ name }) => name === "request")?.valueCount).toBe(600);
     expect(
@@ -254,33 +254,36 @@ describe("a label that a rollup has dropped", () => {
   });
 });
 
-describe("damage", () => {
+describe("corruption", () => {
   const harmed = (isHit: (block: StoredBlock) => boolean, kind: SectionKind | "object"): StoredBlock[] =>
     fleet.stored.map((block) => {
       if (!isHit(block)) return block;
-      return kind === "object" ? { ...block, bytes: new Uint8Array() } : damaged(block, [kind]);
+      return kind === "object" ? { ...block, bytes: new Uint8Array() } : corrupt(block, [kind]);
     });
 
-  it.each(["object", "hours", "minutes", "copies", "picks"] as const)(
+  it.each(["object", "hours", "minutes", "subsamples", "retained"] as const)(
     "to a rollup's %s is reported, and costs no data",
     async (kind) => {
       const day = fleet.stored.find(({ meta }) => meta.level === 10)!;
       const world = open(harmed((block) => block === day, kind));
-      expect((await graphOf(world)).answer.get("")).toBe(nodes.get(""));
+      expect((await graphOf(world)).result.get("")).toBe(nodes.get(""));
       await expectLevels(world);
       expect(world.unusableRollups).toEqual({ [day.meta.id]: true });
     },
   );
 
-  it.each(["minutes", "copies", "picks"] as const)("to the %s of blocks costs no data", async (kind) => {
-    const world = open(harmed(() => true, kind).filter(({ meta }) => !isDerived(meta)));
-    expect((await graphOf(world)).answer.get("")).toBe(nodes.get(""));
-    await expectLevels(world);
-  });
+  it.each(["minutes", "subsamples", "retained"] as const)(
+    "to the %s of blocks costs no data",
+    async (kind) => {
+      const world = open(harmed(() => true, kind).filter(({ meta }) => !isDerived(meta)));
+      expect((await graphOf(world)).result.get("")).toBe(nodes.get(""));
+      await expectLevels(world);
+    },
+  );
 
   async function expectLevels(world: World): Promise<void> {
     const [found, intact] = [await levelsOf(world), await levelsOf(open())];
-    expect(found.answer.map((level, i) => level / intact.answer[i]!)).toEqual([
+    expect(found.result.map((level, i) => level / intact.result[i]!)).toEqual([
       expect.closeTo(1),
       expect.closeTo(1),
     ]);
@@ -294,7 +297,7 @@ describe("damage", () => {
     const blocks = harmed(({ meta }) => !isDerived(meta), "series");
     const selection = { range: { ...ALL.range, endMs: ALL.range.endMs + HOUR_MS }, labels: { pod: "x" } };
     await expect(graphOf(open([later, ...blocks], { timeBudgetMs: 0.1 }), selection)).rejects.toThrow(
-      "-querier.fail-incomplete-answers",
+      "-querier.fail-on-partial-response",
     );
   });
 });

@@ -120,8 +120,8 @@ describe.each([
   const request = { left: sideOf("0"), right: sideOf("1") };
 
   it.each([
-    { source: "copies", blockCount: 1 },
-    { source: "copies or a rollup", blockCount: 2 },
+    { source: "subsamples", blockCount: 1 },
+    { source: "subsamples or a rollup", blockCount: 2 },
   ])(
     "from $source shows a real change, but hardly any noise",
     async ({ blockCount }) => {

@@ -118,12 +118,15 @@ function weighted(
 interface Trial extends ReturnType<typeof trialOf> {
   readonly ask: typeof explained;
   readonly noteRead: (kinds: readonly string[]) => void;
-  /** Notes an estimated value with the true one, and with the error that the answer states. */
+  /** Notes an estimated value with the true one, and with the error that the result states. */
   readonly note: (found: number, truth: number, error: number) => void;
 }
 
 /** Runs the trials. They must have read these kinds of data, and kept 95% of their bounds. */
-async function holds(check: (trial: Trial) => Promise<void>, kinds = ["copies", "rollups"]): Promise<void> {
+async function holds(
+  check: (trial: Trial) => Promise<void>,
+  kinds = ["subsamples", "rollups"],
+): Promise<void> {
   const [read, misses] = [Array<string>(), Array<number>()];
   const ask: Trial["ask"] = async (call, headers) => {
     const result = await explained(call, headers);
@@ -151,7 +154,7 @@ const sum = (values: readonly (number | bigint)[]): number =>
 const totalOf = (nodes: ReadonlyMap<string, number>, name: string): number =>
   sum([...nodes].map(([path, value]) => (path.endsWith(name) ? value : 0)));
 
-/** Lists where two answers differ. A number may be off by the share that its field is given. */
+/** Lists where two results differ. A number may be off by the share that its field is given. */
 function differences(
   found: unknown,
   exact: unknown,
@@ -174,21 +177,21 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
       async ({ querier, selection, nodes, ask, note }) => {
         const call = (options: CallOptions) =>
           querier.selectMergeStacktraces(querierRequestOf(selection, 100), options);
-        const { answer, quantum } = await ask(call);
-        const found = nodesOfGraph(answer.flamegraph!);
+        const { result, samplingInterval } = await ask(call);
+        const found = nodesOfGraph(result.flamegraph!);
         expect(found.get("")).toBe(nodes.get(""));
         expect([...found].filter(([path, value]) => path && !(value > 0 && nodes.has(path)))).toEqual([]);
         for (const [path, truth] of nodes)
-          note(found.get(path) ?? 0, truth, errorOf(found.get(path) ?? 0, quantum));
+          note(found.get(path) ?? 0, truth, errorOf(found.get(path) ?? 0, samplingInterval));
         expect(nodesOfGraph((await call({ headers: EXACT })).flamegraph!)).toEqual(nodes);
       },
-      ["blocks", "copies", "rollups", "segments"],
+      ["blocks", "subsamples", "rollups", "segments"],
     ));
 
   it("in diffs", () =>
     holds(async ({ querier, selection, other, nodes, otherNodes, ask }) => {
       const request = { left: querierRequestOf(selection, 8), right: querierRequestOf(other, 8) };
-      const { leftTicks, rightTicks } = (await ask((options) => querier.diff(request, options))).answer
+      const { leftTicks, rightTicks } = (await ask((options) => querier.diff(request, options))).result
         .flamegraph!;
       expect([leftTicks, rightTicks].map(Number)).toEqual([nodes.get(""), otherNodes.get("")]);
     }));
@@ -198,21 +201,21 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
       const request = querierRequestOf(selection, oneOf(0, 8));
       const call = async (options: CallOptions) =>
         (await querier.selectMergeProfile(request, options)).sample.map(({ value }) => value[0]!);
-      const { answer } = await ask(call);
-      expect(sum(answer)).toBe(sum(await call({ headers: EXACT })));
-      expect(answer).not.toContain(0n);
+      const { result } = await ask(call);
+      expect(sum(result)).toBe(sum(await call({ headers: EXACT })));
+      expect(result).not.toContain(0n);
     }));
 
   it("in analyses", () =>
     holds(async ({ analysis, selection, weightedOf, slack, ask, note }) => {
       const nodes = weightedOf(selection);
-      const { answer, quantum } = await ask((options) =>
+      const { result, samplingInterval } = await ask((options) =>
         analysis.analyzeProfile(requestOf(selection), options),
       );
-      expect(differences(answer.total, nodes.get(""), { "": slack })).toEqual([]);
-      expect(answer.estimate?.quantum ?? 0).toBe(quantum);
-      for (const { name, total } of answer.functions)
-        note(total, totalOf(nodes, name), errorOf(total, quantum));
+      expect(differences(result.total, nodes.get(""), { "": slack })).toEqual([]);
+      expect(result.estimate?.samplingInterval ?? 0).toBe(samplingInterval);
+      for (const { name, total } of result.functions)
+        note(total, totalOf(nodes, name), errorOf(total, samplingInterval));
     }));
 
   it("in lines", () =>
@@ -220,11 +223,11 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
       const nodes = weightedOf(selection);
       const call = (options: CallOptions) =>
         analysis.getLineCosts({ ...requestOf(selection), functionName: "f1" }, options);
-      const { answer, quantum } = await ask(call);
-      const found = sum(answer.versions.map(({ functionTotal }) => functionTotal));
-      note(found, totalOf(nodes, "f1"), errorOf(found, quantum));
+      const { result, samplingInterval } = await ask(call);
+      const found = sum(result.versions.map(({ functionTotal }) => functionTotal));
+      note(found, totalOf(nodes, "f1"), errorOf(found, samplingInterval));
       const { versions } = await call({ headers: EXACT });
-      for (const { version, profileTotal } of answer.versions) {
+      for (const { version, profileTotal } of result.versions) {
         const exact = versions.find((each) => each.version === version);
         expect(differences(profileTotal, exact?.profileTotal, { "": slack })).toEqual([]);
       }
@@ -234,22 +237,26 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
     holds(async ({ analysis, selection, other, weightedOf, slack, ask, note }) => {
       const [nodes, otherNodes] = [weightedOf(selection), weightedOf(other)];
       const request = { profileTypeId: selection.type!, a: requestOf(selection), b: requestOf(other) };
-      const { answer } = await ask((options) => analysis.compareProfiles(request, options));
+      const { result } = await ask((options) => analysis.compareProfiles(request, options));
       const exact = await analysis.compareProfiles(request, { headers: EXACT });
-      expect(differences([answer.a, answer.b], [exact.a, exact.b], { ...MEASURED, "": slack })).toEqual([]);
-      const { quantum = 0, total = 1 } = answer.estimate ?? {};
-      for (const { name, totalA, totalB } of answer.functions) {
-        note(totalA, totalOf(nodes, name), errorOf(totalA, (quantum / total) * answer.a!.total));
-        note(totalB, totalOf(otherNodes, name), errorOf(totalB, (quantum / total) * answer.b!.total));
+      expect(differences([result.a, result.b], [exact.a, exact.b], { ...MEASURED, "": slack })).toEqual([]);
+      const { samplingInterval = 0, total = 1 } = result.estimate ?? {};
+      for (const { name, totalA, totalB } of result.functions) {
+        note(totalA, totalOf(nodes, name), errorOf(totalA, (samplingInterval / total) * result.a!.total));
+        note(
+          totalB,
+          totalOf(otherNodes, name),
+          errorOf(totalB, (samplingInterval / total) * result.b!.total),
+        );
       }
     }));
 
   it("in top functions", () =>
     holds(async ({ analysis, selection, ask }) => {
       const call = (options: CallOptions) => analysis.listTopFunctions(requestOf(selection), options);
-      const [{ answer }, exact] = [await ask(call), await call({ headers: EXACT })];
+      const [{ result }, exact] = [await ask(call), await call({ headers: EXACT })];
       expect(
-        differences(answer.totalAmount, exact.totalAmount, selection.type === HEAP ? { "": 0.01 } : {}),
+        differences(result.totalAmount, exact.totalAmount, selection.type === HEAP ? { "": 0.01 } : {}),
       ).toEqual([]);
     }));
 
@@ -257,17 +264,17 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
     holds(async ({ analysis, selection, weightedOf, hasTier, oneOf, ask, note }) => {
       const stepMs = BigInt(oneOf(10, 60, 60, 120) * MINUTE_MS);
       const request = { ...requestOf(selection), stepMs, functionNames: ["main", "f1"] };
-      const { answer } = await ask((options) => analysis.getFunctionHistory(request, options));
+      const { result } = await ask((options) => analysis.getFunctionHistory(request, options));
       const exact = await analysis.getFunctionHistory(request, { headers: EXACT });
-      expect(differences(answer.functions[0]!.total, weightedOf(selection).get(""), SHARED_HOUR)).toEqual([]);
-      // A rollup knows when the profiles in a tier began, and the exact answer takes whole steps.
+      expect(differences(result.functions[0]!.total, weightedOf(selection).get(""), SHARED_HOUR)).toEqual([]);
+      // A rollup knows when the profiles in a tier began, and the exact result takes whole steps.
       if (hasTier) return;
       // A last step may have only the end of one profile, for which a sum has the mean of its hour.
       const end = exact.totalPoints.findLastIndex((level) => level > 0);
       expect(
-        differences(answer.totalPoints.slice(0, end), exact.totalPoints.slice(0, end), { "": 0.02 }),
+        differences(result.totalPoints.slice(0, end), exact.totalPoints.slice(0, end), { "": 0.02 }),
       ).toEqual([]);
-      const { points, errors } = answer.functions[1]!;
+      const { points, errors } = result.functions[1]!;
       for (const [i, point] of points.slice(0, end).entries())
         note(point, exact.functions[1]!.points[i]!, errors[i] ?? 0);
     }));
@@ -275,8 +282,8 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
   it("in histories of the largest functions", () =>
     holds(async ({ analysis, selection, weightedOf, ask }) => {
       const request = { ...requestOf(selection), stepMs: BigInt(HOUR_MS), maxFunctions: 20 };
-      const { answer } = await ask((options) => analysis.getFunctionHistory(request, options));
-      const found = sum(answer.functions.map(({ total }) => total));
+      const { result } = await ask((options) => analysis.getFunctionHistory(request, options));
+      const found = sum(result.functions.map(({ total }) => total));
       expect(differences(found, weightedOf(selection).get(""), SHARED_HOUR)).toEqual([]);
     }));
 
@@ -297,9 +304,13 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
           return new Map(series[0]?.points.map(({ timestamp, value }) => [timestamp, value]));
         };
       const call = of("main", "f1");
-      const { answer, quantum } = await ask(call);
+      const { result, samplingInterval } = await ask(call);
       for (const [time, truth] of await call({ headers: EXACT }))
-        note(answer.get(time) ?? 0, truth, request.aggregation === SUM ? errorOf(truth, quantum) : 0);
+        note(
+          result.get(time) ?? 0,
+          truth,
+          request.aggregation === SUM ? errorOf(truth, samplingInterval) : 0,
+        );
     }));
 });
 
@@ -327,11 +338,11 @@ describe("summed rows agree with single ones", () => {
     holds(
       async ({ analysis, selection, hasTier, ask }) => {
         const call = (options: CallOptions) => analysis.getLabelTotals(requestOf(selection), options);
-        const { answer, warning } = await ask(call);
+        const { result, warning } = await ask(call);
         // A tier has only the time of the last profile in each sum.
         const firstMs = hasTier ? (5 * MINUTE_MS) / FIRST_MS : 0;
         expect(
-          differences(answer, await call({ headers: EXACT }), {
+          differences(result, await call({ headers: EXACT }), {
             ...MEASURED,
             ...(selection.type === HEAP && { total: 0.01, profileCount: 0.01 }),
             firstMs,
@@ -346,14 +357,14 @@ describe("summed rows agree with single ones", () => {
   it("in the list of services", () =>
     holds(async ({ analysis, selection, hasTier, ask }) => {
       const request = { ...requestOf(selection), skipChecks: true, includePoints: !hasTier };
-      const { answer, warning } = await ask((options) => analysis.listChanges(request, options));
+      const { result, warning } = await ask((options) => analysis.listChanges(request, options));
       const exact = await analysis.listChanges(request, { headers: EXACT });
       // These two follow from the levels, and are too close to 0 to be compared by their ratio.
       const derived = { periodChange: Infinity, changeAgainstFleet: Infinity };
       const shares = { ...MEASURED, ...derived, totalChange: 0.03, points: 0.2, previousPoints: 0.2 };
       // In a tier, the times of a change may differ by the length of a sum.
-      if (hasTier) for (const service of [...answer.services, ...exact.services]) service.events = [];
-      expect(differences(answer, exact, shares)).toEqual([]);
+      if (hasTier) for (const service of [...result.services, ...exact.services]) service.events = [];
+      expect(differences(result, exact, shares)).toEqual([]);
       expect(warning).toBe("");
     }));
 
@@ -364,10 +375,10 @@ describe("summed rows agree with single ones", () => {
         const request = { start: BigInt(range.startMs), end: BigInt(range.endMs - 1), labelNames: [name] };
         const call = async (options: CallOptions) =>
           (await querier.series(request, options)).labelsSet.map(({ labels }) => labels[0]!.value);
-        const { answer } = await ask(call);
+        const { result } = await ask(call);
         // Blocks list their series even if these have no profiles within the range.
-        expect(await call({ headers: EXACT })).toEqual(expect.arrayContaining(answer));
-        expect(rowsOf({ range, labels: {} }).filter(({ labels }) => !answer.includes(labels[name]!))).toEqual(
+        expect(await call({ headers: EXACT })).toEqual(expect.arrayContaining(result));
+        expect(rowsOf({ range, labels: {} }).filter(({ labels }) => !result.includes(labels[name]!))).toEqual(
           [],
         );
       },
@@ -383,19 +394,19 @@ describe("summed rows agree with single ones", () => {
           groupBy: oneOf([], ["pod"], ["route"]),
         };
         request.start -= (request.start % BigInt(HOUR_MS)) + 1n;
-        const { answer, warning } = await ask(
+        const { result, warning } = await ask(
           (options) => querier.selectSeries(request, options),
           OWN_CHARTS,
         );
         const exact = await querier.selectSeries(request, { headers: { ...OWN_CHARTS, ...EXACT } });
-        expect(differences(answer, exact, { value: 0.02 })).toEqual([]);
+        expect(differences(result, exact, { value: 0.02 })).toEqual([]);
         expect(warning).toBe("");
       },
       ["rollups"],
     ));
 });
 
-describe("the same question gets the same answer", () => {
+describe("the same question gets the same result", () => {
   it("whatever is cached, and with any backends and threads", () =>
     holds(async (trial) => {
       const { selection, other, open, oneOf, ask } = trial;
@@ -408,11 +419,11 @@ describe("the same question gets the same answer", () => {
         ({ analysis }, own, options) =>
           analysis.getFunctionHistory({ ...requestOf(own), ...history }, options),
       );
-      const { answer } = await ask((options) => question(trial, selection, options));
+      const { result } = await ask((options) => question(trial, selection, options));
       const used = open({ backendCount: oneOf(1, 1, 3), splitsLeaves: true });
       await question(used, selection, { headers: EXACT });
       await question(used, other, {});
       for (const world of [trial, used, used])
-        expect(differences(await question(world, selection, {}), answer)).toEqual([]);
+        expect(differences(await question(world, selection, {}), result)).toEqual([]);
     }));
 });

@@ -38,7 +38,7 @@ interface Context extends ReturnType<typeof openWorld>, Circumstances {
   readonly stacksOf: (selection: Selection) => Stack[];
 }
 
-/** Asks each question twice, so that the second answer meets the caches of other circumstances. */
+/** Asks each question twice, so that the second result meets the caches of other circumstances. */
 function holds<Question>(
   anyQuestion: fc.Arbitrary<Question>,
   check: (question: Question, context: Context) => Promise<void>,
@@ -84,7 +84,7 @@ function samplesOf({ sample, location, function: functions, stringTable }: Profi
   return sums;
 }
 
-describe("with tiny pages and budgets, the answer equals that of the whole tree", () => {
+describe("with tiny pages and budgets, the result equals that of the whole tree", () => {
   it("for flame graphs", () =>
     holds(
       fc.tuple(anySelection, anyMaxNodes, fc.constantFrom([], [], [...ROOT, WORK])),
@@ -149,7 +149,7 @@ describe("with tiny pages and budgets, the answer equals that of the whole tree"
     holds(
       fc.tuple(anySelection, anyOptions, fc.constantFrom<string[]>([], [], [WORK])),
       async ([selection, options, withFunctions], { analysis, stacksOf, prefixes }) => {
-        const answer = await analysis.analyzeProfile({
+        const result = await analysis.analyzeProfile({
           ...requestOf(selection),
           options,
           filter: { withFunctions },
@@ -157,7 +157,7 @@ describe("with tiny pages and budgets, the answer equals that of the whole tree"
         const stacks = stacksOf(selection).filter((stack) =>
           withFunctions.every((name) => contains(stack, name)),
         );
-        expect(answer).toMatchObject({ ...analyzeProfile(functionTreeOf(stacks), { ...options, prefixes }) });
+        expect(result).toMatchObject({ ...analyzeProfile(functionTreeOf(stacks), { ...options, prefixes }) });
       },
     ));
 
@@ -235,7 +235,7 @@ describe("with tiny pages and budgets, the answer equals that of the whole tree"
       fc.tuple(anySelection, anySelection, fc.boolean()),
       async ([a, b, isLarge], { analysis, stacksOf, prefixes, pretendLarge }) => {
         pretendLarge(isLarge);
-        const answer = await analysis.compareProfiles({
+        const result = await analysis.compareProfiles({
           profileTypeId: CPU,
           a: requestOf(a),
           b: requestOf(b),
@@ -248,9 +248,9 @@ describe("with tiny pages and budgets, the answer equals that of the whole tree"
           };
         });
         const found = (["A", "B"] as const).map((side) => {
-          const rows = answer.functions.filter((row) => row[`total${side}`] > 0);
+          const rows = result.functions.filter((row) => row[`total${side}`] > 0);
           const functions = rows.map((row) => `${row.name} ${row[`self${side}`]} ${row[`total${side}`]}`);
-          return { total: answer[side === "A" ? "a" : "b"]!.total, functions: new Set(functions) };
+          return { total: result[side === "A" ? "a" : "b"]!.total, functions: new Set(functions) };
         });
         expect(found).toEqual(expected);
       },

@@ -79,9 +79,9 @@ const percentOf = ({ warning }: { warning: string }): number => splitWarning(war
 describe("with a filter for a small function", () => {
   it.each(QUESTIONS)("a %s is exact if that fits the overdraft", async (_, question) => {
     const world = open(3);
-    const { answer, warning } = await explained((options) => question(world, options));
+    const { result, warning } = await explained((options) => question(world, options));
     expect(warning).toBe("");
-    expect(answer).toEqual(await question(world, { headers: EXACT }));
+    expect(result).toEqual(await question(world, { headers: EXACT }));
   });
 
   it.each(QUESTIONS)("a %s states the error of what is left, also from the cache", async (_, question) => {
@@ -93,19 +93,19 @@ describe("with a filter for a small function", () => {
   });
 
   it("the body states the same error as the header", async () => {
-    const result = await explained((options) => open(1).analysis.analyzeProfile(filtered, options));
-    expect(result.answer.estimate!.errorPercent).toBe(percentOf(result));
+    const outcome = await explained((options) => open(1).analysis.analyzeProfile(filtered, options));
+    expect(outcome.result.estimate!.errorPercent).toBe(percentOf(outcome));
   });
 
-  it("finer copies are read if an exact answer would cost too much", async () => {
-    // With this many profiles, the finest copy has more picks than a first read asks for.
+  it("finer subsamples are read if an exact result would cost too much", async () => {
+    // With this many profiles, the finest subsample has more samples than a first read asks for.
     const rows = Array.from({ length: 900 }, (_, id) => ({ ...ROWS[id % ROWS.length]!, id }));
     const { analysis } = open(4, await storeBlocks([{ level: 2, rows, pageValues: 2 ** 18 }], []));
-    const { plans, quantum } = await explained((options) =>
+    const { plans, samplingInterval } = await explained((options) =>
       analysis.getLineCosts({ ...requestOf(ALL), functionName: "rare" }, options),
     );
     expect(plans.at(-1)!.reason).toMatch(/^A finer estimate/u);
-    expect(quantum).toBeLessThan(500_000);
+    expect(samplingInterval).toBeLessThan(500_000);
   }, 60_000);
 
   it("an empty estimate promises nothing", async () => {
@@ -127,10 +127,10 @@ it.each<[string, Question]>([
     ({ querier }, options) => querier.selectMergeStacktraces(querierRequestOf(ALL, 100), options),
   ],
   [
-    "finds enough picks",
+    "finds enough samples",
     ({ querier }, options) => querier.selectSeries({ ...chartOf("half"), groupBy: [] }, options),
   ],
 ])("an estimate is read once if it %s", async (_, question) => {
-  const { plans, quantum } = await explained((options) => question(open(2), options));
-  expect([plans.length, quantum > 0]).toEqual([1, true]);
+  const { plans, samplingInterval } = await explained((options) => question(open(2), options));
+  expect([plans.length, samplingInterval > 0]).toEqual([1, true]);
 });

@@ -8,7 +8,7 @@ import { type Random, seededRandom } from "@hearth/runtime";
 import type { RowSketch } from "@hearth/testing";
 
 import type { StoredBlock } from "../../../services/query-backend/test/support/query-blocks.ts";
-import { WARNING_HEADER } from "../../../services/query-frontend/src/answer-warnings.ts";
+import { WARNING_HEADER } from "../../../services/query-frontend/src/query-warnings.ts";
 import { START_MS } from "../../../services/query-frontend/test/fakes.ts";
 import { storeBlocks } from "./bucket.ts";
 import { CPU, type Pushed } from "./model.ts";
@@ -40,7 +40,7 @@ export const CLUSTER: Cluster = {
   backendCount: 1,
   roundNodes: 10_000,
   limits: { tableBytes: 1e9, smallStacks: 1e6, heldNodes: 1e6, maxNodes: 1e6 },
-  tenantLimits: { timeBudgetMs: 1e-6, failIncompleteAnswers: true },
+  tenantLimits: { timeBudgetMs: 1e-6, failOnPartialResponse: true },
 };
 
 export interface Fleet extends Pushed {
@@ -48,7 +48,7 @@ export interface Fleet extends Pushed {
 }
 
 export interface FleetOptions {
-  /** Whether some profiles are late or repeated, and some blocks are old or still segments. */
+  /** Whether some profiles are late or duplicated, and some blocks are old or still segments. */
   readonly isMessy?: boolean;
   /** The level of a tier that sums up the first day. */
   readonly tier?: number;
@@ -128,7 +128,7 @@ export function nodesOfRows(rows: readonly RowSketch[]): Map<string, number> {
   return nodes;
 }
 
-/** Like {@link nodesOfRows}, for an answer. */
+/** Like {@link nodesOfRows}, for a result. */
 export function nodesOfGraph({ names, levels }: FlameGraph): Map<string, number> {
   const nodes = new Map<string, number>();
   let above: { end: number; frames: string[] }[] = [];
@@ -148,18 +148,24 @@ export function nodesOfGraph({ names, levels }: FlameGraph): Map<string, number>
 
 export const EXACT = { "X-Hearth-Exact": "true" };
 
-/** Makes a call, and returns its answer with all that the headers say about it. */
-export async function explained<Answer>(
-  call: (options: CallOptions) => Promise<Answer>,
+/** Makes a call, and returns its result with all that the headers say about it. */
+export async function explained<Result>(
+  call: (options: CallOptions) => Promise<Result>,
   headers: Record<string, string> = {},
 ) {
   let received = new Headers();
-  const answer = await call({
+  const result = await call({
     headers: { "X-Hearth-Explain": "true", ...headers },
     onHeader: (own) => (received = own),
   });
   const { plans } = fromJsonString(ExplanationSchema, received.get("X-Hearth-Explanation")!);
   const warning = received.get(WARNING_HEADER) ?? "";
   const read = [...new Set(plans.flatMap(({ datasets }) => Object.keys(datasets)))].sort();
-  return { answer, plans, warning, read, quantum: Number(/quantum=(\d+)/u.exec(warning)?.[1] ?? 0) };
+  return {
+    result,
+    plans,
+    warning,
+    read,
+    samplingInterval: Number(/sampling_interval=(\d+)/u.exec(warning)?.[1] ?? 0),
+  };
 }

@@ -31,9 +31,9 @@ const anyStack = fc.array(anyFrame, { maxLength: 4 }).map((frames) => [ROOT, ...
 
 const anyPush = fc.record({
   block: fc.nat(BLOCKS - 1),
-  /** A push may be late, so that blocks overlap, and may be repeated in the next block. */
+  /** A push may be late, so that blocks overlap, and may be retried in the next block. */
   offsetMs: fc.integer({ min: -5000, max: BLOCK_MS - 1 }),
-  isRepeated: fc.nat(11).map((n) => n === 5),
+  isRetried: fc.nat(11).map((n) => n === 5),
   pod: fc.constantFrom("a", "b"),
   service: fc.constantFrom("shop", "shop", "shop", "till"),
   samples: fc.uniqueArray(fc.tuple(anyStack, fc.constantFrom(1n, 1n, 2n, 3n, 40n)), {
@@ -57,7 +57,7 @@ export const anyLayout: fc.Arbitrary<Pushed & Cluster> = fc
   })
   .map(({ pushes, levels, ...rest }) => {
     const blocks = levels.map((level) => ({ level, pageValues: 8, rows: Array<RowSketch>() }));
-    for (const [i, { block, offsetMs, isRepeated, pod, service, samples }] of pushes.entries()) {
+    for (const [i, { block, offsetMs, isRetried, pod, service, samples }] of pushes.entries()) {
       const labels = { __profile_type__: CPU, pod, service_name: service, version: `v${block >> 1}` };
       const rows = [0, 1, 2].map((n) => ({
         labels,
@@ -68,7 +68,7 @@ export const anyLayout: fc.Arbitrary<Pushed & Cluster> = fc
         durationMs: 1,
       }));
       blocks[block]!.rows.push(...rows);
-      if (isRepeated) blocks[block + 1]!.rows.push(rows[0]!);
+      if (isRetried) blocks[block + 1]!.rows.push(rows[0]!);
     }
     return { ...rest, blocks };
   });

@@ -50,20 +50,20 @@ it(
       await Promise.all([10, 40, 70, 100, 130].map((minute) => push(url, "a", minute)));
       const isRolledUp = async () => (await graphOf(url)).read.includes("rollups");
       await waitUntil(isRolledUp, { timeoutMs: TIMEOUT_MS / 2, what: () => "a query that reads a rollup" });
-      expect(await graphOf(url)).toMatchObject({ answer: 4, warning: expect.stringContaining("estimate") });
-      expect(await graphOf(url, EXACT)).toMatchObject({ answer: 4, warning: "" });
+      expect(await graphOf(url)).toMatchObject({ result: 4, warning: expect.stringContaining("estimate") });
+      expect(await graphOf(url, EXACT)).toMatchObject({ result: 4, warning: "" });
 
       await push(url, "b", 90);
-      expect((await graphOf(url)).answer).toBe(5);
+      expect((await graphOf(url)).result).toBe(5);
       // A single segment would wait a minute for its merge.
       await push(url, "b", 91);
       await waitUntil(isRolledUp, {
         timeoutMs: TIMEOUT_MS / 2,
         what: () => "a rollup with the late profiles",
       });
-      expect((await graphOf(url)).answer).toBe(6);
+      expect((await graphOf(url)).result).toBe(6);
       await new Tenant(url, "acme").delete({ selector: '{pod="a"}', reason: "test" });
-      expect((await graphOf(url)).answer).toBe(2);
+      expect((await graphOf(url)).result).toBe(2);
     }
     expect(collector.spans.map(({ name }) => name)).toEqual(
       expect.arrayContaining(["query.plan", "query.read"]),
@@ -81,7 +81,7 @@ async function push(url: string, pod: string, minute: number): Promise<void> {
   ).toBe(200);
 }
 
-/** The answer is the graph's total, as a number of profiles. */
+/** The result is the graph's total, as a number of profiles. */
 function graphOf(baseUrl: string, headers = {}) {
   const querier = createClient(QuerierService, createConnectTransport({ baseUrl, httpVersion: "1.1" }));
   const request = querierRequestOf({ range: RANGE, labels: {} }, 10);

@@ -114,14 +114,14 @@ it("a query of two tenants reads the rollups that each has", async () => {
   const rollups = await Promise.all(blocks.map(async (block, i) => (await rollupOf([block], hourAt(i)))!));
   const querier = querierClient(open([...blocks, ...rollups]).test, ["acme", "b"]);
   expect(await explained((options) => cpuMinutes({ querier }, options))).toMatchObject({
-    answer: 600,
+    result: 600,
     plans: [{ datasets: { rollups: 2 } }],
   });
 });
 
 it.each<{ name: string; ask: (world: World, options: CallOptions) => Promise<unknown>; lacksRollups?: true }>(
   [
-    { name: "a survey and a search for overlaps", ask: cpuMinutes },
+    { name: "a dry run and a search for overlaps", ask: cpuMinutes },
     { name: "a failed attempt", ask: cpuMinutes, lacksRollups: true },
     {
       name: "labels",

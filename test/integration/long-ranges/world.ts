@@ -29,13 +29,13 @@ import {
   worksOf,
 } from "../../../services/query-backend/src/worker/split-leaf.ts";
 import type { StoredBlock } from "../../../services/query-backend/test/support/query-blocks.ts";
-import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analysis-answers.ts";
+import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analysis-responses.ts";
 import {
   chooseSidesOf,
   measurePair,
   scanCells,
   review,
-} from "../../../services/query-frontend/src/merge/findings/findings-answers.ts";
+} from "../../../services/query-frontend/src/merge/findings/findings-responses.ts";
 import {
   largestFunctions,
   overviewOf,
@@ -100,15 +100,15 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
   let [isLarge, turn] = [false, 0];
   const unusableRollups: Record<string, boolean> = {};
   const execute = async (request: InvokeRequest, signal: AbortSignal) => {
-    const answer = await executeLeaf(
+    const response = await executeLeaf(
       leafRequestFromWire(request),
       backends[turn++ % backends.length]!,
       signal,
     );
-    Object.assign(unusableRollups, answer.unusableRollups);
-    for (const { report } of answer.reports)
+    Object.assign(unusableRollups, response.unusableRollups);
+    for (const { report } of response.reports)
       if (isLarge && report.case === "usage") report.value = enlarged(report.value);
-    return fromBinary(InvokeResponseSchema, toBinary(InvokeResponseSchema, answer));
+    return fromBinary(InvokeResponseSchema, toBinary(InvokeResponseSchema, response));
   };
   test.backend.invoke = async (request, signal) => {
     const leaf = create(InvokeRequestSchema, request);

@@ -77,7 +77,7 @@ describe.each([
     expect(text).not.toContain("hunter2");
   });
 
-  it("pushes are refused on the admin port", async () => {
+  it("pushes are rejected on the admin port", async () => {
     const response = await fetch(`${adminUrl}/ingest?name=shop`, { method: "POST", body: "x" });
     expect(response.status).toBe(404);
   });

@@ -55,15 +55,15 @@ describe("the pages about a group of three metastores", () => {
   it("make another node the leader", async () => {
     const { leader, term, nodes } = await settled();
     const next = nodes.find(({ serverId }) => serverId !== leader?.serverId)!.serverId;
-    const answer = await post({ promote: next, "current-term": String(term) });
-    expect(answer).toMatchObject({ statusCode: 302, location: "metastore-nodes" });
+    const response = await post({ promote: next, "current-term": String(term) });
+    expect(response).toMatchObject({ statusCode: 302, location: "metastore-nodes" });
     expect((await settled()).leader?.serverId).toBe(next);
   });
 
   it("make the leader step down", async () => {
     const { leader, term } = await settled();
-    const answer = await post({ demote: leader!.serverId, "current-term": String(term) });
-    expect(answer.statusCode).toBe(302);
+    const response = await post({ demote: leader!.serverId, "current-term": String(term) });
+    expect(response.statusCode).toBe(302);
     expect((await settled()).leader?.serverId).not.toBe(leader?.serverId);
   });
 
@@ -78,11 +78,11 @@ describe("the pages about a group of three metastores", () => {
     expect(whole.nodes.map(({ suffrage }) => suffrage)).toEqual(["Voter", "Voter", "Voter"]);
   });
 
-  it("report why a change was refused", async () => {
+  it("report why a change was rejected", async () => {
     const { leader, term } = await settled();
-    const refused = await post({ remove: leader!.serverId, "current-term": String(term) });
-    expect(refused.statusCode).toBe(400);
-    expect(refused.body).toContain("cannot remove the leader");
+    const rejected = await post({ remove: leader!.serverId, "current-term": String(term) });
+    expect(rejected.statusCode).toBe(400);
+    expect(rejected.body).toContain("cannot remove the leader");
     const late = await post({ demote: leader!.serverId, "current-term": String(term! - 1) });
     expect(late.body).toContain(`node_term=${term}`);
     const unclear = await post({ "current-term": String(term) });
@@ -90,10 +90,10 @@ describe("the pages about a group of three metastores", () => {
     expect((await settled()).leader?.serverId).toBe(leader?.serverId);
   });
 
-  it("report a refusal as JSON if requested", async () => {
-    const answer = await post({ remove: "nobody:1", "current-term": "18446744073709551615" }, JSON_TYPE);
-    expect(answer.statusCode).toBe(404);
-    expect(JSON.parse(answer.body)).toMatchObject({ code: "not_found" });
+  it("report a rejection as JSON if requested", async () => {
+    const response = await post({ remove: "nobody:1", "current-term": "18446744073709551615" }, JSON_TYPE);
+    expect(response.statusCode).toBe(404);
+    expect(JSON.parse(response.body)).toMatchObject({ code: "not_found" });
   });
 
   it("test a read, and show its duration", async () => {
@@ -101,12 +101,12 @@ describe("the pages about a group of three metastores", () => {
     const path = `${url}/metastore-client-test`;
     expect(await (await fetch(path)).text()).toContain("<button>Read now</button>");
     const form = { method: "POST", body: new URLSearchParams() };
-    expect(await (await fetch(path, form)).text()).toMatch(/Answered after [0-9.]+ ms/u);
-    const answer = await fetch(path, { ...form, headers: JSON_TYPE });
-    expect(await answer.json()).toMatchObject({ type: "answered", term });
+    expect(await (await fetch(path, form)).text()).toMatch(/Responded after [0-9.]+ ms/u);
+    const response = await fetch(path, { ...form, headers: JSON_TYPE });
+    expect(await response.json()).toMatchObject({ type: "responded", term });
   });
 
-  it("show the other nodes if one does not answer", async () => {
+  it("show the other nodes if one does not respond", async () => {
     const all = targets;
     const { nodes } = await settled();
     targets = [...all.slice(0, 2), targetOf("metastore-2", deadTransport)];
@@ -117,7 +117,7 @@ describe("the pages about a group of three metastores", () => {
     expect(found.nodes).toHaveLength(2);
     expect(found.silent).toEqual([{ type: "silent", address: "metastore-2", reason: "nobody there" }]);
     expect(nodes.map(({ serverId }) => serverId)).toEqual(expect.arrayContaining([...found.missing]));
-    expect(page.body).toContain("Members that did not answer");
+    expect(page.body).toContain("Members that did not respond");
   });
 
   async function view(): Promise<GroupView> {
@@ -141,21 +141,21 @@ describe("the pages about a group of three metastores", () => {
   /** Submits a form over a real HTTP connection, as a browser would. */
   async function post(form: Record<string, string>, headers: Record<string, string> = {}) {
     const body = new URLSearchParams(form);
-    const answer = await fetch(`${url}/metastore-nodes`, {
+    const response = await fetch(`${url}/metastore-nodes`, {
       method: "POST",
       redirect: "manual",
       headers,
       body,
     });
     return {
-      statusCode: answer.status,
-      location: answer.headers.get("location"),
-      body: await answer.text(),
+      statusCode: response.status,
+      location: response.headers.get("location"),
+      body: await response.text(),
     };
   }
 });
 
-it("the pages report that no metastore answers", async () => {
+it("the pages report that no metastore responds", async () => {
   await using app = await serve(() => [targetOf("metastore-0", deadTransport)], deadTransport);
   const page = await app.inject("/metastore-nodes");
   expect(page.body).toContain("No leader");

@@ -29,23 +29,23 @@ const FAR_TLS = "https://far.invalid";
 const LOGIN = `Basic ${btoa("me:p@ss")}`;
 const clock = new ManualClock();
 
-const answer: RequestListener = ({ url = "", headers }, response) => {
+const listener: RequestListener = ({ url = "", headers }, response) => {
   if (url.endsWith("/moved")) response.writeHead(307, { location: "/" }).end();
   else if (url.endsWith("/denied")) response.writeHead(407).end("sign in");
   else if (url.endsWith("/huge")) response.end(Buffer.alloc(5 * 2 ** 20));
   else response.end(`${headers.host} ${headers.authorization}`);
 };
 
-/** @param refuse - handles requests for tunnels, instead of opening them. */
-async function startProxy(refuse?: (socket: Duplex) => void) {
+/** @param reject - handles requests for tunnels, instead of opening them. */
+async function startProxy(reject?: (socket: Duplex) => void) {
   const seen: string[] = [];
-  const far = createTlsServer({ cert, key }, answer);
+  const far = createTlsServer({ cert, key }, listener);
   const proxy = createServer((request, response) => {
     seen.push(`${URL.parse(request.url ?? "")?.origin} ${request.headers["proxy-authorization"]}`);
-    answer(request, response);
+    listener(request, response);
   }).on("connect", (request, socket) => {
     seen.push(`${request.url} ${request.headers["proxy-authorization"]}`);
-    if (refuse) return refuse(socket);
+    if (reject) return reject(socket);
     socket.write("HTTP/1.1 200 OK\r\n\r\n");
     far.emit("connection", socket);
   });
@@ -112,7 +112,7 @@ describe.each([
   it("leaves the proxy out for NO_PROXY", async () => {
     await using proxy = await startProxy();
     process.env["NO_PROXY"] = "0.0.0.0/8";
-    await using near = createServer(answer).listen(0, "127.0.0.1");
+    await using near = createServer(listener).listen(0, "127.0.0.1");
     await once(near, "listening");
     expect(await get(`http://0.0.0.0:${(near.address() as AddressInfo).port}`)).toContain("Bearer a");
     expect(proxy.seen).toEqual([]);
@@ -147,7 +147,7 @@ describe("behind a proxy", () => {
 
   it("the SDK of Azure follows our rules instead of its own", async () => {
     await using proxy = await startProxy();
-    const handler = jest.fn(answer);
+    const handler = jest.fn(listener);
     await using near = createServer(handler).listen(0, "127.0.0.1");
     await once(near, "listening");
     await Promise.allSettled([storeInAzure(`http://127.0.0.1:${(near.address() as AddressInfo).port}`)]);
@@ -157,7 +157,7 @@ describe("behind a proxy", () => {
 
   it("the scraper connects directly", async () => {
     await using proxy = await startProxy();
-    await using near = createServer(answer).listen(0, "127.0.0.1");
+    await using near = createServer(listener).listen(0, "127.0.0.1");
     await once(near, "listening");
     const url = new URL(`http://0.0.0.0:${(near.address() as AddressInfo).port}`);
     expect(await text((await httpGet({}, "", clock)(url, signal)).body)).toContain(url.host);
@@ -196,7 +196,7 @@ describe("behind a proxy", () => {
     }),
   )("the %s client asks the proxy", async (_, call) => {
     await using proxy = await startProxy();
-    // The answer makes no sense to most clients.
+    // The response makes no sense to most clients.
     await Promise.allSettled([call()]);
     expect(proxy.seen).toEqual([`${FAR} ${LOGIN}`]);
   });

@@ -25,7 +25,7 @@ const FLAGS = [
   "-query-frontend.change-check-interval=200ms",
 ];
 
-describe("a process with a monitor, and one with all parts that it calls", () => {
+describe("a process with a monitor, and one with all components that it calls", () => {
   const folder = temporaryFolder("small-services");
   const opened = new AsyncDisposableStack();
   let main: ServerProcess;
@@ -33,8 +33,8 @@ describe("a process with a monitor, and one with all parts that it calls", () =>
   let as: (tenant: string) => Transport;
 
   beforeAll(async () => {
-    const parts = "-target=distributor,segment-writer,metastore,query-backend,query-frontend";
-    main = opened.use(await ServerProcess.start({ dir: folder.path, flags: [...FLAGS, parts] }));
+    const components = "-target=distributor,segment-writer,metastore,query-backend,query-frontend";
+    main = opened.use(await ServerProcess.start({ dir: folder.path, flags: [...FLAGS, components] }));
     const addresses = [`-metastore.address=${main.rpcAddress}`, `-query-frontend.address=${main.rpcAddress}`];
     const flags = [...FLAGS, ...addresses, "-target=monitor"];
     monitor = opened.use(await ServerProcess.start({ dir: folder.path, flags }));

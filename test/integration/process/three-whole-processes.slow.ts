@@ -21,7 +21,7 @@ const [OLD, NEW] = ["o".repeat(32), "n".repeat(32)];
  * The three processes share a bucket, and their metastores form a single Raft group. Any process
  * can therefore handle any push or query. They need the internal token to call each other.
  */
-describe("three processes with all parts", () => {
+describe("three processes with all components", () => {
   const folder = temporaryFolder("three-whole");
   const servers: ServerProcess[] = [];
   const authFile = join(folder.path, "auth.yaml");
@@ -93,7 +93,7 @@ describe("three processes with all parts", () => {
   );
 
   it(
-    "refuse none of each other's calls while their secret is replaced",
+    "reject none of each other's calls while their secret is replaced",
     async () => {
       const seconds: number[] = [];
       for (const secrets of [[OLD, NEW], [NEW, OLD], [NEW]]) {
@@ -103,13 +103,13 @@ describe("three processes with all parts", () => {
       }
       for (const server of servers) {
         expect([...(await queryStored(server.url, "rotated", 9)).points.keys()]).toEqual(seconds);
-        expect(await metricOf(server, "pyroscope_auth_internal_refusals_total")).toBe(0);
+        expect(await metricOf(server, "pyroscope_auth_internal_rejections_total")).toBe(0);
       }
     },
     TIMEOUT_MS,
   );
 
-  it("refuse strangers on both internal ports", async () => {
+  it("reject unauthenticated clients on both internal ports", async () => {
     for (const address of [servers[0]!.rpcAddress, peers[0]]) {
       const url = `http://${address}/hearth.metastore.v1.TenantService/GetTenants`;
       const headers = { "content-type": "application/proto" };

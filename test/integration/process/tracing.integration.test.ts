@@ -29,7 +29,7 @@ describe("spans sent to a collector", () => {
       await using edge = await start(
         EDGE,
         ...["metastore", "segment-writer", "query-backend"].map(
-          (part) => `-${part}.address=${storage.rpcAddress}`,
+          (component) => `-${component}.address=${storage.rpcAddress}`,
         ),
       );
       for (const name of ["core-ingest-form", "core-mini-cpu"]) {

@@ -1,4 +1,4 @@
-// Runs the real query frontend and backend over real blocks, and compares filtered answers,
+// Runs the real query frontend and backend over real blocks, and compares filtered results,
 // function histories and lists of profiles with a slow model.
 import { create } from "@bufbuild/protobuf";
 import { functionIdentity } from "@hearth/analysis";
@@ -17,7 +17,7 @@ import {
   runQueries,
   segment,
 } from "../../../services/query-backend/test/support/query-blocks.ts";
-import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analysis-answers.ts";
+import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analysis-responses.ts";
 import { clientOf, START_MS, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
@@ -202,9 +202,9 @@ async function stored(scenario: Scenario, tierLevel = 0) {
   const blocks = tierLevel > 0 ? await mergedOnce(merged, tierLevel) : merged;
   const test = testFrontend({}, { leafBytes });
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
-  test.backend.answer = async (wire) => {
-    const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, wire)));
-    return answer.reports[0]!.report;
+  test.backend.handler = async (wire) => {
+    const response = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, wire)));
+    return response.reports[0]!.report;
   };
   const spanIds = spans.map((span) => `0${span}`.padEnd(16, "0"));
   const request = {

@@ -1,4 +1,4 @@
-// Runs the real query frontend and backend over real blocks, and compares the answers for a
+// Runs the real query frontend and backend over real blocks, and compares the results for a
 // `frame_filter` with a slow model.
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { blockMetaToWire } from "@hearth/block";
@@ -87,13 +87,13 @@ it.each<[string, Filter]>([
   ["too long", { excludeFunctionNameRegexes: ["a".repeat(4097)] }],
   ["too complex", { includeFunctionNameRegexes: Array(11).fill("a{1000}") }],
   ["count=101 limit=100", { excludeFunctionNames: Array(101).fill("a") }],
-])("a filter is refused with: %s", async (message, filter) => {
+])("a filter is rejected with: %s", async (message, filter) => {
   const { client, requestWith } = await stored([], 0);
   const request = requestWith(filter);
-  const refusal = { code: Code.InvalidArgument, message: expect.stringContaining(message) };
-  await expect(client.selectMergeStacktraces(request)).rejects.toMatchObject(refusal);
-  await expect(client.selectMergeProfile(request)).rejects.toMatchObject(refusal);
-  await expect(client.selectSeries({ ...request, step: 15 })).rejects.toMatchObject(refusal);
+  const rejection = { code: Code.InvalidArgument, message: expect.stringContaining(message) };
+  await expect(client.selectMergeStacktraces(request)).rejects.toMatchObject(rejection);
+  await expect(client.selectMergeProfile(request)).rejects.toMatchObject(rejection);
+  await expect(client.selectSeries({ ...request, step: 15 })).rejects.toMatchObject(rejection);
 });
 
 async function stored(profiles: readonly Sample[][], level: number) {
@@ -102,9 +102,9 @@ async function stored(profiles: readonly Sample[][], level: number) {
   const blocks = await mergedTo(level, rows.map(segment));
   const test = testFrontend();
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
-  test.backend.answer = async (wire) => {
-    const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, wire)));
-    return answer.reports[0]!.report;
+  test.backend.handler = async (wire) => {
+    const response = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, wire)));
+    return response.reports[0]!.report;
   };
   const requestWith = (frameFilter: Filter) => ({
     profileTypeID: CPU,

@@ -100,9 +100,9 @@ async function clientOf({ profiles, level, leafBytes }: Scenario) {
   const blocks = await mergedTo(level, [...profiles, profiles[0]!].map(segment));
   const test = testFrontend({ includeStrippedProfiles: true }, { leafBytes, workerMergeBytes: Infinity });
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
-  test.backend.answer = async (request) => {
-    const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
-    return answer.reports[0]!.report;
+  test.backend.handler = async (request) => {
+    const response = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
+    return response.reports[0]!.report;
   };
   return querierClient(test);
 }

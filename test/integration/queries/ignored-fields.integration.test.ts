@@ -43,7 +43,7 @@ const transports: Readonly<Record<string, (baseUrl: string) => Transport>> = {
   "gRPC-Web": (baseUrl) => createGrpcWebTransport({ baseUrl, httpVersion: "1.1" }),
 };
 
-/** Calls a method with nothing but an unknown field, which most methods refuse. */
+/** Calls a method with nothing but an unknown field, which most methods reject. */
 async function call(
   transport: Transport,
   method: DescMethodUnary,

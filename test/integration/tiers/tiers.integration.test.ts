@@ -12,8 +12,8 @@ const START_TIMEOUT_MS = 90_000;
 const SUMMED_TIMEOUT_MS = 90_000;
 
 /**
- * Runs every part except the compaction worker. The test pushes its profiles in this mode, so that
- * all of a day's data is in place before compaction starts.
+ * Runs every component except the compaction worker. The test pushes its profiles in this mode, so
+ * that all of a day's data is in place before compaction starts.
  */
 const WITHOUT_WORKER = "-target=distributor,segment-writer,metastore,query-frontend,query-backend";
 /**

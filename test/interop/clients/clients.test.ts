@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 
 import { clientSettings } from "../../../cli/src/commands/token/client-settings.ts";
-import { judge, type Expectation } from "./expectation.ts";
+import { check, type Expectation } from "./expectation.ts";
 import { javaSnippet } from "./java-snippet.ts";
 import { selectSenders } from "./senders.ts";
 import { isSuccess, summarize, type Outcome } from "./summary.ts";
 
-describe("judge", () => {
+describe("check", () => {
   const expectation: Expectation = {
     profileType: "process_cpu:cpu:nanoseconds:cpu:nanoseconds",
     labels: {},
@@ -28,23 +28,23 @@ describe("judge", () => {
     { name: "rejects half the amount", rows: [";main;burn 15e8 0"], isMet: false },
     { name: "rejects twice the amount", rows: [";main;burn 6e9 0"], isMet: false },
     { name: "rejects an inverted stack", rows: [";burn 3e9 0", ";burn;main 3e9 3e9"], isMet: false },
-    { name: "rejects an empty answer", rows: ["total 0 0"], isMet: false },
+    { name: "rejects an empty result", rows: ["total 0 0"], isMet: false },
   ])("$name", ({ rows, isMet }) => {
-    expect(judge(expectation, rows, run).isMet).toBe(isMet);
+    expect(check(expectation, rows, run).isMet).toBe(isMet);
   });
 
   it("allows up to the elapsed time if the profiler counts waiting", () => {
     const waiting = { ...expectation, countsWaiting: true };
-    expect(judge(waiting, [";main;burn 6e9 0"], run)).toEqual({ isMet: true, message: "cpu 6.00 s" });
-    expect(judge(waiting, [";main;burn 12e9 0"], run).message).toContain("expected 1.95 s to 8.10 s");
+    expect(check(waiting, [";main;burn 6e9 0"], run)).toEqual({ isMet: true, message: "cpu 6.00 s" });
+    expect(check(waiting, [";main;burn 12e9 0"], run).message).toContain("expected 1.95 s to 8.10 s");
   });
 
   it("takes the amount from the CPU time that an example prints", () => {
     const half = { ...expectation, amount: { shareOfPrintedCpuTime: 0.5 } };
     const printed = { output: "100 orders used 4000 ms of CPU time\n", elapsedMs: 9000 };
-    expect(judge(half, [";main;burn 2e9 0"], printed).isMet).toBe(true);
-    expect(judge(half, [";main;burn 4e9 0"], printed).isMet).toBe(false);
-    expect(() => judge(half, [";main;burn 2e9 0"], run)).toThrow("did not print its CPU time");
+    expect(check(half, [";main;burn 2e9 0"], printed).isMet).toBe(true);
+    expect(check(half, [";main;burn 4e9 0"], printed).isMet).toBe(false);
+    expect(() => check(half, [";main;burn 2e9 0"], run)).toThrow("did not print its CPU time");
   });
 });
 

@@ -37,7 +37,7 @@ export interface Verdict {
  *
  * @param rows - one `path total self` row per node, as returned by `flameRows`.
  */
-export function judge(expectation: Expectation, rows: readonly string[], run: Run): Verdict {
+export function check(expectation: Expectation, rows: readonly string[], run: Run): Verdict {
   const [, type, unit] = expectation.profileType.split(":");
   const format = (value: number): string => {
     if (unit === "count") return String(value);

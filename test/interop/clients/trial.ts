@@ -1,7 +1,7 @@
 import { systemClock } from "@hearth/runtime";
 
 import { JAVA_TRUST } from "./access.ts";
-import { judge } from "./expectation.ts";
+import { check } from "./expectation.ts";
 import { install, NotInstallableError } from "./installation.ts";
 import { fetchFlameRows, fetchSeries } from "./queries.ts";
 import type { Program, RunnableSender, Sender } from "./senders.ts";
@@ -86,7 +86,7 @@ async function runAndQuery(
   };
   const verdicts = await Promise.all(
     sender.expectations.map(async (expected) =>
-      judge(expected, await fetchFlameRows(scope, expected, signal), run),
+      check(expected, await fetchFlameRows(scope, expected, signal), run),
     ),
   );
   const problems = verdicts.filter(({ isMet }) => !isMet).map(({ message }) => message);

@@ -42,7 +42,7 @@ export function planCases(runs: readonly Run[]): Case[] {
  * @param listed - the entries of `ListChanges` for the case's service, one per profile type.
  * @param profileType - the type in which the changed function has to be named.
  */
-export function judge(
+export function classify(
   { kind, after }: Case,
   listed: readonly ServiceChanges[],
   profileType: string,

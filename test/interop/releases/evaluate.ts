@@ -2,7 +2,7 @@ import type { Finding, ServiceChanges } from "@hearth/proto/hearth/v1";
 import { systemClock } from "@hearth/runtime";
 
 import { print } from "../../faults/cluster/print.ts";
-import { alarmOf, isRight, judge, planCases, type Case, type Outcome } from "./cases.ts";
+import { alarmOf, isRight, classify, planCases, type Case, type Outcome } from "./cases.ts";
 import type { Run } from "./plan.ts";
 import { measuredChange, readRecording, recordingPath } from "./recording.ts";
 import { replay, type Target, type TimedClip } from "./replay.ts";
@@ -28,7 +28,7 @@ export async function evaluate(
       after: await side(pair.after),
     };
     const listed = await replay(target, history, systemClock.nowMs(), signal);
-    const outcome = judge(pair, listed, leakType ?? service.cpuProfileType);
+    const outcome = classify(pair, listed, leakType ?? service.cpuProfileType);
     outcomes.push(outcome);
     const measured = measuredChange(readRecording(recordingPath(setDir, service, pair.after)));
     const truth =

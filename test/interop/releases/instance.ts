@@ -23,9 +23,11 @@ export class Instance implements AsyncDisposable {
   // The timeout closes idle connections before the server does, which would fail a request.
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 4, timeout: 3000 });
   #output = "";
-  #answeredCount = 0;
+  #responseCount = 0;
 
-  /** Starts a process that sends its profiles to `profilesUrl`, and waits for its first answer. */
+  /**
+   * Starts a process that sends its profiles to `profilesUrl`, and waits for its first response.
+   */
   static async start(
     deployment: Deployment,
     options: { readonly pod: string; readonly profilesUrl: string },
@@ -70,7 +72,7 @@ export class Instance implements AsyncDisposable {
         .on("data", (text: string) => (this.#output = lastLines(this.#output + text) + "\n"));
   }
 
-  /** @throws unless the service answers with a success, or with the expected status. */
+  /** @throws unless the service responds with a success, or with the expected status. */
   async send({ path, body, expectedStatus }: Request): Promise<void> {
     const call = request({
       host: "127.0.0.1",
@@ -84,7 +86,7 @@ export class Instance implements AsyncDisposable {
     await finished(response.resume());
     if ((response.statusCode ?? 0) >= 300 && response.statusCode !== expectedStatus)
       throw new Error(`${path}: status ${response.statusCode}\n${this.#output}`);
-    this.#answeredCount++;
+    this.#responseCount++;
   }
 
   /** Returns the totals since the start. The CPU time comes from the kernel, not from a profile. */
@@ -94,7 +96,7 @@ export class Instance implements AsyncDisposable {
       .slice(stat.lastIndexOf(")") + 2)
       .split(" ")
       .slice(11, 13);
-    return { cpuMs: (Number(userTicks) + Number(systemTicks)) * TICK_MS, requestCount: this.#answeredCount };
+    return { cpuMs: (Number(userTicks) + Number(systemTicks)) * TICK_MS, requestCount: this.#responseCount };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -34,7 +34,7 @@ export class Traffic {
     this.#random = seededRandom(run.seed + 1 + podIndex);
   }
 
-  /** Sends the service's warm-up requests, each as soon as the previous one is answered. */
+  /** Sends the service's warm-up requests, each as soon as the previous one has completed. */
   async warmUp(instance: Instance, signal: AbortSignal): Promise<void> {
     for (let sent = 0; sent < this.#service.warmUpRequests; sent++) {
       signal.throwIfAborted();
@@ -42,17 +42,17 @@ export class Traffic {
     }
   }
 
-  /** Sends requests at random times, without waiting for answers, as independent users would. */
+  /** Sends requests at random times, without waiting for responses, as independent users would. */
   async send(instance: Instance, durationMs: number, signal: AbortSignal): Promise<void> {
     const startMs = systemClock.monotonicMs();
     const failure = new AbortController();
     const stop = AbortSignal.any([signal, failure.signal]);
-    const answers: Promise<void>[] = [];
+    const responses: Promise<void>[] = [];
     for (let atMs = 0; atMs < durationMs; atMs += this.#nextGapMs(atMs)) {
       await systemClock.sleep(Math.max(0, startMs + atMs - systemClock.monotonicMs()), stop);
-      answers.push(instance.send(this.#nextRequest()).catch((error: unknown) => failure.abort(error)));
+      responses.push(instance.send(this.#nextRequest()).catch((error: unknown) => failure.abort(error)));
     }
-    await Promise.all(answers);
+    await Promise.all(responses);
     stop.throwIfAborted();
   }
 

@@ -6,7 +6,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { ServiceChangesSchema } from "@hearth/proto/hearth/v1";
 
-import { isRight, judge, planCases, summarize, type Case, type Outcome } from "./cases.ts";
+import { isRight, classify, planCases, summarize, type Case, type Outcome } from "./cases.ts";
 import { applyChange, sourceDirOf } from "./deployment.ts";
 import { hasDoubleLoad, planRuns, SERVICES, SETS } from "./plan.ts";
 import { looped, SIDE_MS, type Clip } from "./replay.ts";
@@ -83,7 +83,7 @@ describe("looping", () => {
   });
 });
 
-describe("judging", () => {
+describe("classification", () => {
   const entry = (profileTypeId: string, causes: string[], hasRelease = true) =>
     create(ServiceChangesSchema, {
       profileTypeId,
@@ -109,17 +109,17 @@ describe("judging", () => {
     { name: "a longer name", causes: ["a/b.unsnap"], hasRelease: true, want: false },
     { name: "no release", causes: ["a/b.(*T).snap"], hasRelease: false, want: false },
   ])("an event with $name finds the regression: $want", ({ causes, hasRelease, want }) => {
-    expect(judge(regression, [entry("cpu", causes, hasRelease)], "cpu").namesFunction).toBe(want);
+    expect(classify(regression, [entry("cpu", causes, hasRelease)], "cpu").namesFunction).toBe(want);
   });
 
   it("does not count a regression that only another type names", () => {
     const listed = [entry("wall", ["a/b.(*T).snap"]), entry("cpu", [], false)];
-    expect(judge(regression, listed, "cpu").namesFunction).toBe(false);
+    expect(classify(regression, listed, "cpu").namesFunction).toBe(false);
   });
 
   it("counts an alarm in any type against a pair of unchanged runs", () => {
     const pair = planCases(planRuns(GIN, "evaluation")).find(({ kind }) => kind === "unchanged") as Case;
-    const outcome = judge(pair, [entry("cpu", [], false), entry("mutex", ["a/b.fold"])], "cpu");
+    const outcome = classify(pair, [entry("cpu", [], false), entry("mutex", ["a/b.fold"])], "cpu");
     expect([outcome.alarmTypes, isRight(outcome)]).toEqual([["mutex"], false]);
   });
 

@@ -14,7 +14,7 @@ export interface UploadProxy extends AsyncDisposable {
   readonly uploads: readonly Upload[];
 }
 
-/** Stands in for the server of one instance: it keeps each upload, and answers with a success. */
+/** Stands in for the server of one instance: it keeps each upload, and responds with a success. */
 export async function startUploadProxy(pod: string): Promise<UploadProxy> {
   const uploads: Upload[] = [];
   const server = createServer((request, response) => {
@@ -29,7 +29,7 @@ export async function startUploadProxy(pod: string): Promise<UploadProxy> {
           headers: keptHeaders(request),
           bodyBase64: body.toString("base64"),
         });
-        // An empty body is also a valid answer to a push with Connect.
+        // An empty body is also a valid response to a push with Connect.
         response.writeHead(200, { "Content-Type": "application/proto" }).end();
       },
       // The instance was stopped during an upload, which is after the recorded time.

@@ -144,7 +144,7 @@ it("hands targets over between replicas, in a cluster with tokens and tenants", 
   expect(await as("other").targets()).toMatchObject({ targetCount: 0, jobs: [] });
   const transport = createConnectTransport({ baseUrl: main.url, httpVersion: "1.1" });
   const { processes } = await createClient(ClusterService, transport).listProcesses({});
-  expect(processes.map(({ parts }) => parts.includes("scraper"))).toEqual([true, true, false]);
+  expect(processes.map(({ components }) => components.includes("scraper"))).toEqual([true, true, false]);
   await expect(new Reader(main.url, { "x-scope-orgid": "acme" }).targets()).rejects.toThrow(
     "unauthenticated",
   );

@@ -149,8 +149,8 @@ function lastHour(): { start: number; end: number } {
 
 async function functionsOf(tenant: Tenant, profileTypeID: string): Promise<string[]> {
   const query = { ...lastHour(), profileTypeID, labelSelector: "{}" };
-  const answer = await tenant.call("querier.v1.QuerierService/SelectMergeStacktraces", query);
-  return (answer as { flamegraph: { names: string[] } }).flamegraph.names;
+  const response = await tenant.call("querier.v1.QuerierService/SelectMergeStacktraces", query);
+  return (response as { flamegraph: { names: string[] } }).flamegraph.names;
 }
 
 function scrapeFor(tenants: readonly string[]): void {

@@ -7,7 +7,7 @@ import {
   BlockWriter,
   buildSegment,
   decodeBlockMeta,
-  decodeCopies,
+  decodeSubsamples,
   decodeLogBatches,
   decodeLogRows,
   decodeNames,
@@ -18,7 +18,7 @@ import {
   fetchPagesWithIds,
   fetchSections,
   MemoryPartSink,
-  pageOfPicks,
+  pageOfRetainedSamples,
   type DatasetMeta,
   type SectionKind,
   type StoredRows,
@@ -38,7 +38,7 @@ import {
 import { buildProfileColumns } from "@hearth/testing";
 import { decodeTree, encodeTree, TreeBuilder } from "@hearth/tree";
 
-import { decodePicks } from "../../../libs/block/src/copies/copies-section.ts";
+import { decodeRetainedSamples } from "../../../libs/block/src/subsamples/subsamples-section.ts";
 import { decodeSamplePage } from "../../../libs/block/src/sections/samples-section.ts";
 import { never, readerOf } from "../../../libs/block/test/support/merge-fixture.ts";
 
@@ -122,15 +122,15 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
   const decodeRows = (bytes: Uint8Array): StoredRows =>
     decodeProfiles(bytes, { series: dataset.seriesCount, samples });
   const stored = decodeRows(sections.get("profiles")!);
-  // The parts of `picks` are compressed one by one, so the fuzzer gets the content of one.
-  const copy = decodeCopies(sections.get("copies")!, dataset, "fuzz")[0]!;
-  const { offset, sizeBytes, codec } = copy.types[0]!.picks;
+  // The parts of `retained` are compressed one by one, so the fuzzer gets the content of one.
+  const subsample = decodeSubsamples(sections.get("subsamples")!, dataset, "fuzz")[0]!;
+  const { offset, sizeBytes, codec } = subsample.types[0]!.retained;
   const part = block.slice(offset, offset + sizeBytes);
-  const picks = codec === "zstd" ? zstdDecompressSync(part) : part;
+  const retained = codec === "zstd" ? zstdDecompressSync(part) : part;
   const allRows = stored.rows.series.map((_, row) => row);
-  const readCopy = (own: typeof copy, bytes: Uint8Array): unknown => {
+  const readSubsample = (own: typeof subsample, bytes: Uint8Array): unknown => {
     const parts = own.types.map(() => bytes);
-    return pageOfPicks(decodePicks(parts, own, stored.rows), stored.rows, allRows);
+    return pageOfRetainedSamples(decodeRetainedSamples(parts, own, stored.rows), stored.rows, allRows);
   };
   // The reader of pages would stop every mutation at its checksum, so we call the decoder itself.
   const readSamples = (bytes: Uint8Array, own: StoredRows): unknown =>
@@ -146,7 +146,7 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
         heap,
       );
     });
-  return namedDecoders(new Map(sections).set("picks", picks), {
+  return namedDecoders(new Map(sections).set("retained", retained), {
     series: decodeSeriesSection,
     // Mutated rows that decode successfully could still break the samples decoder, so we pass them
     // on to that decoder too.
@@ -154,8 +154,9 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
     names: decodeNames,
     samples: (bytes) => readSamples(bytes, stored),
     symbols: (bytes) => decodeSymbols(bytes, names),
-    copies: (bytes) => decodeCopies(bytes, dataset, "fuzz").map((own) => readCopy(own, picks)),
-    picks: (bytes) => readCopy(copy, bytes),
+    subsamples: (bytes) =>
+      decodeSubsamples(bytes, dataset, "fuzz").map((own) => readSubsample(own, retained)),
+    retained: (bytes) => readSubsample(subsample, bytes),
     // Each piece of this section has a checksum of its own, which stops most mutations.
     ids: (bytes) => {
       const section = dataset.sections.find(({ kind }) => kind === "ids")!;

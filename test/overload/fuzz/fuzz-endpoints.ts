@@ -6,7 +6,7 @@ import { gunzipSync } from "node:zlib";
 import { systemClock } from "@hearth/runtime";
 
 import type { ServerProcess } from "../../support/server-process.ts";
-import { judgeAnswer, type Caller, type FuzzAnswer } from "./judge-answer.ts";
+import { checkResponse, type Caller, type FuzzResponse } from "./check-response.ts";
 import { mutant } from "./mutate-request.ts";
 import type { Seed } from "./seeds.ts";
 
@@ -41,7 +41,7 @@ export interface FuzzReport {
  */
 const CONCURRENCY = 16;
 const connections = new Agent({ keepAlive: true });
-const MAX_ANSWER_MS = 1_000;
+const MAX_RESPONSE_MS = 1_000;
 /**
  * How many times a slow request is retried in isolation before it counts as a failure. The retries
  * avoid blaming the server for delays caused by a busy machine.
@@ -72,7 +72,7 @@ export async function fuzzEndpoints(server: ServerProcess, run: FuzzRun): Promis
       const index = next++;
       const { failure, elapsedMs, status } = await tryRequest(run, index);
       if (failure !== undefined) failures.push(failure);
-      if (elapsedMs > MAX_ANSWER_MS) slow.push(index);
+      if (elapsedMs > MAX_RESPONSE_MS) slow.push(index);
       statuses.set(status, (statuses.get(status) ?? 0) + 1);
       slowestMs = Math.max(slowestMs, elapsedMs);
       if (index % REQUESTS_PER_MEMORY_CHECK === 0)
@@ -100,10 +100,10 @@ async function tryRequest(run: FuzzRun, index: number): Promise<Trial> {
   const name = `seed=${run.seed} index=${index} ${request.method} ${request.path}`;
   const startMs = systemClock.monotonicMs();
   try {
-    const answer = await send(run.url, request, `fuzz-${Math.floor(index / REQUESTS_PER_TENANT)}`);
-    const failure = judgeAnswer(request, answer, run.caller);
+    const response = await send(run.url, request, `fuzz-${Math.floor(index / REQUESTS_PER_TENANT)}`);
+    const failure = checkResponse(request, response, run.caller);
     const elapsedMs = systemClock.monotonicMs() - startMs;
-    return { failure: failure && `${name}: ${failure}`, elapsedMs, status: answer.status };
+    return { failure: failure && `${name}: ${failure}`, elapsedMs, status: response.status };
   } catch (error) {
     // A timeout may just mean that the machine is busy. Report the request as slow rather than
     // failed, so that it is retried in isolation later.
@@ -116,16 +116,16 @@ async function tryRequest(run: FuzzRun, index: number): Promise<Trial> {
 
 async function tryAlone(run: FuzzRun, index: number): Promise<string[]> {
   let fastestMs = Infinity;
-  for (let attempt = 0; attempt < SLOW_RETRIES && fastestMs > MAX_ANSWER_MS; attempt++) {
+  for (let attempt = 0; attempt < SLOW_RETRIES && fastestMs > MAX_RESPONSE_MS; attempt++) {
     fastestMs = Math.min(fastestMs, (await tryRequest(run, index)).elapsedMs);
   }
   const { path } = mutant(run.seeds, { seed: run.seed, index });
-  return fastestMs > MAX_ANSWER_MS
+  return fastestMs > MAX_RESPONSE_MS
     ? [`seed=${run.seed} index=${index} ${path}: took ${Math.round(fastestMs)} ms, even alone`]
     : [];
 }
 
-async function send(url: string, seed: Seed, tenant: string): Promise<FuzzAnswer> {
+async function send(url: string, seed: Seed, tenant: string): Promise<FuzzResponse> {
   const response = await startRequest(url, seed, tenant);
   const { "content-type": contentType = "", "grpc-status": grpcStatus } = response.headers;
   const bytes = await buffer(response);

@@ -8,7 +8,7 @@ import { replayCase } from "../../conformance/replay-case.ts";
 import { replayFlags, longPushTimeouts, ServerProcess } from "../../support/server-process.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { fuzzEndpoints } from "./fuzz-endpoints.ts";
-import { judgeAnswer, type Caller } from "./judge-answer.ts";
+import { checkResponse, type Caller } from "./check-response.ts";
 import { mutant } from "./mutate-request.ts";
 import { INTERNAL_TARGETS, loadInternalSeeds, loadSeeds } from "./seeds.ts";
 
@@ -43,7 +43,7 @@ describe("a server that receives mutated requests", () => {
   });
 
   it(
-    "answers each quickly and in the correct format, with bounded memory",
+    "responds to each quickly and in the correct format, with bounded memory",
     async () => {
       const run = {
         url: server.url,
@@ -60,12 +60,12 @@ describe("a server that receives mutated requests", () => {
     TIMEOUT_MS,
   );
 
-  it("still returns correct answers afterwards", async () => {
+  it("still returns correct results afterwards", async () => {
     expect(await replayCase(server.url, loadGoldenCase("core-mini-cpu"))).toEqual([]);
   });
 });
 
-describe("parts that receive mutated calls from other parts", () => {
+describe("components that receive mutated calls from other components", () => {
   const folder = temporaryFolder("fuzz-internal");
   let server: ServerProcess;
 
@@ -80,12 +80,12 @@ describe("parts that receive mutated calls from other parts", () => {
   });
 
   it(
-    "answer each quickly and in the correct format",
+    "respond to each quickly and in the correct format",
     async () => {
       const seeds = loadInternalSeeds();
       const run = {
         url: `http://${server.rpcAddress}`,
-        caller: "part" as const,
+        caller: "component" as const,
         seeds,
         seed: SEED,
         first: 0,
@@ -107,14 +107,14 @@ describe("mutant", () => {
   });
 });
 
-describe("judgeAnswer", () => {
+describe("checkResponse", () => {
   const request = { method: "POST", path: "/", query: "", headers: {}, body: new Uint8Array() };
   const json = { caller: "client" as Caller, status: 400, contentType: "application/json" };
   const web = { caller: "client" as Caller, status: 200, contentType: "application/grpc-web+proto" };
   it.each([
-    { what: "a refusal", ...json, body: '{"code":"invalid_argument","message":"no"}', isFine: true },
+    { what: "a rejection", ...json, body: '{"code":"invalid_argument","message":"no"}', isFine: true },
     {
-      what: "a refusal with a numeric code, as in OTLP",
+      what: "a rejection with a numeric code, as in OTLP",
       ...json,
       body: '{"code":3,"message":"no"}',
       isFine: true,
@@ -140,11 +140,11 @@ describe("judgeAnswer", () => {
       isFine: false,
     },
     {
-      what: "data loss reported to another part",
+      what: "data loss reported to another component",
       ...json,
       status: 500,
       body: '{"code":"data_loss"}',
-      caller: "part" as Caller,
+      caller: "component" as Caller,
       isFine: true,
     },
     {
@@ -160,12 +160,12 @@ describe("judgeAnswer", () => {
       body: '{"code":"aborted","message":"Error\n    at f (x)"}',
       isFine: false,
     },
-    { what: "a gRPC-Web refusal", ...web, body: "grpc-status: 3", isFine: true },
+    { what: "a gRPC-Web rejection", ...web, body: "grpc-status: 3", isFine: true },
     { what: "a gRPC-Web internal error", ...web, body: "grpc-status: 13", isFine: false },
     { what: "gRPC-Web without a status", ...web, body: "", isFine: false },
   ])("accepts $what: $isFine", ({ status, contentType, body, isFine, caller }) => {
-    const answer = { status, contentType, grpcStatus: undefined, body: Buffer.from(body) };
-    expect(judgeAnswer(request, answer, caller) === undefined).toBe(isFine);
+    const response = { status, contentType, grpcStatus: undefined, body: Buffer.from(body) };
+    expect(checkResponse(request, response, caller) === undefined).toBe(isFine);
   });
 });
 

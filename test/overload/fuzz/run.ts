@@ -128,9 +128,9 @@ async function fuzzServer(part: ServedPart, seeds: Seeds, flags: readonly string
   for (let first = only ?? from; first < end; first += ROUND) {
     const size = Math.min(ROUND, end - first);
     const folder = temporaryFolder("fuzz");
-    const answers = await fuzzRound(part, { seeds, flags, first, size, dir: folder.path });
+    const responses = await fuzzRound(part, { seeds, flags, first, size, dir: folder.path });
     folder.remove();
-    for (const [status, number] of answers) {
+    for (const [status, number] of responses) {
       statuses.set(status, (statuses.get(status) ?? 0) + number);
     }
   }
@@ -157,7 +157,7 @@ async function fuzzRound(part: ServedPart, round: Round): Promise<ReadonlyMap<nu
   const target =
     part === "endpoints"
       ? ({ url: server.url, caller: "client" } as const)
-      : ({ url: `http://${server.rpcAddress}`, caller: "part" } as const);
+      : ({ url: `http://${server.rpcAddress}`, caller: "component" } as const);
   const startBytes = memoryOf(server.pid);
   const statuses = new Map<number, number>();
   let peakBytes = 0;

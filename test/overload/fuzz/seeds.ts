@@ -53,7 +53,7 @@ for (const name of publicServiceNames().sort()) {
   if (!SKIPPED_SERVICES.has(name)) SERVICES.push(await importService(name));
 }
 
-/** The RPC services that Hearth's parts use to call each other. */
+/** The RPC services that Hearth's components use to call each other. */
 const INTERNAL_SERVICES: readonly DescService[] = [
   IndexService,
   MetadataQueryService,
@@ -63,8 +63,8 @@ const INTERNAL_SERVICES: readonly DescService[] = [
 ];
 
 /**
- * The command-line flag that makes a process run only the parts that provide `INTERNAL_SERVICES`.
- * Such a process exposes these services on its internal RPC port.
+ * The command-line flag that makes a process run only the components that provide
+ * `INTERNAL_SERVICES`. Such a process exposes these services on its internal RPC port.
  */
 export const INTERNAL_TARGETS = "-target=metastore,segment-writer,query-backend";
 

@@ -8,21 +8,21 @@ import { bearer } from "../../integration/access/guarded-server.ts";
 
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 export const QUERIER = "querier.v1.QuerierService";
-/** Only this much of an answer is kept, because attacks ask for very large ones. */
+/** Only this much of a response is kept, because attacks ask for very large ones. */
 const KEPT_BYTES = 1 << 20;
 const MAX_TRIES = 60;
 
-export interface Answer {
-  /** The HTTP status, or the error code if there was no complete answer. */
+export interface RawResponse {
+  /** The HTTP status, or the error code if there was no complete response. */
   readonly status: number | string;
   readonly text: string;
-  /** The server sends this if the answer is incomplete. */
+  /** The server sends this if the result is incomplete. */
   readonly warning?: string | undefined;
 }
 
 export interface ClientOptions {
   readonly url: string;
-  /** Each tenant has one token with all of its roles. A stranger has no tenant. */
+  /** Each tenant has one token with all of its roles. An unauthenticated client has no tenant. */
   readonly tenant: string | undefined;
   /** The address on the loopback network from which the client connects. */
   readonly address: string;
@@ -51,11 +51,11 @@ export class Client {
   }
 
   /** Sends a GET, or a POST if there is a body. Anything but bytes is sent as JSON. */
-  async call(path: string, body?: object, headers: Record<string, string> = {}): Promise<Answer> {
-    const answer = await this.#send(path, body, headers);
+  async call(path: string, body?: object, headers: Record<string, string> = {}): Promise<RawResponse> {
+    const response = await this.#send(path, body, headers);
     const name = path.split(/[/?]/u, 2)[path.startsWith("ingest") ? 0 : 1] ?? path;
-    if (!this.options.signal.aborted) this.note(`${name} ${answer.status}`, answer.text.slice(0, 300));
-    return answer;
+    if (!this.options.signal.aborted) this.note(`${name} ${response.status}`, response.text.slice(0, 300));
+    return response;
   }
 
   /** Like {@link call}, but retries while the server is busy, for data that an attack relies on. */
@@ -72,7 +72,7 @@ export class Client {
     return systemClock.sleep(ms, this.options.signal);
   }
 
-  #send(path: string, body: object | undefined, headers: Record<string, string>): Promise<Answer> {
+  #send(path: string, body: object | undefined, headers: Record<string, string>): Promise<RawResponse> {
     const { url, address, timeoutMs, signal } = this.options;
     const isJson = body !== undefined && !(body instanceof Uint8Array);
     const sent = request(`${url}/${path}`, {
@@ -112,7 +112,7 @@ export function selectorOf(service: string): string {
   return `{service_name="${service}"}`;
 }
 
-export function flameGraphOf(client: Client, service: string): Promise<Answer> {
+export function flameGraphOf(client: Client, service: string): Promise<RawResponse> {
   const query = { ...lastHour(), profileTypeID: CPU, labelSelector: selectorOf(service) };
   return client.call(`${QUERIER}/SelectMergeStacktraces`, query);
 }

@@ -7,8 +7,8 @@ export interface PodSketch {
   readonly name: string;
   /** The kinds of profiles for which the pod's annotations ask. */
   readonly profiles?: readonly string[];
-  /** Answers the pod's scrapes. Without it, the annotations name a port that the pod lacks. */
-  readonly answer?: (response: ServerResponse) => void;
+  /** Serves the pod's scrapes. Without it, the annotations name a port that the pod lacks. */
+  readonly respond?: (response: ServerResponse) => void;
   readonly env?: readonly { readonly name: string; readonly value: string }[];
   /** Is called whenever the API sends the pod to the scraper. */
   readonly onSent?: () => void;
@@ -49,7 +49,7 @@ export class FakeCluster implements Disposable {
   #serve(request: IncomingMessage, response: ServerResponse): void {
     const { pathname, searchParams } = new URL(request.resume().url!, this.url);
     const [, root, index, , namespace = ""] = pathname.split("/");
-    if (root === "pods") this.#pods[Number(index)]!.answer!(response);
+    if (root === "pods") this.#pods[Number(index)]!.respond!(response);
     else if (root !== "api") response.writeHead(503).end(`nothing serves ${request.url}`);
     else if (searchParams.has("watch")) this.#watch(namespace, searchParams, response);
     else this.#list(namespace, searchParams, response);
@@ -83,7 +83,7 @@ export class FakeCluster implements Disposable {
     const index = this.#pods.indexOf(pod);
     const annotations = profiles.flatMap((kind) => [
       [`profiles.grafana.com/${kind}.scrape`, "true"],
-      [`profiles.grafana.com/${kind}.port`, pod.answer ? String(this.#port) : "missing"],
+      [`profiles.grafana.com/${kind}.port`, pod.respond ? String(this.#port) : "missing"],
       [`profiles.grafana.com/${kind}.path`, `/pods/${index}/${kind}`],
     ]);
     pod.onSent?.();

@@ -4,7 +4,7 @@ import { systemClock } from "@hearth/runtime";
 import { push, queryStored, TENANT } from "../../faults/durability/client.ts";
 import { Ledger, type ProfileKey } from "../../faults/durability/ledger.ts";
 import {
-  type Answer,
+  type RawResponse,
   Client,
   CPU,
   cpuProfile,
@@ -37,7 +37,7 @@ export interface FirstTry {
 
 /**
  * A tenant that behaves. Every second, it pushes three profiles over connections that it keeps, and
- * sends a query and a readiness probe over new ones. It never waits for earlier answers, so a
+ * sends a query and a readiness probe over new ones. It never waits for earlier responses, so a
  * standstill counts with every request that it delays.
  */
 export class GoodTenant {
@@ -113,7 +113,7 @@ export class GoodTenant {
     if (!(await this.#firstTry("push", second, send))) await this.#retry(() => send().then(() => true));
   }
 
-  #query(second: number): Promise<Answer> {
+  #query(second: number): Promise<RawResponse> {
     const service = SERVICES[Math.floor(second / 3) % SERVICES.length]!;
     if (second % 3 === 0)
       return this.#client.call(`${QUERIER}/Series`, { ...lastHour(), labelNames: ["service_name"] });
@@ -129,7 +129,7 @@ export class GoodTenant {
       namespace: GOOD_TENANT,
       name: "web",
       profiles: ["goroutine"],
-      answer: (response) => response.end(profile),
+      respond: (response) => response.end(profile),
     });
     this.#extras.podIsScraped = await this.#retry(async () =>
       (await this.#client.call(`${QUERIER}/ProfileTypes`, lastHour())).text.includes("goroutine"),
@@ -177,6 +177,6 @@ export class GoodTenant {
   }
 }
 
-function failureOf({ status, text }: Answer): string | undefined {
+function failureOf({ status, text }: RawResponse): string | undefined {
   return status === 200 ? undefined : `${status} ${text}`.trim();
 }

@@ -33,7 +33,7 @@ export function report(results: Results, isVerbose: boolean): { text: string; ha
     },
     {
       isRight: results.mergedBlocks.every((count) => count > 0),
-      text: `blocks merged in each half: ${results.mergedBlocks.join(", ") || "not judged in a short run"}`,
+      text: `blocks merged in each half: ${results.mergedBlocks.join(", ") || "not checked in a short run"}`,
     },
     successOf("probe", firstTries),
     { isRight: death === undefined, text: `the server ${death ?? "kept running"}` },

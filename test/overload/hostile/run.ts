@@ -6,7 +6,7 @@
  * Meanwhile, a well-behaved tenant pushes and queries. The exit code is 1 if the server ends, if
  * that tenant loses anything, or if less than 99% of its pushes or of its queries succeed at the
  * first try. It is also 1 if a readiness probe fails, if memory exceeds 95% of the limit, or if
- * compaction stands still for half of the run. `--verbose` shows an example of each answer to an
+ * compaction stands still for half of the run. `--verbose` shows an example of each response to an
  * attack, and the server's log.
  *
  * The suite needs Linux and root, to create the cgroup.
@@ -36,7 +36,7 @@ import { report, type Results } from "./report.ts";
 const LIMIT_BYTES = 512 * 2 ** 20;
 const ATTACKS: Attacks = { ...backgroundAttacks, ...queryAttacks, ...pushAttacks, ...connectionAttacks };
 const START_GAP_MS = 300;
-/** Compaction starts late and gathers segments first, so a shorter run cannot judge it. */
+/** Compaction starts late and gathers segments first, so a shorter run cannot check it. */
 const MIN_COMPACTION_SECONDS = 300;
 
 const { values } = parseArgs({

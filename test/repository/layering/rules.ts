@@ -212,10 +212,10 @@ function tenantHeaderStaysInTenancy(packages: readonly Package[]): string[] {
 
 function eachImport(
   packages: readonly Package[],
-  judge: (pack: Package, file: SourceFile, imported: string) => string | undefined,
+  check: (pack: Package, file: SourceFile, imported: string) => string | undefined,
 ): string[] {
   const violations = packages.flatMap((pack) =>
-    pack.files.flatMap((file) => file.imports.map((imported) => judge(pack, file, imported))),
+    pack.files.flatMap((file) => file.imports.map((imported) => check(pack, file, imported))),
   );
   return [...new Set(violations)].filter((violation) => violation !== undefined);
 }

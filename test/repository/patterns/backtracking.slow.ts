@@ -49,7 +49,7 @@ it.each([
   { name: "an exception without a pattern", code: `${bound("600")}trim()`, want: "remove the exception" },
   { name: "a pattern from input", code: "(text) => RegExp(text)", want: "build the pattern from constants" },
 ])(
-  "refuses $name",
+  "rejects $name",
   async ({ code, want }) => {
     expect(await problemsIn(sitesIn("planted.ts", code))).toEqual([expect.stringContaining(want)]);
   },
@@ -57,7 +57,7 @@ it.each([
 );
 
 it(
-  "refuses an exponential pattern that is built from constants",
+  "rejects an exponential pattern that is built from constants",
   async () => {
     expect(await problemsIn(await resolvedSites(["test/repository/patterns/planted-pattern.ts"]))).toEqual([
       expect.stringContaining(String.raw`/^(?:\w+ ?)+$/ takes exponential time`),

@@ -13,9 +13,10 @@ import type { Site } from "./find-patterns.ts";
 const LIST_PATH = join(import.meta.dirname, "checked-patterns.txt");
 const IS_UPDATING = process.env["UPDATE_GOLDEN"] !== undefined;
 /** A verdict holds only for this version of recheck, and for the way in which we call it. */
-const JUDGE = ["node_modules/recheck/package.json", "test/repository/patterns/judge-patterns.ts"].map(
-  (path) => hash("sha256", readFileSync(join(REPOSITORY_ROOT, path))),
-);
+const CHECKER_HASHES = [
+  "node_modules/recheck/package.json",
+  "test/repository/patterns/judge-patterns.ts",
+].map((path) => hash("sha256", readFileSync(join(REPOSITORY_ROOT, path))));
 
 /** Leaves out the lines whose patterns are known to pass. */
 export function uncheckedSites(sites: readonly Site[]): Site[] {
@@ -30,5 +31,5 @@ export function updateList(sites: readonly Site[]): void {
 }
 
 function hashOf({ literals, built, boundCharacters }: Site): string {
-  return hash("sha256", JSON.stringify([JUDGE, literals, built, boundCharacters])).slice(0, 12);
+  return hash("sha256", JSON.stringify([CHECKER_HASHES, literals, built, boundCharacters])).slice(0, 12);
 }

@@ -1,7 +1,7 @@
 /*
  * Asks recheck how the time of a pattern grows with its input. Its automaton checker is exact, but
  * it supports no lookaround and needs seconds for a large pattern, so those patterns are fuzzed.
- * Every limit counts steps and the seed is fixed, so a busy machine gives the same answers.
+ * Every limit counts steps and the seed is fixed, so a busy machine gives the same results.
  */
 import { check, type Diagnostics, type Parameters } from "recheck";
 

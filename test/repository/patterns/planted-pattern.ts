@@ -1,4 +1,4 @@
 const WORD = String.raw`\w+ ?`;
 
-/** The check for backtracking must resolve this pattern, and refuse it. */
+/** The check for backtracking must resolve this pattern, and reject it. */
 export const WORDS = new RegExp(`^(?:${WORD})+$`, "u");

@@ -15,7 +15,7 @@ import { UlidFactory, seededRandom } from "@hearth/runtime";
 import { createClient } from "@connectrpc/connect";
 import { settled } from "@hearth/testing";
 
-import { decodeAnswer, encodePoll } from "../../../services/compaction-worker/src/rpc/poll-codec.ts";
+import { decodePollResponse, encodePoll } from "../../../services/compaction-worker/src/rpc/poll-codec.ts";
 import {
   compacted,
   failure,
@@ -39,7 +39,7 @@ import type { World } from "../world.ts";
 import { blockObject } from "../../../services/metastore/test/support/block-objects.ts";
 import { mergeObjects, rollUpObjects } from "../merge.ts";
 import { JOB_LOST } from "../../../services/metastore/src/compaction/compaction.ts";
-import { parseBlockKey } from "../../../services/metastore/src/bucket/judge-object.ts";
+import { parseBlockKey } from "../../../services/metastore/src/bucket/classify-object.ts";
 
 const { signal } = new AbortController();
 
@@ -86,12 +86,12 @@ export class Installation {
       rows,
       segments: new Set([id]),
       isPoisoned: false,
-      isDamaged: false,
+      isCorrupt: false,
     });
-    const { refusals } = await createClient(IndexService, this.server.transport).addBlocks({
+    const { rejections } = await createClient(IndexService, this.server.transport).addBlocks({
       packedBlocks: [packBlockMeta(stored)],
     });
-    return refusals.length === 0;
+    return rejections.length === 0;
   }
 
   /**
@@ -102,7 +102,7 @@ export class Installation {
   async compact(onStored: () => void): Promise<void> {
     const client = createClient(CompactionService, this.server.transport);
     const poll = async (jobCapacity: number, reports: JobReport[]) =>
-      decodeAnswer(
+      decodePollResponse(
         await client.pollJobs(encodePoll("worker", { jobCapacity, jobMemoryBytes: 0, held: [], reports })),
       );
     const reports: JobReport[] = [];
@@ -115,16 +115,16 @@ export class Installation {
       this.#world.seen.note("output uploaded late");
       await this.#store(this.lateOutputs.shift()!);
     }
-    const refusals = reports.length > 0 ? (await poll(0, reports)).refusals : [];
+    const rejections = reports.length > 0 ? (await poll(0, reports)).rejections : [];
     // Another job of the same poll may change the data of a rollup, which cancels its job.
     const rollup = jobs.find((job) => job.type === "compaction" && job.period);
-    const refusal = refusals.find(
+    const rejection = rejections.find(
       ({ claim, reason }) => claim.job !== rollup?.claim.job || reason !== JOB_LOST,
     );
     // So does a removal that finds a source of the job corrupt.
     const hasFailed = reports.some(({ outcome }) => outcome.case === "failed");
-    if (refusal && refusal.reason !== DISCARDED && !(hasFailed && refusal.reason === JOB_LOST))
-      throw new Violation("P8", `the report of a sound job was refused: ${refusal.reason}`);
+    if (rejection && rejection.reason !== DISCARDED && !(hasFailed && rejection.reason === JOB_LOST))
+      throw new Violation("P8", `the report of a sound job was rejected: ${rejection.reason}`);
   }
 
   /** Does what `hearth rebuild-index` does. Returns undefined if the server crashes meanwhile. */

@@ -137,7 +137,7 @@ class Operator {
       .slice(0, this.#dice.integer(1, 2))
       .sort();
     const rows = new Map(tenants.map((tenant) => [tenant, [rowAt(timeMs, ++this.#rowCount)]]));
-    if (!(await this.#site.push(rows))) throw new Violation("P7", "a push was refused");
+    if (!(await this.#site.push(rows))) throw new Violation("P7", "a push was rejected");
     for (const [tenant, [row]] of rows)
       this.#book.acknowledged(tenant, row!, { isMisdated, isLate: timeMs < clock.nowMs() });
   }

@@ -34,6 +34,6 @@ export async function pushBusyService(url: string): Promise<void> {
       `${url}/pyroscope/render?query=process_cpu:cpu:nanoseconds:cpu:nanoseconds{}`,
     );
     await response.arrayBuffer();
-    if (!response.headers.has("x-hearth-warning")) throw new Error("the answer is still exact");
+    if (!response.headers.has("x-hearth-warning")) throw new Error("the result is still exact");
   });
 }

@@ -119,7 +119,7 @@ describe("time ranges", () => {
     ["now", "now-1h", "after the start"],
     ["now-30d", "now", "max_query_length"],
     ["now-9d", "now-8d", "max_query_lookback"],
-  ])("refuses %s to %s", (from, to, reason) => {
+  ])("rejects %s to %s", (from, to, reason) => {
     expect(rangeProblem({ from, to }, NOW_MS, LIMITS)?.message).toContain(reason);
   });
 

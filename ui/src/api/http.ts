@@ -8,10 +8,10 @@ import { signInLink } from "./session.ts";
 /** The tenant from the tenant dialog. It is empty if the server or a proxy decides the tenant. */
 export const chosenTenant = new Store("");
 
-/** The latest warning that came with a response, for example about a damaged block. */
+/** The latest warning that came with a response, for example about a corrupt block. */
 export const serverWarning = new Store("");
 
-/** Describes a request, and how the server has arrived at its answer. */
+/** Describes a request, and how the server has arrived at its result. */
 export interface Call {
   readonly path: string;
   /** While the request is running, the server reports its progress under this ID. */
@@ -62,7 +62,7 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
   });
   delete call.runningId;
   call.explanation = response.headers.get("X-Hearth-Explanation");
-  // Other answers have the status 401 too, for example when a session with GitHub has expired.
+  // Other responses have the status 401 too, for example when a session with GitHub has expired.
   if (response.headers.get("WWW-Authenticate") === 'Bearer realm="hearth"') {
     location.replace(signInLink());
     // The page is about to be replaced, so there is no point in showing an error.

@@ -2,7 +2,7 @@
 export const OPERATOR_PAGES: Readonly<Record<string, string>> = {
   "metastore-nodes": "Metastore nodes",
   compaction: "Compaction",
-  "damaged-blocks": "Damaged blocks",
+  "corrupt-blocks": "Corrupt blocks",
   deletions: "Deletions",
   metrics: "Metrics",
 };

@@ -11,7 +11,7 @@ import { useStore } from "../browser/store.ts";
 import { showsUtc } from "../browser/time-zone.ts";
 import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
 import { Toasts } from "../controls/toast.tsx";
-import { AnswerNotes } from "../estimates/answer-notes.tsx";
+import { ResultNotes } from "../estimates/result-notes.tsx";
 import { useNow, useRangeText } from "../time/use-time-range.ts";
 import { Header } from "./header.tsx";
 import { ServerWarning } from "./server-warning.tsx";
@@ -48,7 +48,7 @@ export function App(): VNode {
       <Header />
       <main ref={main} class="fill" tabIndex={-1}>
         <ServerWarning />
-        <AnswerNotes />
+        <ResultNotes />
         <Pane class="fill" query={config}>
           {() => {
             const content = <CurrentView key={`${view} ${tenant}`} />;

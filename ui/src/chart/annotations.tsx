@@ -24,7 +24,7 @@ interface BandProps {
   readonly children?: ComponentChildren;
 }
 
-/** The room that a short label needs, in pixels. */
+/** The width that a short label needs, in pixels. */
 const LABEL_WIDTH = 74;
 const CHARACTER_WIDTH = 6.5;
 

@@ -20,7 +20,7 @@ interface ComparedFunctionsProps {
 
 /** Lists each function's total on both sides. Only changes for the same work have an interval. */
 export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFunctionsProps): VNode {
-  const { scale, quantum, format, caption, isSameWork } = scaling;
+  const { scale, samplingInterval, format, caption, isSameWork } = scaling;
   const { get } = useAddress();
   const sort = get("sort", "delta");
   const busy = useMemo(() => {
@@ -62,7 +62,7 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
         onSelect={(row) => setParams({ fn: row.name, focus: "", line: "" })}
       >
         {(row) => {
-          const isNoise = isSameWork ? !row.isSignificant : isSamplingNoise(row.a, row.b, quantum);
+          const isNoise = isSameWork ? !row.isSignificant : isSamplingNoise(row.a, row.b, samplingInterval);
           return (
             <>
               <span class={isNoise ? "call-name noise" : "call-name"}>

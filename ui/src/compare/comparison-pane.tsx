@@ -1,5 +1,5 @@
 import type { Comparison } from "@hearth/findings";
-import { judgmentOf } from "@hearth/findings/verdicts";
+import { evaluationOf } from "@hearth/findings/verdicts";
 import { formatFilters } from "@hearth/wording/filters";
 import { formatShare } from "@hearth/wording/numbers";
 import { profileType } from "@hearth/wording/profile-types";
@@ -73,7 +73,7 @@ function Result({
   const { get } = useAddress();
   const norm = get("norm");
   // "The same work" is a question about two versions, and a heap does not follow the work.
-  const hasWork = !type.isGauge && result.finding && judgmentOf(result.finding) !== "";
+  const hasWork = !type.isGauge && result.finding && evaluationOf(result.finding) !== "";
   const usual = hasWork ? "work" : "rate";
   const normalization = norm === "rate" || norm === "share" ? norm : usual;
   // The changed calls cannot be searched or scaled, so those choices show the functions instead.
@@ -124,7 +124,7 @@ function Result({
             .flat()
             .map(({ functionName }) => functionName)}
           scale={scaling.scale}
-          quantum={scaling.quantum}
+          samplingInterval={scaling.samplingInterval}
           lines={<ComparedLines sides={sides} finding={result.finding} />}
           rootLabel={scaling.rootLabel}
           format={(value) => type.formatLevel((value / result.a.total) * result.a.level)}

@@ -1,5 +1,5 @@
 import type { Comparison, Finding } from "@hearth/findings";
-import { isCodeChange, judgmentOf } from "@hearth/findings/verdicts";
+import { isCodeChange, evaluationOf } from "@hearth/findings/verdicts";
 import { formatChange } from "@hearth/wording/numbers";
 import type { ProfileType } from "@hearth/wording/profile-types";
 import { splitStatement, statementOf, toneOf } from "@hearth/wording/verdicts";
@@ -31,7 +31,7 @@ export function Findings({ children, ...props }: FindingsProps): VNode {
         {/* A cause has the better line, because it allows for lines that have moved. */}
         <Sentence text={detail} /> {hotspot && !isCodeChange(finding) && <SourceLink place={hotspot} />}
       </p>
-      {judgmentOf(finding) && <Judgment {...props} />}
+      {evaluationOf(finding) && <Evaluation {...props} />}
       {hasSameFilters && result.a.coveredMs < (toMs - fromMs) / 2 && (
         <p class="caveat">There is little data to compare: A has profiles for less than half of its time.</p>
       )}
@@ -40,11 +40,11 @@ export function Findings({ children, ...props }: FindingsProps): VNode {
   );
 }
 
-function Judgment({ result, finding, type }: Omit<FindingsProps, "children">): VNode {
+function Evaluation({ result, finding, type }: Omit<FindingsProps, "children">): VNode {
   const { headline, detail } = statementOf(finding);
   const cause = isCodeChange(finding) && finding.causes[0];
   return (
-    <div class="judgment" data-tone={toneOf(finding)}>
+    <div class="evaluation" data-tone={toneOf(finding)}>
       <h3>
         <Sentence text={headline} />
       </h3>

@@ -63,8 +63,8 @@ function MixedReleases({ sides: { a, b }, changes }: NoteProps): VNode | null {
     return release ? { side, release } : [];
   });
   const { data: mixed, isLoading } = useQuery(["mixed sides", suspects], async (signal) => {
-    const answers = await Promise.all(suspects.map(({ side, release }) => runsBoth(side, release, signal)));
-    return suspects.filter((_, index) => answers[index]);
+    const results = await Promise.all(suspects.map(({ side, release }) => runsBoth(side, release, signal)));
+    return suspects.filter((_, index) => results[index]);
   });
   if (isLoading) return <div aria-busy="true" />;
   if (!mixed?.[0]) return null;

@@ -7,14 +7,14 @@ const MIN_PREFIX_LENGTH = 3;
  * Returns the first of `forms` that fits. If none does, returns the beginning of the last form, or
  * nothing when that beginning would be too short to read.
  */
-export function fitText(forms: readonly string[], roomPx: number, measure: Measure): string {
-  const whole = forms.find((form) => measure(form) <= roomPx);
+export function fitText(forms: readonly string[], availablePx: number, measure: Measure): string {
+  const whole = forms.find((form) => measure(form) <= availablePx);
   if (whole !== undefined) return whole;
   let prefix = "";
   let usedPx = measure("…");
   for (const character of forms.at(-1) ?? "") {
     usedPx += measure(character);
-    if (usedPx > roomPx) break;
+    if (usedPx > availablePx) break;
     prefix += character;
   }
   return prefix.length < MIN_PREFIX_LENGTH ? "" : `${prefix}…`;

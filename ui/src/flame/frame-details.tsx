@@ -94,14 +94,14 @@ function cellsOf(
   const value = sum(tree[column]);
   if (!tree.baseline)
     return [
-      format(value) + (tree.quantum ? ` ±${format(errorOf(value, tree.quantum))}` : ""),
+      format(value) + (tree.samplingInterval ? ` ±${format(errorOf(value, tree.samplingInterval))}` : ""),
       formatShare(value / whole),
     ];
   const baseline = sum(tree.baseline[column]);
   return [
     formatShare(baseline / whole),
     formatShare(value / whole),
-    isSamplingNoise(baseline, value, tree.quantum)
+    isSamplingNoise(baseline, value, tree.samplingInterval)
       ? "within the error"
       : formatChange((value - baseline) / whole),
   ];

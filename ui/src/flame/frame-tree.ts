@@ -18,7 +18,7 @@ export interface FrameTree extends Values, Pick<Graph, "names" | "owners"> {
   /** Side A of a comparison. The tree's own values are then side B. */
   readonly baseline: Values | undefined;
   /** If the values are estimates, this is the most that one sample stands for. */
-  readonly quantum?: number | undefined;
+  readonly samplingInterval?: number | undefined;
   /** Flags the frames that may be folded. Each passes nearly all its weight to the next frame. */
   readonly isFoldable?: readonly boolean[];
 }

@@ -8,7 +8,7 @@ import { type Scene, sceneHeightPx } from "./scene.ts";
 import { svgDocument } from "./svg.ts";
 import { visibleScenes } from "./visible-scenes.ts";
 
-/** Browsers refuse much taller canvases, so a very deep graph gets a lower resolution. */
+/** Browsers reject much taller canvases, so a very deep graph gets a lower resolution. */
 const MAX_PNG_HEIGHT_PX = 16_000;
 
 /**

@@ -10,7 +10,7 @@ import { barHasName, type Layout } from "./layout.ts";
 
 const MIN_LABELED_PX = 24;
 const PADDING_PX = 5;
-const ROOM_FOR_SHARE_PX = 64;
+const SHARE_WIDTH_PX = 64;
 const MIN_LABELED_SHARE = 0.02;
 /** A frame stays gray if its change is at most this fraction of side A's total. */
 const MIN_COLORED_CHANGE = 0.01;
@@ -87,21 +87,24 @@ export function hasLabel({ layout }: Scene, bar: number): boolean {
 /** Returns the name of a bar and, if there is room, its share at the right end. */
 export function barLabels(scene: Scene, bar: number, measure: Measure): Label[] {
   const xPx = scene.layout.x[bar]! + PADDING_PX;
-  const roomPx = scene.layout.width[bar]! - 2 * PADDING_PX;
-  const text = fitText(formsOf(scene, bar), roomPx, measure);
+  const availablePx = scene.layout.width[bar]! - 2 * PADDING_PX;
+  const text = fitText(formsOf(scene, bar), availablePx, measure);
   if (text === "") return [];
   const name = { text, xPx, color: textColor(scene, bar), opacity: isFaded(scene, bar) ? 0.55 : 1 };
-  const share = bar !== ROOT && roomPx - measure(text) > ROOM_FOR_SHARE_PX ? shareText(scene, bar) : "";
+  const share = bar !== ROOT && availablePx - measure(text) > SHARE_WIDTH_PX ? shareText(scene, bar) : "";
   if (share === "") return [name];
-  return [name, { ...name, text: share, xPx: xPx + roomPx - measure(share), opacity: name.opacity * 0.85 }];
+  return [
+    name,
+    { ...name, text: share, xPx: xPx + availablePx - measure(share), opacity: name.opacity * 0.85 },
+  ];
 }
 
 /**
  * Rates the change of a frame from -1 to 1, relative to the frame's own size. Rating the absolute
  * change would color all ancestors as strongly as the frame that caused the change.
  */
-export function heatOf({ total, baseline, quantum }: FrameTree, frame: number): number {
-  if (!baseline || isSamplingNoise(baseline.total[frame]!, total[frame]!, quantum)) return 0;
+export function heatOf({ total, baseline, samplingInterval }: FrameTree, frame: number): number {
+  if (!baseline || isSamplingNoise(baseline.total[frame]!, total[frame]!, samplingInterval)) return 0;
   const change = total[frame]! - baseline.total[frame]!;
   if (Math.abs(change) <= MIN_COLORED_CHANGE * baseline.total[ROOT]!) return 0;
   const relative = Math.abs(change) / Math.max(total[frame]!, baseline.total[frame]!);

@@ -19,7 +19,7 @@ export function combineRankings(rankings: readonly Ranking[]): Ranking {
   const limited = rankings.find((each) => (each.functionCount ?? 0) > (each.functions?.length ?? 0));
   const [estimate] = rankings
     .flatMap((each) => each.estimate ?? [])
-    .sort((a, b) => b.quantum! / b.total! - a.quantum! / a.total!);
+    .sort((a, b) => b.samplingInterval! / b.total! - a.samplingInterval! / a.total!);
   return {
     ...rankings[0],
     estimate,

@@ -9,7 +9,7 @@ import { translateSpanLink } from "../address/span-links.ts";
 import { formatMoney } from "./amounts.ts";
 import { combineRankings } from "./combine-rankings.ts";
 import { levelsOn, meanWithin, topSeries } from "../history/history.ts";
-import { causesIn, listCallees, type JudgedEvent } from "../lines/callees.ts";
+import { causesIn, listCallees, type EvaluatedEvent } from "../lines/callees.ts";
 import { distinguishingLabel, spanParts } from "../samples/listed-profiles.ts";
 import { parseSpanId, withPastedId } from "../selection/sample-ids.ts";
 import { describeSelection, selectionFields } from "../selection/selection.ts";
@@ -227,8 +227,8 @@ describe("the listing of lines", () => {
 
 describe("the calls of a line", () => {
   const cause = { functionName: "validate", callee: "compile", file: "", line: 9 };
-  const eventOf = (verdict: string, version?: string): JudgedEvent =>
-    ({ finding: { verdict, causes: [cause] }, release: version && { version } }) as unknown as JudgedEvent;
+  const eventOf = (verdict: string, version?: string): EvaluatedEvent =>
+    ({ finding: { verdict, causes: [cause] }, release: version && { version } }) as unknown as EvaluatedEvent;
   const version = { version: "2", profileTotal: 10_000 };
   const callees = Object.entries({ parse: 1700, compile: 1500, rare: 20, stray: 2 }).map(([name, total]) => ({
     name,

@@ -41,11 +41,12 @@ export async function fetchNarrowedChart(
     const levels = levelsOn(grid, history, functionName ? named?.points : history.totalPoints);
     if (!estimate) return { levels };
     if (functionName) return { levels, errors: levelsOn(grid, history, named?.errors) };
-    // Only functions come with errors, so we convert the quantum to the unit of the levels.
+    // Only functions come with errors, so we convert the sampling interval to the unit of the
+    // levels.
     const sum = unfiltered.reduce((total, level) => total + (level || 0), 0);
     return {
       levels,
-      errors: levels.map((level) => errorOf(level, (estimate.quantum! / estimate.total!) * sum)),
+      errors: levels.map((level) => errorOf(level, (estimate.samplingInterval! / estimate.total!) * sum)),
     };
   };
   const fetchPart = async (part: Series): Promise<Series> => {

@@ -7,16 +7,16 @@ import type { LineCost } from "@hearth/wording/source-listing";
 
 export type Version = Json<VersionLines>;
 
-export type JudgedEvent = Pick<ChangeEvent, "finding" | "release">;
+export type EvaluatedEvent = Pick<ChangeEvent, "finding" | "release">;
 
-/** The facts by which the calls of one version of a function are judged. */
+/** The facts by which the calls of one version of a function are evaluated. */
 export interface CallContext {
   readonly version: Version;
   /** The version before it, if the selection has one with this function. */
   readonly previous: Version | undefined;
   readonly causes: readonly FindingCause[];
-  /** The quantum of the costs, if they are estimates. */
-  readonly quantum?: number | undefined;
+  /** The sampling interval of the costs, if they are estimates. */
+  readonly samplingInterval?: number | undefined;
 }
 
 export interface ListedCallee {
@@ -40,7 +40,7 @@ const STRAY_SHARE_OF_LINE = 0.05;
 
 /** Returns the causes of regressions that lie in one version of a function. */
 export function causesIn(
-  events: readonly JudgedEvent[],
+  events: readonly EvaluatedEvent[],
   functionName: string,
   { version }: Version,
 ): FindingCause[] {
@@ -53,13 +53,13 @@ export function causesIn(
 /** Lists the calls of a line. A blamed call comes first, even if another one is larger. */
 export function listCallees(
   cost: LineCost,
-  { version, previous, causes, quantum }: CallContext,
+  { version, previous, causes, samplingInterval }: CallContext,
 ): ListedCallee[] {
   const { file = "", line = 0, total: lineTotal = 0, callees = [] } = cost;
   const { profileTotal = 0 } = version;
   const minTotal = Math.min(STRAY_SHARE_OF_PROFILE * profileTotal, STRAY_SHARE_OF_LINE * lineTotal);
   const couldBeMissed = (total: number): boolean =>
-    isSamplingNoise(0, total * Math.min(1, (previous?.profileTotal ?? 0) / profileTotal), quantum);
+    isSamplingNoise(0, total * Math.min(1, (previous?.profileTotal ?? 0) / profileTotal), samplingInterval);
   return callees
     .map(({ name = "", total = 0 }) => ({
       name,

@@ -14,7 +14,7 @@ import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { EmptyState, Missed, Pane } from "../controls/pane.tsx";
 import { analysisFields, type Selection } from "../selection/selection.ts";
-import { causesIn, type JudgedEvent, type Version } from "./callees.ts";
+import { causesIn, type EvaluatedEvent, type Version } from "./callees.ts";
 import { isOnGitHub } from "./fetch-source.ts";
 import { FileListing } from "./file-listing.tsx";
 import { LinkForm, useLinkSettings } from "./link-settings.tsx";
@@ -32,7 +32,7 @@ export interface LinesProps {
   /** The version to show. The default is the newest one that has the function. */
   readonly version?: string | undefined;
   /** The calls that these events blame are marked. */
-  readonly events?: readonly JudgedEvent[] | undefined;
+  readonly events?: readonly EvaluatedEvent[] | undefined;
   /** Leaves the scrolling and the buttons for source to another listing on the same page. */
   readonly isSecondary?: boolean;
 }
@@ -93,7 +93,7 @@ export function Lines({
                   functionName={name}
                   version={shown}
                   previous={versions[versions.indexOf(shown) + 1]}
-                  quantum={estimate?.quantum}
+                  samplingInterval={estimate?.samplingInterval}
                   causes={causesIn(events, name, shown)}
                   format={type.isGauge ? undefined : type.formatTotal}
                   wantsSource={index < MAX_FILES_WITH_SOURCE}

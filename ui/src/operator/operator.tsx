@@ -23,7 +23,7 @@ import { IconButton } from "../controls/icon.tsx";
 import { Pane } from "../controls/pane.tsx";
 import { Toasts } from "../controls/toast.tsx";
 import { ChangedSettings, Processes, useCluster } from "../server/cluster-sections.tsx";
-import { RefusedPushes } from "../server/refused-pushes.tsx";
+import { RejectedPushes } from "../server/rejected-pushes.tsx";
 import { fetchServedPages, ServerNav } from "../server/server-nav.tsx";
 import { Stages } from "../server/stages.tsx";
 import { Deletions } from "./deletions.tsx";
@@ -64,7 +64,7 @@ function ClusterStatus(): VNode {
           <div class="status">
             <div>
               <Processes cluster={cluster} />
-              <RefusedPushes cluster={cluster} />
+              <RejectedPushes cluster={cluster} />
             </div>
             <ChangedSettings />
           </div>

@@ -49,7 +49,7 @@ export interface GraphPaneProps {
   readonly format: Format;
   /** In a comparison, the factor by which side B's values are multiplied. */
   readonly scale?: number;
-  readonly quantum: FrameTree["quantum"];
+  readonly samplingInterval: FrameTree["samplingInterval"];
   /**
    * The names of the functions that explain a change, the most important first. The graph never
    * hides them, and scrolls to the first one.
@@ -213,14 +213,14 @@ function CallersAndCallees({ functionName, ...props }: FunctionProps): VNode {
 function LinkedGraph(
   props: GraphPaneProps & { tree: FrameTree; kind: "profile" | "callers" | "callees" },
 ): VNode {
-  const { analysis, kind, quantum, scale = 1 } = props;
+  const { analysis, kind, samplingInterval, scale = 1 } = props;
   const isFolded = useIsFolded() && kind === "profile";
   // A new array with the same names must not scroll the graph again.
   const causes = useMemo(() => props.causes ?? [], [props.causes?.join("\n")]);
   const tree = useMemo(() => {
     const scaled = scaleTree(props.tree, scale);
-    return { ...(isFolded ? withChains(scaled) : scaled), quantum };
-  }, [props.tree, scale, quantum, isFolded]);
+    return { ...(isFolded ? withChains(scaled) : scaled), samplingInterval };
+  }, [props.tree, scale, samplingInterval, isFolded]);
   const parameter = useAddress().get("focus");
   const prefix = kind === "callers" ? CALLERS_PREFIX : "";
   const id =

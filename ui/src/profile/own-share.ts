@@ -3,7 +3,7 @@ import { formatShare } from "@hearth/wording/numbers";
 
 /**
  * Returns the share of the stacks that contain own code. A large program has more call pairs than
- * an answer lists, and then only a lower bound may be known.
+ * a result lists, and then only a lower bound may be known.
  */
 export function ownShareOf({
   calls,

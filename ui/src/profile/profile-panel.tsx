@@ -125,7 +125,7 @@ function Profile(props: ProfileProps): VNode {
           format={format}
           lines={lines}
           causes={props.causes}
-          quantum={estimate?.quantum}
+          samplingInterval={estimate?.samplingInterval}
         />
         <Pane class="list-pane fill" query={{ ...search, data: search.data ?? analysis.result }}>
           {(listed) => (

@@ -30,8 +30,10 @@ export function Processes({ cluster: { processes = [], notes = [] } }: { readonl
               ` · version ${each.version} · up ${formatDuration(Number(each.uptimeMs ?? 0))} · ${formatBytes(Number(each.memoryBytes))}`}
           </p>
           <p class="quiet">
-            {each.parts
-              ?.map((part) => (part === "metastore" && each.isMetastoreLeader ? "metastore (leader)" : part))
+            {each.components
+              ?.map((component) =>
+                component === "metastore" && each.isMetastoreLeader ? "metastore (leader)" : component,
+              )
               .join(", ")}
           </p>
           <p class="bad">{each.problem}</p>
@@ -74,10 +76,10 @@ export function ChangedSettings(): VNode {
 }
 
 async function fetchCluster(signal: AbortSignal): Promise<Cluster> {
-  const [processes, history, refused] = await Promise.all([
+  const [processes, history, rejected] = await Promise.all([
     client("listProcesses", {}, signal),
     client("getMetricHistory", {}, signal),
-    session.value ? client("listRefusedPushes", {}, signal) : undefined,
+    session.value ? client("listRejectedPushes", {}, signal) : undefined,
   ]);
-  return { ...processes, ...history, refused };
+  return { ...processes, ...history, rejected };
 }

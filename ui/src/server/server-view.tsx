@@ -11,7 +11,7 @@ import { Pane } from "../controls/pane.tsx";
 import { SendInstructions } from "../onboarding/send-instructions.tsx";
 import { ChangedSettings, Processes, Storage, useCluster } from "./cluster-sections.tsx";
 import { RecordingRules, useRules } from "./recording-rules.tsx";
-import { RefusedPushes } from "./refused-pushes.tsx";
+import { RejectedPushes } from "./rejected-pushes.tsx";
 import { scrapeProblem, ScrapeTargets, useScrapeTargets } from "./scrape-targets.tsx";
 import { Headline, Section } from "./section.tsx";
 import { fetchServedPages, ServerNav } from "./server-nav.tsx";
@@ -48,7 +48,7 @@ function Status({ pages }: { readonly pages: ServedPages }): VNode {
         <Pane query={cluster}>{(data) => <Stages cluster={data} />}</Pane>
         <div class="status">
           <div>
-            {cluster.data && <RefusedPushes cluster={cluster.data} />}
+            {cluster.data && <RejectedPushes cluster={cluster.data} />}
             <ScrapeTargets list={scraping} />
             <div aria-busy={isConnecting}>
               {feed.problem && <p class="status-section bad">{feed.problem}</p>}

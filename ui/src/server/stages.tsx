@@ -12,8 +12,8 @@ interface Stage {
   /** Returns NaN if there is nothing to measure. */
   readonly measure: (point: Point) => number | undefined;
   readonly facts: (point: Point) => Record<string, string>;
-  /** The parts of Hearth whose readiness is shown, keyed by the text to display. */
-  readonly parts: Record<string, string>;
+  /** The components of Hearth whose readiness is shown, keyed by the text to display. */
+  readonly components: Record<string, string>;
 }
 
 const STAGES: readonly Stage[] = [
@@ -25,7 +25,7 @@ const STAGES: readonly Stage[] = [
       Data: `${formatBytes(receivedBytesPerSecond)}/s`,
       Rejected: `${formatNumber(rejectedProfilesPerSecond)}/s`,
     }),
-    parts: { Distributors: "distributor" },
+    components: { Distributors: "distributor" },
   },
   {
     title: "Stored",
@@ -33,7 +33,7 @@ const STAGES: readonly Stage[] = [
     measure: ({ writeSecondsPerSecond = 0, writesPerSecond = 0 }) =>
       (1000 * writeSecondsPerSecond) / writesPerSecond,
     facts: ({ bufferedBytes = 0 }) => ({ Buffered: formatBytes(bufferedBytes) }),
-    parts: { Writers: "segment-writer", Metastore: "metastore" },
+    components: { Writers: "segment-writer", Metastore: "metastore" },
   },
   {
     title: "Compacted",
@@ -43,7 +43,7 @@ const STAGES: readonly Stage[] = [
       Oldest: oldestWaitingSeconds ? formatNanos(oldestWaitingSeconds * 1e9) : "–",
       Blocks: formatCount(blocks),
     }),
-    parts: { Workers: "compaction-worker" },
+    components: { Workers: "compaction-worker" },
   },
   {
     title: "Queried",
@@ -53,7 +53,7 @@ const STAGES: readonly Stage[] = [
       Running: formatCount(runningReads),
       Rejected: `${formatNumber(rejectedReadsPerSecond)}/s`,
     }),
-    parts: { Backends: "query-backend" },
+    components: { Backends: "query-backend" },
   },
 ];
 
@@ -62,7 +62,7 @@ export function Stages({ cluster }: { readonly cluster: Cluster }): VNode {
   const { points = [], current = {} } = cluster;
   return (
     <div class="stages" data-volatile>
-      {STAGES.map(({ title, unit, measure, facts, parts }) => (
+      {STAGES.map(({ title, unit, measure, facts, components }) => (
         <div key={title}>
           <h2>{title}</h2>
           <p>
@@ -76,10 +76,10 @@ export function Stages({ cluster }: { readonly cluster: Cluster }): VNode {
                 <dd>{value}</dd>
               </div>
             ))}
-            {Object.entries(parts).map(([label, part]) => (
+            {Object.entries(components).map(([label, component]) => (
               <div key={label}>
                 <dt>{label}</dt>
-                {readinessOf(part, cluster)}
+                {readinessOf(component, cluster)}
               </div>
             ))}
           </dl>
@@ -93,8 +93,8 @@ function formatMeasure(value: number): string {
   return Number.isInteger(value) ? formatCount(value) : formatNumber(value);
 }
 
-function readinessOf(part: string, { processes = [] }: Cluster): VNode {
-  const running = processes.filter(({ parts }) => parts?.includes(part));
+function readinessOf(component: string, { processes = [] }: Cluster): VNode {
+  const running = processes.filter(({ components }) => components?.includes(component));
   const readyCount = running.filter(isReady).length;
   return readyCount > 0 && readyCount === running.length ? (
     <dd class="good">ready</dd>

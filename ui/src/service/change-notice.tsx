@@ -1,5 +1,5 @@
 import type { ChangeEvent, Release } from "@hearth/findings";
-import { isCodeChange, isRegression, judgmentOf } from "@hearth/findings/verdicts";
+import { isCodeChange, isRegression, evaluationOf } from "@hearth/findings/verdicts";
 import type { Params } from "@hearth/wording/address";
 import {
   describeCoincidence,
@@ -131,7 +131,7 @@ function ReleaseNotice({ release, ...props }: TypedProps & { readonly release: R
       <b>
         {shortVersion(version)} arrived at {formatTime(timeMs, nowMs)}.
       </b>{" "}
-      <Sentence text={judgmentOf(finding)} />
+      <Sentence text={evaluationOf(finding)} />
     </Notice>
   );
 }

@@ -29,12 +29,12 @@ it("finds the best file for each build ID in a folder", async () => {
 it.each([
   ["notes.txt", "not an ELF file"],
   ["missing", "missing"],
-])("refuses the path %s", async (name, want) => {
+])("rejects the path %s", async (name, want) => {
   await expect(findDebugFiles([join(folder, name)])).rejects.toThrow(want);
 });
 
-it("skips what the server has, and goes on after a file that it refuses", async () => {
-  const answers = [
+it("skips what the server has, and goes on after a file that it rejects", async () => {
+  const responses = [
     Response.json({ reason: "The file already exists." }),
     Response.json({ shouldInitiateUpload: true }),
     Response.json({ code: "invalid_argument", message: "too large" }, { status: 413 }),
@@ -43,7 +43,7 @@ it("skips what the server has, and goes on after a file that it refuses", async 
     Response.json({}),
   ];
   const api = new ServerApi({ url: "http://hearth", tenant: "", token: "" }, "write", async () =>
-    answers.shift()!,
+    responses.shift()!,
   );
   let text = "";
   const deps = {

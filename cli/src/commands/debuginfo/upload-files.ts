@@ -20,7 +20,7 @@ const { shouldInitiateUpload, uploadFinished } = DebuginfoService.method;
 /**
  * Uploads the files that the server wants, and prints a line for each.
  *
- * @throws if the server cannot be reached or refuses an offer, because that would affect all files.
+ * @throws if the server cannot be reached or rejects an offer, because that would affect all files.
  */
 export async function uploadFiles(
   files: readonly DebugFile[],

@@ -36,7 +36,7 @@ describe("the flags of delete-profiles", () => {
     { flags: { selector: "{}" }, want: "--reason is required" },
     { flags: { ...FLAGS, from: "2h" }, want: "--from is neither RFC 3339 nor Unix milliseconds: 2h" },
     { flags: { ...FLAGS, to: "2026-13-01T00:00:00Z" }, want: "--to is neither" },
-  ])("are refused with a reason: $flags", ({ flags, want }) => {
+  ])("are rejected with a reason: $flags", ({ flags, want }) => {
     expect(() => taskOf(flags, "me")).toThrow(want);
   });
 });

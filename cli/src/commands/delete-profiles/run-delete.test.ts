@@ -23,8 +23,8 @@ const TASK: Extract<DeleteTask, { type: "delete" }> = {
 const deletion = (state: string, fields: Partial<Omit<Deletion, "$typeName" | "$unknown">> = {}): Deletion =>
   create(DeletionSchema, { number: 7n, selector: "{}", end: 1n, reason: "why", state, ...fields });
 
-/** Creates a fake server that responds to each status poll with the next entry in `answers`. */
-function server(...answers: (Deletion | Error | undefined)[]) {
+/** Creates a fake server that responds to each status poll with the next entry in `responses`. */
+function server(...responses: (Deletion | Error | undefined)[]) {
   const lines: string[] = [];
   const requests: unknown[] = [];
   const api = {
@@ -35,9 +35,9 @@ function server(...answers: (Deletion | Error | undefined)[]) {
       return create(DeleteProfilesResponseSchema, { reach, ...made });
     },
     async get() {
-      const answer = answers.shift();
-      if (answer instanceof Error) throw answer;
-      return answer;
+      const response = responses.shift();
+      if (response instanceof Error) throw response;
+      return response;
     },
     list: async () => [deletion("done", { requestedBy: "ops" }), deletion("ended")],
   };
@@ -69,7 +69,7 @@ describe("delete-profiles", () => {
     const { run, lines } = server(
       deletion("rewriting", { touchedBlocks: 2n, quarantinedBlocks: 1n }),
       deletion("rewriting", { touchedBlocks: 2n, quarantinedBlocks: 1n }),
-      new UnavailableError("no answer"),
+      new UnavailableError("no response"),
       deletion("removing", { pendingObjects: 5n }),
       deletion("done"),
     );

@@ -28,7 +28,7 @@ const MAX_FAILED_POLLS = 150;
 /**
  * Requests a deletion or lists earlier deletions, depending on `task`.
  *
- * @returns whether the task is done, and the JSON form of the server's last answers.
+ * @returns whether the task is done, and the JSON form of the server's last responses.
  * @throws {DomainError} if the server rejects the request or cannot be reached.
  */
 export async function runDelete(
@@ -47,17 +47,17 @@ export async function runDelete(
   deps.random.fill(requestId);
   const { selector, reason, requestedBy, isDryRun: dryRun } = task;
   const times = { start: BigInt(task.startMs), end: BigInt(task.endMs) };
-  const answer = await api.deleteProfiles(
+  const response = await api.deleteProfiles(
     { selector, ...times, reason, requestedBy, dryRun, requestId },
     signal,
   );
-  if (answer.reach) out.write(`${reachLine(answer.reach, dryRun)}\n`);
-  if (answer.deletes.length > 0) {
-    out.write(`${dryRun ? "would delete" : "deletes"} the matching: ${answer.deletes.join("; ")}\n`);
-    out.write(`${dryRun ? "would keep" : "keeps"}: ${answer.keeps.join("; ")}\n`);
+  if (response.reach) out.write(`${reachLine(response.reach, dryRun)}\n`);
+  if (response.deletes.length > 0) {
+    out.write(`${dryRun ? "would delete" : "deletes"} the matching: ${response.deletes.join("; ")}\n`);
+    out.write(`${dryRun ? "would keep" : "keeps"}: ${response.keeps.join("; ")}\n`);
   }
-  const { deletion } = answer;
-  const json = toJson(DeleteProfilesResponseSchema, answer) as JsonObject;
+  const { deletion } = response;
+  const json = toJson(DeleteProfilesResponseSchema, response) as JsonObject;
   if (!deletion) return { ...json, isDone: dryRun };
   out.write(`${deletionLine(deletion)}\n`);
   const last = task.waits ? await waitUntilGone(deletion.number, deps, signal) : deletion;

@@ -1,6 +1,6 @@
 /*
  * This script is loaded into every Node.js process and thread of a run, through `NODE_OPTIONS`. It
- * uses the inspector, because Node.js 20 refuses `--cpu-prof` in that variable, and because only
+ * uses the inspector, because Node.js 20 rejects `--cpu-prof` in that variable, and because only
  * the running process knows the source maps of code that was compiled in memory.
  *
  * Each thread creates `PID-THREAD.running` beside the script, and removes it once it has written a
@@ -112,11 +112,11 @@ function attempt(action) {
   } catch {}
 }
 
-// A session with the own thread answers at once.
+// A session with the own thread responds at once.
 function post(method, params) {
-  let answer;
-  session.post(method, params, (_, result) => (answer = result));
-  return answer;
+  let result;
+  session.post(method, params, (_, result) => (result = result));
+  return result;
 }
 
 function save() {

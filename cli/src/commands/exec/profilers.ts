@@ -21,7 +21,7 @@ export interface ProfiledCommand {
   readonly collect: (run: EndedRun) => Promise<Partial<Recording>>;
 }
 
-/** These are refused at once. Any other command may be a script that starts Node.js. */
+/** These are rejected at once. Any other command may be a script that starts Node.js. */
 const OTHER_RUNTIMES = /^(?:python[\d.]*|ruby|php|dotnet|go|cargo|mvnw?|gradlew?|bun|deno)$/u;
 
 /** The JVM needs about this much CPU time to start JFR, which has no samples of that. */

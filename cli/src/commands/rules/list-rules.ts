@@ -9,7 +9,9 @@ export const run = defineCommand<ServerFlags>({
     "Lists the recording rules, which turn profiles into metrics, with their last success or error.",
   options: serverOptions("read"),
   examples: ["rules list", "rules list --json"],
-  notes: ["Exit codes: 0 no rule has a problem, 1 a rule is failing or behind, 3 the server did not answer."],
+  notes: [
+    "Exit codes: 0 no rule has a problem, 1 a rule is failing or behind, 3 the server did not respond.",
+  ],
   async run(_, flags, context) {
     const report = await reportRules(new Sources(flags, context).server);
     await context.terminal.show(report);

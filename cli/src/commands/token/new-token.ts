@@ -115,7 +115,7 @@ function addToList(text: string, list: readonly string[] = []): string[] {
   return [...new Set([...list, ...text.split(",").map((item) => item.trim())])];
 }
 
-/** Turns a duration into a time, and leaves other text for the file's rules to judge. */
+/** Turns a duration into a time, and leaves other text for the file's rules to check. */
 function expiryOf(text: string, nowMs: number): string {
   const durationMs = parseDuration(text);
   if (durationMs === undefined) return text;

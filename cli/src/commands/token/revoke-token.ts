@@ -7,7 +7,7 @@ import { RELOAD_NOTE } from "./token-text.ts";
 
 export const run = defineCommand<FileFlags & { hash?: string }>({
   description:
-    "Removes a token from the token file. Servers then refuse it, and end its streams and browser sessions.",
+    "Removes a token from the token file. Servers then reject it, and end its streams and browser sessions.",
   arguments: [new Argument("<name>", "the token's name")],
   options: [
     new Option(

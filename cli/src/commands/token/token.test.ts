@@ -77,7 +77,7 @@ describe("token new", () => {
     ["new a --roles read --url localhost:4040", "--url must start"],
     ["new a --rotate --roles read", "keeps the token's tenants and roles"],
     ["new a --role read", "Did you mean --roles?"],
-  ])("refuses %s", async (line, problem) => {
+  ])("rejects %s", async (line, problem) => {
     expect(await token(line)).toMatchObject({
       exitCode: 2,
       stdout: "",

@@ -149,7 +149,7 @@ http{{ if include "hearth.hasTls" . }}s{{ end }}
 {{- end }}
 
 {{/*
-Pods with a token file refuse those without the shared secret. If both arrived in one upgrade, pushes
+Pods with a token file reject those without the shared secret. If both arrived in one upgrade, pushes
 would fail, and the first new metastore node would never become ready.
 */}}
 {{- define "hearth.secretFirstProblem" -}}
@@ -158,7 +158,7 @@ would fail, and the first new metastore node would never become ready.
 {{- if ge (dig "spec" "replicas" 0 $running | int) $fewestPods }}
 {{- $hasFlag := toJson $running.spec.template | contains "-auth.secret-file=" }}
 {{- if not (or $hasFlag (concat . (list "auth.secret-file" "auth.secret_file") | include "hearth.setting")) }}
-- auth.existingSecret is set, but the running pods lack the shared secret, so the new ones would refuse their calls. First upgrade with auth.sharedSecret.existingSecret and without auth.existingSecret, and wait until all pods are replaced.{{ if include "hearth.hasMutualTls" . }} With mutual TLS, the secret is required at once, so delete all pods after that upgrade.{{ end }}
+- auth.existingSecret is set, but the running pods lack the shared secret, so the new ones would reject their calls. First upgrade with auth.sharedSecret.existingSecret and without auth.existingSecret, and wait until all pods are replaced.{{ if include "hearth.hasMutualTls" . }} With mutual TLS, the secret is required at once, so delete all pods after that upgrade.{{ end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -62,7 +62,7 @@ prefix, and follow these steps. Pushes and queries may fail until the index has 
 {{- end }}
 
 In both architectures, agents can push to the Service {{ $fullname }}, and Grafana can query
-{{ $fullname }}-query-frontend. Only the single binary also answers queries at {{ $fullname }}.
+{{ $fullname }}-query-frontend. Only the single binary also serves queries at {{ $fullname }}.
 {{- end }}
 
 {{/* Further steps for a single binary that keeps the profiles on its volume. */}}

@@ -27,8 +27,10 @@ export interface Cell {
   readonly values: ArrayLike<number>;
   /** The value of one sample, if it is known. Stored profiles don't have it. */
   readonly sampleValue?: number;
-  /** If the values are an estimate, its quantum. It is the same for all cells of a side. */
-  readonly quantum?: number;
+  /**
+   * If the values are an estimate, its sampling interval. It is the same for all cells of a side.
+   */
+  readonly samplingInterval?: number;
 }
 
 /** Cells that share one tree. No two cells have the same labels, slot and start. */

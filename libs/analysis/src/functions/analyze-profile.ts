@@ -28,7 +28,7 @@ export interface ProfileAnalysis extends Graphs {
   readonly selfByOwner: Readonly<Record<Origin, number>>;
   readonly matched: number;
   readonly ownCode: OwnCode;
-  /** The server adds this unless its answer is exact. */
+  /** The server adds this unless its result is exact. */
   readonly estimate?: Estimate;
 }
 

@@ -21,12 +21,12 @@ export interface HistoryTimes {
   /** The half-open range, from the tenant's first profile on. It may cut steps. */
   readonly startMs: number;
   readonly endMs: number;
-  /** The unit of a gauge's totals and quanta. See `gaugeUnitOf`. */
+  /** The unit of a gauge's totals and sampling intervals. See `gaugeUnitOf`. */
   readonly gaugeUnitMs: number;
 }
 
-/** The samples in `[fromMs, beforeMs)` are an estimate with this quantum. */
-export type EstimatedTime = Readonly<Record<"fromMs" | "beforeMs" | "quantum", number>>;
+/** The samples in `[fromMs, beforeMs)` are an estimate with this sampling interval. */
+export type EstimatedTime = Readonly<Record<"fromMs" | "beforeMs" | "samplingInterval", number>>;
 
 export interface FunctionHistory {
   readonly name: string;
@@ -52,15 +52,17 @@ export function reportHistory(
 ): HistoryReport {
   const { startMs, stepMs } = times.grid;
   const unit = isGauge ? times.gaugeUnitMs : 1;
-  const quanta = steps.totals.map((_, step) => {
+  const samplingIntervals = steps.totals.map((_, step) => {
     const own = estimates.filter(
       ({ fromMs, beforeMs }) => fromMs < startMs + (step + 1) * stepMs && beforeMs > startMs + step * stepMs,
     );
-    // A pick of a gauge is multiplied by its hold, like all values.
-    return Math.max(0, ...own.map(({ quantum }) => quantum)) * unit;
+    // A retained sample of a gauge is multiplied by its hold, like all values.
+    return Math.max(0, ...own.map(({ samplingInterval }) => samplingInterval)) * unit;
   });
   const errorsOf = (sums: Float64Array): number[] =>
-    levels(sums.map((sum, step) => errorOf(sum, quanta[step]!))).map((error) => Math.max(0, error));
+    levels(sums.map((sum, step) => errorOf(sum, samplingIntervals[step]!))).map((error) =>
+      Math.max(0, error),
+    );
   const levels = (sums: Float64Array): number[] =>
     Array.from(steps.hasProfiles, (has, step) =>
       has ? sums[step]! / (isGauge ? steps.instanceMs[step]! || 1 : secondsOf(times, step)) : NO_PROFILES,

@@ -7,7 +7,7 @@ import { NO_NAME, numberPairs } from "./function-index.ts";
 import { FunctionRoles } from "./function-roles.ts";
 import type { PairRules } from "./function-totals.ts";
 
-/** This is enough for the tree of a block's finest copy. Larger trees get new memory. */
+/** This is enough for the tree of a block's finest subsample. Larger trees get new memory. */
 const KEPT_BYTES = 16 << 20;
 
 /**

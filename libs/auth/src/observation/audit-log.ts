@@ -20,9 +20,9 @@ const AUDITED_ROLES: ReadonlySet<RequiredRole> = new Set(["edit", "delete", "ope
 /** This leaves room for the mark of a cut within the length that the log allows a field. */
 const MAX_TARGET_LENGTH = 8000;
 const LIMITED_RATE = { ratePerSecond: 1, burst: 60 };
-const ALLOWANCES_BYTES = 2 ** 20;
+const RATE_LIMITS_BYTES = 2 ** 20;
 
-interface Allowance {
+interface LineLimit {
   readonly lines: TokenBucket;
   /** The number of lines that were left out since the last one that was written. */
   skippedCount: number;
@@ -33,11 +33,11 @@ export function isAudited(role: RequiredRole): boolean {
   return AUDITED_ROLES.has(role);
 }
 
-/** Writes who changed what, who signed in, and who was refused. */
+/** Writes who changed what, who signed in, and who was rejected. */
 export class AuditLog {
   readonly #logger: Logger;
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #allowances = new RecentMap<string, Allowance>(ALLOWANCES_BYTES);
+  readonly #rateLimits = new RecentMap<string, LineLimit>(RATE_LIMITS_BYTES);
 
   constructor(logger: Logger, clock: Pick<Clock, "monotonicMs">) {
     this.#logger = logger;
@@ -51,14 +51,14 @@ export class AuditLog {
 
   /** Records that a session has begun or ended. Any token allows that, so the rate is limited. */
   recordSession(caller: Caller, event: AuditEvent): void {
-    const fields = this.#withinAllowance("session", fieldsOf(caller, event));
+    const fields = this.#withinRateLimit("session", fieldsOf(caller, event));
     if (fields) this.#logger.info("request", fields);
   }
 
-  /** Anybody can cause refusals, so they are logged at a limited rate. */
-  recordRefusal(caller: Caller, event: AuditEvent): void {
-    const fields = this.#withinAllowance("refusal", fieldsOf(caller, event));
-    if (fields) this.#logger.warn("request refused", fields);
+  /** Anybody can cause rejections, so they are logged at a limited rate. */
+  recordRejection(caller: Caller, event: AuditEvent): void {
+    const fields = this.#withinRateLimit("rejection", fieldsOf(caller, event));
+    if (fields) this.#logger.warn("request rejected", fields);
   }
 
   recordReload(flag: string, problem?: string): void {
@@ -73,18 +73,18 @@ export class AuditLog {
   }
 
   /**
-   * Each identity has its own allowance, so that it cannot hide in a flood of anonymous requests.
+   * Each identity has its own rate limit, so that it cannot hide in a flood of anonymous requests.
    */
-  #withinAllowance(type: "session" | "refusal", fields: LogFields): LogFields | undefined {
+  #withinRateLimit(type: "session" | "rejection", fields: LogFields): LogFields | undefined {
     const key = `${type} ${String(fields["identity"])}`;
-    const allowance = this.#allowances.get(key) ?? {
+    const rateLimit = this.#rateLimits.get(key) ?? {
       lines: new TokenBucket(LIMITED_RATE, this.#clock),
       skippedCount: 0,
     };
-    this.#allowances.set(key, allowance, 0);
-    const { skippedCount } = allowance;
-    const isAllowed = allowance.lines.tryTake();
-    allowance.skippedCount = isAllowed ? 0 : skippedCount + 1;
+    this.#rateLimits.set(key, rateLimit, 0);
+    const { skippedCount } = rateLimit;
+    const isAllowed = rateLimit.lines.tryTake();
+    rateLimit.skippedCount = isAllowed ? 0 : skippedCount + 1;
     return isAllowed ? { ...fields, ...(skippedCount > 0 && { skipped: skippedCount }) } : undefined;
   }
 }

@@ -4,9 +4,9 @@ export type AuthMetrics = ReturnType<typeof authMetrics>;
 
 export function authMetrics(registry: MetricRegistry) {
   return registry.define({
-    refusals: counter(
-      "auth_refusals_total",
-      "Requests that were refused, by the reason and the role that they needed.",
+    rejections: counter(
+      "auth_rejections_total",
+      "Requests that were rejected, by the reason and the role that they needed.",
       ["reason", "role"],
     ),
     anonymousRequests: counter(
@@ -39,9 +39,9 @@ export function reloadMetrics(registry: MetricRegistry) {
 
 export function internalMetrics(registry: MetricRegistry) {
   return registry.define({
-    refusals: counter(
-      "auth_internal_refusals_total",
-      "Calls on the internal ports that were refused for their token, by this process (incoming) or by another (outgoing).",
+    rejections: counter(
+      "auth_internal_rejections_total",
+      "Calls on the internal ports that were rejected for their token, by this process (incoming) or by another (outgoing).",
       ["direction"],
     ),
   });

@@ -16,7 +16,7 @@ export interface InternalTokenDeps {
   readonly registry: MetricRegistry;
 }
 
-/** Refused callers retry many times per second, so the log gets only a sample. */
+/** Rejected callers retry many times per second, so the log gets only a sample. */
 const LOG_RATE = { ratePerSecond: 0.1, burst: 3 };
 /** Metastore nodes that miss a leader call their peers every few seconds. */
 const RECENT_MS = 10_000;
@@ -25,8 +25,8 @@ const REMEDY = "give all processes the same -auth.secret-file";
 type Direction = "incoming" | "outgoing";
 
 const PROBLEMS: Readonly<Record<Direction, string>> = {
-  incoming: "refused a call without a valid internal token",
-  outgoing: "another process refused the internal token",
+  incoming: "rejected a call without a valid internal token",
+  outgoing: "another process rejected the internal token",
 };
 
 /**
@@ -40,7 +40,7 @@ export class InternalToken {
   readonly #metrics: ReturnType<typeof internalMetrics>;
   readonly #logBudgets: Readonly<Record<Direction, TokenBucket>>;
   readonly #streams = new Set<{ readonly token: string; readonly end: () => void }>();
-  #lastRefusal: { readonly problem: string; readonly atMs: number } | undefined;
+  #lastRejection: { readonly problem: string; readonly atMs: number } | undefined;
 
   constructor(deps: InternalTokenDeps) {
     this.isRequired = deps.isRequired;
@@ -55,9 +55,9 @@ export class InternalToken {
     return this.#keys[0]?.toString("hex");
   }
 
-  /** Describes the latest refusal in either direction, if it happened in the last few seconds. */
+  /** Describes the latest rejection in either direction, if it happened in the last few seconds. */
   get recentProblem(): string | undefined {
-    const last = this.#lastRefusal;
+    const last = this.#lastRejection;
     return last && this.#deps.clock.monotonicMs() - last.atMs < RECENT_MS ? last.problem : undefined;
   }
 
@@ -85,13 +85,13 @@ export class InternalToken {
     }
   }
 
-  /** Records that this process has refused a call from `address`. */
-  noteRefused(address: string): void {
+  /** Records that this process has rejected a call from `address`. */
+  noteRejected(address: string): void {
     this.#note("incoming", address);
   }
 
-  /** Records that the process at `origin` has refused a call from this one. */
-  noteRefusedBy(origin: string): void {
+  /** Records that the process at `origin` has rejected a call from this one. */
+  noteRejectedBy(origin: string): void {
     this.#note("outgoing", origin);
   }
 
@@ -102,8 +102,8 @@ export class InternalToken {
   #note(direction: Direction, address: string): void {
     const { clock, logger } = this.#deps;
     const problem = `${PROBLEMS[direction]}; ${REMEDY}`;
-    this.#metrics.refusals.inc({ direction });
-    this.#lastRefusal = { problem: `${problem}: address=${address}`, atMs: clock.monotonicMs() };
+    this.#metrics.rejections.inc({ direction });
+    this.#lastRejection = { problem: `${problem}: address=${address}`, atMs: clock.monotonicMs() };
     if (this.#logBudgets[direction].tryTake()) logger.warn(problem, { address });
   }
 }

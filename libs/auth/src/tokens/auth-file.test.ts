@@ -78,7 +78,7 @@ describe("parseAuthFile", () => {
       `${withToken("roles: []")}\n  - { name: a, sha256: ${OTHER_HASH}, roles: [] }`,
       "auth.yaml:3: tokens[1].name repeats",
     ],
-  ])("refuses %j", (text, message) => {
+  ])("rejects %j", (text, message) => {
     expect(() => parse(text)).toThrow(message);
   });
 

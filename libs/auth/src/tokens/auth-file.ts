@@ -11,7 +11,7 @@ export interface TokenEntry {
   /** A token has several hashes while its clients move to a new secret. */
   readonly sha256: readonly string[];
   readonly grant: Grant;
-  /** The first moment at which the token is refused, or Infinity. */
+  /** The first moment at which the token is rejected, or Infinity. */
   readonly expiresUnixMs: number;
 }
 

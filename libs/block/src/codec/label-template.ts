@@ -35,7 +35,7 @@ export function templateTextOf({ service, labelSets }: Pick<DatasetMeta, "servic
 /**
  * Parses the text of a template. Equal texts usually give the same object.
  *
- * @throws {DataLossError} if the text is not a template, or the metastore would refuse its labels.
+ * @throws {DataLossError} if the text is not a template, or the metastore would reject its labels.
  */
 export function parseTemplate(text: string): LabelTemplate {
   const known = parsed.get(text);
@@ -77,7 +77,7 @@ function listOf(json: unknown): readonly unknown[] {
   return json;
 }
 
-/** Half of a surrogate pair is refused, because it would not survive being stored as UTF-8. */
+/** Half of a surrogate pair is rejected, because it would not survive being stored as UTF-8. */
 function stringOf(json: unknown): string {
   if (typeof json !== "string" || !json.isWellFormed()) throw invalid();
   return json;

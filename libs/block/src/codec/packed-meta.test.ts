@@ -19,7 +19,7 @@ const plain = { noNullPrototype: true };
 const label = fc.record({ name: text.map((name) => `_${name}`), value: text }, plain);
 const section = fc.record(
   {
-    kind: fc.constantFrom("series", "symbols", "picks"),
+    kind: fc.constantFrom("series", "symbols", "retained"),
     offset: large,
     sizeBytes: large,
     rawSizeBytes: large,
@@ -98,14 +98,14 @@ describe("packed metadata", () => {
     expect(openBlockMeta(packBlockMeta({ ...sample, origin })).origin?.deletionsApplied).toBe(7);
   });
 
-  it("is refused if it is cut short or goes on", () => {
+  it("is rejected if it is cut short or goes on", () => {
     const packed = packBlockMeta(sample);
     for (let length = 0; length < packed.length; length += 7)
       expect(() => openBlockMeta(packed.subarray(0, length))).toThrow(DataLossError);
     expect(() => openBlockMeta(Uint8Array.of(...packed, 0))).toThrow(DataLossError);
   });
 
-  it("is refused if a name is half of a surrogate pair", () => {
+  it("is rejected if a name is half of a surrogate pair", () => {
     const packed = packBlockMeta({ ...sample, id: "", tenant: "😀", createdBy: "", datasets: [] });
     const lengthsAt = 1 + 5 + 1;
     expect([...packed.subarray(lengthsAt, lengthsAt + 2)]).toEqual([2, 0]);
@@ -123,7 +123,7 @@ describe("a label template", () => {
     ["a number", '[["a",1]]'],
     ["an empty name", '[["",null]]'],
     ["half of a surrogate pair", String.raw`[["a","\ud83d"]]`],
-  ])("is refused if it has %s", (_, json) => {
+  ])("is rejected if it has %s", (_, json) => {
     expect(() => parseTemplate(json)).toThrow(DataLossError);
   });
 });

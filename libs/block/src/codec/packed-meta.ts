@@ -135,7 +135,7 @@ export class PackedBlockList {
 export function openBlockMeta(packed: Uint8Array): OpaqueBlock {
   const bytes = new ByteReader(packed);
   const block = readBlock(bytes, []);
-  if (!bytes.isAtEnd) throw damaged("has bytes after its end");
+  if (!bytes.isAtEnd) throw corrupt("has bytes after its end");
   return block;
 }
 
@@ -202,7 +202,7 @@ function unpackDataset(dataset: OpaqueDataset): DatasetMeta {
     bytes,
     offset,
   );
-  if (!bytes.isAtEnd) throw damaged("has bytes after the end of a dataset");
+  if (!bytes.isAtEnd) throw corrupt("has bytes after the end of a dataset");
   return {
     tenant,
     service,
@@ -241,7 +241,7 @@ function readNames(bytes: ByteReader): string[] {
     const end = start + bytes.integer();
     const name = text.slice(start, end);
     // Half of a surrogate pair would not survive being stored as UTF-8.
-    if (end > text.length || !name.isWellFormed()) throw damaged("has an invalid name");
+    if (end > text.length || !name.isWellFormed()) throw corrupt("has an invalid name");
     names.push(name);
     start = end;
   }
@@ -271,16 +271,16 @@ function readDatasets(
       sizeBytes: rows.getFloat64(row + ROW.size, true),
     });
   }
-  if (entryCount > MAX_LABEL_ENTRIES) throw damaged("has too many labels");
+  if (entryCount > MAX_LABEL_ENTRIES) throw corrupt("has too many labels");
   return datasets;
 }
 
 function entry<T>(table: readonly T[], number: number): T {
   const value = table[number];
-  if (value === undefined) throw damaged("refers to an unknown name or template");
+  if (value === undefined) throw corrupt("refers to an unknown name or template");
   return value;
 }
 
-function damaged(problem: string): DataLossError {
+function corrupt(problem: string): DataLossError {
   return new DataLossError(`block: packed metadata ${problem}`);
 }

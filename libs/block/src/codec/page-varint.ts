@@ -1,6 +1,6 @@
 import { MAX_VARINT32_BYTES, VarintReader } from "@hearth/columns";
 
-/** Returns a reader that reports invalid varints like all other damage to a Parquet page. */
+/** Returns a reader that reports invalid varints like all other corruption in a Parquet page. */
 export function pageReader(bytes: Uint8Array): VarintReader {
   return new VarintReader(bytes, () => new RangeError("varint is truncated or too long"));
 }

@@ -14,7 +14,7 @@ type ColumnChunk = NonNullable<FileMetaData["row_groups"][number]["columns"][num
  * Reads the columns of a Parquet file written by `encodeParquet`.
  *
  * @param skipped - the names of columns that are not needed.
- * @throws {DataLossError} if the file is damaged or does not have the expected structure.
+ * @throws {DataLossError} if the file is corrupt or does not have the expected structure.
  */
 export function decodeParquet(
   bytes: Uint8Array,
@@ -51,7 +51,7 @@ export interface RowGroupShape {
 /**
  * Reads the columns of a row group that `ParquetFile` has written.
  *
- * @throws {DataLossError} if the bytes are damaged or do not have the expected shape.
+ * @throws {DataLossError} if the bytes are corrupt or do not have the expected shape.
  */
 export function decodeRowGroup(bytes: Uint8Array, shape: RowGroupShape, memory: Memory): ParquetColumns {
   const { section, rowCount, columnTypes } = shape;
@@ -102,7 +102,7 @@ function allocateColumns(
   const rowCount = Number(metadata.num_rows);
   // Check the row count before allocating memory for it. Every file has a column that takes at
   // least one byte per row, and Zstandard compresses by a factor of at most 2^15. A file that
-  // claims more than 2^15 rows per byte must therefore be damaged.
+  // claims more than 2^15 rows per byte must therefore be corrupt.
   if (!(rowCount >= 0 && rowCount <= sizeBytes * 2 ** 15))
     throw new DataLossError(`implausible number of rows: count=${rowCount}`);
   const columns = new Map<string, ColumnValues>();
@@ -153,7 +153,7 @@ function nextChunk(cursor: Cursor, rowCount: number): StoredPage[] {
     if (!(end >= cursor.offset && end <= cursor.bytes.length)) throw new DataLossError("page is truncated");
     pages.push({ header, stored: cursor.bytes.subarray(cursor.offset, end) });
     cursor.offset = end;
-    // An invalid data page ends the chunk, and is refused when it is decoded.
+    // An invalid data page ends the chunk, and is rejected when it is decoded.
     if (!header.dictionary_page_header) count += header.data_page_header_v2?.num_values || rowCount;
   }
   return pages;

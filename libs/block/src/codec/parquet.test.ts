@@ -136,13 +136,13 @@ describe("Parquet columns", () => {
     expect([...decodeParquet(file, "test")]).toEqual([["none", new Int32Array(0)]]);
   });
 
-  it("are refused when they are optional", () => {
+  it("are rejected when they are optional", () => {
     const columnData = [{ name: "gaps", data: [1, 2, 3], type: "INT32" as const, nullable: true }];
     const file = new Uint8Array(parquetWriteBuffer({ columnData }));
     expect(causeOf(file)).toBe("column must be required: column=gaps");
   });
 
-  it("are refused when a run is longer than its page", () => {
+  it("are rejected when a run is longer than its page", () => {
     const data = Float64Array.from({ length: 32 }, (_, row) => Math.floor(row / 16));
     const file = encodeParquet([{ name: "few", data, encoding: "RLE_DICTIONARY" }]);
     // Find the encoded page, which consists of the bit width (1) followed by two runs of 16 values
@@ -160,7 +160,7 @@ describe("Parquet columns", () => {
       name: "two columns have the same name in the column metadata only",
       rename: { inSchema: false, inChunk: true },
     },
-  ])("are refused when $name", ({ rename }) => {
+  ])("are rejected when $name", ({ rename }) => {
     const file = encodeParquet([
       { name: "aaa", data: Int32Array.of(3, 1, 2), encoding: "DELTA_BINARY_PACKED" },
       { name: "bbb", data: Float64Array.of(0.5, 2, 0), encoding: "PLAIN" },
@@ -176,9 +176,9 @@ describe("Parquet columns", () => {
     const outcomes = new Set<string>();
     for (let at = 0; at < FILE.length; at++) {
       for (const change of [0x01, 0x40, 0xff]) {
-        const damaged = FILE.slice();
-        damaged[at]! ^= change;
-        outcomes.add(outcomeOf(damaged));
+        const corrupt = FILE.slice();
+        corrupt[at]! ^= change;
+        outcomes.add(outcomeOf(corrupt));
       }
     }
     expect(outcomes).toEqual(new Set(["read", "DataLossError"]));

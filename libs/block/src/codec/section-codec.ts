@@ -42,7 +42,7 @@ export function compressSection(raw: Uint8Array, effort: Effort): { bytes: Uint8
  */
 export function openSection(section: Section, stored: Uint8Array, block: string): Uint8Array {
   if (stored.length !== section.sizeBytes || crc32(stored) !== section.crc) {
-    throw new DataLossError(`block: section is damaged: block=${block} section=${section.kind}`);
+    throw new DataLossError(`block: section is corrupt: block=${block} section=${section.kind}`);
   }
   if (section.codec === "none") return stored;
   try {

@@ -34,7 +34,7 @@ export function encodeTrailer(trailer: Trailer): Uint8Array {
  * Decodes and validates the trailer of a block.
  *
  * @param bytes - the last {@link TRAILER_SIZE_BYTES} bytes of the block.
- * @throws {DataLossError} if the trailer is missing or damaged.
+ * @throws {DataLossError} if the trailer is missing or corrupt.
  */
 export function decodeTrailer(bytes: Uint8Array): Trailer {
   if (bytes.length !== TRAILER_SIZE_BYTES || !MAGIC.every((byte, i) => bytes[24 + i] === byte)) {
@@ -42,7 +42,7 @@ export function decodeTrailer(bytes: Uint8Array): Trailer {
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (view.getUint32(20, true) !== crc32(bytes.subarray(0, 20)))
-    throw new DataLossError("block: trailer is damaged");
+    throw new DataLossError("block: trailer is corrupt");
   return {
     metaOffset: Number(view.getBigUint64(0, true)),
     metaSizeBytes: view.getUint32(8, true),

@@ -39,14 +39,14 @@ export function compressZstdFast(raw: Uint8Array): Uint8Array {
 /**
  * We tell the compressor the input size up front, which halves the cost of the many small frames in
  * a segment. We also give it room for the worst case (`ZSTD_compressBound`), since it would
- * otherwise copy all data through buffers of its own. Most of that room is never touched.
+ * otherwise copy all data through buffers of its own. Most of that buffer is never touched.
  */
 function compress(raw: Uint8Array, params: Record<number, number>): Uint8Array {
   const chunkSize = raw.length + (raw.length >>> 8) + 1024;
   const options = { params, pledgedSrcSize: raw.length, chunkSize };
   const frame = zstdCompressSync(raw, options);
   if (raw.length <= SMALL_INPUT_BYTES) return frame;
-  // V8 would count the whole room as used, and collect garbage that much more often.
+  // V8 would count the whole buffer as used, and collect garbage that much more often.
   const copy = new Uint8Array(frame);
   releaseBytes(new Uint8Array(frame.buffer));
   return copy;
@@ -56,7 +56,7 @@ function compress(raw: Uint8Array, params: Record<number, number>): Uint8Array {
  * Decompresses a Zstandard frame.
  *
  * @param sizeBytes - the expected size of the decompressed data.
- * @throws if the frame is damaged or decompresses to more than `sizeBytes`.
+ * @throws if the frame is corrupt or decompresses to more than `sizeBytes`.
  */
 export function decompressZstd(stored: Uint8Array, sizeBytes: number): Uint8Array {
   const limit = Math.max(1, sizeBytes);

@@ -21,7 +21,7 @@ describe("a deletion", () => {
     expect(deletionFromWire(deletionToWire(deletion))).toEqual(deletion);
   });
 
-  it("is refused if a number is out of range", () => {
+  it("is rejected if a number is out of range", () => {
     const wire = { ...deletionToWire(deletion), endTimeMs: 2n ** 60n };
     expect(() => deletionFromWire(wire)).toThrow("end_time_ms=1152921504606846976");
   });

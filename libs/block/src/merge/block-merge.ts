@@ -105,7 +105,7 @@ export interface MergedBlock<Sink extends PartSink> {
 }
 
 /**
- * The result of a merge. The row counts satisfy `rowsIn = rowsOut + repeatedRows + deletedRows +
+ * The result of a merge. The row counts satisfy `rowsIn = rowsOut + duplicateRows + deletedRows +
  * summedRows`.
  */
 export interface MergeResult<Sink extends PartSink> {
@@ -117,7 +117,7 @@ export interface MergeResult<Sink extends PartSink> {
   readonly rowsIn: number;
   readonly rowsOut: number;
   /** The number of duplicate rows that were dropped. */
-  readonly repeatedRows: number;
+  readonly duplicateRows: number;
   /**
    * The number of rows that deletions removed, by tenant. Tenants with no deleted rows have no
    * entry.
@@ -160,7 +160,7 @@ export class BlockMerge<Sink extends PartSink> {
   readonly #readers: ReadonlyMap<string, SourceReader>;
   readonly #reads: SourceDatasetReads;
   /**
-   * The missing or damaged sources found so far, by block ID. After the first fault we stop
+   * The missing or corrupt sources found so far, by block ID. After the first fault we stop
    * merging, but we still check the remaining sources so that all faults are reported together.
    */
   readonly #faults = new Map<string, SourceFault>();
@@ -175,7 +175,7 @@ export class BlockMerge<Sink extends PartSink> {
   readonly #sources: Map<string, BlockMeta>;
   readonly #deletedRows = new Map<string, number>();
   #rowsIn = 0;
-  #repeatedRows = 0;
+  #duplicateRows = 0;
   #summedRows = 0;
 
   constructor(plan: MergePlan, input: MergeInput<Sink>, signal: AbortSignal) {
@@ -292,8 +292,8 @@ export class BlockMerge<Sink extends PartSink> {
 
   async #finishDataset(merge: DatasetMerge): Promise<void> {
     const writtenRows = await merge.finish();
-    this.#rowsIn += merge.keptRows + merge.repeatedRows;
-    this.#repeatedRows += merge.repeatedRows;
+    this.#rowsIn += merge.keptRows + merge.duplicateRows;
+    this.#duplicateRows += merge.duplicateRows;
     this.#summedRows += merge.keptRows - writtenRows;
   }
 
@@ -307,7 +307,7 @@ export class BlockMerge<Sink extends PartSink> {
    * Reads and decodes the next source dataset. The symbols in the result are only valid until the
    * next call.
    *
-   * @returns the decoded rows, or undefined if the source block is missing or damaged.
+   * @returns the decoded rows, or undefined if the source block is missing or corrupt.
    */
   async #load(planned: SourceDataset, memory: Memory): Promise<MergeChunk[] | undefined> {
     const { block, dataset } = planned;
@@ -321,7 +321,7 @@ export class BlockMerge<Sink extends PartSink> {
       if (!(error instanceof DataLossError)) return this.#blame(block, error);
     }
     try {
-      // Retry the read before reporting the block as damaged. A damaged block is quarantined until
+      // Retry the read before reporting the block as corrupt. A corrupt block is quarantined until
       // an operator releases it, which would be too drastic for a single bad read.
       const sections = await this.#readers.get(block)!.fetchAgain(dataset, this.#signal);
       return this.#decode(planned, openSections(sections, block), memory);
@@ -386,14 +386,14 @@ export class BlockMerge<Sink extends PartSink> {
     const rowsOut = sum(outputs.flatMap(({ meta }) => meta.datasets.map(({ profileCount }) => profileCount)));
     const deleted = sum([...this.#deletedRows.values()]);
     invariant(
-      this.#rowsIn === rowsOut + this.#repeatedRows + deleted + this.#summedRows,
+      this.#rowsIn === rowsOut + this.#duplicateRows + deleted + this.#summedRows,
       "merge: row counts do not add up",
     );
     return {
       outputs,
       rowsIn: this.#rowsIn,
       rowsOut,
-      repeatedRows: this.#repeatedRows,
+      duplicateRows: this.#duplicateRows,
       deletedRows: this.#deletedRows,
       summedRows: this.#summedRows,
       bytesRead: sum(Array.from(this.#readers.values(), ({ bytesRead }) => bytesRead)),

@@ -58,7 +58,7 @@ describe("ConservationLedger", () => {
     },
     { name: "a lost row", tamper: (merged) => withoutLastRow(merged) },
     { name: "a lost row that is counted as a duplicate", tamper: withoutLastRow, droppedRows: 2 },
-  ])("refuses $name", ({ tamper, droppedRows }) => {
+  ])("rejects $name", ({ tamper, droppedRows }) => {
     expect(() => balance(tamper, droppedRows)).toThrow(InvariantError);
   });
 });
@@ -102,7 +102,7 @@ describe("ConservationLedger of sums", () => {
     { name: "a lost row", tamper: withoutLastRow },
     { name: "invented rows", tamper: (summed) => repeated(summed, "rows") },
     { name: "invented samples", tamper: (summed) => repeated(summed, "samples") },
-  ])("refuses $name", ({ tamper }) => {
+  ])("rejects $name", ({ tamper }) => {
     expect(() => balanceSums(tamper)).toThrow(InvariantError);
   });
 });

@@ -52,7 +52,7 @@ export const SUMMED_PAGES = 16;
 
 export class DatasetMerge {
   /** The number of rows that were dropped as duplicates. */
-  repeatedRows = 0;
+  duplicateRows = 0;
   readonly #plan: MergePlan;
   readonly #deps: DatasetMergeDeps;
   readonly #rows: RowMerger;
@@ -74,13 +74,13 @@ export class DatasetMerge {
     return this.#rows.rowCount;
   }
 
-  /** Adds a chunk, without its deleted and repeated rows, and the symbols that only those use. */
+  /** Adds a chunk, without its deleted and duplicate rows, and the symbols that only those use. */
   async add(chunk: MergeChunk, deleted: ExcludedRows | undefined): Promise<void> {
     const { series, rows, pages } = chunk;
     const { memory, scratch, open } = this.#deps;
     const firstKey = this.keptRows;
     const kept = this.#rows.add(chunk, deleted?.isExcluded);
-    this.repeatedRows += rows.count - kept.length - (deleted?.count ?? 0);
+    this.duplicateRows += rows.count - kept.length - (deleted?.count ?? 0);
     this.#ledger.add(chunk, kept, deleted?.count ?? 0);
     const keys = memory.uint32(rows.count);
     for (let i = 0; i < kept.length; i++) keys[kept[i]!] = firstKey + i;
@@ -110,10 +110,10 @@ export class DatasetMerge {
     const resolutionMs = this.#plan.tier?.resolutionMs ?? 0;
     if (resolutionMs === 0) {
       for (const chunk of this.#waiting.splice(0)) await this.#copy(chunk, output);
-      this.#ledger.check(output.finish({ ...merged, symbols }, merged.rowOrder.order), this.repeatedRows);
+      this.#ledger.check(output.finish({ ...merged, symbols }, merged.rowOrder.order), this.duplicateRows);
       return merged.rows.count;
     }
-    this.#ledger.check(merged, this.repeatedRows);
+    this.#ledger.check(merged, this.duplicateRows);
     const batchValues = SUMMED_PAGES * this.#deps.pageValues;
     const sums = new TimeSums(merged, { resolutionMs, stacktraceCount, batchValues }, this.#deps.memory);
     for (const batch of sums.batches()) {

@@ -4,12 +4,12 @@ import { Code, DataLossError, DomainError, failureClassOf, NotFoundError } from 
 export interface SourceFault {
   readonly block: string;
   /** Whether the block's object does not exist, is corrupt, or cannot be read for now. */
-  readonly kind: "missing" | "damaged" | "unreadable";
+  readonly kind: "missing" | "corrupt" | "unreadable";
   readonly reason: string;
 }
 
 /**
- * Thrown when a merge finds that some of its source blocks are missing, damaged or unreadable. A
+ * Thrown when a merge finds that some of its source blocks are missing, corrupt or unreadable. A
  * merge without these blocks may succeed.
  */
 export class FaultySourcesError extends DomainError {
@@ -20,7 +20,7 @@ export class FaultySourcesError extends DomainError {
 
   constructor(faults: readonly SourceFault[], options?: ErrorOptions) {
     const list = faults.map(({ block, kind }) => `${block}:${kind}`).join(",");
-    super(`cannot merge missing or damaged blocks: blocks=${list}`, options);
+    super(`cannot merge missing or corrupt blocks: blocks=${list}`, options);
     this.faults = faults;
   }
 }
@@ -34,6 +34,6 @@ export function faultOf(block: string, error: unknown): SourceFault | undefined 
   if (failureClass === "too_large") return undefined;
   if (failureClass === "transient") return { block, kind: "unreadable", reason: (error as Error).message };
   if (error instanceof NotFoundError) return { block, kind: "missing", reason: error.message };
-  if (error instanceof DataLossError) return { block, kind: "damaged", reason: error.message };
+  if (error instanceof DataLossError) return { block, kind: "corrupt", reason: error.message };
   return undefined;
 }

@@ -53,7 +53,7 @@ describe("the lineage of a merged block", () => {
     const [source] = await merge([a], 1);
     source!.bytes.fill(0, -1);
     await expect(merge([source!], 2)).rejects.toMatchObject({
-      faults: [{ block: source!.meta.id, kind: "damaged" }],
+      faults: [{ block: source!.meta.id, kind: "corrupt" }],
     });
   });
 });

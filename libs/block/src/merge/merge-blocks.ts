@@ -18,7 +18,7 @@ import { planMerge } from "./plan-merge.ts";
  * series must have the same row count, sample count and sums as in the sources. If rows were
  * summed, only the sums have to match.
  *
- * @throws {FaultySourcesError} if any sources are missing or damaged. The error lists all of them.
+ * @throws {FaultySourcesError} if any sources are missing or corrupt. The error lists all of them.
  * @throws {InvalidArgumentError} if the sources have different shards or levels, or cannot be
  *   merged into the requested level.
  * @throws {InvariantError} if an output does not match its sources.

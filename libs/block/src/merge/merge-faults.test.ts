@@ -40,7 +40,7 @@ const failing = ({ meta }: StoredBlock, error: Error): MergeSource => ({
   reader: { read: () => Promise.reject(error) },
 });
 
-function damaged({ meta, bytes }: StoredBlock, dataset: number, kind: SectionKind): MergeSource {
+function corrupt({ meta, bytes }: StoredBlock, dataset: number, kind: SectionKind): MergeSource {
   const changed = bytes.slice();
   const section = meta.datasets[dataset]!.sections.find((each) => each.kind === kind)!;
   changed[section.offset + Math.floor(section.sizeBytes / 2)]! ^= 1;
@@ -60,11 +60,11 @@ describe("a merge", () => {
   });
 
   it.each(["series", "profiles", "names", "samples", "symbols"] as const)(
-    "reports a source with a damaged section %s in any dataset",
+    "reports a source with a corrupt section %s in any dataset",
     async (kind) => {
       for (const dataset of [0, 1]) {
-        const sources = [sourceOf(first), damaged(second, dataset, kind), sourceOf(third)];
-        expect(await faultsOf(sources)).toEqual([[blockId(2), "damaged"]]);
+        const sources = [sourceOf(first), corrupt(second, dataset, kind), sourceOf(third)];
+        expect(await faultsOf(sources)).toEqual([[blockId(2), "corrupt"]]);
       }
     },
   );
@@ -72,12 +72,12 @@ describe("a merge", () => {
   it("reports all faulty sources together, each with its first fault", async () => {
     const sources = [
       failing(third, new NotFoundError("object not found")),
-      damaged(second, 1, "samples"),
+      corrupt(second, 1, "samples"),
       failing(first, new DataLossError("the object ends before the range does")),
     ];
     expect(await faultsOf(sources)).toEqual([
-      [blockId(1), "damaged"],
-      [blockId(2), "damaged"],
+      [blockId(1), "corrupt"],
+      [blockId(2), "corrupt"],
       [blockId(3), "missing"],
     ]);
   });
@@ -85,10 +85,10 @@ describe("a merge", () => {
   it("reports a source whose row count differs from its metadata", async () => {
     const datasets = second.meta.datasets.map((dataset) => ({ ...dataset, profileCount: 2 }));
     const wrong = { meta: { ...second.meta, datasets }, reader: readerOf(second.bytes) };
-    expect(await faultsOf([sourceOf(first), wrong])).toEqual([[blockId(2), "damaged"]]);
+    expect(await faultsOf([sourceOf(first), wrong])).toEqual([[blockId(2), "corrupt"]]);
   });
 
-  it("reads a section again if it seems damaged, and continues if it is not", async () => {
+  it("reads a section again if it seems corrupt, and continues if it is not", async () => {
     let reads = 0;
     const reader: RangeReader = {
       read: (offset, length, signal) =>
@@ -102,7 +102,7 @@ describe("a merge", () => {
   it.each([
     new UnavailableError("access denied"),
     new DataLossError("bad sector", { failureClass: "transient" }),
-  ])("names a source that is unreadable for now, without calling it damaged: %s", async (error) => {
+  ])("names a source that is unreadable for now, without calling it corrupt: %s", async (error) => {
     expect(await faultsOf([failing(first, error), sourceOf(second)])).toEqual([[blockId(1), "unreadable"]]);
   });
 

@@ -43,7 +43,7 @@ describe("the memory of a job", () => {
   it.each([
     { name: "merge", job: {} },
     { name: "rewrite", job: { deletions: REWRITE } },
-  ])("has no column for all samples in a $name, only for the picks of a copy", async ({ job }) => {
+  ])("has no column for all samples in a $name, only for those of a subsample", async ({ job }) => {
     expect(await longestColumn(await busyBlock(100), job)).toBeLessThan((100 * STACKS.length) / 8);
   });
 

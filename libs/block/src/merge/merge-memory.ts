@@ -11,7 +11,7 @@
  */
 import type { DatasetCounts } from "../codec/dataset-payload.ts";
 import { isReadWhole } from "./source-reader.ts";
-import { finestPickCount } from "../copies/page-sampler.ts";
+import { finestRetainedCount } from "../subsamples/page-sampler.ts";
 
 /** What the prediction needs to know about a source. */
 export interface SourceCounts {
@@ -33,8 +33,10 @@ const BYTES_PER_STACKTRACE = 68;
 const BYTES_PER_SYMBOL_BYTE = 7;
 const BYTES_PER_SERIES = 2_400;
 const BYTES_PER_ROW = 330;
-/** The finest copy is held until the end. Thinning it reuses the memory of the hash tables. */
-const BYTES_PER_PICK = 24;
+/**
+ * The finest subsample is held until the end. Downsampling it reuses the memory of the hash tables.
+ */
+const BYTES_PER_RETAINED_SAMPLE = 24;
 
 /**
  * Segments are the exception to the assumption above. Each profile in them repeats much of the
@@ -86,7 +88,7 @@ export class MergeMemory {
 function bytesOf(totals: Totals): number {
   return (
     BYTES_PER_STACKTRACE * totals.stacktraceCount +
-    BYTES_PER_PICK * finestPickCount(totals.sampleCount) +
+    BYTES_PER_RETAINED_SAMPLE * finestRetainedCount(totals.sampleCount) +
     BYTES_PER_SYMBOL_BYTE * totals.symbolBytes +
     BYTES_PER_SERIES * totals.seriesCount +
     BYTES_PER_ROW * totals.profileCount

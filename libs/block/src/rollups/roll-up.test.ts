@@ -1,9 +1,9 @@
 import type { RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
-import { downsampledBlock, readCopies, readSums, rollupOf } from "../../test/support/downsampled.ts";
+import { downsampledBlock, readSubsamples, readSums, rollupOf } from "../../test/support/downsampled.ts";
 import type { StoredBlock } from "../../test/support/merge-fixture.ts";
 import type { SectionKind } from "../block-meta.ts";
-import { sumOf } from "../copies/picks.ts";
+import { sumOf } from "../subsamples/retained-samples.ts";
 import { FaultySourcesError } from "../merge/faulty-sources-error.ts";
 import { HOUR_MS, rollupPeriodOf } from "../periods.ts";
 
@@ -28,19 +28,19 @@ async function expectProfiles(rollup: StoredBlock | undefined, count: number): P
     const { total, summed } = (await readSums(rollup!, kind)).rows;
     expect([sumOf(total.low), sumOf(new Float64Array(summed!.rowProfiles))]).toEqual([1005 * count, count]);
   }
-  expect(new Set((await readCopies(rollup!)).map((copy) => copy.sumOf("main")))).toEqual(
+  expect(new Set((await readSubsamples(rollup!)).map((subsample) => subsample.sumOf("main")))).toEqual(
     new Set([1000 * count]),
   );
 }
 
-function damaged(kind: SectionKind): StoredBlock {
+function corrupt(kind: SectionKind): StoredBlock {
   const bytes = BLOCK.bytes.slice();
   bytes[BLOCK.meta.datasets[0]!.sections.find((section) => section.kind === kind)!.offset]! ^= 1;
   return { ...BLOCK, bytes };
 }
 
 describe("rollUp", () => {
-  it("has each profile of its period once, from any shard, with or without copies", async () => {
+  it("has each profile of its period once, from any shard, with or without subsamples", async () => {
     const edges = [-1, 0, HOUR_MS - 1, HOUR_MS].map((offsetMs, i) => rowOf(200 + i, offsetMs));
     const old = downsampledBlock([...edges, ...ROWS.slice(90)], 2, { shard: 2, isOld: true });
     const rollup = await rollupOf([BLOCK, old], PERIOD);
@@ -48,7 +48,7 @@ describe("rollUp", () => {
     expect(await rollupOf([old, BLOCK], PERIOD)).toEqual(rollup);
   });
 
-  it("gives a type with few values about as many picks as the others, as a block does", async () => {
+  it("gives a type with few values about as many retained samples as the others, as a block does", async () => {
     const locks = ROWS.filter((_, i) => i % 20 === 0).map((row): RowSketch => ({
       ...row,
       labels: { ...row.labels, __profile_type__: "locks" },
@@ -57,7 +57,7 @@ describe("rollUp", () => {
     const block = downsampledBlock([...ROWS, ...locks], 1, { pageValues: 2048 });
     for (const stored of [block, await rollupOf([block], PERIOD)]) {
       // The two types have the same total.
-      const [ofCpu, ofLocks] = (await readCopies(stored!))[0]!.quanta;
+      const [ofCpu, ofLocks] = (await readSubsamples(stored!))[0]!.samplingIntervals;
       expect(ofLocks).toBeLessThan(4 * ofCpu!);
     }
   });
@@ -71,8 +71,8 @@ describe("rollUp", () => {
     await expectProfiles(scarce, 100);
     expect((await readSums(ample!, "hours")).droppedLabels).toEqual([]);
     expect((await readSums(scarce!, "hours")).droppedLabels).toEqual(["request"]);
-    expect((await readCopies(scarce!))[0]!.stacktraceCount).toBeLessThan(
-      (await readCopies(ample!))[0]!.stacktraceCount / 4,
+    expect((await readSubsamples(scarce!))[0]!.stacktraceCount).toBeLessThan(
+      (await readSubsamples(ample!))[0]!.stacktraceCount / 4,
     );
   });
 
@@ -81,8 +81,8 @@ describe("rollUp", () => {
     expect(meta.datasets).toMatchObject([{ service: "shop", sections: [{ kind: "series" }] }]);
   });
 
-  it("does without damaged copies, and blames a source with damaged rows", async () => {
-    await expectProfiles(await rollupOf([damaged("copies")], PERIOD), 100);
-    await expect(rollupOf([damaged("profiles")], PERIOD)).rejects.toThrow(FaultySourcesError);
+  it("does without corrupt subsamples, and blames a source with corrupt rows", async () => {
+    await expectProfiles(await rollupOf([corrupt("subsamples")], PERIOD), 100);
+    await expect(rollupOf([corrupt("profiles")], PERIOD)).rejects.toThrow(FaultySourcesError);
   });
 });

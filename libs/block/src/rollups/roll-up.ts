@@ -16,7 +16,7 @@ export interface RollupInput<Sink extends PartSink> {
    * object of its last rollup is being removed.
    */
   readonly entropy: Uint8Array;
-  /** The memory that the job may take. With less, it keeps fewer picks and labels. */
+  /** The memory that the job may take. With less, it keeps fewer samples and labels. */
   readonly memoryBytes: number;
   /** The newest version of the format that the block may have. By default, any. */
   readonly maxFormatVersion?: number;
@@ -26,7 +26,7 @@ export interface RollupInput<Sink extends PartSink> {
  * Builds the rollup of a period, in which each profile counts once. It applies no deletions.
  *
  * @returns undefined if the period has no profiles, or more profile types than the index allows.
- * @throws {FaultySourcesError} with the first source that is missing, damaged or unreadable.
+ * @throws {FaultySourcesError} with the first source that is missing, corrupt or unreadable.
  * @remarks This function is CPU-bound, so call it in a worker thread.
  */
 export async function rollUp<Sink extends PartSink>(

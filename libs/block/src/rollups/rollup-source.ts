@@ -3,9 +3,9 @@ import type { SeriesIndex } from "@hearth/labels";
 import { throwIfAborted } from "@hearth/runtime";
 import type { Symbols } from "@hearth/symbols";
 import { type DatasetMeta, hasSection, PROFILE_TYPE_LABEL } from "../block-meta.ts";
-import { decodeCopies } from "../copies/copies-section.ts";
-import { PickList, seedOf, sequence } from "../copies/picks.ts";
-import { fetchPicks } from "../copies/read-copy.ts";
+import { decodeSubsamples } from "../subsamples/subsamples-section.ts";
+import { RetainedSampleList, seedOf, sequence } from "../subsamples/retained-samples.ts";
+import { fetchRetainedSamples } from "../subsamples/read-subsample.ts";
 import { fetchSections, type RangeReader } from "../dataset-reader.ts";
 import { faultOf, FaultySourcesError } from "../merge/faulty-sources-error.ts";
 import { readSamplePages } from "../read-sample-pages.ts";
@@ -14,7 +14,7 @@ import { decodeProfiles, type StoredRows } from "../sections/profiles-section.ts
 import { decodeSeriesSection } from "../sections/series-section.ts";
 import { decodeSymbols } from "../sections/symbols-section.ts";
 import type { TimeSpan } from "../periods.ts";
-import { MAX_PICKS } from "../copies/page-sampler.ts";
+import { MAX_RETAINED_SAMPLES } from "../subsamples/page-sampler.ts";
 import { tierOfLevel } from "../tiers.ts";
 
 /** A dataset in one of the blocks that a rollup is made from. */
@@ -33,21 +33,21 @@ export interface SourceRows extends StoredRows {
   readonly typeOf: (row: number) => string;
 }
 
-export interface WantedPicks extends SourceRows {
-  /** The key under which the picks of each selected row are collected. */
+export interface WantedSamples extends SourceRows {
+  /** The key under which the retained samples of each selected row are collected. */
   readonly keys: Uint32Array;
-  readonly quantumOf: (row: number) => number;
+  readonly samplingIntervalOf: (row: number) => number;
 }
 
-interface SourcePicks {
-  readonly list: PickList;
+interface SourceSamples {
+  readonly list: RetainedSampleList;
   readonly symbols: Symbols;
 }
 
-/** Picks that are drawn row by row are not balanced, so we draw this many times too many. */
+/** Samples that are drawn row by row are not balanced, so we draw this many times too many. */
 const UNBALANCED_EXCESS = 16;
 
-/** @throws {FaultySourcesError} if the source is missing, damaged or unreadable. */
+/** @throws {FaultySourcesError} if the source is missing, corrupt or unreadable. */
 export function readSourceRows(
   source: RollupSource,
   period: TimeSpan,
@@ -76,63 +76,65 @@ export function readSourceRows(
 }
 
 /**
- * Reads the coarsest copy that is fine enough. Without an intact one, it draws from the samples.
+ * Reads the coarsest subsample that is fine enough. Without an intact one, it draws from the
+ * samples.
  *
- * @throws {FaultySourcesError} if the source is missing, damaged or unreadable.
+ * @throws {FaultySourcesError} if the source is missing, corrupt or unreadable.
  */
-export function readSourcePicks(
+export function readSourceSamples(
   source: RollupSource,
-  wanted: WantedPicks,
+  wanted: WantedSamples,
   signal: AbortSignal,
-): Promise<SourcePicks> {
+): Promise<SourceSamples> {
   return blaming(source, signal, async () => {
-    const copied = await fromCopy(source, wanted, signal).catch(() => undefined);
-    return copied ?? fromSamples(source, wanted, signal);
+    const subsampled = await fromSubsample(source, wanted, signal).catch(() => undefined);
+    return subsampled ?? fromSamples(source, wanted, signal);
   });
 }
 
-async function fromCopy(
+async function fromSubsample(
   source: RollupSource,
-  { rows, selected, keys, quantumOf }: WantedPicks,
+  { rows, selected, keys, samplingIntervalOf }: WantedSamples,
   signal: AbortSignal,
-): Promise<SourcePicks | undefined> {
+): Promise<SourceSamples | undefined> {
   const { meta, block } = source;
-  if (!hasSection(meta, "copies")) return undefined;
-  const copies = decodeCopies(
-    (await fetchSections(meta, ["copies"], source, signal)).get("copies")!,
+  if (!hasSection(meta, "subsamples")) return undefined;
+  const subsamples = decodeSubsamples(
+    (await fetchSections(meta, ["subsamples"], source, signal)).get("subsamples")!,
     meta,
     block,
   );
-  const copy = copies.findLast(({ types }) =>
-    types.every(({ quantum, firstRow }) => quantum < quantumOf(firstRow)),
+  const subsample = subsamples.findLast(({ types }) =>
+    types.every(({ samplingInterval, firstRow }) => samplingInterval < samplingIntervalOf(firstRow)),
   );
-  if (!copy) return undefined;
-  const picks = await fetchPicks(copy, { ...source, rows }, signal);
-  const list = new PickList();
-  for (const row of selected) list.addRow(picks, row, keys[row]!);
+  if (!subsample) return undefined;
+  const retained = await fetchRetainedSamples(subsample, { ...source, rows }, signal);
+  const list = new RetainedSampleList();
+  for (const row of selected) list.addRow(retained, row, keys[row]!);
   return {
     list,
-    symbols: await readSymbols({ ...source, meta: { ...meta, sections: copy.symbols } }, signal),
+    symbols: await readSymbols({ ...source, meta: { ...meta, sections: subsample.symbols } }, signal),
   };
 }
 
 async function fromSamples(
   source: RollupSource,
-  wanted: WantedPicks,
+  wanted: WantedSamples,
   signal: AbortSignal,
-): Promise<SourcePicks> {
+): Promise<SourceSamples> {
   const symbols = await readSymbols(source, signal);
   const stacktraceCount = symbols.stacktraces.parent.length;
   const paged = { ...source, stored: wanted, stacktraceCount, direct: source.reader, arena: new Arena() };
-  const [list, ordinals] = [new PickList(), new Map<string, number>()];
+  const [list, ordinals] = [new RetainedSampleList(), new Map<string, number>()];
   for await (const { rows, selected, samples } of readSamplePages(paged, wanted.selected, signal)) {
     const inOrder = sequence(samples.count);
     for (const row of selected) {
       const [first, type] = [rows.firstSample[row]!, wanted.typeOf(row)];
       const order = inOrder.subarray(0, rows.firstSample[row + 1]! - first);
       const seed = seedOf(rows, row, ordinals.set(type, (ordinals.get(type) ?? 0) + 1).get(type)!);
-      const quantum = wanted.quantumOf(row) / (list.count < MAX_PICKS ? UNBALANCED_EXCESS : 1);
-      list.draw(samples, { key: wanted.keys[row]!, first, order }, { quantum, seed });
+      const samplingInterval =
+        wanted.samplingIntervalOf(row) / (list.count < MAX_RETAINED_SAMPLES ? UNBALANCED_EXCESS : 1);
+      list.draw(samples, { key: wanted.keys[row]!, first, order }, { samplingInterval, seed });
     }
   }
   return { list, symbols };

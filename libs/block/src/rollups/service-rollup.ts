@@ -5,37 +5,46 @@ import { SymbolsBuilder } from "@hearth/symbols";
 import { INDEXED_LABELS, PROFILE_TYPE_LABEL } from "../block-meta.ts";
 import type { BlockWriter } from "../block-writer.ts";
 import type { EncodedSection } from "../codec/section-codec.ts";
-import { MAX_PICKS, pickCountsOf } from "../copies/page-sampler.ts";
-import { PickList, sequence } from "../copies/picks.ts";
-import { thin } from "../copies/thin.ts";
-import { encodeCopySections } from "../copies/write-copies.ts";
+import { MAX_RETAINED_SAMPLES, retainedCountsOf } from "../subsamples/page-sampler.ts";
+import { RetainedSampleList, sequence } from "../subsamples/retained-samples.ts";
+import { downsample } from "../subsamples/downsample.ts";
+import { encodeSubsampleSections } from "../subsamples/write-subsamples.ts";
 import { depthFirst } from "../depth-first.ts";
-import { RepeatFilter } from "../repeat-filter.ts";
+import { DuplicateFilter } from "../duplicate-filter.ts";
 import { HOUR_MS, MINUTE_MS, type TimeSpan } from "../periods.ts";
 import { typedRows } from "../typed-rows.ts";
 import {
-  readSourcePicks,
+  readSourceSamples,
   readSourceRows,
   type RollupSource,
   type SourceRows,
-  type WantedPicks,
+  type WantedSamples,
 } from "./rollup-source.ts";
 import { type BuiltSums, isProgramLabel, measureRows, RowSummer } from "../sums/summed-rows.ts";
 import { encodeSummedRows, type SummedKind } from "../sums/summed-section.ts";
 import type { DatasetCounts } from "../codec/dataset-payload.ts";
 import { encodeSeriesSection } from "../sections/series-section.ts";
 
-/** The finest copy has one pick for this many values. Narrow filters can still read the blocks. */
-const VALUES_PER_PICK = 256;
-/** A busy program may have few values, and must not make the quantum of a whole fleet coarse. */
-const MIN_TYPE_PICKS = 4096;
-const COPY_RATIO = 3;
+/**
+ * The finest subsample retains one sample for this many values. Narrow filters can still read the
+ * blocks.
+ */
+const DOWNSAMPLING_FACTOR = 256;
+/**
+ * A busy program may have few values, and must not make the sampling interval of a whole fleet
+ * coarse.
+ */
+const MIN_RETAINED_PER_TYPE = 4096;
+const SUBSAMPLE_RATIO = 3;
 
 /** A label with more values probably has one for each request, and its rows would not add up. */
 const MAX_LABEL_VALUES = 10_000;
 
-/** These divide a job's memory, of which each pick and each stack trace need about half as much. */
-const JOB_BYTES = { perPick: 256, perStack: 160 };
+/**
+ * These divide a job's memory, of which each retained sample and each stack trace need about half
+ * as much.
+ */
+const JOB_BYTES = { perRetainedSample: 256, perStack: 160 };
 const ROWS_SHARE = 1 / 4;
 const UNSTATED_ROW_BYTES = 64;
 const MAX_ATTEMPTS = 8;
@@ -44,8 +53,9 @@ const MAX_ATTEMPTS = 8;
 const MAX_COUNT = 2 ** 32 - 1;
 
 /**
- * Builds one service's dataset in a rollup. A first pass over the rows chooses the quanta and the
- * labels. If the second outgrows its memory, it starts again with fewer picks or labels.
+ * Builds one service's dataset in a rollup. A first pass over the rows chooses the sampling
+ * intervals and the labels. If the second outgrows its memory, it starts again with fewer samples
+ * or labels.
  */
 export class ServiceRollup {
   readonly #sources: readonly RollupSource[];
@@ -126,15 +136,15 @@ export class ServiceRollup {
     const names = varying.map(([name]) => name);
     let droppedCount = varying.filter(([, { size }]) => size > MAX_LABEL_VALUES).length;
     const types = [...this.#types.values()];
-    const pickCounts = pickCountsOf(
+    const retainedCounts = retainedCountsOf(
       types.map(({ valueCount }) => valueCount),
       {
-        valuesPerPick: VALUES_PER_PICK,
-        minPerType: MIN_TYPE_PICKS,
-        maxInAll: Math.min(MAX_PICKS, this.#job.memoryBytes / JOB_BYTES.perPick),
+        downsamplingFactor: DOWNSAMPLING_FACTOR,
+        minPerType: MIN_RETAINED_PER_TYPE,
+        maxInAll: Math.min(MAX_RETAINED_SAMPLES, this.#job.memoryBytes / JOB_BYTES.perRetainedSample),
       },
     );
-    let quanta = types.map(({ total }, i) => total / pickCounts[i]!);
+    let samplingIntervals = types.map(({ total }, i) => total / retainedCounts[i]!);
 
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const hours = new RowSummer(HOUR_MS, names.slice(0, droppedCount));
@@ -142,9 +152,10 @@ export class ServiceRollup {
         MINUTE_MS,
         names.filter((name, i) => i < droppedCount || !isProgramLabel(name)),
       );
-      const result = await this.#attempt({ hours, minutes }, quanta);
+      const result = await this.#attempt({ hours, minutes }, samplingIntervals);
       if (result === "too many rows") droppedCount++;
-      else if (result === "too many stacks") quanta = quanta.map((quantum) => COPY_RATIO * quantum);
+      else if (result === "too many stacks")
+        samplingIntervals = samplingIntervals.map((interval) => SUBSAMPLE_RATIO * interval);
       else return result;
     }
     // Queries must find the service, and then read its blocks, since it has no sums.
@@ -153,67 +164,74 @@ export class ServiceRollup {
 
   async #attempt(
     { hours, minutes }: Record<SummedKind, RowSummer>,
-    quanta: readonly number[],
+    samplingIntervals: readonly number[],
   ): Promise<EncodedSection[] | "too many rows" | "too many stacks"> {
     const { period, memoryBytes } = this.#job;
-    const repeats = new RepeatFilter(this.#sources.map(({ meta }) => meta));
-    const joined = { list: new PickList(), symbols: new SymbolsBuilder(), quanta };
+    const duplicates = new DuplicateFilter(this.#sources.map(({ meta }) => meta));
+    const joined = { list: new RetainedSampleList(), symbols: new SymbolsBuilder(), samplingIntervals };
     for (const [position, source] of this.#sources.entries()) {
       const stored = await readSourceRows(source, period, this.#signal);
       const part = {
         ...stored,
-        selected: repeats.newRows(position, stored.index, stored.rows, stored.selected),
+        selected: duplicates.newRows(position, stored.index, stored.rows, stored.selected),
       };
       if (part.selected.length === 0) continue;
       const measured = measureRows(part, this.#inferred.get(source)?.());
       const keys = hours.add(measured);
       minutes.add(measured);
       if (hours.sizeBytes + minutes.sizeBytes > ROWS_SHARE * memoryBytes) return "too many rows";
-      const quantumOf = (row: number): number =>
-        quanta[this.#types.get(part.typeOf(row))?.number ?? -1] || Infinity;
-      await this.#addPicks(source, { ...part, keys, quantumOf }, joined);
+      const samplingIntervalOf = (row: number): number =>
+        samplingIntervals[this.#types.get(part.typeOf(row))?.number ?? -1] || Infinity;
+      await this.#addRetainedSamples(source, { ...part, keys, samplingIntervalOf }, joined);
       if (joined.symbols.stacktraceCount * JOB_BYTES.perStack > memoryBytes) return "too many stacks";
     }
     const sums = hours.build();
-    const [copies, picks] = this.#copiesOf(sums, joined);
-    // A query reads `hours` together with `copies`.
+    const [subsamples, retained] = this.#subsamplesOf(sums, joined);
+    // A query reads `hours` together with `subsamples`.
     const ofMinutes = encodeSummedRows(minutes.build(), { kind: "minutes", ...this.#times });
-    return [ofMinutes, encodeSummedRows(sums, { kind: "hours", ...this.#times }), copies!, picks!];
+    return [ofMinutes, encodeSummedRows(sums, { kind: "hours", ...this.#times }), subsamples!, retained!];
   }
 
-  /** Thins a source's picks before they are joined, so that memory follows only the result. */
-  async #addPicks(source: RollupSource, wanted: WantedPicks, joined: JoinedPicks): Promise<void> {
-    const { list, symbols } = await readSourcePicks(source, wanted, this.#signal);
+  /** Downsamples a source before it is joined, so that memory follows only the result. */
+  async #addRetainedSamples(
+    source: RollupSource,
+    wanted: WantedSamples,
+    joined: JoinedSamples,
+  ): Promise<void> {
+    const { list, symbols } = await readSourceSamples(source, wanted, this.#signal);
     const lastRows = new Map(Array.from(wanted.selected, (row) => [wanted.keys[row]!, row]));
     const keys = Uint32Array.from(lastRows.keys());
     const rows = {
       timeMs: Float64Array.from(lastRows.values(), (row) => wanted.rows.timeMs[row]!),
       type: Uint32Array.from(lastRows.values(), (row) => this.#types.get(wanted.typeOf(row))!.number),
     };
-    const picks = thin(
+    const retained = downsample(
       list.build(keys),
       symbols,
       rows,
-      joined.quanta.map((quantum) => quantum / 2),
+      joined.samplingIntervals.map((samplingInterval) => samplingInterval / 2),
     );
-    const numberOf = joined.symbols.merge(symbols, picks.stack);
-    for (const [row, key] of keys.entries()) joined.list.addRow(picks, row, key, numberOf);
+    const numberOf = joined.symbols.merge(symbols, retained.stack);
+    for (const [row, key] of keys.entries()) joined.list.addRow(retained, row, key, numberOf);
   }
 
-  #copiesOf(sums: BuiltSums, joined: JoinedPicks): EncodedSection[] {
+  #subsamplesOf(sums: BuiltSums, joined: JoinedSamples): EncodedSection[] {
     const { symbols, numbers } = depthFirst(joined.symbols.view(), heap);
     const types = sums.series.map(
       ({ labels }) => this.#types.get(labelValue(labels, PROFILE_TYPE_LABEL))!.number,
     );
     const rows = { timeMs: sums.rows.timeMs, type: sums.rows.series.map((series) => types[series]!) };
-    const finest = thin(joined.list.build(sums.keys, numbers), symbols, rows, joined.quanta);
-    return encodeCopySections({ ...sums, symbols }, finest, { ratio: COPY_RATIO, hasSamples: false });
+    const finest = downsample(joined.list.build(sums.keys, numbers), symbols, rows, joined.samplingIntervals);
+    return encodeSubsampleSections({ ...sums, symbols }, finest, {
+      ratio: SUBSAMPLE_RATIO,
+      hasSamples: false,
+    });
   }
 }
 
-interface JoinedPicks {
-  readonly list: PickList;
+interface JoinedSamples {
+  readonly list: RetainedSampleList;
   readonly symbols: SymbolsBuilder;
-  /** The quantum of each profile type in the finest copy. */
-  readonly quanta: readonly number[];
+  /** The sampling interval of each profile type in the finest subsample. */
+  readonly samplingIntervals: readonly number[];
 }

@@ -47,7 +47,7 @@ describe("the section `ids`", () => {
     expect(await find(bytes, idsOf([7]))).toEqual(range(4002));
   });
 
-  it("notices a piece that is damaged or in the wrong place", async () => {
+  it("notices a piece that is corrupt or in the wrong place", async () => {
     const rotated = Buffer.concat([large.subarray(4096), large.subarray(0, 4096)]);
     for (const bytes of [rotated, large.map((byte, i) => (i % 4096 === 99 ? byte ^ 1 : byte))])
       await expect(find(bytes, idsOf([1]))).rejects.toThrow(DataLossError);

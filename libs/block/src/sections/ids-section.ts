@@ -61,7 +61,7 @@ export class IdsWriter {
 /**
  * Returns the pages that may have one of the IDs, in ascending order.
  *
- * @throws {DataLossError} if a piece that it needs is damaged.
+ * @throws {DataLossError} if a piece that it needs is corrupt.
  */
 export async function fetchPagesWithIds(
   section: Section,
@@ -90,7 +90,7 @@ function pagesInPiece(bytes: Uint8Array, piece: number, places: readonly number[
     content.length === 0 ||
     crc32(content, piece) !== new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true)
   )
-    throw new DataLossError(`block: section is damaged: section=ids piece=${piece}`);
+    throw new DataLossError(`block: section is corrupt: section=ids piece=${piece}`);
   const reader = new SectionReader(content, "ids");
   const [pageCount, listedCount, slotCount] = [reader.uint(), reader.uint(), reader.uint()];
   const slots = new Set(places.map((place) => Math.floor((place - piece) * slotCount)));
@@ -139,7 +139,7 @@ function encodePiece(
   const writer = new SectionWriter();
   for (const count of [pageCount, fractions.length, slotCount, entries.length]) writer.uint(count);
   for (let i = 0, last = 0; i < entries.length; last = entries[i++]!) writer.uint(entries[i]! - last);
-  // With fewer slots, a crowded piece takes less room and names more pages in vain.
+  // With fewer slots, a crowded piece takes less space and names more pages in vain.
   const fits = CRC_BYTES + writer.length <= PIECE_BYTES;
   return fits ? writer.written() : encodePiece(fractions, { pageCount, slotCount: Math.ceil(slotCount / 2) });
 }

@@ -31,7 +31,7 @@ export function encodeLogSection(entries: readonly Uint8Array[], memory: Memory)
 /**
  * Decodes the `rows` section of a log. The result points into `bytes`.
  *
- * @throws {DataLossError} if the section is damaged or contradicts the metadata.
+ * @throws {DataLossError} if the section is corrupt or contradicts the metadata.
  */
 export function decodeLogRows(bytes: Uint8Array, dataset: DatasetMeta): ProfileRows[] {
   return checkCounts(entriesOf(bytes, "rows").map(decodeProfileRows), dataset);
@@ -40,7 +40,7 @@ export function decodeLogRows(bytes: Uint8Array, dataset: DatasetMeta): ProfileR
 /**
  * Decodes the `batches` section of a log. The result points into `bytes`.
  *
- * @throws {DataLossError} if the section is damaged or contradicts the metadata.
+ * @throws {DataLossError} if the section is corrupt or contradicts the metadata.
  */
 export function decodeLogBatches(bytes: Uint8Array, dataset: DatasetMeta): ProfileColumns[] {
   return checkCounts(entriesOf(bytes, "batches").map(decodeProfileColumns), dataset);

@@ -14,7 +14,7 @@ export function encodeNames(names: StringColumn, memory: Memory = heap): Uint8Ar
  * Decodes a dataset's `names` section. The returned names point into `bytes` and are not copied.
  *
  * @param memory - the allocator for the string offsets.
- * @throws {DataLossError} if the section is damaged.
+ * @throws {DataLossError} if the section is corrupt.
  */
 export function decodeNames(bytes: Uint8Array, memory: Memory = heap): StringColumn {
   const reader = new SectionReader(bytes, "names");

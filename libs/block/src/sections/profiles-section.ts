@@ -88,7 +88,7 @@ function placeColumns({ places: { page, stackLine, valueLine, unit }, pages }: S
  * Decodes a dataset's rows from its `profiles` section, which is a Parquet file.
  *
  * @param counts - the number of series and samples in the dataset.
- * @throws {DataLossError} if the file is damaged, or a row refers to a series or sample that does
+ * @throws {DataLossError} if the file is corrupt, or a row refers to a series or sample that does
  *   not exist.
  */
 export function decodeProfiles(bytes: Uint8Array, counts: { series: number; samples: number }): StoredRows {

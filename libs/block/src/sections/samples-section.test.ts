@@ -173,17 +173,17 @@ describe("pages of samples", () => {
     },
   );
 
-  it("are checked alone, and read once more if they seem damaged", async () => {
+  it("are checked alone, and read once more if they seem corrupt", async () => {
     const source = await threePages();
-    const damaged = source.bytes.slice();
-    damaged[source.stored.pages[2]!.offset - 1]! ^= 1;
-    const reader = readerOf(damaged);
+    const corrupt = source.bytes.slice();
+    corrupt[source.stored.pages[2]!.offset - 1]! ^= 1;
+    const reader = readerOf(corrupt);
     expect(await read({ ...source, reader }, [0, 1, 2])).toEqual(await read(source, [0, 1, 2]));
     expect(await read({ ...source, reader, direct: reader }, [0, 2])).toEqual(await read(source, [0, 2]));
     await expect(read({ ...source, reader, direct: reader }, [1])).rejects.toThrow(DataLossError);
   });
 
-  it("are refused if they refer to an unknown stack trace", async () => {
+  it("are rejected if they refer to an unknown stack trace", async () => {
     await expect(read({ ...(await threePages()), stacktraceCount: 3 }, [0])).rejects.toThrow(DataLossError);
   });
 
@@ -191,7 +191,7 @@ describe("pages of samples", () => {
     { name: "lines beyond all samples", change: { valueLine: Uint32Array.of(0, 0, 7) } },
     { name: "later stack traces", change: { stackLine: Uint32Array.of(0, 0, 1) } },
     { name: "pages with a gap", change: { page: Uint32Array.of(0, 0, 2) } },
-  ])("are refused if the rows refer to $name", async ({ change }) => {
+  ])("are rejected if the rows refer to $name", async ({ change }) => {
     const { stored } = await threePages();
     const bytes = encodeProfiles({ ...stored, places: { ...stored.places, ...change } });
     expect(() => decodeProfiles(bytes, { series: 3, samples: 9 })).toThrow(DataLossError);

@@ -63,7 +63,7 @@ function columnTypes(columnCount: number): ColumnType[] {
  *
  * @param firstSample - becomes the column of that name in the result. It has an entry for each row
  *   of the dataset and one more, and can be used again for the next page.
- * @throws {DataLossError} if the page is damaged, or refers to a stack trace that does not exist.
+ * @throws {DataLossError} if the page is corrupt, or refers to a stack trace that does not exist.
  */
 export function decodeSamplePage(
   { page, bytes, selected }: StoredPage,

@@ -41,7 +41,7 @@ export function encodeSeriesSection(series: readonly Series[], memory: Memory = 
 /**
  * Decodes a dataset's `series` section.
  *
- * @throws {DataLossError} if the section is damaged, or an index is out of range.
+ * @throws {DataLossError} if the section is corrupt, or an index is out of range.
  */
 export function decodeSeriesSection(bytes: Uint8Array): SeriesIndex {
   const reader = new SectionReader(bytes, "series");

@@ -43,7 +43,7 @@ export function encodeSymbols(symbols: Symbols, nameCount: number, memory: Memor
  * @param names - the dataset's decoded `names` section, which supplies the function names. It may
  *   also contain names that no function uses.
  * @param memory - the allocator for the decoded symbols.
- * @throws {DataLossError} if the section is damaged, or an index is out of range.
+ * @throws {DataLossError} if the section is corrupt, or an index is out of range.
  */
 export function decodeSymbols(bytes: Uint8Array, names: StringColumn, memory: Memory = heap): Symbols {
   const reader = new SectionReader(bytes, "symbols");

@@ -20,7 +20,7 @@ import {
 import { MAX_HOLD_MS } from "@hearth/profile/cadence";
 import { PairInterner } from "@hearth/symbols";
 import { PROFILE_TYPE_LABEL } from "../block-meta.ts";
-import { sequence } from "../copies/picks.ts";
+import { sequence } from "../subsamples/retained-samples.ts";
 import { MINUTE_MS } from "../periods.ts";
 import { typedRows } from "../typed-rows.ts";
 

@@ -5,7 +5,7 @@ import { Intervals, meanDurationMs, type ProfileRows, type RowColumns } from "@h
 import { MIN_CADENCE_MS } from "@hearth/profile/cadence";
 import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 import type { EncodedSection } from "../codec/section-codec.ts";
-import { sequence, sumOf } from "../copies/picks.ts";
+import { sequence, sumOf } from "../subsamples/retained-samples.ts";
 import { decodeSeriesSection, encodeSeriesSection } from "../sections/series-section.ts";
 import { tierOfLevel } from "../tiers.ts";
 import { HOUR_MS, MINUTE_MS } from "../periods.ts";
@@ -122,7 +122,7 @@ export function encodeSummedRows(
   return { kind, raw: writer.written(), compression: "normal" };
 }
 
-/** @throws {DataLossError} if the section is damaged. */
+/** @throws {DataLossError} if the section is corrupt. */
 export function decodeSummedRows(bytes: Uint8Array, { kind, minTimeMs }: SummedPlace): SummedRows {
   const reader = new SectionReader(bytes, kind);
   const index = decodeSeriesSection(reader.bytes(reader.uint()));

@@ -77,7 +77,7 @@ describe("mergeBlocks", () => {
         expect(merged).toMatchObject({
           rowsIn,
           rowsOut: split.length,
-          repeatedRows: rowsIn - split.length,
+          duplicateRows: rowsIn - split.length,
         });
       }),
       { numRuns: costlyRuns(60) },
@@ -172,7 +172,7 @@ describe("mergeBlocks", () => {
       blocks: [],
       rowsIn: 0,
       rowsOut: 0,
-      repeatedRows: 0,
+      duplicateRows: 0,
     });
   });
 
@@ -203,7 +203,7 @@ describe("mergeBlocks", () => {
     { name: "two shards", metas: [{}, { id: blockId(2), shard: 8 }], problem: "different shards or levels" },
     { name: "two levels", metas: [{}, { id: blockId(2), level: 1 }], problem: "different shards or levels" },
     { name: "an id without a time", metas: [{ id: "block-0" }], problem: "invalid block id" },
-  ])("refuses $name", async ({ metas, problem }) => {
+  ])("rejects $name", async ({ metas, problem }) => {
     const { meta, bytes } = segmentOf([], 1);
     const blocks = metas.map((change) => ({ meta: { ...meta, ...change }, bytes }));
     await expect(merge(blocks)).rejects.toThrow(problem);

@@ -95,7 +95,7 @@ describe("a merge with deletions", () => {
         const merged = await merge(segments, apply(...list));
         const kept = rows.filter((row) => !isDeleted(row, list));
         expect(await rowsOf(merged.blocks)).toEqual(kept.map(rowText).sort());
-        expect(merged.repeatedRows).toBe(kept.length);
+        expect(merged.duplicateRows).toBe(kept.length);
         for (const tenant of ["acme", "other"]) {
           const gone = rows.filter((row) => row.tenant === tenant && isDeleted(row, list)).length;
           expect(merged.deletedRows.get(tenant) ?? 0).toBe(2 * gone);

@@ -153,7 +153,7 @@ describe("a merge into a tier", () => {
         const { rowsOut } = merged;
         expect(merged).toMatchObject({
           rowsIn,
-          repeatedRows: rowsIn - split.length,
+          duplicateRows: rowsIn - split.length,
           summedRows: split.length - rowsOut,
         });
         expect(rowsOut).toBe(model(placed, tier.resolutionMs).length);
@@ -279,7 +279,7 @@ describe("a merge into a tier", () => {
       outputLevel: 5,
       problem: "different tenants",
     },
-  ])("refuses $name", async ({ change, outputLevel, problem }) => {
+  ])("rejects $name", async ({ change, outputLevel, problem }) => {
     const source = await block([rowOf(1)]);
     const blocks = change.map((each) => ({ ...source, meta: { ...source.meta, ...each } }));
     await expect(summed(blocks, outputLevel)).rejects.toThrow(problem);

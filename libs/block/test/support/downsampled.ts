@@ -1,17 +1,17 @@
-/** Writes and reads blocks with copies and sums. The readers look at the first dataset. */
+/** Writes and reads blocks with subsamples and sums. The readers look at the first dataset. */
 import { ProfileMerger, type RowColumns } from "@hearth/profile";
 import { buildProfileColumns, type RowSketch, stackOf } from "@hearth/testing";
 import {
   BlockWriter,
-  decodeCopies,
+  decodeSubsamples,
   decodeNames,
   decodeSummedRows,
   decodeSymbols,
-  fetchPicks,
+  fetchRetainedSamples,
   fetchSections,
   isDerived,
   MemoryPartSink,
-  pageOfPicks,
+  pageOfRetainedSamples,
   rollUp,
   type RollupPeriod,
   type SectionKind,
@@ -21,7 +21,7 @@ import {
 import { blockId, never, readerOf, sourceOf, type StoredBlock } from "./merge-fixture.ts";
 import { readDataset } from "./read-dataset.ts";
 
-/** Writes a block that gets copies and minutes however small it is, unless it `isOld`. */
+/** Writes a block that gets subsamples and minutes however small it is, unless it `isOld`. */
 export function downsampledBlock(
   rows: readonly RowSketch[],
   number: number,
@@ -50,34 +50,45 @@ export async function readSums(block: StoredBlock, kind: SummedKind): Promise<Su
   return decodeSummedRows(await readSection(block, kind), { ...block.meta.datasets[0]!, kind });
 }
 
-export interface ReadCopy {
-  readonly quantum: number;
-  /** The quantum of each profile type, of which `quantum` is the first. */
-  readonly quanta: readonly number[];
+export interface ReadSubsample {
+  readonly samplingInterval: number;
+  /** The sampling interval of each profile type, of which `samplingInterval` is the first. */
+  readonly samplingIntervals: readonly number[];
   readonly stacktraceCount: number;
   /** Adds up the samples whose stacks start with `prefix`. */
   readonly sumOf: (prefix: string) => number;
 }
 
-export async function readCopies(block: StoredBlock): Promise<ReadCopy[]> {
+export async function readSubsamples(block: StoredBlock): Promise<ReadSubsample[]> {
   const { meta, bytes } = block;
   const dataset = meta.datasets[0]!;
   const { rows }: { rows: RowColumns } = await (isDerived(meta)
     ? readSums(block, "hours")
     : readDataset(bytes, dataset));
   const allRows = rows.series.map((_, row) => row);
-  const copies = decodeCopies(await readSection(block, "copies"), dataset, meta.id).map(async (copy) => {
-    const names = decodeNames(await readSection(block, "names", copy.symbols));
-    const symbols = decodeSymbols(await readSection(block, "symbols", copy.symbols), names);
-    const picks = await fetchPicks(copy, { rows, reader: readerOf(bytes), block: meta.id }, never);
-    const { count, stacktrace, value } = pageOfPicks(picks, rows, allRows).samples;
-    const stacks = Array.from(stacktrace.subarray(0, count), (stack) => stackOf(symbols, stack));
-    const sumOf = (prefix: string): number =>
-      stacks.reduce((sum, stack, i) => sum + (stack.startsWith(prefix) ? value.low[i]! : 0), 0);
-    const quanta = copy.types.map(({ quantum }) => quantum);
-    return { quantum: quanta[0]!, quanta, stacktraceCount: copy.stacktraceCount, sumOf };
-  });
-  return Promise.all(copies);
+  const subsamples = decodeSubsamples(await readSection(block, "subsamples"), dataset, meta.id).map(
+    async (subsample) => {
+      const names = decodeNames(await readSection(block, "names", subsample.symbols));
+      const symbols = decodeSymbols(await readSection(block, "symbols", subsample.symbols), names);
+      const retained = await fetchRetainedSamples(
+        subsample,
+        { rows, reader: readerOf(bytes), block: meta.id },
+        never,
+      );
+      const { count, stacktrace, value } = pageOfRetainedSamples(retained, rows, allRows).samples;
+      const stacks = Array.from(stacktrace.subarray(0, count), (stack) => stackOf(symbols, stack));
+      const sumOf = (prefix: string): number =>
+        stacks.reduce((sum, stack, i) => sum + (stack.startsWith(prefix) ? value.low[i]! : 0), 0);
+      const samplingIntervals = subsample.types.map(({ samplingInterval }) => samplingInterval);
+      return {
+        samplingInterval: samplingIntervals[0]!,
+        samplingIntervals,
+        stacktraceCount: subsample.stacktraceCount,
+        sumOf,
+      };
+    },
+  );
+  return Promise.all(subsamples);
 }
 
 async function readSection(

@@ -88,7 +88,7 @@ export interface Merged {
   readonly blocks: readonly StoredBlock[];
   readonly rowsIn: number;
   readonly rowsOut: number;
-  readonly repeatedRows: number;
+  readonly duplicateRows: number;
   readonly deletedRows: ReadonlyMap<string, number>;
   readonly summedRows: number;
 }

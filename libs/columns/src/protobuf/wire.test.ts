@@ -90,7 +90,7 @@ describe("WireReader", () => {
         r.closeAt(3);
       },
     },
-  ])("refuses $name, and names the message and the offset", ({ bytes, read }) => {
+  ])("rejects $name, and names the message and the offset", ({ bytes, read }) => {
     const reader = new WireReader(Uint8Array.from(bytes), { subject: "letter" });
     expect(() => read(reader)).toThrow(/^letter is not valid protobuf: .+, offset=\d+ size=\d+$/u);
   });

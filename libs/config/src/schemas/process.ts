@@ -71,7 +71,7 @@ export const processSettings = defineSettings(
       oneOf: [...TARGETS, ...(Object.keys(SUCCESSORS) as OriginalTarget[])],
       default: ["all"],
       common: true,
-      doc: "Parts to run in this process, separated by commas.",
+      doc: "Components to run in this process, separated by commas.",
     }),
     multitenancyEnabled: setting.bool({
       flag: "auth.multitenancy-enabled",

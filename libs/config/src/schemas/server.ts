@@ -22,14 +22,14 @@ export const serverSettings = defineSettings("Server", {
   grpcListenAddress: setting.string({
     flag: "server.grpc-listen-address",
     default: "",
-    doc: "Address to listen on for calls between parts. Empty: the same as -server.http-listen-address. The metastore's Raft port has -metastore.raft.bind-address.",
+    doc: "Address to listen on for calls between components. Empty: the same as -server.http-listen-address. The metastore's Raft port has -metastore.raft.bind-address.",
   }),
   grpcListenPort: setting.int({
     flag: "server.grpc-listen-port",
     default: 9095,
     ...PORT,
     common: true,
-    doc: "Port for calls between parts. 0: any free port.",
+    doc: "Port for calls between components. 0: any free port.",
   }),
   httpReadTimeoutMs: setting.durationMs({
     flag: "server.http-read-timeout",
@@ -60,7 +60,7 @@ export const serverSettings = defineSettings("Server", {
     default: 104_857_600,
     min: 1,
     max: MAX_MESSAGE_BYTES,
-    doc: "Maximum size of a message from another part, after decompression. It applies to clients only if -distributor.ingestion-body-limit-mb is 0.",
+    doc: "Maximum size of a message from another component, after decompression. It applies to clients only if -distributor.ingestion-body-limit-mb is 0.",
   }),
   maxRequestMemoryBytes: setting.sizeBytes({
     flag: "server.max-request-memory",

@@ -56,7 +56,7 @@ const DEMANGLED_PER_BYTE = 16;
 const FREE_DEMANGLED_CHARACTERS = 16 << 20;
 
 /**
- * Turns an ELF file into an index. Damaged parts of the file are left out. If the file does not fit
+ * Turns an ELF file into an index. Corrupt parts of the file are left out. If the file does not fit
  * into the memory, the index has only the names of functions.
  *
  * @throws {InvalidArgumentError} if the file is unsupported, or names no function at all.
@@ -94,9 +94,9 @@ class IndexBuild {
   async run(): Promise<BuiltIndex> {
     const [elf, map] = [this.#elf, this.#map];
     const symbols = new FunctionSymbols(map);
-    await this.#unlessDamaged(() => symbols.read(elf, SectionType.symbols));
-    await this.#unlessDamaged(() => symbols.read(elf, SectionType.dynamicSymbols));
-    await this.#unlessDamaged(() => symbols.readMiniDebugInfo(elf));
+    await this.#unlessCorrupt(() => symbols.read(elf, SectionType.symbols));
+    await this.#unlessCorrupt(() => symbols.read(elf, SectionType.dynamicSymbols));
+    await this.#unlessCorrupt(() => symbols.readMiniDebugInfo(elf));
     symbols.finish();
     const go = this.#options.namesOnly ? undefined : await this.#readLines();
     const maxCharacters = FREE_DEMANGLED_CHARACTERS + DEMANGLED_PER_BYTE * map.budget.inputBytes;
@@ -124,9 +124,9 @@ class IndexBuild {
     const go =
       hasDwarf && !hasData(this.#elf)
         ? undefined
-        : await this.#unlessDamaged(() => readGo(this.#elf, this.#map));
+        : await this.#unlessCorrupt(() => readGo(this.#elf, this.#map));
     const isAllGo = go !== undefined && this.#map.codeBytes - go.sizeBytes <= MAX_FOREIGN_BYTES;
-    if (!isAllGo && hasDwarf) await this.#unlessDamaged(() => this.#readDwarf(go !== undefined));
+    if (!isAllGo && hasDwarf) await this.#unlessCorrupt(() => this.#readDwarf(go !== undefined));
     return go;
   }
 
@@ -148,7 +148,7 @@ class IndexBuild {
     this.#problem ??= problem;
   }
 
-  async #unlessDamaged<T>(read: () => Promise<T>): Promise<T | undefined> {
+  async #unlessCorrupt<T>(read: () => Promise<T>): Promise<T | undefined> {
     try {
       return await read();
     } catch (error) {

@@ -160,7 +160,7 @@ function callNumbers(): PairInterner {
   return numbers;
 }
 
-/** Clients refuse a response with invalid UTF-8. */
+/** Clients reject a response with invalid UTF-8. */
 function wellFormed(text: Uint8Array): Uint8Array {
   return isUtf8(text) ? text : Buffer.from(decoder.decode(text));
 }

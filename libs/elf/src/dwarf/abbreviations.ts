@@ -93,7 +93,7 @@ export class Abbreviations {
     scratch.count = 0;
     scratch.add(0, 0);
     for (let code = input.unsigned(); code !== 0; code = input.unsigned()) {
-      if (code > MAX_CODE) throw input.damaged(`it has the code ${code}`);
+      if (code > MAX_CODE) throw input.corrupt(`it has the code ${code}`);
       byCode = grown(byCode, code + 1, budget);
       byCode[code] = 2 * scratch.count;
       addAbbreviation(input, encoding, scratch);
@@ -109,7 +109,7 @@ export class Abbreviations {
     const code = input.unsigned();
     if (code === 0) return 0;
     const abbreviation = code < this.#byCode.length ? this.#byCode[code]! : 0;
-    if (abbreviation === 0) throw input.damaged(`an entry has the unknown code ${code}`);
+    if (abbreviation === 0) throw input.corrupt(`an entry has the unknown code ${code}`);
     return abbreviation;
   }
 
@@ -164,7 +164,7 @@ function addAbbreviation(input: Cursor, encoding: Encoding, table: Table): void 
     const form = input.unsigned();
     if (form === 0) break;
     if (form > 0xffff || table.count - head > MAX_ATTRIBUTES)
-      throw input.damaged("an abbreviation is invalid");
+      throw input.corrupt("an abbreviation is invalid");
     const size = sizeOfForm(form, encoding);
     table.add(form | (slot << 16) | ((size + 1) << 24), form === Form.implicitConst ? input.signed() : 0);
     totalBytes = totalBytes === VARIABLE || size === VARIABLE ? VARIABLE : totalBytes + size;

@@ -63,6 +63,6 @@ function visitList(unit: Unit, entry: Attributes, unitBase: number, visit: Range
     else if (kind === Entry.startAndLength || kind === Entry.indexAndLength) {
       const start = kind === Entry.startAndLength ? input.address() : unit.indexedAddress(input.unsigned());
       visit(start, start + input.unsigned());
-    } else throw input.damaged(`a range has the unknown kind ${kind}`);
+    } else throw input.corrupt(`a range has the unknown kind ${kind}`);
   }
 }

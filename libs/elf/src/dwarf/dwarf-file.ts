@@ -80,7 +80,7 @@ export class DwarfFile {
   /** Returns the unit that contains an offset in `.debug_info`. */
   unitAt(offset: number): Unit {
     const index = lastAtMost(this.#starts, offset);
-    if (index < 0) throw this.sections.info.damaged("an entry refers to a missing unit");
+    if (index < 0) throw this.sections.info.corrupt("an entry refers to a missing unit");
     return this.unit(index);
   }
 
@@ -117,12 +117,12 @@ export class Unit implements Encoding {
     this.start = start;
     ({ end: this.end, offsetBytes: this.offsetBytes } = readExtent(input));
     this.version = input.uint(2);
-    if (this.version < 2 || this.version > 5) throw input.damaged(`a unit has the version ${this.version}`);
+    if (this.version < 2 || this.version > 5) throw input.corrupt(`a unit has the version ${this.version}`);
     const type = this.version === 5 ? input.uint8() : 0;
     let addressBytes = this.version === 5 ? input.uint8() : 0;
     const abbreviationsOffset = input.uint(this.offsetBytes);
     if (this.version < 5) addressBytes = input.uint8();
-    if (addressBytes !== ADDRESS_BYTES) throw input.damaged(`a unit has addresses of ${addressBytes} bytes`);
+    if (addressBytes !== ADDRESS_BYTES) throw input.corrupt(`a unit has addresses of ${addressBytes} bytes`);
     input.skip(EXTRA_HEADER_BYTES[type]?.(this.offsetBytes) ?? 0);
     this.abbreviations = file.abbreviations(abbreviationsOffset, this);
     this.abbreviations.read(input, this.abbreviations.next(input), this.root);

@@ -122,7 +122,7 @@ export function readForm(input: Cursor, form: number, size: number): number {
     case Form.gnuStrIndex:
       return input.unsigned();
     default:
-      throw input.damaged(`it uses the unknown form 0x${form.toString(16)}`);
+      throw input.corrupt(`it uses the unknown form 0x${form.toString(16)}`);
   }
 }
 
@@ -131,6 +131,6 @@ export function readExtent(input: Cursor): { end: number; offsetBytes: 4 | 8 } {
   const first = input.uint32();
   const is64Bit = first === 0xffffffff;
   const length = is64Bit ? input.uint(8) : first;
-  if (length > input.bytes.length - input.position) throw input.damaged("a unit is longer than the section");
+  if (length > input.bytes.length - input.position) throw input.corrupt("a unit is longer than the section");
   return { end: (input.position + length) | 0, offsetBytes: is64Bit ? 8 : 4 };
 }

@@ -47,7 +47,7 @@ export class LineHeader implements Encoding {
     ({ end: this.end, offsetBytes: this.offsetBytes } = readExtent(input));
     map.budget.step(this.end - first);
     this.version = input.uint(2);
-    if (this.version < 2 || this.version > 5) throw input.damaged(`a table has the version ${this.version}`);
+    if (this.version < 2 || this.version > 5) throw input.corrupt(`a table has the version ${this.version}`);
     if (this.version === 5) input.skip(2);
     this.start = input.uint(this.offsetBytes) + input.position;
     this.stepBytes = input.uint8();
@@ -55,7 +55,7 @@ export class LineHeader implements Encoding {
     this.lineBase = (input.uint8() << 24) >> 24;
     this.lineRange = input.uint8();
     const opcodeBase = input.uint8();
-    if (this.lineRange === 0 || opcodeBase === 0) throw input.damaged("a table has invalid opcodes");
+    if (this.lineRange === 0 || opcodeBase === 0) throw input.corrupt("a table has invalid opcodes");
     this.argumentCounts = input.bytes.subarray(input.skip(opcodeBase - 1), input.position);
     this.#folders = this.version === 5 ? this.#readPaths(input) : this.#readOldPaths(input, 0);
     this.#files = this.version === 5 ? this.#readPaths(input) : this.#readOldPaths(input, 3);
@@ -88,7 +88,7 @@ export class LineHeader implements Encoding {
       return { content, form, size: sizeOfForm(form, this) };
     });
     const length = input.unsigned();
-    if (length > MAX_PATHS) throw input.damaged(`a table lists ${length} files`);
+    if (length > MAX_PATHS) throw input.corrupt(`a table lists ${length} files`);
     this.#map.budget.step(length * (1 + fields.length));
     return Array.from({ length }, () => {
       const entry = { ...NO_PATH };
@@ -107,7 +107,7 @@ export class LineHeader implements Encoding {
   #readOldPaths(input: Cursor, numberCount: number): PathEntry[] {
     const entries = [NO_PATH];
     for (let value = input.skipText(); input.position > value + 1; value = input.skipText()) {
-      if (input.position > this.end || entries.length > MAX_PATHS) throw input.damaged("a list has no end");
+      if (input.position > this.end || entries.length > MAX_PATHS) throw input.corrupt("a list has no end");
       entries.push({ form: Form.string, value, folder: numberCount > 0 ? input.unsigned() : 0 });
       for (let i = 1; i < numberCount; i++) input.unsigned();
     }

@@ -13,11 +13,11 @@ import { LineProgram } from "./line-program.ts";
 const LANGUAGE_GO = 0x16;
 /** The deepest nesting of entries. */
 const MAX_DEPTH = 4096;
-/** After this many damaged units, we assume that the others are damaged too. */
-const MAX_DAMAGED_UNITS = 100;
+/** After this many corrupt units, we assume that the others are corrupt too. */
+const MAX_CORRUPT_UNITS = 100;
 
 /**
- * Reads all units. A damaged one is left out.
+ * Reads all units. A corrupt one is left out.
  *
  * @param skipsGo - whether Go's own tables have already described the Go code.
  * @returns why units were left out, if any were.
@@ -29,8 +29,8 @@ export function readUnits(
 ): string | undefined {
   const reader = new UnitReader(file, map);
   let problem: string | undefined;
-  let damagedCount = 0;
-  for (let index = 0; index < file.unitCount && damagedCount < MAX_DAMAGED_UNITS; index++) {
+  let corruptCount = 0;
+  for (let index = 0; index < file.unitCount && corruptCount < MAX_CORRUPT_UNITS; index++) {
     try {
       const unit = file.unit(index);
       // Lines without the inlined calls would be shown in the wrong functions.
@@ -40,7 +40,7 @@ export function readUnits(
     } catch (error) {
       if (!(error instanceof InvalidArgumentError)) throw error;
       map.dropRun();
-      if (damagedCount++ === 0) problem = error.message;
+      if (corruptCount++ === 0) problem = error.message;
     }
   }
   return problem;
@@ -100,7 +100,7 @@ class UnitReader {
         input.position = next;
       } else abbreviations.skip(input, abbreviation);
       if (!abbreviations.hasChildren(abbreviation)) continue;
-      if (++depth === MAX_DEPTH) throw input.damaged("its entries are nested too deeply");
+      if (++depth === MAX_DEPTH) throw input.corrupt("its entries are nested too deeply");
       this.#calls[depth] = call;
       this.#frameCounts[depth] = frameCount;
     }

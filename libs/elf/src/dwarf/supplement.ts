@@ -19,6 +19,6 @@ export async function supplementIdOf(elf: ElfFile, budget: Budget): Promise<stri
   if (isStandard && input.seek(2).uint8() !== 0) return undefined;
   input.skipText();
   const length = isStandard ? input.unsigned() : bytes.length - input.position;
-  if (length === 0 || length > MAX_ID_BYTES) throw input.damaged(`it has an ID of ${length} bytes`);
+  if (length === 0 || length > MAX_ID_BYTES) throw input.corrupt(`it has an ID of ${length} bytes`);
   return bytes.toString("hex", input.skip(length), input.position);
 }

@@ -4,7 +4,7 @@ import { findSection, type ElfFile } from "./elf-file.ts";
 export const Detail = { none: 0, exportedNames: 1, names: 2, goTable: 3, dwarf: 4 } as const;
 export type Detail = (typeof Detail)[keyof typeof Detail];
 
-/** Judges a file by the names of its sections, without reading them. */
+/** Classifies a file by the names of its sections, without reading them. */
 export function detailOf(elf: ElfFile): Detail {
   if (findSection(elf, ".debug_info", ".zdebug_info")) return Detail.dwarf;
   if (findSection(elf, ".gopclntab", ".go.buildinfo")) return hasData(elf) ? Detail.goTable : Detail.names;

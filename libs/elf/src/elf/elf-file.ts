@@ -79,9 +79,9 @@ export function checkElfStart(start: Buffer): void {
       `not an ELF file: expected the bytes 7f454c46, but the body ${found}; send a Linux executable, library or debug file as the whole body, without compression`,
     );
   }
-  if (start.length < HEADER_BYTES) throw damaged("its header is incomplete");
+  if (start.length < HEADER_BYTES) throw corrupt("its header is incomplete");
   if (!start.subarray(4, 6).every((byte) => byte === 1 || byte === 2))
-    throw damaged("its header has an unknown word size or byte order");
+    throw corrupt("its header has an unknown word size or byte order");
 }
 
 /** @throws {InvalidArgumentError} if this is not an ELF file, or it is truncated. */
@@ -170,7 +170,7 @@ async function readTable(
   const count = header.uint16(table.count);
   if (count === 0) return [];
   const entryBytes = header.uint16(table.entryBytes);
-  if (entryBytes !== header.at(table.expected)) throw damaged(`its table has entries of ${entryBytes} bytes`);
+  if (entryBytes !== header.at(table.expected)) throw corrupt(`its table has entries of ${entryBytes} bytes`);
   checkEnd(source, header.word(table.offset) + count * entryBytes);
   const length = Math.min(count, MAX_REGIONS);
   const bytes = await source.read(header.word(table.offset), length * entryBytes);
@@ -193,12 +193,12 @@ function* buildIdsIn(notes: Buffer, layout: Layout, alignment: number): Generato
 }
 
 function checkEnd({ sizeBytes }: RangeSource, end: number): void {
-  if (end > sizeBytes) throw damaged(`it has ${sizeBytes} bytes, but its headers describe at least ${end}`);
+  if (end > sizeBytes) throw corrupt(`it has ${sizeBytes} bytes, but its headers describe at least ${end}`);
 }
 
-function damaged(problem: string): InvalidArgumentError {
+function corrupt(problem: string): InvalidArgumentError {
   return new InvalidArgumentError(
-    `the ELF file is truncated or damaged: ${problem}; check it with readelf -S`,
+    `the ELF file is truncated or corrupt: ${problem}; check it with readelf -S`,
   );
 }
 

@@ -41,7 +41,7 @@ export async function loadSection(elf: ElfFile, section: Section, budget: Budget
     const limits = { chunkSize: sizeBytes + 64, maxOutputLength: Math.max(1, sizeBytes) };
     return packing.decompress(stored.subarray(packing.headerBytes), limits);
   } catch (cause) {
-    throw new InvalidArgumentError(`the section ${name} is damaged: it cannot be decompressed`, { cause });
+    throw new InvalidArgumentError(`the section ${name} is corrupt: it cannot be decompressed`, { cause });
   }
 }
 
@@ -57,6 +57,6 @@ async function packingOf({ source }: ElfFile, section: Section): Promise<Packing
   }
   const type = header.uint32();
   const decompress = [undefined, inflateSync, zstdDecompressSync][type];
-  if (!decompress) throw header.damaged(`it has the unknown compression type ${type}`);
+  if (!decompress) throw header.corrupt(`it has the unknown compression type ${type}`);
   return { headerBytes: COMPRESSION_HEADER_BYTES, sizeBytes: header.seek(8).uint(8), decompress };
 }

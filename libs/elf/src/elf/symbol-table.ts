@@ -28,7 +28,7 @@ export class FunctionSymbols {
     this.#found = new Table(4, map.budget);
   }
 
-  /** @throws {InvalidArgumentError} if the table is damaged. Its earlier symbols are kept. */
+  /** @throws {InvalidArgumentError} if the table is corrupt. Its earlier symbols are kept. */
   async read(elf: ElfFile, type: number): Promise<void> {
     const section = elf.sections.find((each) => each.type === type && each.fileBytes > 0);
     const strings = section && elf.sections[section.link];
@@ -98,7 +98,7 @@ async function decompressXz(compressed: Buffer, budget: Budget): Promise<Buffer>
     }
   } catch (cause) {
     if (cause instanceof DomainError) throw cause;
-    throw new InvalidArgumentError("the section .gnu_debugdata is damaged: it cannot be decompressed", {
+    throw new InvalidArgumentError("the section .gnu_debugdata is corrupt: it cannot be decompressed", {
       cause,
     });
   }

@@ -14,10 +14,10 @@ export function decompressFrame(frame: Uint8Array): Buffer {
   try {
     return zstdDecompressSync(frame, { maxOutputLength: MAX_RAW_BYTES });
   } catch (cause) {
-    throw damagedIndex({ cause });
+    throw corruptIndex({ cause });
   }
 }
 
-export function damagedIndex(options?: ErrorOptions): DataLossError {
-  return new DataLossError("the index of the debug information is damaged", options);
+export function corruptIndex(options?: ErrorOptions): DataLossError {
+  return new DataLossError("the index of the debug information is corrupt", options);
 }

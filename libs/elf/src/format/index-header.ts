@@ -2,7 +2,7 @@
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import type { CodeSegment } from "../addresses.ts";
 import type { RangeSource } from "../range-source.ts";
-import { compressFrame, damagedIndex, decompressFrame } from "./frames.ts";
+import { compressFrame, corruptIndex, decompressFrame } from "./frames.ts";
 
 /** Raise this if the format changes, or if files should be indexed again for better results. */
 export const INDEX_VERSION = 1;
@@ -49,12 +49,12 @@ export function encodeIndex(
   return Buffer.from(output.written().buffer as ArrayBuffer, 0, output.length);
 }
 
-/** @throws {DataLossError} if the index is damaged, or has another version. */
+/** @throws {DataLossError} if the index is corrupt, or has another version. */
 export async function readIndexHeader(source: RangeSource): Promise<IndexHeader> {
   const prefix = new ByteReader(await source.read(0, Math.min(PREFIX_BYTES, source.sizeBytes)));
-  if (prefix.uint32() !== MAGIC || prefix.uint32() !== INDEX_VERSION) throw damagedIndex();
+  if (prefix.uint32() !== MAGIC || prefix.uint32() !== INDEX_VERSION) throw corruptIndex();
   const end = PREFIX_BYTES + prefix.uint32();
-  if (end > source.sizeBytes) throw damagedIndex();
+  if (end > source.sizeBytes) throw corruptIndex();
   const input = new ByteReader(decompressFrame(await source.read(PREFIX_BYTES, end - PREFIX_BYTES)));
   const base = input.integer();
   const segments = Array.from({ length: input.integer() }, () => ({
@@ -69,6 +69,6 @@ export async function readIndexHeader(source: RangeSource): Promise<IndexHeader>
     pageStarts[page] = input.integer();
     pagePositions[page + 1] = pagePositions[page]! + input.integer();
   }
-  if (pagePositions.at(-1) !== source.sizeBytes) throw damagedIndex();
+  if (pagePositions.at(-1) !== source.sizeBytes) throw corruptIndex();
   return { base, segments, pageStarts, pagePositions };
 }

@@ -2,7 +2,7 @@
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import type { StringColumn } from "@hearth/symbols";
 import type { RangeSource } from "../range-source.ts";
-import { compressFrame, damagedIndex, decompressFrame } from "./frames.ts";
+import { compressFrame, corruptIndex, decompressFrame } from "./frames.ts";
 import type { EncodedPage, IndexHeader } from "./index-header.ts";
 
 /** The fields of a call. Its file and line tell where the caller makes it. */
@@ -75,7 +75,7 @@ export class PageWriter {
   }
 }
 
-/** @throws {DataLossError} if the page is damaged. */
+/** @throws {DataLossError} if the page is corrupt. */
 export async function readIndexPage(
   source: RangeSource,
   header: IndexHeader,
@@ -86,7 +86,7 @@ export async function readIndexPage(
   const input = new ByteReader(raw);
   const below = (limit: number): number => {
     const value = input.integer();
-    if (value >= limit) throw damagedIndex();
+    if (value >= limit) throw corruptIndex();
     return value;
   };
   const [stringCount, callCount, rowCount] = [below(raw.length), below(raw.length), below(raw.length)];

@@ -70,7 +70,7 @@ export class ValueTable {
       value = (value + ((change >>> 1) ^ -(change & 1))) | 0;
       steps.add(offset, value);
       offset += input.unsigned() * this.#module.stepBytes;
-      if (offset >= 2 ** 31) throw input.damaged("a function is too long");
+      if (offset >= 2 ** 31) throw input.corrupt("a function is too long");
     }
     steps.add(offset, NONE);
     this.#budget.step(steps.count);

@@ -66,7 +66,7 @@ export class LoadedSections {
 /**
  * Returns undefined if the file has no such tables, or they are too old.
  *
- * @throws {InvalidArgumentError} if they are damaged.
+ * @throws {InvalidArgumentError} if they are corrupt.
  */
 export async function findGoModule(sections: LoadedSections): Promise<GoModule | undefined> {
   const found = await findTable(sections);
@@ -80,7 +80,7 @@ export async function findGoModule(sections: LoadedSections): Promise<GoModule |
   const field = (index: number): number => module?.seek(index * WORD_BYTES).address() ?? 0;
   // Since Go 1.26, the header has 0 here. With cgo, `.text` starts with C code and would be wrong.
   const textStart = field(TEXT_FIELD) || word(3) || ownTextStart(sections.elf);
-  if (textStart === 0) throw header.damaged("nothing tells where its code starts");
+  if (textStart === 0) throw header.corrupt("nothing tells where its code starts");
   return {
     isOld: bytes.readUInt32LE(0) === MAGIC_1_18,
     stepBytes: bytes[6]!,

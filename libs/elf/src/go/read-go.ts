@@ -25,7 +25,7 @@ const MAP_ENTRY_BYTES = 128;
 /**
  * Returns undefined if the file has no tables of Go 1.18 or later.
  *
- * @throws {InvalidArgumentError} if they are damaged. The functions before the damage are kept.
+ * @throws {InvalidArgumentError} if they are corrupt. The functions before the corruption are kept.
  */
 export async function readGo(elf: ElfFile, map: CodeMap): Promise<GoCode | undefined> {
   const sections = new LoadedSections(elf, map.budget);

@@ -16,7 +16,7 @@ import {
 } from "../../test/simulated-service.ts";
 
 describe("reportChanges", () => {
-  it.each(SCENARIOS)("judges %s as %j", (_, expected, sketch) => {
+  it.each(SCENARIOS)("classifies %s as %j", (_, expected, sketch) => {
     expect(summarize(report(simulate(sketch)))).toBe(expected);
   });
 

@@ -1,7 +1,7 @@
 /*
  * A lasting change is a transition between two steady usage levels. Every jump (see `jumps.ts`) and
- * every rollout of a release is a candidate. We judge a candidate by comparing the hour before it
- * with the hour after it.
+ * every rollout of a release is a candidate. We evaluate a candidate by comparing the hour before
+ * it with the hour after it.
  */
 import { between, deviation, mean, median } from "@hearth/analysis/statistics";
 

@@ -77,7 +77,7 @@ export function findVersions(
       const settledMs = run.startMs + rolloutSteps(run.usage, service, step, grid) * grid.stepMs;
       return { release, run, previous, settledMs };
     });
-  // A service that is older than the grid was judged when it began. Heaps need a time before.
+  // A service that is older than the grid was evaluated when it began. Heaps need a time before.
   const isNew = service.firstMs > grid.startMs + grid.stepMs + 2 * service.intervalMs && !service.isGauge;
   const initial = isNew ? runs.filter((run) => !isLater(run)) : [];
   return { label, runs, rollouts: [...rolloutsUnderWay(initial, label), ...rollouts] };

@@ -15,7 +15,7 @@ export interface ComparisonPlan extends Comparison {
   readonly wavesMs?: readonly number[];
 }
 
-/** A kept check still answers a request that ends this much earlier, since clients round times. */
+/** A kept check still serves a request that ends this much earlier, since clients round times. */
 export const END_TOLERANCE_MS = 5 * MINUTE_MS;
 const TIME_TOLERANCE_MS = 10 * MINUTE_MS;
 
@@ -23,7 +23,7 @@ const PRIORITIES = { release: 0, step: 1, recovery: 1, drift: 1, scan: 4 };
 /** Added to the priority of a check that has a result already. */
 const REPEAT_PRIORITY = 2;
 
-/** Answers planned checks of one service from the kept ones, and collects those that must run. */
+/** Serves planned checks of one service from the kept ones, and collects those that must run. */
 export class CheckBook {
   readonly history: ServiceHistory;
   readonly records: readonly CheckRecord[];

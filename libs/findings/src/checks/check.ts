@@ -45,7 +45,7 @@ export interface Comparison extends Topic {
   readonly release?: Release;
   /** For a step, whether its version ran alone. Otherwise, new instances belong to a rollout. */
   readonly isSoleVersion?: boolean;
-  /** The versions between those of the sides, which ran too briefly to be judged. */
+  /** The versions between those of the sides, which ran too briefly to be evaluated. */
   readonly skippedVersions?: readonly string[];
   readonly drift?: Drift;
   /** The last result, which stands if this comparison cannot tell. */

@@ -81,7 +81,7 @@ export function reviewDrift(
   };
 }
 
-/** Two releases may have been judged in different pools, so drift chooses its own. */
+/** Two releases may have been evaluated in different pools, so drift chooses its own. */
 function inAllPools(check: FinishedComparison, side: "a" | "b"): Side {
   return { ...check[side], labelSelector: plannedSides(check)[side].labelSelector };
 }

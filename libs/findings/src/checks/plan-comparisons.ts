@@ -122,7 +122,7 @@ export function measuredMsOf(history: ServiceHistory, side: Side): number {
 
 /**
  * Returns the run to compare a release with, followed by the runs in between. Those were replaced
- * before they could be judged, and a regression would otherwise slip in with them.
+ * before they could be evaluated, and a regression would otherwise slip in with them.
  */
 function baselineOf(history: ServiceHistory, { run, previous }: Rollout): [Run, ...Run[]] {
   const isBrief = (each: Run): boolean => {

@@ -80,7 +80,7 @@ export function reviewService(
     const plan = planRelease(history, rollout, (version) =>
       history.isGauge ? [] : (cuts.get(version) ?? []),
     );
-    return { timeMs: rollout.release.timeMs, rollout, ...judge(book, plan), steps: [] };
+    return { timeMs: rollout.release.timeMs, rollout, ...evaluate(book, plan), steps: [] };
   });
   const unexplained: ChangeEvent[] = [];
   for (const step of totals)
@@ -88,7 +88,7 @@ export function reviewService(
   const stepped = isScanned ? stepSuspects(book, cuts, unexplained).sort((a, b) => a.timeMs - b.timeMs) : [];
   const drift = driftOf(book, released, stepped, options);
   const drifted: Suspect[] = drift.plan
-    ? [{ timeMs: drift.plan.timeMs, ...judge(book, drift.plan), steps: [] }]
+    ? [{ timeMs: drift.plan.timeMs, ...evaluate(book, drift.plan), steps: [] }]
     : [];
   const suspects = [...released, ...stepped, ...drifted];
   const checks = suspects.flatMap(({ check }) => check ?? []);
@@ -189,7 +189,7 @@ function isSuperseded(
   return check.type === "drift" && (timeMs <= acceptedMs || isIncluded);
 }
 
-function judge(book: CheckBook, plan: ComparisonPlan | TooEarly): Pick<Suspect, "check" | "finding"> {
+function evaluate(book: CheckBook, plan: ComparisonPlan | TooEarly): Pick<Suspect, "check" | "finding"> {
   if ("measuredMs" in plan) return { finding: tooEarly(plan) };
   const check = book.compare(plan);
   return { check, finding: check && findingOf(check) };
@@ -258,7 +258,7 @@ function stepSuspects(
     const others = (step.version === undefined ? [] : (cuts.get(step.version) ?? [])).filter(
       ({ timeMs }) => Math.abs(timeMs - step.timeMs) > toleranceMs,
     );
-    return { timeMs: step.timeMs, ...judge(book, planStep(history, step, others)), steps };
+    return { timeMs: step.timeMs, ...evaluate(book, planStep(history, step, others)), steps };
   });
 }
 
@@ -322,7 +322,7 @@ function knownRegressions({ records }: CheckBook): Regression[] {
   return records.filter((record) => record.type === "regression");
 }
 
-/** Follows the known regressions that no suspect has judged, above all those before the grid. */
+/** Follows the known regressions that no suspect has evaluated, above all those before the grid. */
 function earlierRegressions(
   book: CheckBook,
   suspects: readonly Suspect[],

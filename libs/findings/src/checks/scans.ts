@@ -1,7 +1,8 @@
 /*
  * A change that comes without a release can be anywhere, so every version's profiles are scanned as
  * they arrive. A scan reads only the new profiles and a little before them. It yields nothing but
- * times. An ordinary comparison then judges each of those, and is refined like that of a release.
+ * times. An ordinary comparison then evaluates each of those, and is refined like that of a
+ * release.
  */
 import type { CellProfile } from "@hearth/analysis";
 

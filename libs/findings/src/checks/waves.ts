@@ -6,7 +6,7 @@ import type { ServiceHistory } from "./service-history.ts";
 /**
  * Returns the times at which a release took over more of the work, beginning with its arrival. A
  * canary at 10:00, one region at 11:00 and the others at 14:00 are three waves. Each can reveal a
- * regression that the earlier ones could not, so the release is judged after each.
+ * regression that the earlier ones could not, so the release is evaluated after each.
  */
 export function wavesOf({ grid, usage, isGauge }: ServiceHistory, { run, previous }: Rollout): number[] {
   const wavesMs = [run.startMs];

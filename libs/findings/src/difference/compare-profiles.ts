@@ -74,7 +74,7 @@ export interface Comparison extends Graphs, ComparedLists, OverallChange {
   readonly a: ComparedSide;
   readonly b: ComparedSide;
   readonly ownCode: OwnCode;
-  /** The server adds this unless its answer is exact. */
+  /** The server adds this unless its result is exact. */
   readonly estimate?: Estimate;
 }
 
@@ -107,7 +107,9 @@ interface WholeProfiles extends Graphs {
 }
 
 interface ComparisonOptions extends AnalysisOptions, Pick<FindingOptions, "profileTypeId" | "version"> {
-  /** If both sides run the same code, there is no release to judge, and the facts stand alone. */
+  /**
+   * If both sides run the same code, there is no release to evaluate, and the facts stand alone.
+   */
   readonly isSameCode?: boolean;
 }
 
@@ -208,7 +210,7 @@ export function compareStatistics(
     .map((tell) => tell(difference, options.profileTypeId))
     .join(" ");
   const told = options.isSameCode
-    ? withoutJudgment(difference, options.profileTypeId)
+    ? withoutEvaluation(difference, options.profileTypeId)
     : (finding ?? NO_WHOLE_PROFILE);
   const overall = {
     difference,
@@ -233,19 +235,24 @@ function sumSides(sides: ComparedProfiles, options: AnalysisOptions, exact?: Who
   const sums = mapSides(self, (values) => sumFunctions(index, selfByFunctionNode(functions, values)));
   const totals = exact ? { a: exact[0]!, b: exact[1]! } : mapSides(sums, (side) => totalsOf(index, side));
   const levels = mapSides(totals, (side, key) => sideOf(side, sides[key], isGauge).level);
-  const quanta = mapSides(
+  const samplingIntervals = mapSides(
     totals,
-    ({ total }, key) => total && ((cells[key][0]?.quantum ?? 0) * levels[key]) / total,
+    ({ total }, key) => total && ((cells[key][0]?.samplingInterval ?? 0) * levels[key]) / total,
   );
   return {
     attribution,
     sums,
     totals,
-    difference: differenceOf({ attribution, self, isGauge }, totals, levels, Math.max(quanta.a, quanta.b)),
+    difference: differenceOf(
+      { attribution, self, isGauge },
+      totals,
+      levels,
+      Math.max(samplingIntervals.a, samplingIntervals.b),
+    ),
   };
 }
 
-function withoutJudgment({ a, b, hotspot }: Difference, profileTypeId: string): Finding {
+function withoutEvaluation({ a, b, hotspot }: Difference, profileTypeId: string): Finding {
   const blindSpot = blindSpotOf(profileTypeId);
   const change = a && b / a - 1;
   return {

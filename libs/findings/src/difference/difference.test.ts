@@ -11,7 +11,7 @@ const HEAP = "memory:inuse_space:bytes:space:bytes";
 /** Each stack has its cores, or its gigabytes. A frame may end in `@` and its line. */
 type Costs = Readonly<Record<string, number>>;
 
-function compare(a: Costs, b: Costs, { profileTypeId = CPU, quantum = 0 } = {}) {
+function compare(a: Costs, b: Costs, { profileTypeId = CPU, samplingInterval = 0 } = {}) {
   const builder = new CellBuilder();
   const frameOf = (text: string): Frame => {
     const [name = "", line = "1"] = text.split("@");
@@ -23,7 +23,7 @@ function compare(a: Costs, b: Costs, { profileTypeId = CPU, quantum = 0 } = {}) 
     const samples = Object.entries(costs).map(
       ([stack, cost]) => [`main;${stack}`.split(";").map(frameOf), 1e9 * cost] as const,
     );
-    return { cells: [builder.cell(samples, { quantum })], profileCount: 1, coveredMs: 1000 };
+    return { cells: [builder.cell(samples, { samplingInterval })], profileCount: 1, coveredMs: 1000 };
   };
   const sides = { tree: builder.tree, a: sideOf(a), b: sideOf(b), isGauge: profileTypeId === HEAP };
   return compareProfiles(sides, { profileTypeId, isSameCode: true });
@@ -92,8 +92,8 @@ describe("the facts of a comparison", () => {
 
   it("leave out what the error of an estimate explains", () => {
     const b = { ...USUAL, "serve;list": 0.52, "serve;price": 0.6 };
-    const callersAt = (quantum: number) =>
-      compare(USUAL, b, { quantum }).difference.calls.map(({ caller }) => caller);
+    const callersAt = (samplingInterval: number) =>
+      compare(USUAL, b, { samplingInterval }).difference.calls.map(({ caller }) => caller);
     expect([callersAt(0), callersAt(1e6)]).toEqual([["main.price", "main.list"], ["main.price"]]);
   });
 

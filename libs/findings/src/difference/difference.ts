@@ -30,16 +30,17 @@ const MIN_EVEN_CHANGE = 0.05;
  * Divides the difference of two levels among the code. Either side may be empty.
  *
  * @param totals - the sums of each side, which are scaled to its level.
- * @param quantum - for an estimate, the level that one sample stands for. Otherwise, it is 0.
+ * @param samplingInterval - for an estimate, the level that one sample stands for. Otherwise, it is
+ *   0.
  */
 export function differenceOf(
   tree: ComparedTree,
   totals: Sides<FunctionTotals>,
   levels: Sides<number>,
-  quantum: number,
+  samplingInterval: number,
 ): Difference {
   const differs = (row: Sides<number>): boolean =>
-    sizeOf(row) > ROUNDING * Math.max(levels.a, levels.b) && !isSamplingNoise(row.a, row.b, quantum);
+    sizeOf(row) > ROUNDING * Math.max(levels.a, levels.b) && !isSamplingNoise(row.a, row.b, samplingInterval);
   const { a, b } = alignTotals(
     totals,
     mapSides(totals, ({ total }, key) => total && levels[key] / total),

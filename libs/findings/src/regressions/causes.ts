@@ -8,7 +8,7 @@ import { findLibrary } from "./libraries.ts";
 import { type Location, locateChange } from "./locate-change.ts";
 import type { Measurement } from "./measure.ts";
 import { testShare } from "./share-test.ts";
-import { referenceFor, type TestedUnit } from "./unit-tests.ts";
+import { referenceFor, type TestedUnit } from "./unit-significance.ts";
 
 /** Names the functions, libraries and lines in which units have changed. */
 export class Causes {

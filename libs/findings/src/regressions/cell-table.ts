@@ -55,7 +55,7 @@ export function rowsOf(cells: readonly Cell[]): SideRows {
     slots: rows.map(([cell]) => cell!.slot),
     startsMs: rows.map(([cell]) => cell!.startMs),
     total: totalOf(cells),
-    sampleValue: Math.max(sampleValueOf(cells), cells[0]?.quantum ?? 0),
+    sampleValue: Math.max(sampleValueOf(cells), cells[0]?.samplingInterval ?? 0),
   };
 }
 

@@ -1,7 +1,7 @@
 /*
  * Turns a measurement into a finding. Gauges and lock waits have their own tests. All other types
- * get their verdict from `judge.ts`, which four things can overrule. It becomes "unclear" if load
- * could explain a longer wait, if the sides' names don't match, or if "faster" came with a new
+ * get their verdict from `evaluate.ts`, which four things can overrule. It becomes "unclear" if
+ * load could explain a longer wait, if the sides' names don't match, or if "faster" came with a new
  * runtime. It becomes "slower" if the garbage collector works harder.
  */
 import type { Cell, LineTree } from "@hearth/analysis";
@@ -15,14 +15,14 @@ import { commitsUrlOf, runtimeChangeOf } from "./builds.ts";
 import { Causes } from "./causes.ts";
 import { testCollector } from "./collector.ts";
 import { type Estimate, estimateOf, type Finding, type FindingCause } from "./finding.ts";
-import { judge, type Judgment } from "./judge.ts";
+import { evaluate, type Evaluation } from "./evaluate.ts";
 import { findLeak, findOldLeak } from "./leaks.ts";
 import { measure, type Measurement } from "./measure.ts";
 import { findNameProblem } from "./name-problems.ts";
 import { testShare } from "./share-test.ts";
 import { type Details, type Subject, summarize } from "./summary.ts";
-import { type TestedUnit, testTogether, type UnitTests } from "./unit-tests.ts";
-import { doubtWaits, isLockTime, judgeLocks } from "./waits.ts";
+import { type TestedUnit, testTogether, type UnitTests } from "./unit-significance.ts";
+import { doubtWaits, isLockTime, evaluateLocks } from "./waits.ts";
 
 /** Cells are grouped by the endpoint labels, and both sides have the same time buckets. */
 export interface ComparedCells extends Sides<readonly Cell[]> {
@@ -132,7 +132,7 @@ function describeGauge({ attribution }: Measurement, sides: ComparedCells, optio
 
 /** Waiting for locks is not corrected for load, because it doesn't grow in proportion to it. */
 function describeLocks(measurement: Measurement, { level, totalChange }: FindingOptions): Outcome {
-  const { units, estimate } = judgeLocks(measurement, level);
+  const { units, estimate } = evaluateLocks(measurement, level);
   const none = { change: totalChange, changeLow: totalChange, changeHigh: totalChange };
   if (units.length === 0) return { verdict: "unchanged", ...none, loadChange: 0, details: {} };
   const named = new Causes(measurement);
@@ -141,18 +141,26 @@ function describeLocks(measurement: Measurement, { level, totalChange }: Finding
 }
 
 function describeWork(measurement: Measurement, options: FindingOptions): Outcome {
-  const judgment = doubtWaits(measurement, judge(measurement, options.totalChange), options.profileTypeId);
-  const outcome = describeJudgment(measurement, judgment);
-  const nameProblem = findNameProblem(measurement, judgment.verdict);
+  const evaluation = doubtWaits(
+    measurement,
+    evaluate(measurement, options.totalChange),
+    options.profileTypeId,
+  );
+  const outcome = describeEvaluation(measurement, evaluation);
+  const nameProblem = findNameProblem(measurement, evaluation.verdict);
   // A new runtime may have slowed down all the other code.
-  const isDoubtedFall = judgment.verdict === "faster" && runtimeChangeOf(options.builds) !== undefined;
+  const isDoubtedFall = evaluation.verdict === "faster" && runtimeChangeOf(options.builds) !== undefined;
   if (nameProblem || isDoubtedFall) {
     const doubt = nameProblem ?? { type: "slower_rest" as const, name: outcome.causes[0]!.functionName };
-    return { verdict: "unclear", ...noiseEstimate(measurement.tests, judgment.counted), details: { doubt } };
+    return {
+      verdict: "unclear",
+      ...noiseEstimate(measurement.tests, evaluation.counted),
+      details: { doubt },
+    };
   }
   const collector = testCollector(measurement, options.profileTypeId);
   if (!collector) return outcome;
-  if (judgment.verdict !== "slower")
+  if (evaluation.verdict !== "slower")
     return { verdict: "slower", ...estimateOf(collector), causes: [collector], details: {} };
   const causes =
     collector.changeLow > outcome.changeLow ? [collector, ...outcome.causes] : [...outcome.causes, collector];
@@ -166,9 +174,9 @@ function describeWork(measurement: Measurement, options: FindingOptions): Outcom
   };
 }
 
-function describeJudgment(
+function describeEvaluation(
   measurement: Measurement,
-  { verdict, causes, counted, busierName, mayBeTraffic, doubt }: Judgment,
+  { verdict, causes, counted, busierName, mayBeTraffic, doubt }: Evaluation,
 ): Outcome & Estimate & Pick<Finding, "causes"> {
   const { tests } = measurement;
   const named = new Causes(measurement);

@@ -9,7 +9,7 @@ import { sum } from "@hearth/analysis/statistics";
 import { MIN_UNCHANGED_SHARE, MIN_UNIFORM_CHANGE } from "../thresholds.ts";
 import { type Attribution, RUNTIME, unitsByFunctionNode } from "./attribution.ts";
 import { addColumns, mapSides, ratioOf, type Sides } from "./cell-table.ts";
-import { neighborsOf, type TestedUnit, testUnits, type UnitTests } from "./unit-tests.ts";
+import { neighborsOf, type TestedUnit, testUnits, type UnitTests } from "./unit-significance.ts";
 
 /**
  * Tests new code against the old code that it has crowded out. Returns `tests` if these already

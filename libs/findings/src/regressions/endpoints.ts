@@ -9,7 +9,7 @@
 import type { Cell } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
-import { MIN_DOMINANT_SHARE, MIN_ENDPOINT_SHARE, MIN_WITNESS_SHARE } from "../thresholds.ts";
+import { MIN_DOMINANT_SHARE, MIN_ENDPOINT_SHARE, MIN_REFERENCE_SHARE } from "../thresholds.ts";
 import { type Attribution, RUNTIME } from "./attribution.ts";
 import {
   addColumns,
@@ -52,10 +52,10 @@ export function evenOutMix(
   const common = endpoints.filter(({ a, b }) => a > 0 && b > 0);
   const kept = mapSides(totals, (_, side) => sum(common.map((endpoint) => endpoint[side])));
   if (endpoints.length < 2 || kept.a < totals.a / 2 || kept.b < totals.b / 2) return undefined;
-  const minWitness = MIN_WITNESS_SHARE * totals.a;
+  const minReference = MIN_REFERENCE_SHARE * totals.a;
   const measured = common.map((endpoint) => ({
     ...endpoint,
-    load: endpointLoad(unitTableOf(attribution, endpoint.sides), load, minWitness),
+    load: endpointLoad(unitTableOf(attribution, endpoint.sides), load, minReference),
   }));
   const meanLoad = sum(measured.map((endpoint) => endpoint.a * endpoint.load)) / kept.a;
   const evenCode = {
@@ -93,14 +93,14 @@ function groupByEndpoint(cells: Sides<readonly Cell[]>, totals: Sides<number>): 
   return endpoints;
 }
 
-function endpointLoad(table: UnitTable, serviceLoad: number, minWitness: number): number {
+function endpointLoad(table: UnitTable, serviceLoad: number, minReference: number): number {
   // A function that dominates its endpoint can double without changing its share much. It must not
   // pass for traffic if the rest of the endpoint stayed closer to the load of the service.
   const main = table.units.find((unit) => largerShare(table.layout, unit) >= MIN_DOMINANT_SHARE);
   const units = table.units.filter((unit) => unit !== main);
-  const witness = addColumns(table.layout, [table.rest, ...units]);
+  const reference = addColumns(table.layout, [table.rest, ...units]);
   const distanceOf = (column: Column): number => Math.abs(Math.log(ratioOf(column) / serviceLoad));
-  const isAlone = main && sum(witness.a) >= minWitness && distanceOf(witness) < distanceOf(main) / 2;
+  const isAlone = main && sum(reference.a) >= minReference && distanceOf(reference) < distanceOf(main) / 2;
   return findUnchangedCode(isAlone ? { ...table, units } : table, serviceLoad).load;
 }
 

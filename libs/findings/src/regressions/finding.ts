@@ -11,7 +11,7 @@ export interface Estimate {
 export interface Finding extends Estimate {
   readonly verdict: Verdict;
   readonly summary: string;
-  /** Until `withFacts` has been applied, `summary` has only the judgment. */
+  /** Until `withFacts` has been applied, `summary` has only the evaluation. */
   readonly facts?: string;
   readonly loadChange: number;
   readonly causes: readonly FindingCause[];

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { NOTHING_MEASURED } from "./compare-cells.ts";
-import { judgeFixedWork } from "./fixed-work.ts";
+import { evaluateFixedWork } from "./fixed-work.ts";
 
 const OPTIONS = { maxIncrease: 0.1, noise: 0.12, testCount: 1 };
 const steady = (cost: number): number[] => [0.99, 1, 1.01, 1, 1].map((factor) => factor * cost);
 
-describe("judgeFixedWork", () => {
+describe("evaluateFixedWork", () => {
   it.each([
     { name: "twice the cost", a: [100], b: [200], want: "slower" },
     { name: "half the cost", a: [100], b: [50], want: "faster" },
@@ -42,13 +42,13 @@ describe("judgeFixedWork", () => {
       ? { ...NOTHING_MEASURED, verdict: "slower" as const, summary: "", change: grew, changeLow: grew / 2 }
       : undefined;
     expect(
-      judgeFixedWork({ costs: { a, b }, samplingVariance: 0, finding }, { ...OPTIONS, noise }).verdict,
+      evaluateFixedWork({ costs: { a, b }, samplingVariance: 0, finding }, { ...OPTIONS, noise }).verdict,
     ).toBe(want);
   });
 
   it("asks for more evidence among many benchmarks", () => {
     const work = { costs: { a: [100], b: [160] }, samplingVariance: 0, finding: undefined };
-    expect([1, 50].map((testCount) => judgeFixedWork(work, { ...OPTIONS, testCount }).verdict)).toEqual([
+    expect([1, 50].map((testCount) => evaluateFixedWork(work, { ...OPTIONS, testCount }).verdict)).toEqual([
       "slower",
       "noise",
     ]);

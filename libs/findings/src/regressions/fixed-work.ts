@@ -25,7 +25,7 @@ export interface FixedWorkOptions {
   readonly maxIncrease: number;
   /** The expected standard deviation of identical runs, as a fraction. More runs override it. */
   readonly noise: number;
-  /** The number of benchmarks that are judged together. Each is a chance for a false alarm. */
+  /** The number of benchmarks that are evaluated together. Each is a chance for a false alarm. */
   readonly testCount: number;
   /** Whether the runs of the same number shared a core. Their totals then decide alone. */
   readonly isPaired?: boolean;
@@ -49,7 +49,7 @@ const PRIOR_RUNS = 2;
 const DRIFT_SHARE = 0.4;
 
 /** Decides whether the same work costs more in B than in A. */
-export function judgeFixedWork(work: FixedWork, options: FixedWorkOptions): FixedWorkVerdict {
+export function evaluateFixedWork(work: FixedWork, options: FixedWorkOptions): FixedWorkVerdict {
   const { finding } = work;
   const total = testTotal(work, options);
   if (options.isPaired && work.costs) return total;

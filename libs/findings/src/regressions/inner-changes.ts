@@ -17,7 +17,7 @@ import { type Attribution, unitsByFunctionNode } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
 import { addColumns, type Column, NO_COLUMN, type SideRows, type Sides, sumColumns } from "./cell-table.ts";
 import { angleChange, MIN_PICKED_Z, testShare } from "./share-test.ts";
-import { type InnerChange, referenceFor, type TestedUnit, type UnitTests } from "./unit-tests.ts";
+import { type InnerChange, referenceFor, type TestedUnit, type UnitTests } from "./unit-significance.ts";
 
 /** Looking inside a unit takes several passes over the cells, so only this many get one. */
 const MAX_OPENED_UNITS = 5;

@@ -10,7 +10,7 @@ import type { Finding } from "./finding.ts";
 import { findLeak } from "./leaks.ts";
 import { summarize } from "./summary.ts";
 import { type UnitTable, unitTableOf } from "./unit-table.ts";
-import { movedUnits, testUnits } from "./unit-tests.ts";
+import { movedUnits, testUnits } from "./unit-significance.ts";
 
 /** A change that was found without a version label to point at it. */
 export interface LastingChange {

@@ -101,7 +101,7 @@ function heapsOf({ rows }: SideRows): number[] {
  */
 type Life = readonly number[];
 
-/** Instances start at different times, so each is judged over its own life. */
+/** Instances start at different times, so each is evaluated over its own life. */
 function livesOf({ rows, slots }: SideRows, column: Float64Array, oldHeap: number): Life[] {
   return Array.from(Map.groupBy(slots.keys(), (row) => slots[row]).values(), (life) =>
     life.map((row) => column[row]! / profileCountOf(rows[row]!) / oldHeap),

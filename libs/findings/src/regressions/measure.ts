@@ -1,6 +1,6 @@
 /*
  * Gathers the evidence for a verdict. It evens out the traffic of the endpoints, forms groups,
- * tests each unit against the unchanged code, and looks inside those that moved most. `judge.ts`
+ * tests each unit against the unchanged code, and looks inside those that moved most. `evaluate.ts`
  * then decides what the numbers mean.
  *
  * A *load* is a ratio of sums over whole sides, B divided by A, so it includes their lengths. With
@@ -17,7 +17,7 @@ import { evenOutMix } from "./endpoints.ts";
 import { openUnits } from "./inner-changes.ts";
 import { regroup } from "./regroup.ts";
 import { unitTableOf } from "./unit-table.ts";
-import { movedUnits, testUnits, type UnitTests } from "./unit-tests.ts";
+import { movedUnits, testUnits, type UnitTests } from "./unit-significance.ts";
 
 /** The tests of two sides, from which the verdict and the rows of a comparison follow. */
 export interface Measurement {

@@ -4,7 +4,7 @@ import { MAX_UNCHANGED_Z, MIN_NEIGHBOR_Z, MIN_REFACTORED_NEIGHBOR_Z } from "../t
 import { type Attribution, unitsByFunctionNode } from "./attribution.ts";
 import type { Measurement } from "./measure.ts";
 import { testShare } from "./share-test.ts";
-import { type Direction, neighborsOf, type TestedUnit, type UnitTests } from "./unit-tests.ts";
+import { type Direction, neighborsOf, type TestedUnit, type UnitTests } from "./unit-significance.ts";
 
 /**
  * Returns the units that may have given up the cost that `moved` gained, or the reverse. Renaming,

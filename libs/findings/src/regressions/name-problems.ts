@@ -1,6 +1,6 @@
 /*
  * Functions are matched by name. If names are missing, or don't mean the same on both sides, the
- * tests still give an answer, but it is worthless.
+ * tests still give a result, but it is worthless.
  */
 import { isUnnamed, parseFunctionName } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
@@ -9,7 +9,7 @@ import { MIN_MINIFIED_SHARE, MIN_RESPELLED_SHARE, MIN_UNNAMED_SHARE } from "../t
 import { isShipped, RUNTIME } from "./attribution.ts";
 import { CallSums } from "./call-sums.ts";
 import { mapSides } from "./cell-table.ts";
-import type { Judgment } from "./judge.ts";
+import type { Evaluation } from "./evaluate.ts";
 import type { Measurement } from "./measure.ts";
 
 export interface NameProblem {
@@ -21,7 +21,7 @@ export interface NameProblem {
 /** Returns the reason why a verdict cannot be trusted, if there is one. */
 export function findNameProblem(
   measurement: Measurement,
-  verdict: Judgment["verdict"],
+  verdict: Evaluation["verdict"],
 ): NameProblem | undefined {
   const unnamed = findUnnamed(measurement, verdict);
   // If the proportions have stayed the same, the names evidently match.
@@ -68,7 +68,7 @@ export function findNameProblem(
 
 function findUnnamed(
   { attribution, self }: Measurement,
-  verdict: Judgment["verdict"],
+  verdict: Evaluation["verdict"],
 ): NameProblem | undefined {
   const { functions, subunits, subunitOf } = attribution;
   const lacksName = functions.names.map(

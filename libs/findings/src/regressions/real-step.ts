@@ -10,7 +10,7 @@ import { gainOf } from "./call-sums.ts";
 import { type Column, mapSides, ratioOf, type Sides } from "./cell-table.ts";
 import type { Measurement } from "./measure.ts";
 import { angleOf } from "./share-test.ts";
-import { referenceFor, type TestedUnit } from "./unit-tests.ts";
+import { referenceFor, type TestedUnit } from "./unit-significance.ts";
 
 /** Code whose share has changed: a unit, or the garbage collector. */
 export interface MovedShare {

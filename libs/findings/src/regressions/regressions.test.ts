@@ -264,7 +264,7 @@ describe("a release that is not slower", () => {
     expect(finding.verdict).toBe("unchanged");
   });
 
-  it("cannot be judged without data", () => {
+  it("cannot be evaluated without data", () => {
     const sides = { ...simulate({ b: SHOP }, 0), b: [] };
     expect(compareCells(sides, { profileTypeId: CPU, totalChange: 0 }).verdict).toBe("unclear");
     expect(tooEarly({ measuredMs: 270_000 })).toMatchObject({

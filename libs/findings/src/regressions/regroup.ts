@@ -4,7 +4,7 @@
  * - A library function that many own functions call adds a little to each of them.
  * - If one unit is most of the program, nothing is left to compare it with.
  * In each case, some function has changed more clearly, with its callees, than any unit. We make
- * its stacks a unit of their own, a *group*. Totals decide that, and the usual tests judge it.
+ * its stacks a unit of their own, a *group*. Totals decide that, and the usual tests evaluate it.
  */
 import { largest } from "@hearth/analysis/statistics";
 

@@ -4,7 +4,7 @@ import { asWord, inBackticks } from "../verdicts.ts";
 import { type Build, runtimeChangeOf } from "./builds.ts";
 import { mapSides, type Sides } from "./cell-table.ts";
 import type { Finding, FindingCause, Library, SourceLine } from "./finding.ts";
-import type { Doubt } from "./judge.ts";
+import type { Doubt } from "./evaluate.ts";
 import type { Leak } from "./leaks.ts";
 import type { NameProblem } from "./name-problems.ts";
 import { isLockTime } from "./waits.ts";

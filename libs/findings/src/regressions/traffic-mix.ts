@@ -10,7 +10,7 @@ import { RUNTIME, unitsByFunctionNode } from "./attribution.ts";
 import { CallSums, gainOf, masked } from "./call-sums.ts";
 import { mapSides, type Sides } from "./cell-table.ts";
 import type { Measurement } from "./measure.ts";
-import type { TestedUnit } from "./unit-tests.ts";
+import type { TestedUnit } from "./unit-significance.ts";
 
 export class TrafficMix {
   readonly #measurement: Measurement;

@@ -9,29 +9,33 @@ import { mean, median, sum } from "@hearth/analysis/statistics";
 import { LOCK_NOISE_FLOOR, MIN_LOCK_FACTOR, MIN_LOCK_LEVEL, MIN_WALL_FACTOR } from "../thresholds.ts";
 import { addColumns, type Column, ratioOf } from "./cell-table.ts";
 import type { Estimate } from "./finding.ts";
-import type { Judgment } from "./judge.ts";
+import type { Evaluation } from "./evaluate.ts";
 import type { Measurement } from "./measure.ts";
-import type { TestedUnit } from "./unit-tests.ts";
+import type { TestedUnit } from "./unit-significance.ts";
 
 export function isLockTime(profileTypeId: string): boolean {
   return /^(?:mutex|block):[^:]*:nanoseconds:/u.test(profileTypeId);
 }
 
 /** Withdraws the verdict "slower" for wall time, unless some code has grown steeply. */
-export function doubtWaits({ steadyLoad }: Measurement, judgment: Judgment, profileTypeId: string): Judgment {
-  if (judgment.verdict !== "slower" || !isWaiting(profileTypeId)) return judgment;
+export function doubtWaits(
+  { steadyLoad }: Measurement,
+  evaluation: Evaluation,
+  profileTypeId: string,
+): Evaluation {
+  if (evaluation.verdict !== "slower" || !isWaiting(profileTypeId)) return evaluation;
   const isSteep = ({ column, inner }: TestedUnit): boolean =>
     [column, ...column.subunits, ...inner.map((each) => each.column)].some(
       (part) =>
         ratioOf(part) >= MIN_WALL_FACTOR * steadyLoad &&
         gainOf(part, steadyLoad) >= gainOf(column, steadyLoad) / 2,
     );
-  if (judgment.causes.some(isSteep)) return judgment;
-  const doubt = { type: "loaded_wait" as const, unit: judgment.causes[0]! };
-  return { verdict: "unclear", causes: [], counted: judgment.counted, doubt };
+  if (evaluation.causes.some(isSteep)) return evaluation;
+  const doubt = { type: "loaded_wait" as const, unit: evaluation.causes[0]! };
+  return { verdict: "unclear", causes: [], counted: evaluation.counted, doubt };
 }
 
-export interface LockJudgment {
+export interface LockEvaluation {
   /** The units that wait much longer, the largest change first. */
   readonly units: readonly TestedUnit[];
   /** Returns what some units add, as a fraction of all the old waiting. */
@@ -44,7 +48,7 @@ export interface LockJudgment {
  *
  * @param level - the waiting of side A, in nanoseconds per second.
  */
-export function judgeLocks({ tests, steadyLoad }: Measurement, level = Infinity): LockJudgment {
+export function evaluateLocks({ tests, steadyLoad }: Measurement, level = Infinity): LockEvaluation {
   const { layout } = tests;
   const together = (units: readonly TestedUnit[]): Column =>
     addColumns(

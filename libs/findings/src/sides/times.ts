@@ -64,7 +64,7 @@ export function chooseTimes(
   );
 }
 
-/** Tells whether a side can be judged before it has the usual length. */
+/** Tells whether a side can be evaluated before it has the usual length. */
 export function hasManySamples({ profileTypeId, grid }: Recorded, usage: Usage, span: TimeSpan): boolean {
   return (
     kindOf(profileTypeId) === CPU_TIME &&

@@ -8,7 +8,7 @@ import { bytesOf } from "../../test/parse-results.ts";
 const CALLGRIND = "# callgrind format\nevents: Instructions\n\nfl=till.c\nfn=main\n16 30\ncalls=1 40\n";
 const DIFFERENTIAL = "main;parse 30 12\nmain;flush 0 7\n";
 
-/** Other tools' output, and the words with which its refusal must describe it. */
+/** Other tools' output, and the words with which its rejection must describe it. */
 const OTHER_FILES = [
   ["Callgrind", CALLGRIND],
   ["Callgrind", "version: 1\ncreator: xdebug 3.2\ncmd: /a.php\n"],
@@ -51,7 +51,7 @@ const OTHER_FILES = [
 ] as const;
 
 describe("chooseFormat", () => {
-  it.each(OTHER_FILES)("refuses a file that looks like %s: %j", (description, text) => {
+  it.each(OTHER_FILES)("rejects a file that looks like %s: %j", (description, text) => {
     const pattern = new RegExp(`^unknown format: the file looks like (?!.*format=lines).*${description}`);
     expect(() => chooseFormat(bytesOf(text))).toThrow(pattern);
   });
@@ -83,7 +83,7 @@ describe("chooseFormat", () => {
     ["lines", '{"a":1}', /JSON/],
     ["lines", "\0\x01\x02", /binary data/],
     ["lines", "FLR\0\0\x02", /format=jfr/],
-  ])("refuses format=%s for %j", (stated, text, want) => {
+  ])("rejects format=%s for %j", (stated, text, want) => {
     expect(() => chooseFormat(bytesOf(text), { stated })).toThrow(want);
   });
 

@@ -57,8 +57,8 @@ function describeShape(shape: TextShape, choose: Choose): ForeignFormat | undefi
  * text.
  *
  * @throws {FormatError} that says what the file looks like, if its format is unclear. Because
- *   `folded` and `lines` accept almost anything, they are also refused if the user names them for a
- *   file that is clearly something else.
+ *   `folded` and `lines` accept almost anything, they are also rejected if the user names them for
+ *   a file that is clearly something else.
  */
 export function chooseFormat(
   bytes: Uint8Array,
@@ -69,7 +69,7 @@ export function chooseFormat(
     const { name, remedy } = describe(bytes, fileName === undefined ? BY_PARAMETER : BY_EXTENSION);
     throw new FormatError(`unknown format: the file looks like ${name}`, remedy);
   }
-  if (format === "folded" || format === "lines") refuseOtherFormats(bytes, format);
+  if (format === "folded" || format === "lines") rejectOtherFormats(bytes, format);
   return format;
 }
 
@@ -100,7 +100,7 @@ function formatByExtension(bytes: Uint8Array, fileName: string): FileFormat | un
   return format !== "folded" || shapeOf(toUtf8(bytes)) === "numbered-lines" ? format : undefined;
 }
 
-function refuseOtherFormats(bytes: Uint8Array, format: "folded" | "lines"): void {
+function rejectOtherFormats(bytes: Uint8Array, format: "folded" | "lines"): void {
   const detected = detectFormat(bytes);
   if (detected === "folded") return;
   if (detected !== undefined)

@@ -1,7 +1,7 @@
 import { NotFoundError } from "@hearth/errors";
 
 import type { FileFormat } from "../formats.ts";
-import type { Demangle } from "../mend/mangled-names.ts";
+import type { Demangle } from "../normalize/mangled-names.ts";
 import { readProfileFile, type ProfileFile } from "../read-profile-file.ts";
 import { callTreesOf, type TypedCallTree } from "../stacks/call-trees.ts";
 import { pushedProfiles } from "./push-body.ts";

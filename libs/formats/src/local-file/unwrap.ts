@@ -17,7 +17,7 @@ export async function unwrap(file: Blob): Promise<Uint8Array> {
   return new Uint8Array(await content.arrayBuffer());
 }
 
-/** Removes one layer of gzip, if there is any. Like the server, we refuse a second one. */
+/** Removes one layer of gzip, if there is any. Like the server, we reject a second one. */
 async function decompress(file: Blob): Promise<Blob> {
   if (!(await isGzip(file))) return file;
   const content = await gunzip(file);
@@ -43,7 +43,7 @@ async function gunzip(file: Blob): Promise<Blob> {
       sizeBytes += value.length;
     }
   } catch (cause) {
-    throw new InvalidArgumentError("The gzip data is damaged or incomplete.", { cause });
+    throw new InvalidArgumentError("The gzip data is corrupt or incomplete.", { cause });
   }
   return new Blob(parts);
 }

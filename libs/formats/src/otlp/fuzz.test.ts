@@ -15,13 +15,13 @@ describe("mutated exports", () => {
   it.each([
     { name: "binary", corpus: bodies(".pb"), fuzz: fuzzBinary, rounds: 4000 },
     { name: "JSON", corpus: bodies(".json"), fuzz: fuzzJson, rounds: 2000 },
-  ])("are stored, rejected or refused, but never cause other errors: $name", ({ corpus, fuzz, rounds }) => {
-    const { refusedCount, rejectedCount, storedCount } = fuzz({
+  ])("are stored or rejected, but never cause other errors: $name", ({ corpus, fuzz, rounds }) => {
+    const { rejectedBodyCount, rejectedCount, storedCount } = fuzz({
       corpus,
       rounds,
       random: seededRandom(20_261_123),
     });
-    expect(refusedCount).toBeGreaterThan(rounds / 10);
+    expect(rejectedBodyCount).toBeGreaterThan(rounds / 10);
     expect(rejectedCount).toBeGreaterThan(rounds / 200);
     expect(storedCount).toBeGreaterThan(rounds / 10);
   });

@@ -39,7 +39,7 @@ it.each([
   ["mutex-delta", ["mutex:contentions=61", "mutex:delay=643334274"]],
   ["block-delta", ["block:contentions=47", "block:delay=1513027408"]],
   ["goroutine", ["goroutine:goroutine=8"]],
-])("a real %s profile keeps its totals, or is refused", (name, want) => {
+])("a real %s profile keeps its totals, or is rejected", (name, want) => {
   expect(
     outcomeOf(readFileSync(new URL(`../../test/otlp/fixtures/pprof-receiver-${name}.pb`, import.meta.url))),
   ).toEqual(want);

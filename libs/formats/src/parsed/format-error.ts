@@ -1,5 +1,5 @@
 import { MalformedProfileError } from "@hearth/errors";
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 
 /**
  * Thrown when a file cannot be read. Parsers create messages that start with the format's name and
@@ -8,7 +8,7 @@ import { allowance } from "@hearth/runtime/allowance";
 export class FormatError extends MalformedProfileError {}
 
 /** The maximum number of entries in any one table. This bounds the memory that a parser uses. */
-export const MAX_TABLE_ENTRIES = allowance(1 << 23);
+export const MAX_TABLE_ENTRIES = scaledLimit(1 << 23);
 
 /** Creates the error for a table that has reached {@link MAX_TABLE_ENTRIES}. */
 export function tooMany(entries: string): FormatError {

@@ -166,7 +166,7 @@ describe("parseCpuProfile", () => {
   it("reads a real profile", () => {
     const want = JSON.parse(expectedText("node20.cpuprofile"));
     const file = JSON.parse(realFile("node20.cpuprofile").toString());
-    // The expected answer ends with the last sample.
+    // The expected result ends with the last sample.
     const { profiles, totals } = run(parseCpuProfile, {
       ...file,
       endTime: file.startTime + want.sumOfTimeDeltas,

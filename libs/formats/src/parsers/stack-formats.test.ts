@@ -37,7 +37,7 @@ describe("parseFolded", () => {
     const { profiles } = run(parseFolded, realFile(name));
     const ofType = (type: string) =>
       stacksOf(profiles.filter(({ kind }) => kind.sampleTypes[0]?.type === type));
-    // The expected answer also sums the idle flags, which the parser does not keep.
+    // The expected result also sums the idle flags, which the parser does not keep.
     const idle = [
       ...realFile(name)
         .toString()

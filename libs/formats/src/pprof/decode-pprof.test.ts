@@ -273,7 +273,7 @@ describe("decodePprof", () => {
   });
 });
 
-describe("decodePprof refuses", () => {
+describe("decodePprof rejects", () => {
   const sample = (content: number[]): number[] => [0x12, content.length, ...content];
 
   it.each([

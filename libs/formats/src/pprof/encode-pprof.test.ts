@@ -119,7 +119,7 @@ describe("encodePprof", () => {
     });
   });
 
-  it("replaces invalid UTF-8, which readers would refuse", () => {
+  it("replaces invalid UTF-8, which readers would reject", () => {
     const bytes = symbols.strings.bytes.slice();
     // Corrupt one byte of the name "leaf".
     bytes[1] = 0xff;

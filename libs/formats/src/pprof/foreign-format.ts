@@ -46,7 +46,7 @@ const NO_PROFILE = "send a profile in a supported format instead";
 const COLLAPSE =
   "fold it with a stackcollapse script, and state its sampleRate, or a suffix such as name=SERVICE.alloc_space if it is not CPU time";
 const SEND_PERF_SCRIPT = "send the output of 'perf script' to /ingest";
-const CHECK_SOURCE = "check where the profile was read from: a proxy or a login page may have answered";
+const CHECK_SOURCE = "check where the profile was read from: a proxy or a login page may have responded";
 
 /**
  * Rules for recognizing binary formats. The input is decoded as Latin-1, so each character in a
@@ -54,7 +54,7 @@ const CHECK_SOURCE = "check where the profile was read from: a proxy or a login 
  */
 const BINARY: readonly Rule[] = [
   [/^\x1f(?:\xef\xbf\xbd|\xc2\x8b)\x08/, "gzip data that was read as text", KEEP_BYTES],
-  [/^\x1f\x8b/, "gzip data that is damaged or truncated", "send the complete file, as bytes"],
+  [/^\x1f\x8b/, "gzip data that is corrupt or truncated", "send the complete file, as bytes"],
   // memray compresses its files with LZ4, which leaves the first bytes readable.
   [
     /^(?:\x04\x22\x4d\x18[^]{7,24})?memray\0/,
@@ -214,7 +214,7 @@ const TEXT: readonly Rule[] = [
 
 /**
  * Tries to identify the format of input that failed to decode as pprof. Returns `undefined` if no
- * format matches, in which case the input may simply be a damaged pprof profile.
+ * format matches, in which case the input may simply be a corrupt pprof profile.
  */
 export function recognizeForeignFormat(bytes: Uint8Array): ForeignFormat | undefined {
   const signed = recognizeSignature(bytes);

@@ -12,8 +12,8 @@ describe("decoding mutated profiles", () => {
     { name: "uncompressed", bodies: corpus, rounds: 1000 },
     { name: "compressed", bodies: fixtures.map(({ body }) => body), rounds: 500 },
   ])("terminates, and throws only domain errors: $name", ({ bodies, rounds }) => {
-    const refused = fuzzDecodePprof({ corpus: bodies, rounds, random: seededRandom(20_261_123) });
-    expect(refused).toBeGreaterThan(0);
-    expect(refused).toBeLessThan(rounds);
+    const rejected = fuzzDecodePprof({ corpus: bodies, rounds, random: seededRandom(20_261_123) });
+    expect(rejected).toBeGreaterThan(0);
+    expect(rejected).toBeLessThan(rounds);
   });
 });

@@ -81,7 +81,7 @@ describe("gunzipBounded", () => {
       message: "not valid gzip",
     },
     { name: "gzip in gzip", body: gzipSync(gzipSync("content")), message: "gzip inside gzip" },
-  ])("refuses $name", ({ body, message }) => {
+  ])("rejects $name", ({ body, message }) => {
     const decompress = (): Uint8Array => gunzipBounded(body, limit);
     expect(decompress).toThrow(InvalidArgumentError);
     expect(decompress).toThrow(message);

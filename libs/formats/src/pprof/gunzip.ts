@@ -25,7 +25,7 @@ export const MAX_GZIP_OVERHEAD_BYTES = 64 * 1024;
 export class ProfileTooLargeError extends InvalidArgumentError {}
 
 /**
- * Thrown when a profile's gzip data is damaged, or when the profile was compressed twice. The
+ * Thrown when a profile's gzip data is corrupt, or when the profile was compressed twice. The
  * message tells the client how to fix the upload.
  */
 export class GzipError extends MalformedProfileError {}
@@ -40,7 +40,7 @@ export class GzipError extends MalformedProfileError {}
  * @param limit - `maxSizeBytes` is the maximum size of the result, and must be positive. It also
  *   applies to uncompressed bodies.
  * @throws {ProfileTooLargeError} if the result exceeds the limit.
- * @throws {GzipError} if the stream is damaged, or if the decompressed data is itself gzipped.
+ * @throws {GzipError} if the stream is corrupt, or if the decompressed data is itself gzipped.
  */
 export function gunzipBounded(bytes: Uint8Array, limit: { readonly maxSizeBytes: number }): Uint8Array {
   const { maxSizeBytes } = limit;
@@ -83,11 +83,11 @@ export function gunzipOnce(
     return new Uint8Array(content.buffer, content.byteOffset, content.byteLength);
   } catch (cause) {
     if (errorCode(cause) === "ERR_BUFFER_TOO_LARGE") throw sizeLimitExceeded(maxSizeBytes, { cause });
-    throw damaged(bytes, cause);
+    throw corrupt(bytes, cause);
   }
 }
 
-function damaged(bytes: Uint8Array, cause: unknown): GzipError {
+function corrupt(bytes: Uint8Array, cause: unknown): GzipError {
   const isCut = errorCode(cause) === "Z_BUF_ERROR";
   const problem = isCut
     ? `it ends unexpectedly after ${bytes.length} bytes`

@@ -1,11 +1,11 @@
 import { grown } from "@hearth/columns";
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import { StringInterner } from "@hearth/symbols";
 import type { ParsedCallTree } from "../parsed/parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../parsed/format-error.ts";
 import { decodeText } from "./text.ts";
 
-const MAX_TOTAL_BYTES = allowance(1 << 27);
+const MAX_TOTAL_BYTES = scaledLimit(1 << 27);
 
 /** Turns names that may be invalid UTF-8 into frames. Each distinct name is checked only once. */
 export class FrameNames {

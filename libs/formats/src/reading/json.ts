@@ -1,4 +1,4 @@
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import { FormatError } from "../parsed/format-error.ts";
 import { isAscii } from "../platform/node.ts";
 import { VALUE_LIMIT } from "./profiles.ts";
@@ -88,7 +88,7 @@ export class JsonReader {
  */
 export function jsonMemoryProblem(utf8: Uint8Array): string | undefined {
   // At its peak, parsing takes about twice the estimate, for which a small process has no room.
-  const scaledBytes = allowance(MAX_HEAP_BYTES);
+  const scaledBytes = scaledLimit(MAX_HEAP_BYTES);
   const limitBytes = scaledBytes < MAX_HEAP_BYTES ? Math.floor(scaledBytes / 2) : scaledBytes;
   if (utf8.length * (OBJECT_BYTES + 2) <= limitBytes) return undefined;
   // A single character beyond Latin-1 makes the whole text take two bytes per character.

@@ -1,14 +1,14 @@
 import { WORD } from "@hearth/columns";
 import { addressName, systemPrefixOf } from "@hearth/symbols";
 
-import { mendPprof, type MendOptions } from "../mend/mend-pprof.ts";
-import { openPprof } from "../mend/open-pprof.ts";
-import type { WorkingProfile } from "../mend/working-profile.ts";
+import { normalizePprof, type NormalizeOptions } from "../normalize/normalize-pprof.ts";
+import { openPprof } from "../normalize/open-pprof.ts";
+import type { WorkingProfile } from "../normalize/working-profile.ts";
 import type { LabelSet } from "../parsed/parsed-profile.ts";
 import type { ProfilePart } from "../read-profile-file.ts";
 import { netValues, type NetValues } from "./net-values.ts";
 
-export type MeasurementOptions = Omit<MendOptions, "spyName">;
+export type MeasurementOptions = Omit<NormalizeOptions, "spyName">;
 
 /** The samples of one type in one part of a file. */
 export interface Measurement {
@@ -22,7 +22,7 @@ export interface Measurement {
   readonly period: number;
   /** Calls `visit` for each label of each sample, with the sample's value. */
   eachLabel(visit: (name: string, value: string, amount: number) => void): void;
-  /** Adds the samples to a tree, under the names that they would have in the server's answers. */
+  /** Adds the samples to a tree, under the names that they would have in the server's results. */
   addTo(tree: TreeSink): void;
 }
 
@@ -39,8 +39,8 @@ export interface TreeSink {
 }
 
 /**
- * Checks and mends a file's parts as the distributor does, for callers that show them instead of
- * storing them.
+ * Checks and normalizes a file's parts as the distributor does, for callers that show them instead
+ * of storing them.
  *
  * @throws {InvalidArgumentError} while iterating, if a part is unreadable or invalid.
  */
@@ -50,7 +50,7 @@ export function* measurementsOf(
 ): Generator<Measurement> {
   for (const { kind, pprof, labels = [] } of parts) {
     const profile = openPprof(pprof);
-    mendPprof(profile, options);
+    normalizePprof(profile, options);
     const values = netValues(profile);
     const { periodType, period } = profile.pprof;
     for (const [column, { type, unit }] of profile.pprof.sampleTypes.entries()) {

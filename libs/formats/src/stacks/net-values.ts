@@ -1,8 +1,8 @@
 import { LARGEST, WORD, type ExactColumn } from "@hearth/columns";
 
-import { canonicalLocations } from "../mend/canonical-locations.ts";
-import { BASE_LABEL, countsSamples } from "../mend/negative-values.ts";
-import type { WorkingProfile } from "../mend/working-profile.ts";
+import { canonicalLocations } from "../normalize/canonical-locations.ts";
+import { BASE_LABEL, countsSamples } from "../normalize/negative-values.ts";
+import type { WorkingProfile } from "../normalize/working-profile.ts";
 
 /** A profile's values, in the layout of `PprofSamples.value`. Those that count are not negative. */
 export interface NetValues extends ExactColumn {

@@ -4,7 +4,7 @@ import { ChunkReader } from "../../src/parsers/jfr/chunk-reader.ts";
 import { isOrdinaryName, normalizeClassName } from "../../src/parsers/jfr/class-names.ts";
 import { parseJfr, type JfrOptions } from "../../src/parsers/jfr/parse-jfr.ts";
 import { expectedText, realFile, realFileNames, stacksOf } from "../real-files.ts";
-import { COUNTING_RATE_HZ, differencesFromJdk, type StacksByType } from "./jdk-answers.ts";
+import { COUNTING_RATE_HZ, differencesFromJdk, type StacksByType } from "./jdk-results.ts";
 import {
   CHUNK_NANOS,
   EXECUTION_SAMPLE_ID,
@@ -200,7 +200,7 @@ describe("chunks", () => {
     {
       name: "a chunk with corrupt metadata",
       bytes: [Buffer.from(intact).fill(0xff, intact.length - 50), intact],
-      warning: "chunk 1 is damaged",
+      warning: "chunk 1 is corrupt",
     },
     {
       name: "constants of an undeclared type",

@@ -20,7 +20,7 @@ export interface FuzzOptions {
 
 export interface FuzzResult {
   /** The number of request bodies that were rejected as a whole. */
-  readonly refusedCount: number;
+  readonly rejectedBodyCount: number;
   /** The number of individual profiles that were rejected. */
   readonly rejectedCount: number;
   /** The number of profiles that were converted successfully. */
@@ -43,7 +43,7 @@ export function fuzzJson(options: FuzzOptions): FuzzResult {
 }
 
 function fuzz({ corpus, rounds, random }: FuzzOptions, decode: (body: Uint8Array) => OtlpExport): FuzzResult {
-  const result = { refusedCount: 0, rejectedCount: 0, storedCount: 0 };
+  const result = { rejectedBodyCount: 0, rejectedCount: 0, storedCount: 0 };
   for (let round = 0; round < rounds; round++) {
     const body = mutate(corpus[below(random, corpus.length)]!, random);
     try {
@@ -52,13 +52,13 @@ function fuzz({ corpus, rounds, random }: FuzzOptions, decode: (body: Uint8Array
       result.rejectedCount += rejectedCount;
     } catch (error) {
       if (!(error instanceof DomainError) || error.name === "DataLossError") throw error;
-      result.refusedCount++;
+      result.rejectedBodyCount++;
     }
   }
   return result;
 }
 
-function convertAndCheck(exported: OtlpExport): Omit<FuzzResult, "refusedCount"> {
+function convertAndCheck(exported: OtlpExport): Omit<FuzzResult, "rejectedBodyCount"> {
   const converted = convertOtlpExport(exported, { nowNanos: 0n, limits: DEFAULT_CONVERT_LIMITS });
   checkSymbols(converted.symbols);
   const services = buildServices(converted, { tenant: "anonymous", rules: { renameWallCpu: true } });

@@ -17,17 +17,17 @@ export function fuzzDecodePprof(options: {
   readonly random: Random;
 }): number {
   const { corpus, rounds, random } = options;
-  let refusedCount = 0;
+  let rejectedCount = 0;
   for (let round = 0; round < rounds; round++) {
     const body = mutate(corpus[below(random, corpus.length)]!, random);
     try {
       decodePprof(gunzipBounded(body, { maxSizeBytes: 4 << 20 }));
     } catch (error) {
       if (!(error instanceof DomainError)) throw error;
-      refusedCount++;
+      rejectedCount++;
     }
   }
-  return refusedCount;
+  return rejectedCount;
 }
 
 /** Changes, removes, duplicates or inserts some bytes. */

@@ -31,9 +31,9 @@ const KNOWN_CODES: ReadonlyMap<string, readonly [kind: FailureKind, advice?: str
   ["BlobNotFound", ["missing"]],
   ["BlobAlreadyExists", ["exists"]],
   ["BlobArchived", ["unreadable"]],
-  ["ContainerNotFound", ["refused", "create the container, or correct -storage.azure.container-name"]],
-  ["AuthenticationFailed", ["refused", "check the credentials, and the clock of this machine"]],
-  ["AuthorizationFailure", ["refused", "check the credentials, and the account's network rules"]],
+  ["ContainerNotFound", ["rejected", "create the container, or correct -storage.azure.container-name"]],
+  ["AuthenticationFailed", ["rejected", "check the credentials, and the clock of this machine"]],
+  ["AuthorizationFailure", ["rejected", "check the credentials, and the account's network rules"]],
 ]);
 
 interface BlobPage {

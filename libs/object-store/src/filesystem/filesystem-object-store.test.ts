@@ -126,7 +126,7 @@ describe("FilesystemObjectStore", () => {
   });
 
   describeOnLinux("with a bad sector", () => {
-    it("reports an unreadable object as damaged if the disk works otherwise", async () => {
+    it("reports an unreadable object as corrupt if the disk works otherwise", async () => {
       await store.put("a/b", Uint8Array.of(5), {}, signal);
       // Simulate a bad sector by linking to /proc/self/mem. Linux lets us open this file, but
       // reading its first page fails with EIO.

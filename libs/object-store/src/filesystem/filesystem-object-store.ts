@@ -328,7 +328,7 @@ async function moveUnlessTaken(from: string, to: string): Promise<void> {
 }
 
 async function readExactly(handle: ReadableFile, key: string, range: ByteRange): Promise<Uint8Array> {
-  // The length may come from damaged metadata, so check it before allocating memory.
+  // The length may come from corrupt metadata, so check it before allocating memory.
   if (range.length > CHECKED_LENGTH) await checkEnd(handle, key, range);
   const bytes = new Uint8Array(Buffer.allocUnsafeSlow(range.length).buffer);
   for (let filled = 0; filled < range.length;) {

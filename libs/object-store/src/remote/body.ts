@@ -75,6 +75,6 @@ export function placeOfResponse(
   // Allow a negative end offset, because some servers report the range of an empty object as
   // `0--1/0`.
   const match = /^bytes (\d+)--?\d+\/(\d+)$/u.exec(contentRange);
-  if (!match) throw new RequestError("refused", "InvalidResponse", `invalid Content-Range: ${contentRange}`);
+  if (!match) throw new RequestError("rejected", "InvalidResponse", `invalid Content-Range: ${contentRange}`);
   return { start: Number(match[1]), sizeBytes: Number(match[2]) };
 }

@@ -81,7 +81,7 @@ export type FailureKind =
   /** The user or role that made the request lacks a required permission. */
   | "denied"
   /** The request will keep failing until the settings or the bucket change. */
-  | "refused";
+  | "rejected";
 
 /** Thrown when a single request to a storage service fails. */
 export class RequestError extends Error {
@@ -113,7 +113,7 @@ export function kindOfStatus(status: number): FailureKind {
   if (status === 412) return "exists";
   if (status === 416) return "too-short";
   const isTransient = [408, 429, 499].includes(status) || (status >= 500 && status !== 501);
-  return isTransient ? "transient" : "refused";
+  return isTransient ? "transient" : "rejected";
 }
 
 /**
@@ -128,9 +128,9 @@ export function asRequestError(error: unknown): RequestError {
 }
 
 /**
- * Throws unless a response really came from the storage service. A proxy may answer with a login or
- * maintenance page and status 200. We must not mistake such a page for a successful write, or for a
- * damaged or missing object.
+ * Throws unless a response really came from the storage service. A proxy may respond with a login
+ * or maintenance page and status 200. We must not mistake such a page for a successful write, or
+ * for a corrupt or missing object.
  *
  * @param isGenuine - whether the response contains something that only the storage service sends.
  */

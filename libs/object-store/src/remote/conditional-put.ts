@@ -76,7 +76,7 @@ export class ConditionalPuts {
         return false;
       } catch (error) {
         if (error instanceof ObjectExistsError) return true;
-        if (error instanceof StorageError && error.failure.kind === "refused") return false;
+        if (error instanceof StorageError && error.failure.kind === "rejected") return false;
         throw error;
       }
     };

@@ -48,7 +48,7 @@ interface Request {
 
 const MIB = 1 << 20;
 const TIMEOUT_MS_PER_MIB = 1_000;
-const ANSWER_MARGIN_MS = 500;
+const RESPONSE_MARGIN_MS = 500;
 const HEDGE_MS_PER_MIB = 50;
 /**
  * The object size that we assume when computing the timeout for reading a whole object, since the
@@ -171,7 +171,7 @@ export class RetryingBucket {
     throwIfAborted(signal);
     // Give up just before the caller does, so that its error names the bucket. A caller with less
     // time than one request may take cannot blame the bucket.
-    const leftMs = remainingMs(signal) - ANSWER_MARGIN_MS;
+    const leftMs = remainingMs(signal) - RESPONSE_MARGIN_MS;
     const isLimited = Number.isFinite(leftMs) && leftMs > this.#settings.requestTimeoutMs;
     using limit = isLimited ? deadline(leftMs, this.#deps.clock, signal) : undefined;
     const stop = limit?.signal ?? signal;

@@ -23,8 +23,8 @@ describe("AWS credentials", () => {
   let currentKey: string;
 
   /**
-   * Answers a request for credentials. The fake STS echoes the web identity token as the access key
-   * ID, so tests can see whether the token file was read again.
+   * Responds to a request for credentials. The fake STS echoes the web identity token as the access
+   * key ID, so tests can see whether the token file was read again.
    */
   async function issue(request: IncomingMessage): Promise<string> {
     const token = new URLSearchParams(await text(request)).get("WebIdentityToken");

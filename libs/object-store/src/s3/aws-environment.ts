@@ -60,7 +60,7 @@ async function fetchFromSdk(region: string): Promise<Credentials> {
     const advice = role
       ? `check that role ${role} trusts the token in AWS_WEB_IDENTITY_TOKEN_FILE`
       : "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the pod or instance a role";
-    throw new RequestError("refused", "NoCredentials", `${advice}: ${(error as Error).message}`);
+    throw new RequestError("rejected", "NoCredentials", `${advice}: ${(error as Error).message}`);
   }
 }
 

@@ -48,14 +48,14 @@ const WRONG_REGION = "check -storage.s3.region and -storage.s3.endpoint";
 const KNOWN_CODES: ReadonlyMap<string, readonly [kind: FailureKind, advice?: string]> = new Map([
   ["NoSuchKey", ["missing"]],
   ["InvalidObjectState", ["unreadable"]],
-  ["NoSuchBucket", ["refused", "create the bucket, or correct -storage.s3.bucket-name"]],
-  ["InvalidAccessKeyId", ["refused", "check the access key ID, and that it belongs to this endpoint"]],
+  ["NoSuchBucket", ["rejected", "create the bucket, or correct -storage.s3.bucket-name"]],
+  ["InvalidAccessKeyId", ["rejected", "check the access key ID, and that it belongs to this endpoint"]],
   [
     "SignatureDoesNotMatch",
-    ["refused", "check the secret access key, and that no proxy changes the path or the Host header"],
+    ["rejected", "check the secret access key, and that no proxy changes the path or the Host header"],
   ],
-  ["AuthorizationHeaderMalformed", ["refused", WRONG_REGION]],
-  ["PermanentRedirect", ["refused", WRONG_REGION]],
+  ["AuthorizationHeaderMalformed", ["rejected", WRONG_REGION]],
+  ["PermanentRedirect", ["rejected", WRONG_REGION]],
   ["ExpiredToken", ["transient", "renew the session token"]],
   ["TokenRefreshRequired", ["transient", "renew the session token"]],
   ["RequestTimeTooSkewed", ["transient", "correct the clock of this machine"]],
@@ -80,7 +80,7 @@ export function decodePage(body: Uint8Array): Page {
   const { IsTruncated, NextContinuationToken, Contents = [], CommonPrefixes = [] } = result;
   const hasMore = IsTruncated === "true";
   if (hasMore && !NextContinuationToken)
-    throw new RequestError("refused", "InvalidResponse", "the server must support ListObjectsV2");
+    throw new RequestError("rejected", "InvalidResponse", "the server must support ListObjectsV2");
   const objects = Contents.map(({ Key, Size, LastModified }): ListEntry => ({
     type: "object",
     key: Key,
@@ -103,7 +103,7 @@ export function responseError(status: number, { Code, Message }: ErrorDocument):
   if (Code === undefined) {
     const advice =
       status === 413 ? "raise the proxy's limit on request bodies (client_max_body_size in nginx)" : NOT_S3;
-    return new RequestError(status === 403 ? "refused" : kindOfStatus(status), `HTTP ${status}`, advice);
+    return new RequestError(status === 403 ? "rejected" : kindOfStatus(status), `HTTP ${status}`, advice);
   }
   const [kind, advice] = KNOWN_CODES.get(Code) ?? [kindOfStatus(status)];
   return new RequestError(kind, Code, [advice, Message].filter(Boolean).join(": "));
@@ -113,10 +113,10 @@ export function connectionError(error: unknown): RequestError {
   const failure = asRequestError(error);
   const { code, message } = failure;
   if (/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/u.test(code))
-    return new RequestError("refused", code, "the server does not speak HTTPS; set -storage.s3.insecure");
+    return new RequestError("rejected", code, "the server does not speak HTTPS; set -storage.s3.insecure");
   if (/SELF_SIGNED|UNABLE_TO_(?:VERIFY|GET_ISSUER)/u.test(code))
     return new RequestError(
-      "refused",
+      "rejected",
       code,
       `name the server's certificate authority in -storage.s3.http.tls-ca-path: ${message}`,
     );

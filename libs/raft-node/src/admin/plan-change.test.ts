@@ -10,9 +10,9 @@ function change(voters: readonly string[], learners: readonly string[] = []) {
   return { type: "change", target: { voters, learners } };
 }
 
-function refused(kind: string, reason: string | RegExp = "") {
+function rejected(kind: string, reason: string | RegExp = "") {
   const text = expect.stringMatching(reason);
-  return { type: "refused", kind, reason: text };
+  return { type: "rejected", kind, reason: text };
 }
 
 describe("adding a server", () => {
@@ -51,27 +51,27 @@ describe("adding a server", () => {
       want: change(ABC, ["d/2"]),
     },
     {
-      name: "with an outdated incarnation is refused",
+      name: "with an outdated incarnation is rejected",
       id: "b/1",
       facts: leaderFacts({ voters: ["a/0", "b/2", "c/0"] }),
-      want: refused("precondition", "b/2"),
+      want: rejected("precondition", "b/2"),
     },
     {
-      name: "by name is refused during another change",
+      name: "by name is rejected during another change",
       id: "d",
       facts: leaderFacts({ outgoing: ["a/0", "b/0"] }),
-      want: refused("busy"),
+      want: rejected("busy"),
     },
     {
-      name: "by id is refused during another change",
+      name: "by id is rejected during another change",
       id: "d/0",
       facts: leaderFacts({ isCommitted: false }),
-      want: refused("busy"),
+      want: rejected("busy"),
     },
     ...["", "a b", "a/b", "a/0/1", "a/-1", "a/01", "a/", "/0", "x".repeat(201)].map((id) => ({
-      name: `with an invalid name is refused: ${JSON.stringify(id.slice(0, 9))}`,
+      name: `with an invalid name is rejected: ${JSON.stringify(id.slice(0, 9))}`,
       id,
-      want: refused("invalid"),
+      want: rejected("invalid"),
     })),
   ])("$name", ({ id, facts = leaderFacts(), want }) => {
     expect(planAddition(facts, id)).toEqual(want);
@@ -95,16 +95,16 @@ describe("removing a server", () => {
       want: change(["a/0", "c/0"]),
     },
     {
-      name: "that is live is refused if the rest would depend on a lost one",
+      name: "that is live is rejected if the rest would depend on a lost one",
       id: "c",
       facts: leaderFacts({ silent: ["b/0"] }),
-      want: refused("not-live", "live=1 needed=2 voters=2"),
+      want: rejected("not-live", "live=1 needed=2 voters=2"),
     },
     {
       name: "does not count servers that lost acknowledged entries",
       id: "c",
       facts: leaderFacts({ regressed: ["b/0"] }),
-      want: refused("not-live", "live=1 needed=2 voters=2"),
+      want: rejected("not-live", "live=1 needed=2 voters=2"),
     },
     {
       name: "from a group of five requires three live voters among the remaining four",
@@ -113,43 +113,47 @@ describe("removing a server", () => {
       want: change([...ABC, "d/0"]),
     },
     {
-      name: "from a group of five is refused if two others are lost",
+      name: "from a group of five is rejected if two others are lost",
       id: "e",
       facts: leaderFacts({ voters: [...ABC, "d/0", "e/0"], silent: ["c/0", "d/0"] }),
-      want: refused("not-live", "live=2 needed=3 voters=4"),
+      want: rejected("not-live", "live=2 needed=3 voters=4"),
     },
     {
-      name: "is refused for the leader, with instructions",
+      name: "is rejected for the leader, with instructions",
       id: "a",
-      want: refused("precondition", "DemoteLeader"),
+      want: rejected("precondition", "DemoteLeader"),
     },
     {
-      name: "is refused for the leader even if there is also a temporary obstacle",
+      name: "is rejected for the leader even if there is also a temporary obstacle",
       id: "a",
       facts: leaderFacts({ isCommitted: false }),
-      want: refused("precondition", "DemoteLeader"),
+      want: rejected("precondition", "DemoteLeader"),
     },
     {
-      name: "is refused for the last voter",
+      name: "is rejected for the last voter",
       id: "a/0",
       facts: leaderFacts({ voters: ["a/0"] }),
-      want: refused("precondition"),
+      want: rejected("precondition"),
     },
-    { name: "that is unknown is refused", id: "d", want: refused("unknown", "server_id=d") },
-    { name: "with a different incarnation is refused", id: "b/1", want: refused("unknown", "server_id=b/1") },
+    { name: "that is unknown is rejected", id: "d", want: rejected("unknown", "server_id=d") },
     {
-      name: "with an ambiguous name is refused",
+      name: "with a different incarnation is rejected",
+      id: "b/1",
+      want: rejected("unknown", "server_id=b/1"),
+    },
+    {
+      name: "with an ambiguous name is rejected",
       id: "b",
       facts: leaderFacts({ learners: ["b/1"] }),
-      want: refused("precondition", "b/0,b/1"),
+      want: rejected("precondition", "b/0,b/1"),
     },
     {
-      name: "is refused during another change",
+      name: "is rejected during another change",
       id: "b",
       facts: leaderFacts({ isCommitted: false }),
-      want: refused("busy"),
+      want: rejected("busy"),
     },
-    { name: "with an invalid name is refused", id: "b c", want: refused("invalid") },
+    { name: "with an invalid name is rejected", id: "b c", want: rejected("invalid") },
   ])("$name", ({ id, facts = leaderFacts(), want }) => {
     expect(planRemoval(facts, id)).toEqual(want);
   });
@@ -179,37 +183,37 @@ describe("replacing a server", () => {
       want: change(["a/0", "c/0", "d/0"]),
     },
     {
-      name: "is refused while the replacement lags behind",
+      name: "is rejected while the replacement lags behind",
       facts: leaderFacts({ learners: ["d/0"], match: { "d/0": 3_000 } }),
-      want: refused("not-live", "not caught up"),
+      want: rejected("not-live", "not caught up"),
     },
     {
-      name: "is refused if the replacement is not a member, with instructions",
-      want: refused("unknown", "AddNode"),
+      name: "is rejected if the replacement is not a member, with instructions",
+      want: rejected("unknown", "AddNode"),
     },
     {
-      name: "is refused for an unknown server",
+      name: "is rejected for an unknown server",
       of: "x",
       facts: withD,
-      want: refused("unknown", "server_id=x"),
+      want: rejected("unknown", "server_id=x"),
     },
     {
-      name: "is refused for the leader",
+      name: "is rejected for the leader",
       of: "a",
       facts: withD,
-      want: refused("precondition", "DemoteLeader"),
+      want: rejected("precondition", "DemoteLeader"),
     },
-    { name: "is refused if the replacement is the same server", by: "b/0", want: refused("invalid") },
+    { name: "is rejected if the replacement is the same server", by: "b/0", want: rejected("invalid") },
     {
-      name: "is refused for a learner",
+      name: "is rejected for a learner",
       of: "e",
       facts: leaderFacts({ learners: ["d/0", "e/0"] }),
-      want: refused("precondition", "RemoveNode"),
+      want: rejected("precondition", "RemoveNode"),
     },
     {
-      name: "is refused during another change",
+      name: "is rejected during another change",
       facts: leaderFacts({ learners: ["d/0"], isCommitted: false }),
-      want: refused("busy"),
+      want: rejected("busy"),
     },
   ])("$name", ({ of = "b", by = "d", facts = leaderFacts(), want }) => {
     expect(planReplacement(facts, { serverId: of, replacementId: by })).toEqual(want);

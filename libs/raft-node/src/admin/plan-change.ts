@@ -5,17 +5,17 @@ import {
   done,
   findServer,
   parseServer,
-  refused,
-  majorityRefusal,
+  rejected,
+  majorityRejection,
   hasMember,
-  busyRefusal,
+  busyRejection,
   type Done,
   type LeaderFacts,
-  type Refusal,
+  type Rejection,
 } from "./plan.ts";
 
 /** The leader's decision on an operator's request to change the group's membership. */
-export type ChangePlan = { readonly type: "change"; readonly target: MembershipTarget } | Done | Refusal;
+export type ChangePlan = { readonly type: "change"; readonly target: MembershipTarget } | Done | Rejection;
 
 /**
  * Plans the addition of a server as a learner. The leader promotes it to voter once it has caught
@@ -27,20 +27,20 @@ export type ChangePlan = { readonly type: "change"; readonly target: MembershipT
  */
 export function planAddition(facts: LeaderFacts, serverId: string): ChangePlan {
   const server = parseServer(serverId);
-  if (server.type === "refused") return server;
+  if (server.type === "rejected") return server;
   const { membership } = facts;
   const sameName = membersOf(membership).filter((node) => nameOf(node) === server.name);
   if (server.type === "id" ? hasMember(facts, server.id) : sameName.length > 0) return done;
-  const busy = busyRefusal(facts);
+  const busy = busyRejection(facts);
   if (busy) return busy;
   if (server.type === "name") {
     const join = planJoin(facts, { name: server.name, nodeId: undefined });
-    if (join.type === "wait") return refused("busy", join.reason);
+    if (join.type === "wait") return rejected("busy", join.reason);
     return join.type === "known" ? done : { type: "change", target: join.target };
   }
   const newer = sameName.find((node) => incarnationOf(node) > incarnationOf(server.id));
   if (newer !== undefined) {
-    return refused("precondition", `a later incarnation has replaced this server: server_id=${newer}`);
+    return rejected("precondition", `a later incarnation has replaced this server: server_id=${newer}`);
   }
   // If a learner has the same name as the new server, drop the learner right away, since it has
   // never voted. A voter with that name stays in the group until the new server has caught up.
@@ -49,21 +49,22 @@ export function planAddition(facts: LeaderFacts, serverId: string): ChangePlan {
 }
 
 /**
- * Plans the removal of a server. The request is refused if the server is the leader or if too few
+ * Plans the removal of a server. The request is rejected if the server is the leader or if too few
  * live voters would remain.
  */
 export function planRemoval(facts: LeaderFacts, serverId: string): ChangePlan {
   const { membership } = facts;
   const leaving = findServer(membersOf(membership), serverId);
   if (typeof leaving !== "string") return leaving;
-  const obstacle = leaderRefusal(facts, leaving) ?? busyRefusal(facts);
+  const obstacle = leaderRejection(facts, leaving) ?? busyRejection(facts);
   if (obstacle) return obstacle;
   const without = (nodes: readonly NodeId[]): NodeId[] => nodes.filter((node) => node !== leaving);
   const target = { voters: without(membership.voters), learners: without(membership.learners) };
   // Learners do not count toward the quorum, so removing one needs no further checks.
   if (target.voters.length === membership.voters.length) return { type: "change", target };
-  if (target.voters.length === 0) return refused("precondition", "cannot remove the last voter of the group");
-  return majorityRefusal(facts, target.voters) ?? { type: "change", target };
+  if (target.voters.length === 0)
+    return rejected("precondition", "cannot remove the last voter of the group");
+  return majorityRejection(facts, target.voters) ?? { type: "change", target };
 }
 
 /**
@@ -85,22 +86,22 @@ export function planReplacement(
   const coming = findServer(members, request.replacementId);
   if (typeof coming !== "string") {
     if (coming.kind !== "unknown") return coming;
-    return refused("unknown", `${coming.reason}, add it with AddNode first`);
+    return rejected("unknown", `${coming.reason}, add it with AddNode first`);
   }
-  if (leaving === coming) return refused("invalid", `a server cannot replace itself: server_id=${leaving}`);
-  const obstacle = leaderRefusal(facts, leaving) ?? busyRefusal(facts);
+  if (leaving === coming) return rejected("invalid", `a server cannot replace itself: server_id=${leaving}`);
+  const obstacle = leaderRejection(facts, leaving) ?? busyRejection(facts);
   if (obstacle) return obstacle;
   if (!membership.voters.includes(leaving)) {
-    return refused(
+    return rejected(
       "precondition",
       `the server is not a voter, remove it with RemoveNode instead: server_id=${leaving}`,
     );
   }
   const next = withVoter(facts, coming);
-  if (!next) return refused("not-live", `the replacement has not caught up yet: server_id=${coming}`);
+  if (!next) return rejected("not-live", `the replacement has not caught up yet: server_id=${coming}`);
   const { learners } = next;
   const target = { voters: next.voters.filter((node) => node !== leaving), learners };
-  return majorityRefusal(facts, target.voters) ?? { type: "change", target };
+  return majorityRejection(facts, target.voters) ?? { type: "change", target };
 }
 
 /**
@@ -115,9 +116,9 @@ function withVoter(facts: LeaderFacts, node: NodeId): MembershipTarget | undefin
   return { voters: promotion.voters, learners: membership.learners.filter((other) => other !== node) };
 }
 
-function leaderRefusal({ self }: LeaderFacts, leaving: NodeId): Refusal | undefined {
+function leaderRejection({ self }: LeaderFacts, leaving: NodeId): Rejection | undefined {
   if (leaving !== self) return undefined;
-  return refused(
+  return rejected(
     "precondition",
     `cannot remove the leader, transfer leadership with DemoteLeader or PromoteToLeader first: server_id=${leaving}`,
   );

@@ -24,9 +24,9 @@ describe("proof that voters are alive", () => {
       want: { type: "done" },
     },
     {
-      name: "is not requested if the change is refused",
+      name: "is not requested if the change is rejected",
       plan: planRemoval(facts, "a"),
-      want: expect.objectContaining({ type: "refused", kind: "precondition" }),
+      want: expect.objectContaining({ type: "rejected", kind: "precondition" }),
     },
   ])("$name", ({ plan, want }) => {
     expect(planProof(facts, plan)).toEqual(want);
@@ -38,7 +38,7 @@ describe("proof that voters are alive", () => {
     { name: "is not required from the leaving server", match: { "b/0": 4_999 }, kind: undefined },
   ])("$name", ({ match, kind }) => {
     expect(planRemoval(provenBy(leaderFacts({ match }), 5_000), "b")).toMatchObject(
-      kind === undefined ? { type: "change" } : { type: "refused", kind },
+      kind === undefined ? { type: "change" } : { type: "rejected", kind },
     );
   });
 });

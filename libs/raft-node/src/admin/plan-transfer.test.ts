@@ -4,8 +4,8 @@ import { ANY_TERM, termProblem } from "../../src/admin/check-term.ts";
 import { planDemotion, planPromotionToLeader } from "../../src/admin/plan-transfer.ts";
 import { leaderFacts } from "../../test/admin/support/leader-facts.ts";
 
-function refused(kind: string, reason: string | RegExp = "") {
-  return { type: "refused", kind, reason: expect.stringMatching(reason) };
+function rejected(kind: string, reason: string | RegExp = "") {
+  return { type: "rejected", kind, reason: expect.stringMatching(reason) };
 }
 
 describe("promoting a server to leader", () => {
@@ -13,24 +13,24 @@ describe("promoting a server to leader", () => {
     { name: "works by id", id: "b/0", want: { type: "transfer", to: "b/0" } },
     { name: "works by name", id: "b", want: { type: "transfer", to: "b/0" } },
     { name: "changes nothing if it already leads", id: "a", want: { type: "done" } },
-    { name: "is refused for an unknown server", id: "d", want: refused("unknown", "server_id=d") },
+    { name: "is rejected for an unknown server", id: "d", want: rejected("unknown", "server_id=d") },
     {
-      name: "is refused for a learner",
+      name: "is rejected for a learner",
       id: "d",
       facts: leaderFacts({ learners: ["d/0"] }),
-      want: refused("precondition", "only a voter"),
+      want: rejected("precondition", "only a voter"),
     },
     {
-      name: "is refused for a leaving voter",
+      name: "is rejected for a leaving voter",
       id: "d",
       facts: leaderFacts({ outgoing: ["a/0", "b/0", "c/0", "d/0"] }),
-      want: refused("precondition", "only a voter"),
+      want: rejected("precondition", "only a voter"),
     },
     {
-      name: "is refused for a server that does not respond",
+      name: "is rejected for a server that does not respond",
       id: "b",
       facts: leaderFacts({ silent: ["b/0"] }),
-      want: refused("not-live", "server_id=b/0"),
+      want: rejected("not-live", "server_id=b/0"),
     },
   ])("$name", ({ id, facts = leaderFacts(), want }) => {
     expect(planPromotionToLeader(facts, id)).toEqual(want);
@@ -56,16 +56,16 @@ describe("demoting the leader", () => {
       want: { type: "transfer", to: "c/0" },
     },
     {
-      name: "is refused if there is no other voter",
+      name: "is rejected if there is no other voter",
       facts: leaderFacts({ voters: ["a/0"] }),
-      want: refused("not-live", "no other voter"),
+      want: rejected("not-live", "no other voter"),
     },
     {
-      name: "is refused for a server that does not lead",
+      name: "is rejected for a server that does not lead",
       id: "b",
-      want: refused("precondition", "leader=a/0"),
+      want: rejected("precondition", "leader=a/0"),
     },
-    { name: "is refused for an unknown server", id: "d", want: refused("unknown") },
+    { name: "is rejected for an unknown server", id: "d", want: rejected("unknown") },
   ])("$name", ({ id = "a", facts = leaderFacts(), want }) => {
     expect(planDemotion(facts, id)).toEqual(want);
   });

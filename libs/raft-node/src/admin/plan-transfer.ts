@@ -1,9 +1,9 @@
 import { membersOf, type NodeId } from "@hearth/raft";
 
-import { done, findServer, isLive, refused, type Done, type LeaderFacts, type Refusal } from "./plan.ts";
+import { done, findServer, isLive, rejected, type Done, type LeaderFacts, type Rejection } from "./plan.ts";
 
 /** The leader's decision on an operator's request to transfer leadership. */
-export type TransferPlan = { readonly type: "transfer"; readonly to: NodeId } | Done | Refusal;
+export type TransferPlan = { readonly type: "transfer"; readonly to: NodeId } | Done | Rejection;
 
 /** Plans a leadership transfer to the given voter. */
 export function planPromotionToLeader(facts: LeaderFacts, serverId: string): TransferPlan {
@@ -11,10 +11,10 @@ export function planPromotionToLeader(facts: LeaderFacts, serverId: string): Tra
   if (typeof to !== "string") return to;
   if (to === facts.self) return done;
   if (!facts.membership.voters.includes(to)) {
-    return refused("precondition", `only a voter can lead: server_id=${to}`);
+    return rejected("precondition", `only a voter can lead: server_id=${to}`);
   }
   if (!isLive(facts, to))
-    return refused("not-live", `the server does not respond to the leader: server_id=${to}`);
+    return rejected("not-live", `the server does not respond to the leader: server_id=${to}`);
   return { type: "transfer", to };
 }
 
@@ -27,12 +27,12 @@ export function planDemotion(facts: LeaderFacts, serverId: string): TransferPlan
   const server = findServer(membersOf(membership), serverId);
   if (typeof server !== "string") return server;
   if (server !== self) {
-    return refused("precondition", `the server is not the leader: server_id=${server} leader=${self}`);
+    return rejected("precondition", `the server is not the leader: server_id=${server} leader=${self}`);
   }
   const [best] = peers
     .filter(({ node }) => membership.voters.includes(node) && isLive(facts, node))
     .toSorted((a, b) => b.matchIndex - a.matchIndex || (a.node < b.node ? -1 : 1));
   return best
     ? { type: "transfer", to: best.node }
-    : refused("not-live", "no other voter responds to the leader");
+    : rejected("not-live", "no other voter responds to the leader");
 }

@@ -9,7 +9,7 @@ export interface LeaderFacts extends MembershipFacts {
 }
 
 /**
- * Why a request is refused.
+ * Why a request is rejected.
  *
  * - `invalid`: the request never makes sense, whatever the state of the group.
  * - `unknown`: the server is not a member.
@@ -17,8 +17,8 @@ export interface LeaderFacts extends MembershipFacts {
  * - `not-live`: too few servers have responded recently. This may change within moments.
  * - `busy`: another change is in progress and will finish by itself.
  */
-export interface Refusal {
-  readonly type: "refused";
+export interface Rejection {
+  readonly type: "rejected";
   readonly kind: "invalid" | "unknown" | "precondition" | "not-live" | "busy";
   readonly reason: string;
 }
@@ -30,8 +30,8 @@ export interface Done {
 
 export const done: Done = { type: "done" };
 
-export function refused(kind: Refusal["kind"], reason: string): Refusal {
-  return { type: "refused", kind, reason };
+export function rejected(kind: Rejection["kind"], reason: string): Rejection {
+  return { type: "rejected", kind, reason };
 }
 
 const NAME = /^[^\s/]{1,200}$/u;
@@ -42,34 +42,34 @@ export type ServerName =
   | { readonly type: "name"; readonly name: string };
 
 /** Parses a server name: `name/incarnation`, or just the name. */
-export function parseServer(text: string): ServerName | Refusal {
+export function parseServer(text: string): ServerName | Rejection {
   if (NODE_ID.test(text)) return { type: "id", id: text, name: nameOf(text) };
   if (NAME.test(text)) return { type: "name", name: text };
-  return refused("invalid", `expected a server id like name/incarnation, or just its name: got=${text}`);
+  return rejected("invalid", `expected a server id like name/incarnation, or just its name: got=${text}`);
 }
 
 /**
- * Finds a member by its node ID or name. Returns a refusal unless `text` identifies exactly one
+ * Finds a member by its node ID or name. Returns a rejection unless `text` identifies exactly one
  * member.
  */
-export function findServer(members: readonly NodeId[], text: string): NodeId | Refusal {
+export function findServer(members: readonly NodeId[], text: string): NodeId | Rejection {
   const server = parseServer(text);
-  if (server.type === "refused") return server;
+  if (server.type === "rejected") return server;
   const isNamed = (node: NodeId): boolean =>
     server.type === "id" ? node === server.id : nameOf(node) === server.name;
   const [found, ...others] = members.filter(isNamed);
-  if (found === undefined) return refused("unknown", `the server is not a member: server_id=${text}`);
+  if (found === undefined) return rejected("unknown", `the server is not a member: server_id=${text}`);
   if (others.length === 0) return found;
-  return refused(
+  return rejected(
     "precondition",
     `several members have this name, use a full id: servers=${[found, ...others].join(",")}`,
   );
 }
 
-/** Returns a refusal if another membership change is still in progress. */
-export function busyRefusal({ membership, isCommitted }: MembershipFacts): Refusal | undefined {
+/** Returns a rejection if another membership change is still in progress. */
+export function busyRejection({ membership, isCommitted }: MembershipFacts): Rejection | undefined {
   const isIdle = isCommitted && !isJoint(membership);
-  return isIdle ? undefined : refused("busy", "another membership change is in progress");
+  return isIdle ? undefined : rejected("busy", "another membership change is in progress");
 }
 
 /** Whether the node responded recently and has not lost acknowledged entries. */
@@ -78,15 +78,15 @@ export function isLive({ self, peers }: LeaderFacts, node: NodeId): boolean {
 }
 
 /**
- * Returns a refusal if changing the voter set to `voters` would leave too few live nodes for a
+ * Returns a rejection if changing the voter set to `voters` would leave too few live nodes for a
  * quorum, either during the change or after it.
  */
-export function majorityRefusal(facts: LeaderFacts, voters: readonly NodeId[]): Refusal | undefined {
+export function majorityRejection(facts: LeaderFacts, voters: readonly NodeId[]): Rejection | undefined {
   const joint: Membership = { voters, outgoing: facts.membership.voters, learners: [] };
   if (isQuorum(joint, (node) => isLive(facts, node))) return undefined;
   const live = voters.filter((node) => isLive(facts, node)).length;
   const needed = Math.floor(voters.length / 2) + 1;
-  return refused(
+  return rejected(
     "not-live",
     `too few live voters would remain: live=${live} needed=${needed} voters=${voters.length}`,
   );

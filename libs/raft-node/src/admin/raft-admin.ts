@@ -6,7 +6,7 @@ import {
   NotFoundError,
   UnavailableError,
 } from "@hearth/errors";
-import { isJoint, type ChangeRefusal, type MembershipTarget } from "@hearth/raft";
+import { isJoint, type ChangeRejection, type MembershipTarget } from "@hearth/raft";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
@@ -15,7 +15,7 @@ import type { RaftNode } from "../node/raft-node.ts";
 import type { Identity } from "../replicated-log/identity.ts";
 import type { ReplicatedLog } from "../replicated-log/replicated-log.ts";
 import { termProblem } from "./check-term.ts";
-import { refused, type Done, type LeaderFacts, type Refusal } from "./plan.ts";
+import { rejected, type Done, type LeaderFacts, type Rejection } from "./plan.ts";
 import { planAddition, planRemoval, planReplacement, type ChangePlan } from "./plan-change.ts";
 import { planProof, provenBy } from "./plan-proof.ts";
 import { planDemotion, planPromotionToLeader, type TransferPlan } from "./plan-transfer.ts";
@@ -75,7 +75,7 @@ interface StartedChange {
 const TRANSFER_TIMEOUT_MS = 2_000;
 const CHANGE_TIMEOUT_MS = 5_000;
 /**
- * How long to keep retrying a request after a temporary refusal. This is long enough for a new
+ * How long to keep retrying a request after a temporary rejection. This is long enough for a new
  * leader to establish itself, for another membership change to finish, and for all live voters to
  * respond.
  */
@@ -177,12 +177,12 @@ export class RaftAdmin {
     planFrom: (facts: LeaderFacts) => ChangePlan,
     signal: AbortSignal,
   ): Promise<StartedChange | Done> {
-    const attempt = ({ node, facts }: Leadership): StartedChange | Done | Refusal => {
+    const attempt = ({ node, facts }: Leadership): StartedChange | Done | Rejection => {
       const plan = planFrom(facts);
       if (plan.type !== "change") return plan;
       const { target } = plan;
       const index = node.changeMembership(target);
-      return typeof index === "number" ? { type: "started", node, index, target } : changeRefusal(index);
+      return typeof index === "number" ? { type: "started", node, index, target } : changeRejection(index);
     };
     return this.#attempt(currentTerm, attempt, signal);
   }
@@ -196,9 +196,9 @@ export class RaftAdmin {
     if (plan.type === "done") return;
     const { to } = plan;
     const { node } = this.#leadership(currentTerm);
-    const refusal = node.transfer(to);
-    if (refusal === "not-leader") throw notLeader(node.status().leader);
-    if (refusal === "not-a-voter")
+    const rejection = node.transfer(to);
+    if (rejection === "not-leader") throw notLeader(node.status().leader);
+    if (rejection === "not-a-voter")
       throw new FailedPreconditionError(`only a voter can lead: server_id=${to}`);
     this.#deps.logger.info("transferring leadership", { to });
     const isOver = await this.#until(() => node.status().leader === to, TRANSFER_TIMEOUT_MS, signal);
@@ -208,21 +208,21 @@ export class RaftAdmin {
   }
 
   /**
-   * Runs `attempt` and throws if it returns a refusal. If the refusal may be temporary, we keep
+   * Runs `attempt` and throws if it returns a rejection. If the rejection may be temporary, we keep
    * retrying for up to {@link RETRY_FOR_MS} before throwing.
    */
   async #attempt<T extends { readonly type: string }>(
     currentTerm: bigint,
-    attempt: (lead: Leadership) => T | Refusal,
+    attempt: (lead: Leadership) => T | Rejection,
     signal: AbortSignal,
   ): Promise<T> {
     const { clock } = this.#deps;
     const endMs = clock.monotonicMs() + RETRY_FOR_MS;
     for (;;) {
       const outcome = attempt(this.#leadership(currentTerm));
-      if (!isRefusal(outcome)) return outcome;
+      if (!isRejection(outcome)) return outcome;
       const passes = outcome.kind === "busy" || outcome.kind === "not-live";
-      if (!passes || clock.monotonicMs() >= endMs) throw refusalError(outcome);
+      if (!passes || clock.monotonicMs() >= endMs) throw rejectionError(outcome);
       await clock.sleep(POLL_MS, signal);
     }
   }
@@ -259,7 +259,7 @@ export class RaftAdmin {
   }
 }
 
-function refusalError({ kind, reason }: Refusal): Error {
+function rejectionError({ kind, reason }: Rejection): Error {
   switch (kind) {
     case "invalid":
       return new InvalidArgumentError(reason);
@@ -276,27 +276,27 @@ function refusalError({ kind, reason }: Refusal): Error {
 }
 
 /**
- * Converts a refusal from the Raft core into an admin refusal. Every reason except `no-voters` is
- * reported as `busy`, so that the request is retried. If the node has lost leadership, the retry
+ * Converts a rejection from the Raft core into an admin rejection. Every reason except `no-voters`
+ * is reported as `busy`, so that the request is retried. If the node has lost leadership, the retry
  * then fails with a `NotLeaderError`.
  */
-function changeRefusal(refusal: ChangeRefusal): Refusal {
-  switch (refusal) {
+function changeRejection(rejection: ChangeRejection): Rejection {
+  switch (rejection) {
     case "not-leader":
-      return refused("busy", "the node is no longer the leader");
+      return rejected("busy", "the node is no longer the leader");
     case "change-under-way":
-      return refused("busy", "another membership change is in progress");
+      return rejected("busy", "another membership change is in progress");
     case "not-settled":
-      return refused("busy", "the leader was elected only a moment ago");
+      return rejected("busy", "the leader was elected only a moment ago");
     case "transferring":
-      return refused("busy", "a leadership transfer is in progress");
+      return rejected("busy", "a leadership transfer is in progress");
     case "no-voters":
-      return refused("precondition", "no voter would remain");
+      return rejected("precondition", "no voter would remain");
     default:
-      return assertNever(refusal);
+      return assertNever(rejection);
   }
 }
 
-function isRefusal(outcome: { readonly type: string }): outcome is Refusal {
-  return outcome.type === "refused";
+function isRejection(outcome: { readonly type: string }): outcome is Rejection {
+  return outcome.type === "rejected";
 }

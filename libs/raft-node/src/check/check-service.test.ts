@@ -21,14 +21,14 @@ function start() {
 }
 
 function serving(log: CheckedLog) {
-  const refused: string[] = [];
+  const rejected: string[] = [];
   const observer = {
     onFrame() {},
     onDropped() {},
-    onRefused: ({ reason }: { reason: string }) => void refused.push(reason),
+    onRejected: ({ reason }: { reason: string }) => void rejected.push(reason),
   };
   const service = checkService({ log, stateVersion: 1, observer });
-  return { refused, client: createClient(RaftCheckService, inProcessTransport([service], [])) };
+  return { rejected, client: createClient(RaftCheckService, inProcessTransport([service], [])) };
 }
 
 const request = { envelope, stateVersion: 1, index: 10n };
@@ -108,11 +108,11 @@ describe("a request for the state digest", () => {
       code: Code.InvalidArgument,
       reason: "invalid",
     },
-  ])("is refused and counted if $name", async ({ sent, code, reason }) => {
-    const { client, node, refused } = start();
+  ])("is rejected and counted if $name", async ({ sent, code, reason }) => {
+    const { client, node, rejected } = start();
     const withVerdict = { agreedDigest: "other", ...sent };
     await expect(client.compareState(withVerdict)).rejects.toMatchObject({ code });
-    expect(refused).toEqual([reason]);
+    expect(rejected).toEqual([reason]);
     expect(node.problem).toBeUndefined();
   });
 

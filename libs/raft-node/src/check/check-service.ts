@@ -9,7 +9,7 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 
 import {
   checkEnvelope,
-  countRefusals,
+  countRejections,
   InvalidFrameError,
   safeInteger,
   type TransportObserver,
@@ -38,7 +38,7 @@ export function checkService({ log, stateVersion, observer }: CheckServiceDeps):
       compareState: async (request) => {
         const { identity } = log;
         if (!identity) throw new UnavailableError("this metastore node is still starting");
-        const stateRequest = countRefusals(observer, () => decodeRequest(request, identity));
+        const stateRequest = countRejections(observer, () => decodeRequest(request, identity));
         const { problem } = log.status();
         if (problem !== undefined) throw new UnavailableError(problem);
         const response = await handleStateRequest(log, stateVersion, stateRequest);

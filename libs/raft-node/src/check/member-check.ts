@@ -2,7 +2,7 @@ import { membersOf, type Membership, type NodeId } from "@hearth/raft";
 
 import type { Checkpoint } from "../node/applier.ts";
 import { commandVersion, type CommandVersions } from "./command-version.ts";
-import { judgeStates, type StateVerdict } from "./judge-states.ts";
+import { evaluateStates, type StateVerdict } from "./evaluate-states.ts";
 import {
   handleStateRequest,
   type CheckedLog,
@@ -173,7 +173,7 @@ export class MemberCheck {
       const isComparable = response.stateVersion === stateVersion && response.digest !== undefined;
       if (isComparable) digests.set(node, response.digest);
     }
-    const verdict = judgeStates(membership, digests);
+    const verdict = evaluateStates(membership, digests);
     onVerdict({ index, verdict, digests });
     if (verdict.type !== "diverged") return;
     const agreed = { stateVersion, index, agreedDigest: verdict.digest };

@@ -2,8 +2,8 @@ import { DiskError, diskErrorOf } from "@hearth/errors";
 import type { Directory, DiskSpace } from "./directory.ts";
 
 /**
- * The minimum free disk space, below which proposals are refused. On disks smaller than 10 GiB, the
- * minimum is 5% of the disk instead. We keep this reserve because even compacting the log needs
+ * The minimum free disk space, below which proposals are rejected. On disks smaller than 10 GiB,
+ * the minimum is 5% of the disk instead. We keep this reserve because even compacting the log needs
  * some free space.
  */
 const MIN_FREE_BYTES = 512 * 1024 * 1024;

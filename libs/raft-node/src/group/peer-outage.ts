@@ -17,9 +17,9 @@ export type Sighting =
   | "led"
   /** The node runs, and waits for a leader. */
   | "waiting"
-  /** The node is damaged, its port is closed, or its name does not exist. */
+  /** The node is corrupt, its port is closed, or its name does not exist. */
   | "down"
-  /** The node is still opening its files, or did not answer for a reason that may be ours. */
+  /** The node is still opening its files, or did not respond for a reason that may be ours. */
   | "unknown";
 
 export interface GroupSightings {

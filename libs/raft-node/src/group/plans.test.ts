@@ -136,7 +136,7 @@ describe("a joining node", () => {
     });
   });
 
-  it("gets the same id if it repeats its request", () => {
+  it("gets the same id if it retries its request", () => {
     expect(planJoin(facts(), { name: "c", nodeId: "c/41" })).toEqual({ type: "known", nodeId: "c/41" });
   });
 

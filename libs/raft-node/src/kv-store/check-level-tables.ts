@@ -36,23 +36,23 @@ interface BlockHandle {
  *
  * A truncated table is not treated as an error either, because it may be a harmless leftover from a
  * full disk or a killed process. LevelDB deletes such leftovers when it opens the store. The store
- * is damaged only if a truncated table still exists after that.
+ * is corrupt only if a truncated table still exists after that.
  *
  * @returns the file names of the truncated tables.
- * @throws {KvUnreadableError} if a table is damaged in any other way. The message names the file.
+ * @throws {KvUnreadableError} if a table is corrupt in any other way. The message names the file.
  */
 export async function checkLevelTables(directory: string): Promise<string[]> {
   const torn: string[] = [];
   for (const name of await tableNames(directory)) {
     const problem = tableProblem(await readFile(join(directory, name)));
     if (problem === TOO_SHORT || problem === NO_FOOTER) torn.push(name);
-    else if (problem !== undefined) throw damagedTable(name, problem);
+    else if (problem !== undefined) throw corruptTable(name, problem);
   }
   return torn;
 }
 
-export function damagedTable(name: string, problem: string): KvUnreadableError {
-  return new KvUnreadableError(`damaged LevelDB table: file=${name} problem=${problem}`);
+export function corruptTable(name: string, problem: string): KvUnreadableError {
+  return new KvUnreadableError(`corrupt LevelDB table: file=${name} problem=${problem}`);
 }
 
 /** Describes what is wrong with a table, or returns undefined if it is intact. */

@@ -141,7 +141,7 @@ describe("tables of a LevelDB store", () => {
     await expect(openLevelStore(directory)).rejects.toBeInstanceOf(KvUnreadableError);
   });
 
-  it.each([0, 47, 48, 1_000])("are refused when truncated to %d bytes", async (length) => {
+  it.each([0, 47, 48, 1_000])("are rejected when truncated to %d bytes", async (length) => {
     const path = await storeWithTable();
     const table = await readFile(path);
     expect(tableProblem(table.subarray(0, length))).toMatch(/short|footer/);
@@ -188,7 +188,7 @@ describe("FaultyKvDisk", () => {
     }
   });
 
-  it("refuses all writes after a failed one", async () => {
+  it("rejects all writes after a failed one", async () => {
     const disk = new FaultyKvDisk(seededRandom(7));
     const store = disk.open();
     disk.failAfter(1);

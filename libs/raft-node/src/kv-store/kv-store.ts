@@ -49,7 +49,7 @@ export class KvWriteError extends Error {
 /** Thrown when another process has the store open. */
 export class KvLockedError extends FailedPreconditionError {}
 
-/** Thrown when the store's files are damaged or LevelDB cannot read them. */
+/** Thrown when the store's files are corrupt or LevelDB cannot read them. */
 export class KvUnreadableError extends Error {
   override readonly name = "KvUnreadableError";
 }

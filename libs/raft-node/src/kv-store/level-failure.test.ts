@@ -21,7 +21,7 @@ describe("levelDiskError", () => {
 
   it.each([
     { name: "a missing file", error: levelError("IO error: /a/1.ldb: No such file or directory") },
-    { name: "damaged data", error: levelError("Corruption: bad block", "LEVEL_CORRUPTION") },
+    { name: "corrupt data", error: levelError("Corruption: bad block", "LEVEL_CORRUPTION") },
     { name: "a value that is not an error", error: "no" },
   ])("returns undefined for $name", ({ error }) => {
     expect(levelDiskError(error)).toBeUndefined();

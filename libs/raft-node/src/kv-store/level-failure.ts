@@ -40,7 +40,7 @@ export class LevelDiskError extends Error {
 /**
  * Converts a LevelDB I/O error to a {@link LevelDiskError}, or returns undefined if the error is
  * not a disk problem. A missing file does not count as a disk problem, because it means that the
- * store itself is damaged.
+ * store itself is corrupt.
  */
 export function levelDiskError(error: unknown): LevelDiskError | undefined {
   if (!(error instanceof Error) || Reflect.get(error, "code") !== "LEVEL_IO_ERROR") return undefined;

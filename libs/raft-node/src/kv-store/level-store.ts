@@ -1,7 +1,7 @@
 import { Level } from "level";
 import { readdir } from "node:fs/promises";
-import { allowance } from "@hearth/runtime";
-import { checkLevelTables, damagedTable } from "./check-level-tables.ts";
+import { scaledLimit } from "@hearth/runtime";
+import { checkLevelTables, corruptTable } from "./check-level-tables.ts";
 import {
   type KvEntry,
   type KvRange,
@@ -31,13 +31,13 @@ const WRITE_BUFFER_BYTES = 64 * 1024 * 1024;
  * because the values are either already compressed or too small to benefit.
  *
  * @throws {KvLockedError} if another process has the store open.
- * @throws {KvUnreadableError} if LevelDB cannot read its files, or a table is damaged.
+ * @throws {KvUnreadableError} if LevelDB cannot read its files, or a table is corrupt.
  * @throws a system error with `code` and `path` if the disk fails. This does not imply that the
- *   files are damaged.
+ *   files are corrupt.
  */
 export async function openLevelStore(
   directory: string,
-  options: LevelStoreOptions = { writeBufferBytes: allowance(WRITE_BUFFER_BYTES) },
+  options: LevelStoreOptions = { writeBufferBytes: scaledLimit(WRITE_BUFFER_BYTES) },
 ): Promise<KvStore> {
   const torn = await checkLevelTables(directory);
   const settings = {
@@ -56,7 +56,7 @@ export async function openLevelStore(
   const [stillThere] = await existingNames(directory, torn);
   if (stillThere === undefined) return store;
   await store[Symbol.asyncDispose]();
-  throw damagedTable(stillThere, "truncated");
+  throw corruptTable(stillThere, "truncated");
 }
 
 /**

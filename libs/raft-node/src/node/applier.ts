@@ -138,7 +138,7 @@ export class Applier<Result> {
     this.#target = Math.max(this.#target, position.index);
     this.#isPaused = false;
     this.#isLoading = false;
-    this.#answerReads();
+    this.#serveReads();
     this.#apply();
   }
 
@@ -224,7 +224,7 @@ export class Applier<Result> {
       this.#advance(entry);
       waiter?.done({ type: "unknown", reason: "another entry replaced it" });
     }
-    this.#answerReads();
+    this.#serveReads();
     return !this.#isPaused && !this.#hasStopped;
   }
 
@@ -241,7 +241,7 @@ export class Applier<Result> {
     this.#deps.events.onCorrupt(`cannot read back an acknowledged entry: index=${index}`);
   }
 
-  #answerReads(): void {
+  #serveReads(): void {
     if (this.#reads.length === 0) return;
     const { index } = this.#applied;
     const due = this.#reads.filter((read) => read.index <= index);

@@ -17,8 +17,8 @@ export interface NodeDisk {
    */
   writeLog(change: LogChange, done: Done): void;
   /**
-   * Persists the term, the vote and the witness (the last acknowledged log position). `done` is
-   * called once they are on disk. Calls must not overlap.
+   * Persists the term, the vote and the durable index (the last acknowledged log position). `done`
+   * is called once they are on disk. Calls must not overlap.
    */
   writeHardState(state: HardFacts, done: Done): void;
   /** Removes all entries up to and including `start`. */

@@ -3,7 +3,7 @@ import {
   RaftCore,
   type Alarm,
   type Append,
-  type ChangeRefusal,
+  type ChangeRejection,
   type LogEntry,
   type LogPosition,
   type Membership,
@@ -15,7 +15,7 @@ import {
   type RaftStart,
   type RaftStatus,
   type Ready,
-  type TransferRefusal,
+  type TransferRejection,
 } from "@hearth/raft";
 
 import type { StateMachine } from "../replicated-log/replicated-log.ts";
@@ -71,9 +71,9 @@ export type ReadResult =
   | { readonly type: "confirmed"; readonly index: number }
   | { readonly type: "failed"; readonly reason: string };
 
-type ProposalAnswer<Result> =
+type ProposalCompletion<Result> =
   | ProposalResult<Result>
-  | { readonly type: "refused"; readonly reason: "not-leader" | "transferring" | "too-much-uncommitted" };
+  | { readonly type: "rejected"; readonly reason: "not-leader" | "transferring" | "too-much-uncommitted" };
 
 /**
  * A read fails instead of waiting if the applied index is more than this many entries behind the
@@ -174,10 +174,10 @@ export class RaftNode<Result> {
     this.#input(() => this.#core.step({ type: "install-snapshot", from, to: nodeId, term, snapshot }));
   }
 
-  propose(payload: Uint8Array, done: (answer: ProposalAnswer<Result>) => void): void {
+  propose(payload: Uint8Array, done: (completion: ProposalCompletion<Result>) => void): void {
     this.#input(() => {
       const outcome = this.#core.propose(payload);
-      if (outcome.type === "refused") done(outcome);
+      if (outcome.type === "rejected") done(outcome);
       else this.#applier.awaitEntry(outcome.index, { term: outcome.term, done });
     });
   }
@@ -190,17 +190,17 @@ export class RaftNode<Result> {
   read(done: (result: ReadResult) => void): void {
     this.#input(() => {
       const readId = ++this.#lastReadId;
-      const refusal = this.#core.readIndex(readId);
-      if (refusal === undefined) this.#reads.set(readId, done);
-      else done({ type: "failed", reason: refusal });
+      const rejection = this.#core.readIndex(readId);
+      if (rejection === undefined) this.#reads.set(readId, done);
+      else done({ type: "failed", reason: rejection });
     });
   }
 
-  changeMembership(target: MembershipTarget): number | ChangeRefusal {
+  changeMembership(target: MembershipTarget): number | ChangeRejection {
     return this.#input(() => this.#core.changeMembership(target));
   }
 
-  transfer(target: NodeId): TransferRefusal | undefined {
+  transfer(target: NodeId): TransferRejection | undefined {
     return this.#input(() => this.#core.transfer(target));
   }
 

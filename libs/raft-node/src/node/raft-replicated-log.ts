@@ -1,7 +1,7 @@
 import { commandLine } from "@hearth/config";
 import { diskErrorOf, ResourceExhaustedError, RETRY_AFTER_MS, UnavailableError } from "@hearth/errors";
 import { defaultRaftSettings, type Alarm, type LogEntry, type RaftStatus } from "@hearth/raft";
-import { allowance, untilAborted, type Clock, type Random } from "@hearth/runtime";
+import { scaledLimit, untilAborted, type Clock, type Random } from "@hearth/runtime";
 
 import { markDiverged } from "../replicated-log/divergence-mark.ts";
 import type { HardState } from "../replicated-log/hard-state.ts";
@@ -101,7 +101,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
 
   /**
    * Reads the node's files and starts the node. By the time the promise resolves, a node without
-   * peers has become leader and applied its whole log. If the files are damaged, the node's role is
+   * peers has become leader and applied its whole log. If the files are corrupt, the node's role is
    * set to `corrupt` and no error is thrown.
    *
    * @throws {KvLockedError} if another process is using the files.
@@ -130,18 +130,18 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
     const node = this.#runningNode();
     if (this.#hold !== undefined) throw new ResourceExhaustedError(this.#hold, { retryAfterMs: 10_000 });
     const outcome = new Promise<Result>((resolve, reject) => {
-      node.propose(command, (answer) => {
-        switch (answer.type) {
+      node.propose(command, (completion) => {
+        switch (completion.type) {
           case "applied":
-            return resolve(answer.result);
+            return resolve(completion.result);
           case "unknown":
             return reject(
               new UnavailableError(
-                `the outcome is unknown, retry with the same request id: ${answer.reason}`,
+                `the outcome is unknown, retry with the same request id: ${completion.reason}`,
               ),
             );
-          case "refused":
-            return reject(this.#refusal(answer.reason));
+          case "rejected":
+            return reject(this.#proposalError(completion.reason));
         }
       });
     });
@@ -200,14 +200,14 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   }
 
   /**
-   * Temporarily refuses proposals, using `reason` as the error message. Pass undefined to accept
+   * Temporarily rejects proposals, using `reason` as the error message. Pass undefined to accept
    * proposals again. Reads and snapshots are not affected.
    */
   hold(reason: string | undefined): void {
     this.#hold = reason;
   }
 
-  /** Whether proposals are refused, either temporarily or because the disk failed. */
+  /** Whether proposals are rejected, either temporarily or because the disk failed. */
   get isHeld(): boolean {
     return this.#hold !== undefined || this.#isCutOffFromDisk;
   }
@@ -272,12 +272,12 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
 
   async #run(storage: OpenStorage): Promise<void> {
     const { hardStateFile, snapshot, start, end } = storage;
-    // The witness records the last entry that this node has acknowledged. Once the node is running,
-    // it may acknowledge any entry that is already in its log, so we first move the witness to the
-    // end of the log.
-    const hardState = { ...storage.hardState, witness: end };
+    // The durable index records the last entry that this node has acknowledged. Once the node is
+    // running, it may acknowledge any entry that is already in its log, so we first move the
+    // durable index to the end of the log.
+    const hardState = { ...storage.hardState, durable: end };
     const { clock, random, stateMachine, observer, network } = this.#deps;
-    const cachedBytes = allowance(defaultRaftSettings.cachedBytes);
+    const cachedBytes = scaledLimit(defaultRaftSettings.cachedBytes);
     const entries = await entriesAtStart(storage, cachedBytes);
     // The sequence number of this write is never reused, so we also use it as the node's boot ID
     // below.
@@ -378,7 +378,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
     return this.#node;
   }
 
-  #refusal(reason: "not-leader" | "transferring" | "too-much-uncommitted"): Error {
+  #proposalError(reason: "not-leader" | "transferring" | "too-much-uncommitted"): Error {
     if (reason === "too-much-uncommitted") {
       const { maxUncommittedBytes } = defaultRaftSettings;
       return new ResourceExhaustedError(
@@ -426,13 +426,13 @@ async function entriesAtStart({ log, start }: OpenStorage, cachedBytes: number):
 }
 
 function problemOf({ reason, detail }: { reason: RefusalReason; detail?: string | undefined }): string {
-  return `the metastore's files are damaged: reason=${reason}${detail === undefined ? REMEDY : ` ${detail}`}`;
+  return `the metastore's files are corrupt: reason=${reason}${detail === undefined ? REMEDY : ` ${detail}`}`;
 }
 
 const REMEDY =
   "; stop this node, move the folders of -metastore.raft.dir and -metastore.raft.snapshots-dir away and start it again. If it has no peers, then run " +
   `'${commandLine("rebuild-index")}' (docs/operations/backup-and-recovery.md)`;
 
-function factsOf({ term, vote, witness }: HardState): Omit<HardState, "identity"> {
-  return { term, vote, witness };
+function factsOf({ term, vote, durable }: HardState): Omit<HardState, "identity"> {
+  return { term, vote, durable };
 }

@@ -30,18 +30,18 @@ interface Batch {
 
 /**
  * Writes a node's changes to disk in the order that crash recovery relies on. The hard state
- * includes the position of the last acknowledged entry, and we call this position the *witness*.
- * Each batch goes through these steps:
+ * includes the position of the last acknowledged entry, and we call this position the *durable
+ * index*. Each batch goes through these steps:
  *
- * 1. If the batch truncates entries at or before the witness, move the witness back.
+ * 1. If the batch truncates entries at or before the durable index, move that index back.
  * 2. Apply the truncation and append the new entries in one atomic log write.
- * 3. Write the new witness, together with the term and vote.
+ * 3. Write the new durable index, together with the term and vote.
  * 4. Report the batch as persisted.
  *
  * Writes that arrive while a batch is in progress are collected into the next batch (group commit
  * without a timer). Step 3 of one batch can overlap with step 2 of the next.
  *
- * When a snapshot replaces the log, step 1 moves the witness to the snapshot's position. The
+ * When a snapshot replaces the log, step 1 moves the durable index to the snapshot's position. The
  * snapshot is already on disk and verified, so after a crash the node can restart from the snapshot
  * no matter what is left of the log.
  */
@@ -51,7 +51,7 @@ export class WritePipeline {
   readonly #nowMs: () => number;
   #term: number;
   #vote: NodeId | undefined;
-  #witness: HardFacts["witness"];
+  #durable: HardFacts["durable"];
   #firstIndex: number;
   #lastIndex: number;
   /** The next batch, which is still collecting incoming writes. */
@@ -59,7 +59,7 @@ export class WritePipeline {
   /** The batch that is currently being written to the log. */
   #current: Batch | undefined;
   /** The batch whose log write has finished and whose hard state is now being written. */
-  #witnessed: Batch | undefined;
+  #finishing: Batch | undefined;
   #isHardBusy = false;
   /**
    * Whether `#current` has been written to the log and is waiting for its turn to write the hard
@@ -81,7 +81,7 @@ export class WritePipeline {
     this.#nowMs = deps.nowMs;
     this.#term = from.term;
     this.#vote = from.vote;
-    this.#witness = from.witness;
+    this.#durable = from.durable;
     this.#firstIndex = from.firstIndex;
     this.#lastIndex = from.lastIndex;
   }
@@ -99,7 +99,7 @@ export class WritePipeline {
   }
 
   get #oldest(): Batch | undefined {
-    return this.#witnessed ?? this.#current ?? this.#pending;
+    return this.#finishing ?? this.#current ?? this.#pending;
   }
 
   /**
@@ -143,22 +143,23 @@ export class WritePipeline {
 
   /**
    * Starts writing a batch. If the batch truncates acknowledged entries or installs a snapshot, we
-   * update the witness (the last acknowledged log position) before changing the log.
+   * update the durable index (the last acknowledged log position) before changing the log.
    */
   #begin(batch: Batch): void {
     const { snapshot, truncateAfter } = batch;
-    const witness = snapshot?.position ?? truncateAfter;
-    if (!witness || (!snapshot && witness.index >= this.#witness.index)) {
+    const durable = snapshot?.position ?? truncateAfter;
+    if (!durable || (!snapshot && durable.index >= this.#durable.index)) {
       this.#writeLog(batch);
       return;
     }
     if (this.#isHardBusy) {
-      // The previous batch is still writing its witness (the position of the last acknowledged
-      // entry). Wait for that write to finish, so that it cannot overwrite this batch's witness.
+      // The previous batch is still writing its durable index (the position of the last
+      // acknowledged entry). Wait for that write to finish, so that it cannot overwrite this
+      // batch's durable index.
       this.#whenHardIsFree = () => this.#begin(batch);
       return;
     }
-    this.#writeHard(batch, witness, () => this.#writeLog(batch));
+    this.#writeHard(batch, durable, () => this.#writeLog(batch));
   }
 
   #whenHardIsFree: (() => void) | undefined;
@@ -201,7 +202,7 @@ export class WritePipeline {
   }
 
   /**
-   * Completes a batch by writing the hard state: the term, the vote and the witness (the last
+   * Completes a batch by writing the hard state: the term, the vote and the durable index (the last
    * acknowledged log position). Meanwhile, the next batch can start writing to the log.
    */
   #finish(batch: Batch): void {
@@ -212,9 +213,9 @@ export class WritePipeline {
       this.#pump();
       return;
     }
-    this.#witnessed = batch;
-    this.#writeHard(batch, last ?? this.#witness, () => {
-      this.#witnessed = undefined;
+    this.#finishing = batch;
+    this.#writeHard(batch, last ?? this.#durable, () => {
+      this.#finishing = undefined;
       this.#events.onWritten(batch.entries, batch.startMs);
       this.#events.onPersisted(batch.seq);
     });
@@ -225,14 +226,14 @@ export class WritePipeline {
     return hard !== undefined && (hard.term !== this.#term || hard.vote !== this.#vote);
   }
 
-  #writeHard(batch: Batch, witness: HardFacts["witness"], then: () => void): void {
+  #writeHard(batch: Batch, durable: HardFacts["durable"], then: () => void): void {
     this.#isHardBusy = true;
     if (batch.hard) {
       this.#term = batch.hard.term;
       this.#vote = batch.hard.vote;
     }
-    this.#witness = { index: witness.index, chain: witness.chain };
-    const facts = { term: this.#term, vote: this.#vote, witness: this.#witness };
+    this.#durable = { index: durable.index, chain: durable.chain };
+    const facts = { term: this.#term, vote: this.#vote, durable: this.#durable };
     this.#disk.writeHardState(facts, (error) => {
       if (error !== undefined) return this.#fail("writing the hard state failed", error);
       this.#isHardBusy = false;

@@ -7,7 +7,7 @@ import { SimulatedNode } from "../../test/support/simulated-node.ts";
 
 /**
  * System error codes that indicate a problem with accessing the disk, and do not imply that the
- * files are damaged.
+ * files are corrupt.
  */
 const ERRNOS = ["EACCES", "EROFS", "ENOSPC", "EDQUOT", "EMFILE", "ENOTDIR", "EIO", "ENAMETOOLONG"] as const;
 
@@ -30,11 +30,11 @@ describe("starting while the disk fails", () => {
       const files = (): string[][] => [node.directory.names(), node.snapshots.names()];
       const before = files();
       node.boot();
-      node[folder].refuse(errno);
+      node[folder].reject(errno);
       const failure = await node.log.start().catch((error: unknown) => error);
       expect(diskErrorOf(failure, folder)).toMatchObject({ errno });
       expect(node.problems).toEqual([]);
-      node[folder].refuse();
+      node[folder].reject();
       expect(files()).toEqual(before);
       node.boot();
       await node.log.start();
@@ -46,7 +46,7 @@ describe("starting while the disk fails", () => {
 
 describe("a disk that fails a running node", () => {
   it.each(ERRNOS)(
-    "with %s: the node refuses writes, answers reads, and continues after a restart",
+    "with %s: the node rejects writes, serves reads, and continues after a restart",
     async (errno) => {
       const node = new SimulatedNode(seededRandom(2));
       await node.log.start();
@@ -84,7 +84,7 @@ describe("diskProblem", () => {
 
   it.each(ERRNOS)("reports %s together with the folder", async (errno) => {
     const disk = await folder();
-    disk.refuse(errno);
+    disk.reject(errno);
     const problem = await diskProblem(disk.open(), own);
     expect(problem).toBeInstanceOf(DiskError);
     expect(problem?.report).toContain("/data");

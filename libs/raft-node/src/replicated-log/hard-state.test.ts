@@ -14,7 +14,7 @@ const state = (term: number): HardState => ({
   identity,
   term,
   vote: term % 2 === 0 ? undefined : "a/0",
-  witness: { index: term * 10, chain: 0xffff_0000 + term },
+  durable: { index: term * 10, chain: 0xffff_0000 + term },
 });
 
 async function written(disk: FaultyDirectory, lastTerm: number): Promise<void> {
@@ -39,20 +39,20 @@ describe("the hard state", () => {
     expect(await found(disk)).toEqual(state(count));
   });
 
-  it("survives damage to any single page", async () => {
+  it("survives corruption of any single page", async () => {
     for (let page = 0; page < 4; page++) {
       const disk = new FaultyDirectory(seededRandom(1));
       await written(disk, 5);
-      disk.damage(HARD_STATE_FILE, (page * PAGE_BYTES + 17) * 8);
+      disk.corrupt(HARD_STATE_FILE, (page * PAGE_BYTES + 17) * 8);
       expect(await found(disk)).toEqual(state(5));
     }
   });
 
-  it("is damaged if no page is intact", async () => {
+  it("is corrupt if no page is intact", async () => {
     const disk = new FaultyDirectory(seededRandom(1));
     await written(disk, 5);
-    for (let page = 0; page < 4; page++) disk.damage(HARD_STATE_FILE, (page * PAGE_BYTES + 17) * 8);
-    expect(await found(disk)).toBe("damaged");
+    for (let page = 0; page < 4; page++) disk.corrupt(HARD_STATE_FILE, (page * PAGE_BYTES + 17) * 8);
+    expect(await found(disk)).toBe("corrupt");
   });
 
   it("is either the old or the new one after a torn write", async () => {

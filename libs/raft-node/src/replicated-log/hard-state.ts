@@ -7,12 +7,12 @@ import type { Stored } from "./log-store.ts";
 
 /**
  * The data that a node must never lose: its term, its vote, and the position of the last log entry
- * it acknowledged, which we call the *witness*. LevelDB can silently lose entries if its files are
- * damaged, and comparing the log with the witness detects such a loss.
+ * it acknowledged, which we call the *durable index*. LevelDB can silently lose entries if its
+ * files are corrupt, and comparing the log with the durable index detects such a loss.
  *
  * The file consists of two pairs of pages, and the two pages in a pair are identical. Each update
  * overwrites the older pair, so a torn write leaves the previous state intact. If a single page is
- * damaged, the other page in its pair can still be read.
+ * corrupt, the other page in its pair can still be read.
  */
 export interface HardState {
   readonly identity: Identity;
@@ -20,7 +20,7 @@ export interface HardState {
   /** The ID of the node that this node voted for in `term`, or undefined if it has not voted. */
   readonly vote: string | undefined;
   /** The position of the last entry that this node acknowledged. The entry's term is not stored. */
-  readonly witness: Omit<LogPosition, "term">;
+  readonly durable: Omit<LogPosition, "term">;
 }
 
 export const HARD_STATE_FILE = "hard-state";
@@ -38,7 +38,7 @@ export class HardStateFile implements AsyncDisposable {
   }
 
   /**
-   * Opens and reads the hard state file. Returns `absent` if the file does not exist, or `damaged`
+   * Opens and reads the hard state file. Returns `absent` if the file does not exist, or `corrupt`
    * if none of its pages is intact.
    */
   static async open(directory: Directory): Promise<Stored<{ state: HardState; file: HardStateFile }>> {
@@ -47,7 +47,7 @@ export class HardStateFile implements AsyncDisposable {
     await using opened = new AsyncDisposableStack();
     opened.use(file);
     const found = newestPage(await file.readAt(0, PAGE_COUNT * PAGE_BYTES));
-    if (!found) return { type: "damaged" };
+    if (!found) return { type: "corrupt" };
     opened.move();
     const value = { state: found.state, file: new HardStateFile(file, found.sequence) };
     return { type: "valid", value };
@@ -110,8 +110,8 @@ export function encodePage(state: HardState, sequence: number): Uint8Array {
   encodeIdentity(state.identity, out);
   out.integer(state.term);
   out.string(state.vote ?? "");
-  out.integer(state.witness.index);
-  out.uint32(state.witness.chain);
+  out.integer(state.durable.index);
+  out.uint32(state.durable.chain);
   const page = new Uint8Array(PAGE_BYTES);
   page.set(out.written(), 4);
   new DataView(page.buffer).setUint32(0, crc32(page.subarray(4)));
@@ -135,6 +135,6 @@ function decodePage(page: Uint8Array): Page | undefined {
   const identity = decodeIdentity(reader);
   const term = reader.integer();
   const vote = reader.string();
-  const witness = { index: reader.integer(), chain: reader.uint32() };
-  return { sequence, state: { identity, term, vote: vote === "" ? undefined : vote, witness } };
+  const durable = { index: reader.integer(), chain: reader.uint32() };
+  return { sequence, state: { identity, term, vote: vote === "" ? undefined : vote, durable } };
 }

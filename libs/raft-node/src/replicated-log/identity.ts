@@ -78,6 +78,6 @@ export function encodeIdentity(identity: Identity, out: ByteWriter): void {
  */
 export function decodeIdentity(bytes: ByteReader): Identity {
   const clusterId = bytes.string();
-  if (clusterId.length !== 2 * CLUSTER_ID_BYTES) throw new DataLossError("the cluster id is damaged");
+  if (clusterId.length !== 2 * CLUSTER_ID_BYTES) throw new DataLossError("the cluster id is corrupt");
   return { clusterId, nodeId: bytes.string() };
 }

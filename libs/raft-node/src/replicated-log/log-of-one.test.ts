@@ -59,7 +59,7 @@ describe("the log of a single node", () => {
     expect(commits).toBeLessThanOrEqual(2);
   });
 
-  it("answers reads with the applied index", async () => {
+  it("serves reads with the applied index", async () => {
     const node = await startedNode();
     await node.propose("command");
     expect(await node.readIndex()).toBe(3);
@@ -95,7 +95,7 @@ describe("the log of a single node", () => {
     await expect(node.propose("later")).resolves.toBeGreaterThan(0);
   });
 
-  it("refuses proposals while it is on hold, with the reason, but answers reads", async () => {
+  it("rejects proposals while it is on hold, with the reason, but serves reads", async () => {
     const node = await startedNode();
     node.log.hold("the disk is full");
     await expect(node.propose("a")).rejects.toMatchObject({
@@ -164,7 +164,7 @@ describe("the log of a single node", () => {
     expect(node.kv.entries(entryRange).map(([key]) => key[8])).toEqual([2, 3, 4]);
   });
 
-  it("refuses proposals after it was closed, and keeps all earlier ones", async () => {
+  it("rejects proposals after it was closed, and keeps all earlier ones", async () => {
     const node = await startedNode();
     const last = node.propose("last");
     await node.log[Symbol.asyncDispose]();

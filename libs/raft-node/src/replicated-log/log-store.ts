@@ -28,7 +28,7 @@ const RANGE_BYTES = 4 * 1024 * 1024;
 /** Result of reading a stored value. */
 export type Stored<T> =
   | { readonly type: "absent" }
-  | { readonly type: "damaged" }
+  | { readonly type: "corrupt" }
   | { readonly type: "valid"; readonly value: T };
 
 export interface LogChange {
@@ -187,9 +187,9 @@ function unseal<T>(bytes: Uint8Array | undefined, read: (content: ByteReader) =>
   try {
     const reader = new ByteReader(bytes);
     const crc = reader.uint32();
-    if (crc !== crc32(bytes.subarray(reader.offset))) return { type: "damaged" };
+    if (crc !== crc32(bytes.subarray(reader.offset))) return { type: "corrupt" };
     return { type: "valid", value: read(reader) };
   } catch {
-    return { type: "damaged" };
+    return { type: "corrupt" };
   }
 }

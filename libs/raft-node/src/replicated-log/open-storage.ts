@@ -106,7 +106,7 @@ interface ExaminedStorage {
   readonly plan: RecoveryPlan;
   readonly log: LogStore;
   readonly hardState: Stored<HardState>;
-  /** The open hard state file, or undefined if the hard state is missing or damaged. */
+  /** The open hard state file, or undefined if the hard state is missing or corrupt. */
   readonly hardStateFile: HardStateFile | undefined;
   /**
    * The identity stored in the hard state. If there is no valid hard state, this is the identity
@@ -256,8 +256,8 @@ async function carryOut(
     const identity = (await deps.firstIdentity?.()) ?? examined.identity;
     const snapshot = bootstrapPosition(identity);
     // Write the hard state first. If a crash left the other files without a hard state, the next
-    // startup would treat the storage as damaged.
-    const hardState: HardState = { identity, term: 0, vote: undefined, witness: snapshot };
+    // startup would treat the storage as corrupt.
+    const hardState: HardState = { identity, term: 0, vote: undefined, durable: snapshot };
     const hardStateFile = await HardStateFile.create(deps.directory, hardState);
     await log.writeHead(identity, snapshot);
     return {
@@ -304,7 +304,7 @@ async function readLog(
   const follower = new ChainFollower({
     start: start.type === "valid" ? start.value : undefined,
     snapshot,
-    witnessIndex: hardState.type === "valid" ? hardState.value.witness.index : 0,
+    durableIndex: hardState.type === "valid" ? hardState.value.durable.index : 0,
   });
   for await (const { index, entry } of log.entries(0)) if (!follower.add(index, entry)) break;
   const { hasEntries, ...chain } = follower.findings();
@@ -356,7 +356,7 @@ async function loadWhole(
     return header;
   } catch (error) {
     // An I/O error, another version or a lack of memory does not mean that the snapshot is corrupt.
-    // Skipping a good snapshot would make the log appear damaged.
+    // Skipping a good snapshot would make the log appear corrupt.
     const failure = diskErrorOf(error, "the metastore's snapshots");
     if (failure) throw failure;
     if (error instanceof FailedPreconditionError) throw error;

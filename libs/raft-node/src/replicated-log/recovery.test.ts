@@ -10,7 +10,7 @@ const identity = firstIdentity({ name: "test", peers: ["node"], nodeName: "node"
 const foreign: Identity = { ...identity, clusterId: "f".repeat(32) };
 const bootstrap = bootstrapPosition(identity);
 
-/** The undamaged log entries, with indexes 2 through 10. */
+/** The intact log entries, with indexes 2 through 10. */
 const entries: LogEntry[] = [];
 for (let before: LogPosition = bootstrap; before.index < 10; before = entries.at(-1) ?? before) {
   entries.push(entryAfter(before, { term: 1, type: "command", payload: Uint8Array.of(before.index) }));
@@ -23,22 +23,22 @@ function at(index: number): LogPosition {
 
 /** Describes what a node finds on its disk at startup. By default, everything is intact. */
 interface Disk {
-  readonly hardState?: "absent" | "damaged";
-  readonly witness?: number;
-  readonly witnessChain?: number;
+  readonly hardState?: "absent" | "corrupt";
+  readonly durableIndex?: number;
+  readonly durableChain?: number;
   readonly snapshot?: number;
   readonly snapshotIdentity?: Identity;
   readonly hasSnapshotFiles?: boolean;
   readonly log?: "empty";
   readonly logIdentity?: Stored<Identity>;
   /**
-   * The stored start position of the log (the index just before the first entry), or "damaged" if
+   * The stored start position of the log (the index just before the first entry), or "corrupt" if
    * the position is unreadable.
    */
-  readonly start?: number | "damaged";
+  readonly start?: number | "corrupt";
   /** The indexes of the log entries that are on disk. */
   readonly present?: readonly number[];
-  readonly damaged?: readonly number[];
+  readonly corrupt?: readonly number[];
   readonly nodeName?: string;
   readonly hasDiverged?: boolean;
 }
@@ -51,18 +51,18 @@ function* entriesOf(disk: Disk): Generator<{ index: number; entry: LogEntry | un
     const entry = entries[index - 2];
     yield {
       index,
-      entry: entry && disk.damaged?.includes(index) ? { ...entry, payload: Uint8Array.of(99) } : entry,
+      entry: entry && disk.corrupt?.includes(index) ? { ...entry, payload: Uint8Array.of(99) } : entry,
     };
   }
 }
 
 function plan(disk: Disk): RecoveryPlan {
-  const witnessIndex = disk.witness ?? 8;
+  const durableIndex = disk.durableIndex ?? 8;
   const snapshot = at(disk.snapshot ?? 1);
   const isEmpty = disk.log === "empty";
-  const start = isEmpty || disk.start === "damaged" ? undefined : at(disk.start ?? 1);
+  const start = isEmpty || disk.start === "corrupt" ? undefined : at(disk.start ?? 1);
   const noEntries = { ...disk, present: [] };
-  const follower = new ChainFollower({ start, snapshot, witnessIndex });
+  const follower = new ChainFollower({ start, snapshot, durableIndex });
   for (const { index, entry } of entriesOf(isEmpty ? noEntries : disk))
     if (!follower.add(index, entry)) break;
   const chain = follower.findings();
@@ -70,7 +70,7 @@ function plan(disk: Disk): RecoveryPlan {
     identity,
     term: 1,
     vote: undefined,
-    witness: { index: witnessIndex, chain: disk.witnessChain ?? at(witnessIndex).chain },
+    durable: { index: durableIndex, chain: disk.durableChain ?? at(durableIndex).chain },
   };
   const absent = { type: "absent" } as const;
   return planRecovery({
@@ -82,7 +82,7 @@ function plan(disk: Disk): RecoveryPlan {
     snapshot,
     log: {
       identity: isEmpty ? absent : (disk.logIdentity ?? { type: "valid", value: identity }),
-      start: isEmpty ? absent : start ? { type: "valid", value: start } : { type: "damaged" },
+      start: isEmpty ? absent : start ? { type: "valid", value: start } : { type: "corrupt" },
       hasEntries: chain.hasEntries,
       chain,
     },
@@ -93,26 +93,26 @@ describe("the recovery table", () => {
   it.each<{ name: string; disk: Disk; end: number; moveStart?: number }>([
     { name: "an intact log, including unacknowledged entries", disk: {}, end: 10 },
     {
-      name: "a damaged entry after the witness, which is removed with all later ones",
-      disk: { damaged: [9] },
+      name: "a corrupt entry after the durable index, which is removed with all later ones",
+      disk: { corrupt: [9] },
       end: 8,
     },
     {
-      name: "a gap after the witness, and removes all later entries",
+      name: "a gap after the durable index, and removes all later entries",
       disk: { present: [...range(2, 8), 10] },
       end: 8,
     },
-    { name: "the witness as the last entry", disk: { witness: 10 }, end: 10 },
+    { name: "a log that ends at the durable index", disk: { durableIndex: 10 }, end: 10 },
     { name: "a snapshot within the log", disk: { snapshot: 5 }, end: 10 },
     {
       name: "a log that starts after the snapshot",
       disk: { snapshot: 5, start: 5, present: range(6, 10) },
       end: 10,
     },
-    { name: "no acknowledged entry after the snapshot", disk: { snapshot: 8, damaged: [9] }, end: 8 },
+    { name: "no acknowledged entry after the snapshot", disk: { snapshot: 8, corrupt: [9] }, end: 8 },
     {
-      name: "damage before the snapshot, which only affects trailing entries",
-      disk: { snapshot: 5, damaged: [3] },
+      name: "corruption before the snapshot, which only affects trailing entries",
+      disk: { snapshot: 5, corrupt: [3] },
       end: 10,
       moveStart: 5,
     },
@@ -123,26 +123,26 @@ describe("the recovery table", () => {
       moveStart: 5,
     },
     {
-      name: "a damaged start of the log, if the entries after the snapshot are intact",
-      disk: { snapshot: 5, start: "damaged" },
+      name: "a corrupt start of the log, if the entries after the snapshot are intact",
+      disk: { snapshot: 5, start: "corrupt" },
       end: 10,
       moveStart: 5,
     },
     {
       name: "a hard state without a log, after a crash during the first start",
-      disk: { witness: 1, log: "empty" },
+      disk: { durableIndex: 1, log: "empty" },
       end: 1,
       moveStart: 1,
     },
     {
       name: "an empty log, if the snapshot covers all acknowledged entries",
-      disk: { witness: 8, snapshot: 8, log: "empty" },
+      disk: { durableIndex: 8, snapshot: 8, log: "empty" },
       end: 8,
       moveStart: 8,
     },
     {
       name: "a snapshot that replaces a log with a different history",
-      disk: { witness: 4, witnessChain: 1, snapshot: 8, start: 1, present: range(2, 4) },
+      disk: { durableIndex: 4, durableChain: 1, snapshot: 8, start: 1, present: range(2, 4) },
       end: 8,
       moveStart: 8,
     },
@@ -172,8 +172,8 @@ describe("the recovery table", () => {
       reason: "IDENTITY_DIFFERS",
     },
     {
-      name: "the log's identity is damaged",
-      disk: { logIdentity: { type: "damaged" } },
+      name: "the log's identity is corrupt",
+      disk: { logIdentity: { type: "corrupt" } },
       reason: "IDENTITY_DIFFERS",
     },
     {
@@ -191,7 +191,7 @@ describe("the recovery table", () => {
       disk: { hardState: "absent" },
       reason: "HARD_STATE_LOST",
     },
-    { name: "the hard state is damaged", disk: { hardState: "damaged" }, reason: "HARD_STATE_LOST" },
+    { name: "the hard state is corrupt", disk: { hardState: "corrupt" }, reason: "HARD_STATE_LOST" },
     {
       name: "the hard state is lost, but there is a snapshot",
       disk: { hardState: "absent", log: "empty", hasSnapshotFiles: true },
@@ -208,8 +208,8 @@ describe("the recovery table", () => {
       disk: { start: 5, present: range(6, 10), hasSnapshotFiles: true },
       reason: "SNAPSHOT_LOST",
     },
-    { name: "an acknowledged entry is damaged", disk: { damaged: [4] }, reason: "ACKED_LOG_LOST" },
-    { name: "the witness is damaged", disk: { damaged: [8] }, reason: "ACKED_LOG_LOST" },
+    { name: "an acknowledged entry is corrupt", disk: { corrupt: [4] }, reason: "ACKED_LOG_LOST" },
+    { name: "the entry at the durable index is corrupt", disk: { corrupt: [8] }, reason: "ACKED_LOG_LOST" },
     {
       name: "entries in the middle are missing",
       disk: { present: [2, 3, ...range(6, 10)] },
@@ -221,10 +221,14 @@ describe("the recovery table", () => {
       reason: "ACKED_LOG_LOST",
     },
     { name: "all entries are missing", disk: { present: [] }, reason: "ACKED_LOG_LOST" },
-    { name: "the witness does not match the log", disk: { witnessChain: 1 }, reason: "ACKED_LOG_LOST" },
     {
-      name: "the start of the log is damaged and the snapshot is lost",
-      disk: { start: "damaged", present: range(6, 10) },
+      name: "the chain at the durable index does not match the log",
+      disk: { durableChain: 1 },
+      reason: "ACKED_LOG_LOST",
+    },
+    {
+      name: "the start of the log is corrupt and the snapshot is lost",
+      disk: { start: "corrupt", present: range(6, 10) },
       reason: "ACKED_LOG_LOST",
     },
   ])("refuses if $name", ({ disk, reason }) => {

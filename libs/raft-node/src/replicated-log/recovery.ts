@@ -7,7 +7,7 @@ import type { Stored } from "./log-store.ts";
 
 /**
  * This module decides what a node does with the files that it finds at startup. If an acknowledged
- * entry may be missing, the node refuses to start rather than risk giving wrong answers.
+ * entry may be missing, the node refuses to start rather than risk giving wrong results.
  */
 
 export interface RecoveryFindings {
@@ -37,14 +37,14 @@ export interface LogFindings {
 export interface ChainFindings {
   /**
    * The position of the last entry that can be reached from the snapshot without hitting a missing
-   * or damaged entry.
+   * or corrupt entry.
    */
   readonly end: LogPosition;
   /**
    * The chain value (running checksum) of the last acknowledged entry, as found in the log. It is
    * undefined if that entry's index is outside `(snapshot, end]`.
    */
-  readonly chainAtWitness: number | undefined;
+  readonly chainAtDurableIndex: number | undefined;
   /**
    * Whether the entries at the start of the log form an intact chain that leads exactly to the
    * snapshot's position.
@@ -84,18 +84,18 @@ export function planRecovery(findings: RecoveryFindings): RecoveryPlan {
   switch (hardState.type) {
     case "absent":
       return logIsEmpty && !findings.hasSnapshotFiles ? { type: "first-boot" } : refuse("HARD_STATE_LOST");
-    case "damaged":
+    case "corrupt":
       return refuse("HARD_STATE_LOST");
     case "valid":
       break;
     default:
       return assertNever(hardState);
   }
-  const { identity, witness } = hardState.value;
+  const { identity, durable } = hardState.value;
   if (!hasOneIdentity(identity, findings, logIsEmpty)) return refuse("IDENTITY_DIFFERS");
-  if (logIsEmpty && witness.index > snapshot.index) return refuse("LOG_STORE_LOST");
+  if (logIsEmpty && durable.index > snapshot.index) return refuse("LOG_STORE_LOST");
   if (log.start.type === "valid" && log.start.value.index > snapshot.index) return refuse("SNAPSHOT_LOST");
-  const isWhole = witness.index <= snapshot.index || log.chain.chainAtWitness === witness.chain;
+  const isWhole = durable.index <= snapshot.index || log.chain.chainAtDurableIndex === durable.chain;
   if (!isWhole) return refuse("ACKED_LOG_LOST");
   const keepsStart = log.start.type === "valid" && log.chain.leadsToSnapshot;
   return { type: "start", end: log.chain.end, moveStart: keepsStart ? undefined : snapshot };
@@ -111,7 +111,7 @@ export class ChainFollower {
   #before: LogPosition | undefined;
   #end: LogPosition | undefined;
   #lastFollowed: LogPosition;
-  #chainAtWitness: number | undefined;
+  #chainAtDurableIndex: number | undefined;
 
   constructor(from: ChainOrigin) {
     this.#from = from;
@@ -121,7 +121,7 @@ export class ChainFollower {
   }
 
   /**
-   * Checks the next log entry. Returns false if an entry after the snapshot is missing or damaged,
+   * Checks the next log entry. Returns false if an entry after the snapshot is missing or corrupt,
    * since there is then no point in reading any further.
    */
   add(index: number, entry: LogEntry | undefined): boolean {
@@ -133,7 +133,7 @@ export class ChainFollower {
     this.#end = entry && this.#end && follows(entry, this.#end) ? entry : undefined;
     if (!this.#end) return false;
     this.#lastFollowed = this.#end;
-    if (index === this.#from.witnessIndex) this.#chainAtWitness = this.#end.chain;
+    if (index === this.#from.durableIndex) this.#chainAtDurableIndex = this.#end.chain;
     return true;
   }
 
@@ -141,7 +141,7 @@ export class ChainFollower {
     const { snapshot } = this.#from;
     return {
       end: positionOf(this.#lastFollowed),
-      chainAtWitness: this.#chainAtWitness,
+      chainAtDurableIndex: this.#chainAtDurableIndex,
       leadsToSnapshot: this.#before?.index === snapshot.index && this.#before.chain === snapshot.chain,
       hasEntries: this.#hasEntries,
     };
@@ -155,7 +155,7 @@ export interface ChainOrigin {
    */
   readonly start: LogPosition | undefined;
   readonly snapshot: LogPosition;
-  readonly witnessIndex: number;
+  readonly durableIndex: number;
 }
 
 function hasOneIdentity(identity: Identity, findings: RecoveryFindings, logIsEmpty: boolean): boolean {

@@ -35,12 +35,12 @@ export type LogRole =
   | "candidate"
   | "leader"
   /**
-   * This node's files are damaged, or its state has diverged from the rest of the group. The node
-   * refuses reads and writes until an operator steps in.
+   * This node's files are corrupt, or its state has diverged from the rest of the group. The node
+   * rejects reads and writes until an operator steps in.
    */
   | "corrupt"
   /**
-   * A write failed, or a log entry requires a newer version of Hearth. The node refuses further
+   * A write failed, or a log entry requires a newer version of Hearth. The node rejects further
    * writes, and the process should exit.
    */
   | "failed"

@@ -25,13 +25,13 @@ async function grow(node: SimulatedNode, random: Random): Promise<string[]> {
 
 /**
  * Picks a random log record or file and either flips one of its bits or deletes it. Returns which
- * part of the storage was damaged.
+ * part of the storage was corrupted.
  */
 function rot(node: SimulatedNode, random: Random): "log" | "hard state" | "snapshot" {
   const where = random.next();
   if (where < 0.6) {
     const [key] = pick(node.kv.entries(everyKey), random) ?? [];
-    if (key) node.kv.damage(key, (value) => (random.next() < 0.3 ? undefined : flipped(value, random)));
+    if (key) node.kv.corrupt(key, (value) => (random.next() < 0.3 ? undefined : flipped(value, random)));
     return "log";
   }
   if (where < 0.8 || node.snapshots.names().length === 0) {
@@ -45,7 +45,7 @@ function rot(node: SimulatedNode, random: Random): "log" | "hard state" | "snaps
 function rotFile(directory: SimulatedNode["directory"], random: Random): void {
   const name = pick(directory.names(), random) ?? "";
   const bitCount = (directory.content(name)?.length ?? 0) * 8;
-  directory.damage(name, random.next() < 0.2 ? bitCount : Math.floor(random.next() * bitCount));
+  directory.corrupt(name, random.next() < 0.2 ? bitCount : Math.floor(random.next() * bitCount));
 }
 
 function flipped(value: Uint8Array, random: Random): Uint8Array {
@@ -55,7 +55,7 @@ function flipped(value: Uint8Array, random: Random): Uint8Array {
 }
 
 /**
- * Classifies how a node behaved when it was started with damaged storage. The only acceptable
+ * Classifies how a node behaved when it was started with corrupt storage. The only acceptable
  * results are `harmless` and `refused`.
  */
 async function verdict(node: SimulatedNode, acknowledged: readonly string[]): Promise<string> {
@@ -64,11 +64,11 @@ async function verdict(node: SimulatedNode, acknowledged: readonly string[]): Pr
     return node.machine.applied.join() === acknowledged.join() ? "harmless" : "wrong state";
   }
   if (role !== "corrupt" || problem?.includes("reason=") !== true) return `role ${role}: ${problem}`;
-  const answers = await Promise.allSettled([node.propose("after"), node.readIndex()]);
-  return answers.every(({ status }) => status === "rejected") ? "refused" : "answers although refused";
+  const results = await Promise.allSettled([node.propose("after"), node.readIndex()]);
+  return results.every(({ status }) => status === "rejected") ? "refused" : "serves although refused";
 }
 
-describe("a single damaged or lost value or file", () => {
+describe("a single corrupt or lost value or file", () => {
   it("makes the node refuse to start or does no harm, but never causes a wrong state", async () => {
     const seen = new Map<string, number>();
     const count = (what: string): Map<string, number> => seen.set(what, (seen.get(what) ?? 0) + 1);

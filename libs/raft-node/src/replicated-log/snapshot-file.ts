@@ -29,7 +29,7 @@ const MAGIC = new TextEncoder().encode("HRTHSNP2");
 const FOOTER_MARK = 0xffff_ffff;
 const COMPRESSIONS: readonly SnapshotCompression[] = ["none", "zstd"];
 /**
- * An upper bound on the size of a valid chunk. If a chunk claims to be longer, the file is damaged.
+ * An upper bound on the size of a valid chunk. If a chunk claims to be longer, the file is corrupt.
  */
 const MAX_CHUNK_BYTES = 64 * 1024 * 1024;
 const CHUNK_HEAD_BYTES = 8;
@@ -78,8 +78,8 @@ export async function writeSnapshot(
  * Reads a snapshot and verifies all of its bytes.
  *
  * @param onFrame - called with each frame after decompression. Some frames may be delivered before
- *   damage later in the file is detected.
- * @throws {DataLossError} if the file is damaged.
+ *   corruption later in the file is detected.
+ * @throws {DataLossError} if the file is corrupt.
  */
 export async function readSnapshot(
   file: DirectoryFile,
@@ -104,7 +104,7 @@ export async function readSnapshot(
 /**
  * Reads only the header of a snapshot.
  *
- * @throws {DataLossError} if the header is damaged.
+ * @throws {DataLossError} if the header is corrupt.
  */
 export async function readSnapshotHeader(file: DirectoryFile): Promise<SnapshotHeader> {
   return openSnapshot(new SequentialReader(file));
@@ -128,7 +128,7 @@ async function readChunk(source: SequentialReader): Promise<Uint8Array | undefin
   if (length > MAX_CHUNK_BYTES) throw new DataLossError("a chunk of the snapshot is too large");
   const crc = uint32(await source.read(4));
   const bytes = await source.read(length);
-  if (crc32(bytes) !== crc) throw new DataLossError("a chunk of the snapshot is damaged");
+  if (crc32(bytes) !== crc) throw new DataLossError("a chunk of the snapshot is corrupt");
   return bytes;
 }
 

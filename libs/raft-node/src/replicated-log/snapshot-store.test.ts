@@ -53,11 +53,11 @@ describe("snapshots", () => {
     const [name = ""] = disk.names();
     const bitCount = (disk.content(name)?.length ?? 0) * 8;
     for (let bit = 0; bit < bitCount; bit++) {
-      disk.damage(name, bit);
+      disk.corrupt(name, bit);
       await expect(storeOn(disk).read(9, () => {})).rejects.toThrow(
         /snapshot|chunk|footer|data|cluster|utf-8/i,
       );
-      disk.damage(name, bit);
+      disk.corrupt(name, bit);
     }
     await expect(storeOn(disk).read(9, () => {})).resolves.toBeDefined();
   });

@@ -52,7 +52,7 @@ export class SnapshotStore {
   /**
    * Reads and verifies a snapshot; see {@link readSnapshot}.
    *
-   * @throws {DataLossError} if the snapshot is damaged or missing.
+   * @throws {DataLossError} if the snapshot is corrupt or missing.
    */
   async read(index: number, onFrame: (frame: Uint8Array) => void): Promise<SnapshotHeader> {
     const header = await this.#readFile(fileName(index), onFrame);
@@ -109,7 +109,7 @@ export class SnapshotStore {
    * @param name - the current name of the file.
    * @returns the snapshot's header. The caller must check that the snapshot belongs to this
    *   cluster.
-   * @throws {DataLossError} if the file is damaged or missing, or does not match `position`.
+   * @throws {DataLossError} if the file is corrupt or missing, or does not match `position`.
    */
   async receive(name: string, position?: LogPosition): Promise<SnapshotHeader> {
     const header = await this.#readFile(name, () => {});

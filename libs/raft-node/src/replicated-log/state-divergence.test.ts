@@ -43,7 +43,7 @@ describe("a node whose state has diverged", () => {
   const detail = "index=6 digest=a majority_digest=b: empty the folders";
   const problem = `the metastore's state has diverged: reason=STATE_DIVERGED ${detail}`;
 
-  it("stops at once, and neither acknowledges, answers nor applies anything", async () => {
+  it("stops at once, and neither acknowledges, responds nor applies anything", async () => {
     const node = await startedNode();
     await node.propose("before");
     const late = node.propose("late");
@@ -68,7 +68,7 @@ describe("a node whose state has diverged", () => {
       const { role, problem } = node.log.status();
       expect({ role, problem }).toEqual({
         role: "corrupt",
-        problem: `the metastore's files are damaged: reason=STATE_DIVERGED ${detail}`,
+        problem: `the metastore's files are corrupt: reason=STATE_DIVERGED ${detail}`,
       });
     }
   });

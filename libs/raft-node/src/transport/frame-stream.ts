@@ -18,7 +18,7 @@ export class FrameStream implements AsyncDisposable {
   /**
    * Resolves when the peer acknowledges the in-flight frame, and rejects if the stream ends first.
    */
-  #unanswered: PromiseWithResolvers<void> | undefined;
+  #pendingResponse: PromiseWithResolvers<void> | undefined;
   #isOver = false;
 
   /** Opens the stream. The stream takes ownership of `transport` and closes it when disposed. */
@@ -41,14 +41,14 @@ export class FrameStream implements AsyncDisposable {
    */
   async deliver(frame: Uint8Array, signal: AbortSignal): Promise<void> {
     if (signal.aborted) throw abortReason(signal);
-    const unanswered = Promise.withResolvers<void>();
-    this.#unanswered = unanswered;
+    const pendingResponse = Promise.withResolvers<void>();
+    this.#pendingResponse = pendingResponse;
     const abort = (): void => this.#end(abortReason(signal));
     signal.addEventListener("abort", abort, { once: true });
     this.#requests.write({ envelope: this.#envelope, frame });
     this.#envelope = undefined;
     try {
-      await unanswered.promise;
+      await pendingResponse.promise;
     } finally {
       signal.removeEventListener("abort", abort);
     }
@@ -64,8 +64,8 @@ export class FrameStream implements AsyncDisposable {
     const client = createClient(RaftTransportService, this.#transport);
     try {
       for await (const _ of client.deliver(this.#requests)) {
-        this.#unanswered?.resolve();
-        this.#unanswered = undefined;
+        this.#pendingResponse?.resolve();
+        this.#pendingResponse = undefined;
       }
       this.#end(new UnavailableError("the peer ended the stream"));
     } catch (error) {
@@ -76,7 +76,7 @@ export class FrameStream implements AsyncDisposable {
   #end(reason: Error): void {
     this.#isOver = true;
     this.#requests.destroy();
-    this.#unanswered?.reject(reason);
-    this.#unanswered = undefined;
+    this.#pendingResponse?.reject(reason);
+    this.#pendingResponse = undefined;
   }
 }

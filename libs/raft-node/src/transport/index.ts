@@ -4,5 +4,5 @@ export { InvalidFrameError, safeInteger } from "./invalid-frame-error.ts";
 export { RaftTransport } from "./raft-transport.ts";
 export { SnapshotReceiver } from "./snapshot-receiver.ts";
 export type { TransportObserver } from "./transport-observer.ts";
-export { countRefusals, raftTransportService } from "./transport-service.ts";
+export { countRejections, raftTransportService } from "./transport-service.ts";
 export { defaultRaftTransportSettings } from "./transport-settings.ts";

@@ -20,7 +20,7 @@ import {
 
 interface Call {
   readonly messages: FrameMessage[];
-  readonly answer: () => void;
+  readonly respond: () => void;
   readonly fail: (error?: Error) => void;
 }
 
@@ -40,7 +40,7 @@ function laneWith(options: Partial<LaneDeps> & { settings?: Partial<LaneSettings
         new Promise((resolve, reject) => {
           const fail = (error: Error = new UnavailableError("away")): void => reject(error);
           signal.addEventListener("abort", () => fail());
-          calls.add({ messages: decodeFrame(frame, { from, to, chainOf }), answer: resolve, fail });
+          calls.add({ messages: decodeFrame(frame, { from, to, chainOf }), respond: resolve, fail });
         }),
       onUnreachable: (node) => signals.add(`unreachable ${node}`),
       ...options,
@@ -68,9 +68,9 @@ describe("a lane", () => {
     lane.send(heartbeat(2));
     const first = await callOf(calls, 1);
     for (const id of [3, 4, 5]) lane.send(heartbeat(id));
-    first.answer();
+    first.respond();
     const second = await callOf(calls, 2);
-    second.answer();
+    second.respond();
     await observer.events.first(2);
     expect(first.messages).toEqual([heartbeat(1), heartbeat(2)]);
     expect(second.messages).toEqual([3, 4, 5].map(heartbeat));
@@ -87,7 +87,7 @@ describe("a lane", () => {
     await signals.first(2);
     expect(signals.all).toEqual([`unreachable ${to}`, `unreachable ${to}`]);
     expect(observer.events.all).toEqual(["dropped 1 queue-full", "dropped 1 queue-full"]);
-    (await callOf(calls, 1)).answer();
+    (await callOf(calls, 1)).respond();
     expect((await callOf(calls, 2)).messages).toEqual([2, 3, 4, 5].map(heartbeat));
   });
 
@@ -109,7 +109,7 @@ describe("a lane", () => {
     const message = append(start, chained(start, commands(4, 100_000)));
     for (let i = 0; i < 4; i++) lane.send(message);
     const first = await callOf(calls, 1);
-    first.answer();
+    first.respond();
     const second = await callOf(calls, 2);
     expect([first, second].map(({ messages }) => messages.length)).toEqual([2, 2]);
   });
@@ -123,7 +123,7 @@ describe("a lane", () => {
     for (let count = 1; count <= 3; count++) {
       const call = await callOf(calls, count);
       parts.push(...call.messages);
-      call.answer();
+      call.respond();
     }
     expect(parts.map(rangeOf)).toEqual([
       [10, 11],
@@ -144,13 +144,13 @@ describe("a lane", () => {
     }
     expect(clock.slept).toEqual([25, 50, 100, 200, 400, 800, 1_000, 1_000]);
     lane.send(heartbeat(9));
-    (await callOf(calls, 9)).answer();
+    (await callOf(calls, 9)).respond();
     await observer.events.first(9);
     lane.send(heartbeat(10));
     (await callOf(calls, 10)).fail(new ForeignEnvelopeError("no"));
     await clock.whenSleeping();
     expect(clock.slept.at(-1)).toBe(25);
-    expect(observer.events.all.slice(-3)).toEqual(["dropped 1 call-failed", "sent 1", "dropped 1 refused"]);
+    expect(observer.events.all.slice(-3)).toEqual(["dropped 1 call-failed", "sent 1", "dropped 1 rejected"]);
   });
 
   it("keeps messages that arrive while it waits after a failure", async () => {
@@ -172,7 +172,7 @@ describe("a lane", () => {
     lane.send({ ...heartbeat(1), term: -1 });
     await observer.events.first(1);
     lane.send(heartbeat(2));
-    (await callOf(calls, 1)).answer();
+    (await callOf(calls, 1)).respond();
     await observer.events.first(2);
     expect(observer.events.all).toEqual(["dropped 1 not-sendable", "sent 1"]);
   });
@@ -211,7 +211,7 @@ describe("an Append that exceeds a frame", () => {
     for (let count = 1; count <= 3; count++) {
       const call = await callOf(calls, count);
       parts.push(...call.messages);
-      call.answer();
+      call.respond();
     }
     expect(parts.map(rangeOf)).toEqual([
       [10, 20],

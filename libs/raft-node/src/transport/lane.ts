@@ -136,5 +136,5 @@ export class Lane implements AsyncDisposable {
 
 function reasonOf(error: unknown): DropReason {
   const code = error instanceof DomainError ? error.code : undefined;
-  return code === Code.PermissionDenied || code === Code.InvalidArgument ? "refused" : "call-failed";
+  return code === Code.PermissionDenied || code === Code.InvalidArgument ? "rejected" : "call-failed";
 }

@@ -80,12 +80,12 @@ export class RaftTransport implements AsyncDisposable {
 
   /**
    * Sends a snapshot in chunks, resuming an earlier attempt if possible. At most `maxSnapshots`
-   * transfers run at a time, and further transfers wait their turn. A transfer is refused if
+   * transfers run at a time, and further transfers wait their turn. A transfer is rejected if
    * another one to the same peer is in progress.
    *
    * @param snapshot - the file to send, which must stay open until the transfer has ended.
    * @returns true if the peer has received and verified the snapshot. Returns false if the peer was
-   *   unreachable, the snapshot was damaged or superseded, or this node is shutting down.
+   *   unreachable, the snapshot was corrupt or superseded, or this node is shutting down.
    */
   async sendSnapshot(to: NodeId, snapshot: OutgoingSnapshot): Promise<boolean> {
     const peer = this.#peerOf(to);

@@ -55,5 +55,5 @@ const STATES: ReadonlyMap<number, SnapshotResponse["state"]> = new Map([
   [SnapshotState.RECEIVING, "receiving"],
   [SnapshotState.VERIFYING, "verifying"],
   [SnapshotState.INSTALLED, "installed"],
-  [SnapshotState.REFUSED, "refused"],
+  [SnapshotState.REJECTED, "rejected"],
 ]);

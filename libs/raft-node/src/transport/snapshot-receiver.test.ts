@@ -88,18 +88,18 @@ describe("a snapshot that arrives in chunks", () => {
     expect((await give(receiver, snapshot, [0, 400])).state).toBe("installed");
   });
 
-  it("is refused if it is damaged, and may be sent again", async () => {
+  it("is rejected if it is corrupt, and may be sent again", async () => {
     const disk = newDisk();
-    let isDamaged = true;
+    let isCorrupt = true;
     await using receiver = await receiverOn(disk, async () => {
-      if (isDamaged) throw new Error("damaged");
+      if (isCorrupt) throw new Error("corrupt");
       return true;
     });
     const snapshot = await snapshotOf({ sizeBytes: 1_000 });
     await give(receiver, snapshot, [0, snapshot.sizeBytes]);
-    expect(await outcome(receiver, snapshot)).toBe("refused");
+    expect(await outcome(receiver, snapshot)).toBe("rejected");
     expect(disk.names()).toEqual([]);
-    isDamaged = false;
+    isCorrupt = false;
     expect(await give(receiver, snapshot, [0, 0])).toEqual({ state: "receiving", offset: 0 });
     await give(receiver, snapshot, [0, snapshot.sizeBytes]);
     expect(await outcome(receiver, snapshot)).toBe("installed");
@@ -129,7 +129,7 @@ describe("a snapshot that arrives in chunks", () => {
     const snapshot = await snapshotOf({ sizeBytes: 1_000 });
     await give(receiver, snapshot, [0, 400]);
     const other = await snapshotOf({ sizeBytes: 1_000, ...older });
-    expect((await give(receiver, other, [0, 400])).state).toBe("refused");
+    expect((await give(receiver, other, [0, 400])).state).toBe("rejected");
     expect((await give(receiver, snapshot, [0, 0])).offset).toBe(400);
   });
 
@@ -166,7 +166,7 @@ describe("a snapshot that arrives in chunks", () => {
     expect(await give(receiver, snapshot, [0, 0])).toEqual({ state: "receiving", offset: 0 });
   });
 
-  it("is refused if there is not enough disk space", async () => {
+  it("is rejected if there is not enough disk space", async () => {
     const disk = newDisk();
     const full = {
       ...disk.open(),

@@ -12,7 +12,7 @@ import { isSameSnapshot, type SnapshotChunk, type SnapshotId } from "./snapshot-
 
 /** The receiver's response to a snapshot chunk. `offset` is the number of bytes received so far. */
 export interface SnapshotResponse {
-  readonly state: "receiving" | "verifying" | "installed" | "refused";
+  readonly state: "receiving" | "verifying" | "installed" | "rejected";
   readonly offset: number;
 }
 
@@ -29,7 +29,7 @@ export interface SnapshotReceiverDeps {
    * @param fileName - the name of the file in `directory`. If the callback does not rename the
    *   file, the receiver removes it.
    * @returns true if this node now has the snapshot or no longer needs it, and false if the
-   *   snapshot is damaged.
+   *   snapshot is corrupt.
    */
   readonly onSnapshot: (from: NodeId, term: number, fileName: string) => Promise<boolean>;
 }
@@ -63,7 +63,7 @@ export class SnapshotReceiver implements AsyncDisposable {
   readonly #deps: SnapshotReceiverDeps;
   #unfinished: Unfinished | undefined;
   /**
-   * The outcome of the last completed transfer. We keep it so that we can answer again if the
+   * The outcome of the last completed transfer. We keep it so that we can respond again if the
    * sender missed our response.
    */
   #finished: Finished | undefined;
@@ -133,11 +133,11 @@ export class SnapshotReceiver implements AsyncDisposable {
       // This snapshot failed verification. If the chunk's offset is at the end of the file, the
       // sender is polling for the result, so report the failure. Otherwise, let the sender start
       // the transfer again from the beginning.
-      if (chunk.offset === offset) return { state: "refused", offset };
+      if (chunk.offset === offset) return { state: "rejected", offset };
     }
     const current = this.#unfinished;
     if (current && !isSameSnapshot(current.id, chunk.id)) {
-      if (!isNewer(chunk, current)) return { state: "refused", offset: 0 };
+      if (!isNewer(chunk, current)) return { state: "rejected", offset: 0 };
       if (current.isVerifying) throw new UnavailableError("another snapshot is being verified");
       await this.#discard();
     }

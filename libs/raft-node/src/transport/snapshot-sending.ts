@@ -43,10 +43,11 @@ export async function sendSnapshotChunks(
   for (let isProbe = true; ; isProbe = false) {
     const bytes = await snapshot.readAt(progress.offset, length);
     await deps.rateLimit.take(bytes.length, signal);
-    const answer = await callOnce(deps, progress.offset, bytes, signal);
-    if (answer === "permanent" || (typeof answer === "object" && answer.state === "refused")) return false;
-    if (typeof answer === "object" && answer.state === "installed") return true;
-    const waitMs = progress.note(answer, isProbe, deps.random.next());
+    const response = await callOnce(deps, progress.offset, bytes, signal);
+    if (response === "permanent" || (typeof response === "object" && response.state === "rejected"))
+      return false;
+    if (typeof response === "object" && response.state === "installed") return true;
+    const waitMs = progress.note(response, isProbe, deps.random.next());
     if (progress.isOver) return false;
     if (waitMs > 0) await clock.sleep(waitMs, signal);
     length = Math.min(MAX_CHUNK_BYTES, snapshot.sizeBytes - progress.offset);
@@ -109,18 +110,18 @@ class SendingProgress {
    * @param jitter - a random number in `[0, 1)` that scales the backoff delay.
    * @returns how long to wait before the next call, in milliseconds.
    */
-  note(answer: SnapshotResponse | Failure, wasProbe: boolean, jitter: number): number {
-    if (typeof answer === "string") return jitter * backoffMs(this.#settings, this.#failures++);
+  note(response: SnapshotResponse | Failure, wasProbe: boolean, jitter: number): number {
+    if (typeof response === "string") return jitter * backoffMs(this.#settings, this.#failures++);
     const before = this.offset;
-    this.offset = answer.offset;
-    if (answer.state === "verifying") {
+    this.offset = response.offset;
+    if (response.state === "verifying") {
       if (!this.#isVerifying) this.#extendBy(this.#settings.snapshotVerifyMs);
       this.#isVerifying = true;
       return this.#settings.snapshotPollMs;
     }
     this.#isVerifying = false;
-    if (answer.offset < before) this.#restarts++;
-    if (answer.offset > before) {
+    if (response.offset < before) this.#restarts++;
+    if (response.offset > before) {
       this.#extendBy(this.#settings.snapshotStallMs);
       this.#failures = 0;
     } else if (!wasProbe) {

@@ -45,7 +45,7 @@ describe("a snapshot received from another node", () => {
     { name: "is too long", change: (bytes) => Uint8Array.of(...bytes, 0) },
     { name: "has a wrong byte", change: (bytes) => bytes.with(500, bytes[500]! ^ 1) },
     { name: "is empty", change: () => new Uint8Array(0) },
-  ])("is refused if it $name, without affecting others", async ({ change }) => {
+  ])("is rejected if it $name, without affecting others", async ({ change }) => {
     const disk = newDisk();
     const directory = disk.open();
     const store = storeOn(directory);
@@ -55,7 +55,7 @@ describe("a snapshot received from another node", () => {
     expect(await store.indexes()).toEqual([30]);
   });
 
-  it("is refused if it is not the announced one, or missing", async () => {
+  it("is rejected if it is not the announced one, or missing", async () => {
     const directory = newDisk().open();
     const { snapshot } = await writeReceived(directory);
     const position = { ...snapshot.position, chain: 1 };

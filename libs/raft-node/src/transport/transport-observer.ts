@@ -11,7 +11,7 @@ export interface TransportObserver {
   /** Called when outgoing messages are dropped. */
   onDropped(drop: DropReport): void;
   /** Called when this node rejects a request from another node. */
-  onRefused(refusal: RefusalReport): void;
+  onRejected(rejection: RejectionReport): void;
 }
 
 export type LaneName = "control" | "append";
@@ -37,7 +37,7 @@ export interface DropReport {
  *
  * - `queue-full`: the peer cannot keep up with this node.
  * - `call-failed`: the peer was unreachable or did not respond in time.
- * - `refused`: the peer rejected the request. The peer's {@link RefusalReport} says why.
+ * - `rejected`: the peer did not accept the request. The peer's {@link RejectionReport} says why.
  * - `no-address`: the peer's address is unknown.
  * - `too-many-peers`: this node is already connected to the maximum number of peers.
  * - `not-sendable`: the message cannot be sent in a frame, or contains a number that is out of
@@ -47,13 +47,13 @@ export interface DropReport {
 export type DropReason =
   | "queue-full"
   | "call-failed"
-  | "refused"
+  | "rejected"
   | "no-address"
   | "too-many-peers"
   | "not-sendable"
   | "closed";
 
-export interface RefusalReport {
+export interface RejectionReport {
   /**
    * Why the request was rejected. A `foreign` request was addressed to another cluster or
    * node, and an `invalid` request was malformed.

@@ -18,7 +18,7 @@ import type { FrameMessage } from "./frame-message.ts";
 import { InvalidFrameError } from "./invalid-frame-error.ts";
 import { decodeSnapshotChunk } from "./snapshot-id.ts";
 import type { SnapshotResponse, SnapshotReceiver } from "./snapshot-receiver.ts";
-import type { RefusalReport, TransportObserver } from "./transport-observer.ts";
+import type { RejectionReport, TransportObserver } from "./transport-observer.ts";
 import { decodeFrame } from "./wire-messages.ts";
 
 export interface RaftTransportServiceDeps {
@@ -31,7 +31,7 @@ export interface RaftTransportServiceDeps {
    * frame's buffer, which is never modified.
    */
   readonly onMessage: (message: FrameMessage) => void;
-  /** The receiver for incoming snapshots. If it is undefined, this node refuses snapshots. */
+  /** The receiver for incoming snapshots. If it is undefined, this node rejects snapshots. */
   readonly snapshots: SnapshotReceiver | undefined;
   readonly observer: TransportObserver;
   /**
@@ -54,7 +54,7 @@ export function raftTransportService(deps: RaftTransportServiceDeps): ServiceReg
     {
       deliver: (requests) => takeFrames(requests, deps),
       installSnapshot: async (request) => {
-        const chunk = countRefusals(observer, () => {
+        const chunk = countRejections(observer, () => {
           const from = checkEnvelope(request.envelope, deps.identity);
           return decodeSnapshotChunk(from, request);
         });
@@ -90,7 +90,7 @@ function takeFrame(
   sender: NodeId | undefined,
   { identity, chainOf, observer, onMessage }: RaftTransportServiceDeps,
 ): NodeId {
-  const { from, messages } = countRefusals(observer, () => {
+  const { from, messages } = countRejections(observer, () => {
     const from = sender ?? checkEnvelope(envelope, identity);
     return { from, messages: decodeFrame(frame, { from, to: identity.nodeId, chainOf }) };
   });
@@ -104,24 +104,24 @@ const STATES: Readonly<Record<SnapshotResponse["state"], SnapshotState>> = {
   receiving: SnapshotState.RECEIVING,
   verifying: SnapshotState.VERIFYING,
   installed: SnapshotState.INSTALLED,
-  refused: SnapshotState.REFUSED,
+  rejected: SnapshotState.REJECTED,
 };
 
 /**
  * Runs `check` and returns its result. If `check` rejects the request as misaddressed or malformed,
  * the error is reported to the observer before it is rethrown.
  */
-export function countRefusals<T>(observer: TransportObserver, check: () => T): T {
+export function countRejections<T>(observer: TransportObserver, check: () => T): T {
   try {
     return check();
   } catch (error) {
-    const reason = refusalOf(error);
-    if (reason !== undefined && error instanceof DomainError) observer.onRefused({ reason, error });
+    const reason = rejectionReasonOf(error);
+    if (reason !== undefined && error instanceof DomainError) observer.onRejected({ reason, error });
     throw error;
   }
 }
 
-function refusalOf(error: unknown): RefusalReport["reason"] | undefined {
+function rejectionReasonOf(error: unknown): RejectionReport["reason"] | undefined {
   if (error instanceof ForeignEnvelopeError) return "foreign";
   return error instanceof InvalidFrameError ? "invalid" : undefined;
 }

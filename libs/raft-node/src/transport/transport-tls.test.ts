@@ -9,7 +9,7 @@ import { sender } from "../../test/transport/support/sending-node.ts";
 
 const folder = join(import.meta.dirname, "..", "..", "test", "transport", "certificates");
 const NODE = pathsOf("node");
-const STRANGER = pathsOf("stranger");
+const UNTRUSTED = pathsOf("untrusted");
 const readPeerTls = (paths: TlsPaths) => readTlsFiles(paths, "-metastore.raft.tls");
 function pathsOf(name: string): TlsPaths {
   return {
@@ -32,8 +32,8 @@ describe("nodes with certificates", () => {
   });
 
   it.each([
-    { name: "the other one has an untrusted certificate", own: NODE, other: STRANGER },
-    { name: "the sender has an untrusted certificate", own: STRANGER, other: NODE },
+    { name: "the other one has an untrusted certificate", own: NODE, other: UNTRUSTED },
+    { name: "the sender has an untrusted certificate", own: UNTRUSTED, other: NODE },
     { name: "the sender has no certificate", own: undefined, other: NODE },
   ])("cannot communicate if $name", async ({ own, other }) => {
     await using peer = await listen({ tls: serverTls(await readPeerTls(other)) });

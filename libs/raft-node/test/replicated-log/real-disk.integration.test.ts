@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { openLevelStore } from "../../src/kv-store/level-store.ts";
-import { scaleAllowances, seededRandom, systemClock, systemRandom } from "@hearth/runtime";
+import { scaleLimits, seededRandom, systemClock, systemRandom } from "@hearth/runtime";
 import { openDirectory } from "../../src/disk/directory.ts";
 import { noNetwork, RaftReplicatedLog } from "../../src/node/raft-replicated-log.ts";
 import { SnapshotStore } from "../../src/replicated-log/snapshot-store.ts";
@@ -81,13 +81,13 @@ async function filesOf(folder: string): Promise<string[]> {
   return files.map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1)).toSorted();
 }
 
-/** Starts a node on a damaged copy of the files, and returns a short description of the outcome. */
-async function startDamaged(damage: (folder: string) => Promise<void>): Promise<string> {
-  const folder = join(workspace, "damaged");
+/** Starts a node on a corrupt copy of the files, and returns a short description of the outcome. */
+async function startCorrupt(corrupt: (folder: string) => Promise<void>): Promise<string> {
+  const folder = join(workspace, "corrupt");
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder);
   await cp(original, folder, { recursive: true });
-  await damage(folder);
+  await corrupt(folder);
   await using node = await startNode(folder);
   const { role } = node.log.status();
   if (role === "corrupt") return "refused";
@@ -100,14 +100,14 @@ async function startDamaged(damage: (folder: string) => Promise<void>): Promise<
 
 describe("a node on a real disk", () => {
   it("finds all its data after a restart", async () => {
-    expect(await startDamaged(async () => {})).toBe("harmless");
+    expect(await startCorrupt(async () => {})).toBe("harmless");
   });
 
   it("applies every command of a log that is larger than its cache", async () => {
     using cleanup = new DisposableStack();
-    cleanup.defer(() => scaleAllowances(Infinity));
+    cleanup.defer(() => scaleLimits(Infinity));
     // The smallest cache has 8 MiB.
-    scaleAllowances(1);
+    scaleLimits(1);
     const commands = Array.from({ length: 12 }, (_, n) => n.toString(16).repeat(2 ** 20));
     {
       await using node = await startNode(join(workspace, "large"));
@@ -123,7 +123,7 @@ describe("a node on a real disk", () => {
     for (const file of await filesOf(original)) {
       for (let flip = 0; flip < FLIPS_PER_FILE; flip++) {
         const position = random.next();
-        const outcome = await startDamaged(async (folder) => {
+        const outcome = await startCorrupt(async (folder) => {
           const bytes = await readFile(join(folder, file));
           const bit = Math.floor(position * bytes.length * 8);
           if (bytes.length > 0) bytes[Math.floor(bit / 8)]! ^= 1 << (bit % 8);
@@ -141,14 +141,14 @@ describe("a node on a real disk", () => {
   it("refuses to start with a missing or truncated file, unless it does no harm", async () => {
     const outcomes = new Set<string>();
     for (const file of await filesOf(original)) {
-      for (const damage of ["removed", "halved", "emptied"]) {
-        const outcome = await startDamaged(async (folder) => {
+      for (const corruption of ["removed", "halved", "emptied"]) {
+        const outcome = await startCorrupt(async (folder) => {
           const path = join(folder, file);
           const bytes = await readFile(path);
-          if (damage === "removed") await rm(path);
-          else await writeFile(path, bytes.subarray(0, damage === "halved" ? bytes.length / 2 : 0));
+          if (corruption === "removed") await rm(path);
+          else await writeFile(path, bytes.subarray(0, corruption === "halved" ? bytes.length / 2 : 0));
         });
-        expect({ file, damage, outcome }).toMatchObject({
+        expect({ file, corruption, outcome }).toMatchObject({
           outcome: expect.stringMatching(/^(?:harmless|refused)$/),
         });
         outcomes.add(outcome);

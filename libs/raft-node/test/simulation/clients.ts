@@ -28,7 +28,7 @@ export class Clients {
   /** For each client, the ID of the node that the client believes to be the leader. */
   readonly #beliefs: (string | undefined)[];
   #open = 0;
-  answered = 0;
+  completed = 0;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -99,16 +99,16 @@ export class Clients {
     again: (ms: number) => void,
   ): void {
     const { queue, streams, swarm, history, seen } = this.#cluster;
-    target.node?.propose(encodeCommand(operation), (answer) => {
+    target.node?.propose(encodeCommand(operation), (result) => {
       queue.after(streams.ops.exponential(swarm.meanDelayMs), () => {
-        if (answer.type !== "applied") {
+        if (result.type !== "applied") {
           this.#beliefs[client] = target.node?.status().leader;
-          return again(answer.type === "refused" ? RETRY_MS : 0);
+          return again(result.type === "rejected" ? RETRY_MS : 0);
         }
         if (!isCurrent()) return;
-        if (answer.result.isRepeated) seen.note("repeated request answered from memory");
-        history.wrote(operation.invocation, operation.requestId, answer.result.position);
-        this.#answered(client, operation, target);
+        if (result.result.isRetry) seen.note("retried request served from memory");
+        history.wrote(operation.invocation, operation.requestId, result.result.position);
+        this.#completed(client, operation, target);
       });
     });
   }
@@ -128,22 +128,22 @@ export class Clients {
       const value = machine.value(operation.key);
       queue.after(streams.ops.exponential(swarm.meanDelayMs), () => {
         if (result.type === "failed") {
-          if (wasLeader) seen.note("read at an isolated leader refused");
+          if (wasLeader) seen.note("read at an isolated leader rejected");
           this.#beliefs[client] = target.node?.status().leader;
           return again(RETRY_MS);
         }
         if (!isCurrent()) return;
         if (this.#highestTerm() > operation.term) seen.note("read confirmed after a change of leaders");
         history.read(operation.invocation, operation.key, position, value);
-        this.#answered(client, operation, target);
+        this.#completed(client, operation, target);
       });
     });
   }
 
-  #answered(client: number, operation: Operation, target: Member): void {
+  #completed(client: number, operation: Operation, target: Member): void {
     operation.attempt++;
     this.#open--;
-    this.answered++;
+    this.completed++;
     this.#beliefs[client] = target.id;
     this.#think(client);
   }

@@ -53,7 +53,7 @@ export class History {
 
   /**
    * Records and checks a completed read. `position` is the number of commands that the node had
-   * applied when it answered.
+   * applied when it responded.
    */
   read({ floor }: Invocation, key: number, position: number, value: number): void {
     if (position < floor)

@@ -185,12 +185,12 @@ export class Invariants {
         // that snapshot after a restart. We therefore treat the entry as covered by a snapshot only
         // once the log on disk has been compacted past the entry.
         const isCovered = matchIndex <= (disk.start?.index ?? 0);
-        const isWitnessed = isCovered || (hard?.witness.index ?? 0) >= matchIndex;
+        const isDurable = isCovered || (hard?.durable.index ?? 0) >= matchIndex;
         // Skip the check if this is a delayed response to an earlier leader, and the acknowledged
         // entry has since been replaced by an entry from a later term.
         const isOfLater = own !== undefined && own.term > message.term;
         const isHeld = isCovered || disk.hasEntry(matchIndex, own?.chain);
-        if (own && !isOfLater && !(isHeld && isWitnessed)) {
+        if (own && !isOfLater && !(isHeld && isDurable)) {
           throw new Violation("I10", `${node.id} acknowledged entry ${matchIndex} before it was on disk`);
         }
         return;

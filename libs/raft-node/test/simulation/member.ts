@@ -68,17 +68,17 @@ export class Member {
    */
   boot(): void {
     const { disk } = this;
-    const isDamaged = disk.isDamaged;
+    const isCorrupt = disk.isCorrupt;
     const found = disk.recover(this.name);
     this.#world.noteStart();
     this.#life++;
     if (found.type === "refused") {
-      if (!isDamaged) throw new Violation("I12", `${this.id} refuses an undamaged disk: ${found.reason}`);
+      if (!isCorrupt) throw new Violation("I12", `${this.id} refuses an intact disk: ${found.reason}`);
       this.#world.sawRefusal(found.reason);
       this.#become("corrupt");
       return;
     }
-    if (isDamaged) throw new Violation("I12", `${this.id} starts although acknowledged entries are missing`);
+    if (isCorrupt) throw new Violation("I12", `${this.id} starts although acknowledged entries are missing`);
     if (found.wasTorn) this.#world.seen.note("torn tail cut off");
     this.isHarmed = false;
     this.#become("up");
@@ -214,10 +214,10 @@ export class Member {
       apply: (command) => {
         const outcome = this.disk.machine.apply(command);
         if (outcome.type !== "applied") return outcome;
-        const { position, isRepeated } = outcome.result;
+        const { position, isRetry } = outcome.result;
         const { key, value } = decodeCommand(command);
-        if (!isRepeated) this.#world.history.applied(position, key, value);
-        this.#lastResult = { position, isFirst: !isRepeated };
+        if (!isRetry) this.#world.history.applied(position, key, value);
+        this.#lastResult = { position, isFirst: !isRetry };
         return outcome;
       },
       digest: () => this.disk.machine.digest(),

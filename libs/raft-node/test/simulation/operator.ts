@@ -154,7 +154,7 @@ export class Operator {
   }
 
   /**
-   * Returns whether any of the voters has been lost or has a damaged disk. While that is the case,
+   * Returns whether any of the voters has been lost or has a corrupt disk. While that is the case,
    * the operator must not remove another voter.
    */
   #hasHarmed(voters: readonly string[] = []): boolean {

@@ -70,10 +70,10 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "    if (write) merge(this.#pending, write);\n    this.#events.onPersisted(seq);",
   ),
   cluster(
-    "acknowledged before the witness",
+    "acknowledged before the durable index",
     `${NODE}/write-pipeline.ts`,
-    "    this.#witnessed = batch;",
-    "    this.#witnessed = batch;\n    this.#events.onPersisted(batch.seq);",
+    "    this.#finishing = batch;",
+    "    this.#finishing = batch;\n    this.#events.onPersisted(batch.seq);",
   ),
   cluster(
     "append response sent at once",
@@ -202,10 +202,10 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "void error;",
   ),
   cluster(
-    "witness not lowered before a truncation",
+    "durable index not lowered before a truncation",
     `${NODE}/write-pipeline.ts`,
-    "if (!witness || (!snapshot && witness.index >= this.#witness.index)) {",
-    "if (!witness || !snapshot) {",
+    "if (!durable || (!snapshot && durable.index >= this.#durable.index)) {",
+    "if (!durable || !snapshot) {",
   ),
   cluster(
     "replaced entry considered stable once the original is written",

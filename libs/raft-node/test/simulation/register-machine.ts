@@ -16,7 +16,7 @@ export interface RegisterResult {
    * node, and a retry returns the position of the original command.
    */
   readonly position: number;
-  readonly isRepeated: boolean;
+  readonly isRetry: boolean;
 }
 
 /**
@@ -32,12 +32,12 @@ export class RegisterMachine implements StateMachine<RegisterResult> {
   apply(command: Uint8Array): Outcome<RegisterResult> {
     const { requestId, key, value } = decodeCommand(command);
     const known = this.#results.get(requestId);
-    if (known !== undefined) return { type: "applied", result: { position: known, isRepeated: true } };
+    if (known !== undefined) return { type: "applied", result: { position: known, isRetry: true } };
     const position = ++this.#count;
     this.#values.set(key, value);
     this.#results.set(requestId, position);
     this.hash = (Math.imul(this.hash ^ requestId, 0x01000193) ^ Math.imul(key + 1, value + 1)) >>> 0;
-    return { type: "applied", result: { position, isRepeated: false } };
+    return { type: "applied", result: { position, isRetry: false } };
   }
 
   value(key: number): number {

@@ -10,7 +10,7 @@ export interface SeedOutcome {
   readonly seed: number;
   readonly swarm: Swarm;
   readonly events: number;
-  readonly answered: number;
+  readonly completed: number;
   /** The total number of times that any node started. Every start exercises recovery from disk. */
   readonly starts: number;
   readonly seen: Seen;
@@ -35,15 +35,15 @@ const LEADER_WITHIN_MS = 20_000;
 /**
  * The time limit for the cluster to settle after the faults have stopped. The cluster has settled
  * once lost members have been replaced, all nodes have caught up, and all client requests have been
- * answered.
+ * served.
  */
 const SETTLED_WITHIN_MS = 120_000;
 const LOOK_EVERY_EVENTS = 200;
 
 /**
  * Runs the simulation with one seed. The first phase injects faults and checks the invariants at
- * every step. In the second phase the faults stop, and the cluster must elect a leader, answer all
- * clients and converge on the same state. A given seed always produces exactly the same events.
+ * every step. In the second phase the faults stop, and the cluster must elect a leader, respond to
+ * all clients and converge on the same state. A given seed always produces exactly the same events.
  */
 export function runSeed(seed: number, options: SeedOptions): SeedOutcome {
   const swarm = options.swarm ?? drawSwarm(seed);
@@ -73,7 +73,7 @@ export function runSeed(seed: number, options: SeedOptions): SeedOutcome {
     seed,
     swarm,
     events,
-    answered: clients?.answered ?? 0,
+    completed: clients?.completed ?? 0,
     starts: cluster.startCount,
     seen: cluster.seen,
     lines: cluster.lines ?? [],

@@ -57,13 +57,13 @@ function runMany(first: number, count: number): void {
   const seen = new Seen();
   const startMs = systemClock.monotonicMs();
   let eventCount = 0;
-  let answered = 0;
+  let completed = 0;
   let starts = 0;
   let failures = 0;
   for (let seed = first; seed < first + count && failures < MAX_FAILURES; seed++) {
     const outcome = runSeed(seed, { events });
     eventCount += outcome.events;
-    answered += outcome.answered;
+    completed += outcome.completed;
     starts += outcome.starts;
     seen.addAll(outcome.seen);
     if (outcome.violation) {
@@ -79,7 +79,7 @@ function runMany(first: number, count: number): void {
   for (const line of missing) say(`seen too rarely: ${line}`);
   const rate = Math.round(eventCount / seconds);
   say(
-    `${count} seeds from ${first}: ${eventCount} events, ${starts} recoveries, ${answered} answers, ${rate} events/s, ${failures} failures`,
+    `${count} seeds from ${first}: ${eventCount} events, ${starts} recoveries, ${completed} responses, ${rate} events/s, ${failures} failures`,
   );
   process.exitCode = failures > 0 || missing.length > 0 ? 1 : 0;
 }
@@ -87,7 +87,7 @@ function runMany(first: number, count: number): void {
 function replay(seed: number): void {
   const outcome = runSeed(seed, { events, isTraced: true });
   if (!outcome.violation) {
-    say(`seed ${seed}: ${outcome.events} events, ${outcome.answered} answers, no rule broken`);
+    say(`seed ${seed}: ${outcome.events} events, ${outcome.completed} responses, no rule broken`);
     return;
   }
   show("the run", outcome);

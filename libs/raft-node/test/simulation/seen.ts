@@ -16,7 +16,7 @@ export const MUST_BE_SEEN = {
   "leader crashed inside a joint configuration": 50,
   "learner promoted during a partition": 20,
   "read confirmed after a change of leaders": 100,
-  "read at an isolated leader refused": 100,
+  "read at an isolated leader rejected": 100,
   "transfer aborted": 50,
   "quorum lost, leader stepped down": 100,
   "disk stuck, leader stepped down": 50,
@@ -26,7 +26,7 @@ export const MUST_BE_SEEN = {
   "refused: SNAPSHOT_LOST": 10,
   "refused: ACKED_LOG_LOST": 10,
   "wiped node replaced": 30,
-  "repeated request answered from memory": 100,
+  "retried request served from memory": 100,
   "split vote": 50,
 } as const;
 

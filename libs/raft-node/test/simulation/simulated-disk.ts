@@ -13,7 +13,7 @@ export interface StoredSnapshot extends SnapshotFacts {
   readonly machine: RegisterMachine;
 }
 
-/** One page of the hard state file, or undefined if the page is damaged. */
+/** One page of the hard state file, or undefined if the page is corrupt. */
 type Page = { readonly sequence: number; readonly facts: HardFacts } | undefined;
 
 interface Operation {
@@ -37,7 +37,7 @@ export interface Recovered {
   readonly snapshot: StoredSnapshot;
   readonly start: LogPosition;
   readonly entries: readonly LogEntry[];
-  /** Whether recovery removed damaged, unacknowledged entries from the end of the log. */
+  /** Whether recovery removed corrupt, unacknowledged entries from the end of the log. */
   readonly wasTorn: boolean;
 }
 
@@ -56,7 +56,7 @@ export class SimulatedDisk implements NodeDisk {
   readonly #dice: Dice;
   rates: DiskRates;
   readonly #identity: Identity;
-  /** The log entries, keyed by index. A damaged entry is stored as undefined. */
+  /** The log entries, keyed by index. A corrupt entry is stored as undefined. */
   #log = new Map<number, LogEntry | undefined>();
   #start: LogPosition | undefined;
   #pages: Page[] = [undefined, undefined, undefined, undefined];
@@ -91,7 +91,7 @@ export class SimulatedDisk implements NodeDisk {
     const { position, membership } = from;
     this.#snapshots = [{ position, membership, machine: new RegisterMachine() }];
     this.#start = position;
-    this.#writePages({ term: 0, vote: undefined, witness: position }, [true, true]);
+    this.#writePages({ term: 0, vote: undefined, durable: position }, [true, true]);
   }
 
   writeLog(change: LogChange, done: Done): void {
@@ -257,17 +257,17 @@ export class SimulatedDisk implements NodeDisk {
    * false if there is no such entry.
    */
   rotEntry(): boolean {
-    const witness = this.hardFacts?.witness.index ?? 0;
+    const durableIndex = this.hardFacts?.durable.index ?? 0;
     const first = this.newestSnapshot.position.index + 1;
-    if (first > witness) return false;
-    const index = this.#dice.integer(first, witness);
+    if (first > durableIndex) return false;
+    const index = this.#dice.integer(first, durableIndex);
     if (this.#dice.chance(0.5)) this.#log.set(index, undefined);
     else this.#log.delete(index);
     return true;
   }
 
   /**
-   * Damages the hard state file, which consists of two pairs of identical pages. Half of the time
+   * Corrupts the hard state file, which consists of two pairs of identical pages. Half of the time
    * we destroy one page in each pair, which a node can normally survive. Otherwise we destroy all
    * four pages.
    *
@@ -300,21 +300,21 @@ export class SimulatedDisk implements NodeDisk {
    * Whether any acknowledged data is missing from the disk. We inspect every entry directly instead
    * of calling `planRecovery`, so that the result is an independent check on the recovery logic.
    */
-  get isDamaged(): boolean {
+  get isCorrupt(): boolean {
     const facts = this.hardFacts;
-    return !facts || !this.#snapshots.some(({ position }) => this.#isWholeFrom(position, facts.witness));
+    return !facts || !this.#snapshots.some(({ position }) => this.#isWholeFrom(position, facts.durable));
   }
 
-  #isWholeFrom(snapshot: LogPosition, witness: HardFacts["witness"]): boolean {
+  #isWholeFrom(snapshot: LogPosition, durable: HardFacts["durable"]): boolean {
     if ((this.#start?.index ?? 0) > snapshot.index) return false;
-    if (witness.index <= snapshot.index) return true;
+    if (durable.index <= snapshot.index) return true;
     let before = snapshot.chain;
-    for (let index = snapshot.index + 1; index <= witness.index; index++) {
+    for (let index = snapshot.index + 1; index <= durable.index; index++) {
       const entry = this.#log.get(index);
       if (!entry || chainValue(before, entry) !== entry.chain) return false;
       before = entry.chain;
     }
-    return before === witness.chain;
+    return before === durable.chain;
   }
 
   /**
@@ -338,7 +338,7 @@ export class SimulatedDisk implements NodeDisk {
     const follower = new ChainFollower({
       start: this.#start,
       snapshot: position,
-      witnessIndex: page?.facts.witness.index ?? 0,
+      durableIndex: page?.facts.durable.index ?? 0,
     });
     for (const index of indexes) if (!follower.add(index, this.#log.get(index))) break;
     const { hasEntries, ...chain } = follower.findings();
@@ -347,7 +347,7 @@ export class SimulatedDisk implements NodeDisk {
       nodeName,
       hardState: page
         ? { type: "valid", value: { identity: this.#identity, ...page.facts } }
-        : { type: "damaged" },
+        : { type: "corrupt" },
       hasDiverged: false,
       snapshotIdentities: [this.#identity],
       hasSnapshotFiles: true,
@@ -368,7 +368,7 @@ export class SimulatedDisk implements NodeDisk {
     for (const index of indexes) if (index <= this.#start.index) this.#log.delete(index);
     this.#sequence = page.sequence;
     const { index, chain: chainAtEnd } = plan.end;
-    const hard = { ...page.facts, witness: { index, chain: chainAtEnd } };
+    const hard = { ...page.facts, durable: { index, chain: chainAtEnd } };
     this.#writePages(hard, [true, true]);
     this.machine = snapshot.machine.copy();
     const entries = [...this.#log.keys()].sort((a, b) => a - b).map((index) => this.#log.get(index)!);
@@ -441,8 +441,8 @@ export class SimulatedDisk implements NodeDisk {
     const from = this.#lyingFrom;
     this.#lyingFrom = undefined;
     for (const index of this.#log.keys()) if (index >= from) this.#log.delete(index);
-    const witness = this.hardFacts?.witness.index ?? 0;
-    return witness >= from && witness > this.newestSnapshot.position.index;
+    const durableIndex = this.hardFacts?.durable.index ?? 0;
+    return durableIndex >= from && durableIndex > this.newestSnapshot.position.index;
   }
 
   /**

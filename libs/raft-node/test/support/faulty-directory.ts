@@ -34,7 +34,7 @@ export class FaultyDirectory {
   #nameChanges: NameChange[] = [];
   #generation = 0;
   #operationsUntilFailure = Infinity;
-  #refusal: string | undefined;
+  #rejection: string | undefined;
 
   constructor(random: { next(): number }) {
     this.#random = random;
@@ -63,11 +63,11 @@ export class FaultyDirectory {
   }
 
   /**
-   * Makes file operations fail with the operating system error code `errno`, without damaging any
+   * Makes file operations fail with the operating system error code `errno`, without corrupting any
    * files. Call this again with no argument to restore normal behavior.
    */
-  refuse(errno?: string): void {
-    this.#refusal = errno;
+  reject(errno?: string): void {
+    this.#rejection = errno;
   }
 
   names(): string[] {
@@ -82,7 +82,7 @@ export class FaultyDirectory {
    * Flips the given bit in a file. If the bit lies past the end of the file, removes the file
    * instead.
    */
-  damage(name: string, bit: number): void {
+  corrupt(name: string, bit: number): void {
     const file = this.#names.get(name);
     const at = Math.floor(bit / 8);
     if (!file || at >= file.current.length) {
@@ -103,10 +103,10 @@ export class FaultyDirectory {
    * valid, the operation never completes. The validity check and `effect` run in the same
    * microtask, so that a crash cannot occur between them.
    */
-  async turn<T>(generation: number, effect: () => T, { mayBeRefused = true } = {}): Promise<T> {
+  async turn<T>(generation: number, effect: () => T, { mayBeRejected = true } = {}): Promise<T> {
     for (let turns = Math.floor(this.#random.next() * MAX_TURNS); turns > 0; turns--) await Promise.resolve();
     if (!this.isAlive(generation)) await never();
-    const code = mayBeRefused ? this.#refusal : undefined;
+    const code = mayBeRejected ? this.#rejection : undefined;
     if (code !== undefined) throw Object.assign(new Error(code), { code });
     return effect();
   }
@@ -154,7 +154,7 @@ class FaultyHandle implements Directory {
   }
 
   async list(): Promise<readonly string[]> {
-    return this.#disk.turn(this.#generation, () => this.#disk.names(), { mayBeRefused: false });
+    return this.#disk.turn(this.#generation, () => this.#disk.names(), { mayBeRejected: false });
   }
 
   async open(name: string): Promise<DirectoryFile | undefined> {

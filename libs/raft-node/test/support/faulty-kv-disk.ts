@@ -69,8 +69,8 @@ export class FaultyKvDisk {
   }
 
   /** Changes the stored value of `key`. If `change` returns undefined, the entry is removed. */
-  damage(key: Uint8Array, change: (value: Uint8Array) => Uint8Array | undefined): void {
-    this.#stored.damage(key, change);
+  corrupt(key: Uint8Array, change: (value: Uint8Array) => Uint8Array | undefined): void {
+    this.#stored.corrupt(key, change);
   }
 
   entries(range: KvRange): KvEntry[] {

@@ -34,11 +34,11 @@ export class SortedEntries {
    * Corrupts an entry by replacing its value with `change(value)`. If `change` returns undefined,
    * the entry is removed.
    */
-  damage(key: Uint8Array, change: (value: Uint8Array) => Uint8Array | undefined): void {
+  corrupt(key: Uint8Array, change: (value: Uint8Array) => Uint8Array | undefined): void {
     const value = this.get(key);
     if (!value) return;
-    const damaged = change(value);
-    if (damaged) this.#values.set(toText(key), damaged);
+    const corrupted = change(value);
+    if (corrupted) this.#values.set(toText(key), corrupted);
     else this.#values.delete(toText(key));
   }
 }

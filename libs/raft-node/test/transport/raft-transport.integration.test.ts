@@ -170,7 +170,7 @@ describe("connections to peers", () => {
   });
 });
 
-describe("a node refuses a request", () => {
+describe("a node rejects a request", () => {
   const envelope = { clusterId, sender: "self:9099/0", receiver: "peer:9099/4" };
   const frame = encodeFrame([heartbeat(1)]);
   const foreign = { code: Code.PermissionDenied, reason: "foreign" };
@@ -213,12 +213,12 @@ describe("a node refuses a request", () => {
     });
     const client = createClient(RaftTransportService, transport);
     const deliver = (only: object): Promise<unknown> => {
-      const answers = client.deliver(Readable.from([only]));
-      return answers[Symbol.asyncIterator]().next();
+      const responses = client.deliver(Readable.from([only]));
+      return responses[Symbol.asyncIterator]().next();
     };
     await expect(deliver(request)).rejects.toMatchObject({ code });
     expect(peer.messages.all).toEqual([]);
-    expect(peer.observer.events.all).toEqual([`refused ${reason}`]);
+    expect(peer.observer.events.all).toEqual([`rejected ${reason}`]);
     await deliver({ envelope, frame });
     expect(peer.messages.all).toHaveLength(1);
   });

@@ -17,10 +17,10 @@ const fast = { ...defaultRaftTransportSettings, snapshotBytesPerSecond: Infinity
 const MIB = 1024 * 1024;
 
 /**
- * Sends a snapshot to a fake receiver that replies with `answers` in order. Once the list runs out,
- * the receiver keeps repeating the last answer.
+ * Sends a snapshot to a fake receiver that replies with `responses` in order. Once the list runs
+ * out, the receiver keeps repeating the last response.
  */
-async function sendTo(answers: readonly (SnapshotResponse | Error)[], clock = new HastyClock()) {
+async function sendTo(responses: readonly (SnapshotResponse | Error)[], clock = new HastyClock()) {
   const snapshot = await snapshotOf();
   const calls: [number, number][] = [];
   const isSent = await sendSnapshotChunks(
@@ -31,10 +31,10 @@ async function sendTo(answers: readonly (SnapshotResponse | Error)[], clock = ne
       rateLimit: new RateLimit(Infinity, clock),
       settings: fast,
       call: async (offset, bytes) => {
-        const answer = answers[Math.min(calls.length, answers.length - 1)]!;
+        const response = responses[Math.min(calls.length, responses.length - 1)]!;
         calls.push([offset, offset + bytes.length]);
-        if (answer instanceof Error) throw answer;
-        return answer;
+        if (response instanceof Error) throw response;
+        return response;
       },
     },
     new AbortController().signal,
@@ -46,11 +46,11 @@ const receiving = (offset: number): SnapshotResponse => ({ state: "receiving", o
 
 describe("sending a snapshot", () => {
   it("asks for the position, sends chunks of 1 MiB, and waits for verification", async () => {
-    const { size } = await sendTo([{ state: "refused", offset: 0 }]);
+    const { size } = await sendTo([{ state: "rejected", offset: 0 }]);
     const verifying = { state: "verifying", offset: size } as const;
     const installed = { state: "installed", offset: size } as const;
-    const answers = [receiving(0), receiving(MIB), receiving(2 * MIB), verifying, verifying, installed];
-    const { isSent, calls, slept } = await sendTo(answers);
+    const responses = [receiving(0), receiving(MIB), receiving(2 * MIB), verifying, verifying, installed];
+    const { isSent, calls, slept } = await sendTo(responses);
     expect(isSent).toBe(true);
     expect(calls).toEqual([
       [0, 0],
@@ -64,8 +64,8 @@ describe("sending a snapshot", () => {
   });
 
   it("continues at the receiver's position", async () => {
-    const answers = [receiving(2 * MIB), { state: "installed", offset: 9 } as const];
-    const { calls, size } = await sendTo(answers);
+    const responses = [receiving(2 * MIB), { state: "installed", offset: 9 } as const];
+    const { calls, size } = await sendTo(responses);
     expect(calls).toEqual([
       [0, 0],
       [2 * MIB, size],
@@ -74,39 +74,44 @@ describe("sending a snapshot", () => {
 
   it("retries a failed call after a delay", async () => {
     const away = new UnavailableError("away");
-    const answers = [receiving(0), away, away, receiving(MIB), { state: "installed", offset: 0 } as const];
-    const { isSent, calls, slept } = await sendTo(answers);
+    const responses = [receiving(0), away, away, receiving(MIB), { state: "installed", offset: 0 } as const];
+    const { isSent, calls, slept } = await sendTo(responses);
     expect(isSent).toBe(true);
     expect(calls.slice(1, 4)).toEqual(Array(3).fill([0, MIB]));
     expect(slept).toEqual([25, 50]);
   });
 
-  it.each<{ name: string; answer: SnapshotResponse | Error; leastMs: number; mostMs: number }>([
-    { name: "never responds", answer: new UnavailableError("away"), leastMs: 60_000, mostMs: 62_000 },
-    { name: "makes no progress", answer: receiving(0), leastMs: 60_000, mostMs: 62_000 },
+  it.each<{ name: string; response: SnapshotResponse | Error; leastMs: number; mostMs: number }>([
+    { name: "never responds", response: new UnavailableError("away"), leastMs: 60_000, mostMs: 62_000 },
+    { name: "makes no progress", response: receiving(0), leastMs: 60_000, mostMs: 62_000 },
     {
       name: "never finishes verification",
-      answer: { state: "verifying", offset: 5 },
+      response: { state: "verifying", offset: 5 },
       leastMs: 600_000,
       mostMs: 600_100,
     },
-    { name: "refuses the snapshot", answer: { state: "refused", offset: 0 }, leastMs: 0, mostMs: 0 },
-    { name: "rejects the request as invalid", answer: new InvalidArgumentError("no"), leastMs: 0, mostMs: 0 },
+    { name: "rejects the snapshot", response: { state: "rejected", offset: 0 }, leastMs: 0, mostMs: 0 },
     {
-      name: "belongs to another cluster",
-      answer: new RemoteError(Code.PermissionDenied, "no"),
+      name: "rejects the request as invalid",
+      response: new InvalidArgumentError("no"),
       leastMs: 0,
       mostMs: 0,
     },
-  ])("gives up on a receiver that $name", async ({ answer, leastMs, mostMs }) => {
+    {
+      name: "belongs to another cluster",
+      response: new RemoteError(Code.PermissionDenied, "no"),
+      leastMs: 0,
+      mostMs: 0,
+    },
+  ])("gives up on a receiver that $name", async ({ response, leastMs, mostMs }) => {
     const clock = new HastyClock();
-    expect((await sendTo([answer], clock)).isSent).toBe(false);
+    expect((await sendTo([response], clock)).isSent).toBe(false);
     expect(clock.monotonicMs()).toBeGreaterThanOrEqual(leastMs);
     expect(clock.monotonicMs()).toBeLessThanOrEqual(mostMs);
   });
 
   it("gives up on a receiver that has everything but does not start verification", async () => {
-    const { size } = await sendTo([{ state: "refused", offset: 0 }]);
+    const { size } = await sendTo([{ state: "rejected", offset: 0 }]);
     const clock = new HastyClock();
     const { isSent, calls } = await sendTo([receiving(size)], clock);
     expect(isSent).toBe(false);
@@ -115,8 +120,8 @@ describe("sending a snapshot", () => {
   });
 
   it("gives up on a receiver that keeps losing data", async () => {
-    const answers = [1, 2, 3, 4].flatMap(() => [receiving(MIB), receiving(0)]);
-    expect((await sendTo(answers)).calls).toHaveLength(8);
+    const responses = [1, 2, 3, 4].flatMap(() => [receiving(MIB), receiving(0)]);
+    expect((await sendTo(responses)).calls).toHaveLength(8);
   });
 });
 
@@ -179,7 +184,7 @@ describe("a snapshot sent between two nodes", () => {
     expect(calls).toBeGreaterThan(8);
   });
 
-  it("is not accepted if it is damaged", async () => {
+  it("is not accepted if it is corrupt", async () => {
     await using peer = await receivingNode("peer:1/0");
     const self = sender({ [peer.nodeId]: peer.origin }, { settings });
     await using transport = self.transport;

@@ -87,7 +87,7 @@ describe("a frame", () => {
   });
 });
 
-describe("a frame is refused if", () => {
+describe("a frame is rejected if", () => {
   const entries = chained(start, commands(3, 5));
   const encoded = encodeEntries(start, entries);
   const outOfRange = 2n ** 53n;
@@ -213,14 +213,14 @@ describe("decoding random bytes", () => {
   const whole = encodeFrame(samples);
 
   it("results in a valid frame or an error that names a field", () => {
-    let refused = 0;
+    let rejected = 0;
     for (let seed = 0; seed < 6_000; seed++) {
       const field = fieldOf(mutated(whole, seededRandom(seed)));
       if (field === "none") continue;
-      refused++;
+      rejected++;
       expect(field).toMatch(/^(frame|messages(\[\d+\](\.[a-zA-Z]+(\[\d+\])?)*)?)$/u);
     }
-    expect(refused).toBeGreaterThan(3_000);
+    expect(rejected).toBeGreaterThan(3_000);
   });
 
   it("never returns values that are out of range", () => {

@@ -97,15 +97,15 @@ export const COMMANDS: Readonly<Record<string, Run>> = {
   },
   transfer(cluster, command, print) {
     cluster.node(command.word(0)).act((core) => {
-      const refusal = core.transfer(command.word(1));
-      if (refusal !== undefined) print(`refused: ${refusal}`);
+      const rejection = core.transfer(command.word(1));
+      if (rejection !== undefined) print(`rejected: ${rejection}`);
     });
   },
   change(cluster, command, print) {
     const target = { voters: command.list("voters"), learners: command.list("learners") };
     cluster.node(command.word(0)).act((core) => {
       const outcome = core.changeMembership(target);
-      print(typeof outcome === "number" ? `starts at ${outcome}` : `refused: ${outcome}`);
+      print(typeof outcome === "number" ? `starts at ${outcome}` : `rejected: ${outcome}`);
     });
   },
   compact,
@@ -170,7 +170,7 @@ function propose(cluster: Cluster, command: Command, print: Print): void {
     cluster.node(command.word(0)).act((core) => {
       const outcome = core.propose(payload);
       print(
-        outcome.type === "accepted" ? `accepted at ${positionText(outcome)}` : `refused: ${outcome.reason}`,
+        outcome.type === "accepted" ? `accepted at ${positionText(outcome)}` : `rejected: ${outcome.reason}`,
       );
     });
   }

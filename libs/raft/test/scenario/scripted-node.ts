@@ -121,10 +121,10 @@ export class ScriptedNode {
   read(readId: number): void {
     this.act((core) => {
       this.#reads.add(readId);
-      const refusal = core.readIndex(readId);
-      if (refusal === undefined) return;
+      const rejection = core.readIndex(readId);
+      if (rejection === undefined) return;
       this.#reads.delete(readId);
-      this.#print(`refused read ${readId}: ${refusal}`);
+      this.#print(`rejected read ${readId}: ${rejection}`);
     });
   }
 

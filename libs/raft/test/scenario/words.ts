@@ -63,7 +63,7 @@ function detailsOf(message: Message): string {
       return `last=${message.lastIndex}@${message.lastTerm}${message.isTransfer ? " transfer" : ""}`;
     case "pre-vote-response":
     case "vote-response":
-      return message.isGranted ? "granted" : "refused";
+      return message.isGranted ? "granted" : "rejected";
     case "append":
       return `prev=${positionText(message.prev)} commit=${message.commit}: ${
         message.rangeEnd === undefined

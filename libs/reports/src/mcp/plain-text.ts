@@ -35,11 +35,11 @@ export function plainText(
       ? []
       : [`UI: ${sizeOf(link) > MAX_LINK_BYTES ? cut(link.split("?")[0]!, MAX_LINK_BYTES) : link}`]),
   ];
-  const room = MAX_RESULT_BYTES - sizeOf(["", ...end].join("\n"));
+  const availableBytes = MAX_RESULT_BYTES - sizeOf(["", ...end].join("\n"));
   const bodyWith = (maxRows: number): string => blocks.map((block) => blockText(block, maxRows)).join("\n");
   let maxRows = Math.max(1, ...blocks.map((block) => (block.type === "table" ? block.rows.length : 0)));
-  while (maxRows > 1 && sizeOf(bodyWith(maxRows)) > room) maxRows = Math.floor(0.8 * maxRows);
-  return [cut(bodyWith(maxRows), room), ...end].join("\n");
+  while (maxRows > 1 && sizeOf(bodyWith(maxRows)) > availableBytes) maxRows = Math.floor(0.8 * maxRows);
+  return [cut(bodyWith(maxRows), availableBytes), ...end].join("\n");
 }
 
 function blockText(block: Block, maxRows: number): string {

@@ -4,7 +4,7 @@ import { GatewayService } from "@hearth/proto/hearth/gateway/v1";
 import { systemClock, TimeSlicer } from "@hearth/runtime";
 import type { Caller } from "@hearth/tenancy";
 
-import { errorOf } from "../connect-answer.ts";
+import { errorOf } from "../connect-response.ts";
 import { decodeInParts } from "../decode-in-parts.ts";
 import { encodeRequest } from "../encode-request.ts";
 import { methodPath } from "../service-registration.ts";

@@ -23,15 +23,15 @@ function after(outcomes: readonly Outcome[], nowMs: number, from: Breaker = clos
 }
 
 const unavailable = (count: number): Outcome[] => Array.from({ length: count }, () => "unavailable");
-const answered = (count: number): Outcome[] => Array.from({ length: count }, () => "answered");
+const responded = (count: number): Outcome[] => Array.from({ length: count }, () => "responded");
 
 describe("the circuit breaker", () => {
   it.each([
     { name: "opens after 3 failures in a row", outcomes: unavailable(3), want: "open" },
     { name: "stays closed after 2", outcomes: unavailable(2), want: "closed" },
     {
-      name: "starts counting again after an answer",
-      outcomes: [...unavailable(2), ...answered(1), ...unavailable(2)],
+      name: "starts counting again after a response",
+      outcomes: [...unavailable(2), ...responded(1), ...unavailable(2)],
       want: "closed",
     },
     {
@@ -43,7 +43,7 @@ describe("the circuit breaker", () => {
     expect(after(outcomes, 0).type).toBe(want);
   });
 
-  it("refuses calls for a second, then allows 5 trial calls", () => {
+  it("rejects calls for a second, then allows 5 trial calls", () => {
     const open = after(unavailable(3), 0);
     expect(admits(open, 999)).toBe(false);
     let breaker = open;
@@ -56,22 +56,22 @@ describe("the circuit breaker", () => {
 
   it("closes after 5 successful trial calls", () => {
     const open = after(unavailable(3), 0);
-    expect(after(answered(4), 1000, open).type).toBe("half-open");
-    expect(after(answered(5), 1000, open)).toEqual(closedBreaker);
+    expect(after(responded(4), 1000, open).type).toBe("half-open");
+    expect(after(responded(5), 1000, open)).toEqual(closedBreaker);
   });
 
   it("opens again at the first failed trial call", () => {
     const open = after(unavailable(3), 0);
-    expect(after([...answered(4), ...unavailable(1)], 1000, open)).toEqual({ type: "open", untilMs: 2000 });
+    expect(after([...responded(4), ...unavailable(1)], 1000, open)).toEqual({ type: "open", untilMs: 2000 });
   });
 
   it("allows another trial call after an abandoned one", () => {
     const open = after(unavailable(3), 0);
-    expect(after(["abandoned", ...answered(5)], 1000, open)).toEqual(closedBreaker);
+    expect(after(["abandoned", ...responded(5)], 1000, open)).toEqual(closedBreaker);
   });
 
-  it("never refuses for longer than a second while nothing is in flight", () => {
-    const outcome = fc.constantFrom<Outcome>("answered", "unavailable", "abandoned");
+  it("never rejects calls for longer than a second while nothing is in flight", () => {
+    const outcome = fc.constantFrom<Outcome>("responded", "unavailable", "abandoned");
     fc.assert(
       fc.property(fc.array(fc.record({ outcome, waitMs: fc.nat(1500) })), (calls) => {
         let nowMs = 0;

@@ -14,11 +14,11 @@ export type Breaker =
   | { readonly type: "half-open"; readonly inFlightCount: number; readonly successCount: number };
 
 /**
- * How a call ended. `answered` means that the process responded, even if the response was an error.
- * `abandoned` means that the caller gave up first, which tells us nothing about the health of the
- * process.
+ * How a call ended. `responded` means that the process responded, even if the response was an
+ * error. `abandoned` means that the caller gave up first, which tells us nothing about the health
+ * of the process.
  */
-export type Outcome = "answered" | "unavailable" | "abandoned";
+export type Outcome = "responded" | "unavailable" | "abandoned";
 
 const MAX_FAILURES = 3;
 const OPEN_MS = 1_000;
@@ -29,10 +29,10 @@ export const closedBreaker: Breaker = { type: "closed", failureCount: 0 };
 
 /**
  * Returns whether calls must fail at once. Callers try processes that {@link admits} calls first,
- * so a call beyond the trial calls has nowhere else to go. Refusing it would fail queries for as
+ * so a call beyond the trial calls has nowhere else to go. Rejecting it would fail queries for as
  * long as five slow ones take, although the process has recovered.
  */
-export function refuses(breaker: Breaker, nowMs: number): boolean {
+export function rejects(breaker: Breaker, nowMs: number): boolean {
   return breaker.type === "open" && nowMs < breaker.untilMs;
 }
 
@@ -50,7 +50,7 @@ export function admits(breaker: Breaker, nowMs: number): boolean {
   }
 }
 
-/** Records the start of a call that the breaker has not refused. */
+/** Records the start of a call that the breaker has not rejected. */
 export function stepAdmit(breaker: Breaker): Breaker {
   switch (breaker.type) {
     case "closed":
@@ -85,12 +85,12 @@ export function stepOutcome(breaker: Breaker, outcome: Outcome, nowMs: number): 
 function stepTrial(breaker: Breaker & { type: "half-open" }, outcome: Outcome, nowMs: number): Breaker {
   if (outcome === "unavailable") return { type: "open", untilMs: nowMs + OPEN_MS };
   const inFlightCount = Math.max(0, breaker.inFlightCount - 1);
-  const successCount = breaker.successCount + (outcome === "answered" ? 1 : 0);
+  const successCount = breaker.successCount + (outcome === "responded" ? 1 : 0);
   return successCount >= TRIAL_CALLS ? closedBreaker : { type: "half-open", inFlightCount, successCount };
 }
 
 function stepClosed(failureCount: number, outcome: Outcome, nowMs: number): Breaker {
-  if (outcome === "answered") return closedBreaker;
+  if (outcome === "responded") return closedBreaker;
   if (outcome === "abandoned") return { type: "closed", failureCount };
   return failureCount + 1 >= MAX_FAILURES
     ? { type: "open", untilMs: nowMs + OPEN_MS }

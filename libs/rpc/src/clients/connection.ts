@@ -8,7 +8,7 @@ import {
   type Breaker,
   closedBreaker,
   type Outcome,
-  refuses,
+  rejects,
   stepAdmit,
   stepOutcome,
 } from "./circuit-breaker.ts";
@@ -48,7 +48,7 @@ export class Connection implements Transport, AsyncDisposable {
   }
 
   readonly unary: Transport["unary"] = async (...call) => {
-    if (refuses(this.#breaker, this.#clock.monotonicMs())) {
+    if (rejects(this.#breaker, this.#clock.monotonicMs())) {
       if (isStorageFailure(this.#lastFailure)) throw this.#lastFailure;
       const last = this.#lastFailure instanceof Error ? `: ${this.#lastFailure.message}` : "";
       throw new UnavailableError(`circuit breaker is open after failed calls, retry later${last}`, {
@@ -56,7 +56,7 @@ export class Connection implements Transport, AsyncDisposable {
       });
     }
     this.#breaker = stepAdmit(this.#breaker);
-    let outcome: Outcome = "answered";
+    let outcome: Outcome = "responded";
     try {
       return await this.#transport.unary(...call);
     } catch (error) {
@@ -78,8 +78,8 @@ export class Connection implements Transport, AsyncDisposable {
 /** Classifies a failed call by what it reveals about the health of the remote process. */
 export function outcomeOf(error: unknown): Outcome {
   // A `NotLeaderError` has the code `Unavailable`, but it shows that the node is working. We
-  // therefore count the call as answered.
-  if (!(error instanceof DomainError) || error instanceof NotLeaderError) return "answered";
+  // therefore count the call as `responded`.
+  if (!(error instanceof DomainError) || error instanceof NotLeaderError) return "responded";
   if (error.code === Code.Unavailable) return "unavailable";
-  return error.code === Code.Canceled || error.code === Code.DeadlineExceeded ? "abandoned" : "answered";
+  return error.code === Code.Canceled || error.code === Code.DeadlineExceeded ? "abandoned" : "responded";
 }

@@ -39,7 +39,7 @@ class PausingClock implements Clock {
   };
 }
 
-type Answer = "answers" | "is silent" | Error;
+type Behavior = "responds" | "is silent" | Error;
 
 /**
  * A fake group of three members whose responses the test controls. `asked` records which members
@@ -48,7 +48,7 @@ type Answer = "answers" | "is silent" | Error;
 class Group {
   readonly clock = new PausingClock();
   readonly asked: string[] = [];
-  readonly answers = new Map<string, Answer>();
+  readonly behaviors = new Map<string, Behavior>();
   readonly members = ["a", "b", "c"].map((host) => this.#connection(host));
   readonly transport = new GroupTransport(
     { members: this.members, stream: () => Promise.reject(new Error("no streams")) },
@@ -62,9 +62,9 @@ class Group {
   #connection(host: string): Connection {
     const unary = async (_method: unknown, signal?: AbortSignal): Promise<unknown> => {
       this.asked.push(host);
-      const answer = this.answers.get(host) ?? "answers";
-      if (answer === "is silent") return untilAborted(new Promise(() => {}), signal!);
-      if (answer !== "answers") throw answer;
+      const behavior = this.behaviors.get(host) ?? "responds";
+      if (behavior === "is silent") return untilAborted(new Promise(() => {}), signal!);
+      if (behavior !== "responds") throw behavior;
       return { stream: false };
     };
     const transport = { unary, stream: unary, [Symbol.asyncDispose]: async () => {} };
@@ -80,16 +80,16 @@ const leaderIs = (host: string): NotLeaderError =>
   new NotLeaderError("not the leader", { leader: { id: host, address: `${host}:9099` } });
 
 describe("calls to a group with a leader", () => {
-  it("stay with the member that answered", async () => {
+  it("stay with the member that responded", async () => {
     const group = new Group();
-    group.answers.set("a", new UnavailableError("down"));
+    group.behaviors.set("a", new UnavailableError("down"));
     for (let n = 0; n < 3; n++) await group.call();
     expect(group.asked).toEqual(["a", "b", "b", "b"]);
   });
 
-  it("go directly to the leader that an answer names", async () => {
+  it("go directly to the leader that a response names", async () => {
     const group = new Group();
-    group.answers.set("a", leaderIs("c"));
+    group.behaviors.set("a", leaderIs("c"));
     await group.call();
     expect(group.asked).toEqual(["a", "c"]);
     expect(group.clock.pauses).toBe(0);
@@ -97,9 +97,9 @@ describe("calls to a group with a leader", () => {
 
   it("try each member once before a pause, while there is no leader", async () => {
     const group = new Group();
-    for (const host of ["a", "b", "c"]) group.answers.set(host, new NotLeaderError("nobody leads"));
+    for (const host of ["a", "b", "c"]) group.behaviors.set(host, new NotLeaderError("nobody leads"));
     group.clock.onPause = () => {
-      if (group.clock.pauses === 2) group.answers.set("b", "answers");
+      if (group.clock.pauses === 2) group.behaviors.set("b", "responds");
     };
     await group.call();
     expect(group.asked).toEqual(["a", "b", "c", "a", "b", "c", "a", "b"]);
@@ -108,41 +108,41 @@ describe("calls to a group with a leader", () => {
 
   it("do not loop between members that name each other", async () => {
     const group = new Group();
-    group.answers.set("a", leaderIs("b"));
-    group.answers.set("b", leaderIs("a"));
+    group.behaviors.set("a", leaderIs("b"));
+    group.behaviors.set("b", leaderIs("a"));
     await group.call();
     expect(group.asked).toEqual(["a", "b", "c"]);
   });
 
   it("fail as unavailable, not with an exceeded deadline, if nobody was reached", async () => {
     const group = new Group();
-    for (const host of ["a", "b", "c"]) group.answers.set(host, new UnavailableError("connection refused"));
+    for (const host of ["a", "b", "c"]) group.behaviors.set(host, new UnavailableError("connection refused"));
     await expect(group.call(20)).rejects.toMatchObject({
       name: "UnavailableError",
-      message: expect.stringMatching(/^no answer in time: /u),
+      message: expect.stringMatching(/^no response in time: /u),
     });
   });
 
   it("fail long before a long deadline if nobody can be reached", async () => {
     const group = new Group();
-    for (const host of ["a", "b", "c"]) group.answers.set(host, new UnavailableError("connection refused"));
-    await expect(group.call(3_600_000)).rejects.toThrow(/^no answer in time: /u);
+    for (const host of ["a", "b", "c"]) group.behaviors.set(host, new UnavailableError("connection refused"));
+    await expect(group.call(3_600_000)).rejects.toThrow(/^no response in time: /u);
     expect(group.clock.pauses).toBe(10);
   });
 
   it("are not retried if the request is invalid", async () => {
     const group = new Group();
-    group.answers.set("a", new InvalidArgumentError("no"));
+    group.behaviors.set("a", new InvalidArgumentError("no"));
     await expect(group.call()).rejects.toThrow(InvalidArgumentError);
     expect(group.asked).toEqual(["a"]);
   });
 
-  it("do not count answers of followers as failures", async () => {
+  it("do not count responses of followers as failures", async () => {
     const group = new Group();
-    for (const host of ["a", "b"]) group.answers.set(host, leaderIs("c"));
+    for (const host of ["a", "b"]) group.behaviors.set(host, leaderIs("c"));
     for (let n = 0; n < 20; n++) {
-      group.answers.set("c", new UnavailableError("restarts"));
-      group.clock.onPause = () => void group.answers.set("c", "answers");
+      group.behaviors.set("c", new UnavailableError("restarts"));
+      group.clock.onPause = () => void group.behaviors.set("c", "responds");
       await group.call();
     }
     expect(group.members.slice(0, 2).map((member) => member.isAvailable)).toEqual([true, true]);
@@ -151,17 +151,17 @@ describe("calls to a group with a leader", () => {
   it("try other members if one takes too long, and call it last from then on", async () => {
     const group = new Group();
     await group.call();
-    group.answers.set("a", new DeadlineExceededError("the attempt's time is up"));
+    group.behaviors.set("a", new DeadlineExceededError("the attempt's time is up"));
     for (let n = 0; n < 2; n++) await group.call();
-    group.answers.set("b", new NotLeaderError("nobody leads"));
-    group.answers.set("a", "answers");
+    group.behaviors.set("b", new NotLeaderError("nobody leads"));
+    group.behaviors.set("a", "responds");
     await group.call();
     expect(group.asked).toEqual(["a", "a", "b", "b", "b", "c"]);
   });
 
   it("avoid a member after it let a deadline pass", async () => {
     const group = new Group();
-    group.answers.set("a", "is silent");
+    group.behaviors.set("a", "is silent");
     await expect(group.call(20)).rejects.toThrow(DeadlineExceededError);
     await group.call(20);
     expect(group.asked).toEqual(["a", "b"]);
@@ -169,7 +169,7 @@ describe("calls to a group with a leader", () => {
 
   it("fail at the deadline with the last reason", async () => {
     const group = new Group();
-    for (const host of ["a", "b", "c"]) group.answers.set(host, new NotLeaderError("nobody leads"));
-    await expect(group.call(20)).rejects.toThrow("no answer in time: nobody leads");
+    for (const host of ["a", "b", "c"]) group.behaviors.set(host, new NotLeaderError("nobody leads"));
+    await expect(group.call(20)).rejects.toThrow("no response in time: nobody leads");
   });
 });

@@ -45,7 +45,7 @@ export class GroupTransport implements Transport {
   readonly #pool: Pick<ServicePool, "members" | "stream">;
   readonly #deps: { readonly clock: Clock; readonly random: Random };
   readonly #settings: GroupTransportSettings;
-  /** The member that last answered successfully, presumably the leader. */
+  /** The member that last responded successfully, presumably the leader. */
   #leader: Connection | undefined;
   /**
    * The members that did not respond the last time we called them. We try them only after all other
@@ -76,9 +76,9 @@ export class GroupTransport implements Transport {
       );
     };
     try {
-      const answer = await this.#retryUntilAnswered(call, startMs + this.#settings.patienceMs, limit.signal);
-      if (answer === undefined) throw unavailability.toError();
-      return answer.value as never;
+      const result = await this.#retryUntilResponse(call, startMs + this.#settings.patienceMs, limit.signal);
+      if (result === undefined) throw unavailability.toError();
+      return result.value as never;
     } catch (error) {
       throw limit.signal.aborted ? unavailability.explain(abortReason(limit.signal)) : error;
     }
@@ -91,14 +91,14 @@ export class GroupTransport implements Transport {
    *
    * @returns the response, or `undefined` if no attempt has succeeded by `giveUpMs`.
    */
-  async #retryUntilAnswered<T>(
+  async #retryUntilResponse<T>(
     call: (member: Connection, attemptMs: number) => Promise<T>,
     giveUpMs: number,
     signal: AbortSignal,
   ): Promise<{ value: T } | undefined> {
     for (let attemptMs = this.#settings.attemptTimeoutMs; ; attemptMs *= 2) {
-      const answer = await this.#tryEach((member) => call(member, attemptMs), signal);
-      if (answer || runningMs(this.#deps.clock) >= giveUpMs) return answer;
+      const result = await this.#tryEach((member) => call(member, attemptMs), signal);
+      if (result || runningMs(this.#deps.clock) >= giveUpMs) return result;
       await this.#deps.clock.sleep(this.#deps.random.next() * this.#settings.pauseMs, signal);
     }
   }
@@ -139,7 +139,7 @@ export class GroupTransport implements Transport {
    * down, so we stop treating it as the leader, and later calls try the other members first.
    */
   #recordFailure(member: Connection, error: unknown): void {
-    if (isAnswer(error)) {
+    if (isResponse(error)) {
       this.#unresponsive.delete(member);
       return;
     }
@@ -179,7 +179,7 @@ export class GroupTransport implements Transport {
  * Returns whether the error is a response from the member, as opposed to a timeout or a connection
  * failure.
  */
-function isAnswer(error: unknown): boolean {
+function isResponse(error: unknown): boolean {
   return error instanceof NotLeaderError || !(error instanceof DomainError) || !isTemporary(error.code);
 }
 

@@ -42,7 +42,7 @@ function setUp(times: { callMs: number; checkMs: number }, hasAlternative = true
     const ended = (how: string) => () => `${how} after ${clock.monotonicMs() - startMs}`;
     const outcome = createClient(TenantService, transport)
       .getTenants({})
-      .then(ended("answered"), ended("failed"));
+      .then(ended("responded"), ended("failed"));
     await clock.advance(60_000);
     return outcome;
   };
@@ -50,23 +50,23 @@ function setUp(times: { callMs: number; checkMs: number }, hasAlternative = true
 }
 
 describe("HealthCheckedTransport", () => {
-  it("does not check a process that answers or is not called", async () => {
+  it("does not check a process that responds or is not called", async () => {
     const { peer, call } = setUp({ callMs: 500, checkMs: 1 });
-    expect(await call()).toBe("answered after 500");
+    expect(await call()).toBe("responded after 500");
     expect(peer.checkCount).toBe(0);
   });
 
   it("waits for a slow call to a healthy process", async () => {
-    expect(await setUp({ callMs: 20_000, checkMs: 1 }).call()).toBe("answered after 20000");
+    expect(await setUp({ callMs: 20_000, checkMs: 1 }).call()).toBe("responded after 20000");
   });
 
-  it("gives up on a silent process, and calls it again once it answers checks", async () => {
+  it("gives up on a silent process, and calls it again once it responds to checks", async () => {
     const { clock, peer, call } = setUp({ callMs: Infinity, checkMs: Infinity });
     expect(await call()).toBe("failed after 1750");
     expect(await call()).toBe("failed after 0");
     Object.assign(peer, { callMs: 1, checkMs: 1 });
     await clock.advance(2_000);
-    expect(await call()).toBe("answered after 1");
+    expect(await call()).toBe("responded after 1");
   });
 
   it("is more patient for a while with a process that was only overloaded", async () => {
@@ -75,12 +75,12 @@ describe("HealthCheckedTransport", () => {
     peer.checkMs = 1;
     await clock.advance(2_000);
     peer.checkMs = 2_000;
-    expect(await call()).toBe("answered after 5000");
+    expect(await call()).toBe("responded after 5000");
     expect(await call()).toBe("failed after 1750");
   });
 
   it("keeps waiting if there is no other process", async () => {
-    expect(await setUp({ callMs: 9_000, checkMs: 9_000 }, false).call()).toBe("answered after 9000");
+    expect(await setUp({ callMs: 9_000, checkMs: 9_000 }, false).call()).toBe("responded after 9000");
   });
 
   it("checks a process after a failed call, until it is closed", async () => {

@@ -85,10 +85,10 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
     if (!this.#isWatching) this.#tasks.spawn("health check", (stop) => this.#watch(stop));
     try {
       const response = await this.#calls.unary(method, call.signal, ...rest);
-      this.#noteAnswer();
+      this.#noteResponse();
       return response;
     } catch (error) {
-      if (outcomeOf(error) === "answered") this.#noteAnswer();
+      if (outcomeOf(error) === "responded") this.#noteResponse();
       else if (this.isHealthy) this.#state = "suspected";
       throw error;
     } finally {
@@ -135,16 +135,16 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
         { service: "process" },
         { signal: stop, timeoutMs: isOverloaded ? OVERLOAD.checkTimeoutMs : CHECK_TIMEOUT_MS },
       );
-      this.#noteAnswer();
+      this.#noteResponse();
     } catch (error) {
       stop.throwIfAborted();
-      if (outcomeOf(error) === "answered") this.#noteAnswer();
+      if (outcomeOf(error) === "responded") this.#noteResponse();
       else if (this.#silentSinceMs === silentSinceMs) this.#noteFailure(error);
     }
   }
 
-  #noteAnswer(): void {
-    if (!this.isHealthy) this.#deps.logger.info("a process answers again", { address: this.#address });
+  #noteResponse(): void {
+    if (!this.isHealthy) this.#deps.logger.info("a process responds again", { address: this.#address });
     this.#state = "healthy";
     this.#silentSinceMs = this.#deps.clock.monotonicMs();
     if (this.#hasTimedOut) this.#overloadedUntilMs = this.#silentSinceMs + OVERLOAD.durationMs;
@@ -173,7 +173,7 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
   }
 
   #unhealthyError(): UnavailableError {
-    return new UnavailableError("another process does not answer health checks", {
+    return new UnavailableError("another process does not respond to health checks", {
       operatorFacts: `address=${this.#address}`,
     });
   }

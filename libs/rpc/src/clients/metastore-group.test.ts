@@ -55,7 +55,7 @@ describe("calls from a process that runs a metastore", () => {
     expect(nodes.asked).toEqual([OWN, "host:3"]);
   });
 
-  it("go to the peers if its own node cannot answer", async () => {
+  it("go to the peers if its own node cannot respond", async () => {
     const nodes = new Nodes();
     nodes.failures.set(OWN, new UnavailableError("starting"));
     nodes.failures.set("host:2", leaderIs("host:3"));

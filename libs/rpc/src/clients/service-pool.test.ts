@@ -142,7 +142,7 @@ describe("ServicePool", () => {
     expect(givenMs / 1000).toBeCloseTo(seconds, -1.5);
   });
 
-  it("finally fails as unavailable if nobody answers", async () => {
+  it("finally fails as unavailable if nobody responds", async () => {
     const processes = new FakeProcesses();
     processes.failing.set("a:1", notReady);
     const { client } = await startPool(processes, "a:1");
@@ -158,7 +158,7 @@ describe("ServicePool", () => {
     await expect(client.getTenants({})).rejects.toBeInstanceOf(UnavailableError);
     processes.failing.clear();
     await clock.sleep(1000);
-    // These calls go straight to the process, so no retry can hide a refusal.
+    // These calls go straight to the process, so no retry can hide a rejection.
     const direct = createClient(TenantService, pool.members[0]!);
     const calls = Array.from({ length: 12 }, () => direct.getTenants({}));
     expect(pool.members[0]!.isAvailable).toBe(false);

@@ -43,7 +43,7 @@ describe("parseTarget", () => {
     { text: "a:1,a:1", problem: "repeated: id=a:1" },
     { text: "dnssrv+a,dnssrv+b", problem: "expected one name of SRV records" },
     { text: "http://a:1", problem: "unknown address format" },
-  ])("refuses '$text': $problem", ({ text, problem }) => {
+  ])("rejects '$text': $problem", ({ text, problem }) => {
     expect(() => parseTarget(text)).toThrow(problem);
   });
 });

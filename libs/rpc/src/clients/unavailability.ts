@@ -46,6 +46,6 @@ export class UnavailabilityTracker {
   toError(): UnavailableError {
     if (isStorageFailure(this.#last)) return this.#last;
     const last = this.#last ? `: ${this.#last.message}` : "";
-    return new UnavailableError(`no answer in time${last}`, { cause: this.#last });
+    return new UnavailableError(`no response in time${last}`, { cause: this.#last });
   }
 }

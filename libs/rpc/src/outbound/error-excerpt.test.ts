@@ -17,6 +17,6 @@ it.each([
   ["ann:pass@word, bob:hunter2", "***:***, ***:***"],
   [`${HEADERS.authorization} abc.defghi`, "*** abc.***"],
   [`${"x".repeat(96)}canary+1234`, `${"x".repeat(96)}***`],
-])("turns the answer %j into %j", (text, want) => {
+])("turns the response %j into %j", (text, want) => {
   expect(errorExcerpt(text, URL_WITH_KEYS, HEADERS)).toBe(want);
 });

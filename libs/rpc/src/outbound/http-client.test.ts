@@ -38,8 +38,8 @@ describe("HttpClient", () => {
 
   it("sends its headers to a server that its CA vouches for", async () => {
     await using client = new HttpClient(OPTIONS, clock);
-    const answer = await client.send({ method: "POST", url: urlOf("/a?b"), body: "c" }, signal);
-    expect(answer).toBe("/a?b Bearer abc c");
+    const response = await client.send({ method: "POST", url: urlOf("/a?b"), body: "c" }, signal);
+    expect(response).toBe("/a?b Bearer abc c");
   });
 
   it.each([

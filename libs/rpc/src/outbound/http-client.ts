@@ -46,7 +46,7 @@ export class HttpClient implements AsyncDisposable {
   async send(request: HttpRequest, signal: AbortSignal): Promise<string> {
     const { status, text } = await this.exchange(request, signal);
     if (status < 300) return text;
-    throw new UnavailableError(`the server answered with status ${status}`, { operatorFacts: text });
+    throw new UnavailableError(`the server responded with status ${status}`, { operatorFacts: text });
   }
 
   /**

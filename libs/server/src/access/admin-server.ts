@@ -37,12 +37,12 @@ export function movedServices(
   adminPort: number,
 ): readonly ServiceRegistration[] {
   return registrations.map(({ service, roles }) => {
-    const refuse = (): never => {
+    const reject = (): never => {
       throw new UnimplementedError(
         `${service.typeName} is served by the admin server on port ${adminPort}, since -admin-server.mode is exclusive`,
       );
     };
-    const methods = service.methods.map(({ localName }) => [localName, refuse]);
+    const methods = service.methods.map(({ localName }) => [localName, reject]);
     return { service, implementation: Object.fromEntries(methods), readMaxBytes: undefined, roles };
   });
 }

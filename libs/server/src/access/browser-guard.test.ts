@@ -99,7 +99,7 @@ describe("a request that changes data", () => {
       request: { origin: "null", fetchSite: undefined, host: "" },
       want: "host name",
     },
-  ])("is refused $name, and the message names the setting to allow it", ({ request, want }) => {
+  ])("is rejected $name, and the message names the setting to allow it", ({ request, want }) => {
     const problem = browserProblem(request, trustedHosts)?.message;
     expect(problem).toContain(want);
     expect(problem).toContain("-server.trusted-hosts");

@@ -26,11 +26,11 @@ import { onlyReads, READING_HTTP_METHODS } from "./operator-access.ts";
  * - The request addresses the server by a name that an attacker cannot control.
  * - The page was served by this server or by a trusted host.
  *
- * Clients other than browsers send neither `Origin` nor `Sec-Fetch-Site`, and are never refused.
+ * Clients other than browsers send neither `Origin` nor `Sec-Fetch-Site`, and are never rejected.
  * (We cannot use `Sec-Fetch-Mode` to recognize browsers, because Node's `fetch` sends it too.)
  *
  * Grafana's data source proxy removes `Origin`, replaces `Host` and passes `Sec-Fetch-Site` on. No
- * page can make a browser omit `Origin`, so such a request is judged by `Sec-Fetch-Site` alone.
+ * page can make a browser omit `Origin`, so such a request is classified by `Sec-Fetch-Site` alone.
  *
  * With authentication, the host name matters only for the rights of anonymous callers, because a
  * browser never sends our cookie to an attacker's name. A bearer token needs no check at all: no
@@ -52,7 +52,7 @@ export interface BrowserRequest {
 }
 
 /**
- * Checks a request that would change data. Returns the reason for refusing the request, or
+ * Checks a request that would change data. Returns the reason for rejecting the request, or
  * undefined if the request is allowed.
  */
 export function browserProblem(
@@ -64,7 +64,7 @@ export function browserProblem(
   const name = hostName(host);
   if (!isSafeName(name) && !trustedHosts.includes(name))
     return untrusted(
-      `changes from a browser are refused under the host name ${shown(name)}`,
+      `changes from a browser are rejected under the host name ${shown(name)}`,
       "if this server is known by that name, add it to -server.trusted-hosts",
     );
   if (isOwnPage) return undefined;
@@ -72,7 +72,7 @@ export function browserProblem(
   if (page !== undefined && (page.host === host.toLowerCase() || trustedHosts.includes(page.hostname)))
     return undefined;
   return untrusted(
-    `changes from a page of another site are refused: origin=${shown(origin ?? "unknown")}`,
+    `changes from a page of another site are rejected: origin=${shown(origin ?? "unknown")}`,
     "if you trust that site, add its host name to -server.trusted-hosts",
   );
 }
@@ -87,7 +87,7 @@ export function originProblem(
   const page = fetchSite === undefined ? URL.parse(origin ?? "") : null;
   if (page && (page.host === host.toLowerCase() || trustedHosts.includes(page.hostname))) return undefined;
   return untrusted(
-    `changes from a page of another origin are refused: origin=${shown(origin ?? "unknown")}`,
+    `changes from a page of another origin are rejected: origin=${shown(origin ?? "unknown")}`,
     "if a proxy serves Hearth under that name, add it to -server.trusted-hosts",
   );
 }
@@ -113,7 +113,7 @@ export interface BrowserGuardOptions {
 
 /**
  * Returns a handler that responds with 403 when an untrusted web page tries to change data through
- * the user's browser. The handler returns true if it has refused the request.
+ * the user's browser. The handler returns true if it has rejected the request.
  */
 export function browserGuard(
   options: BrowserGuardOptions,
@@ -138,13 +138,13 @@ export function browserGuard(
     );
     if (problem === undefined) return false;
     const failure = { code: Code.PermissionDenied, message: problem.message, rejection: problem };
-    options.auth?.noteRefusal(
+    options.auth?.noteRejection(
       caller,
       { action: route?.path ?? method, role: route?.role ?? "none" },
       "cross_site",
     );
     noteFailure(request, failure);
-    refuse(response, plainErrorBody(failure));
+    reject(response, plainErrorBody(failure));
     return true;
   };
 }
@@ -171,7 +171,7 @@ function shown(text: string): string {
   return text.length > 100 ? `${text.slice(0, 100)}…` : text;
 }
 
-function refuse(response: ServerResponse, body: string): void {
+function reject(response: ServerResponse, body: string): void {
   response
     .writeHead(403, {
       "content-type": "application/json",

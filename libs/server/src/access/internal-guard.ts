@@ -4,7 +4,7 @@ import type { InternalToken } from "@hearth/auth";
 import { INTERNAL_CHALLENGE, INTERNAL_TOKEN_HEADER } from "@hearth/rpc";
 
 /** A Connect error. gRPC clients derive the same code from the HTTP status. */
-const REFUSAL = JSON.stringify({
+const REJECTION = JSON.stringify({
   code: "unauthenticated",
   message:
     "this port is only for Hearth's processes, which need the same -auth.secret-file; clients use -server.http-listen-port",
@@ -27,9 +27,9 @@ export function internalGuard(
   return (request, response) => {
     const sent = request.headers[INTERNAL_TOKEN_HEADER];
     if (typeof sent !== "string" || !token.accepts(sent)) {
-      token.noteRefused(request.socket.remoteAddress ?? "unknown");
-      const headers = { "content-type": "application/json", "content-length": REFUSAL.length };
-      response.writeHead(401, { ...headers, "www-authenticate": INTERNAL_CHALLENGE }).end(REFUSAL);
+      token.noteRejected(request.socket.remoteAddress ?? "unknown");
+      const headers = { "content-type": "application/json", "content-length": REJECTION.length };
+      response.writeHead(401, { ...headers, "www-authenticate": INTERNAL_CHALLENGE }).end(REJECTION);
       return true;
     }
     if (STREAMING.test(request.headers["content-type"] ?? "")) {

@@ -61,7 +61,7 @@ describe.each([undiciTransport, http2Transport])("%p", (connect) => {
   });
 
   it.each([[[]], [["b"]], [["b", "a"]]])(
-    "reports a refusal as unavailable, which both sides count, if it has the secrets %j",
+    "reports a rejection as unavailable, which both sides count, if it has the secrets %j",
     async (lines) => {
       const [server, caller] = [processWith(["a"]), processWith(lines)];
       await using port = await listen(server.token);
@@ -73,7 +73,7 @@ describe.each([undiciTransport, http2Transport])("%p", (connect) => {
         });
       }
       for (const [direction, side] of Object.entries({ incoming: server, outgoing: caller })) {
-        expect((await side.registry.expose()).body).toContain(`refusals_total{direction="${direction}"} 5`);
+        expect((await side.registry.expose()).body).toContain(`rejections_total{direction="${direction}"} 5`);
         expect(side.events).toHaveLength(3);
         expect(side.token.recentProblem).toContain("-auth.secret-file");
         await side.clock.advance(10_000);
@@ -96,7 +96,7 @@ describe("an internal port", () => {
     { path: "/grpc.health.v1.Health/Watch", type: "application/connect+proto" },
     { path: "/metrics", type: "text/plain" },
     { path: "/unknown", type: "text/plain" },
-  ])("refuses $path as $type before the body has arrived", async ({ path, type }) => {
+  ])("rejects $path as $type before the body has arrived", async ({ path, type }) => {
     const headers = { "content-type": type, "content-length": 100 };
     const sent = request(port.baseUrl + path, { method: "POST", headers });
     sent.flushHeaders();
@@ -113,7 +113,7 @@ describe("an internal port", () => {
     { name: "the token with a suffix", sent: `${valid}x`, want: Code.Unauthenticated },
     { name: "the key for sessions", sent: sessionKey, want: Code.Unauthenticated },
     { name: "a client's token", sent: testToken("ops"), want: Code.Unauthenticated },
-  ])("answers $name with $want, over Connect and gRPC", async ({ sent, want }) => {
+  ])("responds to $name with $want, over Connect and gRPC", async ({ sent, want }) => {
     const options = { baseUrl: port.baseUrl, idleConnectionTimeoutMs: 1 };
     const headers = { [INTERNAL_TOKEN_HEADER]: sent, authorization: `Bearer ${sent}` };
     for (const transport of [
@@ -145,7 +145,7 @@ describe("an internal port", () => {
     { own: ["a"], sent: [], want: Code.Unavailable },
     { own: ["a"], sent: ["a"], want: "ok" },
     { own: [], sent: [], want: "ok" },
-  ])("with mutual TLS and the secrets $own, answers $want to $sent", async ({ own, sent, want }) => {
+  ])("with mutual TLS and the secrets $own, returns $want for $sent", async ({ own, sent, want }) => {
     const self = join(import.meta.dirname, "..", "..", "..", "rpc", "test", "certificates", "self");
     const paths = { caPath: `${self}.crt`, certPath: `${self}.crt`, keyPath: `${self}.key` };
     const tls = await readTlsFiles(paths, "-tls");

@@ -37,7 +37,7 @@ async function send(call: Call, headers: OutgoingHttpHeaders, access = LOCAL_ONL
   });
   const { path, method = "POST", type = "application/json" } = call;
   const all = { "x-scope-orgid": "acme", "content-type": type, ...headers };
-  const answer = await new Promise<{ text: string; cacheControl: unknown }>((resolve, reject) => {
+  const received = await new Promise<{ text: string; cacheControl: unknown }>((resolve, reject) => {
     const sent = request({ port: server.port, host: "127.0.0.1", path, method, headers: all }, (response) => {
       const cacheControl = response.headers["cache-control"];
       response
@@ -47,7 +47,7 @@ async function send(call: Call, headers: OutgoingHttpHeaders, access = LOCAL_ONL
     const body = type.includes("grpc") ? new Uint8Array(5) : type.includes("json") ? "{}" : "";
     sent.on("error", reject).end(method === "POST" ? body : undefined);
   });
-  return { isHandled, ...answer };
+  return { isHandled, ...received };
 }
 
 describe.each<Call>([
@@ -63,7 +63,7 @@ describe.each<Call>([
     expect(await send(call, {})).toMatchObject({ isHandled: true });
   });
 
-  it.each([PROXIED, { host: "hearth:4040" }])("is refused with %j, with advice", async (headers) => {
+  it.each([PROXIED, { host: "hearth:4040" }])("is rejected with %j, with advice", async (headers) => {
     const text = expect.stringContaining("use kubectl exec");
     expect(await send(call, headers)).toMatchObject({ isHandled: false, text });
   });

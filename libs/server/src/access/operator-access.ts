@@ -39,7 +39,7 @@ export function admitCalls(
   };
 }
 
-/** Makes all routes of `scope` refuse the changes that `access` forbids. */
+/** Makes all routes of `scope` reject the changes that `access` forbids. */
 export function guardOperatorRoutes(scope: FastifyInstance, access: OperatorAccess): void {
   scope.addHook("onRequest", async ({ method, raw }) => {
     if (!READING_HTTP_METHODS.has(method)) admitChange(callerOf(raw), access);

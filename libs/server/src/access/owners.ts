@@ -2,17 +2,17 @@ import type { InternalToken } from "@hearth/auth";
 import { INTERNAL_TOKEN_HEADER } from "@hearth/rpc";
 import { type Caller, identityName, shareOf } from "@hearth/tenancy";
 
-import { STRANGERS } from "../limits/strangers.ts";
+import { UNAUTHENTICATED } from "../limits/unauthenticated.ts";
 
 /**
  * Returns who is charged for a client's connection, request and response. Without authentication,
  * it is enough to name a tenant.
  */
 export function ownerOfClient({ identity, tenants }: Caller): string {
-  if (identity === undefined) return tenants.length > 0 ? shareOf(tenants) : STRANGERS;
+  if (identity === undefined) return tenants.length > 0 ? shareOf(tenants) : UNAUTHENTICATED;
   // Anonymous callers may have roles in a tenant, but must not displace those with its tokens.
-  if (identity.type === "anonymous") return tenants.length > 0 ? "<anonymous>" : STRANGERS;
-  if (identity.grants.length === 0) return STRANGERS;
+  if (identity.type === "anonymous") return tenants.length > 0 ? "<anonymous>" : UNAUTHENTICATED;
+  if (identity.grants.length === 0) return UNAUTHENTICATED;
   return tenants.length > 0 ? shareOf(tenants) : identityName(identity);
 }
 
@@ -23,5 +23,5 @@ export function ownerOfClient({ identity, tenants }: Caller): string {
 export function ownerOfPeer({ request }: Caller, token: InternalToken | undefined, port: number): string {
   const sent = request.headers[INTERNAL_TOKEN_HEADER];
   const isPeer = !token?.isRequired || (typeof sent === "string" && token.accepts(sent));
-  return isPeer ? `<port ${port}>` : STRANGERS;
+  return isPeer ? `<port ${port}>` : UNAUTHENTICATED;
 }

@@ -12,11 +12,11 @@ import { systemClock } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 
 import { type Cut, OpenConnections } from "./open-connections.ts";
-import { STRANGERS } from "../limits/strangers.ts";
+import { UNAUTHENTICATED } from "../limits/unauthenticated.ts";
 import { needs, readTlsFiles, type Routes, serverTls } from "../index.ts";
 import { type StartOptions, startServer } from "../../test/support/start-server.ts";
 
-const ALLOWANCE = { maxConnections: 16, maxConnectionBytes: 2 ** 21 };
+const CAPACITY = { maxConnections: 16, maxConnectionBytes: 2 ** 21 };
 const SELF = join(import.meta.dirname, "..", "..", "..", "rpc", "test", "certificates", "self");
 const tls = await readTlsFiles(
   { caPath: `${SELF}.crt`, certPath: `${SELF}.crt`, keyPath: `${SELF}.key` },
@@ -38,12 +38,12 @@ const bearer = (name: string) => ({ authorization: `Bearer ${testToken(name)}` }
 
 async function start(options: StartOptions) {
   const cuts: Cut[] = [];
-  const connections = new OpenConnections(ALLOWANCE, (cut) => cuts.push(cut));
+  const connections = new OpenConnections(CAPACITY, (cut) => cuts.push(cut));
   const settings = { gracefulShutdownTimeoutMs: 0, ...options.settings };
   return Object.assign(await startServer({ ...options, settings, connections }), { cuts, connections });
 }
 
-/** Sends requests whose answers can never be sent, and waits until each is answered or cut. */
+/** Sends requests whose responses can never be sent, and waits until each is handled or cut. */
 async function holdStreams(url: string, count: number, headers: object): Promise<ClientHttp2Session> {
   const session = connectHttp2(url, {
     ...tls,
@@ -72,15 +72,15 @@ async function ask(url: string, agent: Agent, headers: object): Promise<[number 
 describe.each([
   { flood: "connections", connectionCount: 20, streamCount: 1 },
   { flood: "streams", connectionCount: 2, streamCount: 100 },
-])("a flood of $flood with unread answers", ({ connectionCount, streamCount }) => {
+])("a flood of $flood with unread responses", ({ connectionCount, streamCount }) => {
   const peer = { [INTERNAL_TOKEN_HEADER]: internalToken.current };
   it.each([
-    { from: "a stranger", options: { auth }, hostile: {}, loser: STRANGERS },
+    { from: "an unauthenticated client", options: { auth }, hostile: {}, loser: UNAUTHENTICATED },
     {
       from: "a wrong token",
       options: { auth },
       hostile: { ...bearer("x"), ":path": "/metrics" },
-      loser: STRANGERS,
+      loser: UNAUTHENTICATED,
     },
     { from: "a tenant", options: { auth }, hostile: bearer("red"), loser: "red" },
     {
@@ -88,14 +88,14 @@ describe.each([
       options: {},
       hostile: {},
       honest: { "x-scope-orgid": "a" },
-      loser: STRANGERS,
+      loser: UNAUTHENTICATED,
     },
     {
-      from: "a stranger on an internal port",
+      from: "an unauthenticated client on an internal port",
       options: { isInternal: true, internalToken },
       hostile: {},
       honest: peer,
-      loser: STRANGERS,
+      loser: UNAUTHENTICATED,
     },
   ])("from $from hurts nobody else", async ({ options, hostile, honest = bearer("blue"), loser }) => {
     await using server = await start(options);
@@ -108,17 +108,17 @@ describe.each([
   });
 });
 
-it("closes a stranger's encrypted connection that has too many streams", async () => {
+it("closes an unauthenticated client's encrypted connection that has too many streams", async () => {
   await using server = await start({ auth, settings: { tls: serverTls(tls) } });
   const session = await holdStreams(`https://localhost:${server.port}`, 100, {});
   if (!session.destroyed) await new Promise((resolve) => session.once("close", resolve));
-  expect(server.cuts).toEqual([{ owner: STRANGERS, limit: "memory" }]);
+  expect(server.cuts).toEqual([{ owner: UNAUTHENTICATED, limit: "memory" }]);
 });
 
 it("counts headers, which HTTP/2 can repeat for one byte each", async () => {
   await using server = await start({ auth });
   await holdStreams(server.baseUrl, 15, { "x-padding": "x".repeat(15_000) });
-  expect(server.cuts).toEqual([{ owner: STRANGERS, limit: "memory" }]);
+  expect(server.cuts).toEqual([{ owner: UNAUTHENTICATED, limit: "memory" }]);
 });
 
 it("counts the buffers of pipelined requests that wait", async () => {
@@ -131,10 +131,10 @@ it("counts the buffers of pipelined requests that wait", async () => {
   );
   for (const socket of sockets) socket.resume().write("GET /never HTTP/1.1\r\nhost: a\r\n\r\n".repeat(2));
   await new Promise((resolve) => sockets.map((socket) => socket.once("close", resolve)));
-  expect(server.cuts[0]).toEqual({ owner: STRANGERS, limit: "memory" });
+  expect(server.cuts[0]).toEqual({ owner: UNAUTHENTICATED, limit: "memory" });
 });
 
-it("shares one allowance among ports, and counts unfinished handshakes", async () => {
+it("shares one limit among ports, and counts unfinished handshakes", async () => {
   await using first = await start({ auth, settings: { tls: serverTls(tls) } });
   await using second = await startServer({
     connections: first.connections,

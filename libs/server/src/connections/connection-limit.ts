@@ -2,8 +2,8 @@ import type { RequestMetrics } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
-import { type ConnectionAllowance, OpenConnections } from "./open-connections.ts";
-import { UNAUTHENTICATED } from "../limits/strangers.ts";
+import { type ConnectionCapacity, OpenConnections } from "./open-connections.ts";
+import { UNAUTHENTICATED_OWNERS } from "../limits/unauthenticated.ts";
 
 const LOG_INTERVAL_MS = 60_000;
 /**
@@ -22,19 +22,22 @@ const REMEDIES = {
  * metric, and logs a warning at most once a minute.
  */
 export function limitConnections(
-  { maxConnections, maxConnectionBytes }: ConnectionAllowance,
+  { maxConnections, maxConnectionBytes }: ConnectionCapacity,
   deps: { readonly clock: Clock; readonly logger: Logger; readonly metrics: RequestMetrics },
 ): OpenConnections {
-  const allowance = { maxConnections: limitByOpenFiles(maxConnections), maxConnectionBytes };
+  const capacity = { maxConnections: limitByOpenFiles(maxConnections), maxConnectionBytes };
   let nextLogMs = -Infinity;
-  return new OpenConnections(allowance, ({ owner, limit }) => {
-    deps.metrics.connectionsCut.inc({ limit, authenticated: String(!UNAUTHENTICATED.includes(owner)) });
+  return new OpenConnections(capacity, ({ owner, limit }) => {
+    deps.metrics.connectionsCut.inc({
+      limit,
+      authenticated: String(!UNAUTHENTICATED_OWNERS.includes(owner)),
+    });
     const nowMs = deps.clock.monotonicMs();
     if (nowMs < nextLogMs) return;
     nextLogMs = nowMs + LOG_INTERVAL_MS;
     deps.logger.warn(
       `too many connections, closing some; find the client that leaves connections or requests open, or ${REMEDIES[limit]}`,
-      { owner, ...allowance },
+      { owner, ...capacity },
     );
   });
 }

@@ -16,14 +16,14 @@ import { deadline, noteAccepted, systemClock } from "@hearth/runtime";
 
 import { Http1Connections } from "./http1-connections.ts";
 import { sniffProtocol } from "./http2-preface.ts";
-import { type ConnectionAllowance, type OpenConnection, OpenConnections } from "./open-connections.ts";
-import { STRANGERS } from "../limits/strangers.ts";
-import { answerOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
+import { type ConnectionCapacity, type OpenConnection, OpenConnections } from "./open-connections.ts";
+import { UNAUTHENTICATED } from "../limits/unauthenticated.ts";
+import { serveOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
 import { hasOwnReadTimeout } from "./read-timeout.ts";
 import { TlsAcceptor, type TlsSource } from "./tls-acceptor.ts";
 import { UnreadBodies } from "./unread-bodies.ts";
 
-export interface ConnectionLimits extends ConnectionAllowance {
+export interface ConnectionLimits extends ConnectionCapacity {
   /**
    * How long a client may take to send the headers of a request. The same limit applies to the
    * TLS handshake and to the first bytes on a new connection.
@@ -38,7 +38,7 @@ export interface ConnectionLimits extends ConnectionAllowance {
   readonly idleTimeoutMs: number;
   /**
    * How long a request or response may go without transferring any data before we close the
-   * connection. The time in which we work on the answer does not count.
+   * connection. The time in which we work on the response does not count.
    */
   readonly stallTimeoutMs: number;
   /** The maximum number of concurrent streams per HTTP/2 connection. */
@@ -91,8 +91,11 @@ export class DualProtocolServer extends Http1Server {
   /** Finds a request's connection by its HTTP/1.1 socket or its HTTP/2 session. */
   readonly #connections = new WeakMap<Socket | Http2Session, OpenConnection>();
   readonly #unread: UnreadBodies;
-  /** Strangers have a separate limit, so that their bodies cannot displace those of others. */
-  readonly #unreadOfStrangers: UnreadBodies;
+  /**
+   * Unauthenticated clients have a separate limit, so that their bodies cannot displace those of
+   * others.
+   */
+  readonly #unreadUnauthenticated: UnreadBodies;
 
   constructor(limits: ConnectionLimits, tls?: TlsSource, open = new OpenConnections(limits)) {
     super({
@@ -104,7 +107,9 @@ export class DualProtocolServer extends Http1Server {
     this.#limits = limits;
     this.#open = open;
     this.#unread = new UnreadBodies(limits.maxUnreadBytes);
-    this.#unreadOfStrangers = new UnreadBodies(Math.min(limits.maxUnreadBytes, open.maxStrangerBytes / 2));
+    this.#unreadUnauthenticated = new UnreadBodies(
+      Math.min(limits.maxUnreadBytes, open.maxUnauthenticatedBytes / 2),
+    );
     this.headersTimeout = limits.headersTimeoutMs;
     this.requestTimeout = limits.requestTimeoutMs;
     this.keepAliveTimeout = limits.idleTimeoutMs;
@@ -143,7 +148,7 @@ export class DualProtocolServer extends Http1Server {
     });
     (stream ?? response).once("close", end);
     if (stream?.endAfterHeaders === false)
-      (owner === STRANGERS ? this.#unreadOfStrangers : this.#unread).follow(stream);
+      (owner === UNAUTHENTICATED ? this.#unreadUnauthenticated : this.#unread).follow(stream);
     return connection.isOpen && !channel.destroyed;
   }
 
@@ -231,7 +236,7 @@ export class DualProtocolServer extends Http1Server {
     this.#connections.set(socket, connection);
     this.#http1.add(socket);
     for (const accept of this.#acceptHttp1) accept.call(this, socket);
-    answerOneByOne(socket, connection.grow);
+    serveOneByOne(socket, connection.grow);
   }
 
   #onHttp2(socket: Socket, connection: OpenConnection): void {
@@ -255,7 +260,7 @@ export class DualProtocolServer extends Http1Server {
     session.on("error", () => undefined);
     session.on("stream", (stream, headers, _flags, rawHeaders?: string[]) => {
       stream.on("error", () => undefined);
-      // A reset may arrive together with its request. Node throws at any answer to such a stream.
+      // A reset may arrive together with its request. Node throws at any response to such a stream.
       if (stream.closed || stream.destroyed || !connection.isOpen) stream.destroy();
       else this.#onStream(stream, headers, rawHeaders ?? []);
     });

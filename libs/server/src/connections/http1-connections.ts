@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
-/** Marks a connection on which a request is being received or answered. */
+/** Marks a connection on which a request is being received or served. */
 const BUSY = -1;
 
 /**
@@ -23,7 +23,7 @@ export class Http1Connections {
    */
   readonly #readWhenIdle = new Map<Socket, number>();
   /** The number of pending responses on each socket. */
-  readonly #answering = new Map<Socket, number>();
+  readonly #responding = new Map<Socket, number>();
   #closing = false;
 
   /**
@@ -32,10 +32,10 @@ export class Http1Connections {
    */
   add(socket: Socket): void {
     this.#readWhenIdle.set(socket, BUSY);
-    this.#answering.set(socket, 0);
+    this.#responding.set(socket, 0);
     socket.once("close", () => {
       this.#readWhenIdle.delete(socket);
-      this.#answering.delete(socket);
+      this.#responding.delete(socket);
     });
   }
 
@@ -44,9 +44,9 @@ export class Http1Connections {
    * have arrived.
    */
   begin(socket: Socket, response: ServerResponse): void {
-    this.#answering.set(socket, (this.#answering.get(socket) ?? 0) + 1);
+    this.#responding.set(socket, (this.#responding.get(socket) ?? 0) + 1);
     this.#readWhenIdle.set(socket, BUSY);
-    response.once("close", () => this.#onAnswered(socket));
+    response.once("close", () => this.#onResponseClosed(socket));
   }
 
   /** Closes idle connections immediately, and busy connections as soon as they become idle. */
@@ -54,7 +54,7 @@ export class Http1Connections {
     this.#closing = true;
     for (const [socket, bytesRead] of this.#readWhenIdle) {
       if (bytesRead === socket.bytesRead) socket.destroy();
-      else if (this.#answering.get(socket) === 0) closeWhenSilent(socket);
+      else if (this.#responding.get(socket) === 0) closeWhenSilent(socket);
     }
   }
 
@@ -63,10 +63,10 @@ export class Http1Connections {
     for (const socket of this.#readWhenIdle.keys()) socket.destroy();
   }
 
-  #onAnswered(socket: Socket): void {
-    const left = (this.#answering.get(socket) ?? 1) - 1;
+  #onResponseClosed(socket: Socket): void {
+    const left = (this.#responding.get(socket) ?? 1) - 1;
     if (!this.#readWhenIdle.has(socket)) return;
-    this.#answering.set(socket, left);
+    this.#responding.set(socket, left);
     if (left > 0) return;
     this.#readWhenIdle.set(socket, socket.bytesRead);
     if (this.#closing) closeWhenSilent(socket.end());

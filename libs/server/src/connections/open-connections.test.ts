@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { type ConnectionAllowance, OpenConnections } from "./open-connections.ts";
-import { STRANGERS } from "../limits/strangers.ts";
+import { type ConnectionCapacity, OpenConnections } from "./open-connections.ts";
+import { UNAUTHENTICATED } from "../limits/unauthenticated.ts";
 
 type State = "idle" | "stalled" | "working";
 
@@ -13,10 +13,10 @@ interface Caller {
 }
 
 /** Every connection and every request takes one byte. */
-function limitedTo(allowance: Partial<ConnectionAllowance>) {
-  const open = new OpenConnections({ maxConnections: Infinity, maxConnectionBytes: Infinity, ...allowance });
+function limitedTo(capacity: Partial<ConnectionCapacity>) {
+  const open = new OpenConnections({ maxConnections: Infinity, maxConnectionBytes: Infinity, ...capacity });
   const cut: string[] = [];
-  function connect(name: string, { owner = STRANGERS, address = "a", state = "stalled" }: Caller = {}) {
+  function connect(name: string, { owner = UNAUTHENTICATED, address = "a", state = "stalled" }: Caller = {}) {
     const connection = open.add(address, 1, () => cut.push(name));
     connection.establish(0);
     const request = (of: string): (() => void) =>
@@ -37,18 +37,21 @@ const times = (count: number, action: (index: number) => unknown): void =>
   Array.from({ length: count }).forEach((_, index) => action(index));
 
 describe.each([
-  { limit: "number", allowance: { maxConnections: 40 } },
-  { limit: "memory", allowance: { maxConnectionBytes: 80 } },
-])("at the limit on $limit", ({ allowance }) => {
-  it.each(["idle", "stalled", "working"] as const)("%s strangers displace only each other", (state) => {
-    const { connect, cut } = limitedTo(allowance);
-    times(30, () => connect("agent", { owner: "blue", state: "idle" }));
-    times(200, (i) => connect("stranger", { address: `${i}`, state }));
-    expect(new Set(cut)).toEqual(new Set(["stranger"]));
-  });
+  { limit: "number", capacity: { maxConnections: 40 } },
+  { limit: "memory", capacity: { maxConnectionBytes: 80 } },
+])("at the limit on $limit", ({ capacity }) => {
+  it.each(["idle", "stalled", "working"] as const)(
+    "%s unauthenticated clients displace only each other",
+    (state) => {
+      const { connect, cut } = limitedTo(capacity);
+      times(30, () => connect("agent", { owner: "blue", state: "idle" }));
+      times(200, (i) => connect("unauthenticated", { address: `${i}`, state }));
+      expect(new Set(cut)).toEqual(new Set(["unauthenticated"]));
+    },
+  );
 
   it.each(["idle", "stalled", "working"] as const)("a tenant's %s flood lets others in", (state) => {
-    const { connect, cut } = limitedTo(allowance);
+    const { connect, cut } = limitedTo(capacity);
     times(5, () => connect("agent", { owner: "blue", state: "idle" }));
     times(100, () => connect("flood", { owner: "red", state }));
     connect("probe");
@@ -56,22 +59,22 @@ describe.each([
     expect(new Set(cut)).toEqual(new Set(["flood"]));
   });
 
-  it("a probe that waits for its answer outlasts strangers who hold connections", () => {
-    const { connect, cut } = limitedTo(allowance);
+  it("a probe that waits for its response outlasts unauthenticated clients that hold connections", () => {
+    const { connect, cut } = limitedTo(capacity);
     connect("probe", { state: "working" });
-    times(100, (i) => connect("stranger", { address: `${i}` }));
-    expect(new Set(cut)).toEqual(new Set(["stranger"]));
+    times(100, (i) => connect("unauthenticated", { address: `${i}` }));
+    expect(new Set(cut)).toEqual(new Set(["unauthenticated"]));
   });
 
   it("one address doesn't displace the others", () => {
-    const { connect, cut } = limitedTo(allowance);
+    const { connect, cut } = limitedTo(capacity);
     connect("probe", { address: "b" });
     times(60, () => connect("flood"));
     expect(new Set(cut)).toEqual(new Set(["flood"]));
   });
 
   it("many addresses don't displace a new caller that holds more than each of them", () => {
-    const { connect, cut } = limitedTo(allowance);
+    const { connect, cut } = limitedTo(capacity);
     times(100, (i) => connect("flood", { address: `${i}`, state: "idle" }));
     connect("probe");
     times(2, (i) => connect("flood", { address: `${i}`, state: "idle" }));
@@ -79,14 +82,14 @@ describe.each([
   });
 });
 
-it("keeps the probes that pile up while the server is slow, however many strangers come and go", () => {
+it("keeps the probes that pile up while the server is slow, however many unauthenticated clients come and go", () => {
   const { connect, cut } = limitedTo({ maxConnectionBytes: 400 });
   times(5, () => connect("probe", { state: "working" }));
-  times(2_000, (i) => connect("stranger", { address: `${i}` }));
-  expect(new Set(cut)).toEqual(new Set(["stranger"]));
+  times(2_000, (i) => connect("unauthenticated", { address: `${i}` }));
+  expect(new Set(cut)).toEqual(new Set(["unauthenticated"]));
 });
 
-it("gives strangers a quarter of the memory, even if the rest is free", () => {
+it("gives unauthenticated clients a quarter of the memory, even if the rest is free", () => {
   const { connect, cut } = limitedTo({ maxConnectionBytes: 80 });
   times(11, (i) => connect(`${i}`));
   expect(cut).toEqual(["0"]);
@@ -107,7 +110,7 @@ it("cuts a tenant's idle connections, then stalled ones, and last those that wai
   expect(cut).toEqual(["idle", "stalled"]);
 });
 
-it.each([STRANGERS, "red"])("cuts only the requests of %s on a proxy's connection", (owner) => {
+it.each([UNAUTHENTICATED, "red"])("cuts only the requests of %s on a proxy's connection", (owner) => {
   const { connect, cut } = limitedTo({ maxConnectionBytes: 80 });
   const { request } = connect("proxy", { owner: "blue" });
   times(100, () => request(owner));
@@ -116,8 +119,8 @@ it.each([STRANGERS, "red"])("cuts only the requests of %s on a proxy's connectio
 
 it("stays within its limits, and frees everything that ends", () => {
   const step = fc.record({
-    owner: fc.constantFrom(STRANGERS, "red", "blue"),
-    later: fc.array(fc.constantFrom(STRANGERS, "red", "blue")),
+    owner: fc.constantFrom(UNAUTHENTICATED, "red", "blue"),
+    later: fc.array(fc.constantFrom(UNAUTHENTICATED, "red", "blue")),
     state: fc.constantFrom<State>("idle", "stalled", "working"),
     moreBytes: fc.nat(20),
   });

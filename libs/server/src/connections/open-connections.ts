@@ -2,28 +2,31 @@
  * Bounds the number of a process's connections, and the memory that they and their requests take
  * before any body is counted. All ports share one instance, as they share memory and open files.
  *
- * Everything has an owner. A connection belongs to {@link STRANGERS} until a request on it
+ * Everything has an owner. A connection belongs to {@link UNAUTHENTICATED} until a request on it
  * authenticates. A request has its own owner, because a proxy sends those of many callers over one
- * connection. Nobody is refused at a limit, since we cannot know who is calling before we have let
+ * connection. Nobody is rejected at a limit, since we cannot know who is calling before we have let
  * them in. Instead, something that is already open has to go.
  */
-import { Ledger } from "@hearth/runtime";
+import { ResourcePool } from "@hearth/runtime";
 
-import { NEWCOMERS, STRANGERS, UNAUTHENTICATED } from "../limits/strangers.ts";
+import { NEW_CONNECTIONS, UNAUTHENTICATED, UNAUTHENTICATED_OWNERS } from "../limits/unauthenticated.ts";
 
-/** The fraction of the memory that strangers may use. */
-const STRANGERS_CEILING = 1 / 4;
-/** Newcomers may borrow more, because a whole fleet connects at once when a network comes back. */
-const NEWCOMERS_CEILING = 1 / 2;
+/** The fraction of the memory that unauthenticated clients may use. */
+const UNAUTHENTICATED_CEILING = 1 / 4;
+/**
+ * New connections may borrow more, because a whole fleet connects at once when a network comes
+ * back.
+ */
+const NEW_CONNECTIONS_CEILING = 1 / 2;
 /**
  * The fraction of each limit that both keep together when it is reached. Without it, a tenant could
  * shut out probes, and every agent that has connected but not sent its token yet.
  */
-const STRANGERS_FLOOR = 1 / 8;
+const UNAUTHENTICATED_FLOOR = 1 / 8;
 /** An idle connection ages this much faster than a request, since closing it loses no work. */
 const IDLE_AGING = 16;
 
-export interface ConnectionAllowance {
+export interface ConnectionCapacity {
   readonly maxConnections: number;
   /** The memory for all connections and their open requests, without bodies. */
   readonly maxConnectionBytes: number;
@@ -32,7 +35,7 @@ export interface ConnectionAllowance {
 export interface OpenRequest {
   readonly owner: string;
   readonly sizeBytes: number;
-  /** Returns true while the client has done its part, and the answer has not begun. */
+  /** Returns true while the client has done its part, and the response has not begun. */
   readonly waitsForServer: () => boolean;
   /** Ends the request, and its connection only if the protocol has no other way. */
   readonly cut: () => void;
@@ -78,23 +81,23 @@ interface Connection {
 
 /** Tracks open connections and requests, and cuts some of them when a limit is exceeded. */
 export class OpenConnections {
-  readonly #counts: Ledger;
-  readonly #bytes: Ledger;
+  readonly #counts: ResourcePool;
+  readonly #bytes: ResourcePool;
   /** Each owner's entries, oldest first, and their bytes by address. */
-  readonly #owners = new Map<string, { readonly entries: Set<Entry>; readonly byAddress: Ledger }>();
+  readonly #owners = new Map<string, { readonly entries: Set<Entry>; readonly byAddress: ResourcePool }>();
   readonly #onCut: (cut: Cut) => void;
   /** Ages are measured in arrivals, because only those displace anything. */
   #tick = 0;
 
-  constructor(allowance: ConnectionAllowance, onCut: (cut: Cut) => void = () => undefined) {
-    this.#counts = new Ledger({ capacity: allowance.maxConnections });
-    this.#bytes = new Ledger({ capacity: allowance.maxConnectionBytes });
+  constructor(capacity: ConnectionCapacity, onCut: (cut: Cut) => void = () => undefined) {
+    this.#counts = new ResourcePool({ capacity: capacity.maxConnections });
+    this.#bytes = new ResourcePool({ capacity: capacity.maxConnectionBytes });
     this.#onCut = onCut;
   }
 
-  /** The most memory that strangers may use. */
-  get maxStrangerBytes(): number {
-    return this.#bytes.capacity * STRANGERS_CEILING;
+  /** The most memory that unauthenticated clients may use. */
+  get maxUnauthenticatedBytes(): number {
+    return this.#bytes.capacity * UNAUTHENTICATED_CEILING;
   }
 
   /** Counts a new connection, and makes room for it. `cut` must close it at once. */
@@ -104,34 +107,34 @@ export class OpenConnections {
       for (const entry of [own, ...connection.requests]) this.#remove(entry);
     };
     const connection: Connection = { address, owner: () => own.owner, requests: new Set(), cut, end };
-    const own: Entry = { connection, request: undefined, owner: NEWCOMERS, sizeBytes, sinceTick: 0 };
+    const own: Entry = { connection, request: undefined, owner: NEW_CONNECTIONS, sizeBytes, sinceTick: 0 };
     const handle = {
       isOpen: true,
       end,
       establish: (bytes: number): void => {
-        if (handle.isOpen) this.#transfer(own, STRANGERS);
+        if (handle.isOpen) this.#transfer(own, UNAUTHENTICATED);
         handle.grow(bytes);
       },
       grow: (bytes: number): void => {
         if (!handle.isOpen) return;
         own.sizeBytes += bytes;
         this.#charge(own, bytes);
-        this.#makeRoom();
+        this.#enforceLimits();
       },
       begin: (request: OpenRequest) => (handle.isOpen ? this.#begin(own, request) : () => undefined),
     };
     this.#insert(own);
-    this.#makeRoom();
+    this.#enforceLimits();
     return handle;
   }
 
   #begin(own: Entry, request: OpenRequest): () => void {
     const { owner, sizeBytes } = request;
     const entry: Entry = { connection: own.connection, request, owner, sizeBytes, sinceTick: 0 };
-    // A stranger's requests don't renew its connection, or it could keep that forever.
-    if (owner !== STRANGERS) this.#transfer(own, owner);
+    // Unauthenticated requests don't renew a connection, or a client could keep it forever.
+    if (owner !== UNAUTHENTICATED) this.#transfer(own, owner);
     this.#insert(entry);
-    this.#makeRoom();
+    this.#enforceLimits();
     return () => this.#remove(entry);
   }
 
@@ -144,7 +147,7 @@ export class OpenConnections {
   #insert(entry: Entry): void {
     entry.sinceTick = this.#tick++;
     if (!this.#owners.has(entry.owner))
-      this.#owners.set(entry.owner, { entries: new Set(), byAddress: new Ledger() });
+      this.#owners.set(entry.owner, { entries: new Set(), byAddress: new ResourcePool() });
     this.#owners.get(entry.owner)!.entries.add(entry);
     this.#charge(entry, entry.sizeBytes);
     if (entry.request) entry.connection.requests.add(entry);
@@ -165,7 +168,7 @@ export class OpenConnections {
     this.#owners.get(owner)!.byAddress.add(connection.address, bytes);
   }
 
-  #makeRoom(): void {
+  #enforceLimits(): void {
     for (let cut = this.#nextCut(); cut; cut = this.#nextCut()) {
       const entry = this.#leastImportant(cut);
       const { connection, request } = entry;
@@ -181,9 +184,10 @@ export class OpenConnections {
   }
 
   #nextCut(): Cut | undefined {
-    if (this.#bytes.usedBy(STRANGERS) > this.maxStrangerBytes) return { owner: STRANGERS, limit: "memory" };
-    if (this.#bytes.usedBy(NEWCOMERS) > this.#bytes.capacity * NEWCOMERS_CEILING)
-      return { owner: NEWCOMERS, limit: "memory" };
+    if (this.#bytes.usedBy(UNAUTHENTICATED) > this.maxUnauthenticatedBytes)
+      return { owner: UNAUTHENTICATED, limit: "memory" };
+    if (this.#bytes.usedBy(NEW_CONNECTIONS) > this.#bytes.capacity * NEW_CONNECTIONS_CEILING)
+      return { owner: NEW_CONNECTIONS, limit: "memory" };
     if (this.#bytes.isOverdrawn) return { owner: loserOf(this.#bytes), limit: "memory" };
     if (this.#counts.isOverdrawn) return { owner: loserOf(this.#counts), limit: "count" };
     return undefined;
@@ -210,12 +214,15 @@ export class OpenConnections {
   }
 }
 
-/** Strangers and newcomers lose first, down to their floor. Then the largest owner loses. */
-function loserOf(ledger: Ledger): string {
-  const [strangers, newcomers] = [ledger.usedBy(STRANGERS), ledger.usedBy(NEWCOMERS)];
-  if (strangers + newcomers <= Math.ceil(ledger.capacity * STRANGERS_FLOOR))
-    return ledger.largest(UNAUTHENTICATED)!;
-  return newcomers > strangers ? NEWCOMERS : STRANGERS;
+/**
+ * Unauthenticated and new connections lose first, down to their floor. Then the largest owner
+ * loses.
+ */
+function loserOf(pool: ResourcePool): string {
+  const [unauthenticated, newConnections] = [pool.usedBy(UNAUTHENTICATED), pool.usedBy(NEW_CONNECTIONS)];
+  if (unauthenticated + newConnections <= Math.ceil(pool.capacity * UNAUTHENTICATED_FLOOR))
+    return pool.largest(UNAUTHENTICATED_OWNERS)!;
+  return newConnections > unauthenticated ? NEW_CONNECTIONS : UNAUTHENTICATED;
 }
 
 /** Returns whether others would suffer if we closed the connection of this request. */
@@ -224,12 +231,12 @@ function isShared({ owner, connection }: Entry): boolean {
 }
 
 /**
- * A probe is a stranger with a single request that waits for us. It hardly ages, since the wait is
- * our fault: after 4,000 arrivals, it counts as 12 old. It must still age a little, or a flood of
- * probes would displace every agent that has just connected.
+ * A probe is an unauthenticated client with a single request that waits for us. It hardly ages,
+ * since the wait is our fault: after 4,000 arrivals, it counts as 12 old. It must still age a
+ * little, or a flood of probes would displace every agent that has just connected.
  */
 function ageOf(entry: Entry, ticks: number, limit: Cut["limit"]): number {
-  if (!UNAUTHENTICATED.includes(entry.owner)) return ticks * agingOf(entry, limit);
+  if (!UNAUTHENTICATED_OWNERS.includes(entry.owner)) return ticks * agingOf(entry, limit);
   const [only, other] = entry.connection.requests;
   return !other && only?.request!.waitsForServer() ? Math.log2(1 + ticks) : ticks;
 }

@@ -5,14 +5,14 @@ import { PassThrough } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, it } from "@jest/globals";
 
-import { answerOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
+import { serveOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
 
-describe("answerOneByOne", () => {
+describe("serveOneByOne", () => {
   it("gives other work a turn while it parses a body of tiny chunks", async () => {
     const packet = Buffer.from("1\r\na\r\n".repeat(10_000));
     let parsedBytes = 0;
     const socket = new PassThrough().on("data", (bytes: Buffer) => (parsedBytes += bytes.length));
-    answerOneByOne(socket as unknown as Socket, () => undefined);
+    serveOneByOne(socket as unknown as Socket, () => undefined);
     const parsedBeforeOthers = new Promise((resolve) => {
       setImmediate(() => resolve(parsedBytes));
     });
@@ -27,7 +27,7 @@ describe("answerOneByOne", () => {
   it("delivers a large body intact, although it frees the socket's buffers early", async () => {
     const body = Buffer.alloc(6 << 20, "0123456789a");
     await using server = createServer({ ServerResponse: PipelinedResponse }).on("connection", (socket) =>
-      answerOneByOne(socket, () => undefined),
+      serveOneByOne(socket, () => undefined),
     );
     await once(server.listen(0, "127.0.0.1"), "listening");
     const { port } = server.address() as AddressInfo;

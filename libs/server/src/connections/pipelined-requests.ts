@@ -25,14 +25,14 @@ const pipelines = new WeakMap<Socket, Pipeline>();
  * Makes an HTTP/1.1 connection process its requests one at a time. By default, Node immediately
  * starts handling every request that it has read, and 64 KiB of input can hold thousands of
  * requests. To prevent this, we withhold each request from Node's parser until the previous request
- * has been answered. A client can then slow down only itself by pipelining requests or by not
+ * has its response. A client can then slow down only itself by pipelining requests or by not
  * reading the responses.
  *
  * @param socket - a connection accepted by a Node HTTP server. The server must use {@link
  *   PipelinedResponse} as its response class.
  * @param count - learns of the memory for withheld requests. It is negative when that is freed.
  */
-export function answerOneByOne(socket: Socket, count: (bytes: number) => void): void {
+export function serveOneByOne(socket: Socket, count: (bytes: number) => void): void {
   const parse = socket.listeners("data").at(-1) as Parse;
   const pipeline = new Pipeline(socket, parse.bind(socket), count);
   pipelines.set(socket, pipeline);
@@ -57,7 +57,7 @@ class Pipeline {
   readonly #parse: Parse;
   readonly #count: (bytes: number) => void;
   #countedBytes = 0;
-  /** The request that is currently being received or answered. */
+  /** The request that is currently being received or served. */
   #current: IncomingMessage | undefined;
   /** The number of body bytes still expected, if the current request has a `content-length`. */
   #bodyBytesLeft = 0;

@@ -64,13 +64,13 @@ describe("pipelined requests on one HTTP/1.1 connection", () => {
       );
       await using connection = await connectTo(handler);
       const { socket } = connection;
-      let answers = "";
-      socket.on("data", (data: Buffer) => (answers += data.toString()));
+      let responses = "";
+      socket.on("data", (data: Buffer) => (responses += data.toString()));
       for (let at = 0; at < all.length; at += pieceLength) {
         await new Promise((resolve) => socket.write(all.slice(at, at + pieceLength), resolve));
       }
       await once(socket, "close");
-      expect(answers.match(/<[^>]*>/g)).toEqual([
+      expect(responses.match(/<[^>]*>/g)).toEqual([
         "</0 >",
         `</1 ${BODY}>`,
         "</2 >",
@@ -109,7 +109,7 @@ describe("pipelined requests on one HTTP/1.1 connection", () => {
     expect(pendingCount).toBe(1);
   });
 
-  it("are parsed one at a time even if Node refuses them itself", async () => {
+  it("are parsed one at a time even if Node rejects them itself", async () => {
     let readCount = 0;
     const count = (): void => void readCount++;
     await using connection = await connectTo(() => undefined);

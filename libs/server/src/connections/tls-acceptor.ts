@@ -16,7 +16,7 @@ export interface TlsSource {
 const HANDSHAKE_RECORD = 22;
 
 const PLAINTEXT_ADVICE = "this port expects TLS; use https:// instead of http://\n";
-const PLAINTEXT_ANSWER = [
+const PLAINTEXT_RESPONSE = [
   "HTTP/1.1 400 Bad Request",
   "content-type: text/plain; charset=utf-8",
   `content-length: ${PLAINTEXT_ADVICE.length}`,
@@ -75,8 +75,8 @@ export class TlsAcceptor {
     const bytes = socket.read() as Buffer | null;
     // An HTTP/2 client cannot read our advice, and Connect's client for Node would crash on it.
     if (bytes === null || socket.destroyed || protocolOf(bytes) === "http2") socket.destroy();
-    // Keep reading, because a client that is still sending would lose the answer otherwise.
-    else if (bytes[0] !== HANDSHAKE_RECORD) socket.end(PLAINTEXT_ANSWER).on("data", () => undefined);
+    // Keep reading, because a client that is still sending would lose the response otherwise.
+    else if (bytes[0] !== HANDSHAKE_RECORD) socket.end(PLAINTEXT_RESPONSE).on("data", () => undefined);
     else {
       if (this.#options !== this.#source.current) {
         this.#options = this.#source.current;

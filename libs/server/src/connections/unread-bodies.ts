@@ -1,6 +1,6 @@
 import { constants, type ServerHttp2Stream } from "node:http2";
 
-import { Ledger } from "@hearth/runtime";
+import { ResourcePool } from "@hearth/runtime";
 
 /**
  * The memory that a waiting chunk takes besides its bytes. A client can send chunks of one byte.
@@ -10,14 +10,14 @@ const CHUNK_BYTES = 512;
 /**
  * Limits the request data that HTTP/2 streams have received but nobody has read. Flow control alone
  * lets each stream hold megabytes, and any client can keep them there by not accepting its
- * response. At the limit, we refuse the streams that have waited longest, since a body that is
+ * response. At the limit, we reject the streams that have waited longest, since a body that is
  * wanted is read at once.
  */
 export class UnreadBodies {
-  readonly #held: Ledger<ServerHttp2Stream>;
+  readonly #held: ResourcePool<ServerHttp2Stream>;
 
   constructor(maxBytes: number) {
-    this.#held = new Ledger({ capacity: maxBytes });
+    this.#held = new ResourcePool({ capacity: maxBytes });
   }
 
   /** Node reports data only when it is read, so we watch it being pushed into the stream. */

@@ -4,10 +4,10 @@ import { connect, constants } from "node:http2";
 import { Socket } from "node:net";
 
 import { QuerierService } from "@hearth/proto/querier/v1";
-import { answerFormKey, implement } from "@hearth/rpc";
+import { responseFormKey, implement } from "@hearth/rpc";
 import { describe, expect, it } from "@jest/globals";
 
-import { STRANGERS } from "./strangers.ts";
+import { UNAUTHENTICATED } from "./unauthenticated.ts";
 import { countResponse, ResponseMemory } from "./response-memory.ts";
 import { needs } from "../index.ts";
 import { startServer, type StartOptions } from "../../test/support/start-server.ts";
@@ -20,7 +20,7 @@ function start(settings: StartOptions["settings"] & {}) {
   const querier = implement(QuerierService, {
     labelNames: () => ({ names: [LARGE] }),
     labelValues(_, { values }) {
-      const form = values.get(answerFormKey);
+      const form = values.get(responseFormKey);
       if (form.type === "json") form.write(Buffer.from(JSON.stringify({ names: [LARGE] })));
       return {};
     },
@@ -55,8 +55,16 @@ describe("ResponseMemory", () => {
     { name: "as many as needed", steps: ["a:4", "a:5", "a:9"], want: ["a:4", "a:5"] },
     { name: "those of the largest tenant", steps: ["b:2", "a:4", "a:3", "c:3"], want: ["a:4"] },
     { name: "those of the tenant that becomes the largest", steps: ["b:4", "a:3", "a:5"], want: ["a:3"] },
-    { name: "those of strangers first", steps: ["a:6", `${STRANGERS}:2`, "b:3"], want: [`${STRANGERS}:2`] },
-    { name: "nothing of a tenant for a stranger", steps: ["a:9", `${STRANGERS}:2`], want: [] },
+    {
+      name: "those of unauthenticated clients first",
+      steps: ["a:6", `${UNAUTHENTICATED}:2`, "b:3"],
+      want: [`${UNAUTHENTICATED}:2`],
+    },
+    {
+      name: "nothing of a tenant for an unauthenticated client",
+      steps: ["a:9", `${UNAUTHENTICATED}:2`],
+      want: [],
+    },
     { name: "nothing that has been read", steps: ["a:9:read", "a:9:read", "a:9"], want: [] },
     { name: "nothing for a client that has left", steps: ["a:9", "a:8:gone"], want: [] },
     { name: "no response that is alone", steps: ["a:50"], want: [] },
@@ -86,16 +94,19 @@ it.each([
   expect((await server.registry.expose()).body).toContain("pyroscope_responses_cut_total 1");
 });
 
-it.each(["LabelNames", "LabelValues"])("the response of %s is refused if it is too large", async (method) => {
-  await using server = await start({ maxResponseBytes: 50 * KIB });
-  const headers = { "content-type": "application/json", "x-scope-orgid": "a" };
-  const response = await fetch(`${server.baseUrl}${QUERIER}/${method}`, {
-    method: "POST",
-    headers,
-    body: "{}",
-  });
-  expect([response.status, await response.text()]).toEqual([
-    400,
-    expect.stringContaining("max-response-size"),
-  ]);
-});
+it.each(["LabelNames", "LabelValues"])(
+  "the response of %s is rejected if it is too large",
+  async (method) => {
+    await using server = await start({ maxResponseBytes: 50 * KIB });
+    const headers = { "content-type": "application/json", "x-scope-orgid": "a" };
+    const response = await fetch(`${server.baseUrl}${QUERIER}/${method}`, {
+      method: "POST",
+      headers,
+      body: "{}",
+    });
+    expect([response.status, await response.text()]).toEqual([
+      400,
+      expect.stringContaining("max-response-size"),
+    ]);
+  },
+);

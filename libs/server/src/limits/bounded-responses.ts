@@ -3,7 +3,7 @@
  * services and routes that know nothing about them.
  */
 import type { Interceptor } from "@connectrpc/connect";
-import { answerFormKey } from "@hearth/rpc";
+import { responseFormKey } from "@hearth/rpc";
 import type { ResponseLimit } from "@hearth/runtime";
 import type { FastifyInstance } from "fastify";
 
@@ -11,20 +11,20 @@ import { incomingRequestKey } from "./bounded-requests.ts";
 import { countResponse } from "./response-memory.ts";
 
 /**
- * Returns an interceptor that refuses the response to a unary call before Connect encodes it, if it
+ * Returns an interceptor that rejects the response to a unary call before Connect encodes it, if it
  * exceeds `limit`. Other responses are counted until they have been sent.
  */
 export function responseInterceptor(limit: ResponseLimit): Interceptor {
   return (next) => async (request) => {
     const { contextValues } = request;
-    const form = contextValues.get(answerFormKey);
+    const form = contextValues.get(responseFormKey);
     let writtenBytes = 0;
     if (form.type === "json") {
       const write = (json: Uint8Array): void => {
         limit.check((writtenBytes = json.length));
         form.write(json);
       };
-      contextValues.set(answerFormKey, { type: "json", write });
+      contextValues.set(responseFormKey, { type: "json", write });
     }
     const response = await next(request);
     if (response.stream) return response;

@@ -27,7 +27,7 @@ describe("readBody", () => {
     expect(Buffer.from(body).toString()).toBe(parts.join(""));
   });
 
-  it("refuses a body that is too long, by its content-length or while reading", async () => {
+  it("rejects a body that is too long, by its content-length or while reading", async () => {
     const withLength = requestOf();
     withLength.headers["content-length"] = "6";
     await expect(readBody(withLength, 5)).rejects.toBeInstanceOf(ResourceExhaustedError);

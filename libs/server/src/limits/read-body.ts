@@ -10,17 +10,17 @@ import { countBody } from "./request-memory.ts";
  * using an async iterator. If the body turns out to be too large, the promise rejects and the rest
  * of the body is discarded.
  *
- * @param refuse - creates the error for a body longer than `maxBytes`.
+ * @param createSizeError - creates the error for a body longer than `maxBytes`.
  * @throws {ResourceExhaustedError} if the bodies of all requests together exceed the memory limit.
  * @throws {CanceledError} if the connection closes before the end of the body.
  */
 export async function readBody(
   request: IncomingMessage,
   maxBytes: number,
-  refuse: (sizeBytes: number, maxBytes: number) => Error = tooLarge,
+  createSizeError: (sizeBytes: number, maxBytes: number) => Error = tooLarge,
 ): Promise<Uint8Array> {
   const announcedBytes = Number(request.headers["content-length"] ?? 0);
-  if (announcedBytes > maxBytes) throw refuse(announcedBytes, maxBytes);
+  if (announcedBytes > maxBytes) throw createSizeError(announcedBytes, maxBytes);
   return new Promise((resolve, reject) => {
     // The parts of an HTTP/2 body belong to the connection's read buffer, so we must not free them.
     const ownsParts = request.httpVersionMajor === 1;
@@ -34,7 +34,7 @@ export async function readBody(
       if (hasFailed) return ownsParts ? freePart(chunk) : undefined;
       try {
         const sizeBytes = parts.sizeBytes + chunk.length;
-        if (sizeBytes > maxBytes) throw refuse(sizeBytes, maxBytes);
+        if (sizeBytes > maxBytes) throw createSizeError(sizeBytes, maxBytes);
         countBody(request, chunk.length);
         parts.add(chunk);
       } catch (error) {

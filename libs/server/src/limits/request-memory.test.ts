@@ -99,7 +99,7 @@ describe("a burst of large bodies", () => {
     ]);
   });
 
-  it("passes senders that send nothing, which never cause a refusal", async () => {
+  it("passes senders that send nothing, which never cause a rejection", async () => {
     const { clock, sent, begun } = burst(200);
     const before = begun().length;
     await clock.advance(RESERVATION_MS);
@@ -110,7 +110,7 @@ describe("a burst of large bodies", () => {
     countBody(sent[80]!.request, 6 * MIB);
   });
 
-  it("refuses what has no place to wait, while those that were let in can finish", () => {
+  it("rejects what has no place to wait, while those that were let in can finish", () => {
     const { sent, begun } = burst(90);
     expect(begun()).toEqual([0, 1, 88, 89]);
     countBody(sent[88]!.request, 16 * MIB);
@@ -142,12 +142,12 @@ it("leaves waiting bodies in their sockets, and closes the connections that are 
 it.each([
   { protocol: "Connect", create: createConnectTransport },
   { protocol: "gRPC", create: createGrpcTransport },
-])("a call over $protocol is refused while request bodies take too much memory", async ({ create }) => {
+])("a call over $protocol is rejected while request bodies take too much memory", async ({ create }) => {
   const { promise: isArrived, resolve: arrive } = Promise.withResolvers<void>();
-  const { promise: mayAnswer, resolve: answer } = Promise.withResolvers<void>();
+  const { promise: mayRespond, resolve: respond } = Promise.withResolvers<void>();
   const push = async (): Promise<object> => {
     arrive();
-    await mayAnswer;
+    await mayRespond;
     return {};
   };
   await using server = await startServer({
@@ -162,7 +162,7 @@ it.each([
   const first = send(40_000);
   await isArrived;
   await expect(send(30_000)).rejects.toMatchObject({ code: Code.ResourceExhausted });
-  answer();
+  respond();
   await first;
   await send(30_000);
 });

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
-import { type Clock, FairQueue, Ledger } from "@hearth/runtime";
+import { type Clock, FairQueue, ResourcePool } from "@hearth/runtime";
 
 import { holdableBytes, READ_BYTES } from "./unread-requests.ts";
 
@@ -32,9 +32,9 @@ const SOCKET_BYTES = 3 * READ_BYTES;
 const WAITING_FRACTION = 0.5;
 /** How much memory we expect a request to need for each byte of its body. */
 const EXPECTED_GROWTH = 6;
-/** How long we keep the expected room free. After that, a slow sender holds only what it sent. */
+/** How long we keep the expected memory free. After that, a slow sender holds only what it sent. */
 export const RESERVATION_MS = 1_000;
-/** The longest wait for room. Clients give up after about twice this time. */
+/** The longest wait for memory. Clients give up after about twice this time. */
 export const MAX_WAIT_MS = 5_000;
 
 interface Account {
@@ -46,7 +46,7 @@ interface Account {
   heldBytes: number;
   /** The bytes that are expected in addition. */
   reservedBytes: number;
-  /** The fraction of the limit beyond which the request is refused. */
+  /** The fraction of the limit beyond which the request is rejected. */
   fraction: number;
   /** When the wait or the reservation ends. */
   untilMs: number;
@@ -57,21 +57,21 @@ interface Account {
  * what is decompressed from them. A single tenant may use at most half of the limit.
  *
  * A large body stays in its socket until there is room for it, which slows its sender down. Once we
- * read a body, it never waits again, but is refused if it does not fit. Half-read bodies therefore
- * cannot block each other. Reservations only delay others and never cause a refusal, so a sender
+ * read a body, it never waits again, but is rejected if it does not fit. Half-read bodies therefore
+ * cannot block each other. Reservations only delay others and never cause a rejection, so a sender
  * cannot take more from others than it has really sent.
  *
  * One request may exceed the limit, because a retry would have no better chance of fitting. The
  * others keep a small part of the limit beside it, so that a large file and the agents never cause
- * each other to be refused.
+ * each other to be rejected.
  */
 export class RequestMemory {
   readonly #maxBytes: number;
   readonly #clock: Clock;
-  readonly #held = new Ledger();
-  readonly #reserved = new Ledger();
+  readonly #held = new ResourcePool();
+  readonly #reserved = new ResourcePool();
   /** Counts the requests in `#waiting`. */
-  readonly #places: Ledger;
+  readonly #places: ResourcePool;
   readonly #waiting = new FairQueue<Account>();
   /** The accounts that wait or have a reservation. */
   readonly #timed = new Set<Account>();
@@ -83,7 +83,7 @@ export class RequestMemory {
     this.#maxBytes = maxBytes || Infinity;
     this.#clock = deps.clock;
     const capacity = Math.ceil((this.#maxBytes * WAITING_FRACTION) / SOCKET_BYTES);
-    this.#places = new Ledger({ capacity, ceiling: Math.ceil(capacity * TENANT_CEILING) });
+    this.#places = new ResourcePool({ capacity, ceiling: Math.ceil(capacity * TENANT_CEILING) });
   }
 
   /** The memory that all requests hold. */
@@ -117,9 +117,9 @@ export class RequestMemory {
       this.#end(account);
     });
     if (expectedBytes === 0) begin();
-    else if (this.#places.usedBy(tenant) === 0 && this.#hasRoomFor(account)) this.#reserve(account);
+    else if (this.#places.usedBy(tenant) === 0 && this.#hasCapacityFor(account)) this.#reserve(account);
     else if (this.#places.fits(tenant, 1)) this.#wait(account);
-    else beginWithoutRoom(account);
+    else beginWithoutReservation(account);
   }
 
   /** Charges `bytes` to the request, or throws if that would exceed a limit. */
@@ -138,7 +138,7 @@ export class RequestMemory {
     this.#addReserved(account, -Math.min(bytes, account.reservedBytes));
   }
 
-  #hasRoomFor({ owner, expectedBytes }: Account): boolean {
+  #hasCapacityFor({ owner, expectedBytes }: Account): boolean {
     const ofTenant = this.#held.usedBy(owner) + this.#reserved.usedBy(owner);
     const all = this.#held.total + this.#reserved.total;
     const besideBytes = all + expectedBytes - (this.#largest?.heldBytes ?? 0);
@@ -181,7 +181,7 @@ export class RequestMemory {
   /** Tenants take turns, and a tenant whose next request does not fit is passed over. */
   #beginWaiting(): void {
     while (!this.#waiting.isEmpty) {
-      const next = this.#waiting.takeIf((account) => this.#hasRoomFor(account));
+      const next = this.#waiting.takeIf((account) => this.#hasCapacityFor(account));
       if (next === undefined) return;
       this.#places.add(next.owner, -1);
       this.#reserve(next);
@@ -202,7 +202,7 @@ export class RequestMemory {
       const nowMs = this.#clock.monotonicMs();
       for (const account of [...this.#timed].filter(({ untilMs }) => untilMs <= nowMs)) {
         const hasWaited = this.#endClaim(account);
-        if (hasWaited) beginWithoutRoom(account);
+        if (hasWaited) beginWithoutReservation(account);
       }
       this.#beginWaiting();
     }
@@ -235,8 +235,8 @@ export function countWork(request: IncomingMessage, bytes: number): void {
   counters.get(request)?.(bytes, true);
 }
 
-/** Such a request is refused early, so that those with a reservation have room to finish. */
-function beginWithoutRoom(account: Account): void {
+/** Such a request is rejected early, so that those with a reservation have room to finish. */
+function beginWithoutReservation(account: Account): void {
   account.fraction = READING_FRACTION;
   account.begin();
 }

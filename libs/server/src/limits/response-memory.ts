@@ -2,10 +2,10 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { constants, type Http2ServerResponse } from "node:http2";
 
 import type { RequestMetrics } from "@hearth/rpc";
-import { type Clock, Ledger } from "@hearth/runtime";
+import { type Clock, ResourcePool } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
-import { STRANGERS } from "./strangers.ts";
+import { UNAUTHENTICATED } from "./unauthenticated.ts";
 
 const LOG_INTERVAL_MS = 60_000;
 /** Smaller responses are not counted. They take less memory than their connection or stream. */
@@ -17,12 +17,12 @@ type Response = ServerResponse | Http2ServerResponse;
  * Limits the memory of the responses that are complete but not sent yet. Such a response is out of
  * reach of all limits on queries, and a client that reads nothing can keep it for minutes.
  *
- * A new response is never refused, since its client may well be reading. Instead, the tenant that
- * has the most bytes waiting loses its oldest response. Strangers lose theirs first, and
- * never displace those of others.
+ * A new response is never rejected, since its client may well be reading. Instead, the tenant that
+ * has the most bytes waiting loses its oldest response. Unauthenticated clients lose theirs first,
+ * and never displace those of others.
  */
 export class ResponseMemory {
-  readonly #bytes: Ledger;
+  readonly #bytes: ResourcePool;
   readonly #onCut: () => void;
   /** The size of each response that waits for a tenant's clients, oldest first. */
   readonly #waiting = new Map<string, Map<Response, number>>();
@@ -33,7 +33,7 @@ export class ResponseMemory {
    * @param onCut - is called for each response that is cut off.
    */
   constructor(maxBytes: number, onCut: () => void) {
-    this.#bytes = new Ledger({ capacity: maxBytes || Infinity });
+    this.#bytes = new ResourcePool({ capacity: maxBytes || Infinity });
     this.#onCut = onCut;
   }
 
@@ -62,9 +62,9 @@ export class ResponseMemory {
   }
 
   #loser(addingTenant: string, addedBytes: number): string | undefined {
-    if (this.#waiting.has(STRANGERS)) return STRANGERS;
+    if (this.#waiting.has(UNAUTHENTICATED)) return UNAUTHENTICATED;
     const largest = this.#bytes.largest();
-    if (largest === undefined || addingTenant === STRANGERS) return undefined;
+    if (largest === undefined || addingTenant === UNAUTHENTICATED) return undefined;
     const ownBytes = this.#bytes.usedBy(addingTenant);
     return ownBytes > 0 && ownBytes + addedBytes > this.#bytes.usedBy(largest) ? addingTenant : largest;
   }

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 
-import { Ledger } from "@hearth/runtime";
+import { ResourcePool } from "@hearth/runtime";
 
 /** Node reads this much from a socket at once, so a smaller body may have arrived already. */
 export const READ_BYTES = 64 * 1024;
@@ -13,20 +13,20 @@ export function holdableBytes({ httpVersionMajor, headers }: IncomingMessage): n
 }
 
 /**
- * Limits the memory of HTTP/1.1 requests that wait, be it for their turn or for room. Node would
+ * Limits the memory of HTTP/1.1 requests that wait, be it for their turn or for memory. Node would
  * read four buffers ahead for each of them. Pausing the socket leaves at most two.
  */
 export class UnreadRequests {
-  readonly #held: Ledger<IncomingMessage>;
+  readonly #held: ResourcePool<IncomingMessage>;
 
   /** @param maxBytes - the memory for all waiting requests, or 0 for no limit. */
   constructor(maxBytes: number) {
-    this.#held = new Ledger({ capacity: maxBytes || Infinity });
+    this.#held = new ResourcePool({ capacity: maxBytes || Infinity });
   }
 
   /**
    * Stops reading a request until {@link release}. If too many are waiting, we close its
-   * connection, because even a refusal would have to wait for its turn.
+   * connection, because even a rejection would have to wait for its turn.
    */
   hold(request: IncomingMessage): void {
     if (holdableBytes(request) === 0) return;

@@ -11,7 +11,7 @@ import { errorInterceptor, implement, serveOnSocket, type ServiceRegistration } 
 import { noopLogger } from "@hearth/telemetry";
 import { newSocketPath } from "./server-sockets.ts";
 
-/** Gives commands access to a server that has started all its parts. */
+/** Gives commands access to a server that has started all its components. */
 export interface StartedServer {
   readonly deletionUrl: string;
   readonly metastore: () => Promise<Transport>;
@@ -24,8 +24,8 @@ const READ_MAX_BYTES = 16 * 2 ** 20;
 
 /**
  * The socket through which maintenance commands read this server's configuration and call its
- * metastore. It opens before the server's parts, because `storage check` is needed most while the
- * server is waiting for its bucket.
+ * metastore. It opens before the server's components, because `storage check` is needed most while
+ * the server is waiting for its bucket.
  */
 export class MaintenanceSocket implements AsyncDisposable {
   /** This is undefined while the server starts or waits. */
@@ -58,13 +58,15 @@ export class MaintenanceSocket implements AsyncDisposable {
     this.#listener = undefined;
   }
 
-  /** Passes calls on to the metastore's leader, in the same way as the server's own parts do. */
+  /**
+   * Passes calls on to the metastore's leader, in the same way as the server's own components do.
+   */
   #forwarding(service: DescService): ServiceRegistration {
     const forward = (method: DescMethodUnary) => async (request: object, context: HandlerContext) => {
       if (!this.started) throw new UnavailableError("the server has not started yet; see its /ready");
       const transport = await this.started.metastore();
-      const answer = await transport.unary(method, context.signal, undefined, undefined, request as never);
-      return answer.message;
+      const response = await transport.unary(method, context.signal, undefined, undefined, request as never);
+      return response.message;
     };
     const handlers = service.methods.map((method) => [method.localName, forward(method as DescMethodUnary)]);
     return { service, implementation: Object.fromEntries(handlers), readMaxBytes: undefined };

@@ -1,5 +1,5 @@
 /**
- * A request can be refused at many points before it reaches its handler, and each protocol reports
+ * A request can be rejected at many points before it reaches its handler, and each protocol reports
  * errors differently. This module lets a service learn how a request ended, wherever that happened.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";

@@ -9,13 +9,13 @@ it("logs the reason of a 503, and counts its repetitions", async () => {
   const clock = new ManualClock();
   const warn = jest.fn();
   const observer = loggingOutages(undefined, { clock, logger: { warn } });
-  const answer = (path: string, code: Code, message: string) =>
+  const respond = (path: string, code: Code, message: string) =>
     observer({} as IncomingMessage, path)?.({ code, message });
-  answer("/ready", Code.Unavailable, "starting");
-  answer("/ingest", Code.InvalidArgument, "wrong");
-  for (const message of ["a", "a", "a", "b"]) answer("/ingest", Code.Unavailable, message);
+  respond("/ready", Code.Unavailable, "starting");
+  respond("/ingest", Code.InvalidArgument, "wrong");
+  for (const message of ["a", "a", "a", "b"]) respond("/ingest", Code.Unavailable, message);
   await clock.advance(10_000);
-  answer("/ingest", Code.Unavailable, "b");
+  respond("/ingest", Code.Unavailable, "b");
   expect(warn.mock.calls.map(([, fields]) => fields)).toEqual([
     { path: "/ingest", problem: "a" },
     { path: "/ingest", problem: "b", skipped: 2 },

@@ -23,13 +23,13 @@ export function loggingOutages(
     const atMs = clock.monotonicMs();
     const isRepeat = problem === last.problem && atMs - last.atMs < REPEAT_AFTER_MS;
     if (isRepeat || !budget.tryTake()) return void skipped++;
-    logger.warn("a request was answered with 503", { path, problem, ...(skipped > 0 && { skipped }) });
+    logger.warn("a request failed with 503", { path, problem, ...(skipped > 0 && { skipped }) });
     last = { problem, atMs };
     skipped = 0;
   };
   return (request, path) => {
     const end = inner?.(request, path);
-    // The answer to a probe states its reason, and every process is not ready while it starts.
+    // The response to a probe states its reason, and every process is not ready while it starts.
     if (path === "/ready") return end;
     return (failure) => {
       end?.(failure);

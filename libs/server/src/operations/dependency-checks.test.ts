@@ -11,13 +11,13 @@ import { RaftNodeService } from "@hearth/proto/raft_node";
 import { implement, inProcessTransport } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 
-import { metastoreCheck, partCheck, storageCheck } from "./dependency-checks.ts";
+import { metastoreCheck, componentCheck, storageCheck } from "./dependency-checks.ts";
 
 const { signal } = new AbortController();
-const answering = (answer: () => unknown): Transport =>
-  ({ unary: async () => ({ message: answer(), header: new Headers(), trailer: new Headers() }) }) as never;
+const responding = (respond: () => unknown): Transport =>
+  ({ unary: async () => ({ message: respond(), header: new Headers(), trailer: new Headers() }) }) as never;
 const failing = (error: Error): Transport =>
-  answering(() => {
+  responding(() => {
     throw error;
   });
 
@@ -45,10 +45,10 @@ describe("storageCheck", () => {
 });
 
 describe("metastoreCheck", () => {
-  it("passes if a metastore answers, and otherwise reports the address", async () => {
+  it("passes if a metastore responds, and otherwise reports the address", async () => {
     expect(
       await metastoreCheck(
-        answering(() => ({})),
+        responding(() => ({})),
         "meta:9095",
       ).check(signal),
     ).toBeUndefined();
@@ -56,8 +56,8 @@ describe("metastoreCheck", () => {
     expect(reason).toMatch(/meta:9095.*-metastore\.address.*refused/u);
   });
 
-  it("fails if the leader refuses queries", async () => {
-    const refusing = inProcessTransport(
+  it("fails if the leader rejects queries", async () => {
+    const rejecting = inProcessTransport(
       [
         implement(RaftNodeService, { readIndex: () => ({}) }),
         implement(IndexService, {
@@ -66,25 +66,25 @@ describe("metastoreCheck", () => {
       ],
       [],
     );
-    expect(await metastoreCheck(refusing, "meta:9095").check(signal)).toContain("the bucket is another's");
+    expect(await metastoreCheck(rejecting, "meta:9095").check(signal)).toContain("the bucket is another's");
   });
 });
 
-describe("partCheck", () => {
-  const part = {
+describe("componentCheck", () => {
+  const component = {
     name: "query backend",
     service: QueryBackendService,
     address: "backend:9095",
     flag: "-query-backend.address",
   };
-  const serving = answering(() => ({ status: ServingStatus.SERVING }));
-  const notServing = answering(() => ({ status: ServingStatus.NOT_SERVING }));
+  const serving = responding(() => ({ status: ServingStatus.SERVING }));
+  const notServing = responding(() => ({ status: ServingStatus.NOT_SERVING }));
   const refused = failing(new UnavailableError("connection refused"));
 
   it.each([
     { name: "passes if one process serves", members: [refused, notServing, serving], want: undefined },
     {
-      name: "reports address and flag if no process answers",
+      name: "reports address and flag if no process responds",
       members: [refused],
       want: /backend:9095.*-query-backend\.address.*refused/u,
     },
@@ -104,7 +104,7 @@ describe("partCheck", () => {
     { name: "reports a name without addresses", members: [], want: /no address/u },
   ])("$name", async ({ members, want }) => {
     const pool = { members: members.map(connection) };
-    const reason = await partCheck(pool, part).check(signal);
+    const reason = await componentCheck(pool, component).check(signal);
     expect(reason === undefined || want?.test(JSON.stringify(reason))).toBe(true);
     expect(reason === undefined).toBe(want === undefined);
   });

@@ -16,7 +16,7 @@ import type { ReadinessCheck } from "./readiness.ts";
 const STORAGE = "object storage";
 const TIMEOUT_MS = 2_000;
 /** This is longer than the other process waits for its own checks (see `ProcessHealth`). */
-const PART_TIMEOUT_MS = 2_700;
+const COMPONENT_TIMEOUT_MS = 2_700;
 
 /**
  * Returns a readiness check that verifies access to the bucket.
@@ -49,7 +49,7 @@ export function storageCheck(
 }
 
 /**
- * Returns a readiness check that passes if the metastore has a leader and the leader answers
+ * Returns a readiness check that passes if the metastore has a leader and the leader serves
  * queries. The check therefore fails when a different metastore owns the bucket, because the leader
  * then rejects all queries.
  *
@@ -71,8 +71,8 @@ export function metastoreCheck(transport: Transport, address: string): Readiness
   };
 }
 
-export interface PartAddress {
-  /** The name that error messages use for the part, such as `query backend`. */
+export interface ComponentAddress {
+  /** The name that error messages use for the component, such as `query backend`. */
   readonly name: string;
   /**
    * The RPC service whose health is checked. Every instance being checked must provide this
@@ -88,24 +88,24 @@ export interface PartAddress {
  * Returns a readiness check for a service that runs in other processes. The check passes if at
  * least one instance of the service is accepting calls.
  */
-export function partCheck(
+export function componentCheck(
   pool: { readonly members: readonly Connection[] },
-  { name, service, address, flag }: PartAddress,
+  { name, service, address, flag }: ComponentAddress,
 ): ReadinessCheck {
   return {
     name,
     covers: "others",
     async check() {
       const { members } = pool;
-      const answers = await Promise.all(members.map((member) => problemOf(member, service.typeName)));
-      if (answers.includes(undefined)) return undefined;
-      const stated = answers.find((answer) => answer?.isRunning);
+      const problems = await Promise.all(members.map((member) => problemOf(member, service.typeName)));
+      if (problems.includes(undefined)) return undefined;
+      const stated = problems.find((problem) => problem?.isRunning);
       if (stated) {
         const reason = `${stated.reason} (reported from ${address})`;
         if (stated.check === STORAGE) return { name: STORAGE, reason };
         return stated.check ? `${stated.check} not ready: ${reason}` : reason;
       }
-      const reason = answers[0]?.reason ?? "the host name resolves to no address";
+      const reason = problems[0]?.reason ?? "the host name resolves to no address";
       return `no ${name} is ready at ${address}; start one there, or correct ${flag}: ${reason}`;
     },
   };
@@ -128,7 +128,7 @@ async function problemOf(
   try {
     const { status } = await createClient(Health, member).check(
       { service },
-      { timeoutMs: PART_TIMEOUT_MS, onHeader },
+      { timeoutMs: COMPONENT_TIMEOUT_MS, onHeader },
     );
     if (status === ServingStatus.SERVING) return undefined;
     return { check, reason: reason || "it is not ready; check its /ready", isRunning: true };

@@ -9,8 +9,8 @@ it("allows a thousand concurrent health watches", async () => {
   const { implementation } = healthService(new HealthStatus(), new AbortController().signal);
   const { watch } = implementation as unknown as ServiceImpl<typeof Health>;
   const begin = async (signal: AbortSignal): Promise<AsyncIterator<unknown>> => {
-    const answers = watch(create(HealthCheckRequestSchema), { signal } as HandlerContext);
-    const iterator = answers[Symbol.asyncIterator]();
+    const responses = watch(create(HealthCheckRequestSchema), { signal } as HandlerContext);
+    const iterator = responses[Symbol.asyncIterator]();
     await iterator.next();
     return iterator;
   };

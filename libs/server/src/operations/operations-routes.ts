@@ -1,4 +1,4 @@
-import { type BuildInfo, buildInfoAnswer, type MetricRegistry } from "@hearth/telemetry";
+import { type BuildInfo, buildInfoResponse, type MetricRegistry } from "@hearth/telemetry";
 import { InvalidArgumentError, shorten } from "@hearth/errors";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
@@ -38,7 +38,7 @@ export function operationsRoutes(deps: OperationsDeps): (app: FastifyInstance) =
       const scope = scopeOf(request);
       if ("verbose" in (request.query as object) && !callerOf(request.raw).may("monitor"))
         app.requireRole(reply, "monitor");
-      return answerReady(request, reply, await readiness.evaluate(scope));
+      return sendReadiness(request, reply, await readiness.evaluate(scope));
     });
     app.get("/live", needs("none"), (_, reply) => reply.type(TEXT).send("alive\n"));
     if (deps.probesOnly === true) return;
@@ -47,7 +47,7 @@ export function operationsRoutes(deps: OperationsDeps): (app: FastifyInstance) =
       return reply.type(contentType).send(body);
     });
     app.get("/api/v1/status/buildinfo", needs("monitor"), (_, reply) =>
-      reply.send(buildInfoAnswer(buildInfo)),
+      reply.send(buildInfoResponse(buildInfo)),
     );
     app.get("/api/v1/status/routes", needs("monitor"), (_, reply) =>
       reply.send({ routes: app.declaredRoutes }),
@@ -77,7 +77,7 @@ function scopeOf(request: FastifyRequest): ReadinessScope {
  * `ready` or describes the first failed check. A client that asks for details gets all results as
  * JSON.
  */
-function answerReady(
+function sendReadiness(
   request: FastifyRequest,
   reply: FastifyReply,
   results: readonly CheckResult[],

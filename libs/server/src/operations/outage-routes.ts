@@ -25,18 +25,18 @@ export function registerOutageRoutes(app: FastifyInstance, deps: OutageDeps): vo
   // Agents retry after a 503, but drop their profiles after a 4xx.
   app.all(
     "/*",
-    { ...needs("none"), onRequest: async (request, reply) => refuse(request, reply, deps) },
+    { ...needs("none"), onRequest: async (request, reply) => reject(request, reply, deps) },
     () => undefined,
   );
 }
 
-function refuse(request: FastifyRequest, reply: FastifyReply, deps: OutageDeps): FastifyReply {
+function reject(request: FastifyRequest, reply: FastifyReply, deps: OutageDeps): FastifyReply {
   const outage = deps.outage();
   // We send `outage.message` rather than `outage.report`, because the report contains a path that
   // clients do not need to see.
   const awaited = outage instanceof StorageError ? "bucket" : "disk";
-  const isStranger = callerOf(request.raw).identity?.grants.length === 0;
-  const details = isStranger ? "" : `: ${outage.message}`;
+  const isUnauthenticated = callerOf(request.raw).identity?.grants.length === 0;
+  const details = isUnauthenticated ? "" : `: ${outage.message}`;
   const message = `the server is waiting for its ${awaited}${details}`;
   void reply.header("Retry-After", String(deps.retryAfterMs / 1000));
   const type = request.headers["content-type"] ?? "";

@@ -5,7 +5,7 @@ import type { Readiness } from "./readiness.ts";
  * How long a process waits for its own checks when another process asks. The asking process waits
  * longer, so that it learns which check hangs, but not as long as `/ready` waits for it.
  */
-const HEALTH_ANSWER_MS = 2_000;
+const HEALTH_TIMEOUT_MS = 2_000;
 
 const PROCESS_NAMES = ["", PROCESS_ONLY];
 
@@ -40,7 +40,7 @@ export class ProcessHealth {
    */
   async #refresh(service: string): Promise<void> {
     const scope = service === "" ? "all" : service === PROCESS_ONLY ? "process" : "own";
-    const failed = (await this.#readiness.evaluate(scope, HEALTH_ANSWER_MS)).find(({ ready }) => !ready);
+    const failed = (await this.#readiness.evaluate(scope, HEALTH_TIMEOUT_MS)).find(({ ready }) => !ready);
     this.internal.failedChecks.set(service, failed);
     this.#set(failed === undefined, service);
   }

@@ -14,17 +14,17 @@ class Clock {
   sleep = (ms: number, signal?: AbortSignal): Promise<void> => systemClock.sleep(ms, signal);
 }
 
-/** A storage check that finishes when the test calls `answer`. */
+/** A storage check that finishes when the test calls `finish`. */
 class SlowCheck implements ReadinessCheck {
   readonly name = "storage";
   readonly covers = "storage";
   runs = 0;
-  readonly #answers = [1, 2].map(() => Promise.withResolvers<string | undefined>());
+  readonly #outcomes = [1, 2].map(() => Promise.withResolvers<string | undefined>());
 
-  check = (): Promise<string | undefined> => this.#answers[this.runs++]!.promise;
+  check = (): Promise<string | undefined> => this.#outcomes[this.runs++]!.promise;
 
-  answer(run: number, reason?: string): void {
-    this.#answers[run]!.resolve(reason);
+  finish(run: number, reason?: string): void {
+    this.#outcomes[run]!.resolve(reason);
   }
 }
 
@@ -34,22 +34,22 @@ describe("Readiness", () => {
   it("runs a storage check once for concurrent callers, and reuses its result for a second", async () => {
     const [clock, check] = [new Clock(), new SlowCheck()];
     const readiness = new Readiness([check], clock);
-    const answers = Array.from({ length: 100 }, () => readiness.evaluate());
-    check.answer(0);
-    expect(await Promise.all(answers)).toEqual(Array(100).fill([ready]));
+    const results = Array.from({ length: 100 }, () => readiness.evaluate());
+    check.finish(0);
+    expect(await Promise.all(results)).toEqual(Array(100).fill([ready]));
     clock.nowMs += 999;
     expect(await readiness.evaluate()).toEqual([ready]);
     expect(check.runs).toBe(1);
     clock.nowMs += 1;
     const later = readiness.evaluate();
-    check.answer(1, "full");
+    check.finish(1, "full");
     expect(await later).toEqual([{ name: "storage", ready: false, reason: "full" }]);
     expect(check.runs).toBe(2);
   });
 
   it("reports a check that hangs, without starting it again", async () => {
     const [clock, check] = [new Clock(), new SlowCheck()];
-    const readiness = new Readiness([check], clock, { answerWithinMs: 1 });
+    const readiness = new Readiness([check], clock, { respondWithinMs: 1 });
     for (const seconds of [0, 60]) {
       clock.nowMs = seconds * 1000;
       const reason = `no result after ${seconds} s`;
@@ -95,10 +95,10 @@ describe("/ready and grpc.health.v1", () => {
     expect((await fetch(`${server.baseUrl}/ready?scope=process`)).status).toBe(200);
   });
 
-  it("refuse an unknown scope", async () => {
+  it("reject an unknown scope", async () => {
     await using server = await startServer();
-    const answer = await fetch(`${server.baseUrl}/ready?scope=me`);
-    expect([answer.status, await answer.json()]).toEqual([
+    const response = await fetch(`${server.baseUrl}/ready?scope=me`);
+    expect([response.status, await response.json()]).toEqual([
       400,
       { code: "invalid_argument", message: "scope must be all or process: got=me" },
     ]);

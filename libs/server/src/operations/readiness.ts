@@ -65,9 +65,9 @@ export class Readiness {
   constructor(
     checks: readonly ReadinessCheck[],
     clock: Pick<Clock, "monotonicMs" | "sleep">,
-    { answerWithinMs = CHECK_TIMEOUT_MS } = {},
+    { respondWithinMs = CHECK_TIMEOUT_MS } = {},
   ) {
-    this.#checks = checks.map((check) => new SharedCheck(check, clock, answerWithinMs));
+    this.#checks = checks.map((check) => new SharedCheck(check, clock, respondWithinMs));
   }
 
   /**
@@ -96,21 +96,21 @@ export class Readiness {
 class SharedCheck {
   readonly #check: ReadinessCheck;
   readonly #clock: Pick<Clock, "monotonicMs" | "sleep">;
-  readonly #answerWithinMs: number;
+  readonly #respondWithinMs: number;
   #running: { readonly result: Promise<CheckResult>; readonly startMs: number } | undefined;
   #last: { readonly result: CheckResult; readonly atMs: number } | undefined;
 
-  constructor(check: ReadinessCheck, clock: Pick<Clock, "monotonicMs" | "sleep">, answerWithinMs: number) {
+  constructor(check: ReadinessCheck, clock: Pick<Clock, "monotonicMs" | "sleep">, respondWithinMs: number) {
     this.#check = check;
     this.#clock = clock;
-    this.#answerWithinMs = answerWithinMs;
+    this.#respondWithinMs = respondWithinMs;
   }
 
   get covers(): Coverage {
     return this.#check.covers;
   }
 
-  async result(withinMs = this.#answerWithinMs): Promise<CheckResult> {
+  async result(withinMs = this.#respondWithinMs): Promise<CheckResult> {
     const last = this.#last;
     if (last !== undefined && this.#clock.monotonicMs() - last.atMs < RESULT_TTL_MS) return last.result;
     this.#running ??= { result: this.#run(), startMs: this.#clock.monotonicMs() };
@@ -130,7 +130,7 @@ class SharedCheck {
    */
   async #run(): Promise<CheckResult> {
     const { name, covers, check } = this.#check;
-    using limit = deadline(this.#answerWithinMs, this.#clock);
+    using limit = deadline(this.#respondWithinMs, this.#clock);
     const problem = await Promise.resolve(limit.signal)
       .then(check)
       .catch((error: unknown) => (error instanceof Error ? error.message : String(error)));

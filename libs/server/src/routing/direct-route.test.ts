@@ -42,7 +42,7 @@ const push = (value: string): Uint8Array<ArrayBuffer> =>
 
 const CLIENT = { "x-scope-orgid": "acme", "content-type": "application/proto" };
 
-interface Answer {
+interface RawResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
@@ -54,11 +54,11 @@ interface Answer {
  */
 const VIA_FASTIFY = { "content-encoding": "identity" };
 
-async function answerOf(
+async function responseOf(
   server: RunningServer,
   body: Uint8Array<ArrayBuffer>,
   headers: Readonly<Record<string, string>>,
-): Promise<Answer> {
+): Promise<RawResponse> {
   const response = await fetch(server.baseUrl + PUSH, { method: "POST", headers, body });
   const kept = [...response.headers].filter(
     ([name]) => !["date", "keep-alive", "connection", "content-length"].includes(name),
@@ -70,21 +70,21 @@ describe("a binary push", () => {
   it.each([
     { name: "is stored for its tenant", body: push("fine"), headers: CLIENT, status: 200 },
     {
-      name: "is refused if repeated tenant headers disagree",
+      name: "is rejected if repeated tenant headers disagree",
       body: push("fine"),
       headers: { ...CLIENT, "x-scope-orgid": "acme, other" },
       status: 401,
     },
     { name: "may be empty", body: new Uint8Array(0), headers: CLIENT, status: 200 },
     {
-      name: "is refused without a tenant",
+      name: "is rejected without a tenant",
       body: push("fine"),
       headers: { "content-type": "application/proto" },
       status: 401,
     },
-    { name: "is refused if it is invalid", body: push("bad"), headers: CLIENT, status: 400 },
+    { name: "is rejected if it is invalid", body: push("bad"), headers: CLIENT, status: 400 },
     { name: "learns when to retry", body: push("later"), headers: CLIENT, status: 503 },
-    { name: "is refused over a limit", body: push("limit"), headers: CLIENT, status: 429 },
+    { name: "is rejected over a limit", body: push("limit"), headers: CLIENT, status: 429 },
     { name: "does not see the message of a defect", body: push("defect"), headers: CLIENT, status: 500 },
     { name: "must be decodable", body: Uint8Array.of(10, 200), headers: CLIENT, status: 400 },
     { name: "must not be too large", body: new Uint8Array(70_000), headers: CLIENT, status: 429 },
@@ -98,8 +98,8 @@ describe("a binary push", () => {
     "$name, with the same response from the direct route as via Fastify",
     async ({ body, headers, status }) => {
       await using server = await startServer({ services });
-      const direct = await answerOf(server, body, headers);
-      const viaFastify = await answerOf(server, body, { ...headers, ...VIA_FASTIFY });
+      const direct = await responseOf(server, body, headers);
+      const viaFastify = await responseOf(server, body, { ...headers, ...VIA_FASTIFY });
       expect({ ...direct, body: shapeOf(direct) }).toEqual({ ...viaFastify, body: shapeOf(viaFastify) });
       expect(direct.status).toBe(status);
     },
@@ -108,8 +108,8 @@ describe("a binary push", () => {
   it("is counted as a request on either route", async () => {
     await using server = await startServer({ services });
     for (const headers of [CLIENT, { ...CLIENT, ...VIA_FASTIFY }]) {
-      await answerOf(server, push("fine"), headers);
-      await answerOf(server, push("bad"), headers);
+      await responseOf(server, push("fine"), headers);
+      await responseOf(server, push("bad"), headers);
     }
     const { body: text } = await server.registry.expose();
     const count = (status: number): RegExp =>
@@ -126,7 +126,7 @@ describe("a binary push", () => {
  * error code and message of a failed call. We ignore error messages about the request body, because
  * their wording differs between Connect and the direct route.
  */
-function shapeOf({ status, body }: Answer): unknown {
+function shapeOf({ status, body }: RawResponse): unknown {
   if (status === 200) return body;
   const { code, message } = JSON.parse(body) as { code: string; message: string };
   return { code, message: message.startsWith("message ") ? "" : message };

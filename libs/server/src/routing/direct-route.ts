@@ -55,7 +55,7 @@ export interface DirectRouteOptions {
 interface DirectMethod extends UnaryMethod {
   /** The value of the `route` label in this method's metrics. */
   readonly label: string;
-  /** Checks a call before its body is read, and throws to refuse it. */
+  /** Checks a call before its body is read, and throws to reject it. */
   readonly gate: ReturnType<typeof requestGate>;
 }
 
@@ -83,7 +83,7 @@ export function directRoute(
     if (options.counting) {
       countRequest({ method: "POST", route: method.label }, request, response, options.counting);
     }
-    void answer(method, options, request, response);
+    void handle(method, options, request, response);
     return true;
   };
 }
@@ -96,8 +96,8 @@ function directMethods(options: DirectRouteOptions): ReadonlyMap<string, DirectM
   const methods = new Map<string, DirectMethod>();
   const gate = requestGate(options.admit, options.services);
   for (const [path, method] of unaryMethods(options.services, options.readMaxBytes)) {
-    const hasEmptyAnswer = method.spec.method.output.fields.length === 0;
-    if (options.admit !== undefined && !hasEmptyAnswer) continue;
+    const hasEmptyResponse = method.spec.method.output.fields.length === 0;
+    if (options.admit !== undefined && !hasEmptyResponse) continue;
     const url = options.pathPrefix + path;
     methods.set(url, { ...method, label: routeLabel(url), gate });
   }
@@ -114,7 +114,7 @@ function isPlainCall({ method, headers, httpVersionMajor }: IncomingMessage): bo
   );
 }
 
-async function answer(
+async function handle(
   method: DirectMethod,
   options: DirectRouteOptions,
   request: IncomingMessage,

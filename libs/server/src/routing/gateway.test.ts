@@ -5,7 +5,7 @@ import { GatewayService } from "@hearth/proto/hearth/gateway/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { SettingsService } from "@hearth/proto/settings/v1";
 import {
-  answerFormKey,
+  responseFormKey,
   callerKey,
   implement,
   inProcessTransport,
@@ -14,7 +14,7 @@ import {
   serverInterceptors,
   tenantsKey,
   undiciTransport,
-  writtenAnswer,
+  writtenResponse,
 } from "@hearth/rpc";
 import { callerTransport, defaultPoolSettings, parseTarget, ServicePool } from "@hearth/rpc/clients";
 import { systemClock, systemRandom } from "@hearth/runtime";
@@ -27,14 +27,14 @@ import { type RunningServer, startServer } from "../../test/support/start-server
 const BOUNDS = { readMaxBytes: 200_000, maxResponseBytes: 1000, maxMessageFields: 100, maxCallMs: 60_000 };
 const DEPS = { clock: systemClock, logger: noopLogger };
 
-let answer: (context: HandlerContext) => string[] | Promise<string[]>;
+let handler: (context: HandlerContext) => string[] | Promise<string[]>;
 const querier = implement(QuerierService, {
-  labelNames: async (_, context) => ({ names: await answer(context) }),
+  labelNames: async (_, context) => ({ names: await handler(context) }),
   // These bytes encode one name, "x".
   labelValues: (_, { values }) =>
-    writtenAnswer(
+    writtenResponse(
       QuerierService.method.labelValues.output,
-      { answerForm: values.get(answerFormKey) },
+      { responseForm: values.get(responseFormKey) },
       async () => Uint8Array.of(10, 1, 120),
     ),
 });
@@ -76,7 +76,7 @@ describe.each([
   const clientOf = (...tenants: string[]) => createClient(QuerierService, transportOf(...tenants));
 
   it("has the caller's tenants whatever its headers say, and is never local", async () => {
-    answer = ({ values }) => [...values.get(tenantsKey), `local=${values.get(callerKey)?.isLocal}`];
+    handler = ({ values }) => [...values.get(tenantsKey), `local=${values.get(callerKey)?.isLocal}`];
     const { names } = await clientOf("b", "a").labelNames({}, { headers: { [TENANT_HEADER]: "victim" } });
     expect(names).toEqual(["a", "b", "local=false"]);
   });
@@ -85,7 +85,7 @@ describe.each([
     await expect(clientOf().labelNames({})).rejects.toMatchObject({ code: Code.Unauthenticated });
   });
 
-  it("is refused if its message names an invalid tenant", async () => {
+  it("is rejected if its message names an invalid tenant", async () => {
     const request = { caller: { tenants: ["a|b"] }, path: methodPath(QuerierService.method.labelNames) };
     await expect(createClient(GatewayService, gateway()).call(request)).rejects.toMatchObject({
       code: Code.Unauthenticated,
@@ -93,7 +93,7 @@ describe.each([
   });
 
   it("carries headers in both directions", async () => {
-    answer = ({ requestHeader, responseHeader }) => {
+    handler = ({ requestHeader, responseHeader }) => {
       responseHeader.set("x-hearth-warning", `about ${requestHeader.get("accept")}`);
       return [];
     };
@@ -117,7 +117,7 @@ describe.each([
       respond: () => Promise.reject(new ResourceExhaustedError("too fast", { retryAfterMs: 3000 })),
     },
   ])("fails for $name as a client's call does", async ({ matchers, respond }) => {
-    answer = respond;
+    handler = respond;
     const failureOf = (call: Promise<unknown>) =>
       call.then(
         () => Promise.reject(new Error("the call succeeded")),
@@ -134,15 +134,15 @@ describe.each([
     expect(await failureOf(clientOf("a").labelNames({ matchers }))).toEqual(want);
   });
 
-  it("is not repeated if the API itself is unavailable", async () => {
+  it("is not retried if the API itself is unavailable", async () => {
     let callCount = 0;
-    answer = () => Promise.reject(new UnavailableError(`attempt ${++callCount}`));
+    handler = () => Promise.reject(new UnavailableError(`attempt ${++callCount}`));
     await expect(clientOf("a").labelNames({})).rejects.toMatchObject({ code: Code.Unavailable });
     expect(callCount).toBe(1);
   });
 
   it("fails when its time limit passes", async () => {
-    answer = () => Promise.withResolvers<string[]>().promise;
+    handler = () => Promise.withResolvers<string[]>().promise;
     await expect(clientOf("a").labelNames({}, { timeoutMs: 20 })).rejects.toMatchObject({
       code: Code.DeadlineExceeded,
     });
@@ -151,7 +151,7 @@ describe.each([
   it("stops the handler when it is canceled", async () => {
     const cancel = new AbortController();
     const stopped = Promise.withResolvers<string[]>();
-    answer = ({ signal }) => {
+    handler = ({ signal }) => {
       signal.addEventListener("abort", () => stopped.resolve([]));
       cancel.abort();
       return stopped.promise;
@@ -169,7 +169,7 @@ describe.each([
 
 describe("the gateway", () => {
   it("serves only the default tenant without multi-tenancy", async () => {
-    answer = ({ values }) => [...values.get(tenantsKey)];
+    handler = ({ values }) => [...values.get(tenantsKey)];
     const callAs = (tenant: string) =>
       createClient(
         QuerierService,

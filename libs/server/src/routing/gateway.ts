@@ -3,7 +3,7 @@
  * the same code as the public port, so a call meets the same checks and limits as a client's.
  *
  * The call travels inside an internal RPC, instead of under its own path. That way, a client that
- * is pointed at the internal port still gets no answers, the metrics of public routes count only
+ * is pointed at the internal port still gets no responses, the metrics of public routes count only
  * clients, and a pool does not mistake an API's error for a process that is down.
  */
 import { createConnectRouter, createContextValues } from "@connectrpc/connect";
@@ -67,8 +67,8 @@ function unaryHandlers(bounds: CallBounds, deps: GatewayDeps): UniversalHandler[
 }
 
 /**
- * Without multi-tenancy, the public port turns every caller into the default tenant. We refuse
- * other tenants instead, because the service would file the answer under the wrong one.
+ * Without multi-tenancy, the public port turns every caller into the default tenant. We reject
+ * other tenants instead, because the service would file the response under the wrong one.
  */
 function callerOf(request: CallRequest, { multitenancyEnabled }: CallerSettings): Caller {
   const caller = Caller.forTenants(request.caller?.tenants ?? []);

@@ -41,7 +41,7 @@ function matches(pattern: readonly string[], segments: readonly string[]): boole
  * wrong, the handler responds with 405 and an `Allow` header. Otherwise it responds with 404. Both
  * responses are plain text.
  */
-export function answerUnrouted(app: FastifyInstance): void {
+export function handleUnrouted(app: FastifyInstance): void {
   const table = new RouteTable();
   app.addHook("onRoute", (route) => table.add(route.url, route.method));
   app.setNotFoundHandler((request, reply) => {

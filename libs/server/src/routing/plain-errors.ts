@@ -11,11 +11,11 @@ import { noteFailure } from "../observation/observed-requests.ts";
 type PlainError = RequestFailure & { readonly status: number };
 
 /**
- * A refusal whose HTTP status no RPC code stands for, such as 413 or 415. Plain HTTP routes throw
+ * A rejection whose HTTP status no RPC code stands for, such as 413 or 415. Plain HTTP routes throw
  * it, and the error handler sends it.
  */
-export class HttpRefusal extends Error {
-  override readonly name = "HttpRefusal";
+export class HttpRejection extends Error {
+  override readonly name = "HttpRejection";
   readonly statusCode: number;
   readonly rejection: Rejection;
 
@@ -48,8 +48,8 @@ export function plainErrorHandler(
   logger: Logger,
 ): (error: unknown, request: FastifyRequest, reply: FastifyReply) => FastifyReply {
   return (error, request, reply) => {
-    const refusal = refusalOf(error, request);
-    if (refusal !== undefined) return sendPlainError(reply, refusal);
+    const clientError = clientErrorOf(error, request);
+    if (clientError !== undefined) return sendPlainError(reply, clientError);
     const mapped = toConnectError(error);
     const { code, rawMessage: message } = mapped;
     if (!isExpected(error) || code === Code.Internal || code === Code.DataLoss) {
@@ -74,14 +74,14 @@ export function plainErrorHandler(
 }
 
 /**
- * Returns the response for an {@link HttpRefusal}, or for a client error that Fastify raised, for
+ * Returns the response for an {@link HttpRejection}, or for a client error that Fastify raised, for
  * example because the body is too large or malformed. Returns undefined for any other error.
  */
-function refusalOf(error: unknown, request: FastifyRequest): PlainError | undefined {
+function clientErrorOf(error: unknown, request: FastifyRequest): PlainError | undefined {
   if (!(error instanceof Error) || !("statusCode" in error) || isExpected(error)) return undefined;
   const status = error.statusCode;
   if (typeof status !== "number" || status < 400 || status >= 500) return undefined;
-  const stated = error instanceof HttpRefusal ? error.rejection : explain(error, request);
+  const stated = error instanceof HttpRejection ? error.rejection : explain(error, request);
   return {
     status,
     code: CODE_OF_STATUS.get(status) ?? Code.InvalidArgument,

@@ -14,7 +14,7 @@ const MIN_BYTES = 1400;
  * Compresses the responses of plain HTTP routes if the client accepts gzip. RPC responses are
  * compressed by Connect instead.
  */
-export function compressPlainAnswers(app: FastifyInstance): void {
+export function compressPlainResponses(app: FastifyInstance): void {
   app.addHook("onSend", async (request: FastifyRequest, reply: FastifyReply, payload: unknown) => {
     if (typeof payload !== "string" && !Buffer.isBuffer(payload)) return payload;
     if (Buffer.byteLength(payload) < MIN_BYTES || reply.hasHeader("content-encoding")) return payload;

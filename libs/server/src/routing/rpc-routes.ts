@@ -39,7 +39,7 @@ import { tenantInterceptor } from "../access/tenant-interceptor.ts";
 import { abortOnFailedWrite, withConnectCorrections } from "./connect-corrections.ts";
 import { methodNotAllowed, sendText } from "./not-found.ts";
 import { noteTrailer } from "../observation/observed-requests.ts";
-import { withAnswerForm } from "./answer-form.ts";
+import { withResponseForm } from "./response-form.ts";
 
 export interface RpcRoutesOptions {
   readonly services: readonly ServiceRegistration[];
@@ -113,7 +113,7 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
       if (handler === undefined) return done();
       // The UI shows this ID with an error, so that operators can find the request in the log.
       if (request.headers.origin !== undefined) reply.raw.setHeader("X-Request-Id", request.id);
-      if (refuse(request, reply, handler) || refuseInvalidHost(request, reply)) return;
+      if (reject(request, reply, handler) || rejectInvalidHost(request, reply)) return;
       abortOnFailedWrite(reply.raw);
       done();
     });
@@ -159,7 +159,7 @@ export function mountRpcs(router: ConnectRouter, options: RpcRoutesOptions): voi
     const isBounded = method !== undefined && options.admit !== undefined;
     const bounds = { ...method!, maxFields: options.maxMessageFields };
     const bounded = isBounded ? withBoundedRequests(handler, bounds) : handler;
-    router.handlers[index] = withConnectCorrections(withAnswerForm(bounded, compressionsOf(options)));
+    router.handlers[index] = withConnectCorrections(withResponseForm(bounded, compressionsOf(options)));
   }
 }
 
@@ -184,13 +184,13 @@ function contextOf({ id, raw }: FastifyRequest): ContextValues {
 }
 
 /**
- * Rejects a request that is not a valid call of this RPC. Like connect-go, we answer a wrong HTTP
- * method with 405 and an `Allow` header, and a wrong content type with 415 and an `Accept-Post`
- * header. Fastify would omit these headers.
+ * Rejects a request that is not a valid call of this RPC. Like connect-go, we respond to a wrong
+ * HTTP method with 405 and an `Allow` header, and a wrong content type with 415 and an
+ * `Accept-Post` header. Fastify would omit these headers.
  *
  * @returns true if the request was rejected and a response has been sent.
  */
-function refuse(request: FastifyRequest, reply: FastifyReply, handler: UniversalHandler): boolean {
+function reject(request: FastifyRequest, reply: FastifyReply, handler: UniversalHandler): boolean {
   if (request.method === "POST") {
     const type = request.headers["content-type"];
     if (handler.supportedContentType(type ?? null)) return false;
@@ -205,7 +205,7 @@ function refuse(request: FastifyRequest, reply: FastifyReply, handler: Universal
   // Methods without side effects may also be called with GET. We recognize such a call by its
   // `encoding` query parameter.
   if (handler.allowedMethods.includes(request.method) && isConnectGet(request))
-    return refuseInvalidBase64(request, reply);
+    return rejectInvalidBase64(request, reply);
   methodNotAllowed(reply, ["POST"]);
   return true;
 }
@@ -214,7 +214,7 @@ function refuse(request: FastifyRequest, reply: FastifyReply, handler: Universal
  * Responds with 400 if the message in a GET request is marked as base64 but cannot be decoded.
  * Connect would report that as an internal error. Returns true if a response was sent.
  */
-function refuseInvalidBase64(request: FastifyRequest, reply: FastifyReply): boolean {
+function rejectInvalidBase64(request: FastifyRequest, reply: FastifyReply): boolean {
   const parameters = new URLSearchParams(request.url.slice(request.url.indexOf("?")));
   const message = parameters.get("message") ?? "";
   try {
@@ -230,7 +230,7 @@ function refuseInvalidBase64(request: FastifyRequest, reply: FastifyReply): bool
 }
 
 /** Connect's plugin would print an invalid host to the log, where it could pose as a log line. */
-function refuseInvalidHost({ headers }: FastifyRequest, reply: FastifyReply): boolean {
+function rejectInvalidHost({ headers }: FastifyRequest, reply: FastifyReply): boolean {
   if (URL.canParse(`http://${authorityOf(headers)}`)) return false;
   sendText(reply, 400, "the header Host is missing or invalid");
   return true;

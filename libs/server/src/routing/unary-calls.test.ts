@@ -33,7 +33,7 @@ interface RequestOptions {
   readonly body: string | Uint8Array;
 }
 
-interface Answer {
+interface RawResponse {
   readonly status: number | undefined;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
@@ -47,7 +47,7 @@ interface Answer {
 function send(server: RunningServer, { headers, body }: RequestOptions, hasLength: boolean) {
   const bytes = Buffer.from(body);
   const framing = hasLength ? { "content-length": bytes.length } : { "transfer-encoding": "chunked" };
-  return new Promise<Answer>((resolve, reject) => {
+  return new Promise<RawResponse>((resolve, reject) => {
     const options = {
       port: server.port,
       path: LABEL_NAMES,
@@ -122,7 +122,7 @@ describe("a unary call", () => {
       body: '{"matchers":["slow"]}',
       status: 504,
     },
-    { name: "a refusal", headers: { ...JSON_TYPE, ...TENANT }, body: '{"matchers":["busy"]}', status: 429 },
+    { name: "a rejection", headers: { ...JSON_TYPE, ...TENANT }, body: '{"matchers":["busy"]}', status: 429 },
     { name: "a defect", headers: { ...JSON_TYPE, ...TENANT }, body: '{"matchers":["defect"]}', status: 500 },
   ])("gets the same response with and without a length: $name", async ({ status, ...request }) => {
     await using server = await startServer({ services });

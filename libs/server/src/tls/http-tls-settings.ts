@@ -59,7 +59,7 @@ export const httpTlsSettings = defineSettings(
     minVersion: setting.string({
       flag: "server.tls-min-version",
       default: "",
-      doc: "Oldest accepted version of TLS: VersionTLS12 or VersionTLS13. Empty: VersionTLS12. Calls between parts always use TLS 1.3.",
+      doc: "Oldest accepted version of TLS: VersionTLS12 or VersionTLS13. Empty: VersionTLS12. Calls between components always use TLS 1.3.",
     }),
     cipherSuites: setting.list({
       flag: "server.tls-cipher-suites",

@@ -5,13 +5,13 @@ import { defineSettings, setting } from "@hearth/config";
  * whether it is acting as a client or as a server.
  */
 export const internalTlsSettings = defineSettings(
-  "Mutual TLS between parts",
+  "Mutual TLS between components",
   {
     caPath: setting.string({
       flag: "server.grpc-tls-ca-path",
       yaml: "server.grpc_tls_config.client_ca_file",
       default: "",
-      doc: "PEM file with the certificate authorities of the cluster. Together with the next two settings, it enables mutual TLS on -server.grpc-listen-port and for calls to other parts.",
+      doc: "PEM file with the certificate authorities of the cluster. Together with the next two settings, it enables mutual TLS on -server.grpc-listen-port and for calls to other components.",
     }),
     certPath: setting.string({
       flag: "server.grpc-tls-cert-path",
@@ -29,7 +29,7 @@ export const internalTlsSettings = defineSettings(
       flag: "server.grpc-tls-server-name",
       yaml: "server.grpc_tls_config.server_name",
       default: "",
-      doc: "Name that the certificates of other parts must contain. Empty: the host name in their address or SRV record.",
+      doc: "Name that the certificates of other components must contain. Empty: the host name in their address or SRV record.",
     }),
     allowedNames: setting.list({
       flag: "server.grpc-tls-allowed-names",

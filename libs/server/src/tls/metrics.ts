@@ -2,7 +2,7 @@ import { gauge, type MetricRegistry } from "@hearth/telemetry";
 
 import { chainExpiryUnixMs } from "./pem-files.ts";
 
-/** The ports for clients and operators, the port for calls between parts, and Raft's port. */
+/** The ports for clients and operators, the port for calls between components, and Raft's port. */
 export type CertificateUse = "http" | "grpc" | "raft";
 
 export class TlsMetrics {

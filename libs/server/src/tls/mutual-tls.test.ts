@@ -86,7 +86,7 @@ describe("an internal listener with mutual TLS", () => {
     { allowedNames: ["127.0.0.1"], want: "ok" },
     { allowedNames: ["hearth-cluster", "127.0.0.2", "host", "*.localhost"], want: Code.Unavailable },
     { allowedNames: ["rpc test"], want: Code.Unavailable },
-  ])("answers $want to localhost if it allows $allowedNames", async ({ allowedNames, want }) => {
+  ])("returns $want to localhost if it allows $allowedNames", async ({ allowedNames, want }) => {
     const { logger, events } = memoryLogger();
     const own = mutualTls({ current: tls }, { allowedNames, flag: "-names" }, { clock, logger });
     await using server = await startServer({ services, settings: { tls: serverTls(own) }, isInternal: true });

@@ -24,7 +24,7 @@ export interface PeerNames {
   readonly serverName?: string | undefined;
 }
 
-/** Refused callers retry many times per second, so the log gets only a sample. */
+/** Rejected callers retry many times per second, so the log gets only a sample. */
 const LOG_RATE = { ratePerSecond: 0.1, burst: 3 };
 /** A certificate for `*.example.com` may belong to anybody there, so it stands for no one name. */
 const EXACTLY = { subject: "never", wildcards: false, singleLabelSubdomains: true } as const;
@@ -52,7 +52,7 @@ export function mutualTls(
       const certificate = socket.getPeerX509Certificate();
       if (certificate && allowedNames.some((name) => hasName(certificate, name))) return true;
       if (logBudget.tryTake())
-        logger.warn(`refused a caller whose certificate has none of the names in ${flag}`, {
+        logger.warn(`rejected a caller whose certificate has none of the names in ${flag}`, {
           address: socket.remoteAddress,
           names: shorten(certificate?.subjectAltName ?? ""),
         });

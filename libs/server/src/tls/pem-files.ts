@@ -51,9 +51,9 @@ async function readPem(flag: string, path: string, holds: "CERTIFICATE" | "PRIVA
 }
 
 function checkPems({ ca, cert, key }: Pems, flagPrefix: string): void {
-  // Node would silently skip a damaged authority.
-  explain(`${flagPrefix}-ca-path contains a damaged certificate`, () => certificatesIn(ca));
-  const [own] = explain(`${flagPrefix}-cert-path contains a damaged certificate`, () => certificatesIn(cert));
+  // Node would silently skip a corrupt authority.
+  explain(`${flagPrefix}-ca-path contains a corrupt certificate`, () => certificatesIn(ca));
+  const [own] = explain(`${flagPrefix}-cert-path contains a corrupt certificate`, () => certificatesIn(cert));
   explain(`${flagPrefix}-cert-path and ${flagPrefix}-key-path must be a matching certificate and key`, () => {
     createSecureContext({ cert, key });
     // OpenSSL compares the two only if they use the same algorithm.

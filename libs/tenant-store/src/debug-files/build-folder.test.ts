@@ -5,7 +5,7 @@ import { ManualClock } from "@hearth/testing";
 
 import { BuildFolder } from "./build-folder.ts";
 
-it("counts a damaged record as deleted with its tenant, but not an unreadable one", async () => {
+it("counts a corrupt record as deleted with its tenant, but not an unreadable one", async () => {
   const bucket = new MemoryObjectStore({ clock: new ManualClock() });
   const folder = new BuildFolder(bucket, { tenant: "acme", buildId: "aa" }, new AbortController().signal);
   const error = new ObjectUnreadableError("a/b", "permission denied");

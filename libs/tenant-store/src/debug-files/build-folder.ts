@@ -114,7 +114,7 @@ export class FolderReader {
     return this.#parse(name, recordSchema);
   }
 
-  /** Returns how indexing an upload ended. A damaged record counts as missing, and is rebuilt. */
+  /** Returns how indexing an upload ended. A corrupt record counts as missing, and is rebuilt. */
   async indexed({ content }: UploadRecord): Promise<IndexRecord | undefined> {
     const record = await this.#parse(INDEXED, indexedSchema).catch((error: unknown) => {
       if (!(error instanceof DataLossError)) throw error;
@@ -160,7 +160,7 @@ export class FolderReader {
       return bytes && schema.parse(JSON.parse(Buffer.from(bytes).toString()));
     } catch (cause) {
       throw new DataLossError(
-        `damaged record of debug information: key=${key}; remove it with DeleteDebuginfo`,
+        `corrupt record of debug information: key=${key}; remove it with DeleteDebuginfo`,
         { cause },
       );
     }
@@ -188,7 +188,7 @@ export class BuildFolder extends FolderReader {
   }
 
   /**
-   * Returns whether the folder's upload was claimed before its tenant was deleted. A damaged record
+   * Returns whether the folder's upload was claimed before its tenant was deleted. A corrupt record
    * counts as deleted, so that it cannot outlive the tenant.
    */
   async isDeleted(tenantDeletedMs: number): Promise<boolean> {

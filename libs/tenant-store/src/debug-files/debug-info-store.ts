@@ -21,7 +21,7 @@ import {
 import { checkDeletionIsPast } from "../future-deletion.ts";
 import { readIndexState, type IndexState } from "./index-state.ts";
 import { QuotaShare, type QuotaScope } from "./quota.ts";
-import { decline, mayReplace, refusalOf } from "./replacement.ts";
+import { decline, mayReplace, replacementRejection } from "./replacement.ts";
 
 /**
  * An upload must be finished within this time. The sweep relies on this limit when it removes the
@@ -68,7 +68,8 @@ export class DebugInfoStore {
 
   /**
    * Decides whether the caller should upload a file. If so, records a pending upload, so that other
-   * callers get the answer `in_progress`. A file that may be better than the stored one is wanted.
+   * callers get the response `in_progress`. A file that may be better than the stored one is
+   * wanted.
    *
    * @throws {ResourceExhaustedError} if the file is needed, but the tenant's quota is used up.
    */
@@ -89,8 +90,8 @@ export class DebugInfoStore {
     // opposite order we could miss both records.
     const found = await folder.read(PENDING);
     const stored = await folder.read(FINISHED);
-    const refusal = stored && (await refusalOf(folder, stored, file));
-    if (refusal) return refusal;
+    const rejection = stored && (await replacementRejection(folder, stored, file));
+    if (rejection) return rejection;
     const replaces = stored?.content?.uploadId;
     const pending = Boolean(found?.replaces) === Boolean(replaces) ? found : undefined;
     const nowMs = this.#deps.clock.nowMs();

@@ -14,12 +14,12 @@ export type IndexState =
   | { readonly state: "indexing"; readonly uploadedUnixMs: number }
   | Pick<IndexRecord, "state" | "problem" | "index" | "missingSupplement">;
 
-/** Stands for the ID of an index when the parts of one answer were named with different ones. */
+/** Stands for the ID of an index when the parts of one result were named with different ones. */
 export const MIXED_INDEXES = "mixed";
 
 /**
  * Combines the IDs of the indexes with which two reads have named the frames of one binary. If they
- * differ, the file has just been uploaded, replaced or deleted. An answer that is made of both is
+ * differ, the file has just been uploaded, replaced or deleted. A result that is made of both is
  * then out of date, whichever ID is the current one.
  */
 export function joinIndexIds(earlier: string | undefined, id: string): string {

@@ -23,7 +23,7 @@ export class QuotaShare {
   readonly #scope: QuotaScope;
   /**
    * The sizes of this upload and of the tenant's uploads that overlap with it in this process, by
-   * upload ID. They count before they are stored, so that only as many are refused as necessary.
+   * upload ID. They count before they are stored, so that only as many are rejected as necessary.
    */
   readonly #uploads = new Map<string, { sizeBytes: number }>();
   readonly #uploadId: string;

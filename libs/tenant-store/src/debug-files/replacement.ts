@@ -20,7 +20,7 @@ const MAX_CANDIDATES = 4;
 const TOLERANCE = 0.9;
 
 /** Returns why an offered file is not needed now, or undefined if it may be better. */
-export async function refusalOf(
+export async function replacementRejection(
   folder: BuildFolder,
   stored: UploadRecord,
   offer: Offer,

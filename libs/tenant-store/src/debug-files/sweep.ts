@@ -108,7 +108,7 @@ async function planRemoval(
 }
 
 /**
- * Returns the ID of the finished upload. A damaged record yields undefined instead of an error, so
+ * Returns the ID of the finished upload. A corrupt record yields undefined instead of an error, so
  * that the rest of the sweep can continue.
  */
 async function finishedUpload(folder: BuildFolder): Promise<string | undefined> {

@@ -22,7 +22,7 @@ export function encodeSources(sources: QuerySources): Uint8Array {
   return Buffer.from(JSON.stringify(sources));
 }
 
-/** Returns undefined if the object is missing or damaged. */
+/** Returns undefined if the object is missing or corrupt. */
 export async function readSources(
   bucket: ObjectStore,
   key: string,

@@ -176,7 +176,7 @@ const documentSchema = z.object({
   entries: z.array(entrySchema),
 });
 
-/** Returns undefined if the object is missing or damaged. */
+/** Returns undefined if the object is missing or corrupt. */
 async function readDocument(bucket: ObjectStore, key: string, signal: AbortSignal) {
   try {
     return documentSchema.safeParse(JSON.parse(Buffer.from(await bucket.get(key, signal)).toString())).data;

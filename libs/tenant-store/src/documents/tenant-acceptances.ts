@@ -8,7 +8,7 @@ import { type TenantStoreDeps, VersionedDocument } from "./versioned-document.ts
  */
 const MAX_AGE_MS = 90 * 24 * 3_600_000;
 /** Up to this size, expired entries are only hidden, so that a wrong clock cannot remove any. */
-const ROOMY_BYTES = 2 ** 18;
+const PRUNE_THRESHOLD_BYTES = 2 ** 18;
 
 const entrySchema = z.object({
   serviceName: z.string(),
@@ -44,7 +44,7 @@ export class TenantAcceptances {
   async accept(tenant: string, wanted: Omit<Entry, "acceptedMs">, signal: AbortSignal): Promise<Entry> {
     const entry = entrySchema.parse({ ...wanted, acceptedMs: Math.floor(this.#deps.clock.nowMs()) });
     const kept = (old: readonly Entry[]): readonly Entry[] =>
-      Buffer.byteLength(JSON.stringify(old)) > ROOMY_BYTES ? this.#current(old) : old;
+      Buffer.byteLength(JSON.stringify(old)) > PRUNE_THRESHOLD_BYTES ? this.#current(old) : old;
     await this.#document.update(tenant, (old) => [entry, ...without(kept(old), entry)], signal);
     return entry;
   }

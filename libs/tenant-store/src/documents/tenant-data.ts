@@ -1,7 +1,7 @@
 /*
- * The list of everything that Hearth keeps about a tenant. Deletion requests answer with this list,
- * and `test/integration/deletion` fails if a bucket folder, an API or a cache belongs to no entry, or if an
- * entry's data can still be read after it was deleted.
+ * The list of everything that Hearth keeps about a tenant. Deletion requests respond with this
+ * list, and `test/integration/deletion` fails if a bucket folder, an API or a cache belongs to no
+ * entry, or if an entry's data can still be read after it was deleted.
  */
 import {
   ASYNC_QUERIES_PREFIX,
@@ -10,7 +10,7 @@ import {
   DEBUG_INFO_PREFIX,
   METASTORE_DELETIONS_PREFIX,
   METASTORE_RETENTION_KEY,
-  REFUSED_LETTERS_PREFIX,
+  REJECTED_LETTERS_PREFIX,
   SEGMENTS_PREFIX,
   TENANTS_PREFIX,
 } from "@hearth/object-store";
@@ -56,7 +56,7 @@ export const TENANT_DATA = {
     deletedWith: "tenant",
     prefixes: [`${TENANTS_PREFIX}*/check-claims/`],
   },
-  damagedBlocks: { title: "entries in the list of damaged blocks", deletedWith: "tenant" },
+  corruptBlocks: { title: "entries in the list of corrupt blocks", deletedWith: "tenant" },
   settings: { title: "settings", deletedWith: "tenant", prefixes: [`${TENANTS_PREFIX}*/settings/`] },
   recordingRules: {
     title: "recording rules",
@@ -81,10 +81,10 @@ export const TENANT_DATA = {
     deletedWith: "nothing",
     prefixes: [METASTORE_RETENTION_KEY],
   },
-  refusedLetters: {
-    title: "segments that the metastore refused, which no query can read, until you remove them",
+  rejectedLetters: {
+    title: "segments that the metastore rejected, which no query can read, until you remove them",
     deletedWith: "nothing",
-    prefixes: [REFUSED_LETTERS_PREFIX],
+    prefixes: [REJECTED_LETTERS_PREFIX],
   },
 } as const satisfies Record<string, TenantData>;
 

@@ -30,7 +30,7 @@ interface Holder {
   readonly forget: (deletion: DeletionInForce) => void;
 }
 
-/** Tells the parts of a process which data has been deleted. */
+/** Tells the components of a process which data has been deleted. */
 export class TenantDeletions {
   readonly #deps: TenantDeletionsDeps;
   readonly #holders: Holder[] = [];
@@ -78,7 +78,7 @@ export class TenantDeletions {
   }
 
   /**
-   * Applies new deletions to the data in this process's memory. If the metastore does not answer
+   * Applies new deletions to the data in this process's memory. If the metastore does not respond
    * quickly, this method returns anyway, and a later call applies them.
    */
   async catchUp(signal: AbortSignal): Promise<void> {

@@ -130,7 +130,7 @@ describe("VersionedDocument", () => {
     expect(await openDocument().read("a", signal)).toEqual([]);
   });
 
-  it("names a damaged version instead of overwriting it", async () => {
+  it("names a corrupt version instead of overwriting it", async () => {
     const { bucket, openDocument } = setUp();
     await bucket.put(documentKey("a", "settings", 7), Buffer.from("{"), {}, signal);
     await expect(append(openDocument(), 1)).rejects.toThrow("key=tenants/a/settings/000000000007.json");
@@ -203,7 +203,7 @@ describe("TenantDeletions", () => {
 describe("TenantAcceptances", () => {
   it.each([
     { name: "survive writes with a clock that is ahead", noteBytes: 1, want: ["3", "2", "1"] },
-    { name: "are removed after they expire if room is short", noteBytes: 400_000, want: ["3", "2"] },
+    { name: "are removed after they expire if space is short", noteBytes: 400_000, want: ["3", "2"] },
   ])("$name", async ({ noteBytes, want }) => {
     const { clock, deps } = setUp();
     const acceptances = new TenantAcceptances(deps);

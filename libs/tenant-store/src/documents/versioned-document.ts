@@ -128,7 +128,7 @@ export class VersionedDocument<Entry> {
       return { version, tenantDeletedMs, entries: this.#schema.parse(JSON.parse(text)).entries };
     } catch (cause) {
       throw new DataLossError(
-        `the stored ${this.#name} are damaged: key=${key}; remove this object to restore the previous version`,
+        `the stored ${this.#name} are corrupt: key=${key}; remove this object to restore the previous version`,
         { cause },
       );
     }
@@ -196,7 +196,7 @@ export function isDeletedVersion(
   { text, modifiedUnixMs }: { readonly text: string; readonly modifiedUnixMs: number },
   tenantDeletedMs: number,
 ): boolean {
-  // Damaged versions are judged by the time when they were written.
+  // Corrupt versions are dated by when they were written.
   const knownMs = /^\{"tenantDeletedMs":(\d+),/u.exec(text)?.[1] ?? modifiedUnixMs;
   return Number(knownMs) < tenantDeletedMs;
 }

@@ -42,6 +42,6 @@ it.each([
     want: "would both",
   },
   { rules: [STATIC, STATIC], want: "the same id" },
-])("refuses static rules with the message $want", ({ rules, want }) => {
+])("rejects static rules with the message $want", ({ rules, want }) => {
   expect(staticRuleList.safeParse(rules).error?.message).toContain(want);
 });

@@ -205,7 +205,7 @@ describe("a quota of two files", () => {
     return results.filter(({ status }) => status === "fulfilled").length;
   };
 
-  it("refuses a third, until a file or the tenant is deleted", async () => {
+  it("rejects a third, until a file or the tenant is deleted", async () => {
     const { store, deleteTenant } = setUp();
     for (const index of [0, 1]) await send(store, index);
     await expect(send(store, 2)).rejects.toThrow(`limit_bytes=${quotaBytes}; remove files`);

@@ -22,7 +22,7 @@ export interface S3Call {
 }
 
 export type S3Fault =
-  | keyof typeof REFUSALS
+  | keyof typeof REJECTIONS
   /** The server never responds. */
   | "hang"
   /** The server resets the connection before reading the request body. */
@@ -39,7 +39,7 @@ export type S3Fault =
 const HTML = { "content-type": "text/html" };
 
 /** Faults in which the server skips the operation and sends a canned reply. */
-const REFUSALS = {
+const REJECTIONS = {
   "slow-down": errorReply(503, "SlowDown"),
   "expired-credentials": errorReply(400, "ExpiredToken"),
   /** Unlike `clock-skew`, this fault does not affect other requests. */
@@ -123,15 +123,15 @@ export class S3TestServer implements AsyncDisposable {
     if (fault === "reset" || fault === "hang") return;
     if (fault === "clock-skew") this.skewMs += 3_600_000;
     const body = await buffer(request);
-    const refusal =
-      refusalOf(fault) ??
+    const rejection =
+      rejectionOf(fault) ??
       authenticate(request, body, { accounts: this.accounts, region: this.region, now: this.#now });
     if (typeof fault === "object") {
       if ("delayMs" in fault) await setTimeout(fault.delayMs, undefined, { ref: false });
       else call.headers[fault.ignoresHeader] = undefined;
     }
     response.setHeader("date", this.#now.toUTCString());
-    send(response, refusal ?? this.#perform(call, url, body), fault);
+    send(response, rejection ?? this.#perform(call, url, body), fault);
   }
 
   #perform({ operation, key, headers }: S3Call, url: URL, bytes: Buffer): S3Reply {
@@ -149,8 +149,8 @@ function callOf({ method = "", headers }: IncomingMessage, url: URL): S3Call {
   return { operation: method === "PUT" ? "put" : method === "DELETE" ? "delete" : "get", key, headers };
 }
 
-function refusalOf(fault: S3Fault | undefined): S3Reply | undefined {
-  return typeof fault === "string" ? (REFUSALS as Record<string, S3Reply>)[fault] : undefined;
+function rejectionOf(fault: S3Fault | undefined): S3Reply | undefined {
+  return typeof fault === "string" ? (REJECTIONS as Record<string, S3Reply>)[fault] : undefined;
 }
 
 function send(

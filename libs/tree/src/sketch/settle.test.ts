@@ -153,7 +153,7 @@ describe("rounds of sketches", () => {
     expect(inRounds([side], { maxNodes: 10, reportNodes: 100, heldNodes: 1000 }).rounds).toBe(1);
   });
 
-  it("refuse too many ties, unless they may drop some", () => {
+  it("reject too many ties, unless they may drop some", () => {
     const side = [[[...times(100, (i): Stack => [[`f${i}`], 1n]), [["top"], 2n] as const]]];
     const options = { maxNodes: 3, reportNodes: 10, heldNodes: 20, maxTiedNodes: 20 };
     expect(() => inRounds([side], options)).toThrow("too many nodes tie");

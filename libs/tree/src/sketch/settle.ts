@@ -11,9 +11,9 @@ export interface Round {
   readonly sides: readonly (readonly EncodedSketch[])[];
   /** A node ranks by its largest total on any side, times that side's weight. The default is 1. */
   readonly weights?: readonly number[] | undefined;
-  /** The number of nodes in the answer, besides ties. At least 1. */
+  /** The number of nodes in the result, besides ties. At least 1. */
   readonly maxNodes: number;
-  /** The limit on the nodes of the answer, including ties. */
+  /** The limit on the nodes of the result, including ties. */
   readonly maxTiedNodes: number;
   /** Whether to leave out ties beyond that limit, instead of failing. */
   readonly dropsTies?: boolean | undefined;
@@ -32,7 +32,7 @@ const TOLERANCE = 2 ** -40;
 const MIN_WIDTH = 2 ** -32;
 
 /**
- * Adds up the sketches of a round, and finds out whether they determine the answer.
+ * Adds up the sketches of a round, and finds out whether they determine the result.
  *
  * @throws {InvalidArgumentError} if too many nodes tie for the last place.
  */
@@ -105,7 +105,7 @@ function thresholdsOf(lower: Float64Array, { maxNodes, maxTiedNodes }: Round): T
   const tied = Math.max(Number.MIN_VALUE, last * (1 - TOLERANCE));
   const limit = Math.max(maxNodes, maxTiedNodes);
   if (kthLargestOf(lower.subarray(1), limit + 1) < tied) return { sought: tied, tied, tieCount: 0 };
-  // More nodes tie than the answer may have. We keep one more than the limit, so that later rounds
+  // More nodes tie than the result may have. We keep one more than the limit, so that later rounds
   // see the excess too, unless they find heavier nodes that end the tie.
   return { sought: last * (1 + TOLERANCE), tied, tieCount: limit + 1 };
 }
@@ -123,7 +123,7 @@ interface Search {
   readonly width: number;
 }
 
-/** Finds the nodes that may be in the answer, and how far their children have been examined. */
+/** Finds the nodes that may be in the result, and how far their children have been examined. */
 function examine(
   { parent, lower, upper, missing, absent }: Ranks,
   { sought, tied, tieCount }: Thresholds,

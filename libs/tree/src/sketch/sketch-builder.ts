@@ -14,7 +14,7 @@ export interface SketchInput extends TreeNodes {
 }
 
 export interface SketchOptions {
-  /** The number of nodes in the answer, or 0 to keep all nodes. */
+  /** The number of nodes in the result, or 0 to keep all nodes. */
   readonly maxNodes: number;
   /** The number of nodes to report, besides pinned ones and ties. A smaller tree stays whole. */
   readonly reportNodes: number;
@@ -24,18 +24,18 @@ export interface SketchOptions {
 }
 
 /**
- * The first round keeps this many times the nodes of the answer. That is enough for partial trees
+ * The first round keeps this many times the nodes of the result. That is enough for partial trees
  * that resemble each other, such as the blocks of one service, to need no second round.
  */
 export const SKETCH_MARGIN = 4;
 
 /**
- * In each partial tree, this many times the nodes of the answer count as heavy, if there is room.
+ * In each partial tree, this many times the nodes of the result count as heavy, if there is room.
  * It is more than we report, because keeping too few costs a round that reads all samples again.
  */
 const INPUT_MARGIN = 5;
 /**
- * The heaviest nodes, up to this many times those of the answer, keep all their children if there
+ * The heaviest nodes, up to this many times those of the result, keep all their children if there
  * is room. A child may be heavy in another sketch and not occur here at all, such as a function of
  * another release. Only a complete list of children proves that without a further round.
  */
@@ -76,7 +76,7 @@ export class SketchBuilder {
     else this.#addHeavy(partial, totals);
     if (maxNodes === 0 || this.nodeCount <= this.#cleared.length + heldNodes) return;
     const count = Math.ceil(heldNodes / 2);
-    const heaviest = this.#heaviest({ count, room: count / 2, keepsTies: false });
+    const heaviest = this.#heaviest({ count, maxExtra: count / 2, keepsTies: false });
     this.#sum = new SketchNodes();
     this.#sum.add(heaviest);
   }
@@ -87,7 +87,7 @@ export class SketchBuilder {
     const count = pins || fits ? reportNodes : Math.min(reportNodes, SKETCH_MARGIN * maxNodes);
     return this.#heaviest({
       count: maxNodes === 0 ? Infinity : count,
-      room: reportNodes - count,
+      maxExtra: reportNodes - count,
       keepsTies: true,
     });
   }
@@ -144,8 +144,8 @@ export class SketchBuilder {
   #heavyTotal(totals: Float64Array): number {
     const { maxNodes, reportNodes, heldNodes } = this.#options;
     const wide = INPUT_MARGIN * maxNodes;
-    const room = Math.min(reportNodes, heldNodes);
-    if (maxNodes === 0 || (!this.#sum.hasBounds && this.nodeCount + totals.length <= room)) return 0;
+    const capacity = Math.min(reportNodes, heldNodes);
+    if (maxNodes === 0 || (!this.#sum.hasBounds && this.nodeCount + totals.length <= capacity)) return 0;
     const count = Math.min(wide, Math.floor(heldNodes / 4));
     return kthLargestOf(totals, Math.max(SKETCH_MARGIN * maxNodes, count));
   }
@@ -188,11 +188,11 @@ export class SketchBuilder {
   /**
    * Picks the pinned nodes, and the `count` others that may be the heaviest.
    *
-   * @param options.room - how many more may be picked for {@link PARENT_MARGIN}.
-   * @param options.keepsTies - also picks all that would be in the answer if there were no other
+   * @param options.maxExtra - how many more may be picked for {@link PARENT_MARGIN}.
+   * @param options.keepsTies - also picks all that would be in the result if there were no other
    *   sketch.
    */
-  #heaviest({ count, room, keepsTies }: { count: number; room: number; keepsTies: boolean }): Sketch {
+  #heaviest({ count, maxExtra, keepsTies }: { count: number; maxExtra: number; keepsTies: boolean }): Sketch {
     const measures = this.#sum.measure();
     const { lower, upper } = measures;
     const first = Math.max(1, this.#cleared.length);
@@ -206,15 +206,15 @@ export class SketchBuilder {
       const isHeavy = upper[node]! > last || (upper[node] === last && tiesLeft-- > 0);
       if (!isHeavy && lower[node]! < shown) isKept[node] = 0;
     }
-    return this.#sum.pick(this.#withAllChildren(isKept, upper, room) ?? isKept, measures);
+    return this.#sum.pick(this.#withAllChildren(isKept, upper, maxExtra) ?? isKept, measures);
   }
 
-  /** Returns undefined if that would add more than `room` nodes. */
-  #withAllChildren(isKept: Uint8Array, upper: Float64Array, room: number): Uint8Array | undefined {
+  /** Returns undefined if that would add more than `maxExtra` nodes. */
+  #withAllChildren(isKept: Uint8Array, upper: Float64Array, maxExtra: number): Uint8Array | undefined {
     const { parent } = this.#sum.nodes;
     const heavy = kthLargestOf(upper, Math.ceil(PARENT_MARGIN * this.#options.maxNodes));
     const isWanted = isKept.slice();
-    for (let node = 1, left = room; node < isKept.length; node++) {
+    for (let node = 1, left = maxExtra; node < isKept.length; node++) {
       if (isKept[node] === 1 || isKept[parent[node]!] === 0 || upper[parent[node]!]! < heavy) continue;
       if (left-- < 1) return undefined;
       isWanted[node] = 1;

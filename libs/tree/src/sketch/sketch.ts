@@ -34,7 +34,7 @@ export interface EncodedSketch {
 }
 
 /**
- * Describes the request of a round after the first. A pinned node is a candidate for the answer.
+ * Describes the request of a round after the first. A pinned node is a candidate for the result.
  * Backends never fold it, so its total becomes exact.
  *
  * A pinned node may have too many other children to examine in one round. Each of them has a hash

@@ -21,11 +21,11 @@ function guardOf(usedMib: number, threads: readonly string[], isStarved = false)
     end: async () => void actions.push(`end ${name}`),
   }));
   const memory = { usedBytes: () => usedMib * MIB, tidy() {}, collect: () => void actions.push("collect") };
-  const ledger = { update() {}, isStarved };
+  const memoryPool = { update() {}, isStarved };
   return {
     clock,
     actions,
-    guard: new MemoryGuard(1000 * MIB, { clock, memory, ledger, threads: { all }, onAction() {} }),
+    guard: new MemoryGuard(1000 * MIB, { clock, memory, memoryPool, threads: { all }, onAction() {} }),
   };
 }
 

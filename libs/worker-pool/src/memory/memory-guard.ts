@@ -5,7 +5,7 @@
 import { MemoryLimitError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { RunningThread } from "../running-threads.ts";
-import type { MemoryLedger } from "./memory-ledger.ts";
+import type { MemoryPool } from "./memory-pool.ts";
 import { SMALL_TASK_BYTES, THRESHOLDS } from "./memory-need.ts";
 import type { ProcessMemory } from "./process-memory.ts";
 
@@ -27,7 +27,7 @@ export type GuardedThread = Pick<RunningThread, "memory" | "measure" | "end">;
 export interface MemoryGuardDeps {
   readonly clock: Clock;
   readonly memory: ProcessMemory;
-  readonly ledger: Pick<MemoryLedger, "update" | "isStarved">;
+  readonly memoryPool: Pick<MemoryPool, "update" | "isStarved">;
   readonly threads: { readonly all: readonly GuardedThread[] };
   readonly onAction: (action: GuardAction) => void;
 }
@@ -48,7 +48,7 @@ export class MemoryGuard {
 
   /** Measures the memory once, and acts on it. Returns the time until the next check. */
   check(): number {
-    const { clock, ledger, memory, threads, onAction } = this.#deps;
+    const { clock, memoryPool, memory, threads, onAction } = this.#deps;
     memory.tidy();
     const usedBytes = memory.usedBytes();
     const share = usedBytes / this.#limitBytes;
@@ -59,9 +59,9 @@ export class MemoryGuard {
         thread.measure();
     }
     const hasEnded = share >= THRESHOLDS.end && this.#endLargestThread(usedBytes);
-    ledger.update();
+    memoryPool.update();
     const isDue = clock.monotonicMs() >= this.#collectedMs + COLLECT_INTERVAL_MS;
-    if (isDue && (share >= THRESHOLDS.collect || ledger.isStarved)) {
+    if (isDue && (share >= THRESHOLDS.collect || memoryPool.isStarved)) {
       this.#collectedMs = clock.monotonicMs();
       onAction("shed");
       memory.collect();
@@ -88,7 +88,7 @@ function isModest({ isBusy, sizeBytes, growthBytes, reservedBytes }: GuardedThre
   return sizeBytes < MIN_ENDED_BYTES || (isBusy && growthBytes <= reservedBytes + SMALL_TASK_BYTES);
 }
 
-/** Divides the memory that a process uses into the amounts that its ledger needs to know. */
+/** Divides the memory that a process uses into the amounts that its memory pool needs to know. */
 export function useOf(
   usedBytes: number,
   threads: readonly Pick<RunningThread, "memory">[],

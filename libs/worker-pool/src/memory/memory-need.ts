@@ -20,7 +20,7 @@ export const SMALL_TASK_BYTES = 8 * 2 ** 20;
 export const THRESHOLDS = {
   /** From here on, all threads collect their garbage. */
   collect: 0.78,
-  /** The ledger hands out memory up to here. The rest is a margin for wrong predictions. */
+  /** The pool hands out memory up to here. The rest is a margin for wrong predictions. */
   reserve: 0.85,
   /** Here, the guard ends the largest thread, but spares tasks that keep to their reservations. */
   end: 0.86,

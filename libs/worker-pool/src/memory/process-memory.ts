@@ -19,7 +19,8 @@ export type ProcessMemory = typeof processMemory;
 
 /**
  * LevelDB maps the metastore's log into memory, and a start reads all of it. Those pages count as
- * resident, but the kernel takes them back when it needs room, so they are no reason to stop work.
+ * resident, but the kernel takes them back when it needs memory, so they are no reason to stop
+ * work.
  */
 function usedBytes(): number {
   try {

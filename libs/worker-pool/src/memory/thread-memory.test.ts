@@ -3,7 +3,13 @@ import { MemoryLimitError } from "@hearth/errors";
 import { afterAll, expect, it } from "@jest/globals";
 
 import { noteGarbage } from "./thread-garbage.ts";
-import { askForMemory, makeRoomFor, MemoryMeter, readMeter, shareMemoryLimit } from "./thread-memory.ts";
+import {
+  askForMemory,
+  collectGarbageBefore,
+  MemoryMeter,
+  readMeter,
+  shareMemoryLimit,
+} from "./thread-memory.ts";
 
 const MIB = 2 ** 20;
 
@@ -33,7 +39,7 @@ it.each([
     next: 0,
     stops: true,
   },
-  { rule: "a decompression needs real room", reserved: 100_000, used: 800, next: 90, stops: true },
+  { rule: "a decompression needs free memory", reserved: 100_000, used: 800, next: 90, stops: true },
 ])("$rule", ({ reserved, used, promised = 0, next, stops }) => {
   shareMemoryLimit(1000 * MIB)(promised * MIB);
   // The meter was never restarted, so the whole heap of the test counts as growth.
@@ -59,13 +65,15 @@ it("forces no further collection before the thread has grown again", () => {
 
 it.each([
   { rule: "garbage goes before a step that would make memory short", used: 750, next: 40, collects: true },
-  { rule: "garbage stays while there is room", used: 730, next: 40, collects: false },
+  { rule: "garbage stays while there is headroom", used: 730, next: 40, collects: false },
   { rule: "a small step is not worth a collection", used: 800, next: 4, collects: false },
 ])("$rule", ({ used, next, collects }) => {
   shareMemoryLimit(1000 * MIB);
   noteGarbage(1000 * MIB);
 
-  expect(forcesCollection(() => makeRoomFor(next * MIB, { usedBytes: () => used * MIB }))).toBe(collects);
+  expect(forcesCollection(() => collectGarbageBefore(next * MIB, { usedBytes: () => used * MIB }))).toBe(
+    collects,
+  );
 });
 
 function forcesCollection(work: () => void): boolean {

@@ -71,7 +71,9 @@ export function readMeter(): MemoryMeter {
   return own;
 }
 
-/** Tells the ledger how much of this thread's memory is a cache, which can give way to work. */
+/**
+ * Tells the memory pool how much of this thread's memory is a cache, which can give way to work.
+ */
 export function reportCacheSize(bytes: number): void {
   noteGarbage(Math.max(0, own.get("cache") - bytes));
   own.set("cache", bytes);
@@ -109,14 +111,13 @@ export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedByt
  * Collects this thread's garbage if a step that takes `nextBytes` would leave the process short of
  * memory. The guard would ask for that too, but a thread only hears it once the step has ended.
  */
-export function makeRoomFor(
+export function collectGarbageBefore(
   nextBytes: number,
   memory: Pick<ProcessMemory, "usedBytes"> = processMemory,
 ): void {
   const limit = getEnvironmentData(LIMIT_KEY) as SharedLimit | undefined;
   if (!limit || nextBytes <= SMALL_TASK_BYTES) return;
-  if (memory.usedBytes() + nextBytes >= limit.limitBytes * THRESHOLDS.collect)
-    collectIfGrown();
+  if (memory.usedBytes() + nextBytes >= limit.limitBytes * THRESHOLDS.collect) collectIfGrown();
 }
 
 function mayGoOn(nextBytes: number, limit: SharedLimit, memory: Pick<ProcessMemory, "usedBytes">): boolean {

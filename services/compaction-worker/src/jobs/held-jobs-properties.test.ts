@@ -8,7 +8,7 @@ import fc from "fast-check";
 
 import { compaction, failed } from "../../test/support/jobs.ts";
 import {
-  applyAnswer,
+  applyResponse,
   applyEnd,
   applyLostLeases,
   noJobs,
@@ -16,7 +16,7 @@ import {
   type Change,
   type HeldJobs,
   type Poll,
-  type PollAnswer,
+  type PollResponse,
 } from "./held-jobs.ts";
 import { isSameClaim, type Job, type JobClaim } from "./job.ts";
 
@@ -24,7 +24,7 @@ const limits = { maxJobs: 3, jobMemoryBytes: 10 };
 
 type Step =
   | { readonly type: "new job" }
-  | { readonly type: "poll"; readonly fate: "answered" | "request lost" | "answer lost" }
+  | { readonly type: "poll"; readonly fate: "responded" | "request lost" | "response lost" }
   | { readonly type: "end"; readonly pick: number; readonly sizeBytes: number }
   | { readonly type: "expire"; readonly pick: number; readonly isTaken: boolean }
   | { readonly type: "release" }
@@ -34,7 +34,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ type: fc.constant("new job" as const) }),
   fc.record({
     type: fc.constant("poll" as const),
-    fate: fc.constantFrom("answered", "answered", "answered", "request lost", "answer lost"),
+    fate: fc.constantFrom("responded", "responded", "responded", "request lost", "response lost"),
   }),
   fc.record({
     type: fc.constant("end" as const),
@@ -66,10 +66,10 @@ class ModelMetastore {
     return this.jobs.filter(({ holder }) => holder === "worker");
   }
 
-  poll({ held, reports, jobCapacity }: Poll): PollAnswer {
+  poll({ held, reports, jobCapacity }: Poll): PollResponse {
     const isCurrent = (claim: JobClaim): boolean =>
       this.heldByWorker().some(({ job, token }) => job === claim.job && token === claim.token);
-    const refusals = reports.flatMap(({ claim, outcome }) => {
+    const rejections = reports.flatMap(({ claim, outcome }) => {
       if (!isCurrent(claim)) return [{ claim, reason: "no such claim" }];
       const isDone = outcome.case === "failed";
       this.jobs[claim.job - 1]!.holder = isDone ? "done" : "nobody";
@@ -83,7 +83,7 @@ class ModelMetastore {
       jobs: [...offered, ...this.assign(jobCapacity)].map(toJob),
       unreadable: [],
       revoked,
-      refusals,
+      rejections,
       leaseMs: 1,
     };
   }
@@ -131,8 +131,8 @@ class CheckedWorker {
     return poll;
   }
 
-  answer(poll: Poll, answer: PollAnswer): void {
-    const change = applyAnswer(this.held, poll, answer);
+  receive(poll: Poll, response: PollResponse): void {
+    const change = applyResponse(this.held, poll, response);
     for (const { outcome } of change.settled) {
       invariant(
         outcome.case !== "failed" || this.unreported.delete(outcome.value.reason),
@@ -173,8 +173,8 @@ function take(step: Step, metastore: ModelMetastore, worker: CheckedWorker): voi
     case "poll": {
       const poll = worker.plan();
       if (step.fate === "request lost") return undefined;
-      const answer = metastore.poll(poll);
-      return step.fate === "answered" ? worker.answer(poll, answer) : undefined;
+      const response = metastore.poll(poll);
+      return step.fate === "responded" ? worker.receive(poll, response) : undefined;
     }
     case "end":
       return worker.end(step.pick, step.sizeBytes);
@@ -207,7 +207,7 @@ describe("a worker and a metastore", () => {
         // job, plus extra rounds for any runs that the random steps above left unfinished.
         take({ type: "release" }, metastore, worker);
         for (let round = 0; round < 2 * metastore.jobs.length + 5; round++) {
-          take({ type: "poll", fate: "answered" }, metastore, worker);
+          take({ type: "poll", fate: "responded" }, metastore, worker);
           while (worker.runs.size > 0) worker.end(0, 1);
         }
         expect(metastore.jobs.filter(({ holder }) => holder !== "done")).toEqual([]);

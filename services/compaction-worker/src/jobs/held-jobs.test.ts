@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { compaction, failed, objectRemoval } from "../../test/support/jobs.ts";
 import {
-  applyAnswer,
+  applyResponse,
   applyClosing,
   applyEnd,
   applyLostLeases,
@@ -13,7 +13,7 @@ import {
   planPoll,
   type Change,
   type HeldJobs,
-  type PollAnswer,
+  type PollResponse,
 } from "./held-jobs.ts";
 import { failure, type Job, RETURNED } from "./job.ts";
 
@@ -22,10 +22,10 @@ const first = { job: 1, token: 5 };
 const again = { job: 1, token: 6 };
 const done = failed("merge failed");
 
-/** Sends a poll and applies the answer. */
-function exchange(held: HeldJobs, answer: Partial<PollAnswer>): Change {
-  const whole = { jobs: [], unreadable: [], revoked: [], refusals: [], leaseMs: 15_000, ...answer };
-  return applyAnswer(held, planPoll(held, false), whole);
+/** Sends a poll and applies the response. */
+function exchange(held: HeldJobs, response: Partial<PollResponse>): Change {
+  const whole = { jobs: [], unreadable: [], revoked: [], rejections: [], leaseMs: 15_000, ...response };
+  return applyResponse(held, planPoll(held, false), whole);
 }
 
 function holding(...jobs: Job[]): HeldJobs {
@@ -104,10 +104,10 @@ describe("an offered job", () => {
   it("replaces an older assignment, whose outcome is no longer reported", () => {
     const ended = applyEnd(holding(compaction(first)), { claim: first, outcome: done }, 1);
     const unpolled = { ...planPoll(ended, false), reports: [] };
-    const answer = { jobs: [compaction(again)], unreadable: [], revoked: [], refusals: [], leaseMs: 1 };
-    const change = applyAnswer(ended, unpolled, answer);
+    const response = { jobs: [compaction(again)], unreadable: [], revoked: [], rejections: [], leaseMs: 1 };
+    const change = applyResponse(ended, unpolled, response);
     expect(change.start).toEqual([compaction(again)]);
-    expect(change.settled).toEqual([{ claim: first, outcome: done, refusal: "claim was revoked" }]);
+    expect(change.settled).toEqual([{ claim: first, outcome: done, rejection: "claim was revoked" }]);
   });
 
   it("is ignored when its token is older than the held one", () => {
@@ -138,21 +138,21 @@ describe("an offered job", () => {
 describe("a report", () => {
   const ended = applyEnd(holding(compaction(first)), { claim: first, outcome: done }, 1);
 
-  it("is dropped once a poll that contained it is answered", () => {
+  it("is dropped once a poll that contained it succeeds", () => {
     const change = exchange(ended, {});
     expect(change.held.jobs.size).toBe(0);
-    expect(change.settled).toEqual([{ claim: first, outcome: done, refusal: undefined }]);
+    expect(change.settled).toEqual([{ claim: first, outcome: done, rejection: undefined }]);
   });
 
-  it("is dropped when it is refused, with the reason", () => {
-    const change = exchange(ended, { refusals: [{ claim: first, reason: "too late" }] });
-    expect(change.settled).toEqual([{ claim: first, outcome: done, refusal: "too late" }]);
+  it("is dropped when it is rejected, with the reason", () => {
+    const change = exchange(ended, { rejections: [{ claim: first, reason: "too late" }] });
+    expect(change.settled).toEqual([{ claim: first, outcome: done, rejection: "too late" }]);
   });
 
-  it("is kept when the answer belongs to an earlier poll", () => {
+  it("is kept when the response belongs to an earlier poll", () => {
     const poll = planPoll(holding(compaction(first)), false);
-    const answer = { jobs: [], unreadable: [], revoked: [], refusals: [], leaseMs: 1 };
-    expect(applyAnswer(ended, poll, answer).held).toEqual(ended);
+    const response = { jobs: [], unreadable: [], revoked: [], rejections: [], leaseMs: 1 };
+    expect(applyResponse(ended, poll, response).held).toEqual(ended);
   });
 
   it("is kept when the lease of its job expires", () => {

@@ -64,8 +64,8 @@ export interface Poll {
   readonly reports: readonly JobReport[];
 }
 
-/** The metastore's answer to a poll. */
-export interface PollAnswer {
+/** The metastore's response to a poll. */
+export interface PollResponse {
   readonly jobs: readonly Job[];
   /**
    * The jobs that the metastore offered but the worker could not decode. They are reported as
@@ -73,7 +73,7 @@ export interface PollAnswer {
    */
   readonly unreadable: readonly { readonly claim: JobClaim; readonly reason: string }[];
   readonly revoked: readonly JobClaim[];
-  readonly refusals: readonly { readonly claim: JobClaim; readonly reason: string }[];
+  readonly rejections: readonly { readonly claim: JobClaim; readonly reason: string }[];
   /** The lease duration. A lease expires unless a poll renews it within this time. */
   readonly leaseMs: number;
 }
@@ -87,9 +87,9 @@ export interface Change {
   readonly stop: readonly JobClaim[];
   /**
    * The outcomes that no longer need to be reported. If the metastore rejected an outcome,
-   * `refusal` gives the reason.
+   * `rejection` gives the reason.
    */
-  readonly settled: readonly (JobReport & { readonly refusal: string | undefined })[];
+  readonly settled: readonly (JobReport & { readonly rejection: string | undefined })[];
 }
 
 /**
@@ -123,19 +123,19 @@ export function planPoll(held: HeldJobs, isResting: boolean): Poll {
 }
 
 /** Updates the held jobs with the metastore's response to `poll`. */
-export function applyAnswer(before: HeldJobs, poll: Poll, answer: PollAnswer): Change {
+export function applyResponse(before: HeldJobs, poll: Poll, response: PollResponse): Change {
   const jobs = new Map(before.jobs);
   const change = { start: [] as Job[], stop: [] as JobClaim[], settled: [] as Change["settled"][number][] };
   for (const report of poll.reports) {
-    const refusal = answer.refusals.find(({ claim }) => isSameClaim(claim, report.claim))?.reason;
+    const rejection = response.rejections.find(({ claim }) => isSameClaim(claim, report.claim))?.reason;
     if (claimIsHeld(jobs, report.claim)) jobs.delete(report.claim.job);
-    change.settled.push({ ...report, refusal });
+    change.settled.push({ ...report, rejection });
   }
-  for (const claim of answer.revoked) {
+  for (const claim of response.revoked) {
     if (claimIsHeld(jobs, claim)) revoke(jobs, claim, change);
   }
-  for (const job of answer.jobs) takeOrLeave({ ...before, jobs }, jobs, job, change);
-  for (const { claim, reason } of answer.unreadable) {
+  for (const job of response.jobs) takeOrLeave({ ...before, jobs }, jobs, job, change);
+  for (const { claim, reason } of response.unreadable) {
     if (!jobs.has(claim.job)) jobs.set(claim.job, ended(claim, failure("transient", reason)));
   }
   return { held: { ...before, jobs }, ...change };
@@ -246,7 +246,7 @@ function revoke(
       break;
     case "ended":
       jobs.delete(claim.job);
-      change.settled.push({ claim, outcome: job.stage.outcome, refusal: "claim was revoked" });
+      change.settled.push({ claim, outcome: job.stage.outcome, rejection: "claim was revoked" });
       break;
     default:
       assertNever(job.stage);

@@ -19,7 +19,7 @@ import {
 
 /**
  * Identifies one assignment of a job to a worker. The metastore issues both the job number and the
- * fencing token, which it increases each time it assigns the job. That lets it refuse the report of
+ * fencing token, which it increases each time it assigns the job. That lets it reject the report of
  * a worker that has lost the job without noticing.
  */
 export interface JobClaim {
@@ -72,7 +72,7 @@ export type StoredBlock = BlockLocation & { readonly sizeBytes: number };
 /** Counts the source rows that do not appear in any output block, broken down by reason. */
 export interface DroppedRows {
   /** The number of rows dropped because they duplicate a row in another source block. */
-  readonly repeatedRows: number;
+  readonly duplicateRows: number;
   /** The number of rows dropped because of a deletion request, per tenant. */
   readonly deletedRows: ReadonlyMap<string, number>;
   /** The number of rows that were summed into another row while building a tier. */
@@ -108,7 +108,7 @@ export function sourceBytesOf(job: Job): number {
 export function compacted(outputs: readonly BlockMeta[], dropped: DroppedRows): JobOutcome {
   const value = create(JobCompactedSchema, {
     outputs: outputs.map((meta) => blockMetaToWire(indexEntryOf(meta))),
-    repeatedRows: BigInt(dropped.repeatedRows),
+    duplicateRows: BigInt(dropped.duplicateRows),
     deletedRows: Array.from(dropped.deletedRows, ([tenant, rows]) => ({ tenant, rows: BigInt(rows) })),
     summedRows: BigInt(dropped.summedRows),
   });
@@ -126,7 +126,7 @@ export function failure(
     reason,
     faults: faults.map((fault) => ({
       ...fault,
-      kind: fault.kind === "missing" ? SourceFaultKind.MISSING : SourceFaultKind.DAMAGED,
+      kind: fault.kind === "missing" ? SourceFaultKind.MISSING : SourceFaultKind.CORRUPT,
     })),
   });
   return { case: "failed", value };

@@ -5,38 +5,38 @@ import {
   MIN_PAUSE_MS,
   nextPollMs,
   noPolls,
-  stepAnswered,
+  stepSucceeded,
   stepFailed,
   type PollHistory,
 } from "./poll-timing.ts";
 
 const timing = { firstPollMs: 700, intervalMs: 5000 };
 const quiet = { hasNews: false, holdsLeases: false, jitter: 0 };
-const answered = stepAnswered(noPolls, { sentMs: 1000, endedMs: 1200, leaseMs: 15_000 });
+const responded = stepSucceeded(noPolls, { sentMs: 1000, endedMs: 1200, leaseMs: 15_000 });
 
 function failedTimes(count: number): PollHistory {
-  return Array.from({ length: count }).reduce<PollHistory>((history) => stepFailed(history, 2000), answered);
+  return Array.from({ length: count }).reduce<PollHistory>((history) => stepFailed(history, 2000), responded);
 }
 
 describe("the next poll", () => {
   it.each([
     { name: "comes first at the configured time", history: noPolls, now: quiet, want: 700 },
-    { name: "comes after the interval", history: answered, now: quiet, want: 6000 },
+    { name: "comes after the interval", history: responded, now: quiet, want: 6000 },
     {
       name: "comes soon after a job has ended",
-      history: answered,
+      history: responded,
       now: { ...quiet, hasNews: true },
       want: 1300,
     },
     {
       name: "comes three times per lease while leases are held",
-      history: stepAnswered(noPolls, { sentMs: 1000, endedMs: 1200, leaseMs: 6000 }),
+      history: stepSucceeded(noPolls, { sentMs: 1000, endedMs: 1200, leaseMs: 6000 }),
       now: { ...quiet, holdsLeases: true },
       want: 3000,
     },
     {
       name: "keeps the minimum pause after a slow poll",
-      history: stepAnswered(noPolls, { sentMs: 1000, endedMs: 9000, leaseMs: 6000 }),
+      history: stepSucceeded(noPolls, { sentMs: 1000, endedMs: 9000, leaseMs: 6000 }),
       now: { ...quiet, holdsLeases: true },
       want: 9000 + MIN_PAUSE_MS,
     },
@@ -76,7 +76,7 @@ describe("the next poll", () => {
 });
 
 describe("leases", () => {
-  it("last from when the last answered poll was sent", () => {
+  it("last from when the last successful poll was sent", () => {
     expect(leaseEndMs(noPolls)).toBe(Infinity);
     expect(leaseEndMs(failedTimes(3))).toBe(16_000);
   });

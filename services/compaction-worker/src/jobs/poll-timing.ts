@@ -39,7 +39,7 @@ export const noPolls: PollHistory = {
 };
 
 /** Records a successful poll. */
-export function stepAnswered(
+export function stepSucceeded(
   history: PollHistory,
   poll: { readonly sentMs: number; readonly endedMs: number; readonly leaseMs: number },
 ): PollHistory {

@@ -91,9 +91,9 @@ async function mergeInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {
   const sources = openSources(task);
   const { deletions, outputLevel, maxFormatVersion, token } = task;
   const input = { sources, openSink: () => spool.open(), deletions, outputLevel, maxFormatVersion, token };
-  const { repeatedRows, deletedRows, summedRows, ...result } = await mergeBlocks(input, signal);
+  const { duplicateRows, deletedRows, summedRows, ...result } = await mergeBlocks(input, signal);
   const outputs = result.outputs.map(({ meta, sink }) => ({ meta, content: sink.finish() }));
-  return { type: "merged", outputs, repeatedRows, deletedRows, summedRows };
+  return { type: "merged", outputs, duplicateRows, deletedRows, summedRows };
 }
 
 async function rollUpInto(spool: OutputSpool, task: MergeTask, period: RollupPeriod): Promise<Merged> {
@@ -101,7 +101,7 @@ async function rollUpInto(spool: OutputSpool, task: MergeTask, period: RollupPer
   const input = { sources: openSources(task), openSink: () => spool.open(), maxFormatVersion, memoryBytes };
   const rollup = await rollUp({ ...input, period, entropy: deps.random.fill(new Uint8Array(10)) }, signal);
   const outputs = rollup ? [{ meta: rollup.meta, content: rollup.sink.finish() }] : [];
-  return { type: "merged", outputs, repeatedRows: 0, deletedRows: new Map(), summedRows: 0 };
+  return { type: "merged", outputs, duplicateRows: 0, deletedRows: new Map(), summedRows: 0 };
 }
 
 function openSources(task: MergeTask): MergeSource[] {

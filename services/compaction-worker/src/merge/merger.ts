@@ -9,7 +9,7 @@ export type Merged =
       /** The output blocks, at most one per tenant. */
       readonly outputs: readonly MergedOutput[];
     } & DroppedRows)
-  /** Some source blocks are missing or damaged. */
+  /** Some source blocks are missing or corrupt. */
   | { readonly type: "faults"; readonly faults: readonly SourceFault[] };
 
 export interface MergedOutput {

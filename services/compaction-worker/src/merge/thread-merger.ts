@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 
 import { packBlockMeta, type SourceFault, VERIFY_READ_BYTES } from "@hearth/block";
 import { shareBucket, type BucketSource } from "@hearth/object-store";
-import { type MemoryLedger, Threads, WorkerPool } from "@hearth/worker-pool";
+import { type MemoryPool, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { CompactionJob, StoredBlock } from "../jobs/job.ts";
 import { jobNeed } from "./job-need.ts";
@@ -17,7 +17,7 @@ export interface ThreadMergerSettings {
   readonly maxBytesPerSecond: number;
   readonly niceness: number;
   readonly jobMemoryBytes: number;
-  readonly memory?: MemoryLedger | undefined;
+  readonly memory?: MemoryPool | undefined;
 }
 
 /**

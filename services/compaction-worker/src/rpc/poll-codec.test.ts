@@ -10,7 +10,7 @@ import {
 
 import { blockMeta } from "../../test/support/jobs.ts";
 import { compacted, failure, type JobOutcome, REMOVED, RETURNED } from "../jobs/job.ts";
-import { decodeAnswer, encodePoll, reportSizeBytes } from "./poll-codec.ts";
+import { decodePollResponse, encodePoll, reportSizeBytes } from "./poll-codec.ts";
 
 const claim = { job: 7, token: 12 };
 const wireClaim = { job: 7n, token: 12n };
@@ -39,7 +39,7 @@ describe("encodePoll", () => {
   it.each<{ outcome: JobOutcome; want: object }>([
     {
       outcome: compacted([{ ...output, origin }], {
-        repeatedRows: 3,
+        duplicateRows: 3,
         deletedRows: new Map([["acme", 5]]),
         summedRows: 7,
       }),
@@ -47,7 +47,7 @@ describe("encodePoll", () => {
         case: "compacted",
         value: {
           outputs: [{ id: output.id, level: 1 }],
-          repeatedRows: 3n,
+          duplicateRows: 3n,
           deletedRows: [{ tenant: "acme", rows: 5n }],
           summedRows: 7n,
         },
@@ -58,7 +58,7 @@ describe("encodePoll", () => {
     {
       outcome: failure("bad_input", "why", [
         { block: "A", kind: "missing", reason: "gone" },
-        { block: "B", kind: "damaged", reason: "bad" },
+        { block: "B", kind: "corrupt", reason: "bad" },
       ]),
       want: {
         case: "failed",
@@ -66,7 +66,7 @@ describe("encodePoll", () => {
           reason: "why",
           faults: [
             { block: "A", kind: SourceFaultKind.MISSING, reason: "gone" },
-            { block: "B", kind: SourceFaultKind.DAMAGED, reason: "bad" },
+            { block: "B", kind: SourceFaultKind.CORRUPT, reason: "bad" },
           ],
         },
       },
@@ -81,7 +81,7 @@ describe("encodePoll", () => {
 });
 
 it("encodePoll omits the sources of an output", () => {
-  const dropped = { repeatedRows: 0, deletedRows: new Map<string, number>(), summedRows: 0 };
+  const dropped = { duplicateRows: 0, deletedRows: new Map<string, number>(), summedRows: 0 };
   const outcome = compacted([{ ...output, origin }], dropped);
   const bare = compacted([output], dropped);
   expect(reportSizeBytes({ claim, outcome })).toBe(reportSizeBytes({ claim, outcome: bare }));
@@ -89,7 +89,7 @@ it("encodePoll omits the sources of an output", () => {
 
 it("encodePoll includes the deletions that were applied to an output", () => {
   const outputs = [{ ...output, origin: { ...origin, deletionsApplied: 9 } }];
-  const dropped = { repeatedRows: 0, deletedRows: new Map<string, number>(), summedRows: 0 };
+  const dropped = { duplicateRows: 0, deletedRows: new Map<string, number>(), summedRows: 0 };
   const outcome = compacted(outputs, dropped);
   const poll = { jobCapacity: 0, jobMemoryBytes: 0, held: [], reports: [{ claim, outcome }] };
   expect(encodePoll("worker-1", poll)).toMatchObject({
@@ -97,8 +97,8 @@ it("encodePoll includes the deletions that were applied to an output", () => {
   });
 });
 
-describe("decodeAnswer", () => {
-  it("reads jobs, revoked claims and refusals", () => {
+describe("decodePollResponse", () => {
+  it("reads jobs, revoked claims and rejections", () => {
     const response = create(PollJobsResponseSchema, {
       compactions: [
         {
@@ -120,10 +120,10 @@ describe("decodeAnswer", () => {
         },
       ],
       revoked: [{ job: 9n, token: 2n }],
-      refusals: [{ claim: { job: 10n, token: 3n }, reason: "too late" }],
+      rejections: [{ claim: { job: 10n, token: 3n }, reason: "too late" }],
       leaseMs: 15_000n,
     });
-    expect(decodeAnswer(response)).toEqual({
+    expect(decodePollResponse(response)).toEqual({
       jobs: [
         {
           type: "compaction",
@@ -154,7 +154,7 @@ describe("decodeAnswer", () => {
       ],
       unreadable: [],
       revoked: [{ job: 9, token: 2 }],
-      refusals: [{ claim: { job: 10, token: 3 }, reason: "too late" }],
+      rejections: [{ claim: { job: 10, token: 3 }, reason: "too late" }],
       leaseMs: 15_000,
     });
   });
@@ -162,7 +162,7 @@ describe("decodeAnswer", () => {
   it("does not start a job with a source of a newer format", () => {
     const sources = [{ ...blockMetaToWire(output), formatVersion: 5 }];
     const response = create(PollJobsResponseSchema, { compactions: [{ claim: wireClaim, sources }] });
-    expect(decodeAnswer(response)).toMatchObject({
+    expect(decodePollResponse(response)).toMatchObject({
       jobs: [],
       unreadable: [{ claim, reason: expect.stringContaining("a newer version") }],
     });
@@ -172,7 +172,7 @@ describe("decodeAnswer", () => {
     const sources = [{ ...blockMetaToWire(output), tenant: 99 }];
     const good = { claim: { job: 8n, token: 1n } };
     const response = create(PollJobsResponseSchema, { compactions: [{ claim: wireClaim, sources }, good] });
-    const { jobs, unreadable } = decodeAnswer(response);
+    const { jobs, unreadable } = decodePollResponse(response);
     expect(jobs).toHaveLength(1);
     expect(unreadable).toEqual([{ claim, reason: expect.stringContaining("unknown string") }]);
   });

@@ -14,12 +14,12 @@ import {
   type PollJobsResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 
-import type { Poll, PollAnswer } from "../jobs/held-jobs.ts";
+import type { Poll, PollResponse } from "../jobs/held-jobs.ts";
 import type { Job, JobClaim, JobReport } from "../jobs/job.ts";
 
 const MAX_UINT32 = 2 ** 32 - 1;
 
-type Unreadable = PollAnswer["unreadable"][number];
+type Unreadable = PollResponse["unreadable"][number];
 
 export function encodePoll(worker: string, poll: Poll): PollJobsRequest {
   return create(PollJobsRequestSchema, {
@@ -37,11 +37,11 @@ export function reportSizeBytes(report: JobReport): number {
 }
 
 /**
- * Converts the metastore's poll response into a {@link PollAnswer}.
+ * Converts the metastore's poll response into a {@link PollResponse}.
  *
  * @throws {DataLossError} if a number in the response is out of range.
  */
-export function decodeAnswer(response: PollJobsResponse): PollAnswer {
+export function decodePollResponse(response: PollJobsResponse): PollResponse {
   const unreadable: Unreadable[] = [];
   const maxFormatVersion = response.blockFormat || BLOCK_FORMATS.oldest;
   const jobs = [
@@ -54,7 +54,7 @@ export function decodeAnswer(response: PollJobsResponse): PollAnswer {
     jobs,
     unreadable,
     revoked: response.revoked.map(decodeClaim),
-    refusals: response.refusals.map(({ claim, reason }) => ({ claim: decodeClaim(claim), reason })),
+    rejections: response.rejections.map(({ claim, reason }) => ({ claim: decodeClaim(claim), reason })),
     // If the response has no lease duration, treat the leases as never expiring.
     leaseMs: toNumber(response.leaseMs) || Infinity,
   };

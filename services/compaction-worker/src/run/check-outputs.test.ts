@@ -17,43 +17,43 @@ const NONE = { deletedRows: new Map<string, number>(), summedRows: 0 };
 
 describe("outputs of a job", () => {
   it("are valid when tenants, shard, level and row counts match", () => {
-    expect(problemOfOutputs(job, { outputs: [acme, evil], repeatedRows: 1, ...NONE })).toBeUndefined();
-    expect(problemOfOutputs(job, { outputs: [evil, acme], repeatedRows: 1, ...NONE })).toBeUndefined();
+    expect(problemOfOutputs(job, { outputs: [acme, evil], duplicateRows: 1, ...NONE })).toBeUndefined();
+    expect(problemOfOutputs(job, { outputs: [evil, acme], duplicateRows: 1, ...NONE })).toBeUndefined();
   });
 
   it.each([
     {
       name: "a row is missing",
       outputs: [acme, evil],
-      repeatedRows: 0,
-      want: "rows do not add up: sources=4 outputs=3 repeated=0 deleted=0 summed=0",
+      duplicateRows: 0,
+      want: "rows do not add up: sources=4 outputs=3 duplicate=0 deleted=0 summed=0",
     },
     {
       name: "a tenant is missing",
       outputs: [acme],
-      repeatedRows: 2,
+      duplicateRows: 2,
       want: "outputs do not match the tenants of the sources: sources=2 outputs=1",
     },
     {
       name: "a tenant has two outputs",
       outputs: [acme, evil, evil],
-      repeatedRows: 0,
+      duplicateRows: 0,
       want: "outputs do not match the tenants of the sources: sources=2 outputs=3",
     },
     {
       name: "one has another shard",
       outputs: [acme, textBlock({ id: "D", tenant: "evil", shard: 3, level: 1 }, ["evil/1"])],
-      repeatedRows: 1,
+      duplicateRows: 1,
       want: "output has the wrong level or shard: block=D level=1 shard=3",
     },
     {
       name: "one has another level",
       outputs: [acme, textBlock({ id: "D", tenant: "evil", shard: 2, level: 2 }, ["evil/1"])],
-      repeatedRows: 1,
+      duplicateRows: 1,
       want: "output has the wrong level or shard: block=D level=2 shard=2",
     },
-  ])("are invalid when $name", ({ outputs, repeatedRows, want }) => {
-    expect(problemOfOutputs(job, { outputs, repeatedRows, ...NONE })).toBe(want);
+  ])("are invalid when $name", ({ outputs, duplicateRows, want }) => {
+    expect(problemOfOutputs(job, { outputs, duplicateRows, ...NONE })).toBe(want);
   });
 });
 
@@ -75,7 +75,7 @@ describe("outputs of a job that applies deletions", () => {
   ])("may lack $name", ({ outputs, deleted }) => {
     const deletedRows = new Map(Object.entries(deleted));
     expect(
-      problemOfOutputs(deleting, { outputs, repeatedRows: 0, deletedRows, summedRows: 0 }),
+      problemOfOutputs(deleting, { outputs, duplicateRows: 0, deletedRows, summedRows: 0 }),
     ).toBeUndefined();
   });
 
@@ -96,11 +96,11 @@ describe("outputs of a job that applies deletions", () => {
       name: "more rows are missing than were deleted",
       outputs: [applied(one), applied(evil)],
       deleted: { acme: 1 },
-      want: "rows do not add up: sources=4 outputs=2 repeated=0 deleted=1 summed=0",
+      want: "rows do not add up: sources=4 outputs=2 duplicate=0 deleted=1 summed=0",
     },
   ])("are invalid when $name", ({ outputs, deleted, want }) => {
     const deletedRows = new Map(Object.entries(deleted).filter((entry) => entry[1] !== undefined));
-    expect(problemOfOutputs(deleting, { outputs, repeatedRows: 0, deletedRows, summedRows: 0 })).toBe(want);
+    expect(problemOfOutputs(deleting, { outputs, duplicateRows: 0, deletedRows, summedRows: 0 })).toBe(want);
   });
 
   it("have the level of the source in a rewrite", () => {
@@ -110,7 +110,7 @@ describe("outputs of a job that applies deletions", () => {
       { shard: 2, level: 2, sources: [own], deletions: { list, upTo: 7, isRewrite: true } },
     );
     const output = applied(textBlock({ id: "F", tenant: "acme", shard: 2, level: 2 }, ["acme/2"]));
-    const dropped = { repeatedRows: 0, deletedRows: new Map([["acme", 1]]), summedRows: 0 };
+    const dropped = { duplicateRows: 0, deletedRows: new Map([["acme", 1]]), summedRows: 0 };
     expect(problemOfOutputs(rewrite, { outputs: [output], ...dropped })).toBeUndefined();
     expect(problemOfOutputs(rewrite, { outputs: [applied(one)], ...dropped })).toMatch(/wrong level/u);
   });
@@ -123,7 +123,7 @@ describe("outputs of a job that sums rows", () => {
   const summing = compaction({ job: 1, token: 1 }, { shard: 2, level: 3, sources: own, outputLevel: 6 });
   const outputOf = (level: number): ReturnType<typeof textBlock> =>
     textBlock({ id: "C", tenant: "acme", shard: 2, level }, ["acme/sum"]);
-  const dropped = { repeatedRows: 1, deletedRows: new Map<string, number>() };
+  const dropped = { duplicateRows: 1, deletedRows: new Map<string, number>() };
 
   it.each([
     {
@@ -142,7 +142,7 @@ describe("outputs of a job that sums rows", () => {
       name: "invalid when a row is missing",
       level: 6,
       summedRows: 1,
-      want: "rows do not add up: sources=4 outputs=1 repeated=1 deleted=0 summed=1",
+      want: "rows do not add up: sources=4 outputs=1 duplicate=1 deleted=0 summed=1",
     },
   ])("are $name", ({ level, summedRows, want }) => {
     expect(problemOfOutputs(summing, { outputs: [outputOf(level)], ...dropped, summedRows })).toBe(want);

@@ -9,13 +9,13 @@ interface Outputs extends DroppedRows {
 
 /**
  * Validates the metadata of a job's output blocks. This catches merges that have lost data, as well
- * as blocks that the metastore would refuse.
+ * as blocks that the metastore would reject.
  *
  * @returns a description of the first problem, or undefined if there is none.
  */
 export function problemOfOutputs(
   { sources, level, shard, deletions, outputLevel, period }: CompactionJob,
-  { outputs, repeatedRows, deletedRows, summedRows }: Outputs,
+  { outputs, duplicateRows, deletedRows, summedRows }: Outputs,
 ): string | undefined {
   // A rollup replaces nothing, so no rows can be lost.
   if (period) return undefined;
@@ -42,8 +42,8 @@ export function problemOfOutputs(
   const rowsIn = rowsOf(sources);
   const rowsOut = rowsOf(metas);
   const deleted = [...deletedRows.values()].reduce((sum, rows) => sum + rows, 0);
-  if (rowsIn === rowsOut + repeatedRows + deleted + summedRows) return undefined;
-  return `rows do not add up: sources=${rowsIn} outputs=${rowsOut} repeated=${repeatedRows} deleted=${deleted} summed=${summedRows}`;
+  if (rowsIn === rowsOut + duplicateRows + deleted + summedRows) return undefined;
+  return `rows do not add up: sources=${rowsIn} outputs=${rowsOut} duplicate=${duplicateRows} deleted=${deleted} summed=${summedRows}`;
 }
 
 /** Returns the distinct tenants that have data in the blocks, in sorted order. */

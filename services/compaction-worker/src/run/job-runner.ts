@@ -110,11 +110,11 @@ export class JobRunner {
     } else if (outcome.case === "compacted") {
       const { level } = labels;
       const report = outcome.value;
-      const [repeatedRows, summedRows] = [Number(report.repeatedRows), Number(report.summedRows)];
+      const [duplicateRows, summedRows] = [Number(report.duplicateRows), Number(report.summedRows)];
       const outputBytes = report.outputs.reduce((sum, { sizeBytes }) => sum + Number(sizeBytes), 0);
       metrics.sourceBytes.inc({ level }, sourceBytesOf(job));
       metrics.outputBytes.inc({ level }, outputBytes);
-      metrics.repeatedRows.inc({ level }, repeatedRows);
+      metrics.duplicateRows.inc({ level }, duplicateRows);
       const deletedRows = report.deletedRows.reduce((sum, { rows }) => sum + Number(rows), 0);
       metrics.deletedRows.inc({ level }, deletedRows);
       metrics.summedRows.inc({ level }, summedRows);
@@ -123,7 +123,7 @@ export class JobRunner {
       this.#log(job, "debug", "compacted", {
         outputs: report.outputs.length,
         outputBytes,
-        repeatedRows,
+        duplicateRows,
         deletedRows,
         summedRows,
         elapsedMs: Math.round(clock.monotonicMs() - startedMs),

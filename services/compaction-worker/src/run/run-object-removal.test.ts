@@ -46,7 +46,7 @@ describe("the objects of a removal", () => {
   });
 
   it.each([
-    { kind: "damaged", failureClass: "bad_input" },
+    { kind: "corrupt", failureClass: "bad_input" },
     { kind: "missing", failureClass: "bad_input" },
     { kind: "unreadable", failureClass: "transient" },
   ] as const)("stay if it is $kind, which counts as $failureClass", async ({ kind, failureClass }) => {

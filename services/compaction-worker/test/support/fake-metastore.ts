@@ -103,14 +103,14 @@ export class FakeMetastore implements JobSource {
     this.requests.push(request);
     if (fault.delayMs !== undefined) await this.#clock.sleep(fault.delayMs, signal);
     if (fault.error) throw fault.error;
-    const response = this.#answer(request);
+    const response = this.#respond(request);
     if (fault.replyIsLost) throw new UnavailableError("connection lost");
     return response;
   }
 
-  #answer({ worker, jobCapacity, held, reports }: PollJobsRequest): PollJobsResponse {
+  #respond({ worker, jobCapacity, held, reports }: PollJobsRequest): PollJobsResponse {
     this.#endLeases();
-    const refusals = reports.flatMap((report) => this.#take(worker, report));
+    const rejections = reports.flatMap((report) => this.#take(worker, report));
     const revoked = held.filter((claim) => this.#find(worker, claim) === undefined);
     for (const claim of held) {
       const job = this.#find(worker, claim);
@@ -124,7 +124,7 @@ export class FakeMetastore implements JobSource {
       compactions: jobs.filter(({ type }) => type === "compaction").map(compactionOf),
       deletions: jobs.filter(({ type }) => type === "object removal").map(objectRemovalOf),
       revoked,
-      refusals,
+      rejections,
       leaseMs: BigInt(LEASE_MS),
     });
   }

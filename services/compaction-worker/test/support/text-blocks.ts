@@ -98,7 +98,7 @@ function faultOf({ id }: BlockMeta, error: unknown): SourceFault {
   if (error instanceof DomainError && error.code === Code.Canceled) throw error;
   if (failureClassOf(error) === "transient") return { block: id, kind: "unreadable", reason: String(error) };
   const isMissing = error instanceof ObjectNotFoundError;
-  return { block: id, kind: isMissing ? "missing" : "damaged", reason: String(error) };
+  return { block: id, kind: isMissing ? "missing" : "corrupt", reason: String(error) };
 }
 
 function merged(job: CompactionJob, rows: readonly Row[]): Merged {
@@ -111,8 +111,8 @@ function merged(job: CompactionJob, rows: readonly Row[]): Merged {
       distinct.filter((row) => tenantOf(row) === tenant),
     ),
   );
-  const repeatedRows = rows.length - distinct.length;
-  return { type: "merged", outputs, repeatedRows, deletedRows: new Map(), summedRows: 0 };
+  const duplicateRows = rows.length - distinct.length;
+  return { type: "merged", outputs, duplicateRows, deletedRows: new Map(), summedRows: 0 };
 }
 
 /**

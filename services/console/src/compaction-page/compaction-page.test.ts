@@ -14,7 +14,7 @@ const waitingJob = { claim: { job: 7n, token: 0n }, shard: 3, level: 1, tenant: 
 const heldJob = { ...waitingJob, worker: "w-1", leaseEndsMs: nowMs + 12_000n };
 const quarantined = {
   block: { block: id, tenant: "acme", shard: 3, level: 1 },
-  reason: "its bytes are damaged",
+  reason: "its bytes are corrupt",
   sinceMs: nowMs - 2n * HOUR_MS,
 };
 
@@ -90,7 +90,7 @@ describe("the compaction page", () => {
       report: { quarantined: [quarantined], quarantinedCount: 1 },
       shows:
         `<th scope="row">${id}</th><td>acme, shard 3</td><td class="number">1</td>` +
-        '<td>its bytes are damaged</td><td class="number">2h</td>',
+        '<td>its bytes are corrupt</td><td class="number">2h</td>',
     },
     {
       name: "has a button that releases a block",

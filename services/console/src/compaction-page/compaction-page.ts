@@ -10,8 +10,8 @@ import type {
   TenantTier,
 } from "@hearth/proto/hearth/metastore/v1";
 
-import { ownersText } from "../damage-page/damaged-blocks-page.ts";
-import { giveUpForm } from "../damage-page/give-up-form.ts";
+import { ownersText } from "../corruption-page/corrupt-blocks-page.ts";
+import { giveUpForm } from "../corruption-page/give-up-form.ts";
 import { escapeHtml } from "../html/escape-html.ts";
 import { bytesText, spanText, timeText } from "../html/fact-text.ts";
 import { renderPage } from "../html/page-frame.ts";
@@ -62,7 +62,7 @@ ${list(
   report.jobs.map((job) => jobCells(job, nowMs)),
 )}</section>
 <section><h2>Quarantined blocks</h2>
-<p>The objects of these blocks are missing or damaged. Queries return what is still readable and warn about the rest; compaction skips these blocks. Restore the object, then release the block. Give it up only if there is no copy.</p>
+<p>The objects of these blocks are missing or corrupt. Queries return what is still readable and warn about the rest; compaction skips these blocks. Restore the object, then release the block. Give it up only if there is no copy.</p>
 ${list(
   report.quarantinedCount,
   "No blocks are quarantined.",

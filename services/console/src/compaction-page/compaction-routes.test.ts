@@ -83,9 +83,9 @@ describe("the routes of the compaction page", () => {
     { form: "release=one&release=two", want: [["one", "two"]] },
     { form: "release=all", want: [[]] },
   ])("release blocks for the form $form", async ({ form, want }) => {
-    const answer = await post(form);
-    expect(answer.statusCode).toBe(302);
-    expect(answer.headers.location).toBe("compaction");
+    const response = await post(form);
+    expect(response.statusCode).toBe(302);
+    expect(response.headers.location).toBe("compaction");
     expect(released).toEqual(want);
     expect((await post(form, JSON_TYPE)).json()).toEqual({ releasedCount: 2 });
   });
@@ -95,10 +95,10 @@ describe("the routes of the compaction page", () => {
     expect({ givenUp, released }).toEqual({ givenUp: [["one"]], released: [] });
   });
 
-  it("refuse an empty form, since an empty list would release all blocks", async () => {
-    const answer = await post("", JSON_TYPE);
-    expect(answer.statusCode).toBe(400);
-    expect(answer.json()).toMatchObject({
+  it("reject an empty form, since an empty list would release all blocks", async () => {
+    const response = await post("", JSON_TYPE);
+    expect(response.statusCode).toBe(400);
+    expect(response.json()).toMatchObject({
       message: "no block named: set release to a block id or all, or give-up to a block id",
     });
     expect(released).toEqual([]);
@@ -106,8 +106,8 @@ describe("the routes of the compaction page", () => {
 
   it.each(["GET", "POST"] as const)("report why the metastore failed: %s", async (method) => {
     failure = new UnavailableError("no leader now");
-    const answer = method === "GET" ? await app.inject("/compaction") : await post("release=one");
-    expect(answer.statusCode).toBe(503);
-    expect(answer.body).toContain("no leader now");
+    const response = method === "GET" ? await app.inject("/compaction") : await post("release=one");
+    expect(response.statusCode).toBe(503);
+    expect(response.body).toContain("no leader now");
   });
 });

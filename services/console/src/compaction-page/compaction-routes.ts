@@ -15,12 +15,12 @@ import {
   acceptForms,
   formOf,
   mayOperate,
-  refuse,
+  reject,
   sendJson,
   sendPage,
   wantsJson,
 } from "../html/page-responses.ts";
-import { GIVE_UP } from "../damage-page/give-up-form.ts";
+import { GIVE_UP } from "../corruption-page/give-up-form.ts";
 import { RELEASE_ALL, renderCompactionPage } from "./compaction-page.ts";
 
 const TIMEOUT_MS = 10_000;
@@ -55,7 +55,7 @@ export async function registerCompactionRoutes(
   await app.register(async (scope) => {
     acceptForms(scope);
     scope.get("/compaction", needs("monitor"), (request, reply) =>
-      orRefuse(request, reply, async () => {
+      orReject(request, reply, async () => {
         const report = await admin.getCompactionReport({}, { timeoutMs: TIMEOUT_MS });
         if (wantsJson(request)) return sendJson(reply, toJson(GetCompactionReportResponseSchema, report));
         const ids = report.quarantined.flatMap(({ block }) => (block ? [block.block] : []));
@@ -67,12 +67,12 @@ export async function registerCompactionRoutes(
       const change = changeOf(formOf(request));
       if (!change) {
         const reason = `no block named: set release to a block id or ${RELEASE_ALL}, or ${GIVE_UP} to a block id`;
-        return refuse(request, reply, { code: Code.InvalidArgument, reason, back: BACK });
+        return reject(request, reply, { code: Code.InvalidArgument, reason, back: BACK });
       }
-      return orRefuse(request, reply, async () => {
-        const answer = await admin.releaseBlocks(change, { timeoutMs: TIMEOUT_MS });
+      return orReject(request, reply, async () => {
+        const response = await admin.releaseBlocks(change, { timeoutMs: TIMEOUT_MS });
         return wantsJson(request)
-          ? sendJson(reply, toJson(ReleaseBlocksResponseSchema, answer))
+          ? sendJson(reply, toJson(ReleaseBlocksResponseSchema, response))
           : reply.redirect(BACK);
       });
     });
@@ -80,19 +80,19 @@ export async function registerCompactionRoutes(
 }
 
 /**
- * Calls the `answer` handler. If a metastore call fails or is rejected, sends the error to the
+ * Calls the `handler` handler. If a metastore call fails or is rejected, sends the error to the
  * client as HTML or JSON.
  */
-async function orRefuse(
+async function orReject(
   request: FastifyRequest,
   reply: FastifyReply,
-  answer: () => Promise<FastifyReply>,
+  handler: () => Promise<FastifyReply>,
 ): Promise<FastifyReply> {
   try {
-    return await answer();
+    return await handler();
   } catch (error) {
     if (!(error instanceof DomainError)) throw error;
-    return refuse(request, reply, { code: error.code, reason: error.message, back: BACK });
+    return reject(request, reply, { code: error.code, reason: error.message, back: BACK });
   }
 }
 

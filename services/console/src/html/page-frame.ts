@@ -43,7 +43,7 @@ ${body}
 `;
 }
 
-/** Renders a page that says why a request was refused or failed. */
+/** Renders a page that says why a request was rejected or failed. */
 export function renderErrorPage({
   reason,
   back,

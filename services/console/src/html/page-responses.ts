@@ -55,7 +55,7 @@ export function mayOperate({ raw }: FastifyRequest): boolean {
   return callerOf(raw).may("operate");
 }
 
-export interface PageRefusal {
+export interface PageRejection {
   readonly code: Code;
   readonly reason: string;
   /** Relative link to the page that the request came from. */
@@ -63,10 +63,10 @@ export interface PageRefusal {
 }
 
 /** Sends an error response, as JSON if the client accepts JSON and as an HTML page otherwise. */
-export function refuse(
+export function reject(
   request: FastifyRequest,
   reply: FastifyReply,
-  { code, reason, back }: PageRefusal,
+  { code, reason, back }: PageRejection,
 ): FastifyReply {
   const status = httpStatusOf(code);
   if (wantsJson(request)) return sendPlainError(reply, { status, code, message: reason });

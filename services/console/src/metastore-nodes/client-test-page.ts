@@ -3,7 +3,7 @@ import { renderPage } from "../html/page-frame.ts";
 
 export type ReadOutcome =
   | {
-      readonly type: "answered";
+      readonly type: "responded";
       readonly commitIndex: number;
       readonly term: number;
       readonly elapsedMs: number;
@@ -26,6 +26,6 @@ function result(outcome: ReadOutcome): string {
   if (outcome.type === "failed")
     return `<p class="bad">Failed after ${after}: ${escapeHtml(outcome.reason)}</p>`;
   const { commitIndex, term } = outcome;
-  return `<p><span class="dot good">Answered after ${after}</span></p>
+  return `<p><span class="dot good">Responded after ${after}</span></p>
 <dl><dt>commit index</dt><dd>${commitIndex}</dd><dt>term</dt><dd>${term}</dd></dl>`;
 }

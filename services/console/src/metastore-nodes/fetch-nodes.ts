@@ -2,7 +2,7 @@ import type { Client, Transport } from "@connectrpc/connect";
 import { DomainError } from "@hearth/errors";
 import type { NodeInfo, RaftNodeService } from "@hearth/proto/raft_node";
 
-import type { NodeAnswer, NodeView } from "./group-view.ts";
+import type { NodeResult, NodeView } from "./group-view.ts";
 
 /** A single node of the metastore group. */
 export interface MetastoreTarget {
@@ -24,15 +24,15 @@ const TIMEOUT_MS = 2_000;
  * Fetches the status of all nodes in parallel. This never rejects. If a node does not respond, its
  * entry in the result describes the error instead.
  */
-export function fetchNodes(targets: readonly MetastoreTarget[]): Promise<NodeAnswer[]> {
+export function fetchNodes(targets: readonly MetastoreTarget[]): Promise<NodeResult[]> {
   return Promise.all(targets.map((target) => fetchNode(target)));
 }
 
-async function fetchNode({ address, client }: MetastoreTarget): Promise<NodeAnswer> {
+async function fetchNode({ address, client }: MetastoreTarget): Promise<NodeResult> {
   try {
     const { node } = await client.nodeInfo({}, { timeoutMs: TIMEOUT_MS });
-    if (!node) return { type: "silent", address, reason: "the answer is empty" };
-    return { type: "answered", node: viewOf(address, node) };
+    if (!node) return { type: "silent", address, reason: "the response is empty" };
+    return { type: "responded", node: viewOf(address, node) };
   } catch (error) {
     const reason = error instanceof DomainError ? error.message : String(error);
     return { type: "silent", address, reason };

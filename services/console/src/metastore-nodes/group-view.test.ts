@@ -1,10 +1,10 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { groupView, type NodeAnswer, type NodeView } from "./group-view.ts";
+import { groupView, type NodeResult, type NodeView } from "./group-view.ts";
 
 const PEERS = ["a/0", "b/0", "c/0"].map((serverId) => ({ serverId, suffrage: "Voter" }));
 
-function node(serverId: string, changes: Partial<NodeView> = {}): NodeAnswer {
+function node(serverId: string, changes: Partial<NodeView> = {}): NodeResult {
   const view = {
     address: `${serverId[0]}:9095`,
     serverId,
@@ -20,11 +20,11 @@ function node(serverId: string, changes: Partial<NodeView> = {}): NodeAnswer {
     stats: [],
     ...changes,
   };
-  return { type: "answered", node: view };
+  return { type: "responded", node: view };
 }
 
 const LEADER = node("a/0", { state: "Leader" });
-const SILENT: NodeAnswer = { type: "silent", address: "c:9095", reason: "refused" };
+const SILENT: NodeResult = { type: "silent", address: "c:9095", reason: "refused" };
 
 describe("groupView", () => {
   it("lists each node once, sorted by id, even if several addresses reach it", () => {
@@ -39,27 +39,27 @@ describe("groupView", () => {
   });
 
   it.each([
-    { name: "the common term of all nodes", answers: [LEADER, node("b/0")], want: 5 },
-    { name: "no term if the nodes differ", answers: [LEADER, node("b/0", { term: 6 })], want: undefined },
-    { name: "no term if no node answered", answers: [SILENT], want: undefined },
-    { name: "a term if only some nodes answered", answers: [LEADER, SILENT], want: 5 },
-  ])("has $name", ({ answers, want }) => {
-    expect(groupView(answers).term).toBe(want);
+    { name: "the common term of all nodes", results: [LEADER, node("b/0")], want: 5 },
+    { name: "no term if the nodes differ", results: [LEADER, node("b/0", { term: 6 })], want: undefined },
+    { name: "no term if no node responded", results: [SILENT], want: undefined },
+    { name: "a term if only some nodes responded", results: [LEADER, SILENT], want: 5 },
+  ])("has $name", ({ results, want }) => {
+    expect(groupView(results).term).toBe(want);
   });
 
   it.each([
-    { name: "names the node that claims to be the leader", answers: [node("b/0"), LEADER], want: "a/0" },
+    { name: "names the node that claims to be the leader", results: [node("b/0"), LEADER], want: "a/0" },
     {
       name: "names the one with the later term if two nodes claim to be the leader",
-      answers: [LEADER, node("b/0", { state: "Leader", term: 6 })],
+      results: [LEADER, node("b/0", { state: "Leader", term: 6 })],
       want: "b/0",
     },
-    { name: "names no leader if no node claims to be one", answers: [node("b/0"), SILENT], want: undefined },
-  ])("$name", ({ answers, want }) => {
-    expect(groupView(answers).leader?.serverId).toBe(want);
+    { name: "names no leader if no node claims to be one", results: [node("b/0"), SILENT], want: undefined },
+  ])("$name", ({ results, want }) => {
+    expect(groupView(results).leader?.serverId).toBe(want);
   });
 
-  it("lists members and addresses that did not answer", () => {
+  it("lists members and addresses that did not respond", () => {
     const view = groupView([LEADER, node("b/0"), SILENT]);
     expect(view.missing).toEqual(["c/0"]);
     expect(view.silent).toEqual([SILENT]);

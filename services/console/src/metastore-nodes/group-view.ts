@@ -17,8 +17,8 @@ export interface NodeView {
   readonly stats: readonly (readonly [string, string])[];
 }
 
-export type NodeAnswer =
-  | { readonly type: "answered"; readonly node: NodeView }
+export type NodeResult =
+  | { readonly type: "responded"; readonly node: NodeView }
   | { readonly type: "silent"; readonly address: string; readonly reason: string };
 
 export interface ListedNode extends NodeView {
@@ -46,13 +46,13 @@ export interface GroupView {
  */
 export const NO_SUFFRAGE = "none";
 
-export function groupView(answers: readonly NodeAnswer[]): GroupView {
+export function groupView(results: readonly NodeResult[]): GroupView {
   const byId = new Map<string, NodeView>();
-  for (const answer of answers) {
+  for (const result of results) {
     // Skip duplicates. The local node may have responded twice, once in process and once through
     // its network address.
-    if (answer.type === "answered" && !byId.has(answer.node.serverId)) {
-      byId.set(answer.node.serverId, answer.node);
+    if (result.type === "responded" && !byId.has(result.node.serverId)) {
+      byId.set(result.node.serverId, result.node);
     }
   }
   const nodes = [...byId.values()].toSorted((a, b) => (a.serverId < b.serverId ? -1 : 1));
@@ -63,7 +63,7 @@ export function groupView(answers: readonly NodeAnswer[]): GroupView {
   return {
     nodes: nodes.map((node) => ({ ...node, suffrage: suffrages.get(node.serverId) ?? NO_SUFFRAGE })),
     missing: [...suffrages.keys()].filter((serverId) => !byId.has(serverId)),
-    silent: answers.flatMap((answer) => (answer.type === "silent" ? [answer] : [])),
+    silent: results.flatMap((result) => (result.type === "silent" ? [result] : [])),
     leader,
     term: first && nodes.every(({ term }) => term === first.term) ? first.term : undefined,
   };

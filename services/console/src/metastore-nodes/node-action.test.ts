@@ -25,7 +25,7 @@ describe("parseAction", () => {
       form: "add=b&current-term=18446744073709551616",
       problem: "current-term",
     },
-  ])("refuses $name", ({ form, problem }) => {
+  ])("rejects $name", ({ form, problem }) => {
     expect(parseAction(new URLSearchParams(form))).toContain(problem);
   });
 });

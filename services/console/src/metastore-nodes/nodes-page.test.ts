@@ -29,7 +29,7 @@ function withNode(changes: Partial<ListedNode>): GroupView {
 
 describe("the page about the nodes", () => {
   it.each([
-    { name: "names the leader", view: GROUP, shows: "Leader a:9099/0 · term 5 · 2 of 2 nodes answered" },
+    { name: "names the leader", view: GROUP, shows: "Leader a:9099/0 · term 5 · 2 of 2 nodes responded" },
     { name: "shows states", view: GROUP, shows: '<span class="dot good">Follower</span>' },
     {
       name: "shows the commit, applied and last index",
@@ -69,7 +69,7 @@ describe("the page about the nodes", () => {
       shows: "learner",
     },
     {
-      name: "marks a damaged node as bad",
+      name: "marks a corrupt node as bad",
       view: withNode({ state: "Corrupt" }),
       shows: '<span class="dot bad">Corrupt</span>',
     },
@@ -84,17 +84,17 @@ describe("the page about the nodes", () => {
       shows: 'name="current-term" value="18446744073709551615"',
     },
     {
-      name: "names the members that did not answer",
+      name: "names the members that did not respond",
       view: { ...GROUP, missing: ["c:9099/0"] },
-      shows: "Members that did not answer: c:9099/0.",
+      shows: "Members that did not respond: c:9099/0.",
     },
     {
-      name: "has a button that removes a member that did not answer",
+      name: "has a button that removes a member that did not respond",
       view: { ...GROUP, missing: ["c:9099/0"] },
       shows: '<button name="remove" value="c:9099/0">',
     },
     {
-      name: "shows which addresses did not answer, and why",
+      name: "shows which addresses did not respond, and why",
       view: { ...GROUP, silent: [{ address: "c:9095", reason: "connection refused" }] },
       shows: "<dt>c:9095</dt><dd>connection refused</dd>",
     },
@@ -128,10 +128,10 @@ describe("the page about the nodes", () => {
     { name: "statistics", page: renderNodesPage(withNode({ stats: [[evil, evil]] })) },
     { name: "missing members", page: renderNodesPage({ ...GROUP, missing: [evil] }) },
     {
-      name: "reasons why an address did not answer",
+      name: "reasons why an address did not respond",
       page: renderNodesPage({ ...GROUP, silent: [{ address: evil, reason: evil }] }),
     },
-    { name: "reasons of a refusal", page: renderErrorPage({ reason: evil, back: evil }) },
+    { name: "reasons of a rejection", page: renderErrorPage({ reason: evil, back: evil }) },
     {
       name: "reasons of a failed read",
       page: renderClientTestPage({ type: "failed", reason: evil, elapsedMs: 1 }),
@@ -144,8 +144,8 @@ describe("the page about the nodes", () => {
 
 describe("the page that tests a read", () => {
   it("shows how long the read took, and its result", () => {
-    const page = renderClientTestPage({ type: "answered", commitIndex: 42, term: 7, elapsedMs: 1.234 });
-    expect(page).toContain("Answered after 1.2 ms");
+    const page = renderClientTestPage({ type: "responded", commitIndex: 42, term: 7, elapsedMs: 1.234 });
+    expect(page).toContain("Responded after 1.2 ms");
     expect(page).toContain("<dt>commit index</dt><dd>42</dd><dt>term</dt><dd>7</dd>");
   });
 });

@@ -43,7 +43,7 @@ function summary({ leader, term, nodes, missing }: GroupView): string {
   const facts = [
     leader ? `Leader ${leader.serverId}` : "No leader",
     ...(term === undefined ? [] : [`term ${term}`]),
-    `${nodes.length} of ${nodes.length + missing.length} nodes answered`,
+    `${nodes.length} of ${nodes.length + missing.length} nodes responded`,
   ];
   return `<p class="facts">${escapeHtml(facts.join(" · "))}</p>`;
 }
@@ -61,7 +61,7 @@ function warnings({ leader, term, nodes, missing }: GroupView): string[] {
       : [
           `The nodes report different terms (${terms}). Changes made here apply whatever the current term is.`,
         ]),
-    ...(missing.length === 0 ? [] : [`Members that did not answer: ${missing.join(", ")}.`]),
+    ...(missing.length === 0 ? [] : [`Members that did not respond: ${missing.join(", ")}.`]),
   ];
 }
 
@@ -83,7 +83,7 @@ function nodeRow(node: ListedNode, forms: string): string {
 
 /** Renders the table row for a group member that did not respond. */
 function missingRow(serverId: string, forms: string): string {
-  return `<tr><th scope="row">${escapeHtml(serverId)}</th><td><span class="dot bad">no answer</span></td><td colspan="6"></td><td>${forms}</td></tr>`;
+  return `<tr><th scope="row">${escapeHtml(serverId)}</th><td><span class="dot bad">no response</span></td><td colspan="6"></td><td>${forms}</td></tr>`;
 }
 
 function suffrageText(suffrage: string): string {
@@ -123,7 +123,7 @@ function silentList({ silent }: GroupView): string {
   const items = silent.map(
     ({ address, reason }) => `<dt>${escapeHtml(address)}</dt><dd>${escapeHtml(reason)}</dd>`,
   );
-  return `<section><h2>Addresses that did not answer</h2><dl>${items.join("")}</dl></section>`;
+  return `<section><h2>Addresses that did not respond</h2><dl>${items.join("")}</dl></section>`;
 }
 
 function details(node: ListedNode): string {

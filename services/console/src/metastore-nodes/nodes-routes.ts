@@ -14,7 +14,7 @@ import {
   acceptForms,
   formOf,
   mayOperate,
-  refuse,
+  reject,
   sendJson,
   sendPage,
   wantsJson,
@@ -46,7 +46,7 @@ export async function registerNodesRoutes(app: FastifyInstance, deps: NodesRoute
         : sendPage(reply, renderNodesPage(view, { hasForms: mayOperate(request) }));
     });
     scope.post("/metastore-nodes", needs("operate", describeAction), (request, reply) =>
-      answerAction(deps, request, reply),
+      handleAction(deps, request, reply),
     );
     scope.get("/metastore-client-test", needs("operate"), (_, reply) =>
       sendPage(reply, renderClientTestPage(undefined)),
@@ -59,7 +59,7 @@ export async function registerNodesRoutes(app: FastifyInstance, deps: NodesRoute
   });
 }
 
-async function answerAction(
+async function handleAction(
   deps: NodesRoutesDeps,
   request: FastifyRequest,
   reply: FastifyReply,
@@ -67,12 +67,12 @@ async function answerAction(
   const back = "metastore-nodes";
   const action = parseAction(formOf(request));
   if (typeof action === "string")
-    return refuse(request, reply, { code: Code.InvalidArgument, reason: action, back });
+    return reject(request, reply, { code: Code.InvalidArgument, reason: action, back });
   try {
     await applyAction(deps, action);
   } catch (error) {
     if (!(error instanceof DomainError)) throw error;
-    return refuse(request, reply, { code: error.code, reason: error.message, back });
+    return reject(request, reply, { code: error.code, reason: error.message, back });
   }
   return reply.redirect(back);
 }
@@ -120,7 +120,7 @@ async function tryRead({ nodes, clock }: NodesRoutesDeps): Promise<ReadOutcome> 
   try {
     const { commitIndex, term } = await client.readIndex({}, { timeoutMs: READ_TIMEOUT_MS });
     return {
-      type: "answered",
+      type: "responded",
       commitIndex: Number(commitIndex),
       term: Number(term),
       elapsedMs: elapsedMs(),

@@ -29,7 +29,7 @@ const FAILURES = {
     status: 503,
     message: "The sign-in provider is unavailable. Try again later. The server's log has the reason.",
   },
-  provider_refused: {
+  provider_rejected: {
     status: 401,
     message: "The sign-in provider did not confirm who you are. Try again. The server's log has the reason.",
   },
@@ -116,7 +116,7 @@ export class SignIn {
     return oidc.userAfter(trip, reply.request).then(
       (user) => this.#admitUser(reply, user, trip),
       (error: unknown) =>
-        this.#fail(reply, "provider_refused", { returnPath: trip.returnPath, target: describe(error) }),
+        this.#fail(reply, "provider_rejected", { returnPath: trip.returnPath, target: describe(error) }),
     );
   }
 
@@ -162,7 +162,7 @@ export class SignIn {
   #fail(reply: FastifyReply, reason: keyof typeof FAILURES, { returnPath, ...facts }: Attempt): FastifyReply {
     const { status, message } = FAILURES[reason];
     const caller = callerOf(reply.request.raw);
-    this.#deps.auth.noteRefusal(caller, { ...facts, action: "sign in", role: "none" }, reason);
+    this.#deps.auth.noteRejection(caller, { ...facts, action: "sign in", role: "none" }, reason);
     if (status === 401) void reply.header(...CHALLENGE);
     return this.#sendForm(reply.code(status), returnPath, message);
   }

@@ -4,21 +4,21 @@ import { ClusterService } from "@hearth/proto/hearth/v1";
 import { implement, toConnectError, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import { mergeHistories } from "./metric-history.ts";
-import { listProcesses, type FailedCall, type PartName, type Survey } from "./process-list.ts";
-import { mergeRefusedSenders } from "./refused-senders.ts";
+import { listProcesses, type FailedCall, type ComponentName, type Survey } from "./process-list.ts";
+import { mergeRejectedSenders } from "./rejected-senders.ts";
 
 /** A process that can be asked to describe itself. */
 export interface KnownProcess {
-  /** The part at whose address the process was found. */
-  readonly part: PartName;
+  /** The component at whose address the process was found. */
+  readonly component: ComponentName;
   readonly address: string;
   readonly transport: Transport;
 }
 
 export interface Discovery {
   readonly processes: () => readonly KnownProcess[];
-  /** The parts that run in other processes, but whose address is not configured. */
-  readonly unaddressed: readonly PartName[];
+  /** The components that run in other processes, but whose address is not configured. */
+  readonly unaddressed: readonly ComponentName[];
 }
 
 export interface ClusterDeps {
@@ -50,9 +50,9 @@ export function clusterService(deps: ClusterDeps, closing: AbortSignal): Service
           startMs,
         );
       },
-      async listRefusedPushes() {
+      async listRejectedPushes() {
         const { responses } = await surveyor.survey();
-        const senders = mergeRefusedSenders(responses.flatMap(({ refusedSenders }) => refusedSenders));
+        const senders = mergeRejectedSenders(responses.flatMap(({ rejectedSenders }) => rejectedSenders));
         return { senders, nowMs: BigInt(Math.floor(deps.clock.nowMs())) };
       },
       listChangedSettings: () => ({ settings: deps.changedSettings() }),
@@ -103,14 +103,18 @@ class Surveyor {
     };
   }
 
-  async #ask({ part, address, transport }: KnownProcess): Promise<DescribeResponse | FailedCall> {
+  async #ask({ component, address, transport }: KnownProcess): Promise<DescribeResponse | FailedCall> {
     try {
       const options = { timeoutMs: TIMEOUT_MS, signal: this.#closing };
       const response = await createClient(ProcessService, transport).describe({}, options);
       this.#names.set(transport, response.process?.name ?? address);
       return response;
     } catch (error) {
-      return { name: this.#names.get(transport) ?? address, part, problem: toConnectError(error).rawMessage };
+      return {
+        name: this.#names.get(transport) ?? address,
+        component,
+        problem: toConnectError(error).rawMessage,
+      };
     }
   }
 }

@@ -21,7 +21,7 @@ const COUNTERS = {
   writesPerSecond: { name: "segment_ingester_wait_duration_seconds", suffix: "_count" },
   writeSecondsPerSecond: { name: "segment_ingester_wait_duration_seconds", suffix: "_sum" },
   readsPerSecond: { name: "query_backend_read_duration_seconds", suffix: "_count" },
-  rejectedReadsPerSecond: { name: "query_backend_refused_reads_total" },
+  rejectedReadsPerSecond: { name: "query_backend_rejected_reads_total" },
 } satisfies Selectors;
 
 const GAUGES = {
@@ -48,7 +48,7 @@ const SELECTORS = {
   ...GAUGES,
   ...LEADER_GAUGES,
   leader: { name: "metastore_raft_state", labels: { state: "Leader" } },
-  damagedBlocks: { name: "query_frontend_damaged_blocks" },
+  corruptBlocks: { name: "query_frontend_corrupt_blocks" },
 };
 
 /** The raw values of the metrics at one moment. Counters are totals since the process started. */

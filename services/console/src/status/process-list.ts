@@ -9,8 +9,8 @@ import {
 } from "@hearth/proto/hearth/v1";
 import { MAX_SILENCE_MS } from "./heartbeats.ts";
 
-/** All parts, in the order in which a profile passes through them. */
-export const PARTS = [
+/** All components, in the order in which a profile passes through them. */
+export const COMPONENTS = [
   "scraper",
   "distributor",
   "segment-writer",
@@ -19,13 +19,13 @@ export const PARTS = [
   "query-backend",
   "query-frontend",
 ] as const;
-export type PartName = (typeof PARTS)[number];
+export type ComponentName = (typeof COMPONENTS)[number];
 
-const REQUIRED_PARTS = PARTS.filter((part) => part !== "scraper");
+const REQUIRED_COMPONENTS = COMPONENTS.filter((component) => component !== "scraper");
 
 export interface FailedCall {
   readonly name: string;
-  readonly part: PartName;
+  readonly component: ComponentName;
   readonly problem: string;
 }
 
@@ -34,8 +34,8 @@ export interface Survey {
   /** One response per process. */
   readonly responses: readonly DescribeResponse[];
   readonly failures: readonly FailedCall[];
-  /** The parts that run in other processes, but whose address is not configured. */
-  readonly unaddressed: readonly PartName[];
+  /** The components that run in other processes, but whose address is not configured. */
+  readonly unaddressed: readonly ComponentName[];
 }
 
 export function listProcesses({ responses, failures, unaddressed }: Survey): ListProcessesResponse {
@@ -46,18 +46,21 @@ export function listProcesses({ responses, failures, unaddressed }: Survey): Lis
   ];
   const names = new Set(responding.map(({ name }) => name));
   const processes = [...responding, ...others.filter(({ name }) => !names.has(name))].sort(compareProcesses);
-  const notes = unaddressed.map((part) => `To list every ${part.replace("-", " ")}, set -${part}.address.`);
-  const metastores = responding.filter(({ parts }) => parts.includes("metastore"));
+  const notes = unaddressed.map(
+    (component) => `To list every ${component.replace("-", " ")}, set -${component}.address.`,
+  );
+  const metastores = responding.filter(({ components }) => components.includes("metastore"));
   if (metastores.length === 0)
     notes.push(
       "Compaction workers and other query frontends are listed only while a metastore node responds.",
     );
   const hasAllHeartbeats = metastores.some(({ uptimeMs }) => uptimeMs > MAX_SILENCE_MS);
   const unknown = new Set([...unaddressed, ...(hasAllHeartbeats ? [] : ["compaction-worker"])]);
-  const missingParts = REQUIRED_PARTS.filter(
-    (part) => !unknown.has(part) && !processes.some(({ parts }) => parts.includes(part)),
+  const missingComponents = REQUIRED_COMPONENTS.filter(
+    (component) =>
+      !unknown.has(component) && !processes.some(({ components }) => components.includes(component)),
   );
-  return create(ListProcessesResponseSchema, { processes, missingParts, notes });
+  return create(ListProcessesResponseSchema, { processes, missingComponents, notes });
 }
 
 /**
@@ -79,15 +82,19 @@ function fromFailures(failures: readonly FailedCall[]): Process[] {
   return Array.from(
     Map.groupBy(failures, ({ name }) => name),
     ([name, calls]) =>
-      unreachable({ name, parts: [...new Set(calls.map(({ part }) => part))] }, calls[0]?.problem ?? ""),
+      unreachable(
+        { name, components: [...new Set(calls.map(({ component }) => component))] },
+        calls[0]?.problem ?? "",
+      ),
   );
 }
 
-function unreachable({ name, parts }: Pick<Process, "name" | "parts">, problem: string): Process {
-  return create(ProcessSchema, { name, parts, problem, state: ProcessState.UNREACHABLE });
+function unreachable({ name, components }: Pick<Process, "name" | "components">, problem: string): Process {
+  return create(ProcessSchema, { name, components, problem, state: ProcessState.UNREACHABLE });
 }
 
 function compareProcesses(a: Process, b: Process): number {
-  const rank = ({ parts }: Process): number => PARTS.findIndex((part) => parts.includes(part));
+  const rank = ({ components }: Process): number =>
+    COMPONENTS.findIndex((component) => components.includes(component));
   return rank(a) - rank(b) || a.name.length - b.name.length || (a.name < b.name ? -1 : 1);
 }

@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import { create } from "@bufbuild/protobuf";
-import type { RefusedSender } from "@hearth/auth";
+import type { RejectedSender } from "@hearth/auth";
 import { BLOCK_FORMATS } from "@hearth/block/format-versions";
 import { thisBuild } from "@hearth/config";
 import { ProcessService } from "@hearth/proto/hearth/process/v1";
@@ -11,16 +11,16 @@ import type { Readiness, ReadinessScope } from "@hearth/server";
 import { gauge, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import { HeartbeatTable, sendHeartbeatsUntil, type Member, type Senders } from "./heartbeats.ts";
 import { MetricHistory, type Reading } from "./metric-history.ts";
-import { PARTS, type PartName } from "./process-list.ts";
+import { COMPONENTS, type ComponentName } from "./process-list.ts";
 
 const MAX_HEARTBEAT_BYTES = 8192;
 const MAX_PROBLEM_LENGTH = 1000;
 
 export interface ProcessStatusDeps {
-  readonly runs: (part: PartName) => boolean;
+  readonly runs: (component: ComponentName) => boolean;
   readonly readiness: Pick<Readiness, "evaluate">;
-  /** Lists the senders whose pushes this process has refused because of their credentials. */
-  readonly refusedSenders: () => readonly RefusedSender[];
+  /** Lists the senders whose pushes this process has rejected because of their credentials. */
+  readonly rejectedSenders: () => readonly RejectedSender[];
   /** Whether this process is the whole installation. */
   readonly isAlone: boolean;
   /** Connects to all metastore nodes. It is called only if this process sends heartbeats. */
@@ -42,7 +42,7 @@ export class ProcessStatus implements AsyncDisposable {
   readonly #history: MetricHistory;
   readonly #heartbeats: HeartbeatTable;
   readonly #tasks: TaskGroup;
-  readonly #parts: PartName[];
+  readonly #components: ComponentName[];
   readonly #id: string;
   #name = hostname();
 
@@ -51,7 +51,7 @@ export class ProcessStatus implements AsyncDisposable {
     this.#history = new MetricHistory(deps.registry, deps.clock);
     this.#heartbeats = new HeartbeatTable(deps.clock);
     this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
-    this.#parts = PARTS.filter((part) => deps.runs(part));
+    this.#components = COMPONENTS.filter((component) => deps.runs(component));
     this.#id = deps.random.next().toString(36).slice(2);
     const { time } = deps.registry.define({
       time: gauge("clock_timestamp_seconds", "What the clock of this process showed during the scrape."),
@@ -65,12 +65,12 @@ export class ProcessStatus implements AsyncDisposable {
         const reading = await this.#history.measure();
         const history = this.#history.upTo(reading);
         const process = await this.#describe("all", reading);
-        const refusedSenders = this.#deps.refusedSenders().map(({ count, lastUnixMs, ...sender }) => ({
+        const rejectedSenders = this.#deps.rejectedSenders().map(({ count, lastUnixMs, ...sender }) => ({
           ...sender,
           count: BigInt(count),
           lastTimeMs: BigInt(Math.floor(lastUnixMs)),
         }));
-        return { id: this.#id, process, history, heartbeats: this.#heartbeats.read(), refusedSenders };
+        return { id: this.#id, process, history, heartbeats: this.#heartbeats.read(), rejectedSenders };
       },
       heartbeat: (request) => this.#heartbeats.record(request),
       getBlockFormat: () => ({ blockFormat: BLOCK_FORMATS.newest }),
@@ -109,14 +109,14 @@ export class ProcessStatus implements AsyncDisposable {
     const failed = (await this.#deps.readiness.evaluate(scope)).find(({ ready }) => !ready);
     return create(ProcessSchema, {
       name: this.#name,
-      parts: this.#parts,
+      components: this.#components,
       state: failed ? ProcessState.NOT_READY : ProcessState.READY,
       problem: failed ? `${failed.name}: ${failed.reason}`.slice(0, MAX_PROBLEM_LENGTH) : "",
       version: thisBuild.version,
       uptimeMs: BigInt(Math.round(process.uptime() * 1000)),
       memoryBytes: BigInt(process.memoryUsage.rss()),
       isMetastoreLeader: reading.leader > 0,
-      damagedBlockCount: reading.damagedBlocks,
+      corruptBlockCount: reading.corruptBlocks,
       timeMs: BigInt(Math.floor(this.#deps.clock.nowMs())),
     });
   }

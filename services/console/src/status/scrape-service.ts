@@ -18,7 +18,7 @@ const MAX_LISTED = 500;
 
 const SILENT_SCRAPER = {
   reason: "unreachable",
-  message: "a scraper does not answer, so targets may be missing from this list",
+  message: "a scraper does not respond, so targets may be missing from this list",
   remedy: "check that the scrapers are running, and that -scraper.address names them",
 };
 
@@ -37,10 +37,10 @@ export function scrapeService({ scrapers, clock }: ScrapeDeps): ServiceRegistrat
             ),
           ),
         );
-        const answers = results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
+        const responses = results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
         // A scraper in this process may also be found through its address.
-        const lists = distinct(answers, ({ replicaId }) => replicaId).flatMap(({ list }) => list ?? []);
-        const isIncomplete = scrapers !== undefined && answers.length < Math.max(1, results.length);
+        const lists = distinct(responses, ({ replicaId }) => replicaId).flatMap(({ list }) => list ?? []);
+        const isIncomplete = scrapers !== undefined && responses.length < Math.max(1, results.length);
         const { problems, ...merged } = mergeLists(lists);
         return {
           ...merged,

@@ -15,7 +15,7 @@ import { listProcesses } from "./process-list.ts";
 
 const WORKER = create(ProcessSchema, {
   name: "worker",
-  parts: ["compaction-worker"],
+  components: ["compaction-worker"],
   state: ProcessState.READY,
 });
 
@@ -111,7 +111,7 @@ describe("the process list", () => {
   const metastore = (init: Pick<MessageInitShape<typeof DescribeResponseSchema>, "heartbeats">) =>
     create(DescribeResponseSchema, {
       ...init,
-      process: { name: "metastore", parts: ["metastore"], uptimeMs: 60_000n },
+      process: { name: "metastore", components: ["metastore"], uptimeMs: 60_000n },
     });
 
   it.each([
@@ -130,10 +130,10 @@ describe("the process list", () => {
     expect(processes.filter(({ name }) => name === "worker").map(({ state }) => state)).toEqual(want);
   });
 
-  it("tells missing parts from parts that are unreachable or have no address", () => {
-    const failures = (["query-backend", "query-frontend"] as const).map((part) => ({
+  it("tells missing components from components that are unreachable or have no address", () => {
+    const failures = (["query-backend", "query-frontend"] as const).map((component) => ({
       name: "reader",
-      part,
+      component,
       problem: "down",
     }));
     expect(
@@ -143,7 +143,7 @@ describe("the process list", () => {
         { name: "metastore" },
         { name: "reader", state: ProcessState.UNREACHABLE, problem: "down" },
       ],
-      missingParts: ["segment-writer", "compaction-worker"],
+      missingComponents: ["segment-writer", "compaction-worker"],
       notes: ["To list every distributor, set -distributor.address."],
     });
   });

@@ -2,7 +2,7 @@ import type { Routes } from "@hearth/server";
 import { BundleLoader } from "@hearth/ui";
 import type { FastifyInstance } from "fastify";
 
-import { explainRefusedVisits } from "../sign-in/refused-visits.ts";
+import { explainRejectedVisits } from "../sign-in/rejected-visits.ts";
 import { SignIn, type SignInDeps } from "../sign-in/sign-in.ts";
 import { registerSignInRoutes } from "../sign-in/sign-in-routes.ts";
 import { registerAdminHome } from "./operator-routes.ts";
@@ -29,7 +29,7 @@ export function uiRoutes({
   const loader = new BundleLoader();
   const registerShared = async (app: FastifyInstance, port: "public" | "admin"): Promise<UiOptions> => {
     const options = { ...deps, loader, signIn: deps.signIn && new SignIn(deps.signIn, port) };
-    if (options.signIn) explainRefusedVisits(app);
+    if (options.signIn) explainRejectedVisits(app);
     registerUiSupport(app, options);
     await registerSignInRoutes(app, options);
     return options;

@@ -21,7 +21,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { escapeHtml } from "../html/escape-html.ts";
 import { sendJson } from "../html/page-responses.ts";
-import { mustSignIn, redirectToSignIn } from "../sign-in/refused-visits.ts";
+import { mustSignIn, redirectToSignIn } from "../sign-in/rejected-visits.ts";
 import { sessionOf, type SessionOptions } from "../sign-in/sign-in-routes.ts";
 
 export interface UiOptions extends SessionOptions {

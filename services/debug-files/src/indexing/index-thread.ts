@@ -1,6 +1,6 @@
 import { shareBucket, type BucketSource } from "@hearth/object-store";
 import type { IndexOutcome } from "@hearth/tenant-store/debug-files";
-import { type MemoryLedger, type MemoryNeed, type PoolTask, Threads, WorkerPool } from "@hearth/worker-pool";
+import { type MemoryPool, type MemoryNeed, type PoolTask, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type * as tasks from "./index-worker.ts";
 
@@ -16,7 +16,7 @@ export class IndexThread implements AsyncDisposable {
   readonly #threads: Threads;
   readonly #pool: WorkerPool<typeof tasks>;
 
-  constructor(bucket: BucketSource, niceness: number, memory?: MemoryLedger) {
+  constructor(bucket: BucketSource, niceness: number, memory?: MemoryPool) {
     this.#threads = new Threads({ role: "indexing", maxThreads: 1, idleTimeoutMs: IDLE_MS, memory });
     this.#settings = { bucket, niceness };
     const entry = new URL("./index-worker.ts", import.meta.url);

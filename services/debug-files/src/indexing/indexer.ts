@@ -4,7 +4,7 @@ import {
   backoffMs,
   childController,
   deadline,
-  Debts,
+  VirtualTimes,
   Sleeper,
   TaskGroup,
   UlidFactory,
@@ -58,7 +58,7 @@ const STORE_MS = 60_000;
 const RELEASE_MS = 2_000;
 const PAUSE_AFTER_FAILURE_MS = 30_000;
 const FAILURE_PAUSES = { minBackoffMs: PAUSE_AFTER_FAILURE_MS, maxBackoffMs: 10 * 60_000 };
-const THREAD_FAILED = "indexing ran out of memory (-memory-limit), or the stored file is damaged";
+const THREAD_FAILED = "indexing ran out of memory (-memory-limit), or the stored file is corrupt";
 
 /** Indexes uploaded debug files in the background, one at a time. Tenants share the time. */
 export class DebugInfoIndexer implements AsyncDisposable {
@@ -74,7 +74,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
   readonly #failing = new Map<string, { count: number; untilMs: number }>();
   /** How often each file has had to give way. */
   readonly #interruptions = new Map<string, number>();
-  readonly #debts = new Debts();
+  readonly #virtualTimes = new VirtualTimes();
   readonly #tenantsToScan = new Set<string>();
   #scannedMs = -Infinity;
   #isWoken = false;
@@ -126,7 +126,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     const failures = await this.#scan(stop);
     const requests = await this.#requests(stop);
     if (requests.length === 0) {
-      this.#debts.clear();
+      this.#virtualTimes.clear();
       this.#interruptions.clear();
       if (failures.length === 0 && isAlone)
         return this.#found.size > 0 ? RETRY_PAUSES.minBackoffMs : SCAN_INTERVAL_MS;
@@ -136,7 +136,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     let hasWorked = false;
     while (waiting.size > 0) {
       if (hasWorked && (this.#isWoken || clock.monotonicMs() >= endMs)) break;
-      const tenant = this.#debts.next(waiting.keys())!;
+      const tenant = this.#virtualTimes.next(waiting.keys())!;
       const request = waiting.get(tenant)!.shift()!;
       if (waiting.get(tenant)!.length === 0) waiting.delete(tenant);
       const [key, startMs] = [keyOf(request), clock.monotonicMs()];
@@ -151,7 +151,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
         // One tenant's unreadable folders must not hold up the others.
         if (failures.push(error) >= MAX_FAILURES) waiting.delete(tenant);
       } finally {
-        this.#debts.charge(tenant, 1 + clock.monotonicMs() - startMs);
+        this.#virtualTimes.charge(tenant, 1 + clock.monotonicMs() - startMs);
       }
     }
     if (!hasWorked && failures.length > 0) throw failures[0];
@@ -180,7 +180,8 @@ export class DebugInfoIndexer implements AsyncDisposable {
       // The next round reports a failure of the bucket.
       const tenants = [...this.#byTenant(await this.#requests(signal).catch(() => [])).keys()];
       const elapsedMs = clock.monotonicMs() - startMs;
-      if (tenants.some((tenant) => tenant !== build.tenant && this.#debts.of(tenant) < elapsedMs)) return;
+      if (tenants.some((tenant) => tenant !== build.tenant && this.#virtualTimes.of(tenant) < elapsedMs))
+        return;
       await clock.sleep(RIVAL_POLL_MS, signal);
     }
   }
@@ -214,7 +215,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     const claim = await IndexClaim.take(objectStore, build, rules, stop);
     if (claim === "busy") return false;
     if (claim !== "done") {
-      this.#debts.charge(tenant, claim.content.sizeBytes / BYTES_PER_MS);
+      this.#virtualTimes.charge(tenant, claim.content.sizeBytes / BYTES_PER_MS);
       // The request stays for as long as something is left to do.
       if (!(await this.#index(build, claim, stop)) || !claim.isLast) return true;
     }
@@ -301,25 +302,25 @@ export class DebugInfoIndexer implements AsyncDisposable {
     const count = earlier?.retry?.count ?? 0;
     const pauseMs = backoffMs(RETRY_PAUSES, crashCount >= MAX_CRASHES ? Infinity : count);
     const retry = () => ({ count: count + 1, atMs: Math.ceil(this.#deps.clock.nowMs() + pauseMs) });
-    let setback: Pick<IndexOutcome, "problem" | "exceededBytes"> | undefined;
+    let failure: Pick<IndexOutcome, "problem" | "exceededBytes"> | undefined;
     if (crashCount >= MAX_CRASHES)
-      setback = { problem: "workers have crashed while indexing the file", exceededBytes: memoryBytes };
+      failure = { problem: "workers have crashed while indexing the file", exceededBytes: memoryBytes };
     for (const namesOnly of [false, true].slice(Math.max(0, crashCount - MAX_CRASHES + 1))) {
       using limit = deadline(timeoutMs, this.#deps.clock, stop);
       try {
         const outcome = await this.#deps.build({ build, content, memoryBytes, namesOnly }, limit.signal);
-        return setback ? { ...outcome, ...setback, retry: retry() } : outcome;
+        return failure ? { ...outcome, ...failure, retry: retry() } : outcome;
       } catch (error) {
         if (stop.aborted || (!limit.signal.aborted && failureClassOf(error) === "transient")) throw error;
         this.#deps.logger.warn("cannot index a debug file", { ...build, namesOnly, error });
         if (error instanceof StalledError)
-          setback ??= { problem: "indexing made no progress (-thread-stall-limit)" };
-        setback ??= limit.signal.aborted
+          failure ??= { problem: "indexing made no progress (-thread-stall-limit)" };
+        failure ??= limit.signal.aborted
           ? { problem: `indexing takes longer than ${timeoutMs} ms (-symbolizer.index-timeout)` }
           : { problem: THREAD_FAILED, exceededBytes: memoryBytes };
       }
     }
-    return { state: "failed", ...setback, retry: retry() };
+    return { state: "failed", ...failure, retry: retry() };
   }
 }
 

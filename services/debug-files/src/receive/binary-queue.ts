@@ -1,6 +1,6 @@
 import type { LimitsSource } from "@hearth/limits";
 import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
-import { allowance, FairQueue, Ledger, RecentMap, TaskGroup, type Clock } from "@hearth/runtime";
+import { scaledLimit, FairQueue, ResourcePool, RecentMap, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import type { DebugInfoMetrics } from "./metrics.ts";
@@ -23,9 +23,9 @@ export abstract class BinaryQueue implements AsyncDisposable {
   protected readonly deps: BinaryQueueDeps;
   readonly #tasks: TaskGroup;
   /** The monotonic time at which each binary's quiet period began. */
-  readonly #seenMs = new RecentMap<string, number>(allowance(SEEN_BYTES));
+  readonly #seenMs = new RecentMap<string, number>(scaledLimit(SEEN_BYTES));
   readonly #queue = new FairQueue<{ readonly owner: string; readonly buildId: string }>();
-  readonly #waiting = new Ledger({ ceiling: MAX_WAITING_PER_TENANT });
+  readonly #waiting = new ResourcePool({ ceiling: MAX_WAITING_PER_TENANT });
   #freeTaskCount: number;
 
   constructor(deps: BinaryQueueDeps, concurrency = 1) {

@@ -17,13 +17,13 @@ import { debugInfoMetrics } from "./metrics.ts";
 
 const { signal } = new AbortController();
 
-/** @param answer - returns a file or a status, for the server `/first` or `/second`. */
-async function start(answer: (buildId: string, server: string) => Buffer | number) {
+/** @param handler - returns a file or a status, for the server `/first` or `/second`. */
+async function start(handler: (buildId: string, server: string) => Buffer | number) {
   const requests: string[] = [];
   const http = createServer(({ url = "" }, response) => {
     const [, server = "", , buildId = ""] = url.split("/");
     requests.push(`${server} ${buildId}`);
-    const result = answer(buildId, server);
+    const result = handler(buildId, server);
     if (typeof result === "number") response.writeHead(result, { location: "/elsewhere" }).end();
     else response.end(result);
   });
@@ -89,13 +89,13 @@ describe("debuginfod", () => {
   });
 
   it.each([
-    { name: "a miss", answer: 404 },
-    { name: "a page of text", answer: Buffer.from("<html>") },
-    { name: "the file of another build", answer: buildElf({ buildId: "ffff" }) },
-    { name: "a file without a build ID", answer: buildElf({}) },
-    { name: "a file over the limit", answer: buildElf({ buildId: "ab12", noteOffset: 2000 }) },
-  ])("stores nothing for $name, and remembers that for an hour", async ({ answer }) => {
-    await using test = await start(() => answer);
+    { name: "a miss", response: 404 },
+    { name: "a page of text", response: Buffer.from("<html>") },
+    { name: "the file of another build", response: buildElf({ buildId: "ffff" }) },
+    { name: "a file without a build ID", response: buildElf({}) },
+    { name: "a file over the limit", response: buildElf({ buildId: "ab12", noteOffset: 2000 }) },
+  ])("stores nothing for $name, and remembers that for an hour", async ({ response }) => {
+    await using test = await start(() => response);
     expect(await test.note("ab12")).toHaveLength(2);
     expect(await test.stateOf("ab12")).toBe("missing");
     await test.clock.advance(3_599_000);

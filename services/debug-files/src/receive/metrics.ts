@@ -12,7 +12,7 @@ export function debugInfoMetrics(registry: MetricRegistry) {
     ),
     offers: counter(
       "debuginfo_offers_total",
-      "Files that clients offered to upload, by the answer they got.",
+      "Files that clients offered to upload, by the response they got.",
       ["outcome"],
     ),
     uploads: counter("debuginfo_uploads_total", "Uploads of debug information, by outcome.", ["outcome"]),

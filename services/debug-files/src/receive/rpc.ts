@@ -12,12 +12,18 @@ import {
   ObjectMetadataSchema,
   type ListDebuginfoResponse,
 } from "@hearth/proto/debuginfo/v1alpha1";
-import { answerFormKey, encodedMessage, implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
+import {
+  responseFormKey,
+  encodedMessage,
+  implement,
+  tenantsKey,
+  type ServiceRegistration,
+} from "@hearth/rpc";
 import { tenantOfPush } from "@hearth/tenancy";
 import { OFFER_REASONS } from "@hearth/wording/offer-reasons";
 import { buildOf, REQUEST_COST_BYTES, type Uploads } from "./uploads.ts";
 
-type Answer = keyof typeof OFFER_REASONS;
+type OfferOutcome = keyof typeof OFFER_REASONS;
 
 const FILE_TYPES = [FileMetadata_Type.EXECUTABLE_FULL, FileMetadata_Type.EXECUTABLE_NO_TEXT];
 const READ_MAX_BYTES = 64 << 10;
@@ -30,7 +36,7 @@ export function debuginfoRpc(uploads: Uploads): ServiceRegistration {
     DebuginfoService,
     {
       async shouldInitiateUpload({ file }, context) {
-        const outcome = await answerOffer(uploads, file, context).catch((error: unknown) => {
+        const outcome = await handleOffer(uploads, file, context).catch((error: unknown) => {
           if (error instanceof ResourceExhaustedError) metrics.offers.inc({ outcome: "limited" });
           throw error;
         });
@@ -62,11 +68,11 @@ export function debuginfoRpc(uploads: Uploads): ServiceRegistration {
   );
 }
 
-async function answerOffer(
+async function handleOffer(
   { settings, store, limits, inUse }: Uploads,
   offered: FileMetadata | undefined,
   context: HandlerContext,
-): Promise<Answer> {
+): Promise<OfferOutcome> {
   const tenant = tenantOf(context);
   if (!settings.enabled) return "disabled";
   if (!offered) throw new InvalidArgumentError("file is required, with its gnu_build_id and type");
@@ -110,7 +116,7 @@ function tail(text: string): string {
  */
 async function encodeList(uploads: Uploads, context: HandlerContext): Promise<ListDebuginfoResponse> {
   const schema = ListDebuginfoResponseSchema;
-  const form = context.values.get(answerFormKey);
+  const form = context.values.get(responseFormKey);
   const files = listFiles(uploads, context);
   if (form.type === "message") return create(schema, { object: await Array.fromAsync(files) });
   if (form.type === "binary") {

@@ -1,6 +1,6 @@
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import type { LimitsSource } from "@hearth/limits";
-import { Ledger, TokenBuckets, type Clock, type TokenBucket } from "@hearth/runtime";
+import { ResourcePool, TokenBuckets, type Clock, type TokenBucket } from "@hearth/runtime";
 
 const MIB = 2 ** 20;
 
@@ -12,10 +12,10 @@ const MIB = 2 ** 20;
 export class UploadLimits {
   readonly #limits: LimitsSource;
   readonly #rates: TokenBuckets;
-  readonly #running: Ledger;
+  readonly #running: ResourcePool;
 
   constructor(maxConcurrent: number, deps: { readonly limits: LimitsSource; readonly clock: Clock }) {
-    this.#running = new Ledger({ capacity: maxConcurrent, ceiling: Math.ceil(maxConcurrent / 2) });
+    this.#running = new ResourcePool({ capacity: maxConcurrent, ceiling: Math.ceil(maxConcurrent / 2) });
     this.#limits = deps.limits;
     this.#rates = new TokenBuckets(deps.clock);
   }

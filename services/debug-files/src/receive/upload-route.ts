@@ -11,7 +11,7 @@ interface UploadRoute {
 }
 
 /** How long the connection stays open after a timeout, so that the client gets the explanation. */
-const ANSWER_MS = 10_000;
+const RESPONSE_MARGIN_MS = 10_000;
 
 const OUTCOMES: ReadonlyMap<Code, string> = new Map([
   [Code.InvalidArgument, "invalid"],
@@ -70,7 +70,7 @@ async function upload(
   using _slot = limits.admit(build.tenant);
   const timeoutMs = uploadTimeoutMs(settings);
   using limit = deadline(timeoutMs, clock, client, "the upload (-debug-info.upload-timeout)");
-  replaceReadTimeout(request.raw, timeoutMs + ANSWER_MS, clock);
+  replaceReadTimeout(request.raw, timeoutMs + RESPONSE_MARGIN_MS, clock);
   const body = meteredBody(request.raw, build.tenant, uploads, limit.signal);
   await store.receive({ ...build, quotaBytes: limits.quotaBytes(build.tenant) }, body, limit.signal);
 }

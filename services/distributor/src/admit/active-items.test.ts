@@ -17,26 +17,26 @@ function activeItems(clock = new ManualClock(NOW_MS)): ActiveItems {
 }
 
 describe("ActiveItems", () => {
-  it("admits items up to the limit, refuses new ones above it, and still admits active ones", () => {
+  it("admits items up to the limit, rejects new ones above it, and still admits active ones", () => {
     const active = activeItems();
     expect(active.admit("acme", 2, () => ["1", "2", "1"])).toBeUndefined();
-    const refusal = active.admit("acme", 2, () => ["3"]);
-    expect(refusal?.message).toBe('{"tenant":"acme","limit":2,"active":2,"fresh":1}');
+    const rejection = active.admit("acme", 2, () => ["3"]);
+    expect(rejection?.message).toBe('{"tenant":"acme","limit":2,"active":2,"fresh":1}');
     expect(active.admit("acme", 2, () => ["2", "1"])).toBeUndefined();
     expect(active.admit("other", 2, () => ["3"])).toBeUndefined();
   });
 
-  it("does not count the items of a profile that another limit refuses", () => {
+  it("does not count the items of a profile that another limit rejects", () => {
     const active = activeItems();
-    const refusal = limitError("another limit");
+    const rejection = limitError("another limit");
     expect(
       active.admit(
         "acme",
         1,
         () => ["1"],
-        () => refusal,
+        () => rejection,
       ),
-    ).toBe(refusal);
+    ).toBe(rejection);
     expect(active.admit("acme", 1, () => ["2"])).toBeUndefined();
   });
 
@@ -76,12 +76,12 @@ describe("ActiveItems", () => {
             series.every((each) => least.includes(each)) || new Set([...most, ...series]).size <= limit;
           const mustFail =
             series.some((each) => !most.includes(each)) && new Set([...least, ...series]).size > limit;
-          const isRefused = active.admit("acme", limit, () => series) !== undefined;
-          expect({ isRefused: mustPass && isRefused, isAdmitted: mustFail && !isRefused }).toEqual({
-            isRefused: false,
+          const isRejected = active.admit("acme", limit, () => series) !== undefined;
+          expect({ isRejected: mustPass && isRejected, isAdmitted: mustFail && !isRejected }).toEqual({
+            isRejected: false,
             isAdmitted: false,
           });
-          for (const each of isRefused ? [] : series) seenMs.set(each, nowMs);
+          for (const each of isRejected ? [] : series) seenMs.set(each, nowMs);
         }
       }),
     );

@@ -1,5 +1,5 @@
 import type { ThrottledError } from "@hearth/errors";
-import { allowance, RecentMap, type Clock } from "@hearth/runtime";
+import { scaledLimit, RecentMap, type Clock } from "@hearth/runtime";
 
 /**
  * How long an item stays active after it was last pushed. Expiry is approximate, so an item may
@@ -26,7 +26,7 @@ export type TooMany = (counts: {
 export class ActiveItems {
   readonly #clock: Clock;
   readonly #tooMany: TooMany;
-  readonly #tenants = new RecentMap<string, RecentMap<string, true>>(allowance(TENANTS_BYTES));
+  readonly #tenants = new RecentMap<string, RecentMap<string, true>>(scaledLimit(TENANTS_BYTES));
 
   constructor(deps: { clock: Clock; tooMany: TooMany }) {
     this.#clock = deps.clock;
@@ -43,7 +43,7 @@ export class ActiveItems {
    *   collisions.
    * @param admitRest - checks any remaining limits. If it returns an error, the items are not
    *   recorded.
-   * @returns an error if the profile is refused, or undefined if it is admitted.
+   * @returns an error if the profile is rejected, or undefined if it is admitted.
    */
   admit(
     tenant: string,
@@ -64,8 +64,8 @@ export class ActiveItems {
     for (const item of distinct) if (active.peek(item) === undefined) fresh++;
     if (fresh > 0 && active.size + fresh > limit)
       return this.#tooMany({ tenant, limit, active: active.size, fresh });
-    const refusal = admitRest?.();
-    if (refusal) return refusal;
+    const rejection = admitRest?.();
+    if (rejection) return rejection;
     for (const item of distinct) active.set(item, true, 0);
     this.#tenants.set(tenant, active, TENANT_BYTES);
     return undefined;

@@ -97,8 +97,8 @@ export class Admission {
     const { tenant, limits } = push;
     const { receivedBytes, estimatedBytes } = size;
     this.#checkSize(push, receivedBytes);
-    this.#countRefusal(push, estimatedBytes, () => this.#quota.check(tenant, limits.ingestionLimit));
-    this.#countRefusal(push, estimatedBytes, () => this.#rates.check(tenant, estimatedBytes, limits));
+    this.#countRejection(push, estimatedBytes, () => this.#quota.check(tenant, limits.ingestionLimit));
+    this.#countRejection(push, estimatedBytes, () => this.#rates.check(tenant, estimatedBytes, limits));
   }
 
   /**
@@ -110,7 +110,7 @@ export class Admission {
     this.checkEstimate(push, { receivedBytes: body.length, estimatedBytes: 0 });
     const sizeBytes = estimateDecompressedBytes(body);
     if (sizeBytes > burstBytes(limits))
-      this.#countRefusal(push, sizeBytes, () => this.#totalRates.check(tenant, 0, limits));
+      this.#countRejection(push, sizeBytes, () => this.#totalRates.check(tenant, 0, limits));
   }
 
   /**
@@ -123,7 +123,7 @@ export class Admission {
     const { sizeBytes, indexedBytes } = size;
     this.#checkSize(push, sizeBytes);
     const { tenant, limits } = push;
-    this.#countRefusal(push, sizeBytes, () => this.#rates.take(tenant, sizeBytes, limits, indexedBytes));
+    this.#countRejection(push, sizeBytes, () => this.#rates.take(tenant, sizeBytes, limits, indexedBytes));
     const excessBytes = excessBytesOf(size);
     if (excessBytes > 0) this.#rates.overdraw(tenant, excessBytes, limits);
     this.#totalRates.overdraw(tenant, sizeBytes + excessBytes, limits, indexedBytes);
@@ -142,7 +142,7 @@ export class Admission {
     const { tenant, limits } = push;
     const sizeBytes = Math.max(recordingBytes, profiles.sizeBytes + excessBytesOf(profiles));
     if (sizeBytes <= burstBytes(limits)) return this.charge(push, profiles);
-    this.#countRefusal(push, sizeBytes, () =>
+    this.#countRejection(push, sizeBytes, () =>
       this.#totalRates.take(tenant, 0, limits, profiles.indexedBytes),
     );
     this.#totalRates.overdraw(tenant, Math.max(sizeBytes, profiles.preparedBytes), limits);
@@ -160,7 +160,7 @@ export class Admission {
     });
   }
 
-  #countRefusal({ tenant, profileCount }: Push, sizeBytes: number, attempt: () => void): void {
+  #countRejection({ tenant, profileCount }: Push, sizeBytes: number, attempt: () => void): void {
     try {
       attempt();
     } catch (error) {

@@ -13,18 +13,21 @@ const REACHED_QUOTA = {
   usage_groups: {},
 } as const;
 
-const ROOM_FOR_ONE_MB = (1.9 * pushedCpu("a").body.length) / 2 ** 20;
+const FITS_ONE_PROFILE_MB = (1.9 * pushedCpu("a").body.length) / 2 ** 20;
 
 type Setup = NonNullable<Parameters<typeof testBench>[0]>;
 
 /** Each gate lets only one profile pass. The order is that of docs/internals/architecture.md. */
-const GATES: (Setup & { refusal: string })[] = [
-  { refusal: "too many profiles", settings: { maxProfilesPerPush: 1 } },
-  { refusal: "ingestion_body_limit_mb", limits: { ingestionBodyLimitMb: ROOM_FOR_ONE_MB } },
-  { refusal: "reached", limits: { ingestionLimit: REACHED_QUOTA } },
-  { refusal: "push rate limit", limits: { ingestionBurstSizeMb: ROOM_FOR_ONE_MB, maxProfileSizeBytes: 0 } },
+const GATES: (Setup & { rejection: string })[] = [
+  { rejection: "too many profiles", settings: { maxProfilesPerPush: 1 } },
+  { rejection: "ingestion_body_limit_mb", limits: { ingestionBodyLimitMb: FITS_ONE_PROFILE_MB } },
+  { rejection: "reached", limits: { ingestionLimit: REACHED_QUOTA } },
   {
-    refusal: "no thread",
+    rejection: "push rate limit",
+    limits: { ingestionBurstSizeMb: FITS_ONE_PROFILE_MB, maxProfileSizeBytes: 0 },
+  },
+  {
+    rejection: "no thread",
     preparer: {
       async prepareProfiles(task) {
         if (task.inputs.length > 1) throw new ResourceExhaustedError("no thread");
@@ -34,13 +37,13 @@ const GATES: (Setup & { refusal: string })[] = [
   },
 ];
 
-it.each(GATES)("a push is refused with '$refusal' before it reaches any later gate", async (gate) => {
+it.each(GATES)("a push is rejected with '$rejection' before it reaches any later gate", async (gate) => {
   const setup: Setup = {};
   for (const next of GATES.slice(GATES.indexOf(gate)))
     Object.assign(setup, next, { limits: { ...setup.limits, ...next.limits } });
   const { distributor } = testBench(setup);
   await distributor.push("acme", [pushedCpu("a")], signal);
   await expect(distributor.push("acme", [pushedCpu("b"), pushedCpu("c")], signal)).rejects.toThrow(
-    gate.refusal,
+    gate.rejection,
   );
 });

@@ -28,7 +28,7 @@ function setUp() {
 }
 
 describe("the quota for the index", () => {
-  it("refuses a profile before it is stored, and leaves known services and other tenants alone", async () => {
+  it("rejects a profile before it is stored, and leaves known services and other tenants alone", async () => {
     const bench = testBench({ limits: { maxIndexBytesPerTenant: QUOTA_BYTES } });
     const push = (tenant: string, ...services: string[]) =>
       bench.distributor.push(
@@ -59,7 +59,7 @@ describe("the quota for the index", () => {
     expect(await push("old")).toBe("ok");
   });
 
-  it("has room again when the metastore says so", async () => {
+  it("has capacity again when the metastore says so", async () => {
     const { clock, metastore, push } = setUp();
     metastore.usedBytes = QUOTA_BYTES;
     expect(await push("a")).toContain(FULL);

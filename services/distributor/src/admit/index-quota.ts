@@ -1,5 +1,5 @@
 /**
- * The metastore keeps the names of services and profile types in memory, and cannot refuse them: by
+ * The metastore keeps the names of services and profile types in memory, and cannot reject them: by
  * the time it sees a segment, other tenants' profiles are in it too. So distributors enforce the
  * quota. Only the metastore knows what all of them have added, also before a restart, so we ask it
  * about names that are new to us. To its number we add what we have admitted since.
@@ -9,7 +9,7 @@ import { defaultIndexQuotaBytes, INDEX_BYTES } from "@hearth/block";
 import { ThrottledError } from "@hearth/errors";
 import type { TenantLimits } from "@hearth/limits";
 import { type GetIndexUsageResponse, NamesState } from "@hearth/proto/hearth/metastore/v1";
-import { allowance, type Clock, deadline, RecentMap } from "@hearth/runtime";
+import { scaledLimit, type Clock, deadline, RecentMap } from "@hearth/runtime";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 
 type Names = Pick<PreparedBatch, "serviceName" | "profileTypes">;
@@ -29,7 +29,7 @@ interface Usage {
   /** The metastore's number at `exactMs`, plus what has been admitted since. */
   usedBytes: number;
   exactMs: number;
-  /** The quota according to the metastore's last answer. */
+  /** The quota according to the metastore's last response. */
   quotaBytes: number | undefined;
   /** Until this time, the tenant's pushes don't ask about names that we know. */
   freshUntilMs: number;
@@ -53,12 +53,12 @@ const MAX_KEY_LENGTH = 512;
 const RETRY_AFTER_MS = 60_000;
 const SETTING = "-validation.max-index-bytes-per-tenant";
 
-/** Refuses new services and profile types of a tenant whose part of the index is full. */
+/** Rejects new services and profile types of a tenant whose part of the index is full. */
 export class IndexQuota {
   readonly #clock: Clock;
   readonly #fetch: FetchIndexUsage | undefined;
-  readonly #names = new RecentMap<string, "admitted" | "overgrown">(allowance(NAMES_BYTES));
-  readonly #tenants = new RecentMap<string, Usage>(allowance(TENANTS_BYTES));
+  readonly #names = new RecentMap<string, "admitted" | "overgrown">(scaledLimit(NAMES_BYTES));
+  readonly #tenants = new RecentMap<string, Usage>(scaledLimit(TENANTS_BYTES));
   #pausedUntilMs = -Infinity;
 
   constructor(deps: { clock: Clock; fetchIndexUsage?: FetchIndexUsage | undefined }) {
@@ -107,8 +107,8 @@ export class IndexQuota {
     const newBytes = [...fresh.values()].reduce((sum, bytes) => sum + bytes, 0);
     if (usage.usedBytes + newBytes > quotaBytes)
       return quotaError({ tenant, usedBytes: usage.usedBytes, newBytes, quotaBytes, isOvergrown });
-    const refusal = admitRest();
-    if (refusal) return refusal;
+    const rejection = admitRest();
+    if (rejection) return rejection;
     usage.usedBytes += newBytes;
     for (const key of fresh.keys()) this.#names.set(key, "admitted", 0);
     return undefined;
@@ -124,21 +124,21 @@ export class IndexQuota {
     }));
     using limit = deadline(TIMEOUT_MS, this.#clock);
     const request = { tenant, quotaBytes: BigInt(limits.maxIndexBytesPerTenant), names };
-    const answer = await fetch(request, limit.signal).catch(() => undefined);
+    const response = await fetch(request, limit.signal).catch(() => undefined);
     const nowMs = this.#clock.monotonicMs();
-    if (!answer) {
+    if (!response) {
       this.#pausedUntilMs = nowMs + PAUSE_MS;
       return;
     }
     const usage = this.#usageOf(tenant);
-    const usedBytes = Number(answer.usedBytes);
+    const usedBytes = Number(response.usedBytes);
     if (nowMs - usage.exactMs >= IN_FLIGHT_MS) Object.assign(usage, { usedBytes, exactMs: nowMs });
     usage.usedBytes = Math.max(usage.usedBytes, usedBytes);
-    usage.quotaBytes = Number(answer.quotaBytes);
+    usage.quotaBytes = Number(response.quotaBytes);
     // Beyond its quota, any of a tenant's services may turn out to be overgrown.
     if (usedBytes > usage.quotaBytes) usage.freshUntilMs = nowMs;
     for (const [position, [key]] of asked.entries()) {
-      const state = answer.states[position];
+      const state = response.states[position];
       if (state === NamesState.KNOWN) this.#names.set(key, "admitted", 0);
       else if (state === NamesState.OVERGROWN) this.#names.set(key, "overgrown", 0);
     }
@@ -174,13 +174,13 @@ function quotaError(
   facts: Record<"usedBytes" | "newBytes" | "quotaBytes", number> & { tenant: string; isOvergrown: boolean },
 ): ThrottledError {
   const { tenant, usedBytes, newBytes, quotaBytes, isOvergrown } = facts;
-  const refused = isOvergrown
+  const rejected = isOvergrown
     ? "a service whose list of profile types keeps changing"
     : "new services and profile types";
   return new ThrottledError(
     {
       reason: "series_limit",
-      problem: `the tenant's part of the index is full, refusing ${refused}: used_bytes=${usedBytes} new_bytes=${newBytes} max_index_bytes_per_tenant=${quotaBytes} tenant=${tenant}`,
+      problem: `the tenant's part of the index is full, rejecting ${rejected}: used_bytes=${usedBytes} new_bytes=${newBytes} max_index_bytes_per_tenant=${quotaBytes} tenant=${tenant}`,
       setting: SETTING,
       remedy: `move variable parts of service_name and of profile types into labels, or raise ${SETTING} globally or in the overrides of this tenant`,
     },

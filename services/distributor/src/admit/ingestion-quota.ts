@@ -49,7 +49,7 @@ export class IngestionQuota {
     const throttled = Object.keys(limit.usage_groups).filter(
       (group) => limit.usage_groups[group]!.limit_reached,
     );
-    const exhausted = throttled.filter((group) => !this.#hasRoom(keyOf(tenant, group), limit));
+    const exhausted = throttled.filter((group) => !this.#hasQuota(keyOf(tenant, group), limit));
     return { throttled, exhausted };
   }
 
@@ -70,12 +70,12 @@ export class IngestionQuota {
   }
 
   #admit(key: string, limit: IngestionLimit): boolean {
-    if (!this.#hasRoom(key, limit)) return false;
+    if (!this.#hasQuota(key, limit)) return false;
     this.#periodOf(key, limit).admitted++;
     return true;
   }
 
-  #hasRoom(key: string, limit: IngestionLimit): boolean {
+  #hasQuota(key: string, limit: IngestionLimit): boolean {
     const { num_requests: allowed } = limit.sampling;
     return allowed > 0 && periodMsOf(limit) > 0 && this.#periodOf(key, limit).admitted < allowed;
   }

@@ -1,8 +1,8 @@
 import type { ThrottledError } from "@hearth/errors";
 import type { Random } from "@hearth/runtime";
-import type { MeteringVerdict } from "../prepare/metering/judge-series.ts";
+import type { MeteringVerdict } from "../prepare/metering/evaluate-series.ts";
 import type { MeteringTask } from "../prepare/metering/metering-task.ts";
-import type { JudgedProfile } from "../prepare/otlp/judge-export.ts";
+import type { EvaluatedProfile } from "../prepare/otlp/evaluate-export.ts";
 import type { Push } from "./admission.ts";
 import type { IngestionQuota } from "./ingestion-quota.ts";
 
@@ -48,13 +48,13 @@ export class MeteringGate {
     limits,
   }: Push): (verdict: MeteringVerdict | undefined) => ThrottledError | undefined {
     const { ingestionLimit } = limits;
-    const refusals = new Map<string, ThrottledError | undefined>();
-    const refusalOf = (group: string): ThrottledError | undefined => {
-      if (ingestionLimit && !refusals.has(group))
-        refusals.set(group, this.#quota.admitGroup(tenant, ingestionLimit, group));
-      return refusals.get(group);
+    const rejections = new Map<string, ThrottledError | undefined>();
+    const quotaErrorOf = (group: string): ThrottledError | undefined => {
+      if (ingestionLimit && !rejections.has(group))
+        rejections.set(group, this.#quota.admitGroup(tenant, ingestionLimit, group));
+      return rejections.get(group);
     };
-    return (verdict) => verdict?.throttledBy.map(refusalOf).find((refusal) => refusal !== undefined);
+    return (verdict) => verdict?.throttledBy.map(quotaErrorOf).find((rejection) => rejection !== undefined);
   }
 
   /**
@@ -63,11 +63,11 @@ export class MeteringGate {
    * @returns an error for each profile that was rejected entirely, keyed by the profile's index in
    *   the export.
    */
-  chargeExport(push: Push, judged: readonly JudgedProfile[]): Map<number, ThrottledError> {
+  chargeExport(push: Push, evaluated: readonly EvaluatedProfile[]): Map<number, ThrottledError> {
     const checkQuota = this.quotaCheckOf(push);
-    const refused = new Map<number, ThrottledError>();
-    for (const { index, verdict } of judged) {
-      if (verdict.fate !== "refuse") {
+    const rejected = new Map<number, ThrottledError>();
+    for (const { index, verdict } of evaluated) {
+      if (verdict.fate !== "reject") {
         // Count the push against the quota, but ignore the result of the check. This profile's rows
         // have already been built and cannot be removed, so we admit the profile even if another
         // push has used up the quota in the meantime.
@@ -77,9 +77,9 @@ export class MeteringGate {
       const { ingestionLimit } = push.limits;
       const [group] = verdict.throttledBy;
       if (ingestionLimit && group !== undefined)
-        refused.set(index, this.#quota.groupError(ingestionLimit, group));
+        rejected.set(index, this.#quota.groupError(ingestionLimit, group));
     }
-    for (const { index, verdict } of judged) if (verdict.fate !== "refuse") refused.delete(index);
-    return refused;
+    for (const { index, verdict } of evaluated) if (verdict.fate !== "reject") rejected.delete(index);
+    return rejected;
   }
 }

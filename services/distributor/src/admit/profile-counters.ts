@@ -3,8 +3,8 @@ import { labelValue, type Label } from "@hearth/labels";
 import { BoundedLabel } from "@hearth/telemetry";
 import type { DropReason } from "../arrivals/explanations.ts";
 import type { DistributorMetrics } from "../metrics.ts";
-import type { MeteringVerdict } from "../prepare/metering/judge-series.ts";
-import type { JudgedProfile } from "../prepare/otlp/judge-export.ts";
+import type { MeteringVerdict } from "../prepare/metering/evaluate-series.ts";
+import type { EvaluatedProfile } from "../prepare/otlp/evaluate-export.ts";
 import type { EncodedExport } from "../prepare/otlp/prepare-export.ts";
 import type { PrepareCounts } from "../prepare/pprof/index.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
@@ -138,10 +138,10 @@ export class ProfileCounters {
    * one dictionary and have no size of their own, so we divide the export's size among them in
    * proportion to their sample counts.
    */
-  judged(tenant: string, judged: readonly JudgedProfile[], decompressedSizeBytes: number): void {
-    if (judged.length === 0) this.#metering.received([], { type: "otlp", tenant }, decompressedSizeBytes);
-    const samples = judged.reduce((sum, { sampleCount }) => sum + sampleCount, 0);
-    for (const { profileName, sampleCount, verdict } of judged) {
+  evaluated(tenant: string, evaluated: readonly EvaluatedProfile[], decompressedSizeBytes: number): void {
+    if (evaluated.length === 0) this.#metering.received([], { type: "otlp", tenant }, decompressedSizeBytes);
+    const samples = evaluated.reduce((sum, { sampleCount }) => sum + sampleCount, 0);
+    for (const { profileName, sampleCount, verdict } of evaluated) {
       const sizeBytes = samples === 0 ? 0 : Math.round((decompressedSizeBytes * sampleCount) / samples);
       this.#metering.received(
         verdict.groups,
@@ -150,7 +150,7 @@ export class ProfileCounters {
       );
       if (verdict.fate === "drop" || verdict.fate === "strip")
         this.discardedProfile("dropped_by_sampling_rules", tenant, sizeBytes, verdict);
-      if (verdict.fate === "refuse")
+      if (verdict.fate === "reject")
         this.discardedProfile("ingest_limit_reached", tenant, sizeBytes, verdict);
     }
   }
@@ -159,7 +159,7 @@ export class ProfileCounters {
    * Records the rejected batches of an export as discarded. Each row is counted as one profile,
    * because a batch does not track which rows came from the same profile.
    */
-  refusedBatches(reason: DiscardReason, tenant: string, batches: readonly PreparedBatch[]): void {
+  rejectedBatches(reason: DiscardReason, tenant: string, batches: readonly PreparedBatch[]): void {
     for (const { rowCount, columns } of batches)
       this.discarded(reason, tenant, { profileCount: rowCount, sizeBytes: columns.length });
   }

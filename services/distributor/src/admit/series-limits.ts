@@ -50,7 +50,7 @@ const tooManySeries: TooMany = ({ tenant, limit, active, fresh }) =>
   new ThrottledError(
     {
       reason: "series_limit",
-      problem: `too many active series, refusing new ones: active=${active} new=${fresh} max_active_series_per_tenant=${limit} tenant=${tenant}`,
+      problem: `too many active series, rejecting new ones: active=${active} new=${fresh} max_active_series_per_tenant=${limit} tenant=${tenant}`,
       setting: "-distributor.max-active-series-per-tenant",
       remedy:
         "send labels with fewer distinct values, or raise -distributor.max-active-series-per-tenant globally or in the overrides of this tenant",
@@ -62,7 +62,7 @@ const tooManyLabelNames: TooMany = ({ tenant, limit, active, fresh }) =>
   new ThrottledError(
     {
       reason: "series_limit",
-      problem: `too many distinct label names, refusing new ones: active=${active} new=${fresh} max_label_names_per_tenant=${limit} tenant=${tenant}`,
+      problem: `too many distinct label names, rejecting new ones: active=${active} new=${fresh} max_label_names_per_tenant=${limit} tenant=${tenant}`,
       setting: "-validation.max-label-names-per-tenant",
       remedy:
         "move variable parts of names into label values, or raise -validation.max-label-names-per-tenant globally or in the overrides of this tenant",
@@ -74,7 +74,7 @@ const tooManyProfileTypes: TooMany = ({ tenant, limit, active, fresh }) =>
   new ThrottledError(
     {
       reason: "series_limit",
-      problem: `too many distinct profile types, refusing new ones: active=${active} new=${fresh} max_profile_types_per_tenant=${limit} tenant=${tenant}`,
+      problem: `too many distinct profile types, rejecting new ones: active=${active} new=${fresh} max_profile_types_per_tenant=${limit} tenant=${tenant}`,
       setting: "-validation.max-profile-types-per-tenant",
       remedy:
         "move variable parts of names into labels, or raise -validation.max-profile-types-per-tenant globally or in the overrides of this tenant",

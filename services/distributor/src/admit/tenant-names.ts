@@ -6,7 +6,7 @@ const MAX_TENANTS = 10_000;
 /**
  * Limits the cardinality of a metric label for each tenant. A tenant's first `capacity` distinct
  * values are kept, and any further values are replaced with `overflow`. One tenant cannot use up
- * another tenant's allowance.
+ * another tenant's quota.
  */
 export class TenantNames {
   readonly #capacity: number;

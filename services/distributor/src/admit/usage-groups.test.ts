@@ -1,5 +1,5 @@
 /**
- * Tests how usage groups count, sample and refuse profiles that arrive through Push, `/ingest` and
+ * Tests how usage groups count, sample and reject profiles that arrive through Push, `/ingest` and
  * OTLP exports.
  */
 import { describe, expect, it } from "@jest/globals";
@@ -70,7 +70,7 @@ describe("usage groups", () => {
     expect(await bench.metric(received("cpu"))).toBe(body.length);
   });
 
-  it("count profiles that are refused for other reasons", async () => {
+  it("count profiles that are rejected for other reasons", async () => {
     const bench = testBench({ limits: { usageGroups: groups } });
     const old = { ...pushedCpu("api"), body: buildPprof({ ...cpuSketch, timeNanos: 1n }) };
     await expect(push(bench, [old])).rejects.toMatchObject({ code: Code.InvalidArgument });
@@ -213,7 +213,7 @@ describe("a usage group above its quota", () => {
     ingestionLimit: { ...quota, ...limit },
   });
 
-  it("is refused, and the other profiles of the request are stored", async () => {
+  it("is rejected, and the other profiles of the request are stored", async () => {
     const bench = testBench({ limits: limitsOf({}) });
     await expect(push(bench, [pushedCpu("api"), pushedCpu("db")])).rejects.toMatchObject({
       code: Code.ResourceExhausted,

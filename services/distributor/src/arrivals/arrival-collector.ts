@@ -91,7 +91,7 @@ export class ArrivalCollector {
 }
 
 /**
- * Answers `request` from logs that have already been collected.
+ * Serves `request` from logs that have already been collected.
  *
  * @throws {InvalidArgumentError} if the cursor is invalid.
  */

@@ -81,7 +81,7 @@ export class ArrivalRecorder {
 
   /**
    * Returns the internal service through which the logs are read. It trusts the tenant in the
-   * request, and applies the latest deletions before it answers.
+   * request, and applies the latest deletions before it responds.
    */
   serve(deletions: Pick<TenantDeletions, "register" | "catchUp">): ServiceRegistration {
     deletions.register("arrivals", (deletion) => this.#logs.get(copyOf(deletion.tenant))?.forget(deletion));

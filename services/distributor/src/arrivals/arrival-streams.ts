@@ -5,7 +5,7 @@ import type {
   ListArrivalsResponse,
   ServiceArrival,
 } from "@hearth/proto/hearth/v1";
-import { deadline, Ledger, type Clock } from "@hearth/runtime";
+import { deadline, ResourcePool, type Clock } from "@hearth/runtime";
 import { listCollected, type ArrivalCollector, type Collected } from "./arrival-collector.ts";
 
 export interface ArrivalStreamsDeps {
@@ -44,7 +44,7 @@ const MAX_STREAMS_PER_TENANT = 32;
 export class ArrivalStreams {
   readonly #deps: ArrivalStreamsDeps;
   readonly #feeds = new Map<string, Feed>();
-  readonly #streams = new Ledger({ capacity: MAX_STREAMS, ceiling: MAX_STREAMS_PER_TENANT });
+  readonly #streams = new ResourcePool({ capacity: MAX_STREAMS, ceiling: MAX_STREAMS_PER_TENANT });
 
   constructor(deps: ArrivalStreamsDeps) {
     this.#deps = deps;

@@ -29,7 +29,7 @@ function logAfter(deletion: Partial<DataDeletion>): ArrivalLog {
   add("plain", {});
   add("old", { minTimeMs: 5, maxTimeMs: 5 });
   add("split", { labelNames: ["pod", "user"], profileTypes: ["heap"] }, "b");
-  add("refused", undefined, "x".repeat(500));
+  add("rejected", undefined, "x".repeat(500));
   add("late", {}, "a", NOW_MS + 60_000);
   const all = { number: 1, tenant: "acme", matchers: [], startMs: 0, endMs: NOW_MS + 2 };
   log.forget(compileDeletion({ ...all, requestedMs: NOW_MS + 1, ...deletion }));
@@ -39,18 +39,18 @@ function logAfter(deletion: Partial<DataDeletion>): ArrivalLog {
 describe("after a deletion, the arrivals", () => {
   it.each<{ name: string; deletion: Partial<DataDeletion>; gone: string[]; count?: bigint }>([
     { name: "a service", deletion: { matchers: is("service_name", "plain") }, gone: ["plain"] },
-    { name: "a label", deletion: { matchers: is("pod", "b") }, gone: ["split", "refused"] },
+    { name: "a label", deletion: { matchers: is("pod", "b") }, gone: ["split", "rejected"] },
     { name: "a sample label", deletion: { matchers: is("user", "1") }, gone: ["split"] },
     {
       name: "a profile type",
       deletion: { matchers: is("__profile_type__", "heap") },
-      gone: ["split", "refused"],
+      gone: ["split", "rejected"],
     },
     { name: "a time range", deletion: { matchers: [EVERY_SERIES], endMs: 10 }, gone: ["old"] },
-    { name: "the tenant", deletion: {}, gone: ["plain", "old", "split", "refused"], count: 1n },
+    { name: "the tenant", deletion: {}, gone: ["plain", "old", "split", "rejected"], count: 1n },
   ])("lack what may belong to $name", ({ deletion, gone, count = 5n }) => {
     const { entries, services, minutes } = logAfter(deletion).read(NOW_MS + 60_000);
-    const kept = ["late", "old", "plain", "refused", "split"].filter((name) => !gone.includes(name));
+    const kept = ["late", "old", "plain", "rejected", "split"].filter((name) => !gone.includes(name));
     expect(entries.map(({ arrival }) => arrival?.serviceName ?? "").sort()).toEqual(kept);
     expect(services.map(({ serviceName }) => serviceName).sort()).toEqual(kept);
     expect(minutes.flatMap(({ counts }) => counts).reduce((sum, each) => sum + each.profileCount, 0n)).toBe(

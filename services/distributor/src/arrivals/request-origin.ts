@@ -43,7 +43,7 @@ export function originOf({ headers, socket }: IncomingMessage, path: string): Or
 
 /**
  * Returns the service and format that an `/ingest` URL states. We need these to describe a request
- * that was refused before its parameters were parsed, or whose parameters are invalid.
+ * that was rejected before its parameters were parsed, or whose parameters are invalid.
  */
 export function statedInUrl(url: string): ArrivalReport {
   const query = new URLSearchParams(url.slice(url.indexOf("?") + 1));

@@ -1,6 +1,6 @@
 import { DeadlineExceededError, isStorageFailure } from "@hearth/errors";
 import type { TenantLimits } from "@hearth/limits";
-import { allowance, deadline, TaskGroup, type Clock } from "@hearth/runtime";
+import { scaledLimit, deadline, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { DistributorMetrics } from "../metrics.ts";
 import type { Batch, StoreOutcome } from "../prepare/batch.ts";
@@ -70,7 +70,7 @@ export class BatchSender implements AsyncDisposable {
    */
   #sendInBackground(tenant: string, batches: readonly Batch[], limits: TenantLimits): boolean {
     const sizeBytes = sizeOf(batches);
-    if (this.#backgroundBytes + sizeBytes > allowance(MAX_BACKGROUND_BYTES)) return false;
+    if (this.#backgroundBytes + sizeBytes > scaledLimit(MAX_BACKGROUND_BYTES)) return false;
     this.#backgroundBytes += sizeBytes;
     this.#background.spawn("send batches", async () => {
       try {

@@ -68,7 +68,7 @@ describe("PlacementRouter", () => {
     expect(router.route(TENANT, batches[0]!)).toEqual({ shard, writers: [...rest, first] });
   });
 
-  it("follows a rule within the tenant's limit, and sends a repeated push to the same shard", () => {
+  it("follows a rule within the tenant's limit, and sends a retried push to the same shard", () => {
     const writers = cluster(8);
     const router = routerOver(() => writers, { placementMaxDatasetShards: 4 });
     router.setRules([{ tenant: TENANT, service: "api", shardCount: 6, isSkewed: true }]);

@@ -1,5 +1,5 @@
 import { Arena } from "@hearth/columns";
-import { judgeOf, type MeteringTask } from "./metering/metering-task.ts";
+import { evaluatorOf, type MeteringTask } from "./metering/metering-task.ts";
 import { ExpansionBudget } from "./pprof/expansion-budget.ts";
 import {
   preparePprof,
@@ -45,13 +45,13 @@ export function profilePreparer(
   arena: Arena,
 ): (input: PrepareInput) => EncodedOutcome {
   const relabeling = relabelingOf(relabel);
-  const judge = metering && judgeOf(metering);
+  const evaluate = metering && evaluatorOf(metering);
   // The distributor checks the whole push. This budget stops a single task before it fills memory.
   const budget = new ExpansionBudget();
   const demangle = profileNames.demangler();
   return (input) => {
     arena.reset();
-    const outcome = preparePprof(input, relabeling, { memory: arena, judge, demangle });
+    const outcome = preparePprof(input, relabeling, { memory: arena, evaluate, demangle });
     if (outcome.type === "rejected") return outcome;
     const { services, ...profile } = outcome;
     const batches = encodeBatches(services);

@@ -15,11 +15,11 @@ const small = buildPprof({
   ],
 });
 const large = goCpuProfile({ samples: 300, seed: 4, timeNanos: nowNanos });
-const refused = large.subarray(0, large.length - 10);
+const rejected = large.subarray(0, large.length - 10);
 
 describe("profiles prepared one after another in the same memory", () => {
   it("have the same result as each profile by itself", () => {
-    const inputs = [large, small, refused, large, small].map((body) => inputOf(body));
+    const inputs = [large, small, rejected, large, small].map((body) => inputOf(body));
     const alone = inputs.map((input) => prepareProfiles({ inputs: [input], relabel })[0]);
     const arena = new Arena({ chunkBytes: 1 << 14, keptBytes: 1 << 16 });
     expect(prepareProfiles({ inputs, relabel }, arena)).toEqual(alone);

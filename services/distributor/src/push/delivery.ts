@@ -130,11 +130,11 @@ export class Delivery {
     await this.#indexQuota.lookUp(push, batches);
     const limitErrors = batches.map((batch) => this.#admit(push, [batch]));
     const accepted = batches.filter((_, index) => !limitErrors[index]);
-    const refused = batches.filter((_, index) => limitErrors[index]);
+    const rejected = batches.filter((_, index) => limitErrors[index]);
     this.#noteBinaries(tenant, accepted);
     const stored = await this.#deps.sender.send(tenant, accepted, limits, signal);
-    this.#counters.refusedBatches("series_limit", tenant, refused);
-    reportBatches(report, [...accepted, ...refused], [...stored, ...limitErrors.filter(Boolean)]);
+    this.#counters.rejectedBatches("series_limit", tenant, rejected);
+    reportBatches(report, [...accepted, ...rejected], [...stored, ...limitErrors.filter(Boolean)]);
     const error = [...stored, ...limitErrors].find((outcome) => outcome !== undefined);
     if (error) throw error;
   }
@@ -148,9 +148,9 @@ export class Delivery {
     return prepared.map(({ outcome, error }) => {
       if (outcome.type === "rejected") return error;
       const quotaError = checkQuota(outcome.metering);
-      if (quotaError) return this.#refuse(quotaError, push, outcome);
+      if (quotaError) return this.#reject(quotaError, push, outcome);
       const limitError = this.#admit(push, outcome.batches);
-      return limitError && this.#refuse(limitError, push, outcome);
+      return limitError && this.#reject(limitError, push, outcome);
     });
   }
 
@@ -160,7 +160,7 @@ export class Delivery {
     );
   }
 
-  #refuse(error: ThrottledError, { tenant }: Push, { counts, metering }: EncodedProfile): Error {
+  #reject(error: ThrottledError, { tenant }: Push, { counts, metering }: EncodedProfile): Error {
     this.#counters.discardedProfile(error.rejection.reason, tenant, counts.decompressedSizeBytes, metering);
     return error;
   }

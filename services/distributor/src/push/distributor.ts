@@ -44,7 +44,7 @@ interface WaitingPush extends ProfilesPush, Groupable {
   readonly report: ArrivalReport;
   /** Aborts when the client leaves. */
   readonly signal: AbortSignal;
-  readonly answer: PromiseWithResolvers<PendingOutcome[]>;
+  readonly completion: PromiseWithResolvers<PendingOutcome[]>;
 }
 
 const MIB = 2 ** 20;
@@ -136,16 +136,16 @@ export class Distributor {
       receivedBytes: sum(profiles, ({ body }) => body.length),
       estimatedBytes: sum(profiles, ({ body }) => estimateChargedBytes(body, push.limits)),
     });
-    const answer = Promise.withResolvers<PendingOutcome[]>();
+    const completion = Promise.withResolvers<PendingOutcome[]>();
     const workBytes = sum(profiles, workBytesOf);
-    const waiting = { ...push, profiles, workBytes, numberProfiles, report, signal, answer };
+    const waiting = { ...push, profiles, workBytes, numberProfiles, report, signal, completion };
     // With `async_ingest`, the client does not wait for a flush, so a group would delay it.
     if (push.limits.asyncIngest) void this.#storeGroup([waiting]);
     else this.#groups.add(waiting);
-    return settled(await answer.promise, signal);
+    return settled(await completion.promise, signal);
   }
 
-  /** Stores the pushes of one tenant together, and answers each of them. It never rejects. */
+  /** Stores the pushes of one tenant together, and responds to each of them. It never rejects. */
   async #storeGroup(group: readonly WaitingPush[]): Promise<void> {
     using clients = untilAllLeave(group);
     try {
@@ -159,27 +159,29 @@ export class Distributor {
         await this.#delivery.lookUp(group[0]!, prepared);
         const admitted = present.flatMap((push, index) => this.#admit(push, results[index]!));
         const outcomes = await this.#delivery.send(group[0]!, admitted, limited);
-        for (const [index, { answer }] of admitted.entries()) answer.resolve(outcomes[index]!);
+        for (const [index, { completion }] of admitted.entries()) completion.resolve(outcomes[index]!);
       });
     } catch (error) {
-      for (const { answer } of group) answer.reject(error);
+      for (const { completion } of group) completion.reject(error);
     }
   }
 
-  /** Charges and checks a prepared push. If it fails as a whole, answers it and returns nothing. */
+  /**
+   * Charges and checks a prepared push. If it fails as a whole, responds to it and returns nothing.
+   */
   #admit(
     push: WaitingPush,
     result: PromiseSettledResult<Prepared[]>,
-  ): (Checked & Pick<WaitingPush, "answer">)[] {
-    const { report, signal, numberProfiles, answer } = push;
+  ): (Checked & Pick<WaitingPush, "completion">)[] {
+    const { report, signal, numberProfiles, completion } = push;
     try {
       signal.throwIfAborted();
       if (result.status === "rejected") throw result.reason;
       report.profiles = result.value.map(reportedProfile);
       this.#admission.charge(push, pushSizeOf(result.value));
-      return [{ ...this.#delivery.check(push, result.value, numberProfiles), answer }];
+      return [{ ...this.#delivery.check(push, result.value, numberProfiles), completion }];
     } catch (error) {
-      answer.reject(error);
+      completion.reject(error);
       return [];
     }
   }
@@ -288,10 +290,10 @@ export class Distributor {
         sizeBytes: prepared.decompressedSizeBytes,
         ...sizesOf(prepared.batches),
       });
-      const refused = this.#metering.chargeExport(push, prepared.judged);
+      const rejected = this.#metering.chargeExport(push, prepared.evaluated);
       if (!prepared.hasUploadIds) numberProfiles(prepared.batches, prepared.isUnique);
       await this.#delivery.sendExport(push, prepared.batches, report, limited);
-      return exportOutcome(prepared, refused);
+      return exportOutcome(prepared, rejected);
     });
   }
 
@@ -336,7 +338,7 @@ function untilAllLeave(group: readonly WaitingPush[]): { readonly signal: AbortS
   const all = new AbortController();
   const onLeave = (): void => {
     const gone = group.filter(({ signal }) => signal.aborted);
-    for (const { answer, signal } of gone) answer.reject(signal.reason);
+    for (const { completion, signal } of gone) completion.reject(signal.reason);
     if (gone.length === group.length) all.abort(gone[0]!.signal.reason);
   };
   for (const { signal } of group) signal.addEventListener("abort", onLeave);
@@ -352,16 +354,16 @@ function untilAllLeave(group: readonly WaitingPush[]): { readonly signal: AbortS
 /**
  * Builds the outcome of an export, listing both invalid and over-quota profiles as rejections.
  *
- * @param refused - the quota errors, keyed by the profile's index in the export.
+ * @param rejected - the quota errors, keyed by the profile's index in the export.
  * @throws {ThrottledError} if every profile is over a quota.
  */
 function exportOutcome(
   { receivedProfiles, rejections, unlistedRejections, warnings }: EncodedExport,
-  refused: ReadonlyMap<number, ThrottledError>,
+  rejected: ReadonlyMap<number, ThrottledError>,
 ): ExportOutcome {
-  const [quotaError] = refused.values();
-  if (quotaError && refused.size === receivedProfiles) throw quotaError;
-  const overQuota = Array.from(refused, ([index, { rejection }]) => ({ ...rejection, index }));
+  const [quotaError] = rejected.values();
+  if (quotaError && rejected.size === receivedProfiles) throw quotaError;
+  const overQuota = Array.from(rejected, ([index, { rejection }]) => ({ ...rejection, index }));
   return {
     receivedProfiles,
     rejections: [...rejections, ...overQuota].sort((a, b) => a.index - b.index),

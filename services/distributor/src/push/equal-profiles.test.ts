@@ -24,7 +24,7 @@ async function turns(): Promise<void> {
 
 /**
  * Simulates several clients that send identical requests. A test drives the clients with a script
- * of steps such as `a sends`, `a is answered`, `a fails` and `a leaves`, where `a` names a client.
+ * of steps such as `a sends`, `a succeeds`, `a fails` and `a leaves`, where `a` names a client.
  */
 class Senders {
   readonly bench: TestBench;
@@ -49,7 +49,7 @@ class Senders {
     if (action === "waits a minute") return this.bench.clock.jump(60_000);
     const { client, stored, done } = this.#sent.get(sender)!;
     const acts: Record<string, () => void> = {
-      "is answered": () => stored!.resolve(create(PushResponseSchema)),
+      succeeds: () => stored!.resolve(create(PushResponseSchema)),
       fails: () => stored!.reject(new UnavailableError("no segment could be stored")),
       leaves: () => client.abort(new CanceledError("client disconnected")),
     };
@@ -60,7 +60,7 @@ class Senders {
   async #send(sender: string): Promise<void> {
     const client = new AbortController();
     let stored: PromiseWithResolvers<PushResponse> | undefined;
-    this.bench.writer.answer = () => (stored = Promise.withResolvers<PushResponse>()).promise;
+    this.bench.writer.handler = () => (stored = Promise.withResolvers<PushResponse>()).promise;
     const done = this.bench.distributor.push("acme", this.#profiles, client.signal).catch(() => undefined);
     await turns();
     this.#sent.set(sender, { client, stored, done });
@@ -94,7 +94,7 @@ describe("identical profiles without an ID", () => {
     { name: "count as two while both are in flight", steps: ["a sends", "b sends"], want: 2 },
     {
       name: "all count when sent one after the other",
-      steps: ["a sends", "a is answered", "a sends", "a is answered", "a sends"],
+      steps: ["a sends", "a succeeds", "a sends", "a succeeds", "a sends"],
       want: 3,
     },
     {
@@ -104,17 +104,17 @@ describe("identical profiles without an ID", () => {
     },
     {
       name: "count as one when sent again after a disconnect, even while the first is still being stored",
-      steps: ["a sends", "a leaves", "a sends", "a is answered"],
+      steps: ["a sends", "a leaves", "a sends", "a succeeds"],
       want: 1,
     },
     {
       name: "of three replicas count as three, although one had to retry",
-      steps: ["a sends", "b sends", "c sends", "b fails", "a is answered", "c is answered", "b sends"],
+      steps: ["a sends", "b sends", "c sends", "b fails", "a succeeds", "c succeeds", "b sends"],
       want: 3,
     },
     {
       name: "of two replicas count as two, although one retries while the other is in flight",
-      steps: ["a sends", "b sends", "a leaves", "a sends", "a is answered", "b is answered"],
+      steps: ["a sends", "b sends", "a leaves", "a sends", "a succeeds", "b succeeds"],
       want: 2,
     },
     {
@@ -124,7 +124,7 @@ describe("identical profiles without an ID", () => {
     },
     {
       name: "count as two if another sender comes between a failure and its retry",
-      steps: ["a sends", "a fails", "b sends", "b is answered", "a sends"],
+      steps: ["a sends", "a fails", "b sends", "b succeeds", "a sends"],
       want: 2,
     },
   ])("$name", async ({ steps, want }) => {
@@ -137,13 +137,13 @@ describe("identical profiles without an ID", () => {
     const ids = [];
     for (const seed of [1, 2]) {
       const senders = new Senders([pushedCpu("api")], { seed });
-      await senders.follow(["a sends", "a is answered"]);
+      await senders.follow(["a sends", "a succeeds"]);
       ids.push(senders.bench.writer.columns[0]!.rows.profileId);
     }
     expect(ids[0]).not.toEqual(ids[1]);
   });
 
-  it("count as two if one was refused unread while the other was in flight", async () => {
+  it("count as two if one was rejected unread while the other was in flight", async () => {
     const ingestionLimit = {
       period_type: "hour",
       period_limit_mb: 1,
@@ -155,7 +155,7 @@ describe("identical profiles without an ID", () => {
     const senders = new Senders([pushedCpu("api")], { limits: { ingestionLimit } });
     await senders.follow(["a sends", "b sends"]);
     expect(senders.bench.writer.requests).toHaveLength(1);
-    await senders.follow(["a is answered", "b waits a minute", "b sends"]);
+    await senders.follow(["a succeeds", "b waits a minute", "b sends"]);
     expect(senders.profileCount).toBe(2);
   });
 
@@ -186,7 +186,7 @@ describe("identical profiles with an ID", () => {
     },
   ])("$name", async ({ ids, want }) => {
     const senders = new Senders(ids.map(withId));
-    await senders.follow(["a sends", "a fails", "a sends", "a is answered"]);
+    await senders.follow(["a sends", "a fails", "a sends", "a succeeds"]);
     expect(senders.profileCount).toBe(want);
   });
 });
@@ -197,7 +197,7 @@ describe("identical profiles without a time", () => {
     {
       name: "count as one when sent again with the same ID, however the first request ended",
       id: "45e8-1",
-      steps: ["a sends", "a is answered", "a waits a minute", "a sends"],
+      steps: ["a sends", "a succeeds", "a waits a minute", "a sends"],
       want: 1,
     },
     {
@@ -209,7 +209,7 @@ describe("identical profiles without a time", () => {
     {
       name: "count as two when sent one after the other without an ID: each gets the time of its request",
       id: "",
-      steps: ["a sends", "a is answered", "a waits a minute", "a sends"],
+      steps: ["a sends", "a succeeds", "a waits a minute", "a sends"],
       want: 2,
     },
   ])("$name", async ({ id, steps, want }) => {
@@ -224,7 +224,7 @@ describe("identical profiles with a time in nanoseconds", () => {
 
   it("count once per place in the request, even if two requests are in flight", async () => {
     const senders = new Senders([precise, precise]);
-    await senders.follow(["a sends", "b sends", "a is answered", "b is answered"]);
+    await senders.follow(["a sends", "b sends", "a succeeds", "b succeeds"]);
     expect(senders.profileCount).toBe(2);
   });
 });

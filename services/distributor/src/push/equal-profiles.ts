@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { numberProfileIds, profileIdsIn } from "@hearth/profile";
-import { allowance, RecentMap, type Clock, type Random } from "@hearth/runtime";
+import { scaledLimit, RecentMap, type Clock, type Random } from "@hearth/runtime";
 import { uploadIdOf, type PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 
@@ -93,7 +93,7 @@ export class EqualProfiles {
    * The time at which each request was first received, keyed by the request's content hash. A
    * request is recorded only if all of its profiles have client-assigned IDs.
    */
-  readonly #uploads = new RecentMap<string, bigint>(allowance(UPLOADS_BYTES));
+  readonly #uploads = new RecentMap<string, bigint>(scaledLimit(UPLOADS_BYTES));
   /** The time at which each recording in flight was received, keyed by content hash. */
   readonly #recordings = new Map<string, bigint>();
 

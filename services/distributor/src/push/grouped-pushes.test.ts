@@ -29,20 +29,20 @@ function push(bench: TestBench, profiles: readonly PushedProfile[], client = sig
   return bench.distributor.push("acme", profiles, client).then((outcomes) => outcomes.map(codeOf), codeOf);
 }
 
-/** Sends the pushes a millisecond apart, and returns their answers after the flush. */
+/** Sends the pushes a millisecond apart, and returns their results after the flush. */
 function pushAll(bench: TestBench, pushes: readonly (readonly PushedProfile[])[]): Promise<unknown[]> {
-  const answers = pushes.map((profiles) => {
+  const results = pushes.map((profiles) => {
     bench.clock.jump(1);
     return push(bench, profiles);
   });
   bench.clock.jump(FLUSH_AT_MS);
-  return Promise.all(answers);
+  return Promise.all(results);
 }
 
 describe("pushes that share a group", () => {
   it("reach the writer in one request, and each profile keeps its own outcome", async () => {
     const bench = groupingBench();
-    bench.writer.refuseBatches([{ batch: 2, code: Code.Unavailable, message: "not now" }]);
+    bench.writer.rejectBatches([{ batch: 2, code: Code.Unavailable, message: "not now" }]);
     const pushes = [
       [pushedCpu("a"), pushedNameless("x")],
       [pushedCpu("b"), pushedCpu("c")],
@@ -74,8 +74,8 @@ describe("pushes that share a group", () => {
     const bench = groupingBench({
       limits: { ingestionBurstSizeMb, ingestionRateMb: 1e-6, maxProfileSizeBytes: 0 },
     });
-    const answers = await pushAll(bench, [[pushedCpu("a")], [pushedCpu("b")]]);
-    expect(answers).toEqual([[undefined], Code.ResourceExhausted]);
+    const results = await pushAll(bench, [[pushedCpu("a")], [pushedCpu("b")]]);
+    expect(results).toEqual([[undefined], Code.ResourceExhausted]);
     expect(bench.writer.services).toEqual(["a"]);
   });
 
@@ -124,7 +124,7 @@ describe("pushes that share a group", () => {
       },
     });
     const clients = [new AbortController(), new AbortController()];
-    const answers = clients.map((client) => push(bench, [pushedCpu("a")], client.signal));
+    const results = clients.map((client) => push(bench, [pushedCpu("a")], client.signal));
     bench.clock.jump(FLUSH_AT_MS);
     const task = await started.promise;
     const areAborted = clients.map((client) => {
@@ -132,7 +132,7 @@ describe("pushes that share a group", () => {
       return task.aborted;
     });
     expect(areAborted).toEqual([false, true]);
-    expect(await Promise.all(answers)).toEqual([Code.Canceled, Code.Canceled]);
+    expect(await Promise.all(results)).toEqual([Code.Canceled, Code.Canceled]);
   });
 });
 

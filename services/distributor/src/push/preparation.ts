@@ -41,7 +41,7 @@ export class Preparation {
   /**
    * Prepares a group of pushes of one tenant together.
    *
-   * @returns for each push, its profiles or the reason why it is refused as a whole.
+   * @returns for each push, its profiles or the reason why it is rejected as a whole.
    * @throws an error that is not the fault of any push, such as a timeout or a full queue.
    */
   async pushes(
@@ -148,7 +148,7 @@ export class Preparation {
     }
     const dropped = { profileCount: prepared.relabelDroppedProfiles, sizeBytes: 0 };
     if (dropped.profileCount > 0) this.#deps.counters.discarded("dropped_by_relabel_rules", tenant, dropped);
-    this.#deps.counters.judged(tenant, prepared.judged, prepared.decompressedSizeBytes);
+    this.#deps.counters.evaluated(tenant, prepared.evaluated, prepared.decompressedSizeBytes);
     return prepared;
   }
 

@@ -76,7 +76,7 @@ describe("a push", () => {
     ]);
   });
 
-  it("sends identical rows when repeated with its ID, so that storage recognizes them", async () => {
+  it("sends identical rows when retried with its ID, so that storage recognizes them", async () => {
     const bench = testBench();
     await pushAll(bench, [{ ...pushedCpu("api"), id: "1" }]);
     await pushAll(bench, [{ ...pushedCpu("api"), id: "1" }]);
@@ -93,7 +93,7 @@ describe("a push", () => {
   it.each([
     { name: "no series", series: [] },
     { name: "a series without samples", series: [{ labels: [], samples: [] }] },
-  ])("with $name is refused", async ({ series }) => {
+  ])("with $name is rejected", async ({ series }) => {
     const request = create(PushRequestSchema, { series });
     await expect(push(request, "acme", testBench().distributor, signal)).rejects.toMatchObject({
       code: Code.InvalidArgument,
@@ -125,7 +125,7 @@ describe("an invalid profile", () => {
   it.each([
     { name: "not a pprof profile", body: Buffer.from("this is no profile"), reason: "malformed_profile" },
     {
-      name: "damaged gzip data",
+      name: "corrupt gzip data",
       body: Buffer.from(`1f8b0800${"00".repeat(20)}`, "hex"),
       reason: "malformed_profile",
     },
@@ -188,7 +188,7 @@ describe("a failure of a segment writer", () => {
 
   it("for one batch only fails the profile of that batch", async () => {
     const bench = testBench();
-    bench.writer.refuseBatches([{ batch: 1, code: Code.Unavailable, message: "the segment was not stored" }]);
+    bench.writer.rejectBatches([{ batch: 1, code: Code.Unavailable, message: "the segment was not stored" }]);
     const error = await failureOf(pushAll(bench, [pushedCpu("a"), pushedCpu("b"), pushedCpu("c")]));
     expect(error).toMatchObject({ code: Code.Unavailable, retryAfterMs: 1000 });
     expect(error.message).toMatch(/^1 of 3 profiles failed, the others are stored; profile 1: /);
@@ -196,7 +196,7 @@ describe("a failure of a segment writer", () => {
 
   it("takes precedence over client errors, so that the client retries", async () => {
     const bench = testBench();
-    bench.writer.refuseBatches([{ batch: 0, code: Code.Internal, message: "secret" }]);
+    bench.writer.rejectBatches([{ batch: 0, code: Code.Internal, message: "secret" }]);
     const error = await failureOf(pushAll(bench, [pushedNameless("bad"), pushedCpu("good")]));
     expect(error.code).toBe(Code.Unavailable);
     expect(error.message).toContain("2 of 2 profiles failed");
@@ -205,7 +205,7 @@ describe("a failure of a segment writer", () => {
 
   it("in one shard does not affect other shards", async () => {
     const bench = testBench({ shards: { api: 1, db: 2 } });
-    bench.writer.answer = ({ shard }) => {
+    bench.writer.handler = ({ shard }) => {
       if (shard === 2) throw new UnavailableError("no");
       return create(PushResponseSchema);
     };
@@ -224,7 +224,7 @@ describe("a failure of a segment writer", () => {
   it("that uses up all the time lets the client retry", async () => {
     const writers = [new FakeWriter(), new FakeWriter()];
     const timeout = new AbortController();
-    writers[0]!.answer = () => {
+    writers[0]!.handler = () => {
       timeout.abort(new DeadlineExceededError("deadline exceeded"));
       throw timeout.signal.reason;
     };
@@ -239,7 +239,7 @@ describe("a failure of a segment writer", () => {
 
   it("to respond costs at most half the time, and the next writer gets the rest", async () => {
     const writers = [new FakeWriter(), new FakeWriter()];
-    writers[0]!.answer = (_request, signal) =>
+    writers[0]!.handler = (_request, signal) =>
       new Promise((_resolve, reject) => {
         signal.addEventListener("abort", () => reject(signal.reason as Error));
       });
@@ -254,7 +254,7 @@ describe("a failure of a segment writer", () => {
 
   it("is assumed if the response is invalid, and no profile counts as stored", async () => {
     const bench = testBench();
-    bench.writer.refuseBatches([{ batch: 7, code: Code.InvalidArgument, message: "?" }]);
+    bench.writer.rejectBatches([{ batch: 7, code: Code.InvalidArgument, message: "?" }]);
     const error = await failureOf(pushAll(bench, [pushedCpu("api")]));
     expect(error.code).toBe(Code.Unavailable);
   });
@@ -262,7 +262,7 @@ describe("a failure of a segment writer", () => {
   it("does not lead to further attempts after the client has disconnected", async () => {
     const writers = [new FakeWriter(), new FakeWriter()];
     const client = new AbortController();
-    writers[0]!.answer = () => {
+    writers[0]!.handler = () => {
       client.abort(new CanceledError("client disconnected"));
       throw new UnavailableError("no");
     };
@@ -276,7 +276,7 @@ describe("asynchronous ingest", () => {
   it("responds before the writer does, and closing waits for the writer", async () => {
     const bench = testBench({ limits: { asyncIngest: true } });
     const stored = Promise.withResolvers<void>();
-    bench.writer.answer = () => stored.promise.then(() => create(PushResponseSchema));
+    bench.writer.handler = () => stored.promise.then(() => create(PushResponseSchema));
     await pushAll(bench, [pushedCpu("api")]);
     let isClosed = false;
     const closing = bench.sender[Symbol.asyncDispose]().then(() => (isClosed = true));
@@ -305,7 +305,7 @@ describe("asynchronous ingest", () => {
 });
 
 describe("metrics of pushes", () => {
-  it("count the requests to each writer, including repeated ones", async () => {
+  it("count the requests to each writer, including retried ones", async () => {
     const writers = [new FakeWriter(), new FakeWriter()];
     writers[0]!.fail(new UnavailableError("no"));
     const bench = testBench({ writers, shards: { api: 3 } });

@@ -1,6 +1,6 @@
 import { DomainError, InternalError, rejectionOf, RestatedError } from "@hearth/errors";
 import { isAbort, isExpected } from "@hearth/rpc";
-import { HttpRefusal } from "@hearth/server";
+import { HttpRejection } from "@hearth/server";
 
 /**
  * Rethrows the error of a push with a reason, so that the client always receives error details.
@@ -8,7 +8,7 @@ import { HttpRefusal } from "@hearth/server";
  */
 export function throwExplained(error: unknown): never {
   if (error instanceof DomainError) throw withRejection(error);
-  if (isExpected(error) || error instanceof HttpRefusal || isAbort(error)) throw error;
+  if (isExpected(error) || error instanceof HttpRejection || isAbort(error)) throw error;
   throw new InternalError({ reason: "internal_error", problem: "internal error" }, { cause: error });
 }
 

@@ -1,4 +1,4 @@
-import { callerOf, HttpRefusal, readBody } from "@hearth/server";
+import { callerOf, HttpRejection, readBody } from "@hearth/server";
 import { tenantOfPush } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { BodyLimit } from "../admit/body-limit.ts";
@@ -28,7 +28,7 @@ export function readBodiesAsBytes(scope: FastifyInstance, deps: WriteRouteDeps):
  * Rejects requests that have no valid tenant, or whose `Content-Length` exceeds the tenant's limit.
  * The check runs before the body is read.
  */
-export function refuseByHeaders(scope: FastifyInstance, deps: WriteRouteDeps): void {
+export function rejectByHeaders(scope: FastifyInstance, deps: WriteRouteDeps): void {
   scope.addHook("onRequest", async (request) => {
     const limit = deps.distributor.bodyLimit(tenantOf(request));
     checkBodySize(Number(request.headers["content-length"] ?? 0), limit);
@@ -55,7 +55,7 @@ export function mirrorFor(request: FastifyRequest, { mirror }: WriteRouteDeps): 
 /**
  * Returns the request body, as read by {@link readBodiesAsBytes}.
  *
- * @throws {HttpRefusal} if the body exceeds the limit.
+ * @throws {HttpRejection} if the body exceeds the limit.
  * @throws {ResourceExhaustedError} if there is no memory for preparing it.
  */
 export function bodyOf(request: FastifyRequest, limit: BodyLimit): Uint8Array {
@@ -69,8 +69,8 @@ function checkBodySize(sizeBytes: number, limit: BodyLimit): void {
   if (limit.bytes > 0 && sizeBytes > limit.bytes) throw bodyTooLarge(limit);
 }
 
-function bodyTooLarge({ bytes, key, setting }: BodyLimit): HttpRefusal {
-  return new HttpRefusal(413, {
+function bodyTooLarge({ bytes, key, setting }: BodyLimit): HttpRejection {
+  return new HttpRejection(413, {
     reason: "body_size_limit_exceeded",
     problem: `request body too large: limit_bytes=${bytes} (${key})`,
     setting,

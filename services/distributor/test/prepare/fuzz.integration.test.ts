@@ -29,7 +29,7 @@ const profiles = [
 
 describe("preparing mutated profiles", () => {
   it("always ends with valid rows or a rejection", () => {
-    const refused = fuzzPreparePprof({
+    const rejected = fuzzPreparePprof({
       corpus: profiles,
       rounds: 1000,
       random: seededRandom(7),
@@ -41,7 +41,7 @@ describe("preparing mutated profiles", () => {
         return bytes;
       },
     });
-    expect(refused).toBeGreaterThan(0);
-    expect(refused).toBeLessThan(1000);
+    expect(rejected).toBeGreaterThan(0);
+    expect(rejected).toBeLessThan(1000);
   });
 });

@@ -19,14 +19,14 @@ export function fuzzPreparePprof(options: {
   readonly relabeling?: Relabeling;
 }): number {
   const { corpus, rounds, random, mutate, relabeling } = options;
-  let refused = 0;
+  let rejected = 0;
   for (let round = 0; round < rounds; round++) {
     const body = mutate(corpus[Math.floor(random.next() * corpus.length)]!, random);
     const ingest = random.next() < 0.3 ? { ingest: { spyName: "rbspy", fromNanos: 1n } } : {};
     const limits = { rejectOlderThanMs: 0, rejectNewerThanMs: 0 };
     const outcome = preparePprof(inputOf(body, { ...ingest, limits }), relabeling);
-    if (outcome.type === "rejected") refused++;
+    if (outcome.type === "rejected") rejected++;
     else for (const { profile } of outcome.services) checkSymbols(profile.symbols);
   }
-  return refused;
+  return rejected;
 }

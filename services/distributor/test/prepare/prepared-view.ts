@@ -61,7 +61,7 @@ export function prepared(
   relabeling: Relabeling = {},
 ): PreparedProfile {
   const outcome = preparePprof(inputOf(body, changes), relabeling);
-  if (outcome.type === "rejected") throw new Error(`refused: ${outcome.reason}: ${outcome.message}`);
+  if (outcome.type === "rejected") throw new Error(`rejected: ${outcome.reason}: ${outcome.message}`);
   for (const { profile } of outcome.services) checkSymbols(profile.symbols);
   return outcome;
 }

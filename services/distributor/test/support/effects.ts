@@ -41,13 +41,13 @@ export async function observe(
   const errors: string[] = [];
   let waits = 0;
   for (const profile of profiles) {
-    const answer = tenant.send(protocol.encode(profile));
+    const response = tenant.send(protocol.encode(profile));
     // An artificial delay varies by 10%.
     const sleep = server.clock.nextSleepMs((ms) => Math.abs(ms - WAIT_MS) <= WAIT_MS / 10);
-    const sleepMs = await Promise.race([sleep, answer.then(() => 0)]);
+    const sleepMs = await Promise.race([sleep, response.then(() => 0)]);
     if (sleepMs > 0) waits++;
     server.clock.jump(sleepMs);
-    const error = protocol.errorOf(await answer);
+    const error = protocol.errorOf(await response);
     if (error) errors.push(error.info?.reason.toLowerCase() ?? error.message);
   }
   const arrivals = await tenant.arrivals();

@@ -33,7 +33,7 @@ export const NOW_NANOS = BigInt(NOW_MS) * 1_000_000n;
 export const { signal } = new AbortController();
 
 export type WriterRequest = MessageInitShape<typeof PushRequestSchema>;
-type Answer = (request: WriterRequest, signal: AbortSignal) => Promise<PushResponse> | PushResponse;
+type PushHandler = (request: WriterRequest, signal: AbortSignal) => Promise<PushResponse> | PushResponse;
 
 /**
  * A fake segment writer that records the requests it receives. By default, it reports that every
@@ -41,19 +41,19 @@ type Answer = (request: WriterRequest, signal: AbortSignal) => Promise<PushRespo
  */
 export class FakeWriter implements SegmentWriterClient {
   readonly requests: WriterRequest[] = [];
-  answer: Answer = () => create(PushResponseSchema);
+  handler: PushHandler = () => create(PushResponseSchema);
 
   async push(request: WriterRequest, signal: AbortSignal): Promise<PushResponse> {
     this.requests.push(request);
-    return this.answer(request, signal);
+    return this.handler(request, signal);
   }
 
-  refuseBatches(failures: readonly { batch: number; code: number; message: string }[]): void {
-    this.answer = () => create(PushResponseSchema, { failures: [...failures] });
+  rejectBatches(failures: readonly { batch: number; code: number; message: string }[]): void {
+    this.handler = () => create(PushResponseSchema, { failures: [...failures] });
   }
 
   fail(error: Error): void {
-    this.answer = () => {
+    this.handler = () => {
       throw error;
     };
   }
@@ -185,7 +185,7 @@ export function pushedCpu(service: string, sketch: Partial<PprofSketch> = {}): P
   };
 }
 
-/** Creates a profile that the distributor will refuse because it has no `__name__` label. */
+/** Creates a profile that the distributor will reject because it has no `__name__` label. */
 export function pushedNameless(service: string): PushedProfile {
   return { ...pushedCpu(service), labels: [{ name: "service_name", value: service }] };
 }

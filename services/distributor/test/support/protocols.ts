@@ -28,7 +28,7 @@ import { buildPprof } from "@hearth/testing";
 
 import type { PushedProfile } from "../../src/prepare/pprof/index.ts";
 import { NOW_NANOS } from "./fakes.ts";
-import { EXPORT, PUSH, type Answer, type Sent } from "./server.ts";
+import { EXPORT, PUSH, type RawResponse, type Sent } from "./server.ts";
 
 type LabelValues = Readonly<Record<string, string>>;
 
@@ -58,7 +58,7 @@ export interface Protocol {
   readonly endpoint: "push" | "ingest" | "otlp";
   encode(sketch: Sketch): Sent;
   /** Returns the error in a response, or undefined if the request succeeded. */
-  errorOf(answer: Answer): WireError | undefined;
+  errorOf(response: RawResponse): WireError | undefined;
 }
 
 const DEFAULTS: Required<Sketch> = {
@@ -92,7 +92,7 @@ export const otlp: Protocol = {
     type: "application/x-protobuf",
     body: toBinary(ExportProfilesServiceRequestSchema, exportOf(sketch)),
   }),
-  errorOf: (answer) => otlpError(answer, (body) => fromBinary(StatusSchema, body)),
+  errorOf: (response) => otlpError(response, (body) => fromBinary(StatusSchema, body)),
 };
 
 export const PROTOCOLS: readonly Protocol[] = [
@@ -111,9 +111,9 @@ export const PROTOCOLS: readonly Protocol[] = [
       type: "application/json",
       body: Buffer.from(toJsonString(ExportProfilesServiceRequestSchema, exportOf(sketch))),
     }),
-    errorOf(answer) {
+    errorOf(response) {
       const registry = createRegistry(ErrorInfoSchema, RetryInfoSchema);
-      return otlpError(answer, (body) => fromJsonString(StatusSchema, textOf(body), { registry }));
+      return otlpError(response, (body) => fromJsonString(StatusSchema, textOf(body), { registry }));
     },
   },
   {
@@ -201,7 +201,7 @@ function exportOf(sketch: Sketch): ExportProfilesServiceRequest {
   });
 }
 
-function connectError({ status, body }: Answer): WireError | undefined {
+function connectError({ status, body }: RawResponse): WireError | undefined {
   if (status === 200) return undefined;
   return wireError(errorFromJsonBytes(body, undefined, new ConnectError(textOf(body))));
 }
@@ -210,12 +210,12 @@ function wireError(error: ConnectError | undefined): WireError | undefined {
   return error && { message: error.rawMessage, info: error.findDetails(ErrorInfoSchema)[0] };
 }
 
-/** OTLP over HTTP answers with these statuses in the form of Connect, not with a `Status`. */
+/** OTLP over HTTP responds with these statuses in the form of Connect, not with a `Status`. */
 const PLAIN_STATUSES = new Set([401, 403, 413, 415, 500]);
 
-function otlpError(answer: Answer, decode: (body: Uint8Array) => Status): WireError | undefined {
-  if (answer.status === 200 || PLAIN_STATUSES.has(answer.status)) return connectError(answer);
-  const { message, details } = decode(answer.body);
+function otlpError(response: RawResponse, decode: (body: Uint8Array) => Status): WireError | undefined {
+  if (response.status === 200 || PLAIN_STATUSES.has(response.status)) return connectError(response);
+  const { message, details } = decode(response.body);
   return { message, info: details.map((any) => anyUnpack(any, ErrorInfoSchema)).find(Boolean) };
 }
 

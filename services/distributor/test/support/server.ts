@@ -1,5 +1,5 @@
 /**
- * Runs a distributor with a worker thread behind a real server, because many requests are refused
+ * Runs a distributor with a worker thread behind a real server, because many requests are rejected
  * before they reach the distributor. Only the clock and the segment writers are fakes.
  */
 import { once } from "node:events";
@@ -33,7 +33,7 @@ export interface Sent {
   readonly headers?: Record<string, string>;
 }
 
-export interface Answer {
+export interface RawResponse {
   readonly status: number;
   /** The response's headers and trailers. */
   readonly headers: Headers;
@@ -44,7 +44,7 @@ export interface TestTenant {
   readonly name: string;
   readonly writer: FakeWriter;
   /** Sends a request, and waits until its arrivals are recorded. Send one request at a time. */
-  send(sent: Sent, signal?: AbortSignal): Promise<Answer>;
+  send(sent: Sent, signal?: AbortSignal): Promise<RawResponse>;
   /** Resolves when the arrivals of the latest request are recorded. */
   recorded(): Promise<void>;
   arrivals(): Promise<Arrival[]>;
@@ -121,9 +121,9 @@ export function testServer(): TestServer {
       async send(sent, signal) {
         ended = Promise.withResolvers();
         const headers = { "user-agent": "agent/1", [TENANT_HEADER]: name, ...sent.headers };
-        const answer = await send(server.port, { ...sent, headers }, signal);
+        const response = await send(server.port, { ...sent, headers }, signal);
         await ended.promise;
-        return answer;
+        return response;
       },
       recorded: () => ended.promise,
       arrivals: async () => (await collector.list(name)).arrivals,
@@ -132,7 +132,7 @@ export function testServer(): TestServer {
   return { clock, registry, collector, newTenant };
 }
 
-async function send(port: number, { path, type, ...sent }: Sent, signal?: AbortSignal): Promise<Answer> {
+async function send(port: number, { path, type, ...sent }: Sent, signal?: AbortSignal): Promise<RawResponse> {
   const origin = `http://127.0.0.1:${port}`;
   const headers = { "content-type": type, ...sent.headers };
   const body = type.includes("grpc") ? encodeEnvelope(0, sent.body) : sent.body;

@@ -26,8 +26,8 @@ import type { Vocabulary } from "./vocabulary.ts";
 export type NewBlock = BlockMeta | OpaqueBlock;
 
 /**
- * Stands in for a payload that cannot be decoded. The leader refuses such payloads, but applying a
- * command doesn't look at them. Readers treat a dataset without sections as damaged.
+ * Stands in for a payload that cannot be decoded. The leader rejects such payloads, but applying a
+ * command doesn't look at them. Readers treat a dataset without sections as corrupt.
  */
 const NO_PAYLOAD: DatasetPayload = {
   sections: [],

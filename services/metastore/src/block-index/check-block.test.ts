@@ -1,14 +1,14 @@
 import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta, DatasetMeta } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
-import { blockRefusal, isTenant } from "../../src/block-index/check-block.ts";
+import { blockRejection, isTenant } from "../../src/block-index/check-block.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
 
 const id = ulidAt(START_MS, seededRandom(1));
 const withDataset = (fields: Partial<DatasetMeta>, of: Partial<BlockMeta> = {}): BlockMeta =>
   block(id, { minTimeMs: START_MS, maxTimeMs: START_MS + 1_000, datasets: [dataset(fields)], ...of });
 
-describe("blockRefusal", () => {
+describe("blockRejection", () => {
   it.each([
     { name: "a segment", block: block(id) },
     { name: "a block of one tenant", block: block(id, { level: 1, tenant: "acme" }) },
@@ -16,7 +16,7 @@ describe("blockRefusal", () => {
     { name: "a dataset without label sets", block: withDataset({ labelSets: [] }) },
     { name: "a dataset that spans the whole block", block: withDataset({ sizeBytes: 10_000 }) },
   ])("accepts $name", ({ block }) => {
-    expect(blockRefusal(block)).toBeUndefined();
+    expect(blockRejection(block)).toBeUndefined();
   });
 
   const section = {
@@ -62,8 +62,8 @@ describe("blockRefusal", () => {
       block: withDataset({ labelSets: [[{ name: "", value: "x" }]] }),
       want: "dataset 0: a label name is invalid",
     },
-  ])("refuses with: $want", ({ block, want }) => {
-    expect(blockRefusal(block)).toBe(want);
+  ])("rejects with: $want", ({ block, want }) => {
+    expect(blockRejection(block)).toBe(want);
   });
 });
 
@@ -71,7 +71,7 @@ describe("isTenant", () => {
   it.each(["a", "Acme-1_2.3*'()!", "...", "x".repeat(150)])("allows %s", (tenant) => {
     expect(isTenant(tenant)).toBe(true);
   });
-  it.each(["", ".", "..", "a/b", "a b", "ä", "a|b", "x".repeat(151)])("refuses %j", (tenant) => {
+  it.each(["", ".", "..", "a/b", "a b", "ä", "a|b", "x".repeat(151)])("rejects %j", (tenant) => {
     expect(isTenant(tenant)).toBe(false);
   });
 });

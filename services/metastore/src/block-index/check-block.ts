@@ -20,7 +20,7 @@ const BLOCK_LIMITS = {
 const TENANT_PATTERN = /^[a-zA-Z0-9!\-_.*'()]{1,150}$/;
 
 /**
- * Validates a block for registration. Returns the reason for refusing the block, or undefined if
+ * Validates a block for registration. Returns the reason for rejecting the block, or undefined if
  * the block is valid. In a valid block:
  *
  * - every dataset and section lies within its parent's range;
@@ -31,7 +31,7 @@ const TENANT_PATTERN = /^[a-zA-Z0-9!\-_.*'()]{1,150}$/;
  * when applying the command, because log entries are not trusted. Only the first check sees the
  * sections of a packed block, since the state machine doesn't depend on them.
  */
-export function blockRefusal(block: NewBlock): string | undefined {
+export function blockRejection(block: NewBlock): string | undefined {
   if (!isUlid(block.id)) return "the id is not a ulid";
   if (!isCount(block.shard, 0xffff_ffff) || block.shard < 1) return "the shard is out of range";
   if (!isCount(block.level, BLOCK_LIMITS.level)) return "the level is out of range";
@@ -44,7 +44,7 @@ export function blockRefusal(block: NewBlock): string | undefined {
   if (block.datasets.length > BLOCK_LIMITS.datasets) return "there are too many datasets";
   if (!isCount(block.origin?.deletionsApplied ?? 0, BLOCK_LIMITS.deletionsApplied))
     return "the number of the last deletion is out of range";
-  return tenantRefusal(block) ?? datasetsRefusal(block);
+  return tenantRejection(block) ?? datasetsRejection(block);
 }
 
 /** Whether `tenant` is a valid tenant name. */
@@ -52,20 +52,20 @@ export function isTenant(tenant: string): boolean {
   return TENANT_PATTERN.test(tenant) && tenant !== "." && tenant !== "..";
 }
 
-function tenantRefusal(block: NewBlock): string | undefined {
+function tenantRejection(block: NewBlock): string | undefined {
   if (block.level === 0) return block.tenant === "" ? undefined : "a segment belongs to no tenant";
   return isTenant(block.tenant) ? undefined : "the tenant is invalid";
 }
 
-function datasetsRefusal(block: NewBlock): string | undefined {
+function datasetsRejection(block: NewBlock): string | undefined {
   for (const [position, dataset] of block.datasets.entries()) {
-    const reason = datasetRefusal(dataset, block);
+    const reason = datasetRejection(dataset, block);
     if (reason) return `dataset ${position}: ${reason}`;
   }
   return undefined;
 }
 
-function datasetRefusal(dataset: NewBlock["datasets"][number], block: NewBlock): string | undefined {
+function datasetRejection(dataset: NewBlock["datasets"][number], block: NewBlock): string | undefined {
   if (!isTenant(dataset.tenant)) return "the tenant is invalid";
   if (block.level > 0 && dataset.tenant !== block.tenant) return "the tenant is not that of the block";
   if (!isTimeRange(dataset)) return "the time range is invalid";
@@ -75,10 +75,10 @@ function datasetRefusal(dataset: NewBlock["datasets"][number], block: NewBlock):
   if (!isRange(dataset, 0, block.sizeBytes)) return "the bytes are not within the block";
   // The labels of an opaque dataset were checked when its template was parsed.
   if ("payload" in dataset) return namesProblem({ service: dataset.service, labelSets: [] });
-  return payloadRefusal(dataset) ?? namesProblem(dataset);
+  return payloadRejection(dataset) ?? namesProblem(dataset);
 }
 
-function payloadRefusal(dataset: DatasetMeta): string | undefined {
+function payloadRejection(dataset: DatasetMeta): string | undefined {
   if (dataset.sections.length > BLOCK_LIMITS.sections) return "there are too many sections";
   if (!dataset.sections.every((section) => isSection(section, dataset))) return "a section is invalid";
   const { seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes } = dataset;

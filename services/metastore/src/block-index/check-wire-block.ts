@@ -2,14 +2,14 @@ import { blockMetaFromWire, type BlockMeta } from "@hearth/block";
 import { ByteReader } from "@hearth/columns";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { NewBlock } from "./block-record.ts";
-import { blockRefusal } from "./check-block.ts";
+import { blockRejection } from "./check-block.ts";
 
-/** The result of validating a block: either the valid block or the reason it was refused. */
+/** The result of validating a block: either the valid block or the reason it was rejected. */
 export type CheckedBlock<Block extends NewBlock = BlockMeta> =
   | { readonly type: "valid"; readonly block: Block }
-  | { readonly type: "refused"; readonly id: string; readonly reason: string };
+  | { readonly type: "rejected"; readonly id: string; readonly reason: string };
 
-const DAMAGED = "the metadata is damaged";
+const CORRUPT = "the metadata is corrupt";
 
 /**
  * Decodes and validates a block's metadata. Problems are reported in the result rather than thrown.
@@ -19,7 +19,7 @@ export function checkWireBlock(wire: WireBlockMeta): CheckedBlock {
   try {
     block = blockMetaFromWire(wire);
   } catch {
-    return refused(wire.id, DAMAGED);
+    return rejected(wire.id, CORRUPT);
   }
   return checked(block);
 }
@@ -37,17 +37,17 @@ export function checkPackedBlock<Block extends NewBlock>(
   try {
     block = decode(packed);
   } catch {
-    return refused(packedBlockId(packed), DAMAGED);
+    return rejected(packedBlockId(packed), CORRUPT);
   }
   return checked(block);
 }
 
 function checked<Block extends NewBlock>(block: Block): CheckedBlock<Block> {
-  const reason = blockRefusal(block);
-  return reason ? refused(block.id, reason) : { type: "valid", block };
+  const reason = blockRejection(block);
+  return reason ? rejected(block.id, reason) : { type: "valid", block };
 }
 
-/** Returns the ID with which packed metadata starts, even if the rest is damaged. */
+/** Returns the ID with which packed metadata starts, even if the rest is corrupt. */
 export function packedBlockId(packed: Uint8Array): string {
   try {
     return new ByteReader(packed).string();
@@ -56,7 +56,7 @@ export function packedBlockId(packed: Uint8Array): string {
   }
 }
 
-/** An invalid ID can be arbitrarily long, so a refusal keeps only enough of it to identify it. */
-function refused(id: string, reason: string): CheckedBlock<never> {
-  return { type: "refused", id: id.slice(0, 64).toWellFormed(), reason };
+/** An invalid ID can be arbitrarily long, so a rejection keeps only enough of it to identify it. */
+function rejected(id: string, reason: string): CheckedBlock<never> {
+  return { type: "rejected", id: id.slice(0, 64).toWellFormed(), reason };
 }

@@ -1,7 +1,7 @@
 /**
- * The index must fit into the memory of each node. At its limit, the leader refuses new segments,
- * and everything that can shrink the index keeps working. Acknowledged blocks are never refused, so
- * the index can still grow. Well beyond the limit, the node stops before it runs out of memory.
+ * The index must fit into the memory of each node. At its limit, the leader rejects new segments,
+ * and everything that can shrink the index keeps working. Acknowledged blocks are never rejected,
+ * so the index can still grow. Well beyond the limit, the node stops before it runs out of memory.
  *
  * Nodes may have different limits, so a limit must never change the result of a command.
  */
@@ -9,7 +9,9 @@ import { atOnce, type Clock, TimeSlicer } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { BlockIndex } from "./block-index.ts";
 
-/** A follower that receives a snapshot briefly has two indexes, and the process needs room too. */
+/**
+ * A follower that receives a snapshot briefly has two indexes, and the process needs memory too.
+ */
 const MEMORY_SHARE = 1 / 3;
 /** The node stops when the index reaches this multiple of its limit. */
 const STOP_FACTOR = 1.25;
@@ -30,8 +32,8 @@ export class IndexLimit {
     this.limitBytes = Math.floor(memoryBytes * MEMORY_SHARE);
   }
 
-  /** The reason to refuse new segments, or undefined if there is room for them. */
-  get refusal(): string | undefined {
+  /** The reason to reject new segments, or undefined if there is room for them. */
+  get rejection(): string | undefined {
     if (this.#sizeBytes < this.limitBytes) return undefined;
     return `the metastore's index is full: ${this.#facts}; ${RAISE}, or delete old profiles (${RUNBOOK})`;
   }
@@ -59,7 +61,7 @@ export class IndexLimit {
     for (;;) {
       await new TimeSlicer(clock).finish(index().vacuum(), stop);
       this.#measure(index());
-      if (this.refusal) logger.error("new profiles are refused", { problem: this.refusal });
+      if (this.rejection) logger.error("new profiles are rejected", { problem: this.rejection });
       await clock.sleep(VACUUM_INTERVAL_MS, stop);
     }
   }

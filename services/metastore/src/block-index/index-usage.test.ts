@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from "@jest/globals";
 import type { DatasetMeta } from "@hearth/block";
-import { atOnce, scaleAllowances, seededRandom } from "@hearth/runtime";
+import { atOnce, scaleLimits, seededRandom } from "@hearth/runtime";
 import { BlockIndex, PARTITION_MS } from "../../src/block-index/block-index.ts";
 import { indexUsage } from "../../src/block-index/index-usage.ts";
 import { queryLabels, queryMetadata } from "../../src/state/metadata-query.ts";
@@ -68,20 +68,20 @@ describe("a tenant's part of the index", () => {
 });
 
 describe("what is made from the index", () => {
-  afterEach(() => scaleAllowances(Infinity));
+  afterEach(() => scaleLimits(Infinity));
 
-  it("is refused if it is a list that is too large for the memory limit", () => {
+  it("is rejected if it is a list that is too large for the memory limit", () => {
     const services = Array.from({ length: 20 }, (_, n) => withTypes(String(n).padEnd(2000), manyTypes(400)));
     const index = add(new BlockIndex(), services);
     const list = (...labelNames: string[]) =>
       atOnce(queryLabels(index, noDeletions(), { ...EVERYTHING, labelNames })).labelSets.length;
     expect(list("service_name", "__profile_type__")).toBe(8000);
-    scaleAllowances(256 * 2 ** 20);
+    scaleLimits(256 * 2 ** 20);
     expect(() => list("service_name", "__profile_type__")).toThrow("-memory-limit");
     expect(list("service_name")).toBe(20);
   });
 
-  it("is refused if it is the metadata of too many datasets", () => {
+  it("is rejected if it is the metadata of too many datasets", () => {
     const index = add(new BlockIndex(), [withTypes("shop", [CPU]), withTypes("cart", [CPU])]);
     const find = (maxMemoryBytes: number) =>
       atOnce(queryMetadata(index, noDeletions(), { ...EVERYTHING, maxMemoryBytes }));

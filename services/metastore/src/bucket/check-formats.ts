@@ -26,10 +26,10 @@ export async function expectReadableBucket(
 }
 
 /**
- * Ends work that has to understand all blocks. Unlike a damaged block, one of another format cannot
+ * Ends work that has to understand all blocks. Unlike a corrupt block, one of another format cannot
  * be skipped: its profiles are intact, and it may have replaced other blocks.
  */
 export function expectSupported(outcome: ReadOutcome): void {
-  if (outcome.type === "refused" && outcome.refusal.kind === "unsupported")
-    throw new FailedPreconditionError(outcome.refusal.reason);
+  if (outcome.type === "rejected" && outcome.rejection.kind === "unsupported")
+    throw new FailedPreconditionError(outcome.rejection.reason);
 }

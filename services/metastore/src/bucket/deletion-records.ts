@@ -1,7 +1,7 @@
 /**
  * Every deletion has a record in the bucket, so that it survives the loss of all
  * metastore nodes. A record is a CRC-32 followed by the command that restores the deletion. Without
- * the checksum, a damaged record could lose a matcher and delete too much.
+ * the checksum, a corrupt record could lose a matcher and delete too much.
  */
 import { crc32 } from "node:zlib";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
@@ -14,7 +14,7 @@ import {
   type ObjectStore,
 } from "@hearth/object-store";
 import { RequestDeletionCommandSchema } from "@hearth/proto/hearth/metastore/v1";
-import { requestRefusal, type Deletion, type DeletionRequest } from "../deletions/deletion.ts";
+import { requestRejection, type Deletion, type DeletionRequest } from "../deletions/deletion.ts";
 import { requestFromWire, requestToWire } from "../deletions/request-codec.ts";
 
 const CRC_BYTES = 4;
@@ -35,7 +35,7 @@ export async function writeDeletionRecord(
 /**
  * Returns the request that restores a deletion.
  *
- * @throws {DataLossError} if the record is damaged.
+ * @throws {DataLossError} if the record is corrupt.
  */
 export async function readDeletionRecord(
   objectStore: Pick<ObjectStore, "get">,
@@ -48,9 +48,9 @@ export async function readDeletionRecord(
   if (command.length > 0 && bytes.readUInt32LE() === crc32(command)) {
     const request = requestFromWire(fromBinary(RequestDeletionCommandSchema, command));
     const isOwn = typeof request !== "string" && request.restored?.number === name.number;
-    if (isOwn && requestRefusal(request) === undefined) return request;
+    if (isOwn && requestRejection(request) === undefined) return request;
   }
-  throw new DataLossError(`the record of a deletion is damaged: key=${key}`);
+  throw new DataLossError(`the record of a deletion is corrupt: key=${key}`);
 }
 
 /** Returns the names of all records, in the order of their numbers. */

@@ -2,7 +2,7 @@ import { fetchBlockMeta, type BlockMeta } from "@hearth/block";
 import { ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 import { retry, throwIfAborted, type Clock, type Random } from "@hearth/runtime";
 import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
-import { parseBlockKey, metaRefusal, readRefusal, type Refusal } from "./judge-object.ts";
+import { parseBlockKey, metaRejection, readRejection, type ObjectRejection } from "./classify-object.ts";
 import type { ListedObject } from "./list-blocks.ts";
 import { OBJECT_RETRIES } from "./retry-policy.ts";
 
@@ -26,7 +26,7 @@ export type ReadOutcome =
   | ReadBlock
   /** The object was removed after it was listed. */
   | { readonly type: "gone" }
-  | { readonly type: "refused"; readonly refusal: Refusal };
+  | { readonly type: "rejected"; readonly rejection: ObjectRejection };
 
 /**
  * Reads and validates the block metadata stored in an object.
@@ -44,7 +44,7 @@ export async function readBlock(
   signal: AbortSignal,
 ): Promise<ReadOutcome> {
   const place = parseBlockKey(key);
-  if (!place) return refused({ key, kind: "foreign", reason: "it is not the key of a block" });
+  if (!place) return rejected({ key, kind: "foreign", reason: "it is not the key of a block" });
   const reader = {
     read: (offset: number, length: number) => deps.objectStore.getRange(key, { offset, length }, signal),
   };
@@ -52,16 +52,16 @@ export async function readBlock(
   try {
     const fetch = () => fetchBlockMeta(reader, object, signal);
     const { meta, metaSizeBytes } = await retry(fetch, OBJECT_RETRIES, deps, signal);
-    const refusal = metaRefusal({ place, sizeBytes }, meta);
-    if (refusal) return refused({ key, ...refusal });
+    const rejection = metaRejection({ place, sizeBytes }, meta);
+    if (rejection) return rejected({ key, ...rejection });
     return { type: "read", key, meta, metaSizeBytes };
   } catch (error) {
     throwIfAborted(signal);
     if (error instanceof ObjectNotFoundError) return { type: "gone" };
-    return refused({ key, ...readRefusal(error) });
+    return rejected({ key, ...readRejection(error) });
   }
 }
 
-function refused(refusal: Refusal): ReadOutcome {
-  return { type: "refused", refusal };
+function rejected(rejection: ObjectRejection): ReadOutcome {
+  return { type: "rejected", rejection };
 }

@@ -52,7 +52,7 @@ async function verify(harm: Harm, hasIndex = true): Promise<string[]> {
 
 describe("verifyBucket", () => {
   const flip = rewrite((bytes) => bytes.with(VERIFY_READ_BYTES, 0));
-  const error = new UnavailableError("no answer");
+  const error = new UnavailableError("no response");
 
   it.each<[string, Harm, string[]]>([
     ["intact", () => {}, []],

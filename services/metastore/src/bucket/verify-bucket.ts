@@ -4,7 +4,7 @@ import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/o
 import type { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { type Clock, mapAhead, type Random, type RateLimit, retry } from "@hearth/runtime";
 import { placeFromWire } from "../compaction/decision-codec.ts";
-import { parseBlockKey, readRefusal } from "./judge-object.ts";
+import { parseBlockKey, readRejection } from "./classify-object.ts";
 import { listBlockObjects } from "./list-blocks.ts";
 import { OBJECT_RETRIES, OUTAGE_RETRIES } from "./retry-policy.ts";
 
@@ -116,8 +116,8 @@ async function faultOf(
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof ObjectNotFoundError) return { kind: "missing", reason: "its object does not exist" };
-    const { kind, reason } = readRefusal(error);
-    return { kind: kind === "damaged" ? "corrupt" : "unreadable", reason };
+    const { kind, reason } = readRejection(error);
+    return { kind: kind === "corrupt" ? "corrupt" : "unreadable", reason };
   }
 }
 

@@ -22,11 +22,11 @@ export function encodeJob(job: Job, out: ByteWriter): void {
   out.string(job.worker);
   out.integer(job.leaseEndsMs);
   out.integer(job.failures);
-  out.integer(job.setback ? 1 : 0);
-  if (job.setback) {
-    out.integer(job.setback.count);
-    out.integer(job.setback.untilMs);
-    out.string(job.setback.reason);
+  out.integer(job.backoff ? 1 : 0);
+  if (job.backoff) {
+    out.integer(job.backoff.count);
+    out.integer(job.backoff.untilMs);
+    out.string(job.backoff.reason);
   }
   out.integer(job.blocks.length);
   for (const id of job.blocks) out.string(id);
@@ -50,7 +50,7 @@ export function decodeJob(bytes: ByteReader): Job {
     leaseEndsMs: bytes.integer(),
     failures: bytes.integer(),
     ...(bytes.integer() === 1 && {
-      setback: { count: bytes.integer(), untilMs: bytes.integer(), reason: bytes.string() },
+      backoff: { count: bytes.integer(), untilMs: bytes.integer(), reason: bytes.string() },
     }),
   };
   const blocks: string[] = [];

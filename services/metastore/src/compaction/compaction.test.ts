@@ -67,7 +67,7 @@ class Bench {
       value: {
         $typeName: "hearth.metastore.v1.JobCompacted",
         outputs,
-        repeatedRows: 0n,
+        duplicateRows: 0n,
         deletedRows: [],
         summedRows: 0n,
       },
@@ -125,7 +125,7 @@ const failed = (faults: readonly string[] = []): PollJobsRequest["reports"][numb
     faults: faults.map((id) => ({
       $typeName: "hearth.metastore.v1.SourceFault" as const,
       block: id,
-      kind: SourceFaultKind.DAMAGED,
+      kind: SourceFaultKind.CORRUPT,
       reason: "a bad crc",
     })),
   },
@@ -142,7 +142,7 @@ describe("a compaction job", () => {
     const sources = bench.segments(2);
     const [claim] = bench.poll().assigned;
     const outcome = bench.compacted(claim!);
-    expect(bench.report(claim!, outcome).refusals).toEqual([]);
+    expect(bench.report(claim!, outcome).rejections).toEqual([]);
     expect(bench.live).toEqual(outcome.case === "compacted" ? outcome.value.outputs.map(({ id }) => id) : []);
     for (const { id } of sources) expect(bench.state.compaction.tombstones.has(id)).toBe(true);
   });
@@ -162,11 +162,11 @@ describe("a compaction job", () => {
     const outcome = bench.compacted(claim!);
     bench.report(claim!, outcome);
     const { live } = bench;
-    expect(bench.report(claim!, outcome).refusals).toEqual([]);
+    expect(bench.report(claim!, outcome).rejections).toEqual([]);
     expect(bench.live).toEqual(live);
   });
 
-  it("is assigned to another worker when its lease ends, and the first worker's report is refused", () => {
+  it("is assigned to another worker when its lease ends, and the first worker's report is rejected", () => {
     const bench = new Bench();
     const sources = bench.segments(2).map(({ id }) => id);
     const [first] = bench.poll().assigned;
@@ -175,7 +175,7 @@ describe("a compaction job", () => {
     const [second] = bench.poll({ worker: "w2" }).assigned;
     expect(second?.job).toBe(first?.job);
     expect(second!.token).toBeGreaterThan(first!.token);
-    expect(bench.report(first!, late).refusals).toEqual([
+    expect(bench.report(first!, late).rejections).toEqual([
       { claim: first, reason: "the worker no longer holds the job" },
     ]);
     expect(bench.live).toEqual(sources);
@@ -191,9 +191,9 @@ describe("a compaction job", () => {
     const [second] = bench.poll().assigned;
     expect(second?.job).toBe(first?.job);
     for (const token of [first!.token, second!.token + 1]) {
-      expect(bench.report({ job: first!.job, token }, outcome).refusals.length).toBe(1);
+      expect(bench.report({ job: first!.job, token }, outcome).rejections.length).toBe(1);
     }
-    expect(bench.report(second!, outcome).refusals).toEqual([]);
+    expect(bench.report(second!, outcome).rejections).toEqual([]);
   });
 
   it("stays with a worker that names it in time, and is available again when returned", () => {
@@ -222,8 +222,8 @@ describe("a compaction job", () => {
     const sources = bench.segments(2).map(({ id }) => id);
     const [claim] = bench.poll().assigned;
     const outcome = bench.compacted(claim!);
-    if (outcome.case === "compacted") outcome.value.repeatedRows = 1n;
-    expect(bench.report(claim!, outcome).refusals[0]?.reason).toMatch(/rows are missing/u);
+    if (outcome.case === "compacted") outcome.value.duplicateRows = 1n;
+    expect(bench.report(claim!, outcome).rejections[0]?.reason).toMatch(/rows are missing/u);
     expect(bench.live).toEqual(sources);
   });
 });
@@ -386,7 +386,7 @@ describe("a tombstone of a segment whose writer's clock was hours ahead", () => 
 });
 
 describe("a poll", () => {
-  it("is refused without a worker", () => {
+  it("is rejected without a worker", () => {
     const bench = new Bench();
     bench.segments(2);
     expect(() => bench.poll({ worker: "" })).toThrow(/worker must not be empty/u);

@@ -40,7 +40,7 @@ export const GIVEN_UP =
   "its object was found without a registration for long, and is given up: push it again";
 
 /**
- * The reason for refusing a block whose object may have been removed after the leader looked for
+ * The reason for rejecting a block whose object may have been removed after the leader looked for
  * it.
  */
 export const LOOK_AGAIN = "its object may have been removed meanwhile";
@@ -93,7 +93,8 @@ export class Compaction {
    * must check the watermarks.
    *
    * @param isRestored - whether a rebuild has chosen the block, which overrides a tombstone.
-   * @returns the reason for refusing the block, or undefined on success (including the no-op case).
+   * @returns the reason for rejecting the block, or undefined on success (including the no-op
+   *   case).
    */
   addBlock(block: NewBlock, now: Now, isRestored = false): string | undefined {
     const tombstone = this.tombstones.get(block.id);
@@ -268,9 +269,9 @@ export class Compaction {
     return places.length === blocks.length && queues.size === 1;
   }
 
-  #addJob({ work, blocks, outputLevel, setback, lease }: NewJob): void {
+  #addJob({ work, blocks, outputLevel, backoff, lease }: NewJob): void {
     const number = ++this.lastNumber;
-    const common = { ...UNASSIGNED, number, token: 0, failures: 0, blocks, ...(setback && { setback }) };
+    const common = { ...UNASSIGNED, number, token: 0, failures: 0, blocks, ...(backoff && { backoff }) };
     let job: Job = { type: "removal", ...common };
     if (work === "removal") for (const id of blocks) this.tombstones.setTaken(id, true);
     else {
@@ -317,8 +318,8 @@ export class Compaction {
         return undefined;
       case "release-job": {
         if (job.worker === "") return JOB_LOST;
-        const { failures, setback } = decision;
-        this.jobs.set({ ...job, ...UNASSIGNED, failures, ...(setback && { setback }) });
+        const { failures, backoff } = decision;
+        this.jobs.set({ ...job, ...UNASSIGNED, failures, ...(backoff && { backoff }) });
         return undefined;
       }
       case "cancel-job":

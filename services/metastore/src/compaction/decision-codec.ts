@@ -1,7 +1,7 @@
 import type {
   Decision as WireDecision,
   Decision_Lease,
-  Decision_Setback,
+  Decision_JobBackoff,
   DecisionSchema,
   JobClaim as WireClaim,
   ObjectRef,
@@ -11,7 +11,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { blockMetaToWire, rollupPeriodOf } from "@hearth/block";
 import { isUlid } from "@hearth/runtime";
 import { DROP_CAUSES, type Decision, type Lease, NOTES, WORKS } from "./decision.ts";
-import type { JobClaim, Setback } from "./job-table.ts";
+import type { JobClaim, JobBackoff } from "./job-table.ts";
 import { checkWireBlock } from "../block-index/check-wire-block.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import { TOMBSTONE_CAUSES } from "../block-index/tombstone-records.ts";
@@ -22,8 +22,8 @@ export function decisionToWire(
 ): NonNullable<MessageInitShape<typeof DecisionSchema>["kind"]> {
   switch (decision.type) {
     case "add-job": {
-      const { work, blocks, outputLevel, setback, lease } = decision;
-      const job = { work, blocks: [...blocks], outputLevel, setback: setbackToWire(setback) };
+      const { work, blocks, outputLevel, backoff, lease } = decision;
+      const job = { work, blocks: [...blocks], outputLevel, backoff: backoffToWire(backoff) };
       return { case: "addJob", value: { ...job, lease: lease && leaseToWire(lease) } };
     }
     case "lease-job":
@@ -32,10 +32,10 @@ export function decisionToWire(
         value: { claim: claimToWire(decision.claim), lease: leaseToWire(decision.lease) },
       };
     case "release-job": {
-      const { claim, failures, setback } = decision;
+      const { claim, failures, backoff } = decision;
       return {
         case: "releaseJob",
-        value: { claim: claimToWire(claim), failures, setback: setbackToWire(setback) },
+        value: { claim: claimToWire(claim), failures, backoff: backoffToWire(backoff) },
       };
     }
     case "cancel-job":
@@ -81,8 +81,8 @@ export function decisionToWire(
 export function decisionFromWire({ kind }: WireDecision): Decision {
   switch (kind.case) {
     case "addJob": {
-      const { work, blocks, outputLevel, setback, lease } = kind.value;
-      const job = { work: oneOf(WORKS, work), blocks, outputLevel, setback: setbackFromWire(setback) };
+      const { work, blocks, outputLevel, backoff, lease } = kind.value;
+      const job = { work: oneOf(WORKS, work), blocks, outputLevel, backoff: backoffFromWire(backoff) };
       return { type: "add-job", ...job, lease: lease && leaseFromWire(lease) };
     }
     case "leaseJob":
@@ -92,19 +92,19 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
         lease: leaseFromWire(kind.value.lease),
       };
     case "releaseJob": {
-      const { claim, failures, setback } = kind.value;
+      const { claim, failures, backoff } = kind.value;
       return {
         type: "release-job",
         claim: claimFromWire(claim),
         failures,
-        setback: setbackFromWire(setback),
+        backoff: backoffFromWire(backoff),
       };
     }
     case "cancelJob":
       return { type: "cancel-job", claim: claimFromWire(kind.value) };
     case "completeJob": {
       const outputs = kind.value.outputs.map(checkWireBlock).map((output) => {
-        if (output.type === "refused") throw new InvalidArgumentError(output.reason);
+        if (output.type === "rejected") throw new InvalidArgumentError(output.reason);
         return output.block;
       });
       return { type: "complete-job", claim: claimFromWire(kind.value.claim), outputs };
@@ -191,11 +191,11 @@ function leaseFromWire(lease: Decision_Lease | undefined): Lease {
   return { worker: lease.worker, endsMs: safeNumber(lease.endsMs) };
 }
 
-function setbackToWire(setback: Setback | undefined) {
-  return setback && { ...setback, untilMs: BigInt(setback.untilMs) };
+function backoffToWire(backoff: JobBackoff | undefined) {
+  return backoff && { ...backoff, untilMs: BigInt(backoff.untilMs) };
 }
 
-function setbackFromWire(wire: Decision_Setback | undefined): Setback | undefined {
+function backoffFromWire(wire: Decision_JobBackoff | undefined): JobBackoff | undefined {
   return wire && { count: wire.count, untilMs: safeNumber(wire.untilMs), reason: wire.reason };
 }
 

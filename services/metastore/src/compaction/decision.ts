@@ -7,7 +7,7 @@
  * nothing. All its blocks, numbers and words are therefore decoded before the first is applied.
  */
 import type { BlockMeta, RollupPeriod } from "@hearth/block";
-import type { JobClaim, Setback } from "./job-table.ts";
+import type { JobClaim, JobBackoff } from "./job-table.ts";
 import type { TombstoneCause } from "../block-index/tombstone-records.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
 
@@ -20,7 +20,7 @@ export type Decision =
       readonly type: "release-job";
       readonly claim: JobClaim;
       readonly failures: number;
-      readonly setback?: Setback | undefined;
+      readonly backoff?: JobBackoff | undefined;
     }
   /** Ends a job without a result, which frees its blocks for other jobs. */
   | { readonly type: "cancel-job"; readonly claim: JobClaim }
@@ -74,7 +74,7 @@ export interface NewJob {
   readonly blocks: readonly string[];
   /** See `CompactionJob.outputLevel`. */
   readonly outputLevel: number;
-  readonly setback?: Setback | undefined;
+  readonly backoff?: JobBackoff | undefined;
   /** Without a lease, the job waits for a worker. */
   readonly lease?: Lease | undefined;
 }

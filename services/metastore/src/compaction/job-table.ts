@@ -14,11 +14,11 @@ interface Assignment {
   /** The number of failures that were blamed on the sources. */
   readonly failures: number;
   /** Present once the job has been set aside. From then on, other work usually comes first. */
-  readonly setback?: Setback;
+  readonly backoff?: JobBackoff;
 }
 
 /** Records the failures of a job that are not the fault of its data. */
-export interface Setback {
+export interface JobBackoff {
   readonly count: number;
   /** The log time before which the job is not assigned again. */
   readonly untilMs: number;
@@ -155,6 +155,6 @@ export function hashJob(hash: ElementHash, job: Job): HashWords {
     if (job.period) hash.integer(job.period.startMs);
   }
   for (const id of job.blocks) hash.text(id);
-  if (job.setback) hash.integer(job.setback.count).integer(job.setback.untilMs).text(job.setback.reason);
+  if (job.backoff) hash.integer(job.backoff.count).integer(job.backoff.untilMs).text(job.backoff.reason);
   return hash.end();
 }

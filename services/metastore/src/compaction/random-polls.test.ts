@@ -148,7 +148,7 @@ class Run {
     if (sources.length === 0)
       return create(JobReportSchema, { claim, outcome: { case: "deleted", value: {} } });
     const outputs = mergedBlocks(sources, this.random).map((one) => blockMetaToWire(one));
-    // Occasionally leave out one of the outputs. The metastore must refuse such an incomplete
+    // Occasionally leave out one of the outputs. The metastore must reject such an incomplete
     // report.
     if (this.random.next() < 0.05) outputs.pop();
     return create(JobReportSchema, { claim, outcome: { case: "compacted", value: { outputs } } });

@@ -39,9 +39,9 @@ describe("a block that has left the index", () => {
   it("is not revived until the lease for its removal has ended, and the rest is still removed", () => {
     const run = dropped("replaced");
     run.poll();
-    expect(run.revive(one)).toMatchObject({ refusals: [{ reason: LOOK_AGAIN }] });
+    expect(run.revive(one)).toMatchObject({ rejections: [{ reason: LOOK_AGAIN }] });
     run.nowMs += run.settings.leaseMs + 1;
-    expect(run.revive(one)).toMatchObject({ refusals: [] });
+    expect(run.revive(one)).toMatchObject({ rejections: [] });
     run.poll();
     expect([...run.state.compaction.jobs.all()]).toMatchObject([{ type: "removal", blocks: [other.id] }]);
   });

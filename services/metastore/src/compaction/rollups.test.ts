@@ -49,7 +49,7 @@ class Run extends DeletingState {
 
   build(...rollups: BlockMeta[]): this {
     for (const rollup of rollups)
-      invariant(this.finish(this.start(), [rollup]).refusals.length === 0, "the rollup was refused");
+      invariant(this.finish(this.start(), [rollup]).rejections.length === 0, "the rollup was rejected");
     return this;
   }
 
@@ -210,9 +210,9 @@ describe("a job", () => {
     { name: "level", outputs: [blockOf(1, 2, { level: 9 })] },
     { name: "time", outputs: [blockOf(1, 25, { level: 10 })] },
     { name: "count", outputs: [ROLLUP, blockOf(1, 2, { level: 10 })] },
-  ])("is refused for outputs of a wrong $name", ({ outputs }) => {
+  ])("is rejected for outputs of a wrong $name", ({ outputs }) => {
     const run = new Run();
-    expect(run.finish(run.start(), outputs).refusals).toHaveLength(1);
+    expect(run.finish(run.start(), outputs).rejections).toHaveLength(1);
   });
 });
 
@@ -295,7 +295,7 @@ describe("a query", () => {
       query: { ...windowOf(0, 28), endMs: at(28) },
       want: [day, morning],
     },
-    { name: "can refuse a rollup", query: windowOf(0, 48, day), want: [A, across, morning, edge] },
+    { name: "can reject a rollup", query: windowOf(0, 48, day), want: [A, across, morning, edge] },
     {
       name: "of two tenants gets the blocks of the one without rollups",
       query: { ...windowOf(0, 48), tenants: ["acme", "b"] },

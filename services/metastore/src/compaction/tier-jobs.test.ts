@@ -63,7 +63,7 @@ describe("a tier job", () => {
     const run = planned(...sources);
     const [claim] = run.poll().assigned;
     const { outputs, summedRows } = summed(run, claim!.job);
-    expect(run.finish(claim!, outputs, {}, summedRows).refusals).toEqual([]);
+    expect(run.finish(claim!, outputs, {}, summedRows).rejections).toEqual([]);
     expect(live(run)).toEqual([[outputs[0]!.id, 5]]);
     expect(run.planTiers(DAY_END_MS)).toEqual({ jobCount: 0, isComplete: true });
     expect(run.planTiers(DAY_END_MS, 6)).toEqual({ jobCount: 1, isComplete: true });
@@ -118,8 +118,8 @@ describe("a tier job", () => {
     const [claim] = run.poll().assigned;
     const { outputs, summedRows } = summed(run, claim!.job);
     const number = run.delete({ matchers: [{ name: "pod", operator: "=", value: "a" }] });
-    const { refusals } = run.finish(claim!, outputs, {}, summedRows);
-    expect(refusals).toEqual([{ claim, reason: expect.stringMatching(/deleted meanwhile/u) }]);
+    const { rejections } = run.finish(claim!, outputs, {}, summedRows);
+    expect(rejections).toEqual([{ claim, reason: expect.stringMatching(/deleted meanwhile/u) }]);
     expect(live(run).map(([, level]) => level)).toEqual([3, 3]);
     const [again] = run.poll().assigned;
     expect(again!.job).toBe(claim!.job);
@@ -133,7 +133,7 @@ describe("a tier job", () => {
     const [claim] = run.poll().assigned;
     expect(jobOf(run, claim!.job).deletionsUpTo).toBe(number);
     const { outputs, summedRows } = summed(run, claim!.job);
-    expect(run.finish(claim!, outputs, { acme: 2 }, summedRows - 2).refusals).toEqual([]);
+    expect(run.finish(claim!, outputs, { acme: 2 }, summedRows - 2).rejections).toEqual([]);
     run.delete(pod);
     run.nowMs += run.settings.rewriteDelayMs;
     const rewrite = run
@@ -150,7 +150,7 @@ describe("a tier job", () => {
         deletionsApplied: jobOf(run, rewrite!.job).deletionsUpTo,
       },
     };
-    expect(run.finish(rewrite!, [rewritten]).refusals).toEqual([]);
+    expect(run.finish(rewrite!, [rewritten]).rejections).toEqual([]);
     expect(live(run)).toEqual([[rewritten.id, 5]]);
   });
 });

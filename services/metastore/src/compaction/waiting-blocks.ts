@@ -27,7 +27,7 @@ export interface PlanView {
   readonly nowMs: number;
   /**
    * Returns whether a block must be compacted on its own because it was part of a job that failed.
-   * The answer must not change while the block is in a queue.
+   * The result must not change while the block is in a queue.
    */
   isSolo(id: string): boolean;
 }

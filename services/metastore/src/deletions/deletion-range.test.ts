@@ -117,7 +117,7 @@ describe("a deletion from a clock that was ahead", () => {
     const run = corrected(segment(-9, { tenant: "other" }), segment(-8, { tenant: "other" }));
     const [claim] = run.poll().assigned;
     run.register(segment(5));
-    expect(run.finish(claim!, []).refusals).toEqual([
+    expect(run.finish(claim!, []).rejections).toEqual([
       { claim, reason: "the worker no longer holds the job" },
     ]);
   });

@@ -77,7 +77,7 @@ export const DELETION_LIMITS = {
  *
  * @returns an error message, or undefined if the request is valid.
  */
-export function requestRefusal(request: DeletionRequest): string | undefined {
+export function requestRejection(request: DeletionRequest): string | undefined {
   const { tenant, matchers, startMs, endMs, requestedBy, reason, requestId } = request;
   if (!isTenant(tenant)) return "tenant is invalid";
   if (!isTime(startMs)) return "start is out of range";
@@ -109,10 +109,10 @@ export function requestRefusal(request: DeletionRequest): string | undefined {
   ].find(({ length, limit }) => length > limit);
   if (tooLong) return `${tooLong.field} is too long: length=${tooLong.length} limit=${tooLong.limit}`;
   if (matchers.some(({ name }) => name === "")) return "a label name is empty";
-  return patternRefusal(request);
+  return patternRejection(request);
 }
 
-function patternRefusal(request: DeletionRequest): string | undefined {
+function patternRejection(request: DeletionRequest): string | undefined {
   try {
     compileDeletion({ ...request, number: 0 });
     return undefined;

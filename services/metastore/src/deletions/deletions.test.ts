@@ -161,11 +161,11 @@ describe("a deletion request", () => {
     expect(run.state.deletions.table.lastNumber).toBe(0);
   });
 
-  it("is refused when the tenant has too many", () => {
+  it("is rejected when the tenant has too many", () => {
     const run = new DeletingState();
     run.delete({ maxInForce: 1 });
     expect(run.request({ maxInForce: 1 })).toEqual({
-      type: "deletion-refused",
+      type: "too-many-deletions",
       reason: "the tenant has too many deletions in force: tenant=acme count=1 limit=1",
     });
     expect(run.request({ maxInForce: 1, tenant: "other" })).toMatchObject({ type: "deletion-requested" });
@@ -207,7 +207,7 @@ describe("blocks with deleted rows", () => {
     expect(job).toMatchObject({ isRewrite: true, deletionsUpTo: number, blocks: [source.id], level });
     expect(run.state.deletions.ofBlocks([source.id], number).map((one) => one.number)).toEqual([number]);
     const fewer = written(source, number, { datasets: [from(0, 10, { profileCount: 2 })] });
-    expect(run.finish(claim!, [fewer], { acme: 1 }).refusals).toEqual([]);
+    expect(run.finish(claim!, [fewer], { acme: 1 }).rejections).toEqual([]);
     expect(run.visible()).toEqual(["shop"]);
     run.nowMs += 10 * run.settings.rewriteDelayMs;
     expect(
@@ -226,7 +226,7 @@ describe("blocks with deleted rows", () => {
       isRewrite: false,
       deletionsUpTo: number,
     });
-    expect(run.finish(claim!, [], { acme: 3 }).refusals).toEqual([]);
+    expect(run.finish(claim!, [], { acme: 3 }).rejections).toEqual([]);
     expect(run.state.index.blockCount).toBe(0);
   });
 
@@ -241,7 +241,7 @@ describe("blocks with deleted rows", () => {
       tenant: "acme",
       datasets: [from(0, 10, { profileCount: 60 })],
     });
-    expect(run.finish(claim!, [output]).refusals).toEqual([]);
+    expect(run.finish(claim!, [output]).rejections).toEqual([]);
     expect(run.visible()).toEqual(["shop-0"]);
     run.nowMs += run.settings.rewriteDelayMs;
     const [again] = run.poll().assigned;
@@ -253,7 +253,7 @@ describe("blocks with deleted rows", () => {
     const source = ofLevel(3, from(0, 10));
     run.register(source);
     const number = run.delete({ endMs: minute(5) });
-    run.state.compaction.notes.set(source.id, { type: "quarantined", reason: "damaged", sinceMs: 0 });
+    run.state.compaction.notes.set(source.id, { type: "quarantined", reason: "corrupt", sinceMs: 0 });
     run.nowMs += run.settings.rewriteDelayMs;
     expect(run.poll().assigned).toEqual([]);
     const deletion = run.state.deletions.table.get(number)!;

@@ -3,7 +3,7 @@ import { compileDeletion } from "@hearth/block/deletions";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import { ELEMENT, type DigestSum, type ElementHash } from "../encoding/state-digest.ts";
 import type { Tombstones } from "../block-index/tombstones.ts";
-import { requestRefusal, type Deletion, type DeletionRequest } from "./deletion.ts";
+import { requestRejection, type Deletion, type DeletionRequest } from "./deletion.ts";
 import { DeletionScopes } from "./deletion-scopes.ts";
 import { DeletionTable } from "./deletion-table.ts";
 import { TouchedBlocks } from "./touched-blocks.ts";
@@ -15,10 +15,10 @@ import { endOfRequest, splitAtRequest, isFutureRange } from "./deletion-range.ts
 export type RequestOutcome =
   | { readonly type: "deletion-requested"; readonly number: number }
   /**
-   * The request was refused because the tenant already has too many deletions. The state is
+   * The request was rejected because the tenant already has too many deletions. The state is
    * unchanged.
    */
-  | { readonly type: "deletion-refused"; readonly reason: string }
+  | { readonly type: "too-many-deletions"; readonly reason: string }
   | { readonly type: "rejected"; readonly reason: string };
 
 type AcceptedRequest = Omit<DeletionRequest, "maxInForce"> &
@@ -55,10 +55,10 @@ export class Deletions {
 
   /** Validates a deletion request and puts the deletion into force. */
   request(request: DeletionRequest, now: Now): RequestOutcome {
-    const reason = requestRefusal(request);
+    const reason = requestRejection(request);
     if (reason !== undefined) return { type: "rejected", reason };
     const { tenant, requestId, maxInForce, restored } = request;
-    // A restored deletion was acknowledged once, so no limit may refuse it now.
+    // A restored deletion was acknowledged once, so no limit may reject it now.
     if (restored) {
       this.#restore(request, restored, now);
       return { type: "deletion-requested", number: restored.number };
@@ -68,7 +68,7 @@ export class Deletions {
     const inForce = this.table.ofTenant(tenant).length;
     if (inForce >= maxInForce) {
       return {
-        type: "deletion-refused",
+        type: "too-many-deletions",
         reason: `the tenant has too many deletions in force: tenant=${tenant} count=${inForce} limit=${maxInForce}`,
       };
     }

@@ -76,7 +76,7 @@ describe("the digest of a state", () => {
       name: "a different label set",
       other: [{ block: { datasets: [dataset({ labelSets: [labelsOf("shop", MEMORY)] })] } }],
     },
-    { name: "a refused block", other: [{ block: { shard: 0 } }] },
+    { name: "a rejected block", other: [{ block: { shard: 0 } }] },
     { name: "a later stamp", other: [{ stampNanos: NANOS + 1n }] },
     { name: "a later registration", other: [{ stampNanos: NANOS + 1_000_000n }] },
   ])("differs for $name", ({ other }) => {

@@ -5,8 +5,12 @@ import { writableBlockFormat, type BlockReader } from "../../src/leader/block-fo
 const FORMATS = { oldest: 3, newest: 4 };
 
 const readerOf =
-  (part: string) =>
-  (blockFormat: number): BlockReader => ({ process: { parts: [part] }, isStopping: false, blockFormat });
+  (component: string) =>
+  (blockFormat: number): BlockReader => ({
+    process: { components: [component] },
+    isStopping: false,
+    blockFormat,
+  });
 const frontend = readerOf("query-frontend");
 const worker = readerOf("compaction-worker");
 

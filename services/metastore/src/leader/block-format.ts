@@ -3,7 +3,7 @@ import type { VersionRange } from "@hearth/errors";
 
 /** The last heartbeat of a compaction worker or a query frontend. */
 export interface BlockReader {
-  readonly process: { readonly parts: readonly string[] };
+  readonly process: { readonly components: readonly string[] };
   readonly isStopping: boolean;
   /** The newest format that the process and its query backends can read. */
   readonly blockFormat: number;
@@ -34,6 +34,6 @@ export function writableBlockFormat(
   const common = Math.min(newest, ...running.map(({ blockFormat }) => blockFormat));
   if (common <= oldest) return oldest;
   // Only query frontends report on the query backends.
-  const hasFrontend = running.some(({ process }) => process.parts.includes("query-frontend"));
+  const hasFrontend = running.some(({ process }) => process.components.includes("query-frontend"));
   return hasFrontend && readers.isComplete ? common : 0;
 }

@@ -31,7 +31,7 @@ describe("healing", () => {
     { name: "releases a block that was missing and can be read", stored: [merged], isReleased: true },
     { name: "leaves a block that is still missing", stored: [], isReleased: false },
     { name: "leaves a block that has come back truncated", stored: [truncated(merged)], isReleased: false },
-    { name: "leaves a damaged block", reason: "a bad crc", stored: [merged], isReleased: false },
+    { name: "leaves a corrupt block", reason: "a bad crc", stored: [merged], isReleased: false },
   ])("$name", async ({ reason = `${OBJECT_MISSING}: not found`, stored, isReleased }) => {
     const run = new DeletingState();
     run.register(merged.meta);

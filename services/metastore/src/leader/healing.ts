@@ -45,9 +45,9 @@ export async function heal(deps: HealingDeps, signal: AbortSignal): Promise<void
   const rollups = compaction.rollups.blocks().flatMap((id) => index.place(id) ?? []);
   for await (const { block, outcome } of readSome(deps, rollups, READS.rollups, signal)) {
     const isLost =
-      outcome.type === "gone" || (outcome.type === "refused" && outcome.refusal.kind === "damaged");
+      outcome.type === "gone" || (outcome.type === "rejected" && outcome.rejection.kind === "corrupt");
     if (!isLost) continue;
-    logger.warn("a rollup is missing or damaged, and will be built again", { block });
+    logger.warn("a rollup is missing or corrupt, and will be built again", { block });
     decisions.push({ type: "drop-block", block, cause: "unwanted" });
   }
   const { wallMs } = deps.state().now;

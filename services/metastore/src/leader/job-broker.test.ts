@@ -221,7 +221,7 @@ describe("a poll for jobs", () => {
     expect(fixture.entryCount).toBe(0);
   });
 
-  it("is refused without a worker", async () => {
+  it("is rejected without a worker", async () => {
     await expect(new Fixture().poll("")).rejects.toThrow("worker must not be empty");
   });
 });

@@ -40,7 +40,7 @@ export interface JobBrokerDeps {
   readonly deletionKeepMs: () => number;
 }
 
-const NOTHING: PollResult = { assigned: [], revoked: [], refusals: [] };
+const NOTHING: PollResult = { assigned: [], revoked: [], rejections: [] };
 const MAX_SILENCE_MS = 60_000;
 const EXPEDITE_MS = 30_000;
 /** The fraction of their usual age limit for which expedited segments wait. */
@@ -90,7 +90,7 @@ export class JobBroker {
       throw new UnavailableError("compaction is paused while the index catches up with the bucket");
     }
     const result = await this.#decide(poll, signal);
-    metrics.refusedReports.inc(result.refusals.length);
+    metrics.rejectedReports.inc(result.rejections.length);
     const response = respond(result);
     if (response.deletions.length === 0 || (await ownership.confirm(signal))) return response;
     // We could not confirm that we still own the bucket, so withhold the removal jobs. They stay
@@ -142,12 +142,12 @@ export class JobBroker {
 }
 
 /**
- * Builds a response that refuses all of a worker's reports and revokes all of its jobs. This makes
+ * Builds a response that rejects all of a worker's reports and revokes all of its jobs. This makes
  * the worker stop removing objects from the bucket.
  */
 function revokeAll({ held, reports }: Poll): PollResult {
   const reason = "the bucket belongs to another metastore";
-  return { ...NOTHING, revoked: held, refusals: reports.map(({ claim }) => ({ claim, reason })) };
+  return { ...NOTHING, revoked: held, rejections: reports.map(({ claim }) => ({ claim, reason })) };
 }
 
 /**
@@ -155,7 +155,7 @@ function revokeAll({ held, reports }: Poll): PollResult {
  * the poll was applied.
  */
 export function pollResponse(
-  { assigned, revoked, refusals }: PollResult,
+  { assigned, revoked, rejections }: PollResult,
   { index, compaction, deletions }: MetastoreState,
   leaseMs: number,
 ): PollJobsResponse {
@@ -196,7 +196,7 @@ export function pollResponse(
     compactions,
     deletions: removals,
     revoked: revoked.map(claimToWire),
-    refusals: refusals.map(({ claim, reason }) => ({ claim: claimToWire(claim), reason })),
+    rejections: rejections.map(({ claim, reason }) => ({ claim: claimToWire(claim), reason })),
     leaseMs: BigInt(leaseMs),
   });
 }

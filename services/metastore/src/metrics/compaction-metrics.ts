@@ -55,7 +55,7 @@ export class CompactionMetrics {
     for (const job of jobs.all()) {
       const status = job.worker === "" ? "unassigned" : "in_progress";
       // A job also counts as set aside during its retries, which would otherwise reset the alert.
-      queuedJobs.inc({ level: levelOf(job), status: job.setback ? "set_aside" : status }, 1);
+      queuedJobs.inc({ level: levelOf(job), status: job.backoff ? "set_aside" : status }, 1);
     }
   }
 

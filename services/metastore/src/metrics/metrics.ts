@@ -26,7 +26,7 @@ export function metastoreMetrics(registry: MetricRegistry) {
     ),
     logStoreWriteSeconds: histogram(
       "metastore_raft_log_store_write_duration_seconds",
-      "Time to write a batch of log entries and its witness to disk.",
+      "Time to write a batch of log entries and the durable index to disk.",
       buckets.raftSeconds,
     ),
     batchEntries: histogram(
@@ -85,9 +85,9 @@ export function metastoreMetrics(registry: MetricRegistry) {
       "Messages that this node could not deliver.",
       ["reason"],
     ),
-    transportRefused: counter(
-      "metastore_raft_transport_refused_requests_total",
-      "Refused requests of other nodes: foreign or invalid.",
+    transportRejected: counter(
+      "metastore_raft_transport_rejected_requests_total",
+      "Rejected requests of other nodes: foreign or invalid.",
       ["reason"],
     ),
     persistSnapshotSeconds: histogram(
@@ -122,11 +122,11 @@ export function metastoreMetrics(registry: MetricRegistry) {
     indexBytes: gauge("metastore_index_size_bytes", "Memory used by the index: its blocks and their names."),
     indexLimitBytes: gauge(
       "metastore_index_limit_bytes",
-      "Size of the index from which new profiles are refused: a third of the memory limit.",
+      "Size of the index from which new profiles are rejected: a third of the memory limit.",
     ),
-    refusedBlocks: counter(
-      "metastore_index_refused_blocks_total",
-      "Blocks refused because of invalid metadata or a missing object.",
+    rejectedBlocks: counter(
+      "metastore_index_rejected_blocks_total",
+      "Blocks rejected because of invalid metadata or a missing object.",
     ),
     tombstones: gauge(
       "metastore_index_tombstones",
@@ -184,7 +184,7 @@ export function metastoreMetrics(registry: MetricRegistry) {
     ),
     quarantinedBlocks: gauge(
       "metastore_compaction_quarantined_blocks",
-      "Blocks excluded from compaction because their objects are missing or damaged. Queries still read them.",
+      "Blocks excluded from compaction because their objects are missing or corrupt. Queries still read them.",
     ),
     storageGrowth: gauge(
       "metastore_storage_daily_growth_bytes",
@@ -247,13 +247,13 @@ export function metastoreMetrics(registry: MetricRegistry) {
       "metastore_bucket_owned",
       "1 if this metastore owns the bucket. 0 if another one does, or it is not known yet: then this one registers, returns and removes nothing.",
     ),
-    refusedReports: counter(
-      "metastore_compaction_refused_reports_total",
-      "Refused reports of compaction workers: the worker had lost the job, or the outputs did not match the sources.",
+    rejectedReports: counter(
+      "metastore_compaction_rejected_reports_total",
+      "Rejected reports of compaction workers: the worker had lost the job, or the outputs did not match the sources.",
     ),
     deadLetters: counter(
       "metastore_dlq_recovery_attempts_total",
-      "Dead letters processed, by outcome: registered, gone (the object no longer exists), given_up (the object had already been given up as an orphan), refused (moved aside for inspection) or error.",
+      "Dead letters processed, by outcome: registered, gone (the object no longer exists), given_up (the object had already been given up as an orphan), rejected (moved aside for inspection) or error.",
       ["status"],
     ),
   });

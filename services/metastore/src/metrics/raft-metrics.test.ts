@@ -37,21 +37,21 @@ describe("metrics of the Raft group", () => {
     expect(await samples("peer_")).toEqual([]);
   });
 
-  it("count traffic between nodes, and dropped and refused messages", async () => {
+  it("count traffic between nodes, and dropped and rejected messages", async () => {
     const { metrics, samples } = start();
     const { transportObserver } = metrics;
     const frame = { node: "b/0", messageCount: 3 };
     transportObserver.onFrame({ ...frame, direction: "sent", sizeBytes: 100 });
     transportObserver.onFrame({ ...frame, direction: "sent", sizeBytes: 50 });
     transportObserver.onDropped({ node: "b/0", reason: "queue-full", messageCount: 4 });
-    transportObserver.onRefused({ reason: "foreign", error: new ForeignError("not ours") });
+    transportObserver.onRejected({ reason: "foreign", error: new ForeignError("not ours") });
     expect(await samples("transport_")).toEqual([
       'transport_frames_total{direction="sent"} 2',
       'transport_frames_total{direction="received"} 0',
       'transport_bytes_total{direction="sent"} 150',
       'transport_bytes_total{direction="received"} 0',
       'transport_dropped_messages_total{reason="queue-full"} 4',
-      'transport_refused_requests_total{reason="foreign"} 1',
+      'transport_rejected_requests_total{reason="foreign"} 1',
     ]);
     expect(await samples("transport_frames")).toContain('transport_frames_total{direction="sent"} 2');
   });

@@ -42,7 +42,7 @@ export class RaftMetrics {
         traffic[direction].sizeBytes += sizeBytes;
       },
       onDropped: ({ reason, messageCount }) => metrics.transportDropped.inc({ reason }, messageCount),
-      onRefused: ({ reason }) => metrics.transportRefused.inc({ reason }),
+      onRejected: ({ reason }) => metrics.transportRejected.inc({ reason }),
     };
   }
 

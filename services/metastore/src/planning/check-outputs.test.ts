@@ -5,7 +5,7 @@ import { JobCompactedSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { mergedBlocks } from "../../test/support/merged-blocks.ts";
-import { outputsRefusal } from "../../src/planning/check-outputs.ts";
+import { outputsRejection } from "../../src/planning/check-outputs.ts";
 
 const random = seededRandom(1);
 const idAt = (second: number): string => ulidAt(START_MS + second * 1_000, random);
@@ -21,45 +21,45 @@ const plain = {
   deletingTenants: new Set<string>(),
 };
 
-function reportOf(dropped: { repeatedRows: number; deletedRows: typeof NONE_DELETED; summedRows: number }) {
+function reportOf(dropped: { duplicateRows: number; deletedRows: typeof NONE_DELETED; summedRows: number }) {
   return create(JobCompactedSchema, {
-    repeatedRows: BigInt(dropped.repeatedRows),
+    duplicateRows: BigInt(dropped.duplicateRows),
     deletedRows: Array.from(dropped.deletedRows, ([tenant, rows]) => ({ tenant, rows: BigInt(rows) })),
     summedRows: BigInt(dropped.summedRows),
   });
 }
 
-function refusal(outputs: readonly BlockMeta[], repeatedRows = 0): string | undefined {
-  return outputsRefusal(
+function rejection(outputs: readonly BlockMeta[], duplicateRows = 0): string | undefined {
+  return outputsRejection(
     sources,
     outputs,
-    reportOf({ repeatedRows, deletedRows: NONE_DELETED, summedRows: 0 }),
+    reportOf({ duplicateRows, deletedRows: NONE_DELETED, summedRows: 0 }),
     plain,
   );
 }
 
 describe("the outputs of a job", () => {
   it("replace its sources if they hold all rows", () => {
-    expect(refusal(merged)).toBeUndefined();
+    expect(rejection(merged)).toBeUndefined();
   });
 
-  it("may lack repeated rows", () => {
+  it("may lack duplicate rows", () => {
     const fewer = { ...ofAcme, datasets: [{ ...ofAcme.datasets[0]!, profileCount: 4 }] };
-    expect(refusal([fewer, ofUmbrella], 2)).toBeUndefined();
+    expect(rejection([fewer, ofUmbrella], 2)).toBeUndefined();
   });
 
   it.each<[string, readonly BlockMeta[], number, RegExp]>([
     ["nothing", [], 0, /no output for the tenant acme/u],
     ["a missing tenant", [ofAcme], 0, /no output for the tenant umbrella/u],
     ["two outputs for one tenant", [ofAcme, ofAcme, ofUmbrella], 0, /more than one output/u],
-    ["missing rows", [{ ...ofAcme, datasets: [acme] }, ofUmbrella], 0, /before=11 after=8 repeated=0/u],
+    ["missing rows", [{ ...ofAcme, datasets: [acme] }, ofUmbrella], 0, /before=11 after=8 duplicate=0/u],
     [
       "more rows than the sources",
       [{ ...ofAcme, datasets: [acme, acme, acme] }, ofUmbrella],
       0,
       /has more rows/u,
     ],
-    ["more repeated rows than are missing", merged, 1, /rows are missing/u],
+    ["more duplicate rows than are missing", merged, 1, /rows are missing/u],
     ["another level", [{ ...ofAcme, level: 2 }, ofUmbrella], 0, /has the level 2/u],
     ["another shard", [{ ...ofAcme, shard: 9 }, ofUmbrella], 0, /is of the shard 9/u],
     [
@@ -75,13 +75,13 @@ describe("the outputs of a job", () => {
       /times that no source has/u,
     ],
     ["the id of a source", [{ ...ofAcme, id: sources[0]!.id }, ofUmbrella], 0, /is a source/u],
-  ])("are refused: %s", (_, outputs, repeatedRows, reason) => {
-    expect(refusal(outputs, repeatedRows)).toMatch(reason);
+  ])("are rejected: %s", (_, outputs, duplicateRows, reason) => {
+    expect(rejection(outputs, duplicateRows)).toMatch(reason);
   });
 
-  it("are refused: a tenant that is not in the sources", () => {
+  it("are rejected: a tenant that is not in the sources", () => {
     const foreign = { ...ofAcme, id: idAt(9), tenant: "globex", datasets: [dataset({ tenant: "globex" })] };
-    expect(refusal([...merged, foreign])).toMatch(/no source has/u);
+    expect(rejection([...merged, foreign])).toMatch(/no source has/u);
   });
 });
 
@@ -99,12 +99,12 @@ describe("the outputs of a job that applies deletions", () => {
 
   it.each<[string, readonly BlockMeta[], number, [string, number][]]>([
     ["lack deleted rows", [withRows(ofAcme, 4), applied(ofUmbrella)], 0, [["acme", 2]]],
-    ["lack deleted and repeated rows", [withRows(ofAcme, 3), applied(ofUmbrella)], 1, [["acme", 2]]],
+    ["lack deleted and duplicate rows", [withRows(ofAcme, 3), applied(ofUmbrella)], 1, [["acme", 2]]],
     ["lack a tenant whose data was all deleted", [applied(ofUmbrella)], 0, [["acme", 6]]],
     ["lack nothing", [applied(ofAcme), applied(ofUmbrella)], 0, []],
-  ])("may %s", (_, outputs, repeatedRows, deleted) => {
-    const dropped = reportOf({ repeatedRows, deletedRows: new Map(deleted), summedRows: 0 });
-    expect(outputsRefusal(sources, outputs, dropped, terms)).toBeUndefined();
+  ])("may %s", (_, outputs, duplicateRows, deleted) => {
+    const dropped = reportOf({ duplicateRows, deletedRows: new Map(deleted), summedRows: 0 });
+    expect(outputsRejection(sources, outputs, dropped, terms)).toBeUndefined();
   });
 
   it.each<[string, readonly BlockMeta[], number, [string, number][], RegExp]>([
@@ -146,18 +146,18 @@ describe("the outputs of a job that applies deletions", () => {
       /applied=8 job=7/u,
     ],
     ["no deletions applied", [ofAcme, applied(ofUmbrella)], 0, [], /applied=0 job=7/u],
-  ])("are refused: %s", (_, outputs, repeatedRows, deleted, reason) => {
-    const dropped = reportOf({ repeatedRows, deletedRows: new Map(deleted), summedRows: 0 });
-    expect(outputsRefusal(sources, outputs, dropped, terms)).toMatch(reason);
+  ])("are rejected: %s", (_, outputs, duplicateRows, deleted, reason) => {
+    const dropped = reportOf({ duplicateRows, deletedRows: new Map(deleted), summedRows: 0 });
+    expect(outputsRejection(sources, outputs, dropped, terms)).toMatch(reason);
   });
 
   it("keep the level of the source in a rewrite", () => {
     const own = [block(idAt(0), { level: 2, tenant: "acme", datasets: [acme] })];
     const rewrite = { ...terms, job: { isRewrite: true, deletionsUpTo: 7, outputLevel: 0 } };
     const output = { ...applied(own[0]!), id: idAt(5), datasets: [{ ...acme, profileCount: 2 }] };
-    const dropped = reportOf({ repeatedRows: 0, deletedRows: new Map([["acme", 1]]), summedRows: 0 });
-    expect(outputsRefusal(own, [output], dropped, rewrite)).toBeUndefined();
-    expect(outputsRefusal(own, [{ ...output, level: 3 }], dropped, rewrite)).toMatch(/has the level 3/u);
+    const dropped = reportOf({ duplicateRows: 0, deletedRows: new Map([["acme", 1]]), summedRows: 0 });
+    expect(outputsRejection(own, [output], dropped, rewrite)).toBeUndefined();
+    expect(outputsRejection(own, [{ ...output, level: 3 }], dropped, rewrite)).toMatch(/has the level 3/u);
   });
 });
 
@@ -170,28 +170,28 @@ describe("the outputs of a tier job", () => {
 
   it.each<[string, readonly BlockMeta[], number, number, number, RegExp | undefined]>([
     ["are accepted with summed rows", [output], 5, 1, 5, undefined],
-    ["are refused if they skip a level", [{ ...output, level: 6 }], 6, 0, 5, /has the level 6/u],
-    ["are refused if rows are unaccounted for", [output], 5, 0, 5, /summed=5/u],
-    ["are refused if summed rows left no output", [], 8, 0, 5, /no output|into none/u],
-    ["are refused if they were summed without a request", [{ ...output, level: 4 }], 6, 0, 0, /into none/u],
+    ["are rejected if they skip a level", [{ ...output, level: 6 }], 6, 0, 5, /has the level 6/u],
+    ["are rejected if rows are unaccounted for", [output], 5, 0, 5, /summed=5/u],
+    ["are rejected if summed rows left no output", [], 8, 0, 5, /no output|into none/u],
+    ["are rejected if they were summed without a request", [{ ...output, level: 4 }], 6, 0, 0, /into none/u],
     [
-      "are refused if they were summed, but should only be gathered",
+      "are rejected if they were summed, but should only be gathered",
       [{ ...output, level: 4 }],
       6,
       0,
       4,
       /into none/u,
     ],
-  ])("%s", (_, outputs, summedRows, repeatedRows, outputLevel, reason) => {
-    const dropped = reportOf({ repeatedRows, deletedRows: NONE_DELETED, summedRows });
+  ])("%s", (_, outputs, summedRows, duplicateRows, outputLevel, reason) => {
+    const dropped = reportOf({ duplicateRows, deletedRows: NONE_DELETED, summedRows });
     const terms = { job: { ...job, outputLevel }, deletingTenants: new Set<string>() };
-    const found = outputsRefusal(own, outputs, dropped, terms);
+    const found = outputsRejection(own, outputs, dropped, terms);
     expect(found ?? "").toMatch(reason ?? /^$/u);
   });
 
-  it("are refused if the rows left after deletions were summed into nothing", () => {
-    const dropped = reportOf({ repeatedRows: 0, deletedRows: new Map([["acme", 3]]), summedRows: 5 });
+  it("are rejected if the rows left after deletions were summed into nothing", () => {
+    const dropped = reportOf({ duplicateRows: 0, deletedRows: new Map([["acme", 3]]), summedRows: 5 });
     const terms = { job, deletingTenants: new Set(["acme"]) };
-    expect(outputsRefusal(own, [], dropped, terms)).toMatch(/into none/u);
+    expect(outputsRejection(own, [], dropped, terms)).toMatch(/into none/u);
   });
 });

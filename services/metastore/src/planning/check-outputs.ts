@@ -27,9 +27,9 @@ export interface OutputTerms {
  * dropped as a duplicate, deleted, or summed into another row by a tier job. The caller must
  * already have validated each output block.
  *
- * @returns the reason for refusing the outputs, or undefined if they are acceptable.
+ * @returns the reason for rejecting the outputs, or undefined if they are acceptable.
  */
-export function outputsRefusal(
+export function outputsRejection(
   sources: readonly CheckedRows[],
   outputs: readonly BlockMeta[],
   report: Omit<JobCompacted, "outputs">,
@@ -37,7 +37,7 @@ export function outputsRefusal(
 ): string | undefined {
   const [first] = sources;
   if (!first) return "the job has no sources";
-  const [repeatedRows, summedRows] = [Number(report.repeatedRows), Number(report.summedRows)];
+  const [duplicateRows, summedRows] = [Number(report.duplicateRows), Number(report.summedRows)];
   const deletedRows = new Map(report.deletedRows.map(({ tenant, rows }) => [tenant, Number(rows)]));
   const rowsIn = rowsByTenant(sources);
   const rowsOut = rowsByTenant(outputs);
@@ -70,14 +70,14 @@ export function outputsRefusal(
   const resolutionMs = tierOfLevel(job.outputLevel)?.resolutionMs ?? 0;
   if (summedRows > 0 && (resolutionMs === 0 || after === 0))
     return `rows are summed into none: summed=${summedRows}`;
-  if (before !== after + repeatedRows + deleted + summedRows) {
-    return `rows are missing: before=${before} after=${after} repeated=${repeatedRows} deleted=${deleted} summed=${summedRows}`;
+  if (before !== after + duplicateRows + deleted + summedRows) {
+    return `rows are missing: before=${before} after=${after} duplicate=${duplicateRows} deleted=${deleted} summed=${summedRows}`;
   }
   return undefined;
 }
 
-/** Like {@link outputsRefusal}, for a rollup. A period without profiles has no output. */
-export function rollupRefusal(
+/** Like {@link outputsRejection}, for a rollup. A period without profiles has no output. */
+export function rollupRejection(
   { tenant, period }: CompactionJob,
   outputs: readonly BlockMeta[],
 ): string | undefined {

@@ -51,14 +51,14 @@ const MAX_SPAN_DAYS = 100;
 export function* planRollups(state: MetastoreState, plan: RollupPlan): Stepwise<Decision[]> {
   const jobs = [...state.compaction.jobs.all()];
   const decisions: Decision[] = [];
-  const room = plan.minBytes === 0 ? 0 : ROLLUP_LIMITS.jobs - jobs.filter(isRollupJob).length;
+  const freeSlots = plan.minBytes === 0 ? 0 : ROLLUP_LIMITS.jobs - jobs.filter(isRollupJob).length;
   const stack: Candidate[] = [];
-  for (const tenant of room > 0 ? state.index.tenants() : [])
+  for (const tenant of freeSlots > 0 ? state.index.tenants() : [])
     stack.push(...(yield* openDays(state, tenant, plan)));
   stack.sort((a, b) => a.period.startMs - b.period.startMs);
-  for (let next = stack.pop(); next && decisions.length < room; next = stack.pop()) {
+  for (let next = stack.pop(); next && decisions.length < freeSlots; next = stack.pop()) {
     yield;
-    const verdict = judge(state, next, plan);
+    const verdict = evaluate(state, next, plan);
     if (verdict === "divide") stack.push(...partsOf(next));
     else decisions.push(...verdict);
   }
@@ -131,8 +131,8 @@ function spreadBytes(
   }
 }
 
-/** Decides on a period, or has the shorter periods in it judged instead. */
-function judge(state: MetastoreState, candidate: Candidate, plan: RollupPlan): Decision[] | "divide" {
+/** Decides on a period, or has the shorter periods in it evaluated instead. */
+function evaluate(state: MetastoreState, candidate: Candidate, plan: RollupPlan): Decision[] | "divide" {
   const { index, compaction } = state;
   const { tenant, period } = candidate;
   if (bytesOf(candidate) < plan.minBytes) return [];

@@ -73,11 +73,11 @@ export function dueTierJobs(
   view: TierView,
   plan: TierPlan,
 ): { readonly due: readonly DueTierJob[]; readonly isComplete: boolean } {
-  const room = roomFor(view.jobs, plan);
+  const freeSlots = freeJobSlots(view.jobs, plan);
   const due: DueTierJob[] = [];
   for (const group of dueGroups(view, plan)) {
     for (const job of jobsOf(group, view, plan)) {
-      if (due.length >= room) return { due, isComplete: false };
+      if (due.length >= freeSlots) return { due, isComplete: false };
       due.push(job);
     }
   }
@@ -85,8 +85,8 @@ export function dueTierJobs(
 }
 
 /** Returns how many more tier jobs there may be. Jobs that were set aside don't count. */
-function roomFor(jobs: JobTable, { maxJobs }: TierPlan): number {
-  return maxJobs - Array.from(jobs.all()).filter((job) => isTierJob(job) && !job.setback).length;
+function freeJobSlots(jobs: JobTable, { maxJobs }: TierPlan): number {
+  return maxJobs - Array.from(jobs.all()).filter((job) => isTierJob(job) && !job.backoff).length;
 }
 
 function dueGroups(view: TierView, { cutoffs, gather }: TierPlan): DueGroup[] {

@@ -61,7 +61,7 @@ export function planReleases(notes: BlockNotes, ids: readonly string[]): Decisio
 
 /** Takes a job back from its worker, so that any worker can get it again. */
 export function releaseJob(job: Job): Decision {
-  return { type: "release-job", claim: claimOf(job), failures: job.failures, setback: job.setback };
+  return { type: "release-job", claim: claimOf(job), failures: job.failures, backoff: job.backoff };
 }
 
 /** Replaces a job with one job for each of the given lists of its blocks. */
@@ -70,7 +70,7 @@ export function splitJob(job: Job, parts: readonly Pick<NewJob, "blocks" | "leas
   const outputLevel = job.type === "removal" ? 0 : job.outputLevel;
   return [
     { type: "cancel-job", claim: claimOf(job) },
-    ...parts.map((part): Decision => ({ type: "add-job", work, outputLevel, setback: job.setback, ...part })),
+    ...parts.map((part): Decision => ({ type: "add-job", work, outputLevel, backoff: job.backoff, ...part })),
   ];
 }
 
@@ -81,17 +81,17 @@ export function splitJob(job: Job, parts: readonly Pick<NewJob, "blocks" | "leas
  * splits nothing, because its cause may pass quickly.
  */
 export function setAside(job: Job, { failureClass, reason, faults }: JobFailed, { logMs }: Now): Decision[] {
-  const count = job.setback?.count ?? 0;
+  const count = job.backoff?.count ?? 0;
   const isTooLarge = failureClass === FailureClass.TOO_LARGE;
   const parts = Map.groupBy(job.blocks, (id, i) =>
     isTooLarge ? i < job.blocks.length / 2 : faults.some(({ block }) => block === id),
   );
   if (count > 0 && parts.size > 1) {
     const lists = Array.from(parts.values(), (blocks) => ({ blocks }));
-    return splitJob({ ...job, setback: { count, untilMs: logMs, reason } }, lists);
+    return splitJob({ ...job, backoff: { count, untilMs: logMs, reason } }, lists);
   }
   const untilMs = logMs + backoffMs(isTooLarge ? PAUSES.too_large : PAUSES.transient, count);
-  return [releaseJob({ ...job, setback: { count: count + 1, untilMs, reason } })];
+  return [releaseJob({ ...job, backoff: { count: count + 1, untilMs, reason } })];
 }
 
 /**

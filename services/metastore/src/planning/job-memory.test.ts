@@ -62,7 +62,7 @@ describe("a job", () => {
     {
       name: "many values of few stacks",
       fields: () => ({ stacktraceCount: 20_000, sampleCount: 1e10 }),
-      // The finest copy takes at most 24 MiB, however many values there are.
+      // The finest subsample takes at most 24 MiB, however many values there are.
       jobMib: 80,
       want: 4,
     },

@@ -9,7 +9,7 @@ import { dueRemovals } from "./removals.ts";
 import { dueRewrites } from "./rewrites.ts";
 import { splitJob } from "./failed-jobs.ts";
 
-/** Bounds the number of jobs while the bucket refuses all removals. */
+/** Bounds the number of jobs while the bucket rejects all removals. */
 const MAX_SET_ASIDE_REMOVALS = 100;
 /**
  * Rollups and jobs that were set aside go first once `lastNumber` has grown by this much. A job
@@ -55,12 +55,12 @@ export class JobScheduler {
     const { jobs, lastNumber, rollups } = this.#state.compaction;
     const all = [...jobs.all()];
     this.#hasRollup = all.some((job) => isRollupJob(job) && job.worker === this.#poll.worker);
-    const waiting = all.filter((job) => job.worker === "" && !job.setback);
+    const waiting = all.filter((job) => job.worker === "" && !job.backoff);
     // The longest overdue comes first, so that jobs that keep failing take turns.
     const overdue = all
-      .filter(({ worker, setback }) => worker === "" && setback && setback.untilMs <= this.#now.logMs)
-      .sort((a, b) => a.setback!.untilMs - b.setback!.untilMs);
-    const hadTurn = all.some(({ setback, token }) => setback && lastNumber - token < NUMBERS_PER_TURN);
+      .filter(({ worker, backoff }) => worker === "" && backoff && backoff.untilMs <= this.#now.logMs)
+      .sort((a, b) => a.backoff!.untilMs - b.backoff!.untilMs);
+    const hadTurn = all.some(({ backoff, token }) => backoff && lastNumber - token < NUMBERS_PER_TURN);
     const periods = waiting.filter(isRollupJob).sort((a, b) => b.period.endMs - a.period.endMs);
     const merged = new Set<string>();
     if (!hadTurn) yield* this.#existing(overdue.splice(0, 1));
@@ -122,7 +122,7 @@ export class JobScheduler {
   }
 
   *#removal(jobs: readonly Job[]): Generator<Decision[]> {
-    if (jobs.filter((job) => job.type === "removal" && job.setback).length >= MAX_SET_ASIDE_REMOVALS) return;
+    if (jobs.filter((job) => job.type === "removal" && job.backoff).length >= MAX_SET_ASIDE_REMOVALS) return;
     const { removalBatch, tombstoneDelayMs } = this.#poll.settings;
     const blocks = dueRemovals(this.#state, removalBatch, this.#now.logMs - tombstoneDelayMs);
     if (blocks.length > 0) yield this.#newJob("removal", blocks);

@@ -23,7 +23,7 @@ import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Now } from "../block-index/now.ts";
 import { planFailedRemoval, planRepair } from "./removals.ts";
 import { coveredBlocks } from "./rewrites.ts";
-import { outputsRefusal, rollupRefusal } from "./check-outputs.ts";
+import { outputsRejection, rollupRejection } from "./check-outputs.ts";
 import { planFailure, releaseJob, withLoggedReasons } from "./failed-jobs.ts";
 import { isFutureRange } from "../deletions/deletion-range.ts";
 
@@ -31,17 +31,17 @@ export const DISCARDED = "an output has been discarded: the job must be repeated
 
 export interface ReportPlan {
   readonly decisions: readonly Decision[];
-  readonly refusals: PollResult["refusals"];
+  readonly rejections: PollResult["rejections"];
 }
 
 interface Verdict {
   readonly decisions: readonly Decision[];
-  readonly refusal?: string;
+  readonly rejection?: string;
 }
 
 /** Decides on a worker's reports, on all leases, and on the next steps of deletions. */
 export function planReports(state: MetastoreState, poll: Poll, now: Now): ReportPlan {
-  const verdicts = poll.reports.map((report) => ({ ...report, ...judgeReport(state, poll, report, now) }));
+  const verdicts = poll.reports.map((report) => ({ ...report, ...evaluateReport(state, poll, report, now) }));
   const reported = verdicts.flatMap(({ decisions }) => decisions);
   const faulty = poll.reports.flatMap(({ outcome }) =>
     outcome.case === "failed" ? outcome.value.faults : [],
@@ -56,8 +56,8 @@ export function planReports(state: MetastoreState, poll: Poll, now: Now): Report
       ...planDeletions(state, poll.settings, now),
       ...planRepair(state, quarantined),
     ],
-    refusals: verdicts.flatMap(({ claim, refusal }) =>
-      refusal === undefined ? [] : [{ claim, reason: refusal }],
+    rejections: verdicts.flatMap(({ claim, rejection }) =>
+      rejection === undefined ? [] : [{ claim, reason: rejection }],
     ),
   };
 }
@@ -82,13 +82,13 @@ export function pollResult(
   return {
     assigned: own.filter(({ number }) => !named.has(number)).map(claimOf),
     revoked: poll.held.filter((claim) => !heldJob(state, claim, poll.worker)),
-    refusals: [...plan.refusals, ...overtaken],
+    rejections: [...plan.rejections, ...overtaken],
   };
 }
 
-function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobReport, now: Now): Verdict {
+function evaluateReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobReport, now: Now): Verdict {
   const job = heldJob(state, claim, poll.worker);
-  if (!job) return isRepeated(state, outcome) ? { decisions: [] } : { decisions: [], refusal: JOB_LOST };
+  if (!job) return isRetry(state, outcome) ? { decisions: [] } : { decisions: [], rejection: JOB_LOST };
   switch (outcome.case) {
     case "returned":
       return { decisions: [releaseJob(job)] };
@@ -101,19 +101,19 @@ function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobR
       return { decisions: planFailure(job, failure, poll.settings, now) };
     }
     case "deleted":
-      if (job.type !== "removal") return { decisions: [], refusal: "the job does not remove objects" };
+      if (job.type !== "removal") return { decisions: [], rejection: "the job does not remove objects" };
       return { decisions: [{ type: "complete-job", claim, outputs: [] }] };
     case "compacted": {
-      if (job.type !== "compaction") return { decisions: [], refusal: "the job does not compact blocks" };
+      if (job.type !== "compaction") return { decisions: [], rejection: "the job does not compact blocks" };
       // A rebuild may have found an output before the report came, which is no fault of the
       // sources.
       const { tombstones } = state.compaction;
       if (outcome.value.outputs.some(({ id }) => tombstones.has(id)))
-        return { decisions: [releaseJob(job)], refusal: DISCARDED };
+        return { decisions: [releaseJob(job)], rejection: DISCARDED };
       const outputs = checkedOutputs(state, job, outcome.value);
       if (typeof outputs !== "string") return { decisions: [{ type: "complete-job", claim, outputs }] };
       const failure = create(JobFailedSchema, { failureClass: FailureClass.BAD_INPUT, reason: outputs });
-      return { decisions: planFailure(job, failure, poll.settings, now), refusal: outputs };
+      return { decisions: planFailure(job, failure, poll.settings, now), rejection: outputs };
     }
     default:
       return assertNever(outcome);
@@ -121,14 +121,14 @@ function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobR
 }
 
 /** If the outputs were registered, the worker resends its report because our response was lost. */
-function isRepeated({ compaction }: MetastoreState, outcome: JobOutcome): boolean {
+function isRetry({ compaction }: MetastoreState, outcome: JobOutcome): boolean {
   const wasRegistered = (id: string): boolean =>
     compaction.isKnown(id) && compaction.tombstones.get(id)?.cause !== "orphan";
   const outputs = outcome.case === "compacted" ? outcome.value.outputs : [];
   return outputs.length > 0 && outputs.every(({ id }) => wasRegistered(id));
 }
 
-/** Returns the outputs of a job, or the reason for refusing them. */
+/** Returns the outputs of a job, or the reason for rejecting them. */
 function checkedOutputs(
   { index, compaction, deletions }: MetastoreState,
   job: CompactionJob,
@@ -136,16 +136,16 @@ function checkedOutputs(
 ): BlockMeta[] | string {
   const valid: BlockMeta[] = [];
   for (const output of report.outputs.map(checkWireBlock)) {
-    if (output.type === "refused") return `output ${output.id}: ${output.reason}`;
+    if (output.type === "rejected") return `output ${output.id}: ${output.reason}`;
     valid.push(output.block);
   }
   if (valid.some(({ id }) => compaction.isKnown(id))) return "an output is known already";
   const sources = job.blocks.flatMap((id) => index.summary(id) ?? []);
-  if (job.period) return rollupRefusal(job, valid) ?? valid;
+  if (job.period) return rollupRejection(job, valid) ?? valid;
   const deletingTenants = new Set(
     deletions.ofBlocks(job.blocks, job.deletionsUpTo).map(({ tenant }) => tenant),
   );
-  return outputsRefusal(sources, valid, report, { job, deletingTenants }) ?? valid;
+  return outputsRejection(sources, valid, report, { job, deletingTenants }) ?? valid;
 }
 
 /** Renews the leases that the worker has named, and ends those of any worker that have run out. */
@@ -159,8 +159,8 @@ function* planLeases(state: MetastoreState, poll: Poll, { logMs }: Now): Generat
       yield { type: "lease-job", claim: claimOf(job), lease: { worker, endsMs: logMs + settings.leaseMs } };
     } else if (job.leaseEndsMs < logMs) {
       // The job may run again at once, but comes last, in case it is what kills its workers.
-      const setback = { count: job.setback?.count ?? 0, untilMs: logMs, reason: "its lease has expired" };
-      yield releaseJob({ ...job, setback });
+      const backoff = { count: job.backoff?.count ?? 0, untilMs: logMs, reason: "its lease has expired" };
+      yield releaseJob({ ...job, backoff });
     }
   }
 }

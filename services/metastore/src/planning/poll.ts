@@ -32,8 +32,8 @@ export interface PollResult {
   readonly assigned: readonly JobClaim[];
   /** The jobs that the worker listed in its poll even though it no longer holds their leases. */
   readonly revoked: readonly JobClaim[];
-  /** The job reports that were refused, each with the reason. */
-  readonly refusals: readonly { readonly claim: JobClaim; readonly reason: string }[];
+  /** The job reports that were rejected, each with the reason. */
+  readonly rejections: readonly { readonly claim: JobClaim; readonly reason: string }[];
 }
 
 /**
@@ -45,7 +45,7 @@ export function validatePoll(request: PollJobsRequest, settings: CompactionSetti
     throw new InvalidArgumentError(`worker must not be empty, or longer than ${MAX_NAME_LENGTH} characters`);
   const reports = request.reports.map(({ claim, outcome }) => {
     if (outcome.case === undefined) throw new InvalidArgumentError("a report has no outcome");
-    // If the plan refused these outputs, it would count a failure against their sources.
+    // If the plan rejected these outputs, it would count a failure against their sources.
     if (outcome.case === "compacted") outcome.value.outputs.forEach(expectKnownFormat);
     return { claim: claimFromWire(claim), outcome };
   });

@@ -32,8 +32,8 @@ class Run extends DeletingState {
     );
     const level = job.isRewrite ? job.level : job.outputLevel || job.level + 1;
     const origin = { ...merged!.origin!, deletionsApplied: job.deletionsUpTo };
-    const [refusal] = this.finish(claim, [{ ...merged!, level, origin }]).refusals;
-    if (refusal) throw new Error(refusal.reason);
+    const [rejection] = this.finish(claim, [{ ...merged!, level, origin }]).rejections;
+    if (rejection) throw new Error(rejection.reason);
   }
 
   get levels(): number[] {
@@ -163,7 +163,7 @@ it("gives failed jobs a small share of a worker that always has other work", () 
     run.nowMs += MINUTE_MS;
     run.add(4, 2, { tenant: "globex" });
     const claim = run.next()!;
-    if (run.state.compaction.jobs.get(claim.job)!.setback) {
+    if (run.state.compaction.jobs.get(claim.job)!.backoff) {
       retried.push(claim.job);
       run.fail(claim, FailureClass.TRANSIENT);
     } else run.complete(claim);

@@ -126,14 +126,14 @@ function levelToWire({
 }
 
 function jobToWire(job: Job): MessageInitShape<typeof JobStatusSchema> {
-  const { number, token, worker, leaseEndsMs, failures, setback, blocks } = job;
+  const { number, token, worker, leaseEndsMs, failures, backoff, blocks } = job;
   const common = {
     claim: { job: BigInt(number), token: BigInt(token) },
     worker,
     leaseEndsMs: BigInt(leaseEndsMs),
-    failures: failures + (setback?.count ?? 0),
-    setAsideReason: setback?.reason ?? "",
-    setAsideUntilMs: BigInt(setback?.untilMs ?? 0),
+    failures: failures + (backoff?.count ?? 0),
+    setAsideReason: backoff?.reason ?? "",
+    setAsideUntilMs: BigInt(backoff?.untilMs ?? 0),
     blockCount: blocks.length,
   };
   if (job.type === "removal") return { ...common, isDeletion: true };

@@ -79,13 +79,13 @@ async function addBlocks(
   if (request.packedBlocks.length === 0) throw new InvalidArgumentError("packed_blocks must not be empty");
   const problem = ownership.lossProblem ?? fullProblem();
   // If `lossProblem` is set, anything written to the bucket right now would be lost, for example
-  // because the disk is not mounted. We refuse each block rather than failing the whole call. If
+  // because the disk is not mounted. We reject each block rather than failing the whole call. If
   // the call failed, the segment writer would store a dead letter in the same bucket and report
   // success to the client.
-  const refusals = problem
+  const rejections = problem
     ? request.packedBlocks.map((packed) => ({ block: packedBlockId(packed), reason: problem }))
     : await registry.register(request, signal);
-  return create(AddBlocksResponseSchema, { refusals: [...refusals] });
+  return create(AddBlocksResponseSchema, { rejections: [...rejections] });
 }
 
 async function getBlocks(

@@ -12,7 +12,7 @@ import {
   type LabelSet,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { type Stepwise, OwnerSemaphore, allowance, type Clock, TimeSlicer } from "@hearth/runtime";
+import { type Stepwise, OwnerSemaphore, scaledLimit, type Clock, TimeSlicer } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import {
   type LabelPredicate,
@@ -53,7 +53,7 @@ export function metadataQueryService(deps: {
   newBlocksWait: () => boolean;
   segmentReads: Pick<SegmentReads, "note">;
 }): ServiceRegistration {
-  const wire = new WireBlocks(allowance(CACHE_BYTES));
+  const wire = new WireBlocks(scaledLimit(CACHE_BYTES));
   const turns = new TenantTurns();
   const large = new OwnerSemaphore({ perOwner: 1, total: 2 });
   return implement(MetadataQueryService, {
@@ -134,7 +134,7 @@ function decodeQuery(request: WireQuery): MetadataQuery {
     startMs: Number(request.startTimeMs),
     endMs: Number(request.endTimeMs) + 1,
     predicates: createMatchers(request.matchers.map(conditionFromWire), MatchingLimit.mainThread).map(
-      rememberingAnswers,
+      memoized,
     ),
   };
 }
@@ -143,16 +143,16 @@ function decodeQuery(request: WireQuery): MetadataQuery {
  * Memoizes a predicate. Most label values occur in every partition, so they would otherwise be
  * matched many times.
  */
-function rememberingAnswers(predicate: LabelPredicate): LabelPredicate {
-  const answers = new Map<string, boolean>();
+function memoized(predicate: LabelPredicate): LabelPredicate {
+  const results = new Map<string, boolean>();
   return {
     ...predicate,
     matches(value) {
-      const known = answers.get(value);
+      const known = results.get(value);
       if (known !== undefined) return known;
-      const answer = predicate.matches(value);
-      answers.set(value, answer);
-      return answer;
+      const result = predicate.matches(value);
+      results.set(value, result);
+      return result;
     },
   };
 }

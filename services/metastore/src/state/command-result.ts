@@ -5,7 +5,7 @@ import type { DecisionsRecorded } from "../compaction/decision.ts";
 
 /** The result of applying a command. It is the same on every node. */
 export type CommandResult =
-  | { readonly type: "blocks-added"; readonly refusals: readonly BlockRefusal[] }
+  | { readonly type: "blocks-added"; readonly rejections: readonly BlockRejection[] }
   | ({ readonly type: "decisions-recorded" } & DecisionsRecorded)
   | ({ readonly type: "orphans-noted" } & OrphansNoted)
   /** A claim on the bucket was processed. `claim` is the ownership claim that is now in force. */
@@ -19,9 +19,9 @@ export type CommandResult =
    */
   | { readonly type: "unsupported"; readonly version: number };
 
-export interface BlockRefusal {
+export interface BlockRejection {
   /**
-   * The ID of the refused block, exactly as it was submitted. It is not necessarily a valid block
+   * The ID of the rejected block, exactly as it was submitted. It is not necessarily a valid block
    * ID.
    */
   readonly block: string;

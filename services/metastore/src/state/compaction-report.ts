@@ -118,10 +118,10 @@ export function compactionReport(state: MetastoreState, settings: ReportSettings
   return {
     logTimeMs: now.wallMs,
     levels: levelReports(state, settings.plan),
-    jobs: [...compaction.jobs.all()].slice(0, MAX_ITEMS).map(({ leaseEndsMs, setback, ...job }) => ({
+    jobs: [...compaction.jobs.all()].slice(0, MAX_ITEMS).map(({ leaseEndsMs, backoff, ...job }) => ({
       ...job,
       leaseEndsMs: toWall(leaseEndsMs),
-      ...(setback && { setback: { ...setback, untilMs: toWall(setback.untilMs) } }),
+      ...(backoff && { backoff: { ...backoff, untilMs: toWall(backoff.untilMs) } }),
     })),
     jobCount: compaction.jobs.count,
     quarantined: quarantined.slice(0, MAX_ITEMS),

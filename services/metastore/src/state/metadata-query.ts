@@ -2,7 +2,7 @@ import { asksForFormerName, formerValue, type Labels, type NameMatcher } from "@
 import { EBPF } from "@hearth/labels/identity";
 import { type BlockMeta, fillTemplate, isDerived, rollupPeriodOf } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
-import { allowance, type Stepwise } from "@hearth/runtime";
+import { scaledLimit, type Stepwise } from "@hearth/runtime";
 import type { DatasetVisitor } from "../block-index/block-record.ts";
 import type { Deletion } from "../deletions/deletion.ts";
 import { type DeletionScopes, KindScopes } from "../deletions/deletion-scopes.ts";
@@ -162,7 +162,7 @@ function isServed(
 }
 
 /** The result of querying the index for label sets. */
-export interface LabelAnswer {
+export interface LabelResult {
   readonly labelSets: readonly Labels[];
   /**
    * True if some of the label sets were found only in partially deleted datasets. It is then
@@ -182,7 +182,7 @@ export function queryLabels(
   index: BlockIndex,
   scopes: DeletionScopes,
   query: MetadataQuery & { labelNames: readonly string[] },
-): Stepwise<LabelAnswer> {
+): Stepwise<LabelResult> {
   const found: FoundKinds = { sure: new Set(), doubtful: new Map() };
   for (const partition of index.partitionsOverlapping(query)) findKinds(partition, scopes, query, found);
   return distinctLabels(found, new KindMatcher(query), query.labelNames);
@@ -192,11 +192,11 @@ function* distinctLabels(
   found: FoundKinds,
   matcher: KindMatcher,
   labelNames: readonly string[],
-): Stepwise<LabelAnswer> {
+): Stepwise<LabelResult> {
   const names = new Set(labelNames);
   const isWanted = (label: TypeLabels[number]): boolean => names.size === 0 || names.has(nameOf(label));
   const wantedOfLists = new Map<TypeList, TypeLabels[]>();
-  const limitBytes = allowance(MAX_LIST_BYTES);
+  const limitBytes = scaledLimit(MAX_LIST_BYTES);
   const numbers = new Map<string, number>();
   const distinct = new Map<string, Labels>();
   const sure = new Set<string>();

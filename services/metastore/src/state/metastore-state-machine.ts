@@ -12,7 +12,7 @@ const COMMAND_NAMES = {
   "orphans-noted": "note_orphans",
   "bucket-claimed": "claim_bucket",
   "deletion-requested": "request_deletion",
-  "deletion-refused": "request_deletion",
+  "too-many-deletions": "request_deletion",
   rejected: "rejected",
 } as const;
 /** The name of a command, as used in metric labels. */

@@ -36,12 +36,12 @@ function restored(state: MetastoreState): MetastoreState {
 }
 
 describe("applying a command", () => {
-  it("registers valid blocks and names the refused ones", () => {
+  it("registers valid blocks and names the rejected ones", () => {
     const state = new MetastoreState();
     const result = state.apply(command([block(first), block(second, { shard: 0 })]));
     expect(result).toEqual({
       type: "blocks-added",
-      refusals: [{ block: second, reason: "the shard is out of range" }],
+      rejections: [{ block: second, reason: "the shard is out of range" }],
     });
     expect(state.index.get(first)?.id).toBe(first);
     expect(state.index.get(second)).toBeUndefined();
@@ -111,7 +111,7 @@ describe("applying a command", () => {
 
   it("always returns a result, even for random bytes, and has no effect the second time", () => {
     const outcome = fuzzCommands({ seed: 20_260_101, count: 4_000 });
-    expect(outcome.answers).toBe(4_000);
+    expect(outcome.results).toBe(4_000);
     expect(outcome.added).toBeGreaterThan(100);
     expect(outcome.rejected).toBeGreaterThan(100);
   });
@@ -130,8 +130,8 @@ describe("a command", () => {
 });
 
 describe("a block with optional sections", () => {
-  const copies = {
-    kind: "copies",
+  const subsamples = {
+    kind: "subsamples",
     offset: 0,
     sizeBytes: 40,
     rawSizeBytes: 90,
@@ -139,7 +139,7 @@ describe("a block with optional sections", () => {
     codec: "zstd",
   } as const;
   const plain = dataset();
-  const withCopies = dataset({ sections: [...plain.sections, copies] });
+  const withSubsamples = dataset({ sections: [...plain.sections, subsamples] });
   const stateWith = (datasets: readonly DatasetMeta[]): MetastoreState => {
     const state = new MetastoreState();
     const envelope = { version: STATE_VERSION, stampNanos: NANOS };
@@ -148,12 +148,12 @@ describe("a block with optional sections", () => {
   };
 
   it("keeps them", () => {
-    const state = restored(stateWith([withCopies]));
-    expect(state.index.get(first)?.datasets).toEqual([withCopies]);
+    const state = restored(stateWith([withSubsamples]));
+    expect(state.index.get(first)?.datasets).toEqual([withSubsamples]);
   });
 
   it("also keeps them as the output of a job", () => {
-    const outputs = [wireBlock(second, { tenant: "acme", level: 2, datasets: [withCopies] })];
+    const outputs = [wireBlock(second, { tenant: "acme", level: 2, datasets: [withSubsamples] })];
     const { reports } = pollOf({
       worker: "w",
       reports: [{ claim: {}, outcome: { case: "compacted", value: { outputs } } }],
@@ -165,7 +165,9 @@ describe("a block with optional sections", () => {
       outputs: outputs.map(blockMetaFromWire),
     } as const;
     const bytes = encodeDecisions([decision], { version: STATE_VERSION, stampNanos: NANOS });
-    expect(decodeCommand(bytes)).toMatchObject({ decisions: [{ outputs: [{ datasets: [withCopies] }] }] });
+    expect(decodeCommand(bytes)).toMatchObject({
+      decisions: [{ outputs: [{ datasets: [withSubsamples] }] }],
+    });
   });
 });
 

@@ -5,7 +5,7 @@ import { applyClaim, hashClaim, isClaim, NO_CLAIM, type BucketOwnerClaim } from 
 import { BlockIndex } from "../block-index/block-index.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import { decodeCommand, type DecodedCommand } from "./command-codec.ts";
-import type { BlockRefusal, CommandResult } from "./command-result.ts";
+import type { BlockRejection, CommandResult } from "./command-result.ts";
 import type { PartitionCapture } from "../block-index/partition.ts";
 import { DigestSum, ELEMENT, ElementHash } from "../encoding/state-digest.ts";
 import type { Now } from "../block-index/now.ts";
@@ -40,7 +40,7 @@ export interface StateParts {
 
 type AddBlocks = Extract<DecodedCommand, { type: "add-blocks" }>;
 
-const NONE_REFUSED: CommandResult = { type: "blocks-added", refusals: [] };
+const NONE_REJECTED: CommandResult = { type: "blocks-added", rejections: [] };
 const NANOS_PER_MS = 1_000_000n;
 
 /**
@@ -143,13 +143,13 @@ export class MetastoreState {
   }
 
   #addBlocks(command: AddBlocks): CommandResult {
-    const refusals: BlockRefusal[] = [];
+    const rejections: BlockRejection[] = [];
     for (const checked of command.blocks) {
       const id = checked.type === "valid" ? checked.block.id : checked.id;
       const reason = checked.type === "valid" ? this.#addBlock(checked.block, command) : checked.reason;
-      if (reason !== undefined) refusals.push({ block: id, reason });
+      if (reason !== undefined) rejections.push({ block: id, reason });
     }
-    return refusals.length === 0 ? NONE_REFUSED : { type: "blocks-added", refusals };
+    return rejections.length === 0 ? NONE_REJECTED : { type: "blocks-added", rejections };
   }
 
   #addBlock(block: NewBlock, { forgottenCount, isRestored }: AddBlocks): string | undefined {

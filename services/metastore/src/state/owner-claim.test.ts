@@ -48,7 +48,7 @@ describe("the claim of a metastore to its bucket", () => {
     expect(new Set(digests.map((state) => state.digest())).size).toBe(3);
   });
 
-  it("is refused if its ID is invalid", () => {
+  it("is rejected if its ID is invalid", () => {
     const state = new MetastoreState();
     expect(state.apply(encodeClaimBucket({ ...first, ownerId: "x" }, envelope))).toMatchObject({
       type: "rejected",

@@ -14,7 +14,7 @@ function command(...packedBlocks: Uint8Array[]): Uint8Array {
   return encodeRegistration({ packedBlocks, forgottenCount: 0 }, { version: STATE_VERSION, stampNanos: 1n });
 }
 
-function withDamagedPayload(meta: BlockMeta): Uint8Array {
+function withCorruptPayload(meta: BlockMeta): Uint8Array {
   const packed = packBlockMeta(meta);
   openBlockMeta(packed).datasets[0]!.payload.fill(0xff);
   return packed;
@@ -26,7 +26,7 @@ describe("a packed registration", () => {
     const repeated = command(...blocks.map(packBlockMeta));
     const state = new MetastoreState();
     const first = state.apply(repeated);
-    expect(first).toMatchObject({ refusals: [{ reason: "the shard is out of range" }] });
+    expect(first).toMatchObject({ rejections: [{ reason: "the shard is out of range" }] });
     expect(state.apply(repeated)).toEqual(first);
   });
 
@@ -34,25 +34,25 @@ describe("a packed registration", () => {
     ["a time that is no number", { minTimeMs: Number.NaN }, "dataset 0: the time range is invalid"],
     ["a fractional offset", { offset: 0.5 }, "dataset 0: the bytes are not within the block"],
     ["an invalid tenant", { tenant: "a/b" }, "dataset 0: the tenant is invalid"],
-    ["a label without a name", { labelSets: [[{ name: "", value: "" }]] }, "the metadata is damaged"],
-  ])("is refused by the leader and by the state machine for %s", (_, fields, reason) => {
+    ["a label without a name", { labelSets: [[{ name: "", value: "" }]] }, "the metadata is corrupt"],
+  ])("is rejected by the leader and by the state machine for %s", (_, fields, reason) => {
     const meta = { ...block(id), datasets: [dataset(fields)] };
-    const refusals = [{ block: id, reason }];
-    expect(checkBlocks([packBlockMeta(meta)])).toEqual({ valid: [], refusals });
+    const rejections = [{ block: id, reason }];
+    expect(checkBlocks([packBlockMeta(meta)])).toEqual({ valid: [], rejections });
     expect(new MetastoreState().apply(command(packBlockMeta(meta)))).toEqual({
       type: "blocks-added",
-      refusals,
+      rejections,
     });
   });
 
-  it("is refused by the leader if a payload is damaged", () => {
-    const { refusals } = checkBlocks([withDamagedPayload(block(id))]);
-    expect(refusals).toEqual([{ block: id, reason: "the metadata is damaged" }]);
+  it("is rejected by the leader if a payload is corrupt", () => {
+    const { rejections } = checkBlocks([withCorruptPayload(block(id))]);
+    expect(rejections).toEqual([{ block: id, reason: "the metadata is corrupt" }]);
   });
 
-  it("yields a dataset without sections or rows if a damaged payload gets into the log", () => {
+  it("yields a dataset without sections or rows if a corrupt payload gets into the log", () => {
     const state = new MetastoreState();
-    state.apply(command(withDamagedPayload(block(id))));
+    state.apply(command(withCorruptPayload(block(id))));
     expect(state.index.get(id)?.datasets).toMatchObject([{ service: "shop", sections: [] }]);
     expect(state.index.summary(id)?.datasets).toMatchObject([{ tenant: "acme", profileCount: 0 }]);
     expect(applyDecisions(state, dropsOf([{ id }], "unwanted"), state.now).skipped).toEqual([]);

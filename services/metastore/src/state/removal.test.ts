@@ -34,7 +34,7 @@ function anyBlock(n: number): BlockMeta {
  * Runs a range of queries against an index and collects the results, so that two indexes can be
  * compared.
  */
-function answersOf(index: BlockIndex): unknown {
+function resultsOf(index: BlockIndex): unknown {
   const ranges = [0, 5, 11].map((hour) => START_MS + hour * HOUR_MS);
   const queries = ranges.flatMap((startMs) =>
     [["acme"], ["globex"], ["acme", "globex"]].map((tenants): MetadataQuery => {
@@ -67,7 +67,7 @@ describe("removing blocks from the index", () => {
       for (const one of kept) never.add(one, 0);
       const gone = blocks.filter((one) => !kept.includes(one));
       expect(gone.filter(({ id }) => index.remove(id))).toEqual(gone);
-      expect(answersOf(index)).toEqual(answersOf(never));
+      expect(resultsOf(index)).toEqual(resultsOf(never));
     }
   });
 

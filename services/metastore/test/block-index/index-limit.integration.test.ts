@@ -9,7 +9,7 @@ import { blockObjectKey } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
-import { scaleAllowances, seededRandom } from "@hearth/runtime";
+import { scaleLimits, seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { MetastoreService, metastoreSettings } from "../../src/index.ts";
 import { blockObject, putObjects } from "../support/block-objects.ts";
@@ -34,10 +34,10 @@ let objectStore: MemoryObjectStore;
 beforeEach(async () => {
   raftDir = await mkdtemp(join(tmpdir(), "metastore-"));
   objectStore = new MemoryObjectStore({ clock });
-  scaleAllowances(0);
+  scaleLimits(0);
 });
 afterEach(async () => {
-  scaleAllowances(Infinity);
+  scaleLimits(Infinity);
   await rm(raftDir, { recursive: true });
 });
 
@@ -74,7 +74,7 @@ async function start({ limitMb = Infinity, hasSnapshot = false }) {
       if (hasSnapshot) await until(async () => isInSnapshot());
     },
     push: async () =>
-      (await index.addBlocks({ packedBlocks: [packedBlock(ulidAt(START_MS, random))] })).refusals,
+      (await index.addBlocks({ packedBlocks: [packedBlock(ulidAt(START_MS, random))] })).rejections,
     hasFirstAndLast: async () =>
       (await index.getBlocks({ ids: [BLOCKS[0]!.id, BLOCKS.at(-1)!.id] })).blocks.length === 2,
     [Symbol.asyncDispose]: () => metastore[Symbol.asyncDispose](),
@@ -82,7 +82,7 @@ async function start({ limitMb = Infinity, hasSnapshot = false }) {
 }
 
 describe("the limit of the index", () => {
-  it("refuses new segments with a remedy, but neither reads nor the blocks of a rebuild", async () => {
+  it("rejects new segments with a remedy, but neither reads nor the blocks of a rebuild", async () => {
     await using node = await start({ limitMb: 10 });
     expect(await node.push()).toEqual([]);
     await node.fill();

@@ -131,6 +131,6 @@ async function finish(
   const outputs = mergedBlocks(blocks.map(blockMetaFromWire), random).map(blockMetaToWire);
   const reports = [{ claim: claim!, outcome: { case: "compacted" as const, value: { outputs } } }];
   expect(await createClient(CompactionService, leader).pollJobs({ worker, reports })).toMatchObject({
-    refusals: [],
+    rejections: [],
   });
 }

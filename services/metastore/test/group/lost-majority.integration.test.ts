@@ -59,17 +59,17 @@ it("a new group forms only when all nodes are empty, and an old directory cannot
   expect(problemOf(2)).toMatch(WAY_FORWARD);
 }, 90_000);
 
-it("every node answers queries as soon as a rebuild has taken over the bucket", async () => {
+it("every node serves queries as soon as a rebuild has taken over the bucket", async () => {
   const bucket = newBucket();
   {
     await using lost = await MetastoreGroup.start(1, {}, bucket);
     await until(async () => lost.members[0]!.metastore.readinessProblem() === undefined);
   }
   await using group = await MetastoreGroup.start(3, {}, bucket);
-  const isRefusing = ({ metastore }: GroupMember) =>
+  const isRejecting = ({ metastore }: GroupMember) =>
     metastore.readinessProblem()?.includes("another metastore");
   const transportOf = ({ metastore }: GroupMember) => inProcessTransport(metastore.services, []);
-  await until(async () => group.members.every(isRefusing));
+  await until(async () => group.members.every(isRejecting));
   const { leader, followers } = await group.settled();
   await requestRebuild(createClient(IndexService, transportOf(leader)));
   for (const follower of followers) {

@@ -68,11 +68,11 @@ describe("a group of three", () => {
     expect(infos.map(({ state }) => state).toSorted()).toEqual(["Follower", "Follower", "Leader"]);
   });
 
-  it("answers reads on every node", async () => {
+  it("serves reads on every node", async () => {
     const { term } = await group.settled();
-    const answers = await Promise.all(group.members.map(({ admin }) => admin.readIndex({})));
-    expect(answers.map((answer) => answer.term)).toEqual([term, term, term]);
-    expect(answers.every(({ commitIndex }) => commitIndex > 1n)).toBe(true);
+    const responses = await Promise.all(group.members.map(({ admin }) => admin.readIndex({})));
+    expect(responses.map((response) => response.term)).toEqual([term, term, term]);
+    expect(responses.every(({ commitIndex }) => commitIndex > 1n)).toBe(true);
   });
 
   it("is only changed by its leader, and other nodes name that leader", async () => {
@@ -87,7 +87,7 @@ describe("a group of three", () => {
     }
   });
 
-  it("refuses changes based on an outdated term", async () => {
+  it("rejects changes based on an outdated term", async () => {
     const { leader, followers, term } = await group.settled();
     const request = { serverId: followers[0]!.name, currentTerm: term - 1n };
     for (const call of ["addNode", "removeNode", "promoteToLeader", "demoteLeader"] as const) {
@@ -100,7 +100,7 @@ describe("a group of three", () => {
     expect((await group.settled()).term).toBe(term);
   });
 
-  it("explains why a request is refused", async () => {
+  it("explains why a request is rejected", async () => {
     const { leader, term: currentTerm } = await group.settled();
     const remove = (serverId: string) => leader.admin.removeNode({ serverId, currentTerm });
     await expect(remove(leader.name)).rejects.toThrow(/DemoteLeader/u);

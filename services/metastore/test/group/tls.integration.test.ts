@@ -54,7 +54,7 @@ describe("a group that uses certificates", () => {
   it("only responds to clients with a certificate from its authority", async () => {
     const { ca } = await readPeerTls(pathsOf("node"));
     await expect(statusAs("https", await readPeerTls(pathsOf("node")))).resolves.toHaveLength(32);
-    await expect(statusAs("https", { ...(await readPeerTls(pathsOf("stranger"))), ca })).rejects.toThrow(
+    await expect(statusAs("https", { ...(await readPeerTls(pathsOf("untrusted"))), ca })).rejects.toThrow(
       UnavailableError,
     );
     await expect(statusAs("http")).rejects.toThrow(UnavailableError);

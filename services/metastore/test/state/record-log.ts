@@ -66,7 +66,7 @@ run.register(first, second);
 start("merge", [first, second]);
 const claim = claimOn(first);
 decide({ type: "lease-job", claim, lease: lease() });
-decide({ type: "release-job", claim, failures: 1, setback: { count: 1, untilMs: 9, reason: "it failed" } });
+decide({ type: "release-job", claim, failures: 1, backoff: { count: 1, untilMs: 9, reason: "it failed" } });
 decide({ type: "lease-job", claim, lease: lease() }, { type: "complete-job", claim, outputs: [] });
 complete(first, ...mergedBlocks([first, second], random));
 

@@ -72,7 +72,7 @@ export class DeletingState {
   /**
    * Requests a deletion and returns the number assigned to it.
    *
-   * @throws if the request is refused.
+   * @throws if the request is rejected.
    */
   delete(sketch: Partial<DeletionRequest> = {}): number {
     const result = this.request(sketch);
@@ -108,7 +108,7 @@ export class DeletingState {
         value: {
           $typeName: "hearth.metastore.v1.JobCompacted" as const,
           outputs: outputs.map((one) => blockMetaToWire(one)),
-          repeatedRows: 0n,
+          duplicateRows: 0n,
           deletedRows: Object.entries(deletedRows).map(([tenant, rows]) => ({
             $typeName: "hearth.metastore.v1.TenantRows" as const,
             tenant,
@@ -212,8 +212,8 @@ export class DeletingState {
     const { index, deletions } = this.state;
     const query = { tenants: [tenant], startMs: 0, endMs: Infinity, predicates: [] };
     const labelNames = ["service_name", "__profile_type__"];
-    const answer = atOnce(queryLabels(index, deletions.scopes, { ...query, labelNames }));
-    return { ...answer, labelSets: answer.labelSets.toSorted(compareLabels) };
+    const result = atOnce(queryLabels(index, deletions.scopes, { ...query, labelNames }));
+    return { ...result, labelSets: result.labelSets.toSorted(compareLabels) };
   }
 
   apply(command: Uint8Array): CommandResult {

@@ -26,7 +26,7 @@ const TYPES = [
   CPU,
   "process_cpu:samples:count:cpu:nanoseconds",
 ];
-const SECTIONS = ["series", "profiles", "names", "samples", "symbols", "copies", "picks"] as const;
+const SECTIONS = ["series", "profiles", "names", "samples", "symbols", "subsamples", "retained"] as const;
 const SECTION_BYTES = 20_000;
 const DATASET_BYTES = SECTIONS.length * SECTION_BYTES;
 

@@ -10,7 +10,7 @@ import { checkCompaction } from "./compaction-invariants.ts";
 import { arbitraryDecision } from "./fuzz-decisions.ts";
 
 export interface FuzzOutcome {
-  readonly answers: number;
+  readonly results: number;
   readonly added: number;
   readonly rejected: number;
 }
@@ -31,7 +31,7 @@ const COMPARE_EVERY = 50;
 export function fuzzCommands(options: { seed: number; count: number }): FuzzOutcome {
   const random = seededRandom(options.seed);
   const state = new MetastoreState();
-  const counts = { answers: 0, added: 0, rejected: 0 };
+  const counts = { results: 0, added: 0, rejected: 0 };
   for (let n = 0; n < options.count; n++) {
     // A decision may well fit twice, so it is not among the repeated commands.
     const decision = encodeDecisions(
@@ -41,7 +41,7 @@ export function fuzzCommands(options: { seed: number; count: number }): FuzzOutc
     state.apply(fuzzed(decision, random));
     const command = fuzzed(randomCommand(random), random);
     const result = state.apply(command);
-    counts.answers++;
+    counts.results++;
     if (result.type === "blocks-added") counts.added++;
     if (result.type === "rejected") counts.rejected++;
     if (n % COMPARE_EVERY === 0) checkRepeat(state, command, options.seed);

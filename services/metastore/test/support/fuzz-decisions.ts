@@ -35,8 +35,8 @@ export function arbitraryDecision(
   const current = any({ job: 1, token: 0 }, ...Array.from(compaction.jobs.all(), claimOf));
   const claim = any(current, current, current, { ...current, token: any(0, current.token + 1) });
   const lease = { worker: any("w", "other"), endsMs: any(1, now.logMs + 15_000) };
-  const setback = any(undefined, { count: 1, untilMs: now.logMs, reason: "it failed" });
-  const job = { work, blocks: some(), outputLevel: any(0, 0, 0, 5, 8, 99), setback };
+  const backoff = any(undefined, { count: 1, untilMs: now.logMs, reason: "it failed" });
+  const job = { work, blocks: some(), outputLevel: any(0, 0, 0, 5, 8, 99), backoff };
   const finish: Decision = {
     type: "finish-rebuild",
     requestCount: any(1, 9),
@@ -47,7 +47,7 @@ export function arbitraryDecision(
     { type: "add-job", ...job },
     { type: "add-job", ...job, lease },
     { type: "lease-job", claim, lease },
-    { type: "release-job", claim, failures: any(0, 9), setback },
+    { type: "release-job", claim, failures: any(0, 9), backoff },
     { type: "cancel-job", claim },
     { type: "complete-job", claim, outputs: some().map(() => pooledBlock(random)) },
     { type: "note-block", block: any(...places).id, note: any(...NOTES), reason: "why" },

@@ -79,8 +79,8 @@ export class MetastoreGroup implements AsyncDisposable {
   }
 
   async infos(): Promise<NodeInfo[]> {
-    const answers = await Promise.all(this.members.map(({ admin }) => admin.nodeInfo({})));
-    return answers.map(({ node }) => node!);
+    const responses = await Promise.all(this.members.map(({ admin }) => admin.nodeInfo({})));
+    return responses.map(({ node }) => node!);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,5 +1,5 @@
 import { GOROUTINES, HEAP, isWaiting, kindOf } from "@hearth/findings/checked-types";
-import { judgmentOf, meaningOf, VERDICTS } from "@hearth/findings/verdicts";
+import { evaluationOf, meaningOf, VERDICTS } from "@hearth/findings/verdicts";
 import type { ComparedSelection, Finding, ServiceFinding } from "@hearth/proto/hearth/v1";
 import { DEFAULT_TENANT } from "@hearth/tenancy";
 import { splitSelector } from "@hearth/wording/filters";
@@ -45,7 +45,7 @@ export function alertFor(tenant: string, found: ServiceFinding, settings: Settin
       library: cause?.library?.name,
     }),
     annotations: withoutEmpty({
-      summary: `${serviceName}: ${judgmentOf(finding)} ${describeAcceptance(finding)}`.trimEnd(),
+      summary: `${serviceName}: ${evaluationOf(finding)} ${describeAcceptance(finding)}`.trimEnd(),
       description: finding.facts,
       change: percent(finding.change),
       interval: hasInterval ? `${percent(finding.changeLow)} to ${percent(finding.changeHigh)}` : "",

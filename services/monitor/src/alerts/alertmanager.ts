@@ -168,7 +168,7 @@ function keyOf({ labels }: Alert): string {
 }
 
 function toWire({ alert, endsMs }: SentAlert, nowMs: number): Alert & { endsAt: string } {
-  // Profiles may come from the near future, but Alertmanager refuses an alert that ends too early.
+  // Profiles may come from the near future, but Alertmanager rejects an alert that ends too early.
   const startsAt = new Date(Math.min(Date.parse(alert.startsAt), nowMs)).toISOString();
   return { ...alert, startsAt, endsAt: new Date(endsMs).toISOString() };
 }

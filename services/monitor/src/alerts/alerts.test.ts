@@ -13,7 +13,7 @@ const ALERTS = {
   includeWaiting: false,
 };
 
-/** A cluster with a fake Alertmanager at `http://one/am`. Any other one never answers. */
+/** A cluster with a fake Alertmanager at `http://one/am`. Any other one never responds. */
 class AlertingCluster extends Cluster {
   readonly posted: Posted[] = [];
   isDown = false;

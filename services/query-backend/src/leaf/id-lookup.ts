@@ -1,4 +1,4 @@
-/** A query for some IDs reads only the pages that may have them. Its answer stays the same. */
+/** A query for some IDs reads only the pages that may have them. Its result stays the same. */
 import { ANY_SPAN } from "@hearth/block";
 import { type LeafQuery, selectorOf } from "./leaf-request.ts";
 

@@ -2,7 +2,7 @@ import type { SeriesIndex } from "@hearth/labels";
 import type { Intervals, RowColumns, SampleColumns } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 import type { CallTree } from "./call-table.ts";
-import type { CopyChoice } from "./copy-choice.ts";
+import type { SubsampleChoice } from "./subsample-choice.ts";
 import type { IdLookup } from "./id-lookup.ts";
 
 /**
@@ -71,8 +71,8 @@ export interface Selection {
   readonly intervals?: Intervals | undefined;
   /** The factor for each selected row's values, indexed by row. Absent if all factors are 1. */
   readonly weights?: Float64Array | undefined;
-  /** Present if the leaf may read copies. */
-  readonly copies?: CopyChoice | undefined;
+  /** Present if the leaf may read subsamples. */
+  readonly subsamples?: SubsampleChoice | undefined;
   readonly samples?: SampleColumns;
   /** The stack traces by function. */
   readonly calls?: Numbered<CallTree>;

@@ -10,7 +10,7 @@ import { heatmapAccumulator } from "./time-series/heatmap-query.ts";
 import { timeSeriesAccumulator } from "./time-series/time-series-accumulator.ts";
 import { treeAccumulator } from "./trees/tree-query.ts";
 import { usageAccumulator } from "./usage/usage-query.ts";
-import { surveyAccumulator } from "./survey-query.ts";
+import { dryRunAccumulator } from "./dry-run-query.ts";
 import type { LeafTables } from "../leaf/stacks/shared-tables.ts";
 
 /** Creates the accumulator for the given type of query. */
@@ -43,8 +43,8 @@ export function accumulatorOf(
       return cellsAccumulator(query, leafTables, weighting);
     case "lines":
       return linesAccumulator(query, leafTables);
-    case "survey":
-      return surveyAccumulator();
+    case "dryRun":
+      return dryRunAccumulator();
     default:
       return assertNever(kind);
   }

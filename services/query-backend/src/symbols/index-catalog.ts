@@ -41,7 +41,7 @@ export class IndexCatalog {
     return this.#recent(tenant, FRESH_MS, load, signal);
   }
 
-  /** @param freshMs - how old the answer may be. */
+  /** @param freshMs - how old the result may be. */
   state(
     build: BuildLocation & { readonly tenantDeletedMs: number },
     freshMs: number,
@@ -54,7 +54,7 @@ export class IndexCatalog {
     return this.#recent(`${build.tenant}/${build.buildId}/${build.tenantDeletedMs}`, freshMs, load, signal);
   }
 
-  /** @param counts - is updated whenever a page is read, or turns out to be missing or damaged. */
+  /** @param counts - is updated whenever a page is read, or turns out to be missing or corrupt. */
   async open(
     location: BuildLocation & IndexLocation,
     counts: { pages: number; loadedPages: number; unreadableIndexes: Record<string, string> },

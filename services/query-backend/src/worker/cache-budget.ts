@@ -43,9 +43,11 @@ export class CacheBudget {
   }
 
   /** Limits the caches to the memory that running work leaves. */
-  fitInto(roomBytes: number): void {
+  fitInto(availableBytes: number): void {
     const { totalBytes, words } = this.shared;
-    const units = Math.ceil(Math.min(totalBytes, Math.max(roomBytes, totalBytes * KEPT_SHARE)) / UNIT_BYTES);
+    const units = Math.ceil(
+      Math.min(totalBytes, Math.max(availableBytes, totalBytes * KEPT_SHARE)) / UNIT_BYTES,
+    );
     if (units < Atomics.exchange(words, LIMIT_WORD, units)) this.#wakeIfExceeded();
   }
 

@@ -24,13 +24,13 @@ const BYTES_PER = {
 const PAGE_SAMPLES = 2 ** 18;
 /** The summed rows of a dataset take about this much, however many profiles they stand for. */
 const SUMMED_ROWS_BYTES = MIB / 2;
-/** The budget of a query keeps its copies to about this size. */
-const COPY_BYTES = 48 * MIB;
+/** The budget of a query keeps its subsamples to about this size. */
+const SUBSAMPLE_BYTES = 48 * MIB;
 const GARBAGE_BYTES = { labels: 40 * MIB, rows: 80 * MIB, stacks: 80 * MIB };
 /** Datasets have many stacks in common, so the running sums grow by only this share of each. */
-const HELD_SHARE = { samples: 1 / 6, copies: 1 / 96 };
-/** A node of the answer takes this much, with the other candidates for its place. */
-const ANSWER_NODE_BYTES = 300;
+const HELD_SHARE = { samples: 1 / 6, subsamples: 1 / 96 };
+/** A node of the result takes this much, with the other candidates for its place. */
+const RESULT_NODE_BYTES = 300;
 /** Datasets repeat labels and symbols, so all but the largest count with only this share. */
 const FURTHER_SHARE = 1 / 2;
 /** Even a tiny pprof takes columns with an entry for each stack of its thread's shared table. */
@@ -50,10 +50,12 @@ export function leafNeed(
     for (const dataset of block.datasets) {
       const has = (wanted: SectionKind): boolean =>
         dataset.optionalSections.some(({ kind }) => kind === wanted);
-      const isCopy = downsampling?.maxQuantum && has(SectionKind.PICKS);
+      const isSubsample = downsampling?.maxSamplingInterval && has(SectionKind.RETAINED);
       const isSummed = isDerived(block) || (downsampling?.minutes && has(SectionKind.MINUTES));
       const rowBytes = Math.min(rowBytesOf(dataset), isSummed ? SUMMED_ROWS_BYTES : Infinity);
-      const stackBytes = needsStacks ? Math.min(stackBytesOf(dataset), isCopy ? COPY_BYTES : Infinity) : 0;
+      const stackBytes = needsStacks
+        ? Math.min(stackBytesOf(dataset), isSubsample ? SUBSAMPLE_BYTES : Infinity)
+        : 0;
       totalBytes += rowBytes + stackBytes;
       largestBytes = Math.max(largestBytes, rowBytes + stackBytes);
       stackCount += dataset.stacktraceCount;
@@ -61,23 +63,23 @@ export function leafNeed(
   }
 
   const heldBytes = downsampling
-    ? Math.min(HELD_SHARE.copies * totalBytes, workingBytes)
+    ? Math.min(HELD_SHARE.subsamples * totalBytes, workingBytes)
     : Math.min(HELD_SHARE.samples * totalBytes, workingBytes / 2);
   const longBytes = needsStacks
     ? Math.max(largestBytes, GARBAGE_BYTES.stacks) + heldBytes
     : largestBytes + GARBAGE_BYTES[queries.every(keepsOnlyLabels) ? "labels" : "rows"];
   const shortBytes = largestBytes + FURTHER_SHARE * (totalBytes - largestBytes);
   const readBytes = Math.min(shortBytes, longBytes);
-  const answerBytes = ANSWER_NODE_BYTES * Math.min(stackCount, Math.max(0, ...queries.map(maxNodesOf)));
-  // Metadata cannot tell how many stacks a filter or a copy leaves, or how many datasets share. So
-  // a leaf may try with much less, and stops by itself if that is not enough.
-  const minBytes = Math.min(readBytes + answerBytes, 2 * workingBytes) / 3;
+  const resultBytes = RESULT_NODE_BYTES * Math.min(stackCount, Math.max(0, ...queries.map(maxNodesOf)));
+  // Metadata cannot tell how many stacks a filter or a subsample leaves, or how many datasets
+  // share. So a leaf may try with much less, and stops by itself if that is not enough.
+  const minBytes = Math.min(readBytes + resultBytes, 2 * workingBytes) / 3;
   const sharedBytes = queries.some(({ query }) => query.case === "pprof")
     ? SHARED_STACK_BYTES * sharedStackCount
     : 0;
   return {
     kind: "read",
-    bytes: Math.max(readBytes + answerBytes, sharedBytes),
+    bytes: Math.max(readBytes + resultBytes, sharedBytes),
     minBytes,
   };
 }
@@ -94,7 +96,7 @@ function stackBytesOf({ stacktraceCount, symbolBytes, sampleCount }: Dataset): n
 }
 
 function keepsOnlyLabels({ query }: Query): boolean {
-  return query.case === "series" || query.case === "survey";
+  return query.case === "series" || query.case === "dryRun";
 }
 
 function maxNodesOf({ query }: Query): number {

@@ -18,7 +18,7 @@ import { shareOf } from "@hearth/tenancy";
 import {
   askForMemory,
   beginWork,
-  makeRoomFor,
+  collectGarbageBefore,
   reportProgress,
   runPoolTask,
   serveCalls,
@@ -61,7 +61,7 @@ const loadedEntries = new Set<string>();
 serveCalls(async (call: WorkerCall, signal) => {
   switch (call.type) {
     case "leaf":
-      return answerLeaf(call, signal).finally(() => caches.fit());
+      return handleLeaf(call, signal).finally(() => caches.fit());
     case "task":
       return runTask(call.task, signal);
 
@@ -73,7 +73,7 @@ serveCalls(async (call: WorkerCall, signal) => {
   }
 });
 
-void makeRoomForOthers();
+void shrinkCachesOnDemand();
 
 async function runTask(task: TaskCall, signal: AbortSignal): Promise<unknown> {
   await slices.pass(task.owner);
@@ -84,7 +84,7 @@ async function runTask(task: TaskCall, signal: AbortSignal): Promise<unknown> {
   return slices.pauseFor(() => runPoolTask(task));
 }
 
-async function answerLeaf(
+async function handleLeaf(
   { request, blocks: packed, isSmall }: LeafCall,
   signal: AbortSignal,
 ): Promise<unknown> {
@@ -116,11 +116,11 @@ async function answerLeaf(
     namer,
     slicer,
   };
-  const answer = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
+  const result = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
   reportProgress();
-  const response = { ...answer, warnings: [...namer.warnings], naming: namer.usage };
+  const response = { ...result, warnings: [...namer.warnings], naming: namer.usage };
   // The leaf's running sums have just become garbage. For a fleet, they can take 100 MB.
-  if (!isSmall) makeRoomFor(RESPONSE_COPIES * sizeOf(response));
+  if (!isSmall) collectGarbageBefore(RESPONSE_COPIES * sizeOf(response));
   if (key) keepResponse(key, response);
   const bytes = toBinary(InvokeResponseSchema, response);
   return transferring(replyOf(bytes), bytes.byteLength === bytes.buffer.byteLength ? [bytes.buffer] : []);
@@ -157,7 +157,7 @@ function responseKeyOf(request: InvokeRequest, blockNumbers: Uint32Array): strin
   return `response/${hash("sha256", rest)}/${hash("sha256", blockNumbers)}`;
 }
 
-/** A response that depends on debug files or on damage may be different the next time. */
+/** A response that depends on debug files or on corruption may be different the next time. */
 function keepResponse(key: string, response: InvokeResponse): void {
   const { naming, warnings, omissions, unusableRollups, usage } = response;
   if (naming || warnings.length + omissions.length + Object.keys(unusableRollups).length > 0) return;
@@ -166,7 +166,7 @@ function keepResponse(key: string, response: InvokeResponse): void {
   caches.sections.set(key, { value, sizeBytes: value.buffer.byteLength, isBulk: true, level: 0 });
 }
 
-async function makeRoomForOthers(): Promise<never> {
+async function shrinkCachesOnDemand(): Promise<never> {
   for (;;) {
     await budget.whenExceeded();
     caches.fit();

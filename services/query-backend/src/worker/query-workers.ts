@@ -10,7 +10,7 @@ import { childController, type Clock, OwnerSemaphore, TaskGroup, throwIfAborted 
 import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
 import {
-  type MemoryLedger,
+  type MemoryPool,
   SMALL_TASK_BYTES,
   StatefulThreads,
   type TaskThreads,
@@ -69,12 +69,12 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
 
   constructor(
     settings: QueryWorkersSettings,
-    { clock, logger, memory }: { clock: Clock; logger: Logger; memory?: MemoryLedger | undefined },
+    { clock, logger, memory }: { clock: Clock; logger: Logger; memory?: MemoryPool | undefined },
   ) {
     this.#workingBytes = settings.workingBytes ?? DEFAULT_WORKING_BYTES;
     this.maxThreads = settings.threads;
     this.#budget = CacheBudget.create(settings.cacheBytes, settings.threads + 1);
-    if (memory) memory.onCacheRoom = (bytes) => this.#budget.fitInto(bytes);
+    if (memory) memory.onCacheCapacity = (bytes) => this.#budget.fitInto(bytes);
     this.#loads = new ThreadLoads(settings.threads, () => clock.monotonicMs(), settings.startCostBytes);
     this.#threads = new StatefulThreads({
       role: "query",

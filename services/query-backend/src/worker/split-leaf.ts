@@ -104,7 +104,7 @@ export function joinResponses(
       profileCount: sumOf("profileCount"),
       sampleCount: sumOf("sampleCount"),
       total: usages.reduce((sum, { total }) => sum + total, 0),
-      quantum: Math.max(...usages.map(({ quantum }) => quantum)),
+      samplingInterval: Math.max(...usages.map(({ samplingInterval }) => samplingInterval)),
       datasets,
       shown: usages.flatMap(({ shown }) => shown),
     },

@@ -25,7 +25,7 @@ describe("ThreadCaches", () => {
     expect([modest, busy].map(megabytesOf)).toEqual([10, 90]);
   });
 
-  it("wakes a thread that has more than its share when another one needs room", async () => {
+  it("wakes a thread that has more than its share when another one needs memory", async () => {
     const budget = CacheBudget.create(100 * MB, 15);
     const [early, late] = [new ThreadCaches(budget, 0), new ThreadCaches(budget, 1)];
     fill(early, "a", 500);
@@ -73,9 +73,9 @@ describe("ThreadCaches", () => {
     const caches = new ThreadCaches(budget, 0);
     fill(caches, "a", 80);
     const sizes: number[] = [];
-    for (const roomBytes of [30 * MB, 0]) {
+    for (const availableBytes of [30 * MB, 0]) {
       const woken = budget.whenExceeded();
-      budget.fitInto(roomBytes);
+      budget.fitInto(availableBytes);
       await woken;
       caches.fit();
       sizes.push(megabytesOf(caches));

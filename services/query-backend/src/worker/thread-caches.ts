@@ -9,7 +9,7 @@ const TABLES_SHARE = 1 / 2;
 /** The share of a thread's limit that block metadata may take. The main thread enforces it. */
 export const METADATA_SHARE = 1 / 4;
 
-/** Everything that a query thread keeps between queries. Sections take the room that is left. */
+/** Everything that a query thread keeps between queries. Sections take the memory that is left. */
 export class ThreadCaches {
   readonly sections: SectionCache;
   readonly tables: SharedTables;

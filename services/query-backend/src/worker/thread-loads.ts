@@ -24,7 +24,7 @@ export interface Work {
   readonly data: readonly { readonly key?: string; readonly costBytes: number }[];
 }
 
-/** The work of one request that goes to one thread. Dispose of it when the thread has answered. */
+/** The work of one request that goes to one thread. Dispose of it when the thread has responded. */
 export interface Assignment<W extends Work> extends Disposable {
   readonly slot: number;
   readonly works: readonly W[];

@@ -1,4 +1,4 @@
-import { type Clock, Debts, nextRound } from "@hearth/runtime";
+import { type Clock, VirtualTimes, nextRound } from "@hearth/runtime";
 import { beginWork, reportProgress } from "@hearth/worker-pool";
 
 /** How long an owner may compute before the others are considered. */
@@ -19,7 +19,7 @@ export interface TimeSlicesDeps {
 export class TimeSlices {
   readonly #deps: Required<TimeSlicesDeps>;
   readonly #waiting = new Map<string, (() => void)[]>();
-  readonly #debts = new Debts();
+  readonly #virtualTimes = new VirtualTimes();
   /** The owner of the current slice. */
   #owner: string | undefined;
   #sliceStartMs = 0;
@@ -63,9 +63,9 @@ export class TimeSlices {
       await this.#pause;
       const startMs = (this.#sliceStartMs = clock.monotonicMs());
       if (this.#expectsQuickRead()) await clock.sleep(1);
-      else this.#resume(this.#debts.next(this.#waiting.keys())!);
+      else this.#resume(this.#virtualTimes.next(this.#waiting.keys())!);
       await this.#deps.nextRound();
-      this.#debts.charge(this.#owner!, clock.monotonicMs() - startMs);
+      this.#virtualTimes.charge(this.#owner!, clock.monotonicMs() - startMs);
     }
     this.#owner = undefined;
     this.#isDispatching = false;
@@ -78,8 +78,8 @@ export class TimeSlices {
    */
   #expectsQuickRead(): boolean {
     if (this.#owner === undefined || this.#sliceStartMs >= this.#lastStepMs + QUICK_READ_MS) return false;
-    const aheadMs = this.#debts.of(this.#owner) + SLICE_MS;
-    return [...this.#waiting.keys()].every((owner) => this.#debts.of(owner) > aheadMs);
+    const aheadMs = this.#virtualTimes.of(this.#owner) + SLICE_MS;
+    return [...this.#waiting.keys()].every((owner) => this.#virtualTimes.of(owner) > aheadMs);
   }
 
   #resume(owner: string): void {

@@ -9,7 +9,7 @@ import {
 } from "@hearth/proto/hearth/query/v1";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
-import { damaged, mergedOnce, runQueries, type StoredBlock } from "../../test/support/query-blocks.ts";
+import { corrupt, mergedOnce, runQueries, type StoredBlock } from "../../test/support/query-blocks.ts";
 import { contentOf, valueOf } from "../../test/support/read-reports.ts";
 import type { LeafQuery } from "../../src/leaf/leaf-request.ts";
 import { queryOf } from "../../test/support/leaf-requests.ts";
@@ -75,7 +75,7 @@ function queriesFor(ids: Partial<SampleSelector>): LeafQuery[] {
   ];
 }
 
-async function answers(block: StoredBlock, queries: readonly LeafQuery[]): Promise<unknown[]> {
+async function resultsOf(block: StoredBlock, queries: readonly LeafQuery[]): Promise<unknown[]> {
   const weighting = create(WeightingSchema, { startMs: 0, endMs: 9000, gaugeUnitMs: 1 });
   const all = await Promise.all([
     ...queries.map((query) => runQueries([block], { queries: [query] })),
@@ -103,12 +103,12 @@ describe("a lookup by ID", () => {
     ["a span and its trace", { spanIds: [idOf(5, 8)], traceIds: [idOf(105, 16)] }, 1],
     ["a profile", { profileIds: [idOf(4, 16)] }, 1],
     ["IDs in labels", { spanIds: [idOf(0xab, 8)], traceIds: [idOf(0xcd, 16)], idsInLabels: true }, 1],
-  ])("finds %s, whether the section is intact, damaged or missing", async (_, ids, profileCount) => {
+  ])("finds %s, whether the section is intact, corrupt or missing", async (_, ids, profileCount) => {
     const queries = queriesFor(ids);
-    const expected = await answers(withoutIds(block), queries);
+    const expected = await resultsOf(withoutIds(block), queries);
     expect(expected[2]).toMatchObject({ profileCount });
-    expect(await answers(block, queries)).toEqual(expected);
-    expect(await answers(damaged(block, ["ids"]), queries)).toEqual(expected);
+    expect(await resultsOf(block, queries)).toEqual(expected);
+    expect(await resultsOf(corrupt(block, ["ids"]), queries)).toEqual(expected);
   });
 
   it.each<[string, Partial<SampleSelector>]>([
@@ -117,36 +117,36 @@ describe("a lookup by ID", () => {
     ["profile", { profileIds: [idOf(99, 16)] }],
   ])("decodes no samples or symbols of a dataset without the %s", async (_, ids) => {
     const queries = queriesFor(ids);
-    const expected = await answers(withoutIds(block), queries);
-    expect(await answers(damaged(block, STACKS), queries)).toEqual(expected);
-    expect(await answers(damaged(block, ["profiles"]), queries.slice(0, 3))).toEqual(expected.slice(0, 3));
+    const expected = await resultsOf(withoutIds(block), queries);
+    expect(await resultsOf(corrupt(block, STACKS), queries)).toEqual(expected);
+    expect(await resultsOf(corrupt(block, ["profiles"]), queries.slice(0, 3))).toEqual(expected.slice(0, 3));
   });
 
   it("reads only the page that has the span", async () => {
     const queries = queriesFor({ spanIds: [idOf(5, 8)] });
     const withoutFirstPage = { ...block, bytes: block.bytes.slice().fill(0xff, 8, 16) };
-    await expect(answers(withoutIds(withoutFirstPage), queries)).rejects.toThrow("damaged");
-    expect(await answers(withoutFirstPage, queries)).toEqual(await answers(block, queries));
+    await expect(resultsOf(withoutIds(withoutFirstPage), queries)).rejects.toThrow("corrupt");
+    expect(await resultsOf(withoutFirstPage, queries)).toEqual(await resultsOf(block, queries));
   });
 
   it("can use the output of a merge", async () => {
     const [merged] = await mergedOnce([blockOf({ hasSpans: false, profiles: 512 })]);
     const search = (id: number): LeafQuery[] =>
       queriesFor({ spanIds: [idOf(id, 8)], idsInLabels: true }).slice(2, 3);
-    expect(await answers(merged!, search(0xab))).toMatchObject([{ profileCount: 505 }]);
-    expect(await answers(damaged(merged!, STACKS), search(1))).toMatchObject([{ profileCount: 0 }]);
+    expect(await resultsOf(merged!, search(0xab))).toMatchObject([{ profileCount: 505 }]);
+    expect(await resultsOf(corrupt(merged!, STACKS), search(1))).toMatchObject([{ profileCount: 0 }]);
   });
 });
 
 describe("a question about any spans", () => {
-  it.each([true, false])("has the same answer with the section, if having spans is %s", async (hasSpans) => {
+  it.each([true, false])("has the same result with the section, if having spans is %s", async (hasSpans) => {
     const block = blockOf({ hasSpans });
     const queries = [HEATMAP, EXEMPLARS, queryOf("timeSeries", { ...SPAN_SERIES, callSite: ["main", "a"] })];
-    expect(await answers(block, queries)).toEqual(await answers(withoutIds(block), queries));
+    expect(await resultsOf(block, queries)).toEqual(await resultsOf(withoutIds(block), queries));
   });
 
   it("decodes no samples of a dataset without spans", async () => {
     const [block, queries] = [blockOf({ hasSpans: false }), [HEATMAP, EXEMPLARS]];
-    expect(await answers(damaged(block, STACKS), queries)).toEqual(await answers(block, queries));
+    expect(await resultsOf(corrupt(block, STACKS), queries)).toEqual(await resultsOf(block, queries));
   });
 });

@@ -84,7 +84,7 @@ export async function mergedOnce(blocks: readonly StoredBlock[], outputLevel = 0
   return outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() }));
 }
 
-export interface Answer extends InvokeResponse {
+export interface LeafResponse extends InvokeResponse {
   readonly usage: Usage;
   /**
    * The kinds of sections that were fetched. This includes sections that were fetched only because
@@ -110,7 +110,7 @@ export async function runQueries(
   blocks: readonly StoredBlock[],
   request: Partial<LeafRequest>,
   { cache = new SectionCache(0), tables = new SharedTables(), ...naming }: RunOptions = {},
-): Promise<Answer> {
+): Promise<LeafResponse> {
   const read = new Set<SectionKind>();
   let requestCount = 0;
   let roundTrips = 0;
@@ -136,15 +136,15 @@ export async function runQueries(
     }),
   };
   const whole = requestOf({ blocks: blocks.map(({ meta }) => meta), ...request });
-  const answer = await executeLeaf(whole, deps, never);
-  return { ...answer, usage: answer.usage!, read, requestCount, roundTrips };
+  const response = await executeLeaf(whole, deps, never);
+  return { ...response, usage: response.usage!, read, requestCount, roundTrips };
 }
 
 /**
  * Returns a copy of the block in which sections of the given kinds are corrupted. The corruption
  * goes unnoticed unless a query decodes one of those sections.
  */
-export function damaged({ meta, bytes }: StoredBlock, kinds: readonly SectionKind[]): StoredBlock {
+export function corrupt({ meta, bytes }: StoredBlock, kinds: readonly SectionKind[]): StoredBlock {
   const harmed = bytes.slice();
   for (const { kind, offset, sizeBytes } of meta.datasets.flatMap(({ sections }) => sections))
     if (kinds.includes(kind)) harmed.fill(0xff, offset, offset + sizeBytes);

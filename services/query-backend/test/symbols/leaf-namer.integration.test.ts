@@ -168,7 +168,7 @@ it.each([
   });
 });
 
-it.each(["missing", "truncated", "damaged"])("reports an index that is %s", async (fault) => {
+it.each(["missing", "truncated", "corrupt"])("reports an index that is %s", async (fault) => {
   const { bucket, upload, run } = setUp([logSegment(ROWS, 1)]);
   await upload("c-gcc-fixed");
   const { key } = (await listObjects(bucket, "", signal)).find((each) => each.key.endsWith(".index"))!;

@@ -16,7 +16,7 @@ import { systemClock } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
 import { WorkerPool } from "@hearth/worker-pool";
 import type * as tasks from "../../test/support/guest-worker.ts";
-import { damaged, segment, type StoredBlock } from "../../test/support/query-blocks.ts";
+import { corrupt, segment, type StoredBlock } from "../../test/support/query-blocks.ts";
 import { selfByPath } from "../../test/support/read-reports.ts";
 import { QueryWorkers } from "../../src/worker/query-workers.ts";
 
@@ -28,7 +28,7 @@ const profileOf = (service: string, id: number) =>
 const FIRST = segment([profileOf("shop", 1)], 1);
 const SECOND = segment([profileOf("shop", 1), profileOf("shop", 2), profileOf("cart", 3)], 2);
 const THIRD = segment([profileOf("cart", 4)], 3);
-const DAMAGED = damaged(segment([profileOf("shop", 5), profileOf("cart", 6)], 4), ["samples"]);
+const CORRUPT = corrupt(segment([profileOf("shop", 5), profileOf("cart", 6)], 4), ["samples"]);
 const MISSING = segment([profileOf("shop", 7)], 5);
 
 function request(
@@ -57,7 +57,7 @@ describe("QueryWorkers", () => {
 
   beforeAll(async () => {
     dir = await mkdtemp(join(tmpdir(), "hearth-query-workers-"));
-    for (const { meta, bytes } of [FIRST, SECOND, THIRD, DAMAGED]) {
+    for (const { meta, bytes } of [FIRST, SECOND, THIRD, CORRUPT]) {
       const path = join(dir, blockObjectKey(meta));
       await mkdir(dirname(path), { recursive: true });
       await writeFile(path, bytes);
@@ -85,11 +85,11 @@ describe("QueryWorkers", () => {
     expect(workers.threadCount).toBe(1);
   });
 
-  it("divides a leaf by service, and keeps repeats, deletions and omissions right", async () => {
+  it("divides a leaf by service, and keeps duplicates, deletions and omissions right", async () => {
     const deletion = { number: 1n, tenant: "acme", startTimeMs: 0n, endTimeMs: 10n };
     const response = await workers.invoke(
-      request([FIRST, SECOND, THIRD, DAMAGED], {
-        allowedOmissions: AllowedOmissions.DAMAGED,
+      request([FIRST, SECOND, THIRD, CORRUPT], {
+        allowedOmissions: AllowedOmissions.CORRUPT,
         deletions: [deletion],
         blockDeletions: [{ block: 2, deletions: [0] }],
       }),

@@ -18,7 +18,7 @@ import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
 import { isOutdatedBy, type QuerySources, type TenantDeletions } from "@hearth/tenant-store";
 
-import { uuid } from "../merge/time-series/series-answer.ts";
+import { uuid } from "../merge/time-series/series-response.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { failedResult, runQuery } from "./run-query.ts";
 import {
@@ -93,8 +93,9 @@ export class AsyncQueries implements AsyncDisposable {
     const sources = { ...extent, tenants: [...tenants], lastDeletion };
     const folder = new QueryFolder(await this.#deps.openBucket(), tenants);
     const stored = await folder.list("", signal);
-    const refusal = this.#refusal(folder, stored);
-    if (refusal !== undefined) throw new ResourceExhaustedError(refusal, { retryAfterMs: RETRY_AFTER_MS });
+    const rejection = this.#rejection(folder, stored);
+    if (rejection !== undefined)
+      throw new ResourceExhaustedError(rejection, { retryAfterMs: RETRY_AFTER_MS });
     const id = randomUuid(this.#deps.random);
     const lease = folder.leaseOf(id, []);
     await this.#launch({ folder, id, lease, request, sources }, async () => {
@@ -135,7 +136,7 @@ export class AsyncQueries implements AsyncDisposable {
         `the query was interrupted ${MAX_ATTEMPTS} times, because its query frontend stopped or could not store the result; submit it again, or run it without async`,
       );
     const [request, stored] = await Promise.all([folder.getRequest(id, signal), folder.list("", signal)]);
-    if (this.#refusal(folder, stored) === undefined)
+    if (this.#rejection(folder, stored) === undefined)
       await this.#launch({ folder, id, lease, request, sources }, () => lease.take(signal));
     return undefined;
   }
@@ -159,7 +160,7 @@ export class AsyncQueries implements AsyncDisposable {
    * `#running`, because the listing in `stored` may lack the newest ones. There, a query of several
    * tenants counts for each of them, so that inventing lists of tenants does not raise the limit.
    */
-  #refusal({ tenants }: QueryFolder, stored: readonly StoredQuery[]): string | undefined {
+  #rejection({ tenants }: QueryFolder, stored: readonly StoredQuery[]): string | undefined {
     if (this.#running.size >= MAX_RUNNING_PER_PROCESS)
       return `too many asynchronous queries in this query frontend: limit=${MAX_RUNNING_PER_PROCESS}; retry in a moment`;
     const own = new Set(tenants);

@@ -1,5 +1,5 @@
 /*
- * Asynchronous queries live in the bucket, so that any query frontend can answer a poll:
+ * Asynchronous queries live in the bucket, so that any query frontend can serve a poll:
  *
  *     {id}.request       the encoded request
  *     {id}.attempt-{n}   the lease of the frontend that runs the query

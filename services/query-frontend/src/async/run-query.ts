@@ -7,7 +7,7 @@ import {
   SelectMergeStacktracesResponseSchema as ResponseSchema,
 } from "@hearth/proto/querier/v1";
 
-import { AnswerWarnings } from "../answer-warnings.ts";
+import { QueryWarnings } from "../query-warnings.ts";
 import { CallReading } from "../call-reading.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { selectMergeStacktraces } from "../queries/trees/select-merge-stacktraces.ts";
@@ -22,15 +22,15 @@ export async function runQuery(
   { id, request, tenants }: { id: string; request: Uint8Array; tenants: readonly string[] },
   signal: AbortSignal,
 ): Promise<QueryResult> {
-  const warnings = new AnswerWarnings();
+  const warnings = new QueryWarnings();
   const call: QueryCall = {
     tenants,
     signal,
     warnings,
-    // The answer is always exact, so it needs the longer time limit of exact queries.
+    // The result is always exact, so it needs the longer time limit of exact queries.
     reading: new CallReading(new Headers({ "X-Hearth-Exact": "true" }), frontend.clock),
     acceptsUtf8LabelNames: true,
-    answerForm: { type: "binary" },
+    responseForm: { type: "binary" },
   };
   try {
     const message = create(

@@ -7,7 +7,7 @@ import {
   type SelectMergeStacktracesRequest,
   SelectMergeStacktracesResponseSchema as ResponseSchema,
 } from "@hearth/proto/querier/v1";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { selectMergeStacktraces, treeQuery } from "../queries/trees/select-merge-stacktraces.ts";
@@ -52,7 +52,7 @@ export function selectWithAsync(queries: AsyncQueries | undefined): typeof selec
     const result = await queries.poll(id, call);
     if (!result) return inProgress(id);
     if (result.warning !== "") call.warnings.add(result.warning);
-    return writtenAnswer(ResponseSchema, call, async (format) =>
+    return writtenResponse(ResponseSchema, call, async (format) =>
       format === "binary" ? result.response : frontend.merger.run("stacktracesJson", result.response, call),
     );
   };

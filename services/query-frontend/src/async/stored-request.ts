@@ -5,7 +5,7 @@ import {
   SelectMergeStacktracesRequestSchema as RequestSchema,
 } from "@hearth/proto/querier/v1";
 
-import type { AnswerWarnings } from "../answer-warnings.ts";
+import type { QueryWarnings } from "../query-warnings.ts";
 
 /**
  * The warnings about a request, such as its unknown fields, must also come with its result. They
@@ -15,7 +15,7 @@ const WARNING_FIELD = 100_000;
 
 export function encodeStoredRequest(
   request: SelectMergeStacktracesRequest,
-  { header }: AnswerWarnings,
+  { header }: QueryWarnings,
 ): Uint8Array {
   const writer = new BinaryWriter().raw(toBinary(RequestSchema, request, { writeUnknownFields: false }));
   if (header !== undefined) writer.tag(WARNING_FIELD, WireType.LengthDelimited).string(header);
@@ -25,7 +25,7 @@ export function encodeStoredRequest(
 /** Decodes a stored request, and adds the warnings that were stored with it to `warnings`. */
 export function decodeStoredRequest(
   bytes: Uint8Array,
-  warnings: AnswerWarnings,
+  warnings: QueryWarnings,
 ): SelectMergeStacktracesRequest {
   const request = fromBinary(RequestSchema, bytes);
   const stored = request.$unknown?.find(({ no }) => no === WARNING_FIELD);

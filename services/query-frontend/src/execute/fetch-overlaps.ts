@@ -4,7 +4,7 @@ import { EBPF } from "@hearth/labels/identity";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { Report } from "@hearth/proto/hearth/query/v1";
 
-import type { QueryContext } from "../answer-warnings.ts";
+import type { QueryContext } from "../query-warnings.ts";
 import { type PlannedBlock, TIME_SERIES_SECTIONS } from "../plan/planned-blocks.ts";
 import { type Matcher, PROFILE_TYPE_LABEL } from "../request/selectors.ts";
 import type { QueryScope } from "../plan/query-scope.ts";
@@ -40,7 +40,7 @@ const CPU_TIME: Matcher = {
   value: "process_cpu:cpu:nanoseconds:.*",
 };
 
-/** Finds the selected eBPF profiles that other selected profiles repeat. It reads no samples. */
+/** Finds the selected eBPF profiles that other selected profiles duplicate. It reads no samples. */
 export async function fetchOverlaps(
   { tenants, range, matchers, tolerance }: Selection,
   context: QueryContext,

@@ -10,6 +10,6 @@ it("counts a value that several reads report once towards the size limit", async
   expect(await joinLabelLists([[half], [half, "a"], [half]], new ManualClock())).toHaveLength(2);
 });
 
-it("refuses lists that exceed the size limit only together", async () => {
+it("rejects lists that exceed the size limit only together", async () => {
   await expect(joinLabelLists([[half], [`${half}y`]], new ManualClock())).rejects.toThrow("Add matchers");
 });

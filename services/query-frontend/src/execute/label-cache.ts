@@ -1,6 +1,6 @@
 import { DataLossError } from "@hearth/errors";
 import type { Report } from "@hearth/proto/hearth/query/v1";
-import { allowance, RecentMap } from "@hearth/runtime";
+import { scaledLimit, RecentMap } from "@hearth/runtime";
 
 import type { Matcher } from "../request/selectors.ts";
 import type { PlannedBlock } from "../plan/planned-blocks.ts";
@@ -36,7 +36,7 @@ export function uncacheableLabels({ report }: Report): string[] | undefined {
 
 /** Caches the results of label queries separately for each block. */
 export class LabelCache {
-  readonly #queries = new RecentMap<string, CachedLabels>(allowance(CACHE_BYTES));
+  readonly #queries = new RecentMap<string, CachedLabels>(scaledLimit(CACHE_BYTES));
 
   get(query: LabelQuery, matchers: readonly Matcher[]): CachedLabels {
     const name = query.case === "labelValues" ? [query.value.name] : [];

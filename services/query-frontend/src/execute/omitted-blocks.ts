@@ -55,7 +55,7 @@ const SELECTED_BY: ReadonlySet<string> = new Set([SERVICE_NAME_LABEL, PROFILE_TY
 
 /**
  * Looks in the block metadata for the service names of unreadable datasets. This lets a query for
- * the list of services return a complete result despite the damage.
+ * the list of services return a complete result despite the corruption.
  *
  * @returns undefined if the metadata cannot answer the query. That is the case if the query does
  *   not list services, if it filters on a label that is not in {@link SELECTED_BY}, or if a
@@ -85,10 +85,10 @@ const MAX_NAMES = 3;
 export function omissionWarning(blocks: readonly OmittedBlock[]): string {
   const named = blocks.slice(0, MAX_NAMES).map(({ meta, isMissing }) => {
     const services = servicesByTenant(meta).flatMap(({ services }) => services);
-    return `${meta.id} (${isMissing ? "missing" : "damaged"}, services: ${shortened(services)})`;
+    return `${meta.id} (${isMissing ? "missing" : "corrupt"}, services: ${shortened(services)})`;
   });
   const rest = blocks.length > MAX_NAMES ? ` and ${blocks.length - MAX_NAMES} more` : "";
-  return `the answer is incomplete: some data cannot be read, in block ${named.join(", ")}${rest}. Operators: see /damaged-blocks for how to recover it`;
+  return `the result is incomplete: some data cannot be read, in block ${named.join(", ")}${rest}. Operators: see /corrupt-blocks for how to recover it`;
 }
 
 function shortened(names: readonly string[]): string {

@@ -21,8 +21,8 @@ import {
 import { type Logger, withSpan } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
 import { joinIndexIds, MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
-import { type AnswerWarnings, UNREGISTERED_WARNING, type QueryContext } from "../answer-warnings.ts";
-import type { DamagedBlocks } from "../damage/damaged-blocks.ts";
+import { type QueryWarnings, UNREGISTERED_WARNING, type QueryContext } from "../query-warnings.ts";
+import type { CorruptBlocks } from "../corruption/corrupt-blocks.ts";
 import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } from "./omitted-blocks.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import { fetchOverlaps, type OverlapDeps } from "./fetch-overlaps.ts";
@@ -42,7 +42,7 @@ import { withServiceName } from "../query-errors.ts";
 import { isInScope, leafTimes, outerRange, type QueryScope, wireRange } from "../plan/query-scope.ts";
 import { PlanExplanationSchema, type PlanExplanation } from "@hearth/proto/hearth/v1";
 import { errorOf, type Estimate } from "@hearth/analysis/estimate";
-import { SURVEYED_QUANTA, type TimeSpan } from "@hearth/block";
+import { SAMPLING_INTERVALS, type TimeSpan } from "@hearth/block";
 import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
 import { layOutExact, type PlannedLeaf, rollupWindowOf } from "../plan/lay-out.ts";
 import {
@@ -51,7 +51,7 @@ import {
   planWithinBudget,
   type ReadPlan,
 } from "../plan/plan-within-budget.ts";
-import { sum, wantedPicksOf } from "../plan/choose-quantum.ts";
+import { sum, wantedSamplesOf } from "../plan/choose-sampling-interval.ts";
 import { type ShownValues, shownValuesOf } from "../shown-values.ts";
 
 /** Runs queries over a fixed set of blocks. */
@@ -62,11 +62,11 @@ export interface PlanReader {
   readonly estimates: readonly LeafEstimate[];
   /** The number of stack traces in the dataset that has the most, or 0 for an estimate. */
   mostStacks(): number;
-  /** @param maxQuantum - makes an estimate out of a plan that would be exact. */
-  read(query: Query, maxQuantum?: number): Promise<Report[]>;
+  /** @param maxSamplingInterval - makes an estimate out of a plan that would be exact. */
+  read(query: Query, maxSamplingInterval?: number): Promise<Report[]>;
   /** After a read of an estimate with a filter by function, this returns what it has found. */
   shown(): ShownValues | undefined;
-  /** Returns a finer plan, if the last read has found too few picks and more are affordable. */
+  /** Returns a finer plan, if the last read has found too few samples and more are affordable. */
   refined(): Promise<PlanReader | undefined>;
 }
 
@@ -75,7 +75,7 @@ export type LeafEstimate = Estimate & Pick<PlannedLeaf, "fromMs" | "beforeMs">;
 /** Debug information has changed between two reads of a plan, so their stacks don't match. */
 export class FramesRenamed extends Error {}
 
-/** Some rollups are damaged or too coarse for the query, which must be planned without them. */
+/** Some rollups are corrupt or too coarse for the query, which must be planned without them. */
 export class RollupsUnusable extends Error {
   readonly ids: readonly string[];
 
@@ -109,7 +109,7 @@ type ExecutorLimits = Pick<
   QueryLimits,
   | "symbolizerEnabled"
   | "symbolizerMaxUnresolvedLocations"
-  | "failIncompleteAnswers"
+  | "failOnPartialResponse"
   | "allowEstimates"
   | "timeBudgetMs"
 >;
@@ -117,7 +117,7 @@ type ExecutorLimits = Pick<
 export interface QueryExecutorDeps {
   readonly metadata: MetadataClient;
   readonly backend: BackendClient;
-  readonly damagedBlocks: DamagedBlocks;
+  readonly corruptBlocks: CorruptBlocks;
   readonly merger: OverlapDeps["merger"];
   readonly partialResults: PartialResults;
   readonly limitsFor: (tenants: readonly string[]) => ExecutorLimits;
@@ -186,23 +186,25 @@ export class QueryAttempt {
     const { scope } = plan;
     let shown: ShownValues | undefined;
     const [earlier, estimates] = [new Map<string, string>(), [] as LeafEstimate[]];
-    const read = async (query: Query, unfilteredQuantum = 0): Promise<Report[]> => {
-      const maxQuantum = shownShare * unfilteredQuantum;
+    const read = async (query: Query, unfilteredSamplingInterval = 0): Promise<Report[]> => {
+      const maxSamplingInterval = shownShare * unfilteredSamplingInterval;
       note.query ||= query.case!;
       const own =
-        maxQuantum > 0 ? { downsampling: { maxQuantum, minutes: false, hours: false }, ...plan } : plan;
+        maxSamplingInterval > 0
+          ? { downsampling: { maxSamplingInterval, minutes: false, hours: false }, ...plan }
+          : plan;
       const responses = await this.#timed("readingMs", note, () => this.#read(query, own, note));
       this.#checkNaming(responses, earlier);
       await this.#reportOmissions(omittedBlocks(plan, responses), scope);
       for (const [leaf, { fromMs, beforeMs }] of plan.leaves.entries()) {
-        const { total = 0, quantum = 0 } = responses[leaf]!.usage ?? {};
-        estimates[leaf] = { fromMs, beforeMs, total, quantum: Math.ceil(quantum) };
+        const { total = 0, samplingInterval = 0 } = responses[leaf]!.usage ?? {};
+        estimates[leaf] = { fromMs, beforeMs, total, samplingInterval: Math.ceil(samplingInterval) };
       }
       const sums = responses.map(({ usage }) => usage?.shown ?? []);
       shown = await this.#inTimeSlices(shownValuesOf(sums, scope.tolerance?.maxSeries));
       return responses.flatMap(({ reports }) => reports);
     };
-    const isEstimate = Boolean(plan.downsampling?.maxQuantum);
+    const isEstimate = Boolean(plan.downsampling?.maxSamplingInterval);
     return {
       leafCount: plan.leaves.length,
       isEstimate,
@@ -216,17 +218,17 @@ export class QueryAttempt {
 
   async #refined(
     plan: ReadPlan,
-    { quantum, total }: Estimate,
+    { samplingInterval, total }: Estimate,
     { least }: ShownValues,
   ): Promise<PlanReader | undefined> {
     const { tolerance } = plan.scope;
-    if (!tolerance || least >= quantum * wantedPicksOf(tolerance)) return undefined;
+    if (!tolerance || least >= samplingInterval * wantedSamplesOf(tolerance)) return undefined;
     // There is no third read, so we allow for the first having found too much.
-    const shown = Math.max(0, least - errorOf(least, quantum));
+    const shown = Math.max(0, least - errorOf(least, samplingInterval));
     const note = create(PlanExplanationSchema);
     const finer = await this.#timed("planningMs", note, async () => plan.refine?.(shown) ?? plan);
     note.reason = finer.reason;
-    const isFiner = (finer.downsampling?.maxQuantum ?? 0) < quantum;
+    const isFiner = (finer.downsampling?.maxSamplingInterval ?? 0) < samplingInterval;
     if (!isFiner) return undefined;
     this.#terms.reading?.plans?.push(note);
     return this.#readerOf(finer, note, shown / (total || 1));
@@ -274,8 +276,8 @@ export class QueryAttempt {
       budgetMs: this.#deps.limitsFor(scope.tenants).timeBudgetMs,
       findBlocks,
       inTimeSlices: (steps) => this.#inTimeSlices(steps),
-      survey: async (draft) => {
-        const responses = await this.#read({ case: "survey", value: {} }, draft, note);
+      dryRun: async (draft) => {
+        const responses = await this.#read({ case: "dryRun", value: {} }, draft, note);
         return responses.flatMap(({ reports, usage, omissions }, leaf) => {
           const more = {
             total: usage?.total ?? 0,
@@ -283,7 +285,7 @@ export class QueryAttempt {
             hasOmissions: omissions.length > 0,
           };
           return reports.flatMap(({ report }) =>
-            report.case === "survey" ? [{ ...report.value, ...more }] : [],
+            report.case === "dryRun" ? [{ ...report.value, ...more }] : [],
           );
         });
       },
@@ -342,7 +344,7 @@ export class QueryAttempt {
     return new TimeSlicer(this.#deps.clock).finish(steps, this.signal);
   }
 
-  /** The blocks that it finds hide repeated eBPF profiles, if the caller prefers other sources. */
+  /** The blocks that it finds hide duplicate eBPF profiles, if the caller prefers other sources. */
   #preferredFinder(whole: QueryScope): PlannerDeps["findBlocks"] {
     const { sources } = this.#terms;
     const known = sources?.overlaps ?? new Map<string, Overlap[]>();
@@ -435,7 +437,8 @@ export class QueryAttempt {
       const deletedMs = this.#tenantsDeletedMs.get(tenant);
       return symbolizerEnabled ? [{ tenant, maxLocations, ...(deletedMs && { deletedMs }) }] : [];
     });
-    const maxQuantum = (downsampling?.maxQuantum ?? 0) / SURVEYED_QUANTA[leaf.refinement ?? 0]!;
+    const maxSamplingInterval =
+      (downsampling?.maxSamplingInterval ?? 0) / SAMPLING_INTERVALS[leaf.refinement ?? 0]!;
     return {
       tenants: [...scope.tenants],
       ...leafTimes(scope, leaf),
@@ -443,10 +446,10 @@ export class QueryAttempt {
       queries: [{ query }],
       blocks: leaf.blocks.map(({ meta }) => meta),
       ...leafDeletions(leaf.blocks),
-      allowedOmissions: this.#terms.isRetry ? AllowedOmissions.DAMAGED_OR_MISSING : AllowedOmissions.DAMAGED,
+      allowedOmissions: this.#terms.isRetry ? AllowedOmissions.CORRUPT_OR_MISSING : AllowedOmissions.CORRUPT,
       maxResponseBytes: BigInt(this.#settings.maxResponseBytes),
       symbolizedTenants,
-      ...(downsampling && { downsampling: { ...downsampling, maxQuantum, rolledUp } }),
+      ...(downsampling && { downsampling: { ...downsampling, maxSamplingInterval, rolledUp } }),
     };
   }
 
@@ -461,7 +464,7 @@ export class QueryAttempt {
     { isComplete } = { isComplete: false },
   ): Promise<void> {
     if (blocks.length === 0) return;
-    await Promise.all(blocks.map((block) => this.#deps.damagedBlocks.note(block, this.signal)));
+    await Promise.all(blocks.map((block) => this.#deps.corruptBlocks.note(block, this.signal)));
     if (isComplete) return;
     this.#deps.metrics.incompleteQueries.inc();
     reportIncomplete(omissionWarning(blocks), this.#deps.limitsFor(scope.tenants), this.#terms.warnings);
@@ -472,7 +475,7 @@ export class QueryAttempt {
     this.#countFetched(plan.scope.tenants, "object_storage", fetchedBytes);
     note.readCount++;
     note.fetchedBytes += fetchedBytes;
-    // A survey only looks at the datasets.
+    // A dry run only looks at the datasets.
     if (!note.query) return;
     for (const [kind, count] of Object.entries(usage?.datasets ?? {}))
       note.datasets[kind] = (note.datasets[kind] ?? 0) + count;
@@ -486,19 +489,20 @@ export class QueryAttempt {
 }
 
 /**
- * Returns the estimate for a sum of partial results. No pick stands for more than the largest of
- * their quanta, so that one bounds the error of the sum. It is 0 if they are all exact.
+ * Returns the estimate for a sum of partial results. No retained sample stands for more than the
+ * largest of their sampling intervals, so that one bounds the error of the sum. It is 0 if they are
+ * all exact.
  */
 export function joinEstimates(parts: readonly Estimate[]): Estimate {
   return {
-    quantum: Math.max(0, ...parts.map(({ quantum }) => quantum)),
+    samplingInterval: Math.max(0, ...parts.map(({ samplingInterval }) => samplingInterval)),
     total: sum(parts.map(({ total }) => total)),
   };
 }
 
 /** Warns that profiles are missing, or fails if a tenant's clients cannot show warnings. */
-export function reportIncomplete(text: string, limits: ExecutorLimits, warnings: AnswerWarnings): void {
-  if (!limits.failIncompleteAnswers) return warnings.add(text);
-  const message = `${text} (this is an error because of -querier.fail-incomplete-answers)`;
+export function reportIncomplete(text: string, limits: ExecutorLimits, warnings: QueryWarnings): void {
+  if (!limits.failOnPartialResponse) return warnings.add(text);
+  const message = `${text} (this is an error because of -querier.fail-on-partial-response)`;
   throw text === UNREGISTERED_WARNING ? new UnavailableError(message) : new DataLossError(message);
 }

@@ -48,7 +48,7 @@ describe("QueryExecutor.run", () => {
     const test = testFrontend({}, { leafBytes: 1 });
     const [first, second] = [blockMeta({ id: "A", shard: 1 }), blockMeta({ id: "B", shard: 2 })];
     test.metastore.blocks = [[first, second]];
-    test.backend.answer = ({ blocks = [] }) => ({
+    test.backend.handler = ({ blocks = [] }) => ({
       case: "labelNames",
       value: { names: [blocks[0]?.id ?? ""] },
     });
@@ -59,7 +59,7 @@ describe("QueryExecutor.run", () => {
       endTimeMs: BigInt(END_MS),
       matchers: scope.matchers,
     };
-    const allowedOmissions = AllowedOmissions.DAMAGED;
+    const allowedOmissions = AllowedOmissions.CORRUPT;
     expect(test.metastore.queries).toEqual([{ ...common, maxMemoryBytes: 2n ** 31n }]);
     const maxResponseBytes = 2n ** 26n;
     const symbolizedTenants = scope.tenants.map((tenant) => ({ tenant, maxLocations: 1_000_000 }));
@@ -99,7 +99,7 @@ describe("QueryExecutor.run", () => {
       }),
     );
     test.metastore.blocks = [blocks];
-    test.backend.answer = () => ({ case: "tree", value: { tree: new Uint8Array() } });
+    test.backend.handler = () => ({ case: "tree", value: { tree: new Uint8Array() } });
     const trees: Query = { case: "tree", value: {} };
     const sections = SAMPLE_SECTIONS;
     await test.frontend.executor.run({ ...scope, sections }, trees, callOf());
@@ -161,7 +161,7 @@ describe("QueryExecutor.run", () => {
     const test = testFrontend();
     const [old, compacted] = [blockMeta({ id: "OLD" }), blockMeta({ id: "NEW" })];
     test.metastore.blocks = [[old], [compacted]];
-    test.backend.answer = ({ blocks = [] }) => {
+    test.backend.handler = ({ blocks = [] }) => {
       if (blocks[0]?.id === "OLD") throw new NotFoundError("block not found: block=OLD");
       return { case: "labelNames", value: { names: ["a"] } };
     };
@@ -171,8 +171,8 @@ describe("QueryExecutor.run", () => {
 
   it("omits a missing object only if fresh metadata still names it", async () => {
     const test = testFrontend();
-    test.backend.answer = ({ allowedOmissions }) => {
-      if (allowedOmissions !== AllowedOmissions.DAMAGED_OR_MISSING) throw new NotFoundError("no such object");
+    test.backend.handler = ({ allowedOmissions }) => {
+      if (allowedOmissions !== AllowedOmissions.CORRUPT_OR_MISSING) throw new NotFoundError("no such object");
       return { case: "labelNames", value: { names: ["a"] } };
     };
     expect(await run(test)).toHaveLength(1);
@@ -188,7 +188,7 @@ describe("QueryExecutor.run", () => {
     const [block] = test.metastore.blocks[0]!;
     expect(first.warnings.header).toContain(`${block!.id} (missing`);
     expect(second.warnings.header).toBe(first.warnings.header);
-    expect(test.damagedBlocks.list()).toMatchObject([{ meta: { id: block!.id }, isMissing: true }]);
+    expect(test.corruptBlocks.list()).toMatchObject([{ meta: { id: block!.id }, isMissing: true }]);
     const { body } = await test.metrics.expose();
     expect(body).toContain("pyroscope_query_frontend_incomplete_queries_total 2");
   });
@@ -220,7 +220,7 @@ describe("QueryExecutor.run", () => {
     },
   ])("$name", async ({ failure, code, message }) => {
     const test = testFrontend();
-    test.backend.answer = () => {
+    test.backend.handler = () => {
       throw failure;
     };
     await expect(run(test)).rejects.toMatchObject({ code, message: expect.stringContaining(message) });
@@ -232,7 +232,7 @@ describe("QueryExecutor.run", () => {
     const test = testFrontend({}, { leafBytes: 1 });
     test.metastore.blocks = [[blockMeta({ id: "A", shard: 1 }), blockMeta({ id: "B", shard: 2 })]];
     const stopped: string[] = [];
-    test.backend.answer = ({ blocks = [] }, signal) => {
+    test.backend.handler = ({ blocks = [] }, signal) => {
       if (blocks[0]?.id === "B") throw new UnavailableError("no backend");
       return new Promise((_, reject) => {
         signal.addEventListener("abort", () => {
@@ -248,7 +248,7 @@ describe("QueryExecutor.run", () => {
   it("cancels its reads when the caller disconnects", async () => {
     const test = testFrontend();
     const caller = new AbortController();
-    test.backend.answer = (_, signal) => {
+    test.backend.handler = (_, signal) => {
       caller.abort(new CanceledError("gone"));
       throw signal.reason;
     };
@@ -257,7 +257,7 @@ describe("QueryExecutor.run", () => {
 
   it("times out, whatever its reads throw", async () => {
     const test = testFrontend({}, { queryTimeoutMs: 1 });
-    test.backend.answer = (_, signal) =>
+    test.backend.handler = (_, signal) =>
       new Promise((_resolve, reject) => {
         signal.addEventListener("abort", () => reject(new Error("socket hang up")));
       });
@@ -291,7 +291,7 @@ describe("QueryExecutor.run", () => {
           }),
         ),
       ];
-      test.backend.answer = async ({ blocks = [] }, signal) => {
+      test.backend.handler = async ({ blocks = [] }, signal) => {
         await test.clock.sleep(leafMs, signal);
         return { case: "labelNames", value: { names: [blocks[0]!.id!] } };
       };
@@ -328,7 +328,7 @@ describe("QueryExecutor.run", () => {
   it("does not blame its limit for the caller's deadline", async () => {
     const test = testFrontend();
     const caller = new AbortController();
-    test.backend.answer = (_, signal) => {
+    test.backend.handler = (_, signal) => {
       caller.abort(new DeadlineExceededError("late"));
       throw signal.reason;
     };
@@ -340,7 +340,7 @@ describe("QueryExecutor.run", () => {
     test.metastore.blocks = [Array.from({ length: 6 }, (_, i) => blockMeta({ id: `B${i}`, shard: i + 1 }))];
     let running = 0;
     let most = 0;
-    test.backend.answer = async () => {
+    test.backend.handler = async () => {
       most = Math.max(most, ++running);
       await Promise.resolve();
       running--;
@@ -355,9 +355,9 @@ describe("QueryExecutor.run", () => {
     await expect(run(test)).rejects.toMatchObject({ code: Code.ResourceExhausted });
   });
 
-  it("refuses partial results that are many times as large as a response may be", async () => {
+  it("rejects partial results that are many times as large as a response may be", async () => {
     const test = testFrontend({}, { maxResponseBytes: 1024 });
-    test.backend.answer = () => ({ case: "tree", value: { tree: new Uint8Array(9 * 1024) } });
+    test.backend.handler = () => ({ case: "tree", value: { tree: new Uint8Array(9 * 1024) } });
     await expect(run(test)).rejects.toThrow("-query-frontend.max-response-size");
     expect(test.backend.requests).toMatchObject([{ maxResponseBytes: 1024n }]);
   });
@@ -365,7 +365,7 @@ describe("QueryExecutor.run", () => {
   it("counts partial results against the budget of all queries, while the query runs", async () => {
     const test = testFrontend({}, { maxPartialResultsBytes: 1024 });
     let sizeBytes = 1000;
-    test.backend.answer = () => ({ case: "tree", value: { tree: new Uint8Array(sizeBytes) } });
+    test.backend.handler = () => ({ case: "tree", value: { tree: new Uint8Array(sizeBytes) } });
     await run(test);
     await run(test);
     sizeBytes = 2000;

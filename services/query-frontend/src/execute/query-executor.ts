@@ -4,7 +4,7 @@ import { OwnerSemaphore, childController, deadline, runningMs } from "@hearth/ru
 import { shareOf } from "@hearth/tenancy";
 import { DeadlineExceededError } from "@hearth/errors";
 
-import { UNREGISTERED_WARNING, type QueryContext } from "../answer-warnings.ts";
+import { UNREGISTERED_WARNING, type QueryContext } from "../query-warnings.ts";
 
 import { LabelCache, type LabelQuery } from "./label-cache.ts";
 import { PartialResults } from "../partial-results.ts";
@@ -70,7 +70,7 @@ export class QueryExecutor {
    *
    * If a block's object is missing, compaction has probably replaced the block, so we retry the
    * query once with fresh metadata. If the object is still missing on the retry, its data is left
-   * out of the result. Damaged data is left out without retrying the query. In both cases, we warn
+   * out of the result. Corrupt data is left out without retrying the query. In both cases, we warn
    * the caller and record the block for the operator.
    */
   async run(scope: QueryScope, query: Query | QueryOfPlan, context: QueryContext): Promise<Report[]> {
@@ -115,7 +115,7 @@ export class QueryExecutor {
     );
   }
 
-  /** Returns the plan of an exact answer, without reading any blocks. */
+  /** Returns the plan of an exact result, without reading any blocks. */
   plan(scope: QueryScope, context: QueryContext): Promise<Layout & { hasEbpf: boolean }> {
     return new QueryAttempt(this.#settings, this.#deps, {
       ...context,
@@ -149,13 +149,13 @@ export class QueryExecutor {
       labelNames: [...labelNames],
     };
     try {
-      const answer = await withServiceName(
+      const response = await withServiceName(
         "metastore",
         this.#deps.metadata.queryMetadataLabels(request, limit.signal),
       );
-      if (answer.newBlocksWait)
+      if (response.newBlocksWait)
         reportIncomplete(UNREGISTERED_WARNING, this.#deps.limitsFor(scope.tenants), warnings);
-      return answer.mayBeDeleted ? undefined : answer.labelSets;
+      return response.mayBeDeleted ? undefined : response.labelSets;
     } catch (error) {
       throw queryError(error, limit.signal);
     }

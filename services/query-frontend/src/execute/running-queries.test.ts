@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 import { RunningQueries } from "./running-queries.ts";
 
 describe("RunningQueries", () => {
-  it("refuses queries of a tenant above the limit, and accepts those of others", async () => {
+  it("rejects queries of a tenant above the limit, and accepts those of others", async () => {
     const running = new RunningQueries(2);
     const { promise, resolve } = Promise.withResolvers<string>();
     const waiting = [["a"], ["a", "b"]].map((tenants) => running.run({ tenants }, () => promise));

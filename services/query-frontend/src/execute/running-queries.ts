@@ -1,5 +1,5 @@
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
-import { Ledger } from "@hearth/runtime";
+import { ResourcePool } from "@hearth/runtime";
 import type { CallReading } from "../call-reading.ts";
 
 interface RunningCall {
@@ -9,12 +9,12 @@ interface RunningCall {
 
 /** Limits the number of queries that each tenant runs concurrently, and knows their progress. */
 export class RunningQueries {
-  readonly #running: Ledger;
+  readonly #running: ResourcePool;
   readonly #watched = new Set<RunningCall>();
 
   /** Creates a limiter that allows up to `limit` concurrent queries per tenant. */
   constructor(limit: number) {
-    this.#running = new Ledger({ ceiling: limit });
+    this.#running = new ResourcePool({ ceiling: limit });
   }
 
   /**

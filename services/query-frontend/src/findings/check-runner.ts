@@ -2,11 +2,11 @@ import { createHash } from "node:crypto";
 import { CanceledError } from "@hearth/errors";
 import type { DueCheck, Subject } from "@hearth/findings";
 import type { BucketReader } from "@hearth/object-store";
-import { allowance, backoffMs, OwnerSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
+import { scaledLimit, backoffMs, OwnerSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { FindingEntry, StoredFindings, TenantAcceptances } from "@hearth/tenant-store";
 
-import { AnswerWarnings, type QueryContext } from "../answer-warnings.ts";
+import { QueryWarnings, type QueryContext } from "../query-warnings.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import { SourcePreference } from "../source-preference.ts";
@@ -61,7 +61,7 @@ const SCOPE_BYTES = 2 * 2 ** 20;
 const RESULT_BYTES = 400;
 const FAILURE_BYTES = 2 ** 20;
 const RETRY_AFTER_MS = 10 * 60_000;
-/** An incomplete result is used for longer each time, because a block may be damaged for good. */
+/** An incomplete result is used for longer each time, because a block may be corrupt for good. */
 const INCOMPLETE_LIFETIME = { minBackoffMs: 60_000, maxBackoffMs: 30 * 60_000 };
 
 /**
@@ -72,7 +72,7 @@ const INCOMPLETE_LIFETIME = { minBackoffMs: 60_000, maxBackoffMs: 30 * 60_000 };
 export class CheckRunner implements AsyncDisposable {
   readonly deps: CheckRunnerDeps;
   readonly #results = new RecentMap<string, readonly CheckResult[]>(
-    Math.max(allowance(MEMORY_BYTES), 3 * SCOPE_BYTES),
+    Math.max(scaledLimit(MEMORY_BYTES), 3 * SCOPE_BYTES),
   );
   readonly #failuresMs = new RecentMap<string, number>(FAILURE_BYTES);
   readonly #running = new Map<string, Promise<CheckResult>>();
@@ -141,7 +141,7 @@ export class CheckRunner implements AsyncDisposable {
     const call = {
       tenants,
       signal: this.#stop.signal,
-      warnings: new AnswerWarnings(),
+      warnings: new QueryWarnings(),
       sources: new SourcePreference(),
       plans,
     };

@@ -4,7 +4,7 @@ import {
   type ListChangesResponse,
   ListChangesResponseSchema,
 } from "@hearth/proto/hearth/v1";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 import { type Encoding, throwIfAborted } from "@hearth/runtime";
 
 import { fetchUsage } from "../queries/usage/usage-query.ts";
@@ -31,7 +31,7 @@ export function listChanges(
   request: ListChangesRequest,
   call: QueryCall,
 ): Promise<ListChangesResponse> {
-  return writtenAnswer(ListChangesResponseSchema, call, (format) =>
+  return writtenResponse(ListChangesResponseSchema, call, (format) =>
     encodeChanges(frontend, request, format, call),
   );
 }
@@ -63,9 +63,9 @@ export async function encodeChanges(
   const [focused, fleet] = [taskOf(FOCUSED_SCANS), taskOf(FLEET_SCANS)];
   const isNamed = options.serviceName !== "";
   const first = await session.review(isNamed ? focused : fleet);
-  if (request.skipChecks) return first.answer;
+  if (request.skipChecks) return first.response;
   const { queryTimeoutMs, checkTimeMs } = frontend.settings;
-  const { answer } =
+  const { response } =
     first.serviceCount <= MAX_FOCUSED_SERVICES
       ? await session.complete(focused, isNamed ? first : await session.review(focused), {
           timeMs: queryTimeoutMs,
@@ -73,9 +73,9 @@ export async function encodeChanges(
         })
       : await session.complete(fleet, first, { timeMs: checkTimeMs, retriesFailed: false });
   await session.save().catch((error: unknown) => {
-    // The answer is right anyway, and the results stay in memory until a later call stores them.
+    // The response is right anyway, and the results stay in memory until a later call stores them.
     throwIfAborted(call.signal);
     frontend.checks.deps.logger.warn("cannot store findings", { tenant: call.tenants[0], error });
   });
-  return answer;
+  return response;
 }

@@ -5,7 +5,7 @@ import {
   ListFindingsResponseSchema,
 } from "@hearth/proto/hearth/v1";
 import { create } from "@bufbuild/protobuf";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 
 import type { KnownRegression } from "../merge/findings/findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
@@ -39,7 +39,7 @@ export async function listFindings(
   }
   if (regressions.length === 0) return create(ListFindingsResponseSchema);
   const task = { type: "findings" as const, regressions, nowMs: frontend.clock.nowMs() };
-  return writtenAnswer(ListFindingsResponseSchema, call, (format) =>
+  return writtenResponse(ListFindingsResponseSchema, call, (format) =>
     frontend.merger.analysis(task, format, call),
   );
 }

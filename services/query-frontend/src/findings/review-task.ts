@@ -101,7 +101,7 @@ export function planReview(
   };
 }
 
-/** Restricts a plan to one service, whose totals are then judged without those of the fleet. */
+/** Restricts a plan to one service, whose totals are then evaluated without those of the fleet. */
 export function narrowToService({ query, options }: ReviewPlan, serviceName: string): ReviewPlan {
   const matcher = { name: SERVICE_NAME_LABEL, type: MatchType.EQUAL, value: serviceName };
   return {

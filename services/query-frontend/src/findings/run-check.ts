@@ -33,7 +33,7 @@ interface Reader {
 }
 
 /**
- * Fetches the profiles of a check, and judges them in the analysis thread. A check reads a few
+ * Fetches the profiles of a check, and evaluates them in the analysis thread. A check reads a few
  * hours of one service, so the limit on the length of queries does not apply.
  */
 export async function runCheck(

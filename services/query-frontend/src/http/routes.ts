@@ -3,7 +3,7 @@ import { acceptsOption } from "@hearth/rpc";
 import { callerOf, needs } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { AnswerWarnings, WARNING_HEADER } from "../answer-warnings.ts";
+import { QueryWarnings, WARNING_HEADER } from "../query-warnings.ts";
 import type { QueryCall } from "../query-frontend.ts";
 import type { CheckingFrontend } from "../findings/check-runner.ts";
 import { changes } from "../findings/changes-route.ts";
@@ -18,7 +18,7 @@ import { CallReading, EXPLANATION_HEADER } from "../call-reading.ts";
  * A route handler. If it returns a string, the string is sent as plain text. Bytes are sent as they
  * are, and any other value is serialized to JSON.
  */
-type Answer = (
+type RouteHandler = (
   frontend: CheckingFrontend,
   parameters: QueryParameters,
   call: QueryCall,
@@ -29,7 +29,7 @@ type Answer = (
  * on the server to turn the error into a JSON response.
  */
 export function registerRenderRoutes(app: FastifyInstance, frontend: CheckingFrontend): void {
-  const answers: readonly (readonly [path: string, answer: Answer, type?: string])[] = [
+  const routes: readonly (readonly [path: string, handler: RouteHandler, type?: string])[] = [
     ["/pyroscope/render", renderInFormat],
     ["/pyroscope/render-diff", renderDiff],
     ["/pyroscope/label-values", listLabelValues],
@@ -37,22 +37,22 @@ export function registerRenderRoutes(app: FastifyInstance, frontend: CheckingFro
     ["/api/v1/query-progress", queryProgress],
     ["/api/v1/pgo", pgo, "application/octet-stream"],
   ];
-  for (const [path, answer, type = "application/json"] of answers) {
-    app.get(path, needs("read"), (request, reply) => respond(frontend, { answer, type }, request, reply));
+  for (const [path, handler, type = "application/json"] of routes) {
+    app.get(path, needs("read"), (request, reply) => respond(frontend, { handler, type }, request, reply));
   }
 }
 
-const queryProgress: Answer = async ({ executor }, parameters, { tenants }) =>
+const queryProgress: RouteHandler = async ({ executor }, parameters, { tenants }) =>
   executor.running.progressOf(tenants, parameters.get("id") ?? "");
 
-const renderInFormat: Answer = (frontend, parameters, call) =>
+const renderInFormat: RouteHandler = (frontend, parameters, call) =>
   parameters.get("format") === "dot"
     ? renderDot(frontend, parameters, call)
     : render(frontend, parameters, call);
 
 async function respond(
   frontend: CheckingFrontend,
-  { answer, type }: { answer: Answer; type: string },
+  { handler, type }: { handler: RouteHandler; type: string },
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
@@ -64,13 +64,13 @@ async function respond(
     const call = {
       tenants: callerOf(request.raw).requireTenants(),
       acceptsUtf8LabelNames: acceptsOption(header, "allow-utf8-labelnames"),
-      answerForm: { type: "message" as const },
+      responseForm: { type: "message" as const },
       signal: gone.signal,
-      warnings: new AnswerWarnings(),
+      warnings: new QueryWarnings(),
       reading: new CallReading(header, frontend.clock),
     };
     const parameters = new QueryParameters(new URL(request.url, "http://localhost").searchParams);
-    const body = await frontend.counter.count(call.tenants, () => answer(frontend, parameters, call));
+    const body = await frontend.counter.count(call.tenants, () => handler(frontend, parameters, call));
     call.warnings.addIgnored("parameters", parameters.unused());
     if (call.reading.warning) call.warnings.add(call.reading.warning);
     if (call.reading.explanation) void reply.header(EXPLANATION_HEADER, call.reading.explanation);

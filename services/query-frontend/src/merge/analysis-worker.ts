@@ -4,9 +4,15 @@ import { transferring, workerTask } from "@hearth/worker-pool";
 import { largestFunctions, overviewOf } from "./functions/function-data.ts";
 import { decodeRecordings } from "./usage/decode-usage.ts";
 import { findOverlaps } from "./overlaps/find-overlaps.ts";
-import { encodeAnalysis } from "./analysis-answers.ts";
+import { encodeAnalysis } from "./analysis-responses.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import { chooseSidesOf, hashVersions, measurePair, review, scanCells } from "./findings/findings-answers.ts";
+import {
+  chooseSidesOf,
+  hashVersions,
+  measurePair,
+  review,
+  scanCells,
+} from "./findings/findings-responses.ts";
 import type { ReviewTask } from "./findings/findings-task.ts";
 import { locatePeakIn } from "./usage/locate-peak.ts";
 
@@ -26,7 +32,7 @@ export const analyze = workerTask(({ task, format, maxBytes }: AnalysisCall) => 
 
 export const reviewChanges = workerTask(({ task, maxBytes }: { task: ReviewTask; maxBytes: number }) => {
   const result = review(task, new ResponseLimit(maxBytes));
-  return transferring(result, [result.answer.buffer]);
+  return transferring(result, [result.response.buffer]);
 });
 
 export const versions = workerTask(hashVersions);

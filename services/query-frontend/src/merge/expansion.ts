@@ -1,5 +1,5 @@
 /*
- * Partial results hold each name and each shared prefix of a stack once, but some answers repeat
+ * Partial results hold each name and each shared prefix of a stack once, but some responses repeat
  * them. A few kilobytes can therefore take seconds to merge. These functions estimate that work in
  * linear time, in the unit of a merge task's cost.
  */

@@ -6,7 +6,7 @@ import type * as mergeTasks from "./merge-worker.ts";
 type Task = PoolTask<typeof mergeTasks> | PoolTask<typeof analysisTasks>;
 
 /**
- * The nodes that an answer shows become objects, which take this much. Their number has a limit.
+ * The nodes that a result shows become objects, which take this much. Their number has a limit.
  */
 const SHOWN = { perByte: 24, perFlatByte: 8, maxBytes: 24 * 2 ** 20 };
 
@@ -24,7 +24,7 @@ function memoryPerByte({ name, input }: Task): number {
   return ["settleRound", "reviewChanges", "check", "scan"].includes(name) ? 5 : 12;
 }
 
-/** The answers of these tasks are mostly arrays of numbers. */
+/** The results of these tasks are mostly arrays of numbers. */
 function isFlat({ name, input }: Task): boolean {
   return name === "merge" ? input.name === "flameGraph" : name === "reviewChanges";
 }

@@ -6,20 +6,20 @@ import {
   encodeMergedTree,
   type EncodedTrees,
 } from "@hearth/formats/output/flame-graph";
-import { type EncodedAnswer, encodeMessage } from "@hearth/formats/output/message";
+import { type EncodedResponse, encodeMessage } from "@hearth/formats/output/message";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
 import type { MinTotals } from "@hearth/tree";
 
-import { encodeBinariesAnswer } from "./pprof/binaries-answer.ts";
-import { encodeGroupTotalsAnswer } from "./time-series/group-totals-answer.ts";
-import { encodeHeatmapAnswer } from "./time-series/heatmap-answer.ts";
-import { encodeLabelSetsAnswer } from "./labels/label-sets-answer.ts";
+import { encodeBinariesResponse } from "./pprof/binaries-response.ts";
+import { encodeGroupTotalsResponse } from "./time-series/group-totals-response.ts";
+import { encodeHeatmapResponse } from "./time-series/heatmap-response.ts";
+import { encodeLabelSetsResponse } from "./labels/label-sets-response.ts";
 import { mergePprof, type PprofInput } from "./pprof/merge-pprof.ts";
-import { encodeRender, encodeRenderDiff } from "./trees/render-answers.ts";
-import { encodeSeriesAnswer } from "./time-series/series-answer.ts";
-import { encodeStringsAnswer } from "./labels/strings-answer.ts";
+import { encodeRender, encodeRenderDiff } from "./trees/render-responses.ts";
+import { encodeSeriesResponse } from "./time-series/series-response.ts";
+import { encodeStringsResponse } from "./labels/strings-response.ts";
 import { namesCost, stacksCost } from "./expansion.ts";
 
 /**
@@ -27,7 +27,7 @@ import { namesCost, stacksCost } from "./expansion.ts";
  * and output are plain data and bytes, so that the task can run on a worker thread.
  */
 interface MergeTask<Input> {
-  readonly encode: (input: Input, limit: ResponseLimit) => EncodedAnswer;
+  readonly encode: (input: Input, limit: ResponseLimit) => EncodedResponse;
   /** Returns the encoded buffers of the input, which are moved to the thread instead of copied. */
   readonly buffers: (input: Input) => readonly Uint8Array[];
   /**
@@ -81,29 +81,33 @@ const TASKS = {
   pprof: task({ encode: mergePprof, buffers: ({ columns }) => columns, expansion: stacksCost }),
   // Drawing a graph is quadratic in its nodes, so even a small profile may take long.
   dot: task({ encode: drawDot, buffers: ({ columns }) => columns, cost: () => Infinity }),
-  binaries: task({ encode: encodeBinariesAnswer, buffers: ({ columns }) => columns, expansion: stacksCost }),
+  binaries: task({
+    encode: encodeBinariesResponse,
+    buffers: ({ columns }) => columns,
+    expansion: stacksCost,
+  }),
   timeSeries: task({
-    encode: encodeSeriesAnswer,
+    encode: encodeSeriesResponse,
     buffers: ({ reports }) => reports,
     cost: (sizeBytes) => 8 * sizeBytes,
   }),
   groupTotals: task({
-    encode: encodeGroupTotalsAnswer,
+    encode: encodeGroupTotalsResponse,
     buffers: ({ reports }) => reports,
     cost: (sizeBytes) => 100 * sizeBytes,
   }),
   heatmap: task({
-    encode: encodeHeatmapAnswer,
+    encode: encodeHeatmapResponse,
     buffers: ({ reports }) => reports,
     cost: (sizeBytes) => 100 * sizeBytes,
   }),
   labelSets: task({
-    encode: encodeLabelSetsAnswer,
+    encode: encodeLabelSetsResponse,
     buffers: ({ reports }) => reports,
     cost: (sizeBytes) => 8 * sizeBytes,
   }),
   strings: task({
-    encode: encodeStringsAnswer,
+    encode: encodeStringsResponse,
     buffers: () => [],
     cost: (_, { strings }) => strings.reduce((sum, text) => sum + STRING_COST + text.length / 4, 0),
   }),
@@ -130,16 +134,16 @@ export function runMergeTask<Name extends MergeTaskName>(
   name: Name,
   input: MergeInput<Name>,
   limit: ResponseLimit,
-): EncodedAnswer {
-  const answer = TASKS_BY_NAME[name].encode(input, limit);
-  limit.check(answer.bytes.length);
-  return answer;
+): EncodedResponse {
+  const response = TASKS_BY_NAME[name].encode(input, limit);
+  limit.check(response.bytes.length);
+  return response;
 }
 
 /**
  * Returns the encoded buffers of a task's input, and the task's estimated cost.
  *
- * @param maxDecodedBytes - larger inputs are judged by their size alone.
+ * @param maxDecodedBytes - larger inputs are estimated from their size alone.
  */
 export function measureMergeTask<Name extends MergeTaskName>(
   name: Name,
@@ -159,7 +163,7 @@ function task<Input>(definition: MergeTask<Input>): MergeTask<Input> {
 }
 
 /** Converts an encoded `querier.v1.SelectMergeStacktracesResponse` to JSON. */
-function stacktracesJson(response: Uint8Array, limit: ResponseLimit): EncodedAnswer {
+function stacktracesJson(response: Uint8Array, limit: ResponseLimit): EncodedResponse {
   const schema = SelectMergeStacktracesResponseSchema;
   return { bytes: encodeMessage(schema, fromBinary(schema, response), "json", limit), isCut: false };
 }
@@ -168,7 +172,7 @@ function stacktracesJson(response: Uint8Array, limit: ResponseLimit): EncodedAns
 function drawDot(
   { maxGraphNodes, ...input }: PprofInput & { readonly maxGraphNodes: number },
   limit: ResponseLimit,
-): EncodedAnswer {
+): EncodedResponse {
   const { bytes, ...remarks } = mergePprof({ ...input, format: "binary" }, limit);
   const graph = profileToDot(fromBinary(ProfileSchema, bytes), maxGraphNodes, limit.check);
   return { bytes: new TextEncoder().encode(graph), ...remarks };

@@ -1,4 +1,4 @@
-import type { EncodedAnswer } from "@hearth/formats/output/message";
+import type { EncodedResponse } from "@hearth/formats/output/message";
 import {
   type Clock,
   deadline,
@@ -10,9 +10,9 @@ import {
 } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import type { Round, Settlement } from "@hearth/tree";
-import { type MemoryLedger, type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
+import { type MemoryPool, type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
 
-import { OVERFLOW_WARNING, type QueryContext } from "../answer-warnings.ts";
+import { OVERFLOW_WARNING, type QueryContext } from "../query-warnings.ts";
 import type { PartialResults } from "../partial-results.ts";
 import { queryError } from "../query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
@@ -22,7 +22,7 @@ import { analysisBuffers, type AnalysisTask, functionBuffers } from "./analysis-
 import type * as analysisTasks from "./analysis-worker.ts";
 import type { ChosenSides, Finding, LocatedPeak, Scan } from "@hearth/findings";
 import type { MeasureTask, ScanTask, SidesTask, Review, ReviewTask } from "./findings/findings-task.ts";
-import type { EncodedLabelSets } from "./labels/label-sets-answer.ts";
+import type { EncodedLabelSets } from "./labels/label-sets-response.ts";
 import { mergeNeed } from "./merge-need.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
@@ -41,7 +41,7 @@ export interface MergerDeps {
   readonly clock: Clock;
   readonly metrics: QueryFrontendMetrics;
   readonly partialResults: PartialResults;
-  readonly memory?: MemoryLedger | undefined;
+  readonly memory?: MemoryPool | undefined;
   /** The threads of a query backend in the same process, if there is one. */
   readonly queryThreads?: TaskThreads | undefined;
   /** The caller closes these threads. By default, the merger has its own. */
@@ -164,7 +164,7 @@ export class Merger implements AsyncDisposable {
     );
   }
 
-  /** Finds out whether a round of sketches determines the answer. */
+  /** Finds out whether a round of sketches determines the result. */
   settle(round: Round, call: MergeCall): Promise<Settlement> {
     const buffers = round.sides.flat().flatMap(({ tree, bounds }) => [tree, bounds]);
     const pool = sizeOf(buffers) <= SHORT_MERGE_BYTES ? this.#shortPool : this.#pool;
@@ -231,7 +231,7 @@ export class Merger implements AsyncDisposable {
     );
   }
 
-  /** Judges the profiles of one such pair. */
+  /** Evaluates the profiles of one such pair. */
   check(task: MeasureTask, call: MergeCall): Promise<Finding> {
     const buffers = [...task.inputs.a.cells, ...task.inputs.b.cells];
     return this.#analyze(buffers, call, (signal, share) =>
@@ -284,7 +284,7 @@ export class Merger implements AsyncDisposable {
     name: Name,
     input: MergeInput<Name>,
     { tenants }: MergeCall,
-  ): Promise<EncodedAnswer> {
+  ): Promise<EncodedResponse> {
     const { clock } = this.#deps;
     return this.#mainThread.run(shareOf(tenants), async () => {
       if (this.#sliceMs >= TIME_SLICE_MS) {
@@ -308,7 +308,7 @@ export class Merger implements AsyncDisposable {
     task: { readonly name: MergeTaskName; readonly input: MergeInput<MergeTaskName> },
     { buffers, cost }: ReturnType<typeof measureMergeTask>,
     { signal, tenants }: MergeCall,
-  ): Promise<EncodedAnswer> {
+  ): Promise<EncodedResponse> {
     using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, signal);
     using _ = this.#deps.partialResults.hold(shareOf(tenants), sizeOf(buffers));
     try {

@@ -3,16 +3,16 @@
  * before, between and after them. Every leaf is told which time is whose, so no profile counts
  * twice.
  */
-import { HOUR_MS, isDerived, rollupPeriodOf, type TimeSpan, SURVEYED_QUANTA } from "@hearth/block";
+import { HOUR_MS, isDerived, rollupPeriodOf, type TimeSpan, SAMPLING_INTERVALS } from "@hearth/block";
 import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { Stepwise } from "@hearth/runtime";
 import { planBlocks, type PlanBounds, planQuery, type QueryLeaf, readBytesOf } from "./plan-query.ts";
 import { type PlannedBlock, TIME_SERIES_SECTIONS, sectionBytes } from "./planned-blocks.ts";
 import { type QueryScope, boundsOf, leafRange } from "./query-scope.ts";
-import { sum } from "./choose-quantum.ts";
+import { sum } from "./choose-sampling-interval.ts";
 
 export interface PlannedLeaf extends QueryLeaf<PlannedBlock> {
-  /** See `LeafSurvey`. */
+  /** See `LeafDryRun`. */
   readonly refinement?: number;
 }
 
@@ -24,13 +24,14 @@ export interface Layout {
 }
 
 /**
- * The copy is not chosen yet when leaves are sized. It usually has about this share of the picks.
+ * The subsample is not chosen yet when leaves are sized. It usually has about this share of the
+ * retained samples.
  */
-const USUAL_PICKS_SHARE = 1 / 16;
+const USUAL_RETAINED_SHARE = 1 / 16;
 
 /**
- * A step that the range cuts gets a smaller quantum, in proportion to what is left of it. We treat
- * it as at least this share of a whole step, which limits how fine its data can get.
+ * A step that the range cuts gets a smaller sampling interval, in proportion to what is left of it.
+ * We treat it as at least this share of a whole step, which limits how fine its data can get.
  */
 const MIN_STEP_SHARE = 1 / 64;
 
@@ -104,13 +105,13 @@ export function* layOutDownsampled(
   return { leaves: leaves.filter((leaf) => hasTime(leaf, scope)), readBytes, rolledUp };
 }
 
-/** A step that the range cuts has less data but needs as many picks, so it is read by itself. */
+/** A step that the range cuts has less data but needs as many samples, so it is read by itself. */
 function spansOf(window: TimeSpan, { tolerance }: QueryScope): (TimeSpan & { refinement: number })[] {
   const steps = tolerance?.steps;
   if (!steps) return [{ startMs: -Infinity, endMs: Infinity, refinement: 0 }];
   const refinementOf = (lengthMs: number): number =>
     lengthMs &&
-    SURVEYED_QUANTA.findIndex((factor) => factor * Math.max(MIN_STEP_SHARE, lengthMs / steps.stepMs) >= 1);
+    SAMPLING_INTERVALS.findIndex((factor) => factor * Math.max(MIN_STEP_SHARE, lengthMs / steps.stepMs) >= 1);
   return [
     { startMs: -Infinity, endMs: window.startMs, refinement: refinementOf(window.startMs - steps.startMs) },
     { ...window, refinement: 0 },
@@ -123,8 +124,8 @@ function downsampledBytes(dataset: Dataset, { tolerance, sections }: QueryScope)
     Number(dataset.optionalSections.find(({ kind }) => kind === wanted)?.sizeBytes ?? 0);
   const rowBytes = bytesOf(SectionKind.HOURS) + sectionBytes(dataset, TIME_SERIES_SECTIONS);
   if (tolerance?.reads === "totals") return (tolerance.minutes && bytesOf(SectionKind.MINUTES)) || rowBytes;
-  const pickBytes = Math.ceil(USUAL_PICKS_SHARE * bytesOf(SectionKind.PICKS));
-  return pickBytes > 0 ? rowBytes + pickBytes : sectionBytes(dataset, sections);
+  const retainedBytes = Math.ceil(USUAL_RETAINED_SHARE * bytesOf(SectionKind.RETAINED));
+  return retainedBytes > 0 ? rowBytes + retainedBytes : sectionBytes(dataset, sections);
 }
 
 /** A weighted query rarely needs the samples of a block outside its range. */

@@ -98,7 +98,7 @@ describe("planQuery", () => {
       want: [["s1 0-9 90B"], ["s2 0-9 90B"]],
     },
     {
-      name: "shards with a service in common stay together, since a repeated push may be in both",
+      name: "shards with a service in common stay together, since a retried push may be in both",
       blocks: ["s1 0-9 90B a", "s2 0-9 90B c", "s3 0-9 90B b", "s4 0-9 90B a,b"],
       want: [["s1 0-9 90B a", "s3 0-9 90B b", "s4 0-9 90B a,b"], ["s2 0-9 90B c"]],
     },
@@ -156,7 +156,7 @@ describe("planQuery", () => {
             expect(leavesOf(leaves, id, timeMs)).toHaveLength(1);
         }
         expect(atOnce(planQuery(blocks.toReversed(), { ...bounds, maxLeaves })).leaves).toEqual(leaves);
-        expect(separatedRepeats(blocks, leaves)).toEqual([]);
+        expect(separatedDuplicates(blocks, leaves)).toEqual([]);
         const all = readBytes(leaves.flatMap(({ blocks: ofLeaf }) => ofLeaf));
         expect(all).toBeLessThanOrEqual(2 * readBytes(blocks) + bounds.leafBytes * leaves.length);
       }),
@@ -182,7 +182,7 @@ function leavesOf(leaves: readonly QueryLeaf<BlockToRead>[], id: string, timeMs:
  * Finds pairs of blocks that could each hold a copy of the same profile without any one leaf
  * reading both copies. A plan with such a pair would count the profile twice.
  */
-function separatedRepeats(
+function separatedDuplicates(
   blocks: readonly BlockToRead[],
   leaves: readonly QueryLeaf<BlockToRead>[],
 ): string[] {

@@ -288,17 +288,17 @@ function* pack<B extends BlockToRead>(
  */
 function packInto<B extends BlockToRead>(units: readonly QueryLeaf<B>[], size: Size): QueryLeaf<B>[] {
   const leaves: { blocks: B[]; fromMs: number; beforeMs: number }[] = [];
-  let roomBytes = 0;
+  let freeBytes = 0;
   for (const { blocks, fromMs, beforeMs } of units) {
     const unitBytes = costOf(blocks, size);
     const leaf = leaves.at(-1);
     const isSame = leaf?.fromMs === fromMs && leaf.beforeMs === beforeMs;
-    if (leaf && isSame && unitBytes <= roomBytes) for (const block of blocks) leaf.blocks.push(block);
+    if (leaf && isSame && unitBytes <= freeBytes) for (const block of blocks) leaf.blocks.push(block);
     else {
       leaves.push({ blocks: [...blocks], fromMs, beforeMs });
-      roomBytes = size.leafBytes;
+      freeBytes = size.leafBytes;
     }
-    roomBytes -= unitBytes;
+    freeBytes -= unitBytes;
   }
   return leaves;
 }

@@ -1,20 +1,20 @@
 /**
  * Decides which data a query reads: all of it if that fits the budget, and otherwise the finest
  * downsampled data that does. Only stored data goes into the decision, never a clock or the load,
- * so the same question about the same data gets the same answer.
+ * so the same question about the same data gets the same result.
  */
 import { isDerived, MINUTE_MS, rowsCostMs, samplesCostMs, type TimeSpan } from "@hearth/block";
 import { SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { Stepwise } from "@hearth/runtime";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import {
-  chooseQuantum,
-  type LeafSurvey,
+  chooseSamplingInterval,
+  type LeafDryRun,
   sum,
-  surveyedRange,
+  dryRunRange,
   MAX_OVERDRAFT,
   STRETCHED_BUDGET_MS,
-} from "./choose-quantum.ts";
+} from "./choose-sampling-interval.ts";
 import { layOutDownsampled, layOutExact, type Layout, rollupWindowOf } from "./lay-out.ts";
 import type { PlanBounds } from "./plan-query.ts";
 import type { PlannedBlock } from "./planned-blocks.ts";
@@ -25,10 +25,14 @@ export interface ReadPlan extends Layout {
   /** It may be narrower than the scope that was asked for, but selects the same profiles. */
   readonly scope: QueryScope;
   /** See `Downsampling` in `query.proto`. */
-  readonly downsampling?: { readonly maxQuantum: number; readonly minutes: boolean; readonly hours: boolean };
+  readonly downsampling?: {
+    readonly maxSamplingInterval: number;
+    readonly minutes: boolean;
+    readonly hours: boolean;
+  };
   /** Tells people why this data was chosen. */
   readonly reason: string;
-  /** Plans an estimate again, for an answer that has turned out to show a value this small. */
+  /** Plans an estimate again, for a result that has turned out to show a value this small. */
   readonly refine?: (shown: number) => Promise<ReadPlan>;
 }
 
@@ -37,12 +41,12 @@ export interface PlannerDeps {
   readonly budgetMs: number;
   /** With a window, the result has rollups in place of the blocks that they repeat. */
   readonly findBlocks: (scope: QueryScope, window?: TimeSpan) => Promise<readonly PlannedBlock[]>;
-  readonly survey: (plan: ReadPlan) => Promise<LeafSurvey[]>;
+  readonly dryRun: (plan: ReadPlan) => Promise<LeafDryRun[]>;
   readonly inTimeSlices: <Result>(steps: Stepwise<Result>) => Promise<Result>;
 }
 
-/** A survey only decodes rows, which costs this share of adding them up. */
-const SURVEY_SHARE = 1 / 2;
+/** A dry run only decodes rows, which costs this share of adding them up. */
+const DRY_RUN_SHARE = 1 / 2;
 
 export async function planWithinBudget(scope: QueryScope, deps: PlannerDeps): Promise<ReadPlan> {
   return planFrom(await deps.findBlocks(scope, rollupWindowOf(scope)), scope, deps);
@@ -76,44 +80,51 @@ async function planFrom(
     return exact("these blocks have no suitable downsampled data");
 
   const layout = { ...(await inTimeSlices(layOutDownsampled(blocks, scope, bounds))), scope };
-  const planOf = (maxQuantum: number, reason = ""): ReadPlan => ({
+  const planOf = (maxSamplingInterval: number, reason = ""): ReadPlan => ({
     ...layout,
-    downsampling: { maxQuantum, minutes, hours },
+    downsampling: { maxSamplingInterval, minutes, hours },
     reason,
   });
   if (reads === "totals") return planOf(0, `Exact totals from summed rows, because ${weighed(allMs)}.`);
 
   // Metadata knows no labels but the service and the type, so the backends must look at the rows.
-  const surveys = await deps.survey(planOf(Infinity));
-  if (surveys.every(({ services }) => services.length === 0)) return planOf(1, "No profile matches.");
-  const exactMs = sum(surveys.map(({ exactCostMs }) => exactCostMs));
-  const narrow = narrowed(scope, surveys);
+  const dryRuns = await deps.dryRun(planOf(Infinity));
+  if (dryRuns.every(({ services }) => services.length === 0)) return planOf(1, "No profile matches.");
+  const exactMs = sum(dryRuns.map(({ exactCostMs }) => exactCostMs));
+  const narrow = narrowed(scope, dryRuns);
   if (exactMs <= limitMs) return exact(weighed(exactMs), narrow);
 
   let ofBlocks: ReadPlan | undefined;
   const choose = async (shown?: number): Promise<ReadPlan> => {
     if (shown !== undefined && exactMs <= MAX_OVERDRAFT * limitMs)
       return exact("the filter leaves too few samples for an estimate", narrow);
-    const { maxQuantum, costMs, isAccurate, isUsable } = chooseQuantum(surveys, tolerance, budgetMs, shown);
-    if (!hasRollups && costMs >= exactMs) return exact("no copy that is fine enough would save much");
+    const { maxSamplingInterval, costMs, isAccurate, isUsable } = chooseSamplingInterval(
+      dryRuns,
+      tolerance,
+      budgetMs,
+      shown,
+    );
+    if (!hasRollups && costMs >= exactMs) return exact("no subsample that is fine enough would save much");
 
-    const surveyLimitMs = isUsable ? budgetMs : Math.max(budgetMs, STRETCHED_BUDGET_MS);
+    const dryRunLimitMs = isUsable ? budgetMs : Math.max(budgetMs, STRETCHED_BUDGET_MS);
     if (
       hasRollups &&
       !isAccurate &&
-      SURVEY_SHARE * (await inTimeSlices(costOf(blocks, narrow, "totals"))) <= surveyLimitMs
+      DRY_RUN_SHARE * (await inTimeSlices(costOf(blocks, narrow, "totals"))) <= dryRunLimitMs
     ) {
       ofBlocks ??= await planFrom(await deps.findBlocks(narrow), narrow, deps);
       const finer = shown !== undefined && ofBlocks.refine ? await ofBlocks.refine(shown) : ofBlocks;
       if (
-        finer.downsampling ? finer.downsampling.maxQuantum < maxQuantum : exactMs <= MAX_OVERDRAFT * budgetMs
+        finer.downsampling
+          ? finer.downsampling.maxSamplingInterval < maxSamplingInterval
+          : exactMs <= MAX_OVERDRAFT * budgetMs
       )
         return finer;
     }
     const kind = shown === undefined ? "An estimate" : "A finer estimate of what the filter leaves,";
     return planOf(
-      maxQuantum,
-      `${kind} from copies that take about ${Math.ceil(costMs)} ms, because ${weighed(exactMs)}.`,
+      maxSamplingInterval,
+      `${kind} from subsamples that take about ${Math.ceil(costMs)} ms, because ${weighed(exactMs)}.`,
     );
   };
   const plan = await choose();
@@ -138,7 +149,7 @@ export function* affordableStart(
   return lateMs;
 }
 
-/** Predicts the cost of an exact answer. A rollup has the counts of the data that it repeats. */
+/** Predicts the cost of an exact result. A rollup has the counts of the data that it repeats. */
 function* costOf(
   blocks: readonly PlannedBlock[],
   { range, matchers }: QueryScope,
@@ -166,19 +177,19 @@ function* costOf(
 }
 
 function isDownsampled({ meta }: PlannedBlock, { reads, minutes }: Tolerance): boolean {
-  const wanted = reads === "samples" ? SectionKind.COPIES : minutes && SectionKind.MINUTES;
+  const wanted = reads === "samples" ? SectionKind.SUBSAMPLES : minutes && SectionKind.MINUTES;
   return meta.datasets.some(({ optionalSections }) => optionalSections.some(({ kind }) => kind === wanted));
 }
 
 /**
- * Narrows a scope to the time and the service in which the survey found profiles. A pod may live
+ * Narrows a scope to the time and the service in which the dry run found profiles. A pod may live
  * for only hours in one service, so most blocks of a month need not be opened for it.
  */
-function narrowed(scope: QueryScope, surveys: readonly LeafSurvey[]): QueryScope {
-  // The query must meet the unreadable data again, or its answer would seem complete.
-  if (surveys.some(({ hasOmissions }) => hasOmissions)) return scope;
-  const { startMs, endMs } = surveyedRange(surveys);
-  const [value, other] = new Set(surveys.flatMap(({ services }) => services));
+function narrowed(scope: QueryScope, dryRuns: readonly LeafDryRun[]): QueryScope {
+  // The query must meet the unreadable data again, or its result would seem complete.
+  if (dryRuns.some(({ hasOmissions }) => hasOmissions)) return scope;
+  const { startMs, endMs } = dryRunRange(dryRuns);
+  const [value, other] = new Set(dryRuns.flatMap(({ services }) => services));
   const ofService =
     value && other === undefined ? [{ name: SERVICE_NAME_LABEL, type: MatchType.EQUAL, value }] : [];
   return {

@@ -42,31 +42,31 @@ export interface Tolerance {
   /** Whether the query needs only the totals of rows, which stay exact, or their samples. */
   readonly reads: "totals" | "samples";
   /**
-   * Whether the query can use rows that were summed by minute, and by hour. The copies in a rollup
-   * belong to rows of an hour, so a query for samples can use rollups only with `hours`.
+   * Whether the query can use rows that were summed by minute, and by hour. The subsamples in a
+   * rollup belong to rows of an hour, so a query for samples can use rollups only with `hours`.
    */
   readonly minutes?: boolean;
   readonly hours: boolean;
-  /** The share of the budget that an exact answer may be predicted to take. By default, all. */
+  /** The share of the budget that an exact result may be predicted to take. By default, all. */
   readonly exactShare?: number;
   /**
-   * The share of the budget that reading copies may take, by default half. A query that does more
-   * with the data than a flame graph sets a lower one.
+   * The share of the budget that reading subsamples may take, by default half. A query that does
+   * more with the data than a flame graph sets a lower one.
    */
   readonly share?: number;
-  /** The number of picks to aim for, if fewer than usual will do. */
-  readonly pickCount?: number;
-  /** With fewer picks the answer is of no use, so a small budget is stretched to get them. */
-  readonly minPickCount?: number;
-  /** If above 0, the answer keeps only this many of the largest series. */
+  /** The number of retained samples to aim for, if fewer than usual will do. */
+  readonly retainedCount?: number;
+  /** With fewer samples the result is of no use, so a small budget is stretched to get them. */
+  readonly minRetainedCount?: number;
+  /** If above 0, the result keeps only this many of the largest series. */
   readonly maxSeries?: number;
-  /** If the answer is a time series, its steps. They start at multiples of their length. */
+  /** If the result is a time series, its steps. They start at multiples of their length. */
   readonly steps?: TimeSpan & { readonly stepMs: number };
 }
 
 /**
- * Returns the tolerance of a query for samples. A lookup by ID must be exact, because copies have
- * no IDs, so it gets undefined.
+ * Returns the tolerance of a query for samples. A lookup by ID must be exact, because subsamples
+ * have no IDs, so it gets undefined.
  */
 export function sampleTolerance(
   selector: IdSelector | undefined,

@@ -11,7 +11,7 @@ import { durationText } from "./duration-text.ts";
 import { checkPointCount, queriedStepMs } from "./query-step.ts";
 import { sampleSelector } from "./sample-selector.ts";
 import { labelMatchers, profileSelection, profileSelectionOfQuery } from "./selectors.ts";
-import { AnswerWarnings } from "../answer-warnings.ts";
+import { QueryWarnings } from "../query-warnings.ts";
 import { queriedRange } from "./time-range.ts";
 
 const HOUR_MS = 3_600_000;
@@ -49,7 +49,7 @@ describe("queriedRange", () => {
       want: { startMs: START_MS + 60_000, endMs: END_MS },
     },
   ])("$name", ({ limits, times, want }) => {
-    expect(queriedRange(times, { ...noLimits, ...limits }, NOW_MS, new AnswerWarnings())).toEqual(want);
+    expect(queriedRange(times, { ...noLimits, ...limits }, NOW_MS, new QueryWarnings())).toEqual(want);
   });
 
   it.each([
@@ -58,14 +58,14 @@ describe("queriedRange", () => {
     { name: "only the request's time in transit", maxQueryLookbackMs: HOUR_MS - 500, warns: false },
     { name: "nothing", maxQueryLookbackMs: 0, warns: false },
   ])("a lookback that hides $name warns: $warns", ({ maxQueryLookbackMs, warns }) => {
-    const warnings = new AnswerWarnings();
+    const warnings = new QueryWarnings();
     queriedRange(range, { ...noLimits, maxQueryLookbackMs }, NOW_MS, warnings);
     expect((warnings.header ?? "").includes("max_query_lookback")).toBe(warns);
   });
 
   it("accepts a range of any age by default", () => {
     const nextYearMs = NOW_MS + 365 * 24 * HOUR_MS;
-    expect(queriedRange(range, defaultsOf(limitsSettings), nextYearMs, new AnswerWarnings())).toEqual(whole);
+    expect(queriedRange(range, defaultsOf(limitsSettings), nextYearMs, new QueryWarnings())).toEqual(whole);
   });
 
   it.each([
@@ -90,9 +90,9 @@ describe("queriedRange", () => {
       times: { start: 1n, end: BigInt(168 * HOUR_MS + 1) },
       want: "it is 7d long, and the limit is 1d. Query a shorter range, or raise max_query_length",
     },
-  ])("refuses $name", ({ times, want }) => {
+  ])("rejects $name", ({ times, want }) => {
     const limits = { ...noLimits, maxQueryLengthMs: 24 * HOUR_MS };
-    expect(() => queriedRange(times, limits, NOW_MS, new AnswerWarnings())).toThrow(want);
+    expect(() => queriedRange(times, limits, NOW_MS, new QueryWarnings())).toThrow(want);
   });
 });
 
@@ -147,7 +147,7 @@ describe("sampleSelector", () => {
       requested: { profileIdSelector: ["x"] },
       want: "invalid profile id",
     },
-  ])("refuses $name", ({ requested, want }) => {
+  ])("rejects $name", ({ requested, want }) => {
     expect(() => sampleSelector(requested)).toThrow(want);
     expect(() => sampleSelector(requested)).toThrow(InvalidArgumentError);
   });
@@ -164,7 +164,7 @@ describe("queriedStepMs", () => {
     expect(queriedStepMs(step)).toBe(want);
   });
 
-  it.each([0, -15, 0.0009, Number.NaN, Infinity, -Infinity])("refuses %p", (step) => {
+  it.each([0, -15, 0.0009, Number.NaN, Infinity, -Infinity])("rejects %p", (step) => {
     expect(() => queriedStepMs(step)).toThrow("step must be >= 1ms");
   });
 
@@ -211,7 +211,7 @@ describe("selectors", () => {
     { query: '{a="b"}', want: '"query" must contain a profile-type selection' },
     { query: "{", want: 'failed to parse "query"' },
     { query: 'cpu{a="b"}', want: "profile-type selection must be of the form" },
-  ])("refuses the query $query", ({ query, want }) => {
+  ])("rejects the query $query", ({ query, want }) => {
     expect(() => profileSelectionOfQuery(query)).toThrow(want);
   });
 

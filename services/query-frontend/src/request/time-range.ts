@@ -1,12 +1,12 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import type { QueryLimits } from "@hearth/limits";
 
-import type { AnswerWarnings } from "../answer-warnings.ts";
+import type { QueryWarnings } from "../query-warnings.ts";
 import { durationText } from "./duration-text.ts";
 
 /**
  * A time range in Unix milliseconds. Both ends are inclusive. A profile's time counts as its whole
- * millisecond, so that the profile is found at the time that answers show for it.
+ * millisecond, so that the profile is found at the time that results show for it.
  */
 export interface QueryRange {
   readonly startMs: number;
@@ -38,7 +38,7 @@ export function queriedRange(
   { start, end }: RequestedTimes,
   limits: Pick<QueryLimits, "maxQueryLengthMs" | "maxQueryLookbackMs">,
   nowMs: number,
-  warnings: AnswerWarnings,
+  warnings: QueryWarnings,
 ): QueryRange | undefined {
   if (start === 0n || end === 0n) throw missingTimes({ start, end }, nowMs);
   if (start > end) {

@@ -13,7 +13,7 @@ import {
 type StackFields = Pick<SelectMergeStacktracesRequest, "stackTraceSelector" | "maxNodes">;
 
 /**
- * Lists the fields that a request sets and that we know, but that have no effect on its answer.
+ * Lists the fields that a request sets and that we know, but that have no effect on its result.
  * Each entry is a field's path, followed by the reason in parentheses.
  */
 export function unusedFields(request: Message): string[] {
@@ -52,7 +52,7 @@ function unusedInDiff(side: SelectMergeStacktracesRequest | undefined): string[]
   const isAsync = side.async?.type === AsyncQueryType.FORCE || Boolean(side.async?.requestId);
   return [
     ...(isFlameGraph ? [] : ["format (a diff is always a flame graph)"]),
-    ...(isAsync ? ["async (a diff is always answered at once)"] : []),
+    ...(isAsync ? ["async (a diff is always served at once)"] : []),
     ...unusedPgo(side),
   ];
 }

@@ -23,13 +23,13 @@ function report(query: LabelQuery, contents: Contents, ids: readonly string[]) {
 }
 
 /**
- * Makes the fake backend answer label queries with the data that `contentsOf` returns.
+ * Makes the fake backend respond to label queries with the data that `contentsOf` returns.
  *
  * @returns a list that records the block IDs in each backend request.
  */
 function serve(test: TestFrontend, contentsOf: (query: LabelQuery) => Contents): string[][] {
   const reads: string[][] = [];
-  test.backend.answer = ({ blocks = [], queries = [] }) => {
+  test.backend.handler = ({ blocks = [], queries = [] }) => {
     const query = queries[0]?.query as LabelQuery;
     const ids = blocks.map(({ id = "" }) => id);
     reads.push(ids);
@@ -118,7 +118,7 @@ describe("cached labels", () => {
   it("do not include blocks that could not be read", async () => {
     const test = testFrontend();
     const reads = serve(test, () => ({ A: ["u"], B: ["v"] }));
-    test.backend.omissions = [{ block: 1, dataset: 0, reason: "damaged" }];
+    test.backend.omissions = [{ block: 1, dataset: 0, reason: "corrupt" }];
     await queryLabels(test, ["A", "B"], NAMES);
     test.backend.omissions = [];
     expect((await queryLabels(test, ["A", "B"], NAMES)).sort()).toEqual(["u", "v"]);
@@ -128,7 +128,7 @@ describe("cached labels", () => {
   it("are not needed for a service whose data cannot be read, since metadata names it", async () => {
     const test = testFrontend();
     serve(test, () => ({}));
-    test.backend.omissions = [{ block: 0, dataset: 0, reason: "damaged" }];
+    test.backend.omissions = [{ block: 0, dataset: 0, reason: "corrupt" }];
     const { datasets } = blockMeta();
     const named = datasets.map((dataset) => ({ ...dataset, tenant: 1, name: 2 }));
     test.metastore.blocks = [[blockMeta({ stringTable: ["", "acme", "shop"], datasets: named })]];
@@ -146,7 +146,7 @@ describe("cached labels", () => {
     expect(call.warnings.header).toContain("incomplete");
   });
 
-  it("are not stored if there are too many, and the answer is still correct", async () => {
+  it("are not stored if there are too many, and the result is still correct", async () => {
     const test = testFrontend();
     const many = Array.from({ length: 10_000 }, (_, i) => `pod-${i}`);
     const reads = serve(test, () => ({ A: many }));
@@ -162,7 +162,7 @@ describe("cached labels", () => {
     { name: "that ends early", byBlock: [0, 3, 0] },
   ])("reject a report $name", async ({ byBlock }) => {
     const test = testFrontend();
-    test.backend.answer = () => ({ case: "labelNames", value: { names: ["u"], byBlock } });
+    test.backend.handler = () => ({ case: "labelNames", value: { names: ["u"], byBlock } });
     await expect(queryLabels(test, ["A", "B"], NAMES)).rejects.toThrow(
       /labels do not match the requested blocks/,
     );

@@ -4,8 +4,8 @@ import { MetricRegistry } from "@hearth/telemetry";
 import { encodedTree } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import { encodedColumns } from "../../test/answers.ts";
-import { AnswerWarnings } from "../../src/answer-warnings.ts";
+import { encodedColumns } from "../../test/responses.ts";
+import { QueryWarnings } from "../../src/query-warnings.ts";
 import { PartialResults } from "../../src/partial-results.ts";
 import { queryFrontendMetrics } from "../../src/metrics.ts";
 import { type MergeCall, Merger } from "../../src/merge/merger.ts";
@@ -17,7 +17,7 @@ const columns = (): Uint8Array[] => [encodedColumns("main;a 5")];
 const callOf = (tenant: string): MergeCall => ({
   tenants: [tenant],
   signal: new AbortController().signal,
-  warnings: new AnswerWarnings(),
+  warnings: new QueryWarnings(),
 });
 const call = callOf("acme");
 const whole = { maxNodes: 0, format: "binary" } as const;
@@ -60,7 +60,7 @@ describe("Merger", () => {
   it.each([
     { place: "on the main thread", workerMergeBytes: 1e9 },
     { place: "in a worker thread", workerMergeBytes: 0 },
-  ])("reports damaged bytes $place", async ({ workerMergeBytes }) => {
+  ])("reports corrupt bytes $place", async ({ workerMergeBytes }) => {
     await using merger = newMerger(workerMergeBytes);
     await expect(merger.run("flameGraph", { trees: [Uint8Array.of(9)], ...whole }, call)).rejects.toThrow(
       DataLossError,

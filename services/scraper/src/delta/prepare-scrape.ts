@@ -14,8 +14,8 @@ export interface ScrapeTask extends Download {
   /** The start of the slot, in whole Unix milliseconds. */
   readonly timeMs: number;
   readonly intervalMs: number;
-  /** Tells how the values must be read; see `Answer`. */
-  readonly answer: Recording | "totals" | "deltas";
+  /** Tells how the values must be read; see `ValueKind`. */
+  readonly valueKind: Recording | "totals" | "deltas";
   readonly previous: TimedBaseline | undefined;
 }
 
@@ -25,7 +25,7 @@ export interface TimedBaseline extends Baseline {
 }
 
 export type PreparedScrape =
-  | { readonly type: "refused"; readonly problem: Problem }
+  | { readonly type: "rejected"; readonly problem: Problem }
   | {
       readonly type: "prepared";
       /** Gzipped pprof, or undefined if the scrape yields only a baseline. */
@@ -42,18 +42,18 @@ export function prepareScrape(task: ScrapeTask): PreparedScrape {
   try {
     return prepare(task);
   } catch (error) {
-    if (error instanceof ScrapeError) return { type: "refused", problem: error.problem };
+    if (error instanceof ScrapeError) return { type: "rejected", problem: error.problem };
     if (error instanceof ProfileTooLargeError)
-      return { type: "refused", problem: tooLarge(task.maxSizeBytes) };
+      return { type: "rejected", problem: tooLarge(task.maxSizeBytes) };
     if (!(error instanceof DomainError)) throw error;
     const message = `the response is not a pprof profile: ${shorten(error.message)}`;
     const remedy = "correct the port or the path, and don't set the parameter debug";
-    return { type: "refused", problem: { reason: "malformed", message, remedy } };
+    return { type: "rejected", problem: { reason: "malformed", message, remedy } };
   }
 }
 
 function prepare(task: ScrapeTask): PreparedScrape {
-  const { maxSizeBytes, timeMs, intervalMs, answer, previous } = task;
+  const { maxSizeBytes, timeMs, intervalMs, valueKind, previous } = task;
   const bytes = gunzipBounded(undoEncoding(task.body, task.encoding, maxSizeBytes), { maxSizeBytes });
   const pprof = decodePprof(bytes);
   if (pprof.sampleTypes.length === 0) throw new InvalidArgumentError("it has no sample types");
@@ -64,8 +64,8 @@ function prepare(task: ScrapeTask): PreparedScrape {
       gzipSync(rewritePprof(bytes, { timeMs: startMs, durationMs, dropsTypes, samples }), { level: 1 }),
     );
   };
-  if (typeof answer === "object") {
-    const scaled = scaleRecording(pprof, answer);
+  if (typeof valueKind === "object") {
+    const scaled = scaleRecording(pprof, valueKind);
     return { type: "prepared", profile: encode(scaled, timeMs, scaled.durationMs) };
   }
   const samples = subtract(pprof, previous);
@@ -78,7 +78,7 @@ function prepare(task: ScrapeTask): PreparedScrape {
   return {
     type: "prepared",
     profile: columns.length === 0 ? undefined : encode(samples, timeMs - durationMs, durationMs),
-    baseline: { ...(answer === "deltas" ? zeroBaseline(baseline) : baseline), timeMs },
+    baseline: { ...(valueKind === "deltas" ? zeroBaseline(baseline) : baseline), timeMs },
     outcome,
   };
 }

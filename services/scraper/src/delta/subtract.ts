@@ -64,7 +64,7 @@ export function subtract(profile: PprofProfile, previous: Baseline | undefined):
   return { baseline, outcome: growth ? "delta" : previous ? "restart" : "first", columns, values };
 }
 
-/** Returns the baseline for an endpoint that counts from 0 again after each of its answers. */
+/** Returns the baseline for an endpoint that counts from 0 again after each of its responses. */
 export function zeroBaseline({ identity }: Baseline): Baseline {
   return { identity, keys: new Float64Array(0), totals: new BigInt64Array(0) };
 }

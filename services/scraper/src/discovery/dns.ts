@@ -15,7 +15,7 @@ const NO_RECORDS = new Set(["ENOTFOUND", "ENODATA"]);
 const REMEDY =
   "check the type of the records, and write the name in full, because search domains don't apply";
 
-/** Looks up names regularly. A name keeps its targets while the DNS server does not answer. */
+/** Looks up names regularly. A name keeps its targets while the DNS server does not respond. */
 export function dnsDiscovery(config: DnsConfig, resolver: DnsResolver, clock: Clock): Discovery {
   const refresh = async (sink: Sink): Promise<void> => {
     const failures: string[] = [];

@@ -201,7 +201,7 @@ class PodWatch {
     response.discard();
     throw new ScrapeError({
       reason: "discovery",
-      message: `the Kubernetes API answered with status ${response.status} for ${url.pathname}`,
+      message: `the Kubernetes API responded with status ${response.status} for ${url.pathname}`,
       remedy: [401, 403].includes(response.status)
         ? "let the scraper's service account list and watch pods there, or name the namespaces in which it may"
         : "check the job's selectors, and the health of the API server",

@@ -12,7 +12,7 @@ import { MAX_KEY_CHARACTERS, type Candidate } from "../targets/target.ts";
 
 type Texts = Readonly<Record<string, string>>;
 
-/** A longer text cannot be part of a target. We cut it just above that, so it is still refused. */
+/** A longer text cannot be part of a target. We cut it just above that, so it is still rejected. */
 const text = z.string().transform((value) => value.slice(0, MAX_KEY_CHARACTERS + 1));
 const optionalText = text.optional();
 const texts = z.record(z.string(), text).optional();

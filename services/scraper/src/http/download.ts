@@ -57,12 +57,12 @@ export async function download(
 
 async function statusProblem(response: Response): Promise<Problem> {
   const { status, headers } = response;
-  // Tenants see this text, so we quote only Go's profiler, and never what another server answers.
+  // Tenants see this text, so we quote only Go's profiler, and never what another server returns.
   const isQuoted = "x-go-pprof" in headers && (headers["content-encoding"] ?? "identity") === "identity";
   const body = isQuoted ? await readBody(response, MAX_ERROR_BYTES) : undefined;
   response.discard();
   const text = shorten(new TextDecoder().decode(body).trim());
-  const message = `the target answered with status ${status}${text && `: ${text}`}`;
+  const message = `the target responded with status ${status}${text && `: ${text}`}`;
   if (status >= 300 && status < 400)
     return {
       reason: "redirect",
@@ -80,7 +80,7 @@ function statusRemedy(status: number, text: string): string {
   if (text.includes("WriteTimeout")) return "raise the WriteTimeout of the program's HTTP server";
   return status === 400
     ? "check whether the scheme must be https"
-    : "find out why the program refuses, for example by requesting the same URL with curl";
+    : "find out why the program rejects the request, for example by requesting the same URL with curl";
 }
 
 function timedOut(timeoutMs: number): Problem {

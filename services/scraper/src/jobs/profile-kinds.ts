@@ -10,11 +10,11 @@ export interface ProfileKind {
 }
 
 /**
- * A recording covers as many seconds as we ask for. The other answers have levels as they are now,
- * and allocations and waits either as totals since the program started, or as deltas since the
+ * A recording covers as many seconds as we ask for. The other responses have levels as they are
+ * now, and allocations and waits either as totals since the program started, or as deltas since the
  * previous request.
  */
-export type Answer = "recording" | "totals" | "deltas";
+export type ValueKind = "recording" | "totals" | "deltas";
 
 /** With `seconds`, Go's endpoints for these levels would report only by how much they changed. */
 const LEVEL_NAMES = new Set(["memory", "heap", "allocs", "goroutine", "goroutineleak", "threadcreate"]);
@@ -52,8 +52,8 @@ export function profileKindsOf({ pprof_config }: JobEntry["profiling_config"]): 
   });
 }
 
-/** Tells how a profile's endpoint answers. Its path counts too, since a target can replace it. */
-export function answerOf({ name, isRecording }: ProfileKind, url: URL): Answer {
+/** Tells how a profile's endpoint responds. Its path counts too, since a target can replace it. */
+export function valueKindOf({ name, isRecording }: ProfileKind, url: URL): ValueKind {
   const endpoint = url.pathname.split("/").at(-1)!;
   if (name.startsWith("godeltaprof_") || DELTA_NAMES.has(endpoint)) return "deltas";
   if (LEVEL_NAMES.has(name) || LEVEL_NAMES.has(endpoint)) return "totals";

@@ -18,7 +18,7 @@ export interface JobDeps extends Omit<LoopDeps, "job" | "get"> {
   readonly connect: (config: HttpConfig, baseDir: string) => Get;
   readonly resolver: DnsResolver;
   /** Counts the targets of all jobs. */
-  readonly targetRoom: Shares<Running>;
+  readonly targetShares: Shares<Running>;
 }
 
 interface Running {
@@ -66,7 +66,7 @@ export class Job implements AsyncDisposable {
   get problems(): Problem[] {
     const tooMany: Problem = {
       reason: "too_many_targets",
-      message: `some targets are not scraped, because all jobs together have more than ${this.#deps.targetRoom.capacity}, and this one has its share`,
+      message: `some targets are not scraped, because all jobs together have more than ${this.#deps.targetShares.capacity}, and this one has its share`,
       remedy: "raise -scrape.max-targets, or drop targets with relabel_configs",
     };
     return [...this.#failures.values(), ...(this.#cut.size > 0 ? [tooMany] : [])];
@@ -108,7 +108,7 @@ export class Job implements AsyncDisposable {
       try {
         // A slow list might never get to its end if we did not wait for its report.
         do await this.#deps.clock.sleep(this.config.intervalMs, stop);
-        while (!(run.hasReported && this.#hasRoomFor(discovery)));
+        while (!(run.hasReported && this.#hasCapacityFor(discovery)));
       } finally {
         await run.tasks.stop();
       }
@@ -116,12 +116,12 @@ export class Job implements AsyncDisposable {
   }
 
   /** Returns whether one of the targets that were left out of a discovery would be taken now. */
-  #hasRoomFor(discovery: Discovery): boolean {
-    const { targetRoom } = this.#deps;
+  #hasCapacityFor(discovery: Discovery): boolean {
+    const { targetShares } = this.#deps;
     const owners = new Map<string, Owner>();
     for (const [source, owner] of this.#cut)
       if (source.discovery === discovery) owners.set(owner.group, owner);
-    return [...owners.values()].some((owner) => targetRoom.fits(1) || targetRoom.richerThan(owner, 1));
+    return [...owners.values()].some((owner) => targetShares.fits(1) || targetShares.richerThan(owner, 1));
   }
 
   /** Adds the new targets before it removes the old ones, so that those in both keep running. */
@@ -167,18 +167,18 @@ export class Job implements AsyncDisposable {
     return true;
   }
 
-  /** If there is no room, a target displaces the newest one of an owner who has more. */
+  /** At capacity, a target displaces the newest one of an owner who has more. */
   #start(target: Target, owner: Owner): Running | undefined {
-    const { targetRoom } = this.#deps;
-    if (!targetRoom.fits(1)) {
-      const other = targetRoom.richerThan(owner, 1)?.newest();
+    const { targetShares } = this.#deps;
+    if (!targetShares.fits(1)) {
+      const other = targetShares.richerThan(owner, 1)?.newest();
       if (other === undefined) return undefined;
       for (const source of other.sources) other.job.#markCut(source, other.loop.owner);
       other.job.#remove(other);
     }
     const [loop, stop] = [new TargetLoop(target, owner, this.#deps), new AbortController()];
     const running = { job: this, loop, stop, sources: new Set<Source>() };
-    targetRoom.set(owner, running, 1);
+    targetShares.set(owner, running, 1);
     this.#running.set(target.key, running);
     this.#loops.spawn("target", () =>
       loop.run(stop.signal).catch((error: unknown) => {
@@ -192,7 +192,7 @@ export class Job implements AsyncDisposable {
     running.stop.abort();
     for (const source of running.sources) source.targets.delete(running);
     this.#running.delete(running.loop.target.key);
-    this.#deps.targetRoom.set(running.loop.owner, running, 0);
+    this.#deps.targetShares.set(running.loop.owner, running, 0);
   }
 
   #markCut(source: Source, owner: Owner): void {

@@ -56,16 +56,16 @@ export class Buffers {
 
 export interface BaselineHolder {
   readonly owner: Owner;
-  /** Forgets the baseline, and frees its room. */
+  /** Forgets the baseline, and frees its memory. */
   dropBaseline(): void;
 }
 
 /**
  * Bounds the memory of baselines. One that does not fit displaces those of an owner who has more,
- * or else is refused. Evicting the oldest instead would always hit the target that is scraped next,
- * so that none would get a delta.
+ * or else is rejected. Evicting the oldest instead would always hit the target that is scraped
+ * next, so that none would get a delta.
  */
-export class BaselineRoom {
+export class BaselineMemory {
   readonly #bytes: Shares<BaselineHolder>;
 
   constructor(maxBytes: number) {
@@ -76,10 +76,10 @@ export class BaselineRoom {
     return this.#bytes.total;
   }
 
-  /** Frees a target's room, and takes room for its next baseline or returns why there is none. */
+  /** Frees a target's memory, and reserves some for its next baseline or returns why it cannot. */
   replace(target: BaselineHolder, sizeBytes: number): Problem | undefined {
     this.#bytes.set(target.owner, target, 0);
-    if (this.#makeRoom(target.owner, sizeBytes)) {
+    if (this.#evictFor(target.owner, sizeBytes)) {
       this.#bytes.set(target.owner, target, sizeBytes);
       return undefined;
     }
@@ -90,7 +90,7 @@ export class BaselineRoom {
     };
   }
 
-  #makeRoom(owner: Owner, sizeBytes: number): boolean {
+  #evictFor(owner: Owner, sizeBytes: number): boolean {
     if (sizeBytes > this.#bytes.capacity / 8) return false;
     while (!this.#bytes.fits(sizeBytes)) {
       const other = this.#bytes.richerThan(owner, sizeBytes)?.oldest();

@@ -20,7 +20,7 @@ const RETRIES: RetryPolicy = {
  * Pushes a scraped profile. Its ID tells the distributor that all profiles of this URL with the
  * same labels and time are one, whichever replica has scraped them.
  *
- * @throws {ScrapeError} if the distributor refuses the profile, or stays unavailable.
+ * @throws {ScrapeError} if the distributor rejects the profile, or stays unavailable.
  */
 export async function pushProfile(
   { url, labels }: Target,

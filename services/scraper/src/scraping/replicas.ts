@@ -54,7 +54,7 @@ export class Replicas {
     return { id: this.id, jobs: this.jobs };
   }
 
-  /** Greets all peers once. Those that do not answer are forgotten after a while. */
+  /** Greets all peers once. Those that do not respond are forgotten after a while. */
   async greet(signal?: AbortSignal): Promise<void> {
     const request = { caller: { id: this.id, jobs: this.jobs } };
     const options = { timeoutMs: GREETING_TIMEOUT_MS, ...(signal && { signal }) };

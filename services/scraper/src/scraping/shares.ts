@@ -1,4 +1,4 @@
-import { Ledger } from "@hearth/runtime";
+import { ResourcePool } from "@hearth/runtime";
 
 /** The party that a target belongs to. */
 export interface Owner {
@@ -12,12 +12,12 @@ export interface Owner {
  * is free, but has to give it back when somebody with less needs it.
  */
 export class Shares<Item> {
-  readonly #tenants: Ledger;
-  readonly #groups = new Map<string, Ledger>();
-  readonly #items = new Map<string, Ledger<Item>>();
+  readonly #tenants: ResourcePool;
+  readonly #groups = new Map<string, ResourcePool>();
+  readonly #items = new Map<string, ResourcePool<Item>>();
 
   constructor(capacity: number) {
-    this.#tenants = new Ledger({ capacity });
+    this.#tenants = new ResourcePool({ capacity });
   }
 
   get capacity(): number {
@@ -34,8 +34,8 @@ export class Shares<Item> {
 
   /** Replaces what is recorded for an item. An amount of 0 removes the item. */
   set({ tenant, group }: Owner, item: Item, amount: number): void {
-    const groups = this.#groups.get(tenant) ?? new Ledger();
-    const items = this.#items.get(group) ?? new Ledger<Item>();
+    const groups = this.#groups.get(tenant) ?? new ResourcePool();
+    const items = this.#items.get(group) ?? new ResourcePool<Item>();
     items.set(item, amount);
     groups.set(group, items.total);
     this.#tenants.set(tenant, groups.total);
@@ -46,15 +46,15 @@ export class Shares<Item> {
   }
 
   /** Returns the items of the largest group of the largest tenant. */
-  largest(): Ledger<Item> | undefined {
+  largest(): ResourcePool<Item> | undefined {
     return this.#largestOf(this.#tenants.largest());
   }
 
   /**
    * Returns the items of the group that has to make room if `owner` needs `amount` more. Only
-   * those who would still have more than `owner` do, so room never moves back and forth.
+   * those who would still have more than `owner` do, so capacity never moves back and forth.
    */
-  richerThan({ tenant, group }: Owner, amount: number): Ledger<Item> | undefined {
+  richerThan({ tenant, group }: Owner, amount: number): ResourcePool<Item> | undefined {
     const tenants = this.#tenants;
     const richest = tenants.largest() ?? tenant;
     if (tenants.usedBy(richest) > tenants.usedBy(tenant) + amount) return this.#largestOf(richest);
@@ -62,7 +62,7 @@ export class Shares<Item> {
     return items && items.total > (this.#items.get(group)?.total ?? 0) + amount ? items : undefined;
   }
 
-  #largestOf(tenant = ""): Ledger<Item> | undefined {
+  #largestOf(tenant = ""): ResourcePool<Item> | undefined {
     return this.#items.get(this.#groups.get(tenant)?.largest() ?? "");
   }
 }

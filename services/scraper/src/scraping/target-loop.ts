@@ -11,13 +11,13 @@ import type { JobConfig } from "../jobs/job-config.ts";
 import type { ScraperMetrics } from "../metrics.ts";
 import { messageOf, ScrapeError, type Problem } from "../problem.ts";
 import type { Target } from "../targets/target.ts";
-import type { BaselineRoom, Buffers, Reservation } from "./memory.ts";
+import type { BaselineMemory, Buffers, Reservation } from "./memory.ts";
 import { pushProfile } from "./push-profile.ts";
 import type { Replicas } from "./replicas.ts";
 import type { Owner } from "./shares.ts";
 import { nextSlotMs, recordingSeconds } from "./slots.ts";
 
-const MAX_SETBACK_MS = 60_000;
+const MAX_CLOCK_REWIND_MS = 60_000;
 
 export interface LoopDeps {
   readonly job: JobConfig;
@@ -29,7 +29,7 @@ export interface LoopDeps {
   readonly isReplicated: boolean;
   readonly maxProfileBytes: number;
   readonly buffers: Buffers;
-  readonly baselineRoom: BaselineRoom;
+  readonly baselineMemory: BaselineMemory;
   /** Runs the scrapes. A downloaded profile is stored even if its target goes away. */
   readonly scrapes: Pick<TaskGroup, "spawn">;
   readonly clock: Clock;
@@ -102,7 +102,7 @@ export class TargetLoop {
   /** Returns whether the clock has been set back too far to wait for a slot. */
   #isFarAhead(slotMs: number): boolean {
     const { clock, job } = this.#deps;
-    return slotMs > clock.nowMs() + job.intervalMs + MAX_SETBACK_MS;
+    return slotMs > clock.nowMs() + job.intervalMs + MAX_CLOCK_REWIND_MS;
   }
 
   /** Returns the first slot in which a scrape can still begin, which is until its middle. */
@@ -138,16 +138,23 @@ export class TargetLoop {
     const { intervalMs } = job;
     const { requestedMs, ...response } = await this.#download(slotMs, memory, stop);
     const slotCount = Math.max(1, (this.#openSlotMs() - slotMs) / intervalMs);
-    const answer =
-      this.target.answer === "recording" ? { requestedMs, intervalMs, slotCount } : this.target.answer;
+    const valueKind =
+      this.target.valueKind === "recording" ? { requestedMs, intervalMs, slotCount } : this.target.valueKind;
     // A delta cannot span a missed slot if another replica may have stored that slot. Nor can we
     // tell when godeltaprof's delta begins, since a failed request may or may not have reset it.
-    const maySpan = !isReplicated && answer === "totals";
+    const maySpan = !isReplicated && valueKind === "totals";
     const hasGap = !maySpan && (this.#baseline?.timeMs ?? Infinity) < slotMs - intervalMs;
     const previous = hasGap ? undefined : this.#baseline;
-    const task = { ...response, maxSizeBytes: maxProfileBytes, timeMs: slotMs, intervalMs, answer, previous };
+    const task = {
+      ...response,
+      maxSizeBytes: maxProfileBytes,
+      timeMs: slotMs,
+      intervalMs,
+      valueKind,
+      previous,
+    };
     const result = await prepare(task, this.owner, memory.signal);
-    if (result.type === "refused") throw new ScrapeError(result.problem);
+    if (result.type === "rejected") throw new ScrapeError(result.problem);
     if (result.outcome !== undefined && result.outcome !== "delta")
       metrics.baselines.inc({ scrape_job: job.name, reason: hasGap ? "gap" : result.outcome });
     return { profile: result.profile, problem: this.#keep(result.baseline) };
@@ -161,7 +168,7 @@ export class TargetLoop {
     const { job, clock, maxProfileBytes } = this.#deps;
     const url = new URL(this.target.url);
     let requestedMs = 0;
-    if (this.target.answer === "recording") {
+    if (this.target.valueKind === "recording") {
       const most = recordingSeconds(job.intervalMs, clock.nowMs() - slotMs);
       const wanted = Math.floor(Number(url.searchParams.get("seconds")));
       const seconds = wanted > 0 ? Math.min(wanted, most) : most;
@@ -178,7 +185,7 @@ export class TargetLoop {
 
   /** Replaces the baseline. If the new one does not fit, there is none, and we return why. */
   #keep(baseline: TimedBaseline | undefined): Problem | undefined {
-    const problem = this.#deps.baselineRoom.replace(this, sizeOf(baseline));
+    const problem = this.#deps.baselineMemory.replace(this, sizeOf(baseline));
     this.#baseline = problem ? undefined : baseline;
     return problem;
   }

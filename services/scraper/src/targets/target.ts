@@ -2,7 +2,7 @@ import { shorten } from "@hearth/errors";
 import { labelSet, withLabels, type Labels } from "@hearth/labels";
 
 import type { JobConfig } from "../jobs/job-config.ts";
-import { answerOf, type Answer, type ProfileKind } from "../jobs/profile-kinds.ts";
+import { valueKindOf, type ValueKind, type ProfileKind } from "../jobs/profile-kinds.ts";
 import type { Problem } from "../problem.ts";
 
 /** A program as discovery has found it, before relabeling. */
@@ -24,7 +24,7 @@ export interface Target {
   readonly url: string;
   /** The labels of the stored profiles. */
   readonly labels: Labels;
-  readonly answer: Answer;
+  readonly valueKind: ValueKind;
   /** If this is set, the target is listed, but never scraped. */
   readonly problem: Problem | undefined;
 }
@@ -60,9 +60,9 @@ function toTarget(
   const values = new Map(relabeled.map(({ name, value }) => [name, value]));
   const address = values.get("__address__") ?? "";
   const url = urlOf(values, job);
-  const answer = url ? answerOf(kind, url) : "totals";
+  const valueKind = url ? valueKindOf(kind, url) : "totals";
   // The parameter applies to a whole job or program, but it is only meant to shorten recordings.
-  if (answer !== "recording" && url?.searchParams.has("seconds")) url.searchParams.delete("seconds");
+  if (valueKind !== "recording" && url?.searchParams.has("seconds")) url.searchParams.delete("seconds");
   const labels = labelSet([
     ...relabeled.filter(({ name }) => !name.startsWith("__") || name === "__name__"),
     { name: "__name__", value: kind.name },
@@ -78,7 +78,7 @@ function toTarget(
     address,
     url: url?.href ?? "",
     labels,
-    answer,
+    valueKind,
     problem,
   };
 }
@@ -138,7 +138,7 @@ function oversized(address: string, all: Labels): Target {
     address: shorten(address),
     url: "",
     labels,
-    answer: "totals",
+    valueKind: "totals",
     problem,
   };
 }

@@ -4,7 +4,7 @@ import { DeadlineExceededError, InvalidArgumentError, UnavailableError } from "@
 import { blockIdsOf, type IndexFault, packedMetaOf } from "../../test/support/fakes.ts";
 import { settled } from "@hearth/testing";
 import { makeHarness } from "../../test/support/writer-harness.ts";
-import { BlockRefusedError } from "./block-registrar.ts";
+import { BlockRejectedError } from "./block-registrar.ts";
 
 function block(id: string, sizeBytes = 0): [id: string, packedMeta: Uint8Array] {
   return [id, packedMetaOf(id, sizeBytes)];
@@ -24,10 +24,10 @@ describe("BlockRegistrar", () => {
   });
 
   it("starts with the block format that all versions read, and then follows the metastore", async () => {
-    const answers = [0, 5, 0, 4];
-    const { registrar } = harness(answers.map((blockFormat) => ({ blockFormat })));
+    const responses = [0, 5, 0, 4];
+    const { registrar } = harness(responses.map((blockFormat) => ({ blockFormat })));
     const formats = [registrar.blockFormat];
-    for (const call of answers.keys()) {
+    for (const call of responses.keys()) {
       await registrar.register(...block(`block-${call}`));
       formats.push(registrar.blockFormat);
     }
@@ -70,11 +70,11 @@ describe("BlockRegistrar", () => {
     expect(index.calls).toHaveLength(1);
   });
 
-  it("reports a refusal only to the caller of the refused block", async () => {
-    const { registrar } = harness([{ refusal: "unknown format" }]);
+  it("reports a rejection only to the caller of the rejected block", async () => {
+    const { registrar } = harness([{ rejection: "unknown format" }]);
     const results = await Promise.allSettled(["a", "b"].map((id) => registrar.register(...block(id))));
     expect(results).toMatchObject([{ status: "rejected" }, { status: "fulfilled" }]);
-    expect(results[0]).toMatchObject({ reason: expect.any(BlockRefusedError) });
+    expect(results[0]).toMatchObject({ reason: expect.any(BlockRejectedError) });
   });
 
   it("applies the time limit to each block, including those that wait for the next proposal", async () => {

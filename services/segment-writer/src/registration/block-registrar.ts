@@ -28,9 +28,9 @@ export interface BlockIndex {
  * retried profiles go into a new block, which probably won't contain the profile that caused the
  * rejection.
  */
-export class BlockRefusedError extends UnavailableError {
+export class BlockRejectedError extends UnavailableError {
   constructor(block: string, reason: string) {
-    super(`metastore refused the block; push the profiles again: block=${block} reason=${reason}`);
+    super(`metastore rejected the block; push the profiles again: block=${block} reason=${reason}`);
   }
 }
 
@@ -76,7 +76,7 @@ export class BlockRegistrar {
   /**
    * Registers a block. Once the returned promise resolves, the block is visible to new queries.
    *
-   * @throws {BlockRefusedError} if the metastore rejects the block.
+   * @throws {BlockRejectedError} if the metastore rejects the block.
    * @throws {DomainError} on any other failure. In that case, the block may or may not have been
    *   registered.
    */
@@ -120,20 +120,20 @@ export class BlockRegistrar {
   async #propose(group: readonly PendingBlock[]): Promise<void> {
     if (group.length === 0) return;
     try {
-      const { refusals, blockFormat } = await this.#addBlocks(group.map(({ packedMeta }) => packedMeta));
+      const { rejections, blockFormat } = await this.#addBlocks(group.map(({ packedMeta }) => packedMeta));
       this.#blockFormat = blockFormat || this.#blockFormat;
-      const reasons = new Map(refusals.map(({ block, reason }) => [block, reason]));
+      const reasons = new Map(rejections.map(({ block, reason }) => [block, reason]));
       for (const { id, registered } of group) {
         const reason = reasons.get(id);
         if (reason === undefined) registered.resolve();
-        else registered.reject(new BlockRefusedError(id, reason));
+        else registered.reject(new BlockRejectedError(id, reason));
       }
     } catch (error) {
       for (const { registered } of group) registered.reject(error);
     }
   }
 
-  /** Sends the blocks to the metastore, retrying on transient errors. Repeating is harmless. */
+  /** Sends the blocks to the metastore, retrying on transient errors. Retrying is harmless. */
   #addBlocks(packedBlocks: Uint8Array[]): Promise<AddBlocksResponse> {
     const request = create(AddBlocksRequestSchema, { packedBlocks });
     const limit = { ms: this.#settings.metadataUpdateTimeoutMs, what: "block registration" };

@@ -38,7 +38,7 @@ export interface WaitingPush {
   readonly sizeBytes: number;
   /** Maps each batch in the push to the index of the dataset that it was added to. */
   readonly datasets: readonly number[];
-  readonly answer: PromiseWithResolvers<readonly BatchFailure[]>;
+  readonly completion: PromiseWithResolvers<readonly BatchFailure[]>;
 }
 
 export interface ClosedSegment {
@@ -90,11 +90,11 @@ export class OpenSegment {
   add(push: Push): Promise<readonly BatchFailure[]> {
     const datasets = push.batches.map((batch) => this.#addBatch(push.tenant, batch));
     const sizeBytes = pushSizeBytes(push);
-    const answer = Promise.withResolvers<readonly BatchFailure[]>();
-    this.#pushes.push({ tenant: push.tenant, sizeBytes, datasets, answer });
+    const completion = Promise.withResolvers<readonly BatchFailure[]>();
+    this.#pushes.push({ tenant: push.tenant, sizeBytes, datasets, completion });
     this.#sizeBytes += sizeBytes;
     this.#largestPushBytes = Math.max(this.#largestPushBytes, sizeBytes);
-    return answer.promise;
+    return completion.promise;
   }
 
   /** Returns the segment's final contents. Do not add any more pushes after calling this. */

@@ -8,7 +8,7 @@ import { withTimeLimit, type Clock, type Random, UlidFactory } from "@hearth/run
 import type { Logger } from "@hearth/telemetry";
 
 import type { SegmentWriterMetrics } from "../metrics.ts";
-import { BlockRefusedError, type BlockRegistrar } from "../registration/block-registrar.ts";
+import { BlockRejectedError, type BlockRegistrar } from "../registration/block-registrar.ts";
 import type { SegmentUploader } from "../upload/segment-uploader.ts";
 import type { ClosedSegment } from "./open-segment.ts";
 import type { SegmentBuilder } from "./segment-builder.ts";
@@ -99,7 +99,7 @@ export class SegmentPipeline {
       observe("success");
     } catch (error) {
       observe("error");
-      if (error instanceof BlockRefusedError || !this.#settings.metadataDlqEnabled) throw error;
+      if (error instanceof BlockRejectedError || !this.#settings.metadataDlqEnabled) throw error;
       logger.warn("segment was not registered, writing a dead letter", {
         block: location.id,
         error,

@@ -136,7 +136,7 @@ export class SegmentUploader {
 function problemOf(error: unknown, timeoutMs: number): string {
   if (isStorageFailure(error)) return error.message;
   if (error instanceof DeadlineExceededError)
-    return `object storage failed to answer within ${timeoutMs} ms (-segment-writer.upload-timeout)`;
+    return `object storage failed to respond within ${timeoutMs} ms (-segment-writer.upload-timeout)`;
   const known = diskErrorOf(error, "") ?? (error instanceof DomainError ? error : undefined);
   return `object storage failed: ${known?.message ?? `unexpected ${error instanceof Error ? error.name : "error"}`}`;
 }

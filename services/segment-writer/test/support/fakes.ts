@@ -93,7 +93,7 @@ export interface IndexFault {
   readonly error?: Error;
   readonly replyIsLost?: Error;
   /** If set, the metastore rejects the first block in the request and gives this reason. */
-  readonly refusal?: string;
+  readonly rejection?: string;
   /** The block format that the metastore allows in its response. */
   readonly blockFormat?: number;
 }
@@ -115,11 +115,11 @@ export class FakeIndex implements BlockIndex {
     if (fault.delayMs !== undefined) await this.#clock.sleep(fault.delayMs, signal);
     if (fault.error) throw fault.error;
     const ids = blockIdsOf(request);
-    const refused = fault.refusal === undefined ? undefined : ids[0];
-    for (const id of ids) if (id !== refused) this.registered.add(id);
+    const rejected = fault.rejection === undefined ? undefined : ids[0];
+    for (const id of ids) if (id !== rejected) this.registered.add(id);
     if (fault.replyIsLost) throw fault.replyIsLost;
-    const refusals = refused === undefined ? [] : [{ block: refused, reason: fault.refusal ?? "" }];
+    const rejections = rejected === undefined ? [] : [{ block: rejected, reason: fault.rejection ?? "" }];
     const { blockFormat = 0 } = fault;
-    return create(AddBlocksResponseSchema, { refusals, blockFormat });
+    return create(AddBlocksResponseSchema, { rejections, blockFormat });
   }
 }

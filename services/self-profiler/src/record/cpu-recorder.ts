@@ -3,7 +3,7 @@ import type { Clock } from "@hearth/runtime";
 import type { RunningThread, RunningThreads } from "@hearth/worker-pool";
 
 import { type CpuRecording, MAIN_THREAD, type ThreadCpuProfile } from "../recording.ts";
-import { threadAnswers } from "./thread-answers.ts";
+import { collectThreadResponses } from "./thread-responses.ts";
 
 export interface RecorderDeps {
   readonly clock: Clock;
@@ -43,8 +43,8 @@ export class CpuRecorder {
     this.#following[Symbol.dispose]();
     const durationMs = this.#clock.monotonicMs() - this.#startMs;
     const cpuMicros = total(process.cpuUsage(this.#processBefore));
-    const answers = [...this.#stopWorkers, this.#stopMain].map((stop) => stop());
-    const threads = await threadAnswers(answers, this.#clock);
+    const responses = [...this.#stopWorkers, this.#stopMain].map((stop) => stop());
+    const threads = await collectThreadResponses(responses, this.#clock);
     const period = { startUnixMs: this.#startUnixMs, durationMs };
     return { name: "profile", ...period, threads, cpuMicros, intervalMicros: this.#intervalMicros };
   }

@@ -8,7 +8,7 @@ import type { Clock } from "@hearth/runtime";
 import type { RunningThreads } from "@hearth/worker-pool";
 
 import { type HeapKind, type HeapRecording, MAIN_THREAD, type ThreadProfile } from "../recording.ts";
-import { threadAnswers } from "./thread-answers.ts";
+import { collectThreadResponses } from "./thread-responses.ts";
 
 /** The average number of allocated bytes between samples, as in Go. */
 const INTERVAL_BYTES = 512 * 1024;
@@ -20,7 +20,7 @@ export class HeapSampler implements Disposable {
   readonly #session = new Session();
   /** The thread IDs of the workers, by the ID of their inspector session. */
   readonly #threadIds = new Map<string, number>();
-  /** The callbacks for the calls that workers have yet to answer, by the ID of the call. */
+  /** The callbacks for the calls that workers have yet to respond to, by the ID of the call. */
   readonly #waiting = new Map<number, (result: string) => void>();
   #lastCallId = 0;
   #startUnixMs = 0;
@@ -64,7 +64,7 @@ export class HeapSampler implements Disposable {
     const nowMs = clock.nowMs();
     const sessions = new Map(Array.from(this.#threadIds, ([sessionId, threadId]) => [threadId, sessionId]));
     const callIds: number[] = [];
-    const answers = threads.all.flatMap(({ worker, role }) => {
+    const responses = threads.all.flatMap(({ worker, role }) => {
       const sessionId = sessions.get(worker.threadId);
       if (sessionId === undefined) return [];
       const id = ++this.#lastCallId;
@@ -74,7 +74,7 @@ export class HeapSampler implements Disposable {
         this.#send(sessionId, { id, method: "HeapProfiler.getSamplingProfile" });
       });
     });
-    const profiles = await threadAnswers([...answers, this.#readMain()], clock);
+    const profiles = await collectThreadResponses([...responses, this.#readMain()], clock);
     for (const id of callIds) this.#waiting.delete(id);
     const startUnixMs = this.#kind === "allocs" ? this.#startUnixMs : nowMs;
     return { name: this.#kind, startUnixMs, durationMs: nowMs - startUnixMs, threads: profiles };

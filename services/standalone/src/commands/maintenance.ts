@@ -8,7 +8,7 @@ import { GroupTransport } from "@hearth/rpc/clients";
 import { type Clock, type Random, systemClock } from "@hearth/runtime";
 import type { RunningServer } from "@hearth/server/maintenance";
 import { createLogger, type LogSink } from "@hearth/telemetry";
-import { startMetastore } from "../parts/start-storage-parts.ts";
+import { startMetastore } from "../components/start-storage-components.ts";
 import { ProcessContext } from "../process-context.ts";
 import type { HearthSettings } from "../settings.ts";
 

@@ -6,7 +6,7 @@
 import { buildCatalog, targetsOf, type Target } from "@hearth/config";
 import { invariant } from "@hearth/errors";
 import { isScraping } from "@hearth/scraper/config";
-import { type Lane, type MemoryLedgerSettings, type ThreadHeap, THRESHOLDS } from "@hearth/worker-pool";
+import { type Lane, type MemoryPoolSettings, type ThreadHeap, THRESHOLDS } from "@hearth/worker-pool";
 import { schemas, type HearthSettings } from "../settings.ts";
 import type { ContainerLimits } from "./container-limits.ts";
 
@@ -19,10 +19,10 @@ export interface Budget extends ContainerLimits {
   readonly threadHeap: ThreadHeap;
   /**
    * These add up to the limit. `work` is what is left for tasks and the query cache while all
-   * buffers are full. The ledger lends them whatever the other portions leave unused.
+   * buffers are full. The memory pool lends them whatever the other portions leave unused.
    */
   readonly portions: Readonly<Record<"margin" | "code" | "buffers" | "work", number>>;
-  readonly work: Omit<MemoryLedgerSettings, "limitBytes">;
+  readonly work: Omit<MemoryPoolSettings, "limitBytes">;
 }
 
 const MIB = 2 ** 20;
@@ -34,7 +34,7 @@ const THREAD_BYTES = 32 * MIB;
 const IDLE_SHARE = 3 / 4;
 /** Below this limit, not even the smallest buffers of all services fit together. */
 const MIN_LIMIT_BYTES = 384 * MIB;
-/** A process gets one thread per this many bytes, because a thread's tasks need room too. */
+/** A process gets one thread per this many bytes, because a thread's tasks need memory too. */
 const MEMORY_PER_THREAD_BYTES = 160 * MIB;
 /** The minimum for buffers and tasks, so that a process with too little memory still works. */
 const MIN_DATA_BYTES = 64 * MIB;
@@ -45,7 +45,7 @@ const CACHE_FRACTION = { alone: 3 / 4, besideCompaction: 0.55 };
 /** Every process has connections, so they get a fixed fraction before the other buffers do. */
 const CONNECTIONS_FRACTION = 1 / 6;
 
-/** The fractions of the limit that the ledger keeps for some kinds of work. */
+/** The fractions of the limit that the memory pool keeps for some kinds of work. */
 const LANE_SHARES: readonly { lane: Lane; service: Target; fraction: number }[] = [
   { lane: "ingest", service: "distributor", fraction: 1 / 32 },
   { lane: "small queries", service: "query-backend", fraction: 1 / 32 },

@@ -3,7 +3,7 @@ import { counter, gauge, histogram } from "@hearth/telemetry";
 import {
   collectWhenGrown,
   MemoryGuard,
-  MemoryLedger,
+  MemoryPool,
   processMemory,
   SMALL_TASK_BYTES,
   useOf,
@@ -20,13 +20,13 @@ const RATIO_BUCKETS = [0.1, 0.2, 0.33, 0.5, 0.75, 1, 1.5, 2];
 /**
  * Reports the budget, and keeps the process within it. Call this before any thread starts.
  *
- * @returns the ledger. Without a limit, it divides the memory of the machine.
+ * @returns the memory pool. Without a limit, it divides the memory of the machine.
  */
 export function startMemoryWatch(
   budget: Budget,
   threads: RunningThreads,
   context: Pick<ProcessContext, "clock" | "logger" | "registry" | "tasks">,
-): MemoryLedger {
+): MemoryPool {
   const { clock, tasks } = context;
   const logger = context.logger.child("memory");
   const metrics = context.registry.define({
@@ -38,11 +38,9 @@ export function startMemoryWatch(
       "How often memory was so short that threads had to collect their garbage, or one was ended.",
       ["action"],
     ),
-    portions: gauge(
-      "memory_ledger_bytes",
-      "A portion of the memory limit. The portions add up to the limit.",
-      ["portion"],
-    ),
+    portions: gauge("memory_pool_bytes", "A portion of the memory limit. The portions add up to the limit.", [
+      "portion",
+    ]),
     waiting: gauge("memory_waiting_tasks", "Tasks that are waiting for memory."),
     predicted: histogram(
       "task_predicted_memory_bytes",
@@ -76,12 +74,12 @@ export function startMemoryWatch(
   tasks.spawn("garbage collection", (stop) => collectWhenGrown(clock, stop));
   const settings = { ...budget.work, limitBytes: limitBytes || totalmem() };
   const tellThreads = shareMemoryLimit(settings.limitBytes);
-  const ledger: MemoryLedger = new MemoryLedger(settings, {
+  const memoryPool: MemoryPool = new MemoryPool(settings, {
     clock,
     measure() {
       const use = useOf(processMemory.usedBytes(), threads.all);
       // The cache gives way, so it covers some of what is promised.
-      tellThreads(ledger.promisedBytes - use.taskBytes - use.cacheBytes);
+      tellThreads(memoryPool.promisedBytes - use.taskBytes - use.cacheBytes);
       return use;
     },
     onPeak({ kind, bytes }, peakBytes) {
@@ -92,17 +90,18 @@ export function startMemoryWatch(
     },
   });
   context.registry.onScrape(() => {
-    for (const [portion, bytes] of Object.entries(ledger.portions)) metrics.portions.set({ portion }, bytes);
-    metrics.waiting.set(ledger.waitingCount);
+    for (const [portion, bytes] of Object.entries(memoryPool.portions))
+      metrics.portions.set({ portion }, bytes);
+    metrics.waiting.set(memoryPool.waitingCount);
   });
   const guard = new MemoryGuard(settings.limitBytes, {
     clock,
-    ledger,
+    memoryPool,
     // Without a limit, speed matters more than a few megabytes of buffers.
     memory: limitBytes > 0 ? processMemory : { ...processMemory, tidy() {} },
     threads,
     onAction: (action) => metrics.actions.inc({ action }),
   });
   tasks.spawn("memory guard", (stop) => guard.watchUntil(stop));
-  return ledger;
+  return memoryPool;
 }

@@ -2,7 +2,7 @@ import type { MessageShape } from "@bufbuild/protobuf";
 import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
 import { allowedMaxNodes, type QueryLimits } from "@hearth/limits";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
-import { answerFormKey, singleTenant, writtenAnswer } from "@hearth/rpc";
+import { responseFormKey, singleTenant, writtenResponse } from "@hearth/rpc";
 import { deadline, OwnerSemaphore } from "@hearth/runtime";
 import { type AdHocFile, AdHocFiles, type TenantStoreDeps } from "@hearth/tenant-store";
 import type { WorkerPool } from "@hearth/worker-pool";
@@ -29,16 +29,16 @@ export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<type
   const reads = new OwnerSemaphore(CONCURRENT_READS);
 
   async function draw<Method extends "get" | "diff">(
-    task: Omit<tasks.AnswerTask, "maxNodes" | "format" | "maxResponseBytes"> & { readonly method: Method },
+    task: Omit<tasks.ResponseTask, "maxNodes" | "format" | "maxResponseBytes"> & { readonly method: Method },
     requestedNodes: bigint | undefined,
     context: HandlerContext,
   ): Promise<MessageShape<(typeof AdHocProfileService.method)[Method]["output"]>> {
     const tenant = singleTenant(context);
     const maxNodes = allowedMaxNodes(requestedNodes, deps.queryLimitsOf(tenant));
     using limit = deadline(TIMEOUT_MS, deps.clock, context.signal);
-    return await writtenAnswer<(typeof AdHocProfileService.method)[Method]["output"]>(
+    return await writtenResponse<(typeof AdHocProfileService.method)[Method]["output"]>(
       AdHocProfileService.method[task.method].output,
-      { answerForm: context.values.get(answerFormKey) },
+      { responseForm: context.values.get(responseFormKey) },
       (format) => pool.run("draw", { ...task, maxNodes, format, maxResponseBytes }, [], limit.signal, tenant),
     );
   }
@@ -51,9 +51,9 @@ export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<type
       const bytes = await pool.run("decodeUpload", profile, [], limit.signal, tenant);
       const left = { ...files.plan(name), bytes };
       // Draw the file before storing it, so that an unreadable file is never stored.
-      const answer = await draw({ method: "get", left, file: toMessage(left) }, maxNodes, context);
+      const response = await draw({ method: "get", left, file: toMessage(left) }, maxNodes, context);
       await files.put(tenant, left, bytes, context.signal);
-      return answer;
+      return response;
     },
     get({ id, profileType, maxNodes }, context) {
       const tenant = singleTenant(context);

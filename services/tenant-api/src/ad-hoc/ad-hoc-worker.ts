@@ -12,7 +12,7 @@ import { storableBytes } from "./read-file.ts";
 /** Files are stored compressed, and this is how much larger we expect their contents to be. */
 const EXPANSION = 20;
 
-export interface AnswerTask extends DrawTask {
+export interface ResponseTask extends DrawTask {
   /** The method whose response to build. Uploads use `get`, which has the same response type. */
   readonly method: "get" | "diff";
   /** The fields of the response that describe the file. */
@@ -25,7 +25,7 @@ export interface AnswerTask extends DrawTask {
  * Draws the files and encodes the response. Encoding a large flame graph on the main thread would
  * block other requests.
  */
-export const draw = workerTask((task: AnswerTask) => {
+export const draw = workerTask((task: ResponseTask) => {
   reportProgress(EXPANSION * (task.left.bytes.length + (task.right?.bytes.length ?? 0)));
   const schema: DescMessage = AdHocProfileService.method[task.method].output;
   const limit = new ResponseLimit(task.maxResponseBytes);

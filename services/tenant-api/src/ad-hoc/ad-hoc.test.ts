@@ -50,7 +50,7 @@ describe("ad hoc profiles", () => {
     ]);
   });
 
-  it("refuses a file whose list of profile types is huge", () => {
+  it("rejects a file whose list of profile types is huge", () => {
     const sampleTypes = Array.from({ length: 20 }, (_, n) => [`${n}`.padEnd(4000, "x"), "count"] as const);
     const left = { name: "types", bytes: buildPprof({ sampleTypes, samples: [] }) };
     expect(() => drawFiles({ left, maxNodes: 0 })).toThrow("more than 65536 characters");

@@ -12,7 +12,7 @@ import {
 } from "@hearth/formats";
 import { gunzipBounded } from "@hearth/formats/pprof";
 import { FORMATS } from "@hearth/formats/table";
-import { allowance } from "@hearth/runtime";
+import { scaledLimit } from "@hearth/runtime";
 import { type Tree, TreeBuilder } from "@hearth/tree";
 
 import { decodeBundle, encodeBundle, isBundle } from "./pprof-bundle.ts";
@@ -37,12 +37,12 @@ export interface FileProfile {
 }
 
 /** The size limit for a file, which applies after decompression and after conversion to pprof. */
-const MAX_SIZE_BYTES = Math.min(64 * 2 ** 20, allowance(128 * 2 ** 20));
+const MAX_SIZE_BYTES = Math.min(64 * 2 ** 20, scaledLimit(128 * 2 ** 20));
 const MAX_PARTS = 10_000;
 const MAX_TEXT_BYTES = 4096;
 /** Limits the total length of a file's profile type names, which every response repeats. */
 const MAX_TYPES_LENGTH = 65_536;
-const MAX_NODES = allowance(2_000_000);
+const MAX_NODES = scaledLimit(2_000_000);
 
 const READ_OPTIONS = { keepsRawPerfStacks: true, maxPartBytes: MAX_SIZE_BYTES / 8 };
 

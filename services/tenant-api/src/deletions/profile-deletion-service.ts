@@ -97,7 +97,7 @@ export function profileDeletionService(
   );
   // Reject unknown fields. If we silently ignored a misnamed field (such as `dryrun` for `dryRun`,
   // or `from` for `start`), we would delete more than the caller intended.
-  return { ...registration, refusesUnknownFields: true, readMaxBytes: MAX_REQUEST_BYTES };
+  return { ...registration, rejectsUnknownFields: true, readMaxBytes: MAX_REQUEST_BYTES };
 }
 
 /** Parses a selector into at least one matcher, because no matchers would delete the tenant. */

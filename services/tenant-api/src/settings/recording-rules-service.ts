@@ -22,7 +22,7 @@ export interface RecordingRulesDeps extends TenantRulesDeps {
 
 export function recordingRulesService(deps: RecordingRulesDeps): ServiceImpl<typeof RecordingRulesService> {
   const store = new TenantRules(deps);
-  const refuseStatic = (tenant: string, id: string): void => {
+  const rejectStatic = (tenant: string, id: string): void => {
     if (!store.staticRules(tenant).some((rule) => rule.id === id)) return;
     throw new FailedPreconditionError(
       `the recording rule comes from the server's configuration: id=${briefQuote(id)}; change it in recording_rules (-ruler.static-rules)`,
@@ -38,14 +38,14 @@ export function recordingRulesService(deps: RecordingRulesDeps): ServiceImpl<typ
     async upsertRecordingRule(request, context) {
       const tenant = singleTenant(context);
       const rule = parseRule({ ...request, id: request.id || randomId(deps.random) });
-      if (!acceptsOption(context.requestHeader, "allow-utf8-labelnames")) refuseDots(rule);
-      refuseStatic(tenant, rule.id);
+      if (!acceptsOption(context.requestHeader, "allow-utf8-labelnames")) rejectDots(rule);
+      rejectStatic(tenant, rule.id);
       const maxRules = deps.maxRulesOf(tenant);
       const rules = await store.update(tenant, (old) => withRule(old, rule, maxRules), context.signal);
       return { rule: ruleMessage(findRule(rules, rule.id)) };
     },
     async deleteRecordingRule({ id }, context) {
-      refuseStatic(singleTenant(context), id);
+      rejectStatic(singleTenant(context), id);
       const remove = (old: readonly RecordingRule[]) => old.toSpliced(old.indexOf(findRule(old, id)), 1);
       await store.update(singleTenant(context), remove, context.signal);
       return {};
@@ -66,8 +66,8 @@ function randomId(random: Random): string {
   ).join("");
 }
 
-/** Pyroscope refuses dots in these names, and a client that hasn't opted in may rely on that. */
-function refuseDots({ groupBy, externalLabels }: RecordingRule): void {
+/** Pyroscope rejects dots in these names, and a client that hasn't opted in may rely on that. */
+function rejectDots({ groupBy, externalLabels }: RecordingRule): void {
   const name = [...groupBy, ...externalLabels.map((label) => label.name)].find((each) => each.includes("."));
   if (name === undefined) return;
   throw new InvalidArgumentError(

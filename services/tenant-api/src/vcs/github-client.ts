@@ -93,7 +93,7 @@ export class GitHubClient {
     const tokens = body && parseResponse(tokenSchema, body);
     if (tokens?.access_token === undefined)
       throw new UnauthenticatedError(
-        `GitHub refused the sign-in: ${tokens?.error ?? "check -vcs.github-client-id"}`,
+        `GitHub rejected the sign-in: ${tokens?.error ?? "check -vcs.github-client-id"}`,
       );
     const nowMs = Math.floor(this.#deps.clock.nowMs());
     const seconds = tokens.expires_in ?? DEFAULT_SESSION_SECONDS;

@@ -85,7 +85,7 @@ describe("the data of another version", () => {
       want: /raft was written by a newer version/u,
     },
   ])(
-    "is refused and left unchanged by $name",
+    "is rejected and left unchanged by $name",
     async ({ prepare, command, want }) => {
       prepare?.();
       const before = contentOf(".");

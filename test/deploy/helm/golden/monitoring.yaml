@@ -754,7 +754,7 @@ spec:
     - alert: HearthQueriesIncomplete
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthqueriesincomplete
-        summary: Queries omit data because blocks are missing or damaged.
+        summary: Queries omit data because blocks are missing or corrupt.
       expr: |
         sum by (namespace, job) (rate(pyroscope_query_frontend_incomplete_queries_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
       labels:
@@ -762,18 +762,18 @@ spec:
     - alert: HearthWritersOverloaded
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthwritersoverloaded
-        summary: Segment writers refuse pushes because too much data waits for the bucket.
+        summary: Segment writers reject pushes because too much data waits for the bucket.
       expr: |
-        sum by (namespace, job) (rate(pyroscope_segment_writer_refused_pushes_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
+        sum by (namespace, job) (rate(pyroscope_segment_writer_rejected_pushes_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
       for: 10m
       labels:
         severity: warning
     - alert: HearthBackendsOverloaded
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthbackendsoverloaded
-        summary: Query backends refuse reads because too many are running.
+        summary: Query backends reject reads because too many are running.
       expr: |
-        sum by (namespace, job) (rate(pyroscope_query_backend_refused_reads_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
+        sum by (namespace, job) (rate(pyroscope_query_backend_rejected_reads_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
       for: 15m
       labels:
         severity: warning
@@ -791,7 +791,7 @@ spec:
     - alert: HearthTenantThrottled
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthtenantthrottled
-        summary: Profiles of the tenant {{ $labels.tenant }} are refused as {{ $labels.reason
+        summary: Profiles of the tenant {{ $labels.tenant }} are rejected as {{ $labels.reason
           }}.
       expr: |
         sum by (namespace, job, tenant, reason) (rate(pyroscope_discarded_bytes_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", reason=~"rate_limited|ingest_limit_reached"}[5m])) > 0
@@ -807,12 +807,12 @@ spec:
       for: 5m
       labels:
         severity: warning
-    - alert: HearthPushesRefused
+    - alert: HearthPushesRejected
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthpushesrefused
-        summary: Pushes are refused as {{ $labels.reason }}.
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthpushesrejected
+        summary: Pushes are rejected as {{ $labels.reason }}.
       expr: |
-        sum by (namespace, job, reason) (rate(pyroscope_auth_refusals_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", role="write"}[5m])) > 0
+        sum by (namespace, job, reason) (rate(pyroscope_auth_rejections_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", role="write"}[5m])) > 0
       for: 15m
       labels:
         severity: warning
@@ -835,13 +835,13 @@ spec:
       for: 5m
       labels:
         severity: warning
-    - alert: HearthInternalTokenRefused
+    - alert: HearthInternalTokenRejected
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthinternaltokenrefused
-        summary: Hearth's processes refuse each other's calls, because their shared
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthinternaltokenrejected
+        summary: Hearth's processes reject each other's calls, because their shared
           secrets differ.
       expr: |
-        sum by (namespace, job) (rate(pyroscope_auth_internal_refusals_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", direction="outgoing"}[2m])) > 0
+        sum by (namespace, job) (rate(pyroscope_auth_internal_rejections_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", direction="outgoing"}[2m])) > 0
       for: 5m
       labels:
         severity: warning
@@ -879,7 +879,7 @@ spec:
     - alert: HearthBucketNotOwned
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthbucketnotowned
-        summary: The metastore does not own its bucket, and refuses queries.
+        summary: The metastore does not own its bucket, and rejects queries.
       expr: |
         max by (namespace, job) (pyroscope_metastore_bucket_owned{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) == 0
       for: 5m
@@ -894,14 +894,14 @@ spec:
       for: 10m
       labels:
         severity: warning
-    - alert: HearthDeadLettersRefused
+    - alert: HearthDeadLettersRejected
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthdeadlettersrefused
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthdeadlettersrejected
         summary: Acknowledged profiles are missing, because dead letters ended as {{
           $labels.status }}.
       expr: |
-        pyroscope_metastore_dlq_recovery_attempts_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status=~"refused|given_up"} > 0
-        unless pyroscope_metastore_dlq_recovery_attempts_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status=~"refused|given_up"} == pyroscope_metastore_dlq_recovery_attempts_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status=~"refused|given_up"} offset 1h
+        pyroscope_metastore_dlq_recovery_attempts_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status=~"rejected|given_up"} > 0
+        unless pyroscope_metastore_dlq_recovery_attempts_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status=~"rejected|given_up"} == pyroscope_metastore_dlq_recovery_attempts_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status=~"rejected|given_up"} offset 1h
       labels:
         severity: warning
     - alert: HearthMetastoreNoLeader
@@ -980,7 +980,7 @@ spec:
     - alert: HearthBlocksQuarantined
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthblocksquarantined
-        summary: '{{ $value }} blocks are missing or damaged, and cannot be compacted.'
+        summary: '{{ $value }} blocks are missing or corrupt, and cannot be compacted.'
       expr: |
         max by (namespace, job) (pyroscope_metastore_compaction_quarantined_blocks{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 0
       for: 5m

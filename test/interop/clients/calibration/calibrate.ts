@@ -3,7 +3,7 @@ import { lastLines } from "../shell.ts";
 import type { Outcome } from "../summary.ts";
 import { failureOf, runProgram, type TrialContext } from "../trial.ts";
 import type { Calibration } from "./calibrations.ts";
-import { judgeViews } from "./measure.ts";
+import { checkViews } from "./measure.ts";
 import { parseReadings } from "./truth.ts";
 import { fetchTotals, fetchViews } from "./views.ts";
 
@@ -58,7 +58,7 @@ async function checkCharts(
   const steady = { fromMs: startUnixMs + WARM_UP_MS, toMs: endUnixMs - TAIL_MS };
   const verdicts = [];
   for (const measure of measures)
-    verdicts.push(judgeViews(measure, await fetchViews(scope, measure, steady, signal), readings));
+    verdicts.push(checkViews(measure, await fetchViews(scope, measure, steady, signal), readings));
   for (const { profileTypeId: id } of (await fetchTotals(scope, signal)).profileTypes) {
     if (!measures.some(({ profileType }) => profileType === id))
       verdicts.push({ isMet: false, message: `${id} arrived, but has no measure` });

@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { judgeViews, type Measure } from "./measure.ts";
+import { checkViews, type Measure } from "./measure.ts";
 import { parseReadings, truthOf } from "./truth.ts";
 
 const PERIOD = { fromMs: 1000, toMs: 3000 };
@@ -36,5 +36,5 @@ it.each<{ name: string; values: number[]; isMet: boolean } & Partial<Measure>>([
   { name: "allows for no more than the waiting", values: [250], atMost: "runnableNanos", isMet: false },
 ])("a calibration $name", ({ name, values, isMet, ...overrides }) => {
   const points = values.map((value) => ({ ...PERIOD, value }));
-  expect(judgeViews({ ...CPU, ...overrides }, [{ name, points }], readings).isMet).toBe(isMet);
+  expect(checkViews({ ...CPU, ...overrides }, [{ name, points }], readings).isMet).toBe(isMet);
 });

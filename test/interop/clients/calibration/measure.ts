@@ -18,7 +18,7 @@ export interface Measure extends ViewedType {
 }
 
 /** Checks every point of every view against the truth during that point's time. */
-export function judgeViews(measure: Measure, views: readonly View[], readings: readonly Reading[]): Verdict {
+export function checkViews(measure: Measure, views: readonly View[], readings: readonly Reading[]): Verdict {
   const { quantity, atMost = quantity, factor = 1, pointTolerance = TOLERANCE } = measure;
   const results = views.map(({ name, points, isPerInstance }) => {
     const scale = factor / (isPerInstance ? new Set(readings.map(({ pid }) => pid)).size : 1);

@@ -8,7 +8,7 @@ import type { FakeCluster } from "../fake-cluster.ts";
 export const HOSTILE_TENANTS = ["red", "hoarder", "fleet"] as const;
 
 export interface Attack {
-  /** Strangers have no tenant, and no token. */
+  /** Unauthenticated clients have no tenant, and no token. */
   readonly tenant?: (typeof HOSTILE_TENANTS)[number];
   /** The pause between two rounds. The default is 10 seconds. */
   readonly pauseMs?: number;

@@ -20,7 +20,7 @@ export const backgroundAttacks: Attacks = {
               namespace: "red",
               name: `flood-${i}`,
               profiles: PROFILES,
-              answer({ socket }) {
+              respond({ socket }) {
                 client.note("scraped");
                 socket?.end(flood);
               },

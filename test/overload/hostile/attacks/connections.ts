@@ -1,4 +1,4 @@
-/** Attacks that keep connections, requests or answers open. */
+/** Attacks that keep connections, requests or responses open. */
 import { constants } from "node:http2";
 import { connect, type Socket } from "node:net";
 
@@ -73,10 +73,10 @@ export const connectionAttacks: Attacks = {
       return { strike: () => hold(client, [http2Opening([expecting, reset])]) };
     },
   },
-  "unread-answers": {
+  "unread-responses": {
     tenant: "red",
     prepare(client) {
-      // JSON spells each of these characters with six bytes, so the answer has 21 MB.
+      // JSON spells each of these characters with six bytes, so the response has 21 MB.
       const profile = cpuProfile(
         times(60, (i) => ({ stack: [String(i).padEnd(60_000, "\u0001")], values: [1] })),
       );
@@ -112,8 +112,8 @@ export const connectionAttacks: Attacks = {
 };
 
 /**
- * Opens a connection for each opening, from many addresses, sends it, and reads no answer. The gaps
- * keep an attack to about a tenth of a processor, since the server doesn't limit the rate of
+ * Opens a connection for each opening, from many addresses, sends it, and reads no response. The
+ * gaps keep an attack to about a tenth of a processor, since the server doesn't limit the rate of
  * requests (see docs/reference/limits.md).
  */
 async function hold(client: Client, openings: readonly Buffer[], gapMs = 0): Promise<void> {
@@ -127,7 +127,7 @@ async function hold(client: Client, openings: readonly Buffer[], gapMs = 0): Pro
       socket.on("error", ({ code }: NodeJS.ErrnoException) => client.note(code ?? "error"));
       socket.once("connect", () => client.note("connected"));
       // This fills the socket's own buffer, and then stops reading.
-      socket.once("readable", () => client.note(socket.readableLength > 0 ? "answered" : "closed"));
+      socket.once("readable", () => client.note(socket.readableLength > 0 ? "responded" : "closed"));
       await client.pause(gapMs);
     }
     await client.pause(HOLD_MS);

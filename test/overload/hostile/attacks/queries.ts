@@ -2,7 +2,7 @@
 import type { FrameSketch } from "@hearth/testing";
 
 import {
-  type Answer,
+  type RawResponse,
   type Client,
   CPU,
   cpuProfile,
@@ -141,7 +141,7 @@ export const queryAttacks: Attacks = {
 function withFrames(
   service: string,
   frames: readonly FrameSketch[],
-  ask: (client: Client, round: number) => Promise<Answer>,
+  ask: (client: Client, round: number) => Promise<RawResponse>,
 ): Attack {
   return {
     tenant: "red",
@@ -159,11 +159,11 @@ async function pushAll(client: Client, path: string, bodies: readonly object[]):
   for (const body of bodies) await client.insist(path, body);
 }
 
-function render(client: Client, service: string, parameters: string): Promise<Answer> {
+function render(client: Client, service: string, parameters: string): Promise<RawResponse> {
   return client.call(`pyroscope/render?query=${encodeURIComponent(CPU + selectorOf(service))}&${parameters}`);
 }
 
-function callTool(client: Client, name: string, input: object): Promise<Answer> {
+function callTool(client: Client, name: string, input: object): Promise<RawResponse> {
   const message = { jsonrpc: "2.0", id: 1, method: "tools/call", params: { name, arguments: input } };
   return client.call("mcp", message, { accept: "application/json, text/event-stream" });
 }

@@ -216,7 +216,7 @@ describe("the layout of ambiguous samples", () => {
   });
 });
 
-describe("refusals", () => {
+describe("rejections", () => {
   const profile = (write: (profile: ProtoWriter) => ProtoWriter): Uint8Array =>
     new ProtoWriter()
       .message(1, (resource) => resource.message(2, (scope) => scope.message(2, write)))

@@ -174,7 +174,7 @@ class ExportDecoder {
           break;
         }
         default:
-          this.#refuseOlderLayouts(tag);
+          this.#rejectOlderLayouts(tag);
           reader.skip(tag, end);
       }
     }
@@ -188,7 +188,7 @@ class ExportDecoder {
    * versions by the wire types of fields 3, 5 and 6, which used to hold a list, the duration and
    * the period type.
    */
-  #refuseOlderLayouts(tag: number): void {
+  #rejectOlderLayouts(tag: number): void {
     if (tag !== bytesTag(3) && tag !== numberTag(5) && tag !== bytesTag(6)) return;
     throw unsupportedLayout("OTLP 1.7 or earlier");
   }

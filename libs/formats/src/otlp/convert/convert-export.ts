@@ -1,7 +1,7 @@
 import { shorten } from "@hearth/errors";
 import type { Label, Labels } from "@hearth/labels";
 import { excessiveTotal } from "@hearth/profile";
-import type { Demangle } from "../../mend/mangled-names.ts";
+import type { Demangle } from "../../normalize/mangled-names.ts";
 import { withoutNumbers } from "../../reading/thread-names.ts";
 import { hasOnlyPayload } from "../export/layout-error.ts";
 import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
@@ -24,7 +24,7 @@ import { GroupBuilder } from "./group-builder.ts";
 import { KindReader } from "./kind-reader.ts";
 import { limitSeries } from "./limit-series.ts";
 import { LinkConverter } from "./link-converter.ts";
-import { PartFates, type JudgePart } from "./part-fates.ts";
+import { PartFates, type EvaluatePart } from "./part-fates.ts";
 import type { ProfileKind } from "./profile-kind.ts";
 import { PayloadNumbering, profilePayload } from "./profile-payload.ts";
 import { SampleAttributes, type SampleSeries } from "./sample-attributes.ts";
@@ -55,9 +55,9 @@ export interface ConvertOptions {
    * Decides about each part of a profile, before the limits and `prepareLabels` apply. If this
    * function is omitted, all parts are kept.
    */
-  readonly judge?: JudgePart | undefined;
+  readonly evaluate?: EvaluatePart | undefined;
   /**
-   * Called for each profile that is rejected or has no samples left to store, unless `judge` has
+   * Called for each profile that is rejected or has no samples left to store, unless `evaluate` has
    * skipped all of its parts.
    */
   readonly onSkipped?: (profile: SkippedProfile) => void;
@@ -201,7 +201,7 @@ class ExportConverter {
     if (isEmpty && profile.sampleType !== undefined) return undefined;
     const kind = this.#translated.refine(this.#kinds.read(profile), profile, origin);
     const timeNanos = this.#timeOf(profile);
-    const fates = this.#judge(profile, { index, kind, labels });
+    const fates = this.#evaluate(profile, { index, kind, labels });
     if (fates?.skipsAll) return "skipped";
     this.#translated.check(kind, profile, origin);
     const { groups, limitedLabels } = this.#groupSamples(profile, kind, labels, fates);
@@ -245,15 +245,15 @@ class ExportConverter {
     return timeUnixNanos === 0n ? this.#options.nowNanos : timeUnixNanos;
   }
 
-  #judge(
+  #evaluate(
     { firstSample, endSample }: OtlpProfile,
     profile: { index: number; kind: ProfileKind; labels: ScopeLabels },
   ): PartFates | undefined {
-    const { judge } = this.#options;
-    if (judge === undefined) return undefined;
+    const { evaluate } = this.#options;
+    if (evaluate === undefined) return undefined;
     const series: SampleSeries[] = [];
     for (let i = firstSample; i < endSample; i++) series.push(this.#seriesOf(i, profile.labels));
-    return new PartFates({ ...profile, series }, judge);
+    return new PartFates({ ...profile, series }, evaluate);
   }
 
   #groupSamples(

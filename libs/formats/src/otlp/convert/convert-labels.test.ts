@@ -254,16 +254,16 @@ describe("prepareLabels", () => {
     expect(converted.counts.relabelDroppedSamples).toBe(1);
   });
 
-  it("may refuse label sets, which rejects the profile", () => {
-    const refusal = rejection({ reason: "label_value_too_long", problem: "too long" });
-    const prepareLabels = (labels: Labels) => (has(labels, "w-2") ? refusal : labels);
+  it("may reject a label set, and with it the profile", () => {
+    const tooLong = rejection({ reason: "label_value_too_long", problem: "too long" });
+    const prepareLabels = (labels: Labels) => (has(labels, "w-2") ? tooLong : labels);
     const converted = convert({ profiles }, { prepareLabels });
-    expect(converted.rejections).toEqual([{ index: 0, ...refusal }]);
+    expect(converted.rejections).toEqual([{ index: 0, ...tooLong }]);
     expect(converted.profiles.map(({ index }) => index)).toEqual([1]);
   });
 });
 
-describe("a judge", () => {
+describe("the evaluate option", () => {
   const totalLabels = [{ name: "service_name", value: "total" }];
   const samples = [
     { values: [1], attributeIndices: [4] },
@@ -282,7 +282,7 @@ describe("a judge", () => {
       { profiles: [profileSketch(samples)] },
       {
         limits: { ...DEFAULT_CONVERT_LIMITS, maxSamplesPerProfile: maxSamples },
-        judge({ labels, sampleCount }) {
+        evaluate({ labels, sampleCount }) {
           counts.push(sampleCount);
           return labelValue(labels, "service_name") === "own" ? "keep" : fate;
         },

@@ -130,10 +130,10 @@ describe("values", () => {
     const { profiles: kept, rejections } = convert({ profiles, dictionary: { stringTable } });
     // Each profile type has the form `name:name:bytes::` and uses 521 bytes of the 65,536-byte
     // limit.
-    const room = Math.floor(65_536 / 521);
-    expect(kept.map(({ index }) => index)).toEqual([...Array.from({ length: room }, (_, n) => n), 300]);
+    const capacity = Math.floor(65_536 / 521);
+    expect(kept.map(({ index }) => index)).toEqual([...Array.from({ length: capacity }, (_, n) => n), 300]);
     expect(rejections[0]).toMatchObject({
-      index: room,
+      index: capacity,
       message: expect.stringMatching(
         /^the 126 profile types of the export have \d+ bytes in total, and the limit is 65536/u,
       ),

@@ -20,7 +20,7 @@ export interface ProfilePart {
 /** A part is converted, or left out, or reduced to one total with the given labels. */
 export type PartFate = "keep" | "skip" | { readonly totalLabels: Labels };
 
-export type JudgePart = (part: ProfilePart) => PartFate;
+export type EvaluatePart = (part: ProfilePart) => PartFate;
 
 /** Holds the fate of each part of one profile. */
 export class PartFates {
@@ -33,7 +33,7 @@ export class PartFates {
 
   constructor(
     profile: { index: number; kind: ProfileKind; labels: ScopeLabels; series: readonly SampleSeries[] },
-    judge: JudgePart,
+    evaluate: EvaluatePart,
   ) {
     const { index, kind, labels, series } = profile;
     this.series = series;
@@ -42,7 +42,7 @@ export class PartFates {
     for (const service of this.#services) counts.set(service, (counts.get(service) ?? 0) + 1);
     for (const [service, sampleCount] of counts) {
       const received = labels.receivedLabels(kind.name, service);
-      const fate = judge({ index, labels: received, sampleType: kind.sampleType, sampleCount });
+      const fate = evaluate({ index, labels: received, sampleType: kind.sampleType, sampleCount });
       this.#fates.set(service, fate);
       if (fate === "keep") this.keptSampleCount += sampleCount;
     }

@@ -24,7 +24,7 @@ export interface ScopeLabelOptions {
 type Outcome =
   | { readonly type: "kept"; readonly labels: Labels }
   | { readonly type: "dropped" }
-  | { readonly type: "refused"; readonly refusal: Rejection };
+  | { readonly type: "rejected"; readonly rejection: Rejection };
 
 /**
  * The maximum number of attributes that become labels. This cap applies even if the tenant has no
@@ -150,7 +150,7 @@ export class ScopeLabels {
   #prepare(labels: Labels): Outcome {
     const prepared = this.#prepareLabels(labels);
     if (prepared === undefined) return { type: "dropped" };
-    if ("reason" in prepared) return { type: "refused", refusal: prepared };
+    if ("reason" in prepared) return { type: "rejected", rejection: prepared };
     return { type: "kept", labels: this.#intern(prepared) };
   }
 
@@ -190,7 +190,7 @@ export class ScopeLabels {
 }
 
 function labelsOf(outcome: Outcome): Labels | undefined {
-  if (outcome.type === "refused") throw new RejectedProfile(outcome.refusal);
+  if (outcome.type === "rejected") throw new RejectedProfile(outcome.rejection);
   return outcome.type === "kept" ? outcome.labels : undefined;
 }
 

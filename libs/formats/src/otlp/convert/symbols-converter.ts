@@ -6,7 +6,7 @@ import {
   type StringColumn,
   type Symbols,
 } from "@hearth/symbols";
-import type { Demangle } from "../../mend/mangled-names.ts";
+import type { Demangle } from "../../normalize/mangled-names.ts";
 import type { OtlpDictionary } from "../export/otlp-export.ts";
 import type { AttributeReader } from "./attribute-reader.ts";
 import { indexOutOfRange, malformed, type ConvertLimits } from "./converted-export.ts";

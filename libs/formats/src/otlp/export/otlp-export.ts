@@ -1,5 +1,5 @@
 import { SATURATED } from "@hearth/columns/protobuf";
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 
 /**
  * A decoded OTLP profile export in columnar form. All encodings and OTLP versions are decoded to
@@ -37,8 +37,8 @@ export interface OtlpLimits {
  * minute. An export that reaches both limits takes about 500 MB of memory to convert.
  */
 export const DEFAULT_OTLP_LIMITS: OtlpLimits = {
-  maxEntryCount: allowance(2_000_000),
-  maxListedCount: allowance(16_000_000),
+  maxEntryCount: scaledLimit(2_000_000),
+  maxListedCount: scaledLimit(16_000_000),
 };
 
 export interface OtlpResource {

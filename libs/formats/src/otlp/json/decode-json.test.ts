@@ -106,7 +106,7 @@ describe("decodeOtlpExportJson", () => {
     },
     { name: "text instead of a number", text: '{"dictionary": {"mappingTable": [{"memoryStart": "many"}]}}' },
     { name: "an id in an unknown format", text: '{"dictionary": {"linkTable": [{"spanId": "§§"}]}}' },
-  ])("refuses $name", ({ text }) => {
+  ])("rejects $name", ({ text }) => {
     expect(() => decodeOtlpExportJson(text)).toThrow(InvalidArgumentError);
   });
 

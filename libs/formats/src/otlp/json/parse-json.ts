@@ -1,4 +1,4 @@
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import { jsonMemoryProblem } from "../../reading/json.ts";
 import { malformedJson } from "./json-values.ts";
 
@@ -28,7 +28,7 @@ export function parseJson(input: string | Uint8Array): unknown {
  * The maximum number of values in a JSON document. Limiting the body size is not enough, because a
  * parsed value can take far more memory than its few bytes of JSON text.
  */
-const MAX_VALUES = allowance(4_000_000);
+const MAX_VALUES = scaledLimit(4_000_000);
 const [COMMA, BRACKET, BRACE] = Buffer.from(",[{");
 
 function requireLittleMemory(bytes: Uint8Array): void {

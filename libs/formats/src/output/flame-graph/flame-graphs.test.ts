@@ -1,12 +1,12 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
-import { ResponseLimit, scaleAllowances } from "@hearth/runtime";
+import { ResponseLimit, scaleLimits } from "@hearth/runtime";
 import { encodedTree } from "@hearth/testing";
 import { afterEach, describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { drawDiff, drawFlameGraph, encodeMergedTree } from "./flame-graphs.ts";
-import type { EncodedAnswer } from "../message/encoded-answer.ts";
+import type { EncodedResponse } from "../message/encoded-response.ts";
 
 /**
  * Generates stacks and assigns each to one of four backends. Only a few function names are used, so
@@ -36,7 +36,7 @@ function spread(reports: Reports): Uint8Array[] {
   );
 }
 
-const text = ({ bytes }: EncodedAnswer): string => Buffer.from(bytes).toString("utf8");
+const text = ({ bytes }: EncodedResponse): string => Buffer.from(bytes).toString("utf8");
 
 describe("the result does not depend on how stacks are spread over backends", () => {
   const maxNodes = fc.nat(12);
@@ -120,12 +120,12 @@ describe("sums beyond the largest signed 64-bit integer", () => {
 });
 
 describe("encodeMergedTree", () => {
-  afterEach(() => scaleAllowances(Infinity));
+  afterEach(() => scaleLimits(Infinity));
 
   it("repeats names only as far as the memory limit has room for them", () => {
     const tree = encodedTree(...Array.from({ length: 200 }, (_, i) => `f${i};${"x".repeat(50_000)} 1`));
     expect(encodeMergedTree([tree], 0).bytes.length).toBeGreaterThan(10_000_000);
-    scaleAllowances(512 * 2 ** 20);
+    scaleLimits(512 * 2 ** 20);
     expect(() => encodeMergedTree([tree], 0)).toThrow("the limit is 8388608 (follows -memory-limit)");
   });
 });

@@ -1,6 +1,6 @@
 import { fitTotal } from "@hearth/columns";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import {
   decodeTree,
   diffFlameGraph,
@@ -15,7 +15,7 @@ import {
 } from "@hearth/tree";
 
 import { encodeBars } from "./encode-bars.ts";
-import type { EncodedAnswer } from "../message/encoded-answer.ts";
+import type { EncodedResponse } from "../message/encoded-response.ts";
 
 /** Encoded trees as reported by backends. */
 export type EncodedTrees = readonly Uint8Array[];
@@ -30,7 +30,7 @@ export function drawFlameGraph(
   maxNodes: number,
   format: Encoding,
   limit: ResponseLimit,
-): EncodedAnswer {
+): EncodedResponse {
   return drawTree(sumTrees(trees), maxNodes, format, limit);
 }
 
@@ -40,7 +40,7 @@ export function drawTree(
   maxNodes: number,
   format: Encoding,
   limit: ResponseLimit,
-): EncodedAnswer {
+): EncodedResponse {
   const { tree, isCut } = clamped(whole);
   const { total, maxSelf, ...bars } = flameGraph(truncateTree(tree, maxNodes));
   const bytes = encodeBars(
@@ -56,9 +56,9 @@ export function drawTree(
 }
 
 /** Merges trees and encodes the result in Pyroscope's `TREE` format. */
-export function encodeMergedTree(trees: EncodedTrees, maxNodes: number): EncodedAnswer {
+export function encodeMergedTree(trees: EncodedTrees, maxNodes: number): EncodedResponse {
   const { tree, isCut } = clamped(sumTrees(trees));
-  return { bytes: encodePyroscopeTree(truncateTree(tree, maxNodes), allowance(MAX_NAME_BYTES)), isCut };
+  return { bytes: encodePyroscopeTree(truncateTree(tree, maxNodes), scaledLimit(MAX_NAME_BYTES)), isCut };
 }
 
 /**
@@ -74,7 +74,7 @@ export function drawDiff(
   format: Encoding,
   limit: ResponseLimit,
   minTotals?: MinTotals,
-): EncodedAnswer {
+): EncodedResponse {
   const sums = [clamped(sumTrees(left)), clamped(sumTrees(right))] as const;
   const { total, maxSelf, leftTicks, rightTicks, ...bars } = diffFlameGraph(
     sums[0].tree,

@@ -1,3 +1,3 @@
 export { encodeJson, encodeMessage } from "./encode-message.ts";
-export type { EncodedAnswer } from "./encoded-answer.ts";
+export type { EncodedResponse } from "./encoded-response.ts";
 export { encodeJsonList } from "./json-list.ts";

@@ -1,9 +1,9 @@
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import type { Mapping } from "../../parsed/parsed-call-tree.ts";
 import { FormatError } from "../../parsed/format-error.ts";
 import { Lines } from "../../reading/text.ts";
 
-const MAX_LINES = allowance(1 << 20);
+const MAX_LINES = scaledLimit(1 << 20);
 const EXECUTABLE_RANGE = /^([\da-f]{1,16})-([\da-f]{1,16}) ..x. ([\da-f]{1,16}) \S+ \d+/;
 
 /** Reads the executable ranges from a copy of `/proc/self/maps`, and sorts them by address. */

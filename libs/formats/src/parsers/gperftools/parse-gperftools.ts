@@ -1,4 +1,4 @@
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import { PairInterner } from "@hearth/symbols";
 import { ParsedCallTree, ROOT, type Mapping } from "../../parsed/parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../../parsed/format-error.ts";
@@ -10,7 +10,7 @@ import { HEADER_WORDS, openWords, PERIOD_WORD, type Words } from "./words.ts";
 
 const MAX_PERIOD_MICROS = 1e9;
 /** This limit is lower than `MAX_TABLE_ENTRIES` because each address needs a JavaScript object. */
-const MAX_ADDRESSES = allowance(1 << 20);
+const MAX_ADDRESSES = scaledLimit(1 << 20);
 const MAX_HANDLER_FRAMES = 2;
 
 /** A record consists of a sample count, a depth, and that many addresses, leaf first. */

@@ -7,11 +7,11 @@
  */
 import { InvalidArgumentError } from "@hearth/errors";
 import { bytesTag, numberTag, WireReader } from "@hearth/columns/protobuf";
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import { FormatError } from "../../parsed/format-error.ts";
 import { decodeModifiedUtf8 } from "./modified-utf8.ts";
 
-const MAX_ENTRIES = allowance(2_000_000);
+const MAX_ENTRIES = scaledLimit(2_000_000);
 
 export interface AgentLabels {
   /** Each context's labels, as pairs of IDs in {@link strings}. */

@@ -2,7 +2,7 @@ import type { ChunkProfiles } from "./chunk-profiles.ts";
 import { ChunkReader } from "./chunk-reader.ts";
 import type { Chunk } from "./chunks.ts";
 import { AS_STRING, ConstantPools, type Getter } from "./constant-pools.ts";
-import type { DamageLog } from "./damage-log.ts";
+import type { CorruptionLog } from "./corruption-log.ts";
 import type { EventLabels } from "./event-labels.ts";
 import { FIXED_RULES, rulesFor } from "./event-rules.ts";
 import { EventScanner, type Handler } from "./event-scanner.ts";
@@ -20,14 +20,15 @@ const BATCH_SLOTS = 1024;
 export interface RecordingContext {
   readonly metadata: MetadataReader;
   readonly labels: EventLabels;
-  readonly damage: DamageLog;
+  readonly corruption: CorruptionLog;
   readonly statedIntervalNanos: number | undefined;
   readonly firstAllocations: FirstAllocations;
   readonly onTruncated: () => void;
 }
 
 /**
- * Reads the events in one chunk. The constructor throws `DamageError` if the chunk is unreadable.
+ * Reads the events in one chunk. The constructor throws `CorruptionError` if the chunk is
+ * unreadable.
  */
 export class ChunkEvents {
   /** The names of the event types that have been seen so far. */
@@ -44,7 +45,7 @@ export class ChunkEvents {
     this.#chunk = chunk;
     this.#recording = recording;
     this.#types = recording.metadata.read(new ChunkReader(chunk), chunk.metadataOffset);
-    this.#pools = new ConstantPools(chunk, this.#types, recording.damage);
+    this.#pools = new ConstantPools(chunk, this.#types, recording.corruption);
   }
 
   /**
@@ -116,7 +117,7 @@ export class ChunkEvents {
   }
 
   #scan(handlerOf: (type: JfrType) => Handler | undefined): void {
-    this.#recording.damage.contain(() => new EventScanner(this.#chunk, this.#types, handlerOf).scan());
+    this.#recording.corruption.contain(() => new EventScanner(this.#chunk, this.#types, handlerOf).scan());
   }
 
   #stateGetter(event: Struct, accepts: (state: string) => boolean): Getter<boolean> {

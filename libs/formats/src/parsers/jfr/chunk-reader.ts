@@ -14,7 +14,7 @@ const CONTINUATION_BITS = 0x80_80_80_80 | 0;
 const TWO_32 = 2 ** 32;
 
 /** Thrown when part of a chunk is corrupt. The other parts may still be readable. */
-export class DamageError extends FormatError {}
+export class CorruptionError extends FormatError {}
 
 /**
  * Reads primitive values from a chunk. For speed, integer reads are not bounds-checked: callers use
@@ -84,7 +84,7 @@ export class ChunkReader {
   /** Reads the length of a list, and checks that the chunk has room for that many elements. */
   count(): number {
     const count = this.int();
-    if (count < 0 || count > this.bytes.length - this.position) throw this.damaged("a list is too long");
+    if (count < 0 || count > this.bytes.length - this.position) throw this.corrupt("a list is too long");
     return count;
   }
 
@@ -94,12 +94,12 @@ export class ChunkReader {
     // in every reader from then on.
     this.position = Math.min(offset, this.bytes.length) | 0;
     const end = this.position + this.int();
-    if (end <= this.position || end > this.bytes.length) throw this.damaged("an event has an invalid size");
+    if (end <= this.position || end > this.bytes.length) throw this.corrupt("an event has an invalid size");
     return end;
   }
 
   checkEnd(end: number): void {
-    if (this.position > end) throw this.damaged("an event is longer than its declared size");
+    if (this.position > end) throw this.corrupt("an event is longer than its declared size");
   }
 
   skipIntegers(count: number, widthBytes: number): void {
@@ -164,7 +164,7 @@ export class ChunkReader {
     if (tag === StringTag.null || tag === StringTag.empty) return;
     if (tag === StringTag.constant) return this.integer(8);
     if (tag === StringTag.chars) return this.skipIntegers(this.count(), 2);
-    if (tag !== StringTag.utf8 && tag !== StringTag.latin1) throw this.damaged("a string has no valid tag");
+    if (tag !== StringTag.utf8 && tag !== StringTag.latin1) throw this.corrupt("a string has no valid tag");
     const length = this.count();
     this.position += length;
   }
@@ -200,8 +200,10 @@ export class ChunkReader {
   }
 
   /** Creates an error that gives the position but no content, which might include secrets. */
-  damaged(problem: string): DamageError {
-    return new DamageError(`jfr: chunk ${this.#chunkNumber} is damaged at byte ${this.position}: ${problem}`);
+  corrupt(problem: string): CorruptionError {
+    return new CorruptionError(
+      `jfr: chunk ${this.#chunkNumber} is corrupt at byte ${this.position}: ${problem}`,
+    );
   }
 
   #characters(tag: number, length: number): string {

@@ -85,7 +85,7 @@ function readHeader(bytes: Uint8Array, number: number): Chunk | { problem: strin
       remedy: "send the complete file",
     };
   if (metadataOffset < HEADER_BYTES || metadataOffset >= sizeBytes || long(56) === 0)
-    return { problem: `the header of chunk ${number} is damaged` };
+    return { problem: `the header of chunk ${number} is corrupt` };
   return {
     number,
     bytes: new Uint8Array(bytes.buffer, bytes.byteOffset, sizeBytes),

@@ -8,7 +8,7 @@ import { PairInterner } from "@hearth/symbols";
 import { MAX_TABLE_ENTRIES, tooMany } from "../../parsed/format-error.ts";
 import { ChunkReader, StringTag } from "./chunk-reader.ts";
 import { HEADER_BYTES, type Chunk } from "./chunks.ts";
-import type { DamageLog } from "./damage-log.ts";
+import type { CorruptionLog } from "./corruption-log.ts";
 import { Encoding, type JfrType } from "./metadata.ts";
 import { skipValue, Struct } from "./struct.ts";
 
@@ -59,10 +59,10 @@ export class ConstantPools {
   #constantCount = 0;
 
   /**
-   * Records where each constant is stored. If a checkpoint is damaged, its remaining constants are
+   * Records where each constant is stored. If a checkpoint is corrupt, its remaining constants are
    * skipped.
    */
-  constructor(chunk: Chunk, types: ReadonlyMap<number, JfrType>, damage: DamageLog) {
+  constructor(chunk: Chunk, types: ReadonlyMap<number, JfrType>, corruption: CorruptionLog) {
     this.#chunk = chunk;
     this.#types = types;
     const reader = new ChunkReader(chunk);
@@ -70,11 +70,11 @@ export class ConstantPools {
     for (let offset = chunk.lastCheckpointOffset; offset >= HEADER_BYTES;) {
       const end = reader.openEvent(offset);
       remainingBytes -= end - offset;
-      if (reader.long() !== CHECKPOINT || remainingBytes < 0) throw reader.damaged("expected a checkpoint");
+      if (reader.long() !== CHECKPOINT || remainingBytes < 0) throw reader.corrupt("expected a checkpoint");
       reader.skipIntegers(2, 8); // start time and duration
       const delta = reader.long();
       reader.position++; // the kind of checkpoint
-      damage.contain(() => this.#index(reader, end));
+      corruption.contain(() => this.#index(reader, end));
       offset = delta === 0 ? 0 : offset + delta;
     }
   }
@@ -155,7 +155,7 @@ export class ConstantPools {
       const count = reader.count();
       reader.checkEnd(end);
       if (count === 0) continue;
-      if (type === undefined) throw reader.damaged("a constant pool has an undeclared type");
+      if (type === undefined) throw reader.corrupt("a constant pool has an undeclared type");
       const pool = this.#poolOf(type, count);
       for (let index = 0; index < count; index++) {
         reader.integer(8);

@@ -1,4 +1,4 @@
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import { PairInterner } from "@hearth/symbols";
 import { FormatError } from "../../parsed/format-error.ts";
 import type { LabelSet } from "../../parsed/parsed-profile.ts";
@@ -14,9 +14,9 @@ const FIELDS = ["contextId", "spanName", "traceIdHi", "traceIdLo", "spanId"];
  * The maximum number of labels in all label sets of a recording, which bounds their memory. Each
  * set counts as one label more than it contains.
  */
-const MAX_LABELS = allowance(2_000_000);
+const MAX_LABELS = scaledLimit(2_000_000);
 /** The estimated memory for the sets with threads and classes. Further events go without those. */
-const MAX_ADDED_BYTES = allowance(64 << 20);
+const MAX_ADDED_BYTES = scaledLimit(64 << 20);
 const SET_BYTES = 200;
 const CACHED_IDS = 127;
 
@@ -68,7 +68,7 @@ export class EventLabels {
       const known = byValue.get(value)?.get(set);
       if (known !== undefined || this.isFull) return known ?? set;
       const labels = this.sets[set]!;
-      // The sender's labels come first, both for a name and for the room in a series.
+      // The sender's labels come first, both for a name and for the label limit of a series.
       const fits = labels.length < this.#maxLabels && labels.every((label) => label.name !== name);
       const index = fits ? this.sets.push([...labels, { name, value }]) - 1 : set;
       byValue.set(value, (byValue.get(value) ?? new Map<number, number>()).set(set, index));

@@ -70,7 +70,7 @@ export class EventScanner {
     this.#handlerOf = handlerOf;
   }
 
-  /** Runs the handlers, and throws `DamageError` at the first corrupt event. */
+  /** Runs the handlers, and throws `CorruptionError` at the first corrupt event. */
   scan(): void {
     try {
       this.#readEvents();
@@ -108,7 +108,7 @@ export class EventScanner {
     if (type === undefined || id < FIRST_EVENT_ID) return false;
     const handler = this.#handlerOf(type);
     if (handler && ++this.#handlerCount > MAX_HANDLERS)
-      throw this.#reader.damaged("event types are declared repeatedly");
+      throw this.#reader.corrupt("event types are declared repeatedly");
     const batch = handler ? new Batch(handler) : false;
     this.#batches.set(id, batch);
     return batch;

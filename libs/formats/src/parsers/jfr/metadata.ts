@@ -76,11 +76,11 @@ export class MetadataReader {
   /**
    * Returns the types declared in the metadata event at `offset`, keyed by ID.
    *
-   * @throws {DamageError} if the metadata is corrupt.
+   * @throws {CorruptionError} if the metadata is corrupt.
    */
   read(reader: ChunkReader, offset: number): ReadonlyMap<number, JfrType> {
     const end = reader.openEvent(offset);
-    if (reader.long() !== 0 || end - offset > MAX_METADATA_BYTES) throw reader.damaged("expected metadata");
+    if (reader.long() !== 0 || end - offset > MAX_METADATA_BYTES) throw reader.corrupt("expected metadata");
     reader.skipIntegers(3, 8); // start time, duration and metadata ID
     const bytes = reader.bytes.subarray(reader.position, end);
     const known = this.#recent.find((entry) => areEqual(entry.bytes, bytes));
@@ -177,7 +177,7 @@ class ElementTree {
 
   #readElement(depth: number): Element {
     const reader = this.#reader;
-    if (depth > MAX_DEPTH) throw reader.damaged("the metadata is nested too deeply");
+    if (depth > MAX_DEPTH) throw reader.corrupt("the metadata is nested too deeply");
     const name = this.#string(reader.int());
     const attributes: number[] = [];
     for (let count = reader.count(); count > 0 && reader.position < this.#end; count--)
@@ -191,7 +191,7 @@ class ElementTree {
 
   #string(index: number): string {
     const entry = this.#strings[index];
-    if (entry === undefined) throw this.#reader.damaged("the metadata refers to a missing string");
+    if (entry === undefined) throw this.#reader.corrupt("the metadata refers to a missing string");
     return typeof entry === "string" ? entry : (this.#strings[index] = this.#reader.stringAt(entry));
   }
 }

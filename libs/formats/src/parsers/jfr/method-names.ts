@@ -1,5 +1,5 @@
 import { grown } from "@hearth/columns";
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import type { ParsedCallTree } from "../../parsed/parsed-call-tree.ts";
 import { FormatError } from "../../parsed/format-error.ts";
 import type { ChunkReader } from "./chunk-reader.ts";
@@ -14,7 +14,7 @@ import { Struct } from "./struct.ts";
  * huge amount of memory.
  */
 const NAME_BYTES_PER_CHUNK_BYTE = 16;
-const MAX_NAME_BYTES = allowance(256 << 20);
+const MAX_NAME_BYTES = scaledLimit(256 << 20);
 const DOT = 0x2e;
 const encoder = new TextEncoder();
 

@@ -5,7 +5,7 @@ import { decodeAgentLabels } from "./agent-labels.ts";
 import { ChunkEvents, type RecordingContext } from "./chunk-events.ts";
 import { ChunkProfiles } from "./chunk-profiles.ts";
 import { splitChunks, type Chunk } from "./chunks.ts";
-import { DamageLog } from "./damage-log.ts";
+import { CorruptionLog } from "./corruption-log.ts";
 import { EventLabels } from "./event-labels.ts";
 import { FirstAllocations } from "./first-allocations.ts";
 import { MetadataReader } from "./metadata.ts";
@@ -39,7 +39,7 @@ export interface JfrOptions extends ParseOptions {
 
 /**
  * Parses a Java Flight Recorder file. Yields one profile per chunk and kind of event, reading
- * chunks on demand so that only one chunk's stacks need to be in memory. Damaged or truncated parts
+ * chunks on demand so that only one chunk's stacks need to be in memory. Corrupt or truncated parts
  * are skipped with a warning.
  *
  * @throws {FormatError} if no part is readable, or if the recording was not set up for profiling.
@@ -51,7 +51,7 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
   const context: RecordingContext = {
     metadata: new MetadataReader(),
     labels: new EventLabels(decodeAgentLabels(agentLabels), options.fillLabelsUpTo ?? 0),
-    damage: new DamageLog(),
+    corruption: new CorruptionLog(),
     statedIntervalNanos: sampleRateHz ? Math.floor(1e9 / sampleRateHz) : undefined,
     firstAllocations: new FirstAllocations(),
     onTruncated: () => void (hasTruncatedStacks = true),
@@ -76,15 +76,15 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
   let profileCount = 0;
   for (const group of inGroups(chunks)) {
     const profiles = new ChunkProfiles(group);
-    for (const chunk of group) context.damage.contain(() => readChunk(chunk, profiles));
+    for (const chunk of group) context.corruption.contain(() => readChunk(chunk, profiles));
     const built = profiles.build(context.labels.sets);
     profileCount += built.length;
     yield* built;
   }
 
-  const damage = context.damage.first;
-  if (damage && profileCount === 0) throw damage;
-  if (damage) warn(`${damage.message}; some samples or stack traces may be missing`, "loss");
+  const corruption = context.corruption.first;
+  if (corruption && profileCount === 0) throw corruption;
+  if (corruption) warn(`${corruption.message}; some samples or stack traces may be missing`, "loss");
   if (withoutStackCount > 0)
     warn(`jfr: skipped events that were recorded without a stack trace: count=${withoutStackCount}`);
   if (lostSampleCount > 0)

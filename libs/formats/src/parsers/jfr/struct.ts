@@ -67,7 +67,7 @@ export class Struct {
 /**
  * Moves the reader past a value.
  *
- * @throws {DamageError} if the value is corrupt, or its type contains itself.
+ * @throws {CorruptionError} if the value is corrupt, or its type contains itself.
  */
 export function skipValue(reader: ChunkReader, type: JfrType, depth = 0): void {
   if (type.encoding === Encoding.integer) return reader.integer(type.widthBytes);
@@ -77,7 +77,7 @@ export function skipValue(reader: ChunkReader, type: JfrType, depth = 0): void {
   // Every nested value must take up at least one byte. Otherwise, a few types could describe
   // billions of values.
   if (depth > MAX_NESTING || (depth > 0 && type.fields.length === 0))
-    throw reader.damaged("a field has an undeclared, empty or recursive type");
+    throw reader.corrupt("a field has an undeclared, empty or recursive type");
   for (const field of type.fields) skipField(reader, field, depth);
   reader.checkEnd(reader.bytes.length);
 }

@@ -1,9 +1,9 @@
-import { allowance } from "@hearth/runtime/allowance";
+import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import { ROOT, type ParsedCallTree } from "../../parsed/parsed-call-tree.ts";
 import { isWeight, WEIGHT, type JsonObject, type JsonReader } from "../../reading/json.ts";
 
 /** This limit is lower than `MAX_TABLE_ENTRIES` because each node needs several objects. */
-const MAX_NODES = allowance(1 << 20);
+const MAX_NODES = scaledLimit(1 << 20);
 
 /** A node of a V8 profile, and the stack that leads to it. */
 export interface V8Node {

@@ -497,7 +497,7 @@ export const ReplaceMemberResponseSchema: GenMessage<ReplaceMemberResponse> = /*
  */
 export const RaftNodeService: GenService<{
   /**
-   * Confirms that the group has a working leader. Any participating node can answer.
+   * Confirms that the group has a working leader. Any participating node can respond.
    *
    * @generated from rpc raft_node.RaftNodeService.ReadIndex
    */
@@ -507,7 +507,8 @@ export const RaftNodeService: GenService<{
     output: typeof ReadIndexResponseSchema;
   },
   /**
-   * Returns this node's view of itself and the group. A node answers even if its files are damaged.
+   * Returns this node's view of itself and the group. A node responds even if its files are
+   * corrupt.
    *
    * @generated from rpc raft_node.RaftNodeService.NodeInfo
    */

@@ -120,7 +120,7 @@ export class SmallGroups implements AsyncDisposable {
         logger: noopLogger,
         requestMetrics: requestMetrics(new MetricRegistry()),
         observer: { onProblem() {}, onWrite() {}, onApply() {}, onSnapshot() {} },
-        transportObserver: { onFrame() {}, onDropped() {}, onRefused() {} },
+        transportObserver: { onFrame() {}, onDropped() {}, onRejected() {} },
         onVerdict: (report) => void reports.push(report),
         onFailure: (task, error) => {
           throw new Error(`task ${task} failed`, { cause: error });

@@ -21,7 +21,7 @@ export class Recorded<T> {
 
 /**
  * An observer that records each event as a string, such as `sent 3`, `dropped 1 queue-full` or
- * `refused invalid`.
+ * `rejected invalid`.
  */
 export class RecordingObserver implements TransportObserver {
   readonly events = new Recorded<string>();
@@ -29,5 +29,6 @@ export class RecordingObserver implements TransportObserver {
     this.events.add(`${direction} ${messageCount}`);
   readonly onDropped: TransportObserver["onDropped"] = ({ reason, messageCount }) =>
     this.events.add(`dropped ${messageCount} ${reason}`);
-  readonly onRefused: TransportObserver["onRefused"] = ({ reason }) => this.events.add(`refused ${reason}`);
+  readonly onRejected: TransportObserver["onRejected"] = ({ reason }) =>
+    this.events.add(`rejected ${reason}`);
 }

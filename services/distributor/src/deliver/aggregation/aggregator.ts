@@ -1,6 +1,6 @@
 import { DomainError, InternalError } from "@hearth/errors";
 import type { TenantLimits } from "@hearth/limits";
-import { allowance, deadline, TaskGroup, type Clock } from "@hearth/runtime";
+import { scaledLimit, deadline, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { DistributorMetrics } from "../../metrics.ts";
 import type { StoreOutcome } from "../../prepare/batch.ts";
@@ -111,7 +111,7 @@ export class Aggregator implements AsyncDisposable {
    */
   #hold(tenant: string, batch: KeyedBatch, limits: TenantLimits): Promise<StoreOutcome> | undefined {
     const sizeBytes = batch.columns.length;
-    if (this.#heldBytes + sizeBytes > allowance(MAX_HELD_BYTES)) return undefined;
+    if (this.#heldBytes + sizeBytes > scaledLimit(MAX_HELD_BYTES)) return undefined;
     this.#heldBytes += sizeBytes;
     const held = this.#held.get(batch.key) ?? this.#startHolding(tenant, batch.key, limits);
     held.batches.push(batch);

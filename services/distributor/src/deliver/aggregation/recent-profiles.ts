@@ -1,4 +1,4 @@
-import { allowance, RecentMap } from "@hearth/runtime";
+import { scaledLimit, RecentMap } from "@hearth/runtime";
 import type { StoreOutcome } from "../../prepare/batch.ts";
 
 /**
@@ -28,14 +28,15 @@ interface Entry extends Attempt {
 /**
  * Remembers recent attempts to store profiles, keyed by profile ID, so that retries are not counted
  * twice. Storage normally detects duplicates by their ID, but an aggregated profile is stored under
- * a new ID. We therefore detect retries here and answer them with the outcome of the first attempt.
+ * a new ID. We therefore detect retries here and respond to them with the outcome of the first
+ * attempt.
  *
  * If a direct (unaggregated) attempt failed, the profile may have been stored anyway. The retry
  * must then be sent directly too, so that storage can recognize the ID. If an aggregated attempt
  * failed, we forget the attempt and treat the retry as a new profile.
  */
 export class RecentProfiles {
-  readonly #entries = new RecentMap<string, Entry>(allowance(MEMORY_BYTES));
+  readonly #entries = new RecentMap<string, Entry>(scaledLimit(MEMORY_BYTES));
 
   /**
    * Looks up the previous attempt to store a profile, and returns one of the following:

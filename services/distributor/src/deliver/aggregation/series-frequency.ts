@@ -1,4 +1,4 @@
-import { allowance, RecentMap } from "@hearth/runtime";
+import { scaledLimit, RecentMap } from "@hearth/runtime";
 
 /**
  * The memory for series keys. Evicting a key is harmless: the next profile of that series is simply
@@ -11,7 +11,7 @@ const MEMORY_BYTES = 64 * 2 ** 20;
  * series are not needlessly delayed by the aggregation period.
  */
 export class SeriesFrequency {
-  readonly #lastArrivalMs = new RecentMap<string, number>(allowance(MEMORY_BYTES));
+  readonly #lastArrivalMs = new RecentMap<string, number>(scaledLimit(MEMORY_BYTES));
   #longestPeriodMs = 0;
 
   /**

@@ -1,5 +1,5 @@
 import { seededRandom } from "@hearth/runtime";
-import { MeteringJudge, type SeriesJudge, type MeteringRules } from "./judge-series.ts";
+import { MeteringEvaluator, type SeriesEvaluator, type MeteringRules } from "./evaluate-series.ts";
 
 /** A tenant's usage group rules, as plain data that can be sent to a worker thread. */
 export interface MeteringTask {
@@ -12,25 +12,25 @@ export interface MeteringTask {
 }
 
 /** A cache of compiled metering rules, keyed by the JSON of the rules. */
-const compiled = new Map<string, MeteringJudge>();
+const compiled = new Map<string, MeteringEvaluator>();
 const MAX_COMPILED = 1000;
 
 /**
  * Returns a function that applies the task's metering rules to a series. Each call to it
  * draws a new random number for its sampling decision.
  */
-export function judgeOf({ rules, seed }: MeteringTask): SeriesJudge {
+export function evaluatorOf({ rules, seed }: MeteringTask): SeriesEvaluator {
   const random = seededRandom(seed);
-  const judge = compiledJudge(rules);
-  return (labels) => judge.judge(labels, random.next());
+  const evaluator = compiledEvaluator(rules);
+  return (labels) => evaluator.evaluate(labels, random.next());
 }
 
-function compiledJudge(rules: MeteringRules): MeteringJudge {
+function compiledEvaluator(rules: MeteringRules): MeteringEvaluator {
   const key = JSON.stringify(rules);
-  let judge = compiled.get(key);
-  if (!judge) {
+  let evaluator = compiled.get(key);
+  if (!evaluator) {
     if (compiled.size >= MAX_COMPILED) compiled.clear();
-    compiled.set(key, (judge = new MeteringJudge(rules)));
+    compiled.set(key, (evaluator = new MeteringEvaluator(rules)));
   }
-  return judge;
+  return evaluator;
 }

@@ -8,7 +8,7 @@ export type ExportCompression = "identity" | "gzip" | "zstd";
  * Decompresses the body of an export.
  *
  * @param maxSizeBytes - the maximum size of the result, or 0 for no limit.
- * @throws {RejectedError} if the body is damaged or too large.
+ * @throws {RejectedError} if the body is corrupt or too large.
  */
 export function decompressExport(
   body: Uint8Array,

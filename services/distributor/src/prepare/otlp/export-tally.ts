@@ -5,7 +5,7 @@ import { OVERFLOW_VALUE } from "@hearth/labels/identity";
 import { explainDrop, type DropReason } from "../../arrivals/explanations.ts";
 import { STRIPPED_WARNING, type ReportedProfile } from "../../arrivals/report.ts";
 import { limitWarnings } from "../pprof/limit-warnings.ts";
-import { isStripped } from "../metering/judge-series.ts";
+import { isStripped } from "../metering/evaluate-series.ts";
 import { groupByService } from "../pprof/split-samples.ts";
 import type { PreparedBatch } from "../prepared-batch.ts";
 

@@ -14,7 +14,7 @@ import type { Label, Labels } from "@hearth/labels";
 import { EBPF } from "@hearth/labels/identity";
 import { isPreciseTime } from "@hearth/profile";
 import type { ReportedProfile } from "../../arrivals/report.ts";
-import { judgeOf, type MeteringTask } from "../metering/metering-task.ts";
+import { evaluatorOf, type MeteringTask } from "../metering/metering-task.ts";
 import { ExpansionBudget } from "../pprof/expansion-budget.ts";
 import type { PrepareCounts, PrepareLimits, Relabel } from "../pprof/index.ts";
 import { withOwnSymbols } from "../pprof/own-symbols.ts";
@@ -28,7 +28,7 @@ import { decodeExport, type ExportEncoding } from "./decode-export.ts";
 import { decompressExport, type ExportCompression } from "./decompress-export.ts";
 import { ExportTally } from "./export-tally.ts";
 import { exportWarnings } from "./export-warnings.ts";
-import { ExportJudge, type JudgedProfile } from "./judge-export.ts";
+import { ExportEvaluator, type EvaluatedProfile } from "./evaluate-export.ts";
 
 /** An export of OpenTelemetry profiles, as the client sent it. */
 export interface PushedExport {
@@ -77,7 +77,7 @@ export interface EncodedExport {
    * The verdicts for the profiles that were not rejected. The list is empty if the tenant has no
    * usage groups.
    */
-  readonly judged: readonly JudgedProfile[];
+  readonly evaluated: readonly EvaluatedProfile[];
   /** Whether every profile has a `profile_id`, in which case retries are recognized by that ID. */
   readonly hasUploadIds: boolean;
   /** Whether an identical export must be a retry, because no replica can have the same times. */
@@ -99,7 +99,10 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
   const { series, sampleType, isBuiltIn } = relabelingOf(task.relabel);
   const labelRules = new LabelRules(task.limits, series);
   const tally = new ExportTally();
-  const judge = new ExportJudge({ metering: task.metering && judgeOf(task.metering), sampleType }, tally);
+  const evaluator = new ExportEvaluator(
+    { metering: task.metering && evaluatorOf(task.metering), sampleType },
+    tally,
+  );
   const converted = convertOtlpExport(exported, {
     nowNanos: task.nowNanos,
     // Pyroscope assumes ten seconds, which our charts would mistake for a measurement.
@@ -108,7 +111,7 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
     demangle: profileNames.demangler(),
     attributes: task.attributes,
     defaultAttributes: task.defaultAttributes,
-    judge: judge.hasRules ? (part) => judge.judge(part) : undefined,
+    evaluate: evaluator.hasRules ? (part) => evaluator.evaluate(part) : undefined,
     prepareLabels: (labels) => labelRules.apply(labels),
     hasOnlyBuiltInRules: isBuiltIn,
     onSkipped: (profile) => tally.addSkipped(profile),
@@ -138,7 +141,7 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
       droppedLabels: labelRules.droppedLabels + converted.counts.trimmedLabels,
     },
     decompressedSizeBytes: payload.length,
-    judged: judge.judged.filter(({ index }) => !tally.rejected.has(index)),
+    evaluated: evaluator.evaluated.filter(({ index }) => !tally.rejected.has(index)),
     hasUploadIds: profiles.every(({ uploadId }) => uploadId !== undefined),
     isUnique: profiles.every(({ head }) => isPreciseTime(head.timeNanos)),
   };
@@ -214,7 +217,7 @@ class LabelRules {
     const fitted = fitSampleLabels(distinct, OWN_LABELS, this.#limits);
     this.truncatedLabels += fitted.truncatedCount;
     this.droppedLabels += fitted.droppedCount;
-    return refusalOr(() => checkLabels(fitted.labels, this.#limits));
+    return rejectionOr(() => checkLabels(fitted.labels, this.#limits));
   }
 }
 
@@ -226,7 +229,7 @@ function withinWindow(
   const kept: ConvertedProfile[] = [];
   const outside: ProfileRejection[] = [];
   for (const profile of profiles) {
-    const time = refusalOr(() =>
+    const time = rejectionOr(() =>
       checkTime(profile.head.timeNanos, profile.labels, {
         nowNanos,
         rejectOlderThanMs: limits.rejectOlderThanMs,
@@ -244,7 +247,7 @@ function withinWindow(
  * Runs `check` and returns its result. If `check` throws a `ProfileRejectedError`, returns the
  * error's rejection instead.
  */
-function refusalOr<T>(check: () => T): T | Rejection {
+function rejectionOr<T>(check: () => T): T | Rejection {
   try {
     return check();
   } catch (error) {

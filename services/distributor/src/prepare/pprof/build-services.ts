@@ -1,4 +1,4 @@
-import { canonicalLocations, countsSamples, type WorkingProfile } from "@hearth/formats/mend";
+import { canonicalLocations, countsSamples, type WorkingProfile } from "@hearth/formats/normalize";
 import { maxFrameCount, RowBuilder, tooManyFrames, type ProfileHead } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 

@@ -1,5 +1,5 @@
 import type { Memory } from "@hearth/columns";
-import { HAS_FUNCTIONS, type WorkingProfile } from "@hearth/formats/mend";
+import { HAS_FUNCTIONS, type WorkingProfile } from "@hearth/formats/normalize";
 import {
   copyString,
   viewOf,

@@ -182,7 +182,7 @@ describe("the time of a profile", () => {
       timeNanos: nowNanos / 1_000_000n,
       want: /nanoseconds$/,
     },
-  ])("is refused with a message that names $name", ({ timeNanos, want }) => {
+  ])("is rejected with a message that names $name", ({ timeNanos, want }) => {
     expect(at(timeNanos, { rejectOlderThanMs: 7 * 86_400_000 })).toMatch(want);
   });
 
@@ -324,7 +324,7 @@ describe("the structure of a profile", () => {
         .finish(),
       message: `sample type is not valid UTF-8: '${"\ufffd".repeat(32)}' (hex ${"ff".repeat(32)}…)`,
     },
-  ])("refuses $name", ({ body, message }) => {
+  ])("rejects $name", ({ body, message }) => {
     expect(rejection(body)).toMatch(/^malformed_profile: /u);
     expect(rejection(body)).toContain(message);
   });
@@ -358,7 +358,7 @@ describe("the structure of a profile", () => {
         .finish(),
       message: "looks like a Push request",
     },
-  ])("refuses $name as malformed", ({ body, message }) => {
+  ])("rejects $name as malformed", ({ body, message }) => {
     expect(rejection(body)).toMatch(new RegExp(`^malformed_profile: .*${message}`, "u"));
   });
 });
@@ -382,11 +382,11 @@ describe("labels of a profile", () => {
         `duplicate_label_names: profile with labels '{__name__="x", pod="a", pod="b", service_name="s"}' ` +
         "has duplicate label name: 'pod'; send each name once",
     },
-  ])("$name are refused", ({ labels, want }) => {
+  ])("$name are rejected", ({ labels, want }) => {
     expect(rejection(tiny, { labels })).toBe(want);
   });
 
-  it("with a repeated name are refused before relabeling rules apply", () => {
+  it("with a repeated name are rejected before relabeling rules apply", () => {
     const labels = [...labelsOf({ __name__: "x", pod: "a" }), { name: "pod", value: "a" }];
     expect(rejection(tiny, { labels }, { series: (set) => set })).toMatch(
       /^duplicate_label_names: .*'pod'; send each name once$/u,

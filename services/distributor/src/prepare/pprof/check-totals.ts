@@ -1,5 +1,5 @@
 import { WORD, type ExactColumn } from "@hearth/columns";
-import type { WorkingProfile } from "@hearth/formats/mend";
+import type { WorkingProfile } from "@hearth/formats/normalize";
 import { excessiveTotal } from "@hearth/profile";
 
 import { ProfileRejectedError } from "./rejection.ts";

@@ -3,7 +3,7 @@
  * stamps a profile with its end. So does the Go SDK for allocations and locks, whose duration is
  * only in the parameters of the request.
  */
-import type { WorkingProfile } from "@hearth/formats/mend";
+import type { WorkingProfile } from "@hearth/formats/normalize";
 import { knownSampleType } from "@hearth/labels/known-types";
 
 import { timeOrFrom } from "./ingest-hints.ts";

@@ -132,7 +132,7 @@ describe("a profile sent to /ingest", () => {
     expect(Object.keys(rows[0]!.samples)).toEqual([want]);
   });
 
-  it("is refused if prefixing functions with file names makes it too large", () => {
+  it("is rejected if prefixing functions with file names makes it too large", () => {
     const file = "f".repeat(1000);
     const stack = Array.from({ length: 100 }, (_, index) => ({ name: `f${index}`, file }));
     const body = buildPprof({ ...sketch, samples: [{ stack, values: [1] }] });

@@ -1,4 +1,4 @@
-import type { WorkingProfile } from "@hearth/formats/mend";
+import type { WorkingProfile } from "@hearth/formats/normalize";
 import { labelValue, storedTypeName, type Label } from "@hearth/labels";
 import type { PprofProfile } from "@hearth/formats/pprof";
 

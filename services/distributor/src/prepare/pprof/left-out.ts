@@ -1,9 +1,9 @@
 import { labelValue, type Labels } from "@hearth/labels";
 import type { PprofProfile } from "@hearth/formats/pprof";
-import type { MeteringVerdict } from "../metering/judge-series.ts";
+import type { MeteringVerdict } from "../metering/evaluate-series.ts";
 import type { PreparedProfile } from "./prepared-profile.ts";
 
-/** Creates an empty result for a profile that the usage group rules have dropped or refused. */
+/** Creates an empty result for a profile that the usage group rules have dropped or rejected. */
 export function leftOut(
   metering: MeteringVerdict | undefined,
   profile: { readonly labels: Labels; readonly pprof: PprofProfile; readonly payload: Uint8Array },

@@ -1,4 +1,4 @@
-import type { WorkingProfile } from "@hearth/formats/mend";
+import type { WorkingProfile } from "@hearth/formats/normalize";
 import { finish, mix, SlotTable, StringInterner } from "@hearth/symbols";
 
 /**

@@ -181,7 +181,7 @@ describe("truncation", () => {
       limits: { maxProfileStacktraceDepth: 0 },
       want: "the stack traces have more than 100000 frames: their locations contain too many inlined calls (lines)",
     },
-  ])("is not possible, so the profile is refused, if $name", ({ profile, limits, want }) => {
+  ])("is not possible, so the profile is rejected, if $name", ({ profile, limits, want }) => {
     expect(rejection(inlined(profile), { limits: limits ?? {} })).toBe(`malformed_profile: ${want}`);
   });
 
@@ -322,12 +322,12 @@ describe("relabeling rules", () => {
     );
   });
 
-  it("can correct labels that would be refused", () => {
+  it("can correct labels that would be rejected", () => {
     const relabel = {
-      series: (labels: Parameters<typeof withLabels>[0]) => withLabels(labels, { __name__: "mended" }),
+      series: (labels: Parameters<typeof withLabels>[0]) => withLabels(labels, { __name__: "corrected" }),
     };
     expect(rowsOf(prepared(body, { labels: { service_name: "s" } }, relabel))[0]!.labels).toContain(
-      "__name__=mended",
+      "__name__=corrected",
     );
   });
 

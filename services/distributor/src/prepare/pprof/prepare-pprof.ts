@@ -2,18 +2,18 @@ import { heap, type Memory } from "@hearth/columns";
 import { labelValue, reduceSessionId, sortLabels, type Labels } from "@hearth/labels";
 import {
   checkNotEmpty,
-  mendPprof,
+  normalizePprof,
   openPprof,
   type Demangle,
-  type Mended,
+  type NormalizeResult,
   type WorkingProfile,
-} from "@hearth/formats/mend";
+} from "@hearth/formats/normalize";
 import { gunzipBounded, gunzipOnce, isGzip, ProfileTooLargeError } from "@hearth/formats/pprof";
 import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
-import { allowance, releaseBytes } from "@hearth/runtime";
+import { scaledLimit, releaseBytes } from "@hearth/runtime";
 import { askForMemory } from "@hearth/worker-pool";
 
-import { labelsToStore, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
+import { labelsToStore, type SeriesEvaluator, type MeteringVerdict } from "../metering/evaluate-series.ts";
 import { limitWarnings } from "./limit-warnings.ts";
 import { buildServices } from "./build-services.ts";
 import { checkProfileTypes } from "./check-profile-types.ts";
@@ -35,7 +35,7 @@ import { checkLimits, checkSampleTypes, checkTime, malformed, profileTooLarge } 
 /** The maximum profile size for tenants that have no size limit of their own. */
 const MAX_PROFILE_SIZE_BYTES = 256 << 20;
 /**
- * The limit on a profile's expansion refuses it before its series take more, with a better error.
+ * The limit on a profile's expansion rejects it before its series take more, with a better error.
  */
 const MAX_SERIES_BYTES = 128 << 20;
 const SERIES_BYTES = 3_000;
@@ -50,7 +50,7 @@ export interface PrepareOptions {
    * A callback that is invoked once per profile to apply the tenant's usage group rules, or
    * undefined if the tenant has no usage groups.
    */
-  readonly judge?: SeriesJudge | undefined;
+  readonly evaluate?: SeriesEvaluator | undefined;
   readonly demangle?: Demangle;
 }
 
@@ -67,7 +67,7 @@ export interface PrepareOptions {
 export function preparePprof(
   input: PrepareInput,
   relabeling: Relabeling = {},
-  { memory = heap, judge, demangle }: PrepareOptions = {},
+  { memory = heap, evaluate, demangle }: PrepareOptions = {},
 ): PrepareOutcome {
   let decompressedSizeBytes = 0;
   let metering: MeteringVerdict | undefined;
@@ -81,7 +81,7 @@ export function preparePprof(
       payload,
       memory,
       demangle,
-      judge: (named) => (metering = judge?.(named)),
+      evaluate: (named) => (metering = evaluate?.(named)),
     });
   } catch (error) {
     return { type: "rejected", ...profileRejection(error), decompressedSizeBytes, metering };
@@ -119,7 +119,7 @@ function decompress({ body, hasGzipEncoding, limits }: PrepareInput, labels: Lab
 }
 
 function maxSizeBytesOf({ maxProfileSizeBytes }: PrepareInput["limits"]): number {
-  return maxProfileSizeBytes || allowance(MAX_PROFILE_SIZE_BYTES);
+  return maxProfileSizeBytes || scaledLimit(MAX_PROFILE_SIZE_BYTES);
 }
 
 interface Decompressed {
@@ -127,13 +127,13 @@ interface Decompressed {
   readonly payload: Uint8Array;
   readonly memory: Memory;
   readonly demangle: Demangle | undefined;
-  readonly judge: (labels: Labels) => MeteringVerdict | undefined;
+  readonly evaluate: (labels: Labels) => MeteringVerdict | undefined;
 }
 
 function prepare(
   input: PrepareInput,
   relabeling: Relabeling,
-  { labels, payload, memory, demangle, judge }: Decompressed,
+  { labels, payload, memory, demangle, evaluate }: Decompressed,
 ): PreparedProfile {
   const { limits, ingest } = input;
   const profile = openPprof(payload, { repairFunctionIds: ingest !== undefined && isDotnet(ingest), memory });
@@ -141,11 +141,11 @@ function prepare(
   checkSampleTypes(profile);
   renameSampleTypes(profile);
   const receivedLabels = nameProfile(profile, labels, input);
-  const metering = judge(receivedLabels);
+  const metering = evaluate(receivedLabels);
   const named = labelsToStore(receivedLabels, metering);
   if (named === undefined) return leftOut(metering, { labels: receivedLabels, pprof, payload });
   if (metering?.fate === "strip") stripSamples(profile);
-  const { timeNanos, durationNanos, ...mended } = checkAndMend(profile, named, input, demangle);
+  const { timeNanos, durationNanos, ...normalized } = checkAndNormalize(profile, named, input, demangle);
 
   const types = storedTypes(profile, named, relabeling.sampleType);
   checkTotals(profile, types);
@@ -195,7 +195,7 @@ function prepare(
       droppedLabels: split.droppedLabels,
       numericLabels: sampleLabels.numericLabels,
       badSpanIds: sampleLabels.badSpanIds,
-      ...mended,
+      ...normalized,
     },
     metering,
   };
@@ -213,24 +213,24 @@ function nameProfile(profile: WorkingProfile, labels: Labels, { ingest, limits }
  *
  * @throws {ProfileRejectedError} if the profile violates a rule.
  */
-function checkAndMend(
+function checkAndNormalize(
   profile: WorkingProfile,
   labels: Labels,
   input: PrepareInput,
   demangle: Demangle | undefined,
-): Mended & CoveredTime & { readonly truncatedStacks: number } {
+): NormalizeResult & CoveredTime & { readonly truncatedStacks: number } {
   const { limits, nowNanos } = input;
   const { timeNanos: startNanos, durationNanos } = coveredTime(profile, input);
   checkNotEmpty(profile);
   const timeNanos = checkTime(startNanos, labels, { nowNanos, ...limits });
   checkLimits(profile, labels, limits);
   const truncatedStacks = truncateStacks(profile, limits.maxProfileStacktraceDepth);
-  const mended = mendPprof(profile, {
+  const normalized = normalizePprof(profile, {
     maxStringBytes: limits.maxProfileSymbolValueLengthBytes,
     spyName: labelValue(labels, "pyroscope_spy"),
     demangle,
   });
-  return { timeNanos, durationNanos, truncatedStacks, ...mended };
+  return { timeNanos, durationNanos, truncatedStacks, ...normalized };
 }
 
 function headOf(

@@ -1,6 +1,6 @@
 import type { Rejection } from "@hearth/errors";
 import type { ProfileColumns } from "@hearth/profile";
-import type { MeteringVerdict } from "../metering/judge-series.ts";
+import type { MeteringVerdict } from "../metering/evaluate-series.ts";
 
 /** Result of preparing a pushed profile. */
 export type PrepareOutcome = PreparedProfile | RejectedProfile;

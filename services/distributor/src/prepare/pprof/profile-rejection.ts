@@ -1,5 +1,5 @@
 import { InvalidArgumentError, rejection, type Rejection } from "@hearth/errors";
-import { InvalidPprofError } from "@hearth/formats/mend";
+import { InvalidPprofError } from "@hearth/formats/normalize";
 
 import { ProfileRejectedError } from "./rejection.ts";
 

@@ -86,7 +86,7 @@ describe("invalid sample labels", () => {
     expect(rows.map(({ labels }) => labels)).toContain("__name__=process_cpu a=1 service_name=shop zone=eu");
   });
 
-  it("differ from invalid labels of the profile itself, which is refused", () => {
+  it("differ from invalid labels of the profile itself, which is rejected", () => {
     const labels = { __name__: "process_cpu", service_name: "shop", sql: "select a from b" };
     expect(rejection(bodyOf(), { limits, labels })).toMatch(/^label_value_too_long: /u);
   });

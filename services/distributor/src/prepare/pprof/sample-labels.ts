@@ -1,4 +1,4 @@
-import { BASE_LABEL, type WorkingProfile } from "@hearth/formats/mend";
+import { BASE_LABEL, type WorkingProfile } from "@hearth/formats/normalize";
 import { WORD } from "@hearth/columns";
 import type { Label } from "@hearth/labels";
 import { finish, mix, SlotTable } from "@hearth/symbols";

@@ -1,4 +1,4 @@
-import type { WorkingProfile } from "@hearth/formats/mend";
+import type { WorkingProfile } from "@hearth/formats/normalize";
 import { storedTypeName, withLabels, type Labels } from "@hearth/labels";
 import type { TypeAndUnit } from "@hearth/profile";
 

@@ -1,4 +1,4 @@
-import type { WorkingProfile } from "@hearth/formats/mend";
+import type { WorkingProfile } from "@hearth/formats/normalize";
 import type { PprofProfile } from "@hearth/formats/pprof";
 
 import type { StoredType } from "./sample-types.ts";

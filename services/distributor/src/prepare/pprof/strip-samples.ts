@@ -1,5 +1,5 @@
 import { ExactSums } from "@hearth/columns";
-import { countsSamples, type WorkingProfile } from "@hearth/formats/mend";
+import { countsSamples, type WorkingProfile } from "@hearth/formats/normalize";
 
 import { sampleTypeNames } from "./sample-types.ts";
 

@@ -1,4 +1,4 @@
-import type { WorkingProfile } from "@hearth/formats/mend";
+import type { WorkingProfile } from "@hearth/formats/normalize";
 import type { PprofLocations } from "@hearth/formats/pprof";
 
 import { malformed } from "./validate-profile.ts";

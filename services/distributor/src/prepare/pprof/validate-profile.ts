@@ -1,5 +1,5 @@
 import { formatDuration } from "@hearth/config";
-import type { WorkingProfile } from "@hearth/formats/mend";
+import type { WorkingProfile } from "@hearth/formats/normalize";
 import { formatLabels, type Labels } from "@hearth/labels";
 
 import type { PprofProfile } from "@hearth/formats/pprof";
@@ -119,7 +119,7 @@ export function checkSampleTypes(profile: WorkingProfile): void {
 
 /**
  * Checks that a type's name and unit are not too long. Out-of-range string indexes are ignored
- * here, because `mendPprof` rejects them later with an error that names the field.
+ * here, because `normalizePprof` rejects them later with an error that names the field.
  */
 function checkTypeTexts(
   { stringStart, stringEnd }: WorkingProfile,

@@ -125,9 +125,9 @@ describe("the total of a sample type", () => {
     { name: "that is negative", samples: [leaf("a", -(2n ** 63n))], isAccepted: true },
   ])("is checked $name: accepted $isAccepted", ({ samples, isAccepted }) => {
     const outcome = rejection(buildPprof({ sampleTypes: [["cpu", "nanoseconds"]], samples }));
-    const refusal =
+    const tooLarge =
       /^malformed_profile: values of sample type 'cpu' add up to .* nanoseconds; .* below 2\^60/u;
-    expect(outcome).toMatch(isAccepted ? /^accepted$/u : refusal);
+    expect(outcome).toMatch(isAccepted ? /^accepted$/u : tooLarge);
   });
 });
 

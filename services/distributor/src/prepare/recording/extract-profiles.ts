@@ -1,7 +1,7 @@
 import { readProfileFile, splitKindSuffix, type ProfileFile, type ProfilePart } from "@hearth/formats";
 import { FORMATS, type FileFormat } from "@hearth/formats/table";
 import { labelValue, type Label } from "@hearth/labels";
-import { allowance } from "@hearth/runtime";
+import { scaledLimit } from "@hearth/runtime";
 import type { PrepareLimits, PushedProfile } from "../pprof/index.ts";
 import { ProfileRejectedError } from "../pprof/rejection.ts";
 import { seriesLabels, type PushedRecording, type UploadDescription } from "./pushed-recording.ts";
@@ -76,7 +76,7 @@ function* convertedProfiles(
   };
   if (takesSuffix && description.suffix === undefined) checkUnits(description, options.warn);
   const { baseBytes, factor, maxBytes } = EXPANSION;
-  const limitBytes = Math.min(baseBytes + factor * recording.content.length, allowance(maxBytes));
+  const limitBytes = Math.min(baseBytes + factor * recording.content.length, scaledLimit(maxBytes));
   let totalBytes = 0;
   let count = 0;
   for (const part of parts) {

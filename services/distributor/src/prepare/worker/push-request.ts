@@ -2,7 +2,7 @@ import { fromJson, type JsonValue, toBinary } from "@bufbuild/protobuf";
 import { RejectedError } from "@hearth/errors";
 import { jsonMemoryProblem } from "@hearth/formats";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
-import { allowance } from "@hearth/runtime";
+import { scaledLimit } from "@hearth/runtime";
 
 /**
  * The maximum number of JSON values in a request. A size limit alone is not enough, because the
@@ -40,7 +40,7 @@ function checkMemory(json: Uint8Array): void {
     const byte = json[i]!;
     if (byte === COMMA || byte === BRACKET || byte === BRACE) count++;
   }
-  const limit = allowance(MAX_VALUES);
+  const limit = scaledLimit(MAX_VALUES);
   const problem =
     count > limit
       ? `JSON request has too many values: limit=${limit} (follows -memory-limit)`

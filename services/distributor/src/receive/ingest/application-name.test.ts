@@ -43,7 +43,7 @@ describe("parseApplicationName", () => {
     { text: 'app{a="eu}', want: "name: invalid quoting in label a" },
     { text: 'app{a="eu"x}', want: "name: invalid quoting in label a" },
     { text: 'app{a=~"eu"}', want: "name: invalid quoting in label a" },
-  ])("refuses $text", ({ text, want }) => {
+  ])("rejects $text", ({ text, want }) => {
     expect(() => parseApplicationName(text)).toThrow(want);
   });
 

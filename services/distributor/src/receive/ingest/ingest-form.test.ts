@@ -27,7 +27,7 @@ it("returns a file intact, whatever its size and whatever follows the form", asy
   );
 });
 
-it("either parses or refuses a malformed form, and never stalls", async () => {
+it("either parses or rejects a malformed form, and never stalls", async () => {
   const anyPiece = fc.constantFrom<string>(
     BOUNDARY,
     CLOSING,

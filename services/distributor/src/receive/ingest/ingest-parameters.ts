@@ -61,7 +61,7 @@ function statedFormat(parameter: string, contentType: string): FileFormat | unde
   return formatNamed(parameter);
 }
 
-/** Refuses what it can't read, because a wrong guess would store the profile at the wrong time. */
+/** Rejects what it can't read, because a wrong guess would store the profile at the wrong time. */
 function parseTimeParameter(name: string, text: string, nowNanos: bigint): bigint {
   const nanos = parseTimeNanos(text, nowNanos);
   if (nanos !== undefined && nanos >= 0n && nanos <= MAX_NANOS) return nanos;

@@ -11,7 +11,7 @@ import { throwExplained } from "../explain-error.ts";
 import {
   mirrorFor,
   readBodiesAsBytes,
-  refuseByHeaders,
+  rejectByHeaders,
   tenantOf,
   type WriteRouteDeps,
 } from "../write-request.ts";
@@ -30,7 +30,7 @@ export async function registerIngestRoutes(app: FastifyInstance, deps: IngestRou
   await app.register(async (scope) => {
     readBodiesAsBytes(scope, deps);
     delayResponses(scope, deps);
-    refuseByHeaders(scope, deps);
+    rejectByHeaders(scope, deps);
     for (const path of ["/ingest", "/pyroscope/ingest"]) {
       scope.post(path, needs("write"), async (request, reply) => {
         try {
@@ -86,7 +86,7 @@ async function ingest(
   if (error) throw error;
   mirror?.send(tenant, upload.copyTo(`/ingest${search}`));
   if (parameters.description.untilNanos === undefined) return [...warnings, ...assumptions];
-  // Agents state `until`. Like Pyroscope, we answer their flawless uploads with an empty body.
+  // Agents state `until`. Like Pyroscope, we respond to their flawless uploads with an empty body.
   if (assumptions.length > 0) void reply.header("x-hearth-warning", assumptions.join("; "));
   return warnings;
 }

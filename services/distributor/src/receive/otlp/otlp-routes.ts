@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { shorten, DomainError } from "@hearth/errors";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { httpStatusOf, methodPath, retryAfterSeconds } from "@hearth/rpc";
-import { clientSignal, HttpRefusal, needs, noteFailure } from "@hearth/server";
+import { clientSignal, HttpRejection, needs, noteFailure } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import { delayResponses } from "../delay-responses.ts";
@@ -12,7 +12,7 @@ import {
   bodyOf,
   mirrorFor,
   readBodiesAsBytes,
-  refuseByHeaders,
+  rejectByHeaders,
   tenantOf,
   type WriteRouteDeps,
 } from "../write-request.ts";
@@ -43,7 +43,7 @@ export async function registerOtlpRoutes(app: FastifyInstance, deps: WriteRouteD
   await app.register(async (scope) => {
     readBodiesAsBytes(scope, deps);
     delayResponses(scope, deps);
-    refuseByHeaders(scope, deps);
+    rejectByHeaders(scope, deps);
     const handler = (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
       exportProfiles(request, reply, deps);
     scope.post("/v1development/profiles", needs("write"), handler);
@@ -120,8 +120,8 @@ function sendStatus(reply: FastifyReply, encoding: ExportEncoding, error: Domain
   return reply.code(httpStatusOf(error.code)).type(mediaTypeOf(encoding)).send(encodeStatus(encoding, error));
 }
 
-function unsupportedType(contentType: string | undefined): HttpRefusal {
-  return new HttpRefusal(415, {
+function unsupportedType(contentType: string | undefined): HttpRejection {
+  return new HttpRejection(415, {
     reason: "unsupported_media_type",
     problem: `content-type is not supported: ${shorten(contentType ?? "none")}`,
     remedy: "use application/x-protobuf or application/json",

@@ -28,7 +28,7 @@ export function partialSuccessOf({
   const isInvalid = isAll && rejections.some(({ reason }) => reason !== "ambiguous_values");
   if (isInvalid && receivedProfiles === 1) throw new RejectedError(first);
   const counted = inContext(
-    `${rejected} of ${receivedProfiles} profiles were refused; profile ${first.index}: `,
+    `${rejected} of ${receivedProfiles} profiles were rejected; profile ${first.index}: `,
     first,
   );
   if (isInvalid) throw new RejectedError(counted);

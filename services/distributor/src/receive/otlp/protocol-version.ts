@@ -4,10 +4,10 @@ import { RejectedError, shorten } from "@hearth/errors";
 export const VERSION_HEADER = "otlp-profiles-development-version";
 
 /**
- * Refuses an export whose version we cannot decode. Without the header, the version is 1, so a
+ * Rejects an export whose version we cannot decode. Without the header, the version is 1, so a
  * mirror's copy needs none.
  *
- * @param version - the header's value. Repeated headers arrive joined by commas, and are refused.
+ * @param version - the header's value. Repeated headers arrive joined by commas, and are rejected.
  * @throws {RejectedError} if the version is unsupported, malformed or repeated.
  */
 export function checkProtocolVersion(version: string | string[] | null | undefined): void {

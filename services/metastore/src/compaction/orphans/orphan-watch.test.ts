@@ -55,7 +55,7 @@ class Bench {
 
   register(one: BlockMeta): readonly { reason: string }[] {
     const result = this.apply(encodeAddBlocks([one], this.envelope));
-    return result.type === "blocks-added" ? result.refusals : [];
+    return result.type === "blocks-added" ? result.rejections : [];
   }
 
   poll(fields: Parameters<typeof pollOf>[0] = {}): PollResult {
@@ -210,24 +210,24 @@ describe("a registered block", () => {
     expect(bench.state.index.has(segment.id)).toBe(true);
   });
 
-  it("is refused if it was given up, before and after its object is removed", () => {
+  it("is rejected if it was given up, before and after its object is removed", () => {
     const bench = new Bench();
     const segment = segmentAt(bench.nowMs);
     bench.sweep([segment]);
     bench.wait(GRACE_MS);
     bench.sweep([segment]);
-    const refusals = [{ block: segment.id, reason: GIVEN_UP }];
-    expect(bench.register(segment)).toEqual(refusals);
+    const rejections = [{ block: segment.id, reason: GIVEN_UP }];
+    expect(bench.register(segment)).toEqual(rejections);
     bench.restart();
     bench.wait(defaultCompactionSettings.tombstoneDelayMs);
     const [claim] = bench.poll().assigned;
-    expect(bench.register(segment)).toEqual(refusals);
+    expect(bench.register(segment)).toEqual(rejections);
     const deleted = { claim: { job: BigInt(claim!.job), token: BigInt(claim!.token) } };
     bench.poll({ reports: [{ ...deleted, outcome: { case: "deleted", value: {} } }] });
     expect(bench.state.compaction.tombstones.get(segment.id)?.removedMs).toBe(bench.nowMs);
-    expect(bench.register(segment)).toEqual(refusals);
+    expect(bench.register(segment)).toEqual(rejections);
     bench.restart();
-    expect(bench.register(segment)).toEqual(refusals);
+    expect(bench.register(segment)).toEqual(rejections);
     expect(bench.state.index.has(segment.id)).toBe(false);
   });
 
@@ -243,22 +243,22 @@ describe("a registered block", () => {
       claim: { job: BigInt(claim!.job), token: BigInt(claim!.token) },
       outcome: { case: "compacted" as const, value: { outputs } },
     };
-    expect(bench.poll({ reports: [report] }).refusals).toEqual([]);
+    expect(bench.poll({ reports: [report] }).rejections).toEqual([]);
     expect(bench.sweep(segments)).toEqual({ noted: 0, removed: 0 });
     expect(bench.register(segments[0]!)).toEqual([]);
   });
 });
 
 describe("a report with outputs that were given up", () => {
-  it("is refused, unlike one with registered outputs", () => {
+  it("is rejected, unlike one with registered outputs", () => {
     const bench = new Bench();
     const output = mergedAt(bench.nowMs);
     bench.sweep([output]);
     bench.wait(GRACE_MS);
     bench.sweep([output]);
     const outcome = { case: "compacted" as const, value: { outputs: [blockMetaToWire(output)] } };
-    const { refusals } = bench.poll({ reports: [{ claim: { job: 7n, token: 8n }, outcome }] });
-    expect(refusals.map(({ reason }) => reason)).toEqual(["the worker no longer holds the job"]);
+    const { rejections } = bench.poll({ reports: [{ claim: { job: 7n, token: 8n }, outcome }] });
+    expect(rejections.map(({ reason }) => reason)).toEqual(["the worker no longer holds the job"]);
   });
 });
 

@@ -27,7 +27,7 @@ export type LetterOutcome =
   /** The block has a format that this build cannot read. */
   | { readonly type: "unsupported"; readonly reason: string }
   /** Neither the dead letter nor the block's object contains valid metadata. */
-  | { readonly type: "refused"; readonly reason: string };
+  | { readonly type: "rejected"; readonly reason: string };
 
 /**
  * Reads the block metadata from a dead letter. If that metadata is invalid, falls back to the copy
@@ -50,12 +50,12 @@ export async function readLetter(
   const read = decodeLetter(bytes, letter);
   if (read.type === "read") return read;
   const carried = await readCarriedMeta(deps, blockKeyOfLetter(letter), signal);
-  return carried.type !== "refused"
+  return carried.type !== "rejected"
     ? carried
-    : { type: "refused", reason: `${read.reason}; ${carried.reason}` };
+    : { type: "rejected", reason: `${read.reason}; ${carried.reason}` };
 }
 
-const NOT_THERE = { type: "refused", reason: "the object of its block does not exist" } as const;
+const NOT_THERE = { type: "rejected", reason: "the object of its block does not exist" } as const;
 
 type Read = Exclude<LetterOutcome, { type: "gone" }>;
 
@@ -64,13 +64,13 @@ function decodeLetter(bytes: Uint8Array, letter: LetterKey): Read {
   try {
     block = fromBinary(BlockMetaSchema, bytes);
   } catch {
-    return { type: "refused", reason: "its metadata cannot be decoded" };
+    return { type: "rejected", reason: "its metadata cannot be decoded" };
   }
-  if (block.id !== letter.id) return { type: "refused", reason: "its metadata belongs to another block" };
+  if (block.id !== letter.id) return { type: "rejected", reason: "its metadata belongs to another block" };
   const checked = checkWireBlock(block);
   return checked.type === "valid"
     ? { type: "read", block: checked.block }
-    : { type: "refused", reason: checked.reason };
+    : { type: "rejected", reason: checked.reason };
 }
 
 async function readCarriedMeta(deps: LetterReaderDeps, key: string, signal: AbortSignal): Promise<Read> {
@@ -87,11 +87,11 @@ async function readCarriedMeta(deps: LetterReaderDeps, key: string, signal: Abor
       return { type: "read", block: outcome.meta };
     case "gone":
       return NOT_THERE;
-    case "refused": {
-      const { kind, reason } = outcome.refusal;
+    case "rejected": {
+      const { kind, reason } = outcome.rejection;
       if (kind === "unsupported") return { type: kind, reason };
       if (kind === "unreadable") throw new UnavailableError(`${reason}: key=${key}`);
-      return { type: "refused", reason: `the object of its block is ${kind}: ${reason}` };
+      return { type: "rejected", reason: `the object of its block is ${kind}: ${reason}` };
     }
     default:
       return assertNever(outcome);

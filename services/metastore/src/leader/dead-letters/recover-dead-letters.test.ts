@@ -13,7 +13,7 @@ import { memoryLogger } from "@hearth/telemetry/testing";
 import { OBJECT_GONE } from "../../../src/leader/proposals/block-registry.ts";
 import { GIVEN_UP } from "../../../src/compaction/compaction.ts";
 import { recoverDeadLetters } from "../../../src/leader/dead-letters/recover-dead-letters.ts";
-import type { BlockRefusal } from "../../../src/state/command-result.ts";
+import type { BlockRejection } from "../../../src/state/command-result.ts";
 import { metastoreMetrics } from "../../../src/metrics/metrics.ts";
 import { blockObject, putObjects } from "../../../test/support/block-objects.ts";
 import { START_MS, ulidAt } from "../../../test/support/blocks.ts";
@@ -22,14 +22,14 @@ const random = seededRandom(1);
 const id = ulidAt(START_MS, random);
 const otherId = ulidAt(START_MS + 1, random);
 const segment = blockObject(id);
-const damaged = segment.bytes.map((byte, index) => (index === segment.bytes.length - 40 ? byte ^ 1 : byte));
+const corrupt = segment.bytes.map((byte, index) => (index === segment.bytes.length - 40 ? byte ^ 1 : byte));
 const letterKey = deadLetterKey(segment.meta);
-const refusedKey = letterKey.replace("dlq/", "dlq-refused/");
+const rejectedKey = letterKey.replace("dlq/", "dlq-refused/");
 const goodLetter = encodeBlockMeta(segment.meta);
 const noLetter = new Uint8Array([1, 2, 3]);
 const never = new AbortController().signal;
 
-const PUT_ASIDE = { registered: [], letters: [refusedKey], statuses: ["refused"], logged: ["error"] };
+const PUT_ASIDE = { registered: [], letters: [rejectedKey], statuses: ["rejected"], logged: ["error"] };
 
 let objectStore: MemoryObjectStore;
 beforeEach(() => {
@@ -42,14 +42,14 @@ beforeEach(() => {
  * @returns the IDs of the registered blocks, the dead letters left in the bucket, the statuses
  *   recorded in metrics, and the levels of the logged messages.
  */
-async function recover(refusals: readonly BlockRefusal[] = [], bucket: ObjectStore = objectStore) {
+async function recover(rejections: readonly BlockRejection[] = [], bucket: ObjectStore = objectStore) {
   const registered: string[] = [];
   const registry = {
     async register({ packedBlocks }: { packedBlocks: readonly Uint8Array[] }) {
       const blocks = packedBlocks.map(unpackBlockMeta);
-      const refused = new Set(refusals.map(({ block }) => block));
-      registered.push(...blocks.flatMap(({ id: block }) => (refused.has(block) ? [] : [block])));
-      return refusals;
+      const rejected = new Set(rejections.map(({ block }) => block));
+      registered.push(...blocks.flatMap(({ id: block }) => (rejected.has(block) ? [] : [block])));
+      return rejections;
     },
   };
   const metricRegistry = new MetricRegistry();
@@ -85,7 +85,7 @@ describe("a dead letter", () => {
     });
   });
 
-  it("outlasts one wrong answer that its block does not exist", async () => {
+  it("outlasts one wrong response that its block does not exist", async () => {
     await put([segment, { key: letterKey, bytes: goodLetter }]);
     expect(await recover([{ block: id, reason: OBJECT_GONE }])).toMatchObject({
       letters: [letterKey],
@@ -124,7 +124,7 @@ describe("a dead letter", () => {
   });
 
   it.each([
-    { name: "is damaged too", bytes: damaged },
+    { name: "is corrupt too", bytes: corrupt },
     { name: "is a different block", bytes: blockObject(otherId).bytes },
   ])("that is not readable is moved aside unchanged when its block $name", async ({ bytes }) => {
     await put([
@@ -132,8 +132,8 @@ describe("a dead letter", () => {
       { key: letterKey, bytes: noLetter },
     ]);
     expect(await recover()).toEqual(PUT_ASIDE);
-    expect(parseObjectKey(refusedKey)?.type).toBe("refusedLetter");
-    expect(await objectStore.get(refusedKey, never)).toEqual(noLetter);
+    expect(parseObjectKey(rejectedKey)?.type).toBe("rejectedLetter");
+    expect(await objectStore.get(rejectedKey, never)).toEqual(noLetter);
   });
 
   it("that is not readable is moved aside when its block does not exist", async () => {
@@ -141,14 +141,14 @@ describe("a dead letter", () => {
     expect(await recover()).toEqual(PUT_ASIDE);
   });
 
-  it("is moved aside when its block is refused, and does not hold up others", async () => {
+  it("is moved aside when its block is rejected, and does not hold up others", async () => {
     const other = blockObject(otherId);
     const otherLetter = { key: deadLetterKey(other.meta), bytes: encodeBlockMeta(other.meta) };
     await put([segment, other, { key: letterKey, bytes: goodLetter }, otherLetter]);
-    const refusals = [{ block: id, reason: "for a reason" }];
-    const { statuses, ...outcome } = await recover(refusals);
-    expect(outcome).toEqual({ registered: [otherId], letters: [refusedKey], logged: ["error"] });
-    expect(new Set(statuses)).toEqual(new Set(["refused", "registered"]));
+    const rejections = [{ block: id, reason: "for a reason" }];
+    const { statuses, ...outcome } = await recover(rejections);
+    expect(outcome).toEqual({ registered: [otherId], letters: [rejectedKey], logged: ["error"] });
+    expect(new Set(statuses)).toEqual(new Set(["rejected", "registered"]));
   });
 
   it.each(["head", "getRange"] as const)(

@@ -3,7 +3,7 @@ import {
   DEAD_LETTERS_PREFIX,
   ObjectNotFoundError,
   parseObjectKey,
-  refusedLetterKey,
+  rejectedLetterKey,
   type LetterKey,
   type ObjectStore,
   blockKeyOfLetter,
@@ -41,7 +41,7 @@ interface ReadableLetter extends Letter {
  * the two steps is harmless, because registering a block again is a no-op.
  *
  * A letter is also deleted if its block has since been compacted and removed, or if the block was
- * discarded as an orphan before the letter arrived. If the block is refused for any other reason,
+ * discarded as an orphan before the letter arrived. If the block is rejected for any other reason,
  * the letter is moved aside for an operator to inspect.
  *
  * @returns the number of letters that were found, without those that this build cannot read.
@@ -61,7 +61,7 @@ export async function recoverDeadLetters(deps: DeadLetterDeps, signal: AbortSign
         reason: outcome.reason,
       });
     else count++;
-    if (outcome.type === "refused") await putAside(deps, found, outcome.reason, signal);
+    if (outcome.type === "rejected") await putAside(deps, found, outcome.reason, signal);
     if (outcome.type !== "read") continue;
     batch.push({ ...found, block: outcome.block });
     if (batch.length < BATCH) continue;
@@ -78,16 +78,16 @@ async function registerLetters(
   signal: AbortSignal,
 ): Promise<void> {
   const packedBlocks = letters.map(({ block }) => packBlockMeta(block));
-  let refusals;
+  let rejections;
   try {
-    refusals = await deps.registry.register({ packedBlocks }, signal);
+    rejections = await deps.registry.register({ packedBlocks }, signal);
   } catch (error) {
     deps.metrics.deadLetters.inc({ status: "error" }, letters.length);
     throw error;
   }
-  const refused = new Map(refusals.map(({ block, reason }) => [block, reason]));
+  const rejected = new Map(rejections.map(({ block, reason }) => [block, reason]));
   for (const letter of letters) {
-    const reason = refused.get(letter.block.id);
+    const reason = rejected.get(letter.block.id);
     if (!isSettled(reason)) {
       await putAside(deps, letter, reason, signal);
       continue;
@@ -115,16 +115,16 @@ const STATUS = { registered: "registered", [OBJECT_GONE]: "gone", [GIVEN_UP]: "g
 /**
  * Returns whether a dead letter can be deleted after an attempt to register its block.
  *
- * @param refusal - the reason the block was refused, or undefined if it was registered.
+ * @param rejection - the reason the block was rejected, or undefined if it was registered.
  */
 export function isSettled(
-  refusal: string | undefined,
-): refusal is typeof OBJECT_GONE | typeof GIVEN_UP | undefined {
-  return refusal === undefined || refusal === OBJECT_GONE || refusal === GIVEN_UP;
+  rejection: string | undefined,
+): rejection is typeof OBJECT_GONE | typeof GIVEN_UP | undefined {
+  return rejection === undefined || rejection === OBJECT_GONE || rejection === GIVEN_UP;
 }
 
 /**
- * Sets aside a dead letter that the metastore refused, so that an operator can inspect it. We copy
+ * Sets aside a dead letter that the metastore rejected, so that an operator can inspect it. We copy
  * the letter before deleting the original, so a crash between the two steps just causes the move to
  * be repeated.
  */
@@ -134,15 +134,15 @@ async function putAside(
   reason: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const refusedKey = refusedLetterKey(letter);
+  const rejectedKey = rejectedLetterKey(letter);
   try {
-    await objectStore.put(refusedKey, await objectStore.get(key, signal), {}, signal);
+    await objectStore.put(rejectedKey, await objectStore.get(key, signal), {}, signal);
   } catch (error) {
     // Another node has already moved or deleted the letter.
     if (error instanceof ObjectNotFoundError) return;
     throw error;
   }
   await objectStore.delete(key, signal);
-  metrics.deadLetters.inc({ status: "refused" });
-  logger.error("a dead letter cannot be registered and was moved aside", { key: refusedKey, reason });
+  metrics.deadLetters.inc({ status: "rejected" });
+  logger.error("a dead letter cannot be registered and was moved aside", { key: rejectedKey, reason });
 }

@@ -4,7 +4,7 @@ import { UnavailableError } from "@hearth/errors";
 import {
   blockObjectKey,
   deadLetterKey,
-  REFUSED_LETTERS_PREFIX,
+  REJECTED_LETTERS_PREFIX,
   type ObjectStore,
 } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
@@ -15,7 +15,7 @@ import { CommandProposer } from "../../../src/leader/proposals/command-proposer.
 import { STATE_VERSION } from "../../../src/state/command-codec.ts";
 import { MetastoreStateMachine } from "../../../src/state/metastore-state-machine.ts";
 import { metastoreMetrics } from "../../../src/metrics/metrics.ts";
-import { hasTooManyUnknown, judgeOutput } from "../../../src/leader/orphans/judge-sweep.ts";
+import { hasTooManyUnknown, classifyOutput } from "../../../src/leader/orphans/classify-orphans.ts";
 import { sweepOrphans } from "../../../src/leader/orphans/sweep-orphans.ts";
 import { sweepUntil } from "../../../src/leader/orphans/sweep-loop.ts";
 import { blockObject, putObjects, type BlockObject } from "../../../test/support/block-objects.ts";
@@ -72,7 +72,7 @@ class Fixture {
     const proposer = new CommandProposer(parts, { applyTimeoutMs: 1_000 });
     const state = () => stateMachine.state;
     const reader = {
-      read: async <T>(_: AbortSignal, answer: (now: ReturnType<typeof state>) => T) => answer(state()),
+      read: async <T>(_: AbortSignal, compute: (now: ReturnType<typeof state>) => T) => compute(state()),
     };
     return { objectStore, proposer, reader, state, clock, random: systemRandom };
   }
@@ -112,11 +112,11 @@ class Fixture {
   }
 
   /**
-   * Stores a block's dead letter in the folder for refused dead letters, as if the metastore had
+   * Stores a block's dead letter in the folder for rejected dead letters, as if the metastore had
    * refused to register the block.
    */
   async putLetterAside({ meta }: BlockObject): Promise<void> {
-    const key = deadLetterKey(meta).replace("dlq/", REFUSED_LETTERS_PREFIX);
+    const key = deadLetterKey(meta).replace("dlq/", REJECTED_LETTERS_PREFIX);
     await this.bucket.put(key, new Uint8Array(1), {}, signal);
   }
 
@@ -177,15 +177,15 @@ describe("a sweep", () => {
     expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 4 });
   });
 
-  it.each([3, 5])("leaves blocks of format %i alone, but notes a damaged segment", async (formatVersion) => {
+  it.each([3, 5])("leaves blocks of format %i alone, but notes a corrupt segment", async (formatVersion) => {
     const fixture = await Fixture.old();
-    const damaged = { ...fixture.segment(), bytes: new Uint8Array(50) };
-    const others = [fixture.segment(), fixture.output(damaged)].map(({ meta }) =>
+    const corrupt = { ...fixture.segment(), bytes: new Uint8Array(50) };
+    const others = [fixture.segment(), fixture.output(corrupt)].map(({ meta }) =>
       blockObject(meta.id, { ...meta, formatVersion }),
     );
-    await fixture.put(damaged, ...others);
+    await fixture.put(corrupt, ...others);
     expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 3, noted: 1, unreadable: 2 });
-    expect(fixture.candidates).toEqual([damaged.meta.id]);
+    expect(fixture.candidates).toEqual([corrupt.meta.id]);
   });
 
   it("ignores outputs that a job may still register, and unreadable ones", async () => {
@@ -196,9 +196,9 @@ describe("a sweep", () => {
     fixture.register(first.meta, second.meta);
     const unfinished = fixture.output(first, second);
     const orphan = fixture.output(first, gone);
-    const damaged = { ...fixture.output(gone), bytes: new Uint8Array(50) };
+    const corrupt = { ...fixture.output(gone), bytes: new Uint8Array(50) };
     const unnamed = blockObject(ulidAt(fixture.nowMs, random), { level: 1, tenant: "acme" });
-    await fixture.put(unfinished, orphan, damaged, unnamed);
+    await fixture.put(unfinished, orphan, corrupt, unnamed);
     const want = { ...NOTHING, objectCount: 4, noted: 1, unfinished: 1, unreadable: 2 };
     expect(await fixture.sweep()).toEqual(want);
     expect(fixture.candidates).toEqual([orphan.meta.id]);
@@ -361,7 +361,7 @@ describe("hasTooManyUnknown", () => {
   });
 });
 
-describe("judgeOutput", () => {
+describe("classifyOutput", () => {
   const [first = "", second = ""] = [1, 2].map((n) => ulidAt(START_MS + n, random));
   it.each([
     { name: "all sources are registered", registered: [first, second], want: "unfinished" },
@@ -369,15 +369,15 @@ describe("judgeOutput", () => {
     { name: "all sources are gone", registered: [], want: "orphan" },
   ])("$name: $want", ({ registered, want }) => {
     const origin = { sources: [first, second], outputCount: 1 };
-    expect(judgeOutput({ level: 1, origin }, (id) => registered.includes(id))).toBe(want);
+    expect(classifyOutput({ level: 1, origin }, (id) => registered.includes(id))).toBe(want);
   });
 
-  it("cannot judge an output without its sources", () => {
-    expect(judgeOutput(block(first), () => false)).toBe("unreadable");
+  it("cannot classify an output without its sources", () => {
+    expect(classifyOutput(block(first), () => false)).toBe("unreadable");
   });
 
   it("takes a derived block for an orphan, although it has no origin", () => {
-    expect(judgeOutput({ level: 8 }, () => true)).toBe("orphan");
+    expect(classifyOutput({ level: 8 }, () => true)).toBe("orphan");
   });
 });
 

@@ -2,7 +2,7 @@ import { invariant } from "@hearth/errors";
 import {
   DEAD_LETTERS_PREFIX,
   parseObjectKey,
-  REFUSED_LETTERS_PREFIX,
+  REJECTED_LETTERS_PREFIX,
   type ObjectStore,
 } from "@hearth/object-store";
 import { type Clock, mapAhead, type Random, TimeSlicer, ulidTimeMs } from "@hearth/runtime";
@@ -11,11 +11,11 @@ import type { CommandProposer } from "../proposals/command-proposer.ts";
 import type { BlockPlace } from "../../block-index/block-place.ts";
 import { encodeNoteOrphans } from "../../state/command-codec.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
-import { parseBlockKey } from "../../bucket/judge-object.ts";
+import { parseBlockKey } from "../../bucket/classify-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
 import { readBlock, type ReadOutcome } from "../../bucket/read-block.ts";
 import type { StateReader } from "../../state-reader.ts";
-import { hasTooManyUnknown, judgeOutput, isOld } from "./judge-sweep.ts";
+import { hasTooManyUnknown, classifyOutput, isOld } from "./classify-orphans.ts";
 import type { OrphansNoted } from "../../compaction/orphans/orphan-notes.ts";
 import { MAX_CANDIDATES } from "../../compaction/orphans/orphan-watch.ts";
 import { missingOf } from "../../bucket/look-up.ts";
@@ -97,7 +97,7 @@ export async function sweepOrphans(
   if (hasTooManyUnknown({ objectCount, unknownCount }, settings.orphanMaxShare)) {
     return { type: "refused", objectCount, unknownCount };
   }
-  const { orphans, ...left } = await judge(deps, unknown, signal);
+  const { orphans, ...left } = await classify(deps, unknown, signal);
   const objects = await withoutNeeded(deps, orphans, signal);
   const noted = await note(deps, { objects, sweepStartMs }, settings, signal);
   return { type: "complete", objectCount, old, needed: orphans.length - objects.length, ...left, ...noted };
@@ -159,12 +159,12 @@ async function dropLetters(
   found: Map<string, Unknown>,
   signal: AbortSignal,
 ): Promise<void> {
-  // List the pending dead letters before the refused ones. That way, a letter that moves from
-  // pending to refused in the meantime still appears in at least one listing.
-  for (const prefix of [DEAD_LETTERS_PREFIX, REFUSED_LETTERS_PREFIX]) {
+  // List the pending dead letters before the rejected ones. That way, a letter that moves from
+  // pending to rejected in the meantime still appears in at least one listing.
+  for (const prefix of [DEAD_LETTERS_PREFIX, REJECTED_LETTERS_PREFIX]) {
     for await (const entry of objectStore.list(prefix, {}, signal)) {
       const parsed = entry.type === "object" ? parseObjectKey(entry.key) : undefined;
-      if (parsed?.type === "deadLetter" || parsed?.type === "refusedLetter") found.delete(parsed.id);
+      if (parsed?.type === "deadLetter" || parsed?.type === "rejectedLetter") found.delete(parsed.id);
     }
   }
 }
@@ -174,7 +174,7 @@ async function dropLetters(
  * long as a job may still register it. Candidates from an earlier sweep are not read again, because
  * they have already passed this check and the result cannot change.
  */
-async function judge(
+async function classify(
   deps: SweepDeps,
   unknown: readonly Unknown[],
   signal: AbortSignal,
@@ -189,16 +189,17 @@ async function judge(
     if (outcome.type === "gone") continue;
     const meta = outcome.type === "read" ? outcome.meta : undefined;
     const { index } = deps.state();
-    const verdict = object.level === 0 ? judgeSegment(outcome) : judgeOutput(meta, (id) => index.has(id));
+    const verdict =
+      object.level === 0 ? classifySegment(outcome) : classifyOutput(meta, (id) => index.has(id));
     if (verdict === "orphan") orphans.push(object);
     else counts[verdict]++;
   }
   return { orphans, ...counts };
 }
 
-/** A segment is an orphan even if it is damaged, but not if it may have another format. */
-function judgeSegment(outcome: ReadOutcome): "orphan" | "unreadable" {
-  const kind = outcome.type === "refused" ? outcome.refusal.kind : undefined;
+/** A segment is an orphan even if it is corrupt, but not if it may have another format. */
+function classifySegment(outcome: ReadOutcome): "orphan" | "unreadable" {
+  const kind = outcome.type === "rejected" ? outcome.rejection.kind : undefined;
   return kind === "unsupported" || kind === "unreadable" ? "unreadable" : "orphan";
 }
 

@@ -9,7 +9,7 @@ import {
 import { ulidTimeMs } from "@hearth/runtime";
 import type { BlockIndex } from "../../block-index/block-index.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
-import { parseBlockKey, type BlockKeyParts } from "../../bucket/judge-object.ts";
+import { parseBlockKey, type BlockKeyParts } from "../../bucket/classify-object.ts";
 import type { BucketContent } from "./plan-ownership.ts";
 import { isThere } from "../../bucket/look-up.ts";
 

@@ -24,7 +24,7 @@ import {
   withoutHost,
   type OwnershipPlan,
 } from "./plan-ownership.ts";
-import { answerRollCall, RollCall } from "./roll-call.ts";
+import { respondToLivenessProbe, LivenessProbe } from "./liveness-probe.ts";
 
 export interface BucketOwnershipDeps {
   readonly objectStore: Pick<ObjectStore, "checkAccess" | "delete" | "get" | "head" | "list" | "put">;
@@ -51,7 +51,7 @@ type Verdict =
   /** The bucket owner is not known yet, because the bucket or the Raft group has not responded. */
   | { readonly type: "unknown"; readonly reason: string }
   /**
-   * This metastore wants to take the bucket over, and is waiting for the bucket owner to answer.
+   * This metastore wants to take the bucket over, and is waiting for the bucket owner to respond.
    */
   | { readonly type: "asking"; readonly reason: string }
   /** The bucket belongs to another metastore, or its owner cannot be determined. */
@@ -84,7 +84,7 @@ const MAX_LOOKS = 4;
 /**
  * Determines whether this metastore owns the bucket, and claims the bucket if it has no owner. If
  * two metastores shared a bucket, each would remove the other's blocks as orphans. To prevent that,
- * only the bucket owner may register blocks, answer queries or remove objects.
+ * only the bucket owner may register blocks, serve queries or remove objects.
  *
  * The bucket holds one owner record per storage prefix. The record is created with a conditional
  * put, so if several metastores start at the same time, only one wins and the rest read the
@@ -92,7 +92,7 @@ const MAX_LOOKS = 4;
  */
 export class BucketOwnership {
   readonly #deps: BucketOwnershipDeps;
-  readonly #rollCall: RollCall;
+  readonly #livenessProbe: LivenessProbe;
   readonly #lock = new Semaphore(1);
   #verdict: Verdict = { type: "unknown", reason: "the owner record has not been read yet" };
   /** The group's claim when the last successful check began. A takeover replaces it. */
@@ -100,7 +100,7 @@ export class BucketOwnership {
 
   constructor(deps: BucketOwnershipDeps, settings: { readonly takeoverWaitMs: number }) {
     this.#deps = deps;
-    this.#rollCall = new RollCall(deps, settings.takeoverWaitMs);
+    this.#livenessProbe = new LivenessProbe(deps, settings.takeoverWaitMs);
   }
 
   /**
@@ -180,7 +180,7 @@ export class BucketOwnership {
     if (this.#verdict.type === "unknown" || this.#verdict.type === "owner")
       throw new UnavailableError(this.problem ?? "the bucket does not respond");
     this.#deps.expectLeader();
-    // Ask before the claim is committed. Otherwise, a refused takeover would stay pending, and
+    // Ask before the claim is committed. Otherwise, a rejected takeover would stay pending, and
     // would succeed the next time that the bucket owner restarts.
     await this.#expectSilentOwner(signal);
     await this.#claim({ takesOver: true }, signal);
@@ -197,15 +197,18 @@ export class BucketOwnership {
     }
   }
 
-  /** Answers roll calls while this node leads the metastore that owns the bucket. */
-  async answerUntil(stop: AbortSignal): Promise<void> {
+  /** Responds to liveness probes while this node leads the metastore that owns the bucket. */
+  async respondUntil(stop: AbortSignal): Promise<void> {
     const { clock, isLeader, logger, objectStore } = this.#deps;
     for (;;) {
       await clock.sleep(LOOK_AGAIN_MS, stop);
       if (!isLeader() || this.#verdict.type !== "owner") continue;
-      await withTimeLimit(LOOK_LIMIT, clock, (limited) => answerRollCall(objectStore, limited), stop).catch(
-        (error: unknown) => logger.debug("looking for a roll call failed", { error }),
-      );
+      await withTimeLimit(
+        LOOK_LIMIT,
+        clock,
+        (limited) => respondToLivenessProbe(objectStore, limited),
+        stop,
+      ).catch((error: unknown) => logger.debug("looking for a liveness probe failed", { error }));
     }
   }
 
@@ -226,9 +229,9 @@ export class BucketOwnership {
   /** Returns the verdict that forbids replacing the bucket owner, or undefined if it is gone. */
   async #askOwner(found: FoundBucketOwner, signal: AbortSignal): Promise<Verdict | undefined> {
     if (found.type !== "signed") return undefined;
-    const answer = await this.#rollCall.poll(signal);
-    if (answer === "silent") return undefined;
-    return answer === "running"
+    const result = await this.#livenessProbe.poll(signal);
+    if (result === "silent") return undefined;
+    return result === "running"
       ? { type: "foreign", reason: livingOwnerProblem(found.record), isLost: false }
       : { type: "asking", reason: "the metastore is checking that the bucket's previous owner has stopped" };
   }
@@ -253,7 +256,7 @@ export class BucketOwnership {
     const { ownerClaim } = this.#deps.state();
     try {
       const verdict = await this.#lock.run(
-        () => withTimeLimit(LOOK_LIMIT, this.#deps.clock, (limited) => this.#judge(limited), signal),
+        () => withTimeLimit(LOOK_LIMIT, this.#deps.clock, (limited) => this.#evaluate(limited), signal),
         signal,
       );
       this.#note(verdict);
@@ -267,7 +270,7 @@ export class BucketOwnership {
     }
   }
 
-  async #judge(signal: AbortSignal): Promise<Verdict> {
+  async #evaluate(signal: AbortSignal): Promise<Verdict> {
     const { clock, objectStore, reader, state } = this.#deps;
     for (let looks = 0; looks < MAX_LOOKS; looks++) {
       const found = await readBucketOwner(objectStore, signal);
@@ -295,7 +298,7 @@ export class BucketOwnership {
     signal: AbortSignal,
   ): Promise<Verdict | undefined> {
     if (plan.type === "keep") return { type: "owner" };
-    if (plan.type === "refuse") return { type: "foreign", reason: plan.reason, isLost: plan.isLost === true };
+    if (plan.type === "reject") return { type: "foreign", reason: plan.reason, isLost: plan.isLost === true };
     if (!this.#deps.isLeader()) {
       // Only the leader can claim the bucket. Until it has, we act as the owner if the bucket has
       // no owner record or the record is already ours.
@@ -310,7 +313,7 @@ export class BucketOwnership {
     const objection = await this.#askOwner(found, signal);
     if (objection) return objection;
     await this.#sign(plan, signal);
-    this.#rollCall.end();
+    this.#livenessProbe.end();
     return undefined;
   }
 
@@ -356,7 +359,7 @@ export class BucketOwnership {
       const level = this.#deps.takesOverBucket === true ? "debug" : "error";
       const { reason } = verdict;
       this.#deps.logger[level](
-        "this metastore does not own the bucket: it answers no queries and removes no objects",
+        "this metastore does not own the bucket: it serves no queries and removes no objects",
         {
           reason,
         },

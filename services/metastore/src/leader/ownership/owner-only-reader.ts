@@ -7,9 +7,9 @@ import type { BucketOwnership } from "./bucket-ownership.ts";
  */
 export function ownerOnlyReader(reader: Reader, ownership: Pick<BucketOwnership, "expect">): Reader {
   return {
-    async read(signal, answer) {
+    async read(signal, compute) {
       await ownership.expect(signal);
-      return reader.read(signal, answer);
+      return reader.read(signal, compute);
     },
   };
 }

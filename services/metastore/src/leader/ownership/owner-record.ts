@@ -16,7 +16,7 @@ export interface BucketOwnerRecord {
 export type FoundBucketOwner =
   | { readonly type: "absent" }
   /** The record exists, but it is corrupt or was not written by a metastore. */
-  | { readonly type: "damaged" }
+  | { readonly type: "corrupt" }
   | { readonly type: "signed"; readonly record: BucketOwnerRecord };
 
 /**
@@ -34,10 +34,10 @@ export function decodeBucketOwner(bytes: Uint8Array): FoundBucketOwner {
   try {
     value = JSON.parse(Buffer.from(bytes).toString("utf8"));
   } catch {
-    return { type: "damaged" };
+    return { type: "corrupt" };
   }
   const ownerId = textOf(value, "ownerId");
-  if (!OWNER_ID.test(ownerId)) return { type: "damaged" };
+  if (!OWNER_ID.test(ownerId)) return { type: "corrupt" };
   return { type: "signed", record: { ownerId, since: textOf(value, "since"), host: textOf(value, "host") } };
 }
 

@@ -12,7 +12,7 @@ const THEIRS = "f".repeat(32);
 const claim: BucketOwnerClaim = { ownerId: OURS, takesOver: false };
 const takingOver: BucketOwnerClaim = { ownerId: OURS, takesOver: true };
 const absent: FoundBucketOwner = { type: "absent" };
-const damaged: FoundBucketOwner = { type: "damaged" };
+const corrupt: FoundBucketOwner = { type: "corrupt" };
 
 function signedBy(ownerId: string): FoundBucketOwner {
   return { type: "signed", record: { ownerId, since: "2026-01-01T00:00:00.000Z", host: "meta-0" } };
@@ -27,29 +27,29 @@ interface Row {
 }
 
 describe("the owner of a bucket", () => {
-  const refused = { type: "refuse" };
+  const rejected = { type: "reject" };
   const signed = { type: "sign", replaces: false };
   it.each<Row>([
     { name: "is this metastore if the ID matches", claim, found: signedBy(OURS), want: { type: "keep" } },
-    { name: "is another one if the ID differs", claim, found: signedBy(THEIRS), want: refused },
+    { name: "is another one if the ID differs", claim, found: signedBy(THEIRS), want: rejected },
     {
       name: "is another one if this metastore is new",
       claim: NO_CLAIM,
       found: signedBy(THEIRS),
-      want: refused,
+      want: rejected,
     },
     {
-      name: "is this metastore if the ID is damaged and the index knows the blocks",
+      name: "is this metastore if the ID is corrupt and the index knows the blocks",
       claim,
-      found: damaged,
+      found: corrupt,
       content: "known",
       want: { ...signed, replaces: true },
     },
     {
-      name: "is unknown if the ID is damaged and the index does not know the blocks",
+      name: "is unknown if the ID is corrupt and the index does not know the blocks",
       claim,
-      found: damaged,
-      want: refused,
+      found: corrupt,
+      want: rejected,
     },
     {
       name: "is this metastore if the bucket is empty",
@@ -70,14 +70,14 @@ describe("the owner of a bucket", () => {
       claim: NO_CLAIM,
       found: absent,
       content: "unknown",
-      want: refused,
+      want: rejected,
     },
     {
       name: "is unknown if none of the indexed blocks is there",
       claim,
       found: absent,
       content: "lost",
-      want: { ...refused, isLost: true },
+      want: { ...rejected, isLost: true },
     },
     {
       name: "is this metastore again if the ID was lost",
@@ -93,9 +93,9 @@ describe("the owner of a bucket", () => {
       want: { ...signed, replaces: true },
     },
     {
-      name: "changes in a takeover with a damaged ID",
+      name: "changes in a takeover with a corrupt ID",
       claim: takingOver,
-      found: damaged,
+      found: corrupt,
       want: { ...signed, replaces: true },
     },
     {
@@ -114,7 +114,7 @@ describe("the owner of a bucket", () => {
     expect(await planOwnership(own, found, async () => content)).toMatchObject(want);
   });
 
-  it("is named in the refusal, with three ways to continue", async () => {
+  it("is named in the rejection, with three ways to continue", async () => {
     const plan = await planOwnership(claim, signedBy(THEIRS), async () => "known");
     for (const part of [
       THEIRS,
@@ -124,7 +124,7 @@ describe("the owner of a bucket", () => {
       "rebuild-index -server-pid=",
       // The message must not claim that nothing is being stored. Pushed profiles are still written
       // to the bucket, where they wait for the owner to register them.
-      "answers no queries and removes nothing",
+      "serves no queries and removes nothing",
     ]) {
       expect(plan).toMatchObject({ reason: expect.stringContaining(part) });
     }
@@ -138,9 +138,9 @@ describe("the owner record", () => {
   });
 
   it.each(["", "{", "null", "[]", "{}", '{"ownerId":7}', `{"ownerId":"${OURS}0"}`, "\u0000\u0001"])(
-    "is damaged if it contains %j",
+    "is corrupt if it contains %j",
     (text) => {
-      expect(decodeBucketOwner(Buffer.from(text))).toEqual({ type: "damaged" });
+      expect(decodeBucketOwner(Buffer.from(text))).toEqual({ type: "corrupt" });
     },
   );
 });

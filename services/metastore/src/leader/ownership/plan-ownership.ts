@@ -24,12 +24,12 @@ export type OwnershipPlan =
   | { readonly type: "settle" }
   /** This metastore should write its ID to the bucket's owner record. */
   | { readonly type: "sign"; readonly replaces: boolean }
-  | { readonly type: "refuse"; readonly reason: string; readonly isLost?: true };
+  | { readonly type: "reject"; readonly reason: string; readonly isLost?: true };
 
 /**
  * Decides who owns the bucket.
  *
- * The owner record may be missing, or may have been damaged by a power failure or a full disk. In
+ * The owner record may be missing, or may have been corrupted by a power failure or a full disk. In
  * that case, a metastore may claim the bucket only if the blocks stored there match its index. As a
  * result, a metastore that has lost the record keeps its bucket, but one that has
  * lost its index is locked out. An empty bucket can be claimed by any metastore whose index is also
@@ -46,12 +46,12 @@ export async function planOwnership(
   if (isSignedWith(found, claim)) return { type: claim.takesOver ? "settle" : "keep" };
   if (claim.takesOver) return { type: "sign", replaces: found.type !== "absent" };
   if (found.type === "signed") {
-    return refuse("the bucket belongs to another metastore", factsOf(found.record));
+    return reject("the bucket belongs to another metastore", factsOf(found.record));
   }
   const has = await content();
-  if (has === "lost") return { type: "refuse", reason: LOST, isLost: true };
-  if (has !== "unknown") return { type: "sign", replaces: found.type === "damaged" };
-  return refuse(
+  if (has === "lost") return { type: "reject", reason: LOST, isLost: true };
+  if (has !== "unknown") return { type: "sign", replaces: found.type === "corrupt" };
+  return reject(
     "the bucket holds blocks that this metastore's index does not know",
     `key=${METASTORE_OWNER_KEY} is ${found.type}`,
   );
@@ -61,7 +61,7 @@ export function isSignedWith(found: FoundBucketOwner, { ownerId }: BucketOwnerCl
   return found.type === "signed" && found.record.ownerId === ownerId;
 }
 
-/** Explains why the bucket is not taken from an owner that has answered a roll call. */
+/** Explains why the bucket is not taken from an owner that has responded to a liveness probe. */
 export function livingOwnerProblem(record: BucketOwnerRecord): string {
   return (
     "the bucket belongs to a metastore that is still running, so it was not taken over: " +
@@ -73,26 +73,28 @@ const REBUILD = commandForThisServer("rebuild-index");
 
 const LOST =
   "the bucket contains none of the indexed blocks: mount its disk, correct -storage.filesystem.dir or -storage.prefix, " +
-  `or run '${commandForThisServer("rebuild-index", "-after-restore")}' to continue with what is there. Until then this server stores nothing and answers no queries.`;
+  `or run '${commandForThisServer("rebuild-index", "-after-restore")}' to continue with what is there. Until then this server stores nothing and serves no queries.`;
 
 /**
  * The advice appended to ownership errors. Keep it short, because users see only the first line of
  * an error and health probes truncate the text.
  */
 const WAYS_OUT =
-  "this server answers no queries and removes nothing. If its metastore directory was lost, " +
+  "this server serves no queries and removes nothing. If its metastore directory was lost, " +
   `run '${REBUILD}' (docs/operations/backup-and-recovery.md). If the owner still exists, use a separate directory ` +
   "(-storage.filesystem.dir or -storage.prefix), or join the owner's cluster (-metastore.raft.bootstrap-peers).";
 
-function refuse(problem: string, facts: string): OwnershipPlan {
-  return { type: "refuse", reason: `${problem}: ${WAYS_OUT} ${facts}` };
+function reject(problem: string, facts: string): OwnershipPlan {
+  return { type: "reject", reason: `${problem}: ${WAYS_OUT} ${facts}` };
 }
 
 function factsOf({ ownerId, since, host }: BucketOwnerRecord): string {
   return `owner=${ownerId} since=${since} host=${host}`;
 }
 
-/** Returns the reason for a refusal as tenants may see it. Readiness and the log have all of it. */
+/**
+ * Returns the reason for a rejection as tenants may see it. Readiness and the log have all of it.
+ */
 export function withoutHost(reason: string): string {
   return reason.split(" host=", 1)[0]!;
 }

@@ -85,14 +85,14 @@ describe("a block below its watermark", () => {
       },
     });
     const request = { packedBlocks: [packBlockMeta(segment)] };
-    const refusals = await registry.register(request, new AbortController().signal);
-    return { reasons: refusals.map(({ reason }) => reason), isRegistered: state.index.has(segment.id) };
+    const rejections = await registry.register(request, new AbortController().signal);
+    return { reasons: rejections.map(({ reason }) => reason), isRegistered: state.index.has(segment.id) };
   }
 
   it.each<[string, Lookup[], string[]]>([
     ["is registered if its object exists", ["found"], []],
-    ["is refused if its object is gone", ["gone"], [OBJECT_GONE]],
-    ["is refused if its object is removed after the lookup", ["raced", "gone"], [OBJECT_GONE]],
+    ["is rejected if its object is gone", ["gone"], [OBJECT_GONE]],
+    ["is rejected if its object is removed after the lookup", ["raced", "gone"], [OBJECT_GONE]],
     ["is registered if another object is removed after the lookup", ["raced", "found"], []],
   ])("%s", async (_, lookups, reasons) => {
     expect(await register(lookups)).toEqual({ reasons, isRegistered: reasons.length === 0 });

@@ -5,7 +5,7 @@ import { ulidTimeMs, type Clock } from "@hearth/runtime";
 import type { CommandProposer } from "./command-proposer.ts";
 import { checkPackedBlock } from "../../block-index/check-wire-block.ts";
 import { encodeRegistration } from "../../state/command-codec.ts";
-import type { BlockRefusal } from "../../state/command-result.ts";
+import type { BlockRejection } from "../../state/command-result.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 import { LOOK_AGAIN } from "../../compaction/compaction.ts";
@@ -24,7 +24,7 @@ export interface BlockRegistryDeps {
   readonly recordDeletions?: (signal: AbortSignal) => Promise<void>;
 }
 
-/** The reason given for refusing a block whose object is not in the bucket. */
+/** The reason given for rejecting a block whose object is not in the bucket. */
 export const OBJECT_GONE = "the object does not exist: it was compacted and removed, or never stored";
 
 /**
@@ -73,33 +73,33 @@ export class BlockRegistry {
   /**
    * Registers blocks in the index.
    *
-   * @returns the blocks that were refused, each with a reason. All other blocks have been durably
+   * @returns the blocks that were rejected, each with a reason. All other blocks have been durably
    *   registered.
    * @throws {InvalidArgumentError} if the request is too large.
    * @throws {UnavailableError} if the blocks may not have been registered. The caller should retry.
    */
-  async register(registration: Registration, signal: AbortSignal): Promise<readonly BlockRefusal[]> {
-    const { valid, refusals } = checkBlocks(registration.packedBlocks);
+  async register(registration: Registration, signal: AbortSignal): Promise<readonly BlockRejection[]> {
+    const { valid, rejections } = checkBlocks(registration.packedBlocks);
     for (let left = valid, attempt = 1; left.length > 0; attempt++) {
       if (attempt > LOOKUP_ATTEMPTS)
         throw new UnavailableError(
           "objects were removed during each attempt to register a late block; retry",
         );
-      const refused = await this.#attempt(left, registration, signal);
-      const again = new Set(refused.flatMap(({ block, reason }) => (reason === LOOK_AGAIN ? [block] : [])));
-      refusals.push(...refused.filter(({ reason }) => reason !== LOOK_AGAIN));
+      const rejected = await this.#attempt(left, registration, signal);
+      const again = new Set(rejected.flatMap(({ block, reason }) => (reason === LOOK_AGAIN ? [block] : [])));
+      rejections.push(...rejected.filter(({ reason }) => reason !== LOOK_AGAIN));
       left = left.filter(({ block }) => again.has(block.id));
     }
-    if (refusals.length > 0) this.#deps.metrics.refusedBlocks.inc(refusals.length);
+    if (rejections.length > 0) this.#deps.metrics.rejectedBlocks.inc(rejections.length);
     else this.#deps.onRegistered?.(valid.map(({ block }) => block));
-    return refusals;
+    return rejections;
   }
 
   async #attempt(
     valid: readonly ValidBlock[],
     { isRestored = false }: Registration,
     signal: AbortSignal,
-  ): Promise<BlockRefusal[]> {
+  ): Promise<BlockRejection[]> {
     const state = this.#deps.state();
     // Read the count before the bucket, so that it includes no removal that the lookups missed.
     const { forgottenCount } = state.compaction.tombstones.watermarks;
@@ -111,9 +111,9 @@ export class BlockRegistry {
           mustBeLookedUp(block, state, facts) || (isRestored && state.compaction.tombstones.has(block.id)),
       );
     const gone = new Set((await missingOf(this.#deps.objectStore, doubtful, signal)).map(({ id }) => id));
-    const refusals = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
+    const rejections = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
     const blocks = valid.filter(({ block }) => !gone.has(block.id));
-    if (blocks.length === 0) return refusals;
+    if (blocks.length === 0) return rejections;
     const packedBlocks = blocks.map(({ packed }) => packed);
     const { version } = state.deletions.table;
     const result = await this.#deps.proposer.propose(
@@ -123,21 +123,21 @@ export class BlockRegistry {
     invariant(result.type === "blocks-added", `unexpected result of registering: type=${result.type}`);
     // If a deletion was split for these blocks, its old record would swallow them in a rebuild.
     if (state.deletions.table.version !== version) await this.#deps.recordDeletions?.(signal);
-    return [...refusals, ...result.refusals];
+    return [...rejections, ...result.rejections];
   }
 }
 
-/** Sorts the blocks of a registration into the valid and the refused ones. */
+/** Sorts the blocks of a registration into the valid and the rejected ones. */
 export function checkBlocks(packedBlocks: readonly Uint8Array[]): {
   valid: ValidBlock[];
-  refusals: BlockRefusal[];
+  rejections: BlockRejection[];
 } {
   const valid: ValidBlock[] = [];
-  const refusals: BlockRefusal[] = [];
+  const rejections: BlockRejection[] = [];
   for (const packed of packedBlocks) {
     const checked = checkPackedBlock(packed, unpackBlockMeta);
     if (checked.type === "valid") valid.push({ block: checked.block, packed });
-    else refusals.push({ block: checked.id, reason: checked.reason });
+    else rejections.push({ block: checked.id, reason: checked.reason });
   }
-  return { valid, refusals };
+  return { valid, rejections };
 }

@@ -20,7 +20,7 @@ import type { MetastoreStateMachine } from "../../state/metastore-state-machine.
 import type { Reader } from "../../state-reader.ts";
 import {
   DELETION_LIMITS,
-  requestRefusal,
+  requestRejection,
   type Deletion,
   type DeletionRequest,
 } from "../../deletions/deletion.ts";
@@ -90,7 +90,7 @@ export class DeletionRegistry {
    * Adds the deletions to the state that only the bucket knows, and ends those that it records as
    * ended. There are some after the state was lost, or was replaced with an older copy.
    *
-   * @throws if the bucket or the log fails. The call can be repeated.
+   * @throws if the bucket or the log fails. The call can be retried.
    */
   async restore(signal: AbortSignal): Promise<void> {
     const { logger, objectStore, stateMachine } = this.#deps;
@@ -155,7 +155,7 @@ export class DeletionRegistry {
   async #propose(request: DeletionRequest, signal: AbortSignal): Promise<Deletion> {
     const { proposer, stateMachine } = this.#deps;
     const result = await proposer.propose((envelope) => encodeRequestDeletion(request, envelope), signal);
-    if (result.type === "deletion-refused") throw new ResourceExhaustedError(result.reason);
+    if (result.type === "too-many-deletions") throw new ResourceExhaustedError(result.reason);
     invariant(
       result.type === "deletion-requested",
       `unexpected result of a request to delete: type=${result.type}`,
@@ -198,8 +198,8 @@ export class DeletionRegistry {
 }
 
 function checkRequest(request: DeletionRequest): void {
-  const refusal = requestRefusal(request);
-  if (refusal !== undefined) throw new InvalidArgumentError(refusal);
+  const rejection = requestRejection(request);
+  if (rejection !== undefined) throw new InvalidArgumentError(rejection);
 }
 
 function auditOf({ number, tenant, matchers, startMs, endMs, requestedBy, reason, requestedMs }: Deletion) {

@@ -48,22 +48,22 @@ describe("the time of a deletion", () => {
   it.each([
     { name: "needs no second clock if there is none", peers: [] },
     { name: "is confirmed by the caller of a single node", peers: [], caller: 1_000 },
-    { name: "is refused if that caller disagrees", peers: [], caller: HOUR_MS, isRefused: true },
+    { name: "is rejected if that caller disagrees", peers: [], caller: HOUR_MS, isRejected: true },
     { name: "is confirmed by a majority of others", peers: [HOUR_MS, HOUR_MS], caller: 0 },
     {
-      name: "is refused in a tie, whatever the caller says",
+      name: "is rejected in a tie, whatever the caller says",
       peers: [HOUR_MS, DOWN],
       caller: 0,
-      isRefused: true,
+      isRejected: true,
     },
     { name: "does not matter if the end has passed on all clocks", peers: [-HOUR_MS], end: -HOUR_MS },
-    { name: "matters if the end has passed only on some", peers: [-HOUR_MS], end: -1, isRefused: true },
-  ])("$name", async ({ peers, caller, end, isRefused = false }) => {
+    { name: "matters if the end has passed only on some", peers: [-HOUR_MS], end: -1, isRejected: true },
+  ])("$name", async ({ peers, caller, end, isRejected = false }) => {
     const { clock, group } = groupOf(peers);
     const timeOf = (aheadMs?: number): number => (aheadMs === undefined ? 0 : clock.nowMs() + aheadMs);
     const outcome = await group
       .confirm({ callerMs: timeOf(caller), endMs: timeOf(end) }, signal)
       .catch((error: unknown) => error);
-    expect(outcome?.constructor).toBe(isRefused ? FailedPreconditionError : undefined);
+    expect(outcome?.constructor).toBe(isRejected ? FailedPreconditionError : undefined);
   });
 });

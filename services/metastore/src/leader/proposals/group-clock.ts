@@ -17,7 +17,7 @@ export interface GroupClockDeps {
 /** The wall clock of a metastore node, which the other nodes can outvote. */
 export class GroupClock {
   readonly #deps: GroupClockDeps;
-  /** For each peer that has answered, its wall clock minus our monotonic clock. */
+  /** For each peer that has responded, its wall clock minus our monotonic clock. */
   #offsetsMs: readonly number[] = [];
   #isOutvoted = false;
 
@@ -69,8 +69,8 @@ export class GroupClock {
   async #compare(signal: AbortSignal): Promise<void> {
     const { askTime, clock, logger, peerNames } = this.#deps;
     const ask = async (peer: string): Promise<number> => (await askTime(peer, signal)) - clock.monotonicMs();
-    const answers = await Promise.allSettled(peerNames().map(ask));
-    this.#offsetsMs = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
+    const results = await Promise.allSettled(peerNames().map(ask));
+    this.#offsetsMs = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
     const aheadMs = Math.round(clock.nowMs() - this.nowMs());
     const isOutvoted = Math.abs(aheadMs) > MAX_SKEW_MS;
     if (isOutvoted && !this.#isOutvoted)

@@ -10,27 +10,27 @@ const many = (value: string): ReturnType<typeof deletion>[] =>
 
 describe("the regular expressions in a tenant's deletions", () => {
   it.each([
-    { name: "a single complex one", request: "api-[0-9]+", inForce: [], isRefused: false },
+    { name: "a single complex one", request: "api-[0-9]+", inForce: [], isRejected: false },
     {
       name: "a simple one next to many complex ones",
       request: "api|web.*",
       inForce: many("[ab]+x"),
-      isRefused: false,
+      isRejected: false,
     },
     {
       name: "a complex one next to many simple ones",
       request: "api-[0-9]+",
       inForce: many("api|web.*"),
-      isRefused: false,
+      isRejected: false,
     },
     {
       name: "a complex one next to many complex ones",
       request: "[ab]+x",
       inForce: many("[ab]+x"),
-      isRefused: true,
+      isRejected: true,
     },
-    { name: "a single one that is too complex", request: "(.{0,99}b){9}", inForce: [], isRefused: true },
-  ])("$name: refused $isRefused", ({ request, inForce, isRefused }) => {
-    expect(patternsProblem(deletion(request), inForce) !== undefined).toBe(isRefused);
+    { name: "a single one that is too complex", request: "(.{0,99}b){9}", inForce: [], isRejected: true },
+  ])("$name: rejected $isRejected", ({ request, inForce, isRejected }) => {
+    expect(patternsProblem(deletion(request), inForce) !== undefined).toBe(isRejected);
   });
 });

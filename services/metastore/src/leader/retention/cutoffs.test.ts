@@ -134,7 +134,7 @@ describe("the cutoff for retention", () => {
       want: [90, 90, 10],
     },
     {
-      name: "damage to its record",
+      name: "corruption of its record",
       change: ({ bucket }) => bucket.put(METASTORE_RETENTION_KEY, Buffer.from('{"acme": 5}'), {}, signal),
       want: [Infinity, Infinity, 90],
     },
@@ -156,7 +156,7 @@ describe("the cutoff for retention", () => {
     expect([await leader.after(1), leader.held]).toEqual([30, []]);
   });
 
-  it("does not start over after one wrong answer that its record does not exist", async () => {
+  it("does not start over after one wrong response that its record does not exist", async () => {
     const leader = new Leader();
     await leader.after(0);
     leader.days.retention_period = 1;

@@ -221,7 +221,7 @@ function heldKeys(record: CutoffRecord): string[] {
   return Object.keys(record).filter((key) => record[key]!.held);
 }
 
-/** Returns undefined if there is no record. A damaged one is empty, so that everything waits. */
+/** Returns undefined if there is no record. A corrupt one is empty, so that everything waits. */
 async function readRecord(
   objectStore: Pick<ObjectStore, "get">,
   signal: AbortSignal,

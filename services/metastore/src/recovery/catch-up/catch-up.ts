@@ -79,7 +79,7 @@ export class CatchUp {
     this.#deadLetterIntervalMs = settings.deadLetterIntervalMs;
   }
 
-  /** Whether answers may lack profiles that were acknowledged. */
+  /** Whether results may lack profiles that were acknowledged. */
   get isBehind(): boolean {
     return this.#completeTerm !== this.#deps.group().term || this.#deps.rebuilds.isPending;
   }
@@ -132,13 +132,13 @@ export class CatchUp {
   /** Wraps a reader so that it never shows profiles whose deletion was acknowledged. */
   guard(reader: Reader): Reader {
     return {
-      read: async (signal, answer) => {
+      read: async (signal, compute) => {
         if (this.isBehind) {
           // If this node cannot read at all, this throws the real cause.
           await reader.read(signal, () => undefined);
           await this.wait(signal);
         }
-        if (this.#hasDeletions) return reader.read(signal, answer);
+        if (this.#hasDeletions) return reader.read(signal, compute);
         const cause = this.#failure ? `: ${this.#failure.text}` : "";
         throw new UnavailableError(`the metastore has not yet read the deletions in the bucket${cause}`);
       },

@@ -8,7 +8,7 @@ const MAX_BYTES = 32;
  * milliseconds. It lies beside the log, so a copy of the disk carries the time of that copy.
  */
 export interface CompleteMark {
-  /** Returns undefined if the file is missing or damaged. */
+  /** Returns undefined if the file is missing or corrupt. */
   read(): Promise<number | undefined>;
   write(untilMs: number): Promise<void>;
 }

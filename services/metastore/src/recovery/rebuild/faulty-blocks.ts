@@ -42,7 +42,7 @@ export async function unknownSuccessors(
   if (isDerived(block) || deletions.touched.get(block.id)?.isCovered) return [];
   const timeMs = ulidTimeMs(block.id);
   for (const other of unknown.filter((one) => one.oldestMs <= timeMs && maySucceed(one, block))) {
-    // After several steps, we can only judge by the times.
+    // After several steps, we can only decide by the times.
     if (other.level > block.level + 1) return [other];
     const { meta } = await run.readAgain(other);
     // Its source may be a rewrite of the block, which has the same time. One of the same level may
@@ -102,7 +102,7 @@ export async function intactSources(
         sources.push({ ...outcome.meta, trust: "sound" as const });
     }
   }
-  // After an earlier rebuild, the tombstones may be mere leftovers, or repeat each other.
+  // After an earlier rebuild, the tombstones may be mere leftovers, or duplicate each other.
   const { chosen } = await run.compute(chooseBlocks(sources));
   const rows = sources.reduce(
     (sum, source) => sum + (chosen.has(source.id) ? rowsOf(source, block.tenant) : 0),
@@ -111,7 +111,7 @@ export async function intactSources(
   return rows > 0 && rows >= wantedRows ? [...chosen] : undefined;
 }
 
-/** Returns whether `block` may repeat profiles of a block whose lineage we cannot read. */
+/** Returns whether `block` may duplicate profiles of a block whose lineage we cannot read. */
 export function mayOverlap(block: FoundBlock, faulty: BlockPlace): boolean {
   return (
     block.oldestMs <= ulidTimeMs(faulty.id) && (block.level <= faulty.level || maySucceed(block, faulty))

@@ -128,7 +128,7 @@ class ShardPlanner {
       for (const block of own) {
         const sources = replacements.get(block)?.sources;
         if (sources) this.#noteRestored(block);
-        if (sources && block.refusal) corrupt.set(block, sources);
+        if (sources && block.readFailure) corrupt.set(block, sources);
         if (sources) this.#forgotten.add(block.id);
         else this.#planLost(block, replacements.has(block));
         await this.#run.pass();
@@ -145,7 +145,7 @@ class ShardPlanner {
     const run = this.#run;
     const unknown = found.filter(({ id, level }) => level > 0 && !this.#state.compaction.isKnown(id));
     const replacements = new Map<FaultyBlock, Replacement>();
-    for (const block of faulty.filter(({ refusal }) => refusal?.kind !== "unreadable")) {
+    for (const block of faulty.filter(({ readFailure }) => readFailure?.kind !== "unreadable")) {
       await run.pass();
       const sources = !run.hasUnreadable && (await intactSources(run, block, sourcesOf));
       if (sources) {
@@ -156,7 +156,7 @@ class ShardPlanner {
         continue;
       }
       let blocks = await unknownSuccessors(run, block, unknown);
-      if (block.refusal) blocks ??= await repeatedMerges(run, sourcesOf(block.id), { found, unknown });
+      if (block.readFailure) blocks ??= await repeatedMerges(run, sourcesOf(block.id), { found, unknown });
       if (blocks) replacements.set(block, { blocks });
     }
     return replacements;
@@ -182,19 +182,19 @@ class ShardPlanner {
     }
   }
 
-  #mayDrop({ refusal }: FaultyBlock): boolean {
-    return refusal === undefined && this.#dropsMissing;
+  #mayDrop({ readFailure }: FaultyBlock): boolean {
+    return readFailure === undefined && this.#dropsMissing;
   }
 
   /** Drops a faulty block that has no sources left, if we may, and otherwise reports it. */
   #planLost(block: FaultyBlock, isUnneeded: boolean): void {
     const run = this.#run;
-    const { refusal } = block;
-    if (refusal?.kind === "unreadable") return;
+    const { readFailure } = block;
+    if (readFailure?.kind === "unreadable") return;
     const stays = !isUnneeded && !this.#mayDrop(block);
-    if (refusal || stays)
+    if (readFailure || stays)
       run.noteProblem(
-        refusal ?? { key: blockObjectKey(block), kind: "missing", reason: "its object does not exist" },
+        readFailure ?? { key: blockObjectKey(block), kind: "missing", reason: "its object does not exist" },
       );
     if (stays) return;
     if (!isUnneeded) run.report.dropped++;
@@ -204,7 +204,7 @@ class ShardPlanner {
   }
 
   /**
-   * Returns the groups of blocks whose segments may overlap, judging by their times. Nearly every
+   * Returns the groups of blocks whose segments may overlap, based on their times. Nearly every
    * block stands alone, and then needs no decision.
    */
   *#groups(byTenant: ReadonlyMap<string, FoundBlock[]>): Stepwise<Group[]> {

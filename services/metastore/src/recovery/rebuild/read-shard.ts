@@ -1,7 +1,7 @@
 import { type BlockMeta, isDerived } from "@hearth/block";
 import { mapAhead, ulidTimeMs } from "@hearth/runtime";
 import type { BlockPlace } from "../../block-index/block-place.ts";
-import type { Refusal } from "../../bucket/judge-object.ts";
+import type { ObjectRejection } from "../../bucket/classify-object.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import { isUnwanted } from "../../planning/removals.ts";
 import { oldestMsOf } from "./choose-blocks.ts";
@@ -15,9 +15,9 @@ export interface FoundBlock extends BlockPlace {
   readonly tenants: readonly string[] | undefined;
 }
 
-/** The metadata of a registered block cannot be read. Without a refusal, its object is missing. */
+/** The metadata of a registered block cannot be read. Without a failure, its object is missing. */
 export interface FaultyBlock extends BlockPlace {
-  readonly refusal: Refusal | undefined;
+  readonly readFailure: ObjectRejection | undefined;
 }
 
 export interface ShardContent {
@@ -75,9 +75,9 @@ async function readInto(
       else if (!isDerived(found)) content.blocks.push(found);
       continue;
     }
-    const refusal = outcome.type === "refused" ? outcome.refusal : undefined;
+    const readFailure = outcome.type === "rejected" ? outcome.rejection : undefined;
     const isRegistered = index.has(block.id);
-    if (isRegistered) content.faulty.push({ ...block, refusal });
+    if (isRegistered) content.faulty.push({ ...block, readFailure });
     // A segment needs no metadata to tell what it stems from.
     if (isRegistered && block.level === 0)
       content.blocks.push({
@@ -85,7 +85,8 @@ async function readInto(
         oldestMs: ulidTimeMs(block.id),
         tenants: tenantsOf(index.summary(block.id)!),
       });
-    if (refusal && (refusal.kind === "unreadable" || !compaction.isKnown(block.id))) run.noteProblem(refusal);
+    if (readFailure && (readFailure.kind === "unreadable" || !compaction.isKnown(block.id)))
+      run.noteProblem(readFailure);
   }
 }
 

@@ -74,30 +74,30 @@ describe("a rebuilt index", () => {
 
 describe("an object without the block that belongs under its key", () => {
   const random = seededRandom(4);
-  const [good, damaged, cut, moved, lying] = Array.from({ length: 5 }, (_, i) =>
+  const [good, corrupt, cut, moved, lying] = Array.from({ length: 5 }, (_, i) =>
     blockObject(ulidAt(START_MS + i, random)),
   ) as [BlockObject, BlockObject, BlockObject, BlockObject, BlockObject];
-  const damagedBytes = damaged.bytes.slice();
-  damagedBytes[damagedBytes.length - 50]! ^= 4;
+  const corruptBytes = corrupt.bytes.slice();
+  corruptBytes[corruptBytes.length - 50]! ^= 4;
   const movedKey = moved.key.replace("segments/1/", "segments/2/");
   const invalidId = ulidAt(START_MS + 9, random);
   const invalidMeta = block(invalidId, { datasets: [dataset({ tenant: "a/b" })] });
 
   it.each([
     {
-      name: "damaged",
-      object: { key: damaged.key, bytes: damagedBytes },
-      want: { kind: "damaged", reason: "block: metadata is damaged" },
+      name: "corrupt",
+      object: { key: corrupt.key, bytes: corruptBytes },
+      want: { kind: "corrupt", reason: "block: metadata is corrupt" },
     },
     {
       name: "truncated",
       object: { key: cut.key, bytes: cut.bytes.slice(0, -1) },
-      want: { kind: "damaged", reason: "block: not a block: the trailer is missing" },
+      want: { kind: "corrupt", reason: "block: not a block: the trailer is missing" },
     },
     {
       name: "empty",
       object: { key: cut.key, bytes: new Uint8Array() },
-      want: { kind: "damaged", reason: "block: object is too short for a block: size_bytes=0" },
+      want: { kind: "corrupt", reason: "block: object is too short for a block: size_bytes=0" },
     },
     {
       name: "misplaced",
@@ -112,7 +112,7 @@ describe("an object without the block that belongs under its key", () => {
     {
       name: "of another size than its metadata says",
       object: { key: lying.key, bytes: objectBytes({ ...lying.meta, sizeBytes: 7 }) },
-      want: { kind: "damaged", reason: expect.stringMatching(/metadata_bytes=7$/) },
+      want: { kind: "corrupt", reason: expect.stringMatching(/metadata_bytes=7$/) },
     },
     {
       name: "invalid",
@@ -128,7 +128,7 @@ describe("an object without the block that belongs under its key", () => {
 });
 
 describe("a failing bucket", () => {
-  const error = new UnavailableError("no answer");
+  const error = new UnavailableError("no response");
   const { key, meta } = objects[2]!;
   beforeEach(() => putObjects(run.bucket, objects));
 
@@ -195,7 +195,7 @@ describe("an older index whose blocks have been merged since", () => {
   it("needs consent to drop a lost block that only lies between the sources", async () => {
     const { site, middle, merged } = await mergedAround();
     await site.lose(middle);
-    // The merged block may repeat the lost one, so it cannot replace its missing source yet.
+    // The merged block may duplicate the lost one, so it cannot replace its missing source yet.
     expect((await site.rebuild()).problemCounts).toEqual({ missing: 2 });
     expect((await site.rebuild({ dropsMissing: true })).dropped).toBe(1);
     expect(site.ids).toEqual([merged.id]);

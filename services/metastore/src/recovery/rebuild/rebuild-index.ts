@@ -8,7 +8,7 @@ import { commandForThisServer } from "@hearth/config";
 import { UnavailableError } from "@hearth/errors";
 import { mapAhead } from "@hearth/runtime";
 import type { BlockPlace } from "../../block-index/block-place.ts";
-import { parseBlockKey } from "../../bucket/judge-object.ts";
+import { parseBlockKey } from "../../bucket/classify-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
 import { missingOf } from "../../bucket/look-up.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
@@ -38,7 +38,7 @@ const TOKEN_GAP = 1_000_000;
  * read for now, it does what it can, and stays pending.
  *
  * @throws {FailedPreconditionError} if a block has a format that this build cannot read.
- * @throws {UnavailableError} if the bucket or the log fails. The call can be repeated.
+ * @throws {UnavailableError} if the bucket or the log fails. The call can be retried.
  */
 export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Promise<void> {
   const { clock, logger, state } = run.deps;
@@ -144,9 +144,9 @@ async function register(run: RebuildRun, additions: Iterable<Addition>): Promise
   const send = async (packedBlocks: readonly Uint8Array[]): Promise<void> => {
     if (packedBlocks.length === 0) return;
     run.expectSameTerm();
-    const [refusal] = await run.deps.registry.register({ packedBlocks, isRestored: true }, run.signal);
-    if (refusal)
-      throw new UnavailableError(`cannot register a block: ${refusal.reason}: block=${refusal.block}`);
+    const [rejection] = await run.deps.registry.register({ packedBlocks, isRestored: true }, run.signal);
+    if (rejection)
+      throw new UnavailableError(`cannot register a block: ${rejection.reason}: block=${rejection.block}`);
     run.report.added += packedBlocks.length;
   };
   const batch: Uint8Array[] = [];

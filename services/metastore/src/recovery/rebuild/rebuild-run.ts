@@ -9,7 +9,7 @@ import { type Clock, type Random, Semaphore, type Stepwise, TimeSlicer } from "@
 import type { Logger } from "@hearth/telemetry";
 import type { BlockPlace } from "../../block-index/block-place.ts";
 import { expectSupported } from "../../bucket/check-formats.ts";
-import type { RefusalKind } from "../../bucket/judge-object.ts";
+import type { ObjectRejectionKind } from "../../bucket/classify-object.ts";
 import {
   CONCURRENT_META_READS,
   readBlock,
@@ -34,7 +34,7 @@ export interface RebuildDeps {
 }
 
 /** docs/operations/backup-and-recovery.md says what an operator can do about each kind. */
-export type ProblemKind = RefusalKind | "missing" | "overlapping" | "doubtful";
+export type ProblemKind = ObjectRejectionKind | "missing" | "overlapping" | "doubtful";
 
 const MAX_NAMED_PROBLEMS = 100;
 /** This keeps a command quick to apply, and small even if each object has many successors. */

@@ -20,8 +20,9 @@ export interface RebuildsDeps extends RebuildDeps {
 }
 
 /**
- * How long we give the bucket's previous owner to notice a takeover. It did not answer the roll
- * call, but it may have been frozen, and would then accept blocks that our listing misses.
+ * How long we give the bucket's previous owner to notice a takeover. It did not respond to the
+ * liveness probe, but it may have been frozen, and would then accept blocks that our listing
+ * misses.
  */
 const OWNER_CHANGE_MS = 5_000;
 /**
@@ -50,7 +51,7 @@ export class Rebuilds {
   /**
    * Adds what the index has missed since `completeUntilMs`, or runs a pending rebuild.
    *
-   * @throws if the bucket or the log fails. The call can be repeated.
+   * @throws if the bucket or the log fails. The call can be retried.
    */
   async catchUp(completeUntilMs: number, signal: AbortSignal): Promise<void> {
     const run = new RebuildRun(this.#deps, create(RebuildIndexResponseSchema), signal);
@@ -63,7 +64,7 @@ export class Rebuilds {
   /**
    * Starts an operator's rebuild unless it is running, and returns its progress.
    *
-   * @throws the error that has ended the rebuild. Repeating the request then starts it again.
+   * @throws the error that has ended the rebuild. Retrying the request then starts it again.
    */
   async request(
     { requestId: id, dropMissing }: RebuildIndexRequest,

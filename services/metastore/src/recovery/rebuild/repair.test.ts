@@ -120,7 +120,7 @@ describe("a rebuild", () => {
     const { run, sources, own, other, rowCounts } = await afterMerge();
     await run.lose(own);
     run.fault = ({ key }) =>
-      key.includes(sources[0].id) ? { error: new UnavailableError("no answer") } : {};
+      key.includes(sources[0].id) ? { error: new UnavailableError("no response") } : {};
     await run.rebuild({ dropsMissing: true });
     run.expire(Infinity);
     run.nowMs += run.settings.tombstoneDelayMs;

@@ -9,7 +9,7 @@ import { UnavailableError } from "@hearth/errors";
 import {
   deadLetterKey,
   METASTORE_OWNER_KEY,
-  METASTORE_ROLL_CALL_KEY,
+  METASTORE_LIVENESS_PROBE_KEY,
   type ObjectStore,
 } from "@hearth/object-store";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
@@ -113,8 +113,8 @@ describe("a bucket", () => {
     await using opened = new AsyncDisposableStack();
     const started = await Promise.all(["a", "b", "c", "d"].map((name) => startMetastore(name)));
     for (const metastore of started) opened.use(metastore);
-    const refusals = started.flatMap((metastore) => metastore.readinessProblem() ?? []);
-    expect(refusals).toEqual(Array.from({ length: 3 }, () => expect.stringMatching(NOT_OWNER)));
+    const rejections = started.flatMap((metastore) => metastore.readinessProblem() ?? []);
+    expect(rejections).toEqual(Array.from({ length: 3 }, () => expect.stringMatching(NOT_OWNER)));
   });
 
   it("without an owner record belongs to the metastore whose index knows its blocks", async () => {
@@ -132,8 +132,10 @@ describe("a bucket", () => {
     {
       await using metastore = await startMetastore("a");
       expect(metastore.readinessProblem()).toContain("mount its disk");
-      const { refusals } = await clientsOf(metastore).index.addBlocks({ packedBlocks: [packedBlock("NEW")] });
-      expect(refusals).toMatchObject([{ block: "NEW", reason: expect.stringContaining("mount its disk") }]);
+      const { rejections } = await clientsOf(metastore).index.addBlocks({
+        packedBlocks: [packedBlock("NEW")],
+      });
+      expect(rejections).toMatchObject([{ block: "NEW", reason: expect.stringContaining("mount its disk") }]);
       expect(await keysOf(bucket)).toEqual([]);
     }
     bucket = disk;
@@ -180,7 +182,7 @@ describe("a bucket", () => {
     );
     isOut = false;
     await until(async () => metastore.readinessProblem() === undefined);
-    expect(await index.addBlocks({ packedBlocks: [packedBlock(ids[0]!)] })).toMatchObject({ refusals: [] });
+    expect(await index.addBlocks({ packedBlocks: [packedBlock(ids[0]!)] })).toMatchObject({ rejections: [] });
   });
 });
 
@@ -219,7 +221,12 @@ describe("a metastore whose bucket belongs to another one", () => {
       held: [claim],
       reports: [{ claim, outcome: { case: "returned", value: {} } }],
     });
-    expect(order).toMatchObject({ compactions: [], deletions: [], revoked: [claim], refusals: [{ claim }] });
+    expect(order).toMatchObject({
+      compactions: [],
+      deletions: [],
+      revoked: [claim],
+      rejections: [{ claim }],
+    });
     // Every background loop checks who owns the bucket before it does anything. Waiting for many of
     // these checks therefore gives the loops plenty of chances to run.
     await until(async () => looks > 50);
@@ -237,9 +244,9 @@ describe("a metastore whose bucket belongs to another one", () => {
     expect(await bucket.get(METASTORE_OWNER_KEY, signal)).toEqual(record);
   });
 
-  it("takes the bucket from an owner that does not answer, which then stops using it", async () => {
+  it("takes the bucket from an owner that does not respond, which then stops using it", async () => {
     const plan = ({ key }: { key: string }) =>
-      key === METASTORE_ROLL_CALL_KEY ? { error: new UnavailableError("cut off") } : {};
+      key === METASTORE_LIVENESS_PROBE_KEY ? { error: new UnavailableError("cut off") } : {};
     const objectStore = new FaultyObjectStore(bucket, { clock: systemClock, plan });
     await using former = await startMetastore("a", { objectStore });
     await using next = await startMetastore("b");

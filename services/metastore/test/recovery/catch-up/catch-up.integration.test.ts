@@ -91,13 +91,13 @@ async function store(nodes: readonly Node[], object: BlockObject): Promise<void>
   await until(() => Promise.any(nodes.map(add)).then(Boolean, () => false));
 }
 
-/** Returns the blocks in the first answer that carries no warning. */
-async function firstFullAnswer({ query }: Node): Promise<string[]> {
+/** Returns the blocks in the first response that carries no warning. */
+async function firstFullResponse({ query }: Node): Promise<string[]> {
   let ids: string[] = [];
   await until(async () => {
-    const answer = await query.queryMetadata(EVERYTHING).catch(() => undefined);
-    ids = answer?.blocks.map(({ id }) => id) ?? [];
-    return answer?.newBlocksWait === false;
+    const response = await query.queryMetadata(EVERYTHING).catch(() => undefined);
+    ids = response?.blocks.map(({ id }) => id) ?? [];
+    return response?.newBlocksWait === false;
   });
   return ids;
 }
@@ -126,8 +126,8 @@ describe("an older copy of a metastore's disk", () => {
     await store(nodes, late);
     await putObjects(bucket, compacted);
     for (const { key } of removed) await bucket.delete(key, signal);
-    expect(await firstFullAnswer(await restart("copy"))).toEqual(idsOf(want));
-    expect(await firstFullAnswer(await restart("copy"))).toEqual(idsOf(want));
+    expect(await firstFullResponse(await restart("copy"))).toEqual(idsOf(want));
+    expect(await firstFullResponse(await restart("copy"))).toEqual(idsOf(want));
   });
 
   it.each([
@@ -140,7 +140,7 @@ describe("an older copy of a metastore's disk", () => {
       const rollup = blockObject(ulidAt(START_MS, random), { shard: 1, tenant: "acme", level: 8, datasets });
       await putObjects(bucket, [rollup, ...compacted]);
       const node = await restart("disk", { cleanupDelayMs: 0 });
-      expect(await firstFullAnswer(node)).toEqual(idsOf(want));
+      expect(await firstFullResponse(node)).toEqual(idsOf(want));
       const { deletions } = await node.compaction.pollJobs({ worker: "w", jobCapacity: 10 });
       expect(deletions.flatMap(({ objects }) => objects.map(({ block }) => block))).toContain(rollup.meta.id);
     },
@@ -151,7 +151,7 @@ describe("an older copy of a metastore's disk", () => {
     await running.disposeAsync();
     await writeFile(join(folder, "disk", "0", "complete-until"), `${2 * START_MS}\n`, { flag: "r+" });
     await putObjects(bucket, [late]);
-    expect(await firstFullAnswer(await restart("disk"))).toEqual(idsOf(segments));
+    expect(await firstFullResponse(await restart("disk"))).toEqual(idsOf(segments));
   });
 
   it("warns for as long as the bucket has a recent block of a newer format", async () => {
@@ -160,7 +160,7 @@ describe("an older copy of a metastore's disk", () => {
     const node = await restart("disk");
     expect(await node.query.queryMetadata(EVERYTHING)).toMatchObject({ newBlocksWait: true });
     await putObjects(bucket, [late]);
-    expect(await firstFullAnswer(node)).toEqual(idsOf(segments));
+    expect(await firstFullResponse(node)).toEqual(idsOf(segments));
   });
 
   it(
@@ -172,24 +172,24 @@ describe("an older copy of a metastore's disk", () => {
       await store(nodes, late);
       failing = late.key;
       const { query } = await restart("copy");
-      const answers = await Promise.all([
+      const responses = await Promise.all([
         query.queryMetadata(EVERYTHING),
         query.queryMetadataLabels(EVERYTHING),
       ]);
-      expect(answers).toMatchObject([{ newBlocksWait: true }, { newBlocksWait: true }]);
+      expect(responses).toMatchObject([{ newBlocksWait: true }, { newBlocksWait: true }]);
       await running.disposeAsync();
       failing = undefined;
-      expect(await firstFullAnswer(await restart("copy"))).toEqual(idsOf(segments));
+      expect(await firstFullResponse(await restart("copy"))).toEqual(idsOf(segments));
     },
     TIMEOUT_MS,
   );
 
   it(
-    "of three nodes gives no full answer without newer segments and dead letters",
+    "of three nodes gives no full response without newer segments and dead letters",
     async () => {
       const names = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
       const { nodes } = await restart("disks", {}, names);
-      await Promise.all(nodes.map(firstFullAnswer));
+      await Promise.all(nodes.map(firstFullResponse));
       await store(nodes, early);
       await running.disposeAsync();
       await copy("disks", "copies");
@@ -199,7 +199,7 @@ describe("an older copy of a metastore's disk", () => {
       await bucket.put(deadLetterKey(letter.meta), encodeBlockMeta(letter.meta), {}, signal);
       const restored = await restart("copies", { deadLetterIntervalMs: 3_600_000 }, names);
       const want = idsOf([early, late, letter]);
-      expect(await Promise.all(restored.nodes.map(firstFullAnswer))).toEqual([want, want, want]);
+      expect(await Promise.all(restored.nodes.map(firstFullResponse))).toEqual([want, want, want]);
     },
     TIMEOUT_MS,
   );
@@ -242,7 +242,7 @@ describe("an acknowledged deletion", () => {
       await requests[what as keyof typeof requests](node);
       const listed = await listOf(node);
       const after = await losses[loss as keyof typeof losses]();
-      expect(await firstFullAnswer(after)).toEqual([]);
+      expect(await firstFullResponse(after)).toEqual([]);
       expect(await listOf(after)).toEqual(listed);
     },
     TIMEOUT_MS,
@@ -250,7 +250,7 @@ describe("an acknowledged deletion", () => {
 
   it("is not acknowledged without a record, and retries do not multiply it", async () => {
     const node = await restart("disk", { deadLetterIntervalMs: 1 });
-    await firstFullAnswer(node);
+    await firstFullResponse(node);
     failing = METASTORE_DELETIONS_PREFIX;
     for (let retry = 0; retry < 3; retry++)
       await expect(requests.tenant(node)).rejects.toThrow("bucket is down");
@@ -259,7 +259,7 @@ describe("an acknowledged deletion", () => {
     await until(async () => (await keysBelow(METASTORE_DELETIONS_PREFIX)).length === 1);
   });
 
-  it("keeps queries from being answered while the records cannot be read", async () => {
+  it("keeps queries from being served while the records cannot be read", async () => {
     await store((await restart("disk")).nodes, early);
     failing = METASTORE_DELETIONS_PREFIX;
     const { query } = await restart("disk");
@@ -283,11 +283,11 @@ describe("an acknowledged deletion", () => {
       return get(key, stop);
     });
     const restored = await restart("copy");
-    await firstFullAnswer(restored);
+    await firstFullResponse(restored);
     expect(await listOf(restored)).toHaveLength(1);
   });
 
-  it("deletes nothing if its record is damaged", async () => {
+  it("deletes nothing if its record is corrupt", async () => {
     const node = await restart("disk");
     await store([node], early);
     await copy("disk", "copy");
@@ -299,7 +299,7 @@ describe("an acknowledged deletion", () => {
       {},
       signal,
     );
-    expect(await firstFullAnswer(await restart("copy"))).toEqual(idsOf([early]));
+    expect(await firstFullResponse(await restart("copy"))).toEqual(idsOf([early]));
   });
 
   it("is recorded as ended when it ends", async () => {

@@ -65,7 +65,7 @@ function population(): BlockObject[] {
  * Collects the metastore's query responses so that two metastores can be compared. Each tenant's
  * last ingest time is left out of the comparison.
  */
-async function answersOf(transport: Transport, ids: readonly string[]) {
+async function resultsOf(transport: Transport, ids: readonly string[]) {
   const query = { tenants: TENANTS, startTimeMs: 0n, endTimeMs: BigInt(START_MS * 2) };
   const { blocks } = await createClient(IndexService, transport).getBlocks({ ids: [...ids] });
   const metadata = createClient(MetadataQueryService, transport);
@@ -94,15 +94,15 @@ describe("a metastore whose index was rebuilt from the bucket", () => {
     for (const { meta } of objects.toReversed()) {
       await createClient(IndexService, writers).addBlocks({ packedBlocks: [packBlockMeta(meta)] });
     }
-    const expected = await answersOf(writers, ids);
+    const expected = await resultsOf(writers, ids);
     await written[Symbol.asyncDispose]();
     await using rebuilt = await startMetastore("rebuilt");
     const transport = inProcessTransport(rebuilt.services, []);
     const index = createClient(IndexService, transport);
     expect(await requestRebuild(index)).toMatchObject({ tookOver: true, blockCount: 200, added: 200 });
-    const answers = await answersOf(transport, ids);
-    expect(answers.blocks).toHaveLength(200);
-    expect(answers.found).toHaveLength(200);
-    expect(answers).toEqual(expected);
+    const results = await resultsOf(transport, ids);
+    expect(results.blocks).toHaveLength(200);
+    expect(results.found).toHaveLength(200);
+    expect(results).toEqual(expected);
   });
 });

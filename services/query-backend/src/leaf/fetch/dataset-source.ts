@@ -1,8 +1,8 @@
 import {
   type BlockMeta,
-  type Copy,
+  type Subsample,
   type DatasetMeta,
-  decodeCopies,
+  decodeSubsamples,
   decodeLogBatches,
   decodeLogRows,
   decodeNames,
@@ -12,12 +12,12 @@ import {
   decodeSymbols,
   decodeTotals,
   fetchPagesWithIds,
-  fetchPicks,
+  fetchRetainedSamples,
   fetchSections,
   hasSection,
   isDerived,
   isLog,
-  pageOfPicks,
+  pageOfRetainedSamples,
   profileMarks,
   type RangeReader,
   type SectionKind,
@@ -42,12 +42,12 @@ import { isFault, type KnownFaults } from "./known-faults.ts";
 import type { RunReader } from "./run-reader.ts";
 import { MAX_CACHED_PAGES, type Pages, scanPages } from "./sample-pages.ts";
 import type { Cacheable, SectionCache } from "./section-cache.ts";
-import { type Draw, sizeOfCopy } from "../copy-choice.ts";
+import { type Draw, sizeOfSubsample } from "../subsample-choice.ts";
 
 const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set([
   "series",
   "profiles",
-  "copies",
+  "subsamples",
   "minutes",
   "hours",
   "rows",
@@ -66,7 +66,7 @@ export class DatasetSource {
   readonly position: number;
   /**
    * For an estimate, set this before reading any symbols or samples. They are then those of its
-   * copy.
+   * subsample.
    */
   draw: Draw | undefined;
   readonly #block: BlockMeta;
@@ -112,7 +112,7 @@ export class DatasetSource {
 
   /** The size of the samples and symbols that are read. */
   get size(): Pick<DatasetMeta, "sampleCount" | "stacktraceCount"> {
-    return this.draw?.copy ? sizeOfCopy(this.draw.copy) : this.meta;
+    return this.draw?.subsample ? sizeOfSubsample(this.draw.subsample) : this.meta;
   }
 
   /**
@@ -157,8 +157,8 @@ export class DatasetSource {
         this.#wantedPages = pages.filter((page) => this.#wantedPages?.includes(page) ?? true);
       }
     } catch (error) {
-      // The table of IDs is only a shortcut, because the samples have the IDs too. We report damage
-      // only if those are unreadable as well.
+      // The table of IDs is only a shortcut, because the samples have the IDs too. We report
+      // corruption only if those are unreadable as well.
       if (!isFault(error)) throw error;
     }
   }
@@ -196,33 +196,34 @@ export class DatasetSource {
     return this.remember("marks", async (stop) => profileMarks(await this.rows(stop)), signal);
   }
 
-  async copies(signal: AbortSignal): Promise<readonly Copy[]> {
-    if (!hasSection(this.meta, "copies")) return [];
+  async subsamples(signal: AbortSignal): Promise<readonly Subsample[]> {
+    if (!hasSection(this.meta, "subsamples")) return [];
     return this.#item(
-      "copies",
-      ["copies"],
-      (sections) => decodeCopies(sections.get("copies")!, this.meta, this.blockId),
+      "subsamples",
+      ["subsamples"],
+      (sections) => decodeSubsamples(sections.get("subsamples")!, this.meta, this.blockId),
       signal,
     );
   }
 
-  /** Returns the samples that a copy has of the selected rows. */
-  async copiedPage(
-    copy: Copy,
+  /** Returns the samples that a subsample has of the selected rows. */
+  async subsampledPage(
+    subsample: Subsample,
     { rows, selected }: Omit<SamplePage, "samples">,
     memory: Memory,
     signal: AbortSignal,
   ): Promise<SamplePage> {
-    // Overlaps may have reduced the totals of a rollup's rows, but its picks fit the stored ones.
+    // Overlaps may have reduced the totals of a rollup's rows, but its retained samples fit the
+    // stored ones.
     const stored = this.isRollup ? (await this.sums("hours", signal)).rows : rows;
     const read = (reader: RangeReader) =>
-      fetchPicks(copy, { rows: stored, reader, block: this.blockId, memory }, signal);
-    const picks = await this.#readTwice(itemKey(this.#block, this.meta, "picks"), read);
+      fetchRetainedSamples(subsample, { rows: stored, reader, block: this.blockId, memory }, signal);
+    const retained = await this.#readTwice(itemKey(this.#block, this.meta, "retained"), read);
     for (const row of stored === rows ? [] : selected)
-      picks.frameless[row] &&= Math.round(
-        picks.frameless[row] * (rows.total.low[row]! / stored.total.low[row]!),
+      retained.frameless[row] &&= Math.round(
+        retained.frameless[row] * (rows.total.low[row]! / stored.total.low[row]!),
       );
-    return pageOfPicks(picks, rows, selected, memory);
+    return pageOfRetainedSamples(retained, rows, selected, memory);
   }
 
   async #logRows(signal: AbortSignal): Promise<{ index: SeriesIndex; rows: RowColumns }> {
@@ -328,7 +329,7 @@ export class DatasetSource {
       return this.#batches.map(({ symbols }) => symbols);
     };
     const kinds: SectionKind[] = isLog(this.meta) ? ["batches"] : ["names", "symbols"];
-    const meta = { ...this.meta, sections: this.draw?.copy?.symbols ?? this.meta.sections };
+    const meta = { ...this.meta, sections: this.draw?.subsample?.symbols ?? this.meta.sections };
     const read = async (reader: RangeReader) =>
       decode(await fetchSections(meta, kinds, { reader, block: this.blockId }, signal));
     return (this.#symbols ??= await this.#readTwice(
@@ -337,9 +338,9 @@ export class DatasetSource {
     ));
   }
 
-  /** Tells the symbols of the copies apart in caches. */
+  /** Tells the symbols of the subsamples apart in caches. */
   get #symbolsKey(): number {
-    return this.draw?.copy?.symbols[0]!.offset ?? 0;
+    return this.draw?.subsample?.symbols[0]!.offset ?? 0;
   }
 
   async #fromBatches<T>(
@@ -372,7 +373,7 @@ export class DatasetSource {
   }
 
   /**
-   * Reads one item of the dataset. If the data appears to be damaged, we fetch it once more
+   * Reads one item of the dataset. If the data appears to be corrupt, we fetch it once more
    * directly from object storage, in case our copy is corrupt but the stored object is intact.
    */
   async #readTwice<T>(key: string, read: (reader: RangeReader) => Promise<T>): Promise<T> {
@@ -405,7 +406,7 @@ export function itemKey({ id }: Pick<BlockMeta, "id">, { offset }: DatasetMeta, 
 type Sections = ReadonlyMap<SectionKind, Uint8Array>;
 type Decoder<T> = (sections: Sections, signal: AbortSignal) => T | Promise<T>;
 
-/** Keeps a failure of the debug information from being taken for damage to the block. */
+/** Keeps a failure of the debug information from being taken for corruption of the block. */
 class NamingError extends Error {}
 
 async function withNames(

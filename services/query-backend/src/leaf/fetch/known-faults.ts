@@ -1,8 +1,8 @@
 import { DataLossError, NotFoundError } from "@hearth/errors";
-import { allowance, type Clock, RecentMap } from "@hearth/runtime";
+import { scaledLimit, type Clock, RecentMap } from "@hearth/runtime";
 
 /**
- * The reason why part of a block cannot be read: either the data is damaged or the block's object
+ * The reason why part of a block cannot be read: either the data is corrupt or the block's object
  * is missing.
  */
 export type Fault = DataLossError | NotFoundError;
@@ -21,13 +21,13 @@ const CACHE_BYTES = 16 * 2 ** 20;
 const ERROR_BYTES = 1500;
 
 /**
- * Briefly remembers which data is damaged or missing, so that queries do not keep trying to read
+ * Briefly remembers which data is corrupt or missing, so that queries do not keep trying to read
  * it.
  */
 export class KnownFaults {
   readonly #clock: Clock;
   readonly #faults = new RecentMap<string, { readonly fault: Fault; readonly untilMs: number }>(
-    allowance(CACHE_BYTES),
+    scaledLimit(CACHE_BYTES),
   );
 
   constructor(clock: Clock) {

@@ -30,14 +30,14 @@ export class Omissions {
    * Records that a dataset is being left out of the result because it could not be read.
    *
    * @param error - the error that the read failed with.
-   * @throws {Error} rethrows `error` if it does not indicate damaged or missing data, or if the
+   * @throws {Error} rethrows `error` if it does not indicate corrupt or missing data, or if the
    *   request does not allow such data to be skipped.
    */
   add({ blockPosition, position, blockId }: DatasetSource, error: unknown): undefined {
     const isMissing = error instanceof NotFoundError;
-    const allowsMissing = this.#allowed === AllowedOmissions.DAMAGED_OR_MISSING;
-    const allowsDamaged = allowsMissing || this.#allowed === AllowedOmissions.DAMAGED;
-    if (!allowsDamaged || !(isMissing || error instanceof DataLossError)) throw error;
+    const allowsMissing = this.#allowed === AllowedOmissions.CORRUPT_OR_MISSING;
+    const allowsCorrupt = allowsMissing || this.#allowed === AllowedOmissions.CORRUPT;
+    if (!allowsCorrupt || !(isMissing || error instanceof DataLossError)) throw error;
     // A missing object may simply have been replaced by compaction, so we fail and let the frontend
     // replan the query with fresh metadata. However, if the object was still missing after a recent
     // replan, another attempt would not help, so we skip the dataset instead.

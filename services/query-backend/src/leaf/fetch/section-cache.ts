@@ -5,7 +5,7 @@ import { SharedLoads } from "./shared-loads.ts";
 export interface Cacheable<T> {
   readonly value: T;
   readonly sizeBytes: number;
-  /** Samples and symbols are bulk. Series, rows, lists of copies and results are not. */
+  /** Samples and symbols are bulk. Series, rows, lists of subsamples and results are not. */
   readonly isBulk: boolean;
   /** The compaction level of the value's block. */
   readonly level: number;
@@ -98,7 +98,7 @@ export class SectionCache {
     return this.#small.has(key) || this.#bulk.has(key);
   }
 
-  /** Evicts entries until the rest fits. Small entries can claim three quarters of the room. */
+  /** Evicts entries until the rest fits. Small entries can claim three quarters of the capacity. */
   shrinkTo(limitBytes: number): void {
     while (this.sizeBytes > Math.max(0, limitBytes)) {
       const hasBulk = this.#bulk.calculatedSize > Math.max(0, limitBytes / 4);

@@ -64,7 +64,7 @@ function wantedKinds(
   if (!needs.rows) return kinds;
   kinds.add("profiles").add("hours");
   if (isOutside) return kinds;
-  if (downsampling?.maxQuantum && hasSection(dataset, "copies")) return kinds.add("copies");
+  if (downsampling?.maxSamplingInterval && hasSection(dataset, "subsamples")) return kinds.add("subsamples");
   if (needs.ids && hasSection(dataset, "ids")) return kinds;
   if (readsStacks && hasFewPages(dataset)) kinds.add("samples");
   if (needs.calls || needs.symbols) kinds.add("names").add("symbols");

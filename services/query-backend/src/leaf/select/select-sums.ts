@@ -70,7 +70,7 @@ export class SumSelector {
         ? wholeMinutes(sums, this.#request)
         : undefined;
     } catch (error) {
-      // We can read the single rows instead, and report damage only if they are unreadable too.
+      // We can read the single rows instead, and report corruption only if they are unreadable too.
       if (!isFault(error)) throw error;
       return undefined;
     }

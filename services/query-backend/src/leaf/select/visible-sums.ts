@@ -1,7 +1,7 @@
 /**
- * Takes the eBPF profiles that another source repeats out of summed rows. The frontend sends these
- * overlaps as deletions without a number. Unlike deleted profiles, they need not vanish without a
- * trace, so a sum that is hidden in part keeps the corresponding share of its total.
+ * Takes the eBPF profiles that another source duplicates out of summed rows. The frontend sends
+ * these overlaps as deletions without a number. Unlike deleted profiles, they need not vanish
+ * without a trace, so a sum that is hidden in part keeps the corresponding share of its total.
  */
 import { HOUR_MS, MINUTE_MS, type SummedRows } from "@hearth/block";
 import type { CompiledDeletion, DeletedSpans } from "@hearth/block/deletions";

@@ -13,7 +13,7 @@ type Table = CallTable | SharedSymbols;
 
 /** Numbers the stack traces of datasets: in the shared tables if they fit, or else in their own. */
 export class DatasetStacks {
-  /** Each copy that is being read has an arena, which a later one of the leaf takes over. */
+  /** Each subsample that is being read has an arena, which a later one of the leaf takes over. */
   readonly spareArenas: Arena[] = [];
   readonly #tables: LeafTables;
   readonly #needs: Needs;
@@ -36,8 +36,9 @@ export class DatasetStacks {
   ): Promise<Pick<Selection, "calls" | "stacks">> {
     const { calls, symbols } = this.#tables;
     const own = (): Promise<readonly Symbols[]> => source.symbols(signal);
-    // A long history reads finer copies than other queries do, so merging them would help nobody.
-    if (this.#needs.onlyMarks && source.draw?.copy)
+    // A long history reads finer subsamples than other queries do, so merging them would help
+    // nobody.
+    if (this.#needs.onlyMarks && source.draw?.subsample)
       return { calls: this.#unmerged((await source.symbols(signal, memory))[0]!, memory) };
     const large = async (): Promise<Pick<Selection, "calls" | "stacks">> =>
       this.#needs.buildsOwnCalls ? { stacks: ownStacks(await own()) } : { calls: ownCalls(await own()) };
@@ -53,19 +54,19 @@ export class DatasetStacks {
   /** We cache the numbers in a shared table rather than the symbols, which are much larger. */
   async #shared<T extends Table>(table: T, source: DatasetSource, signal: AbortSignal) {
     if (source.lacksIds) return { table, isShared: true, numberOf: new Uint32Array(1) };
-    if (source.size.stacktraceCount > this.#tables.tables.limits.smallStacks || !this.#hasRoom(table))
+    if (source.size.stacktraceCount > this.#tables.tables.limits.smallStacks || !this.#hasCapacity(table))
       return undefined;
     const numberOf = await source.fromSymbols(`numbers/${table.id}`, (all) => mergeAll(table, all), signal);
     return { table, isShared: true, numberOf };
   }
 
   #unmerged(symbols: Symbols, memory: Memory): Numbered<CallTree> {
-    if (!this.#frames || !this.#hasRoom(this.#frames)) this.#frames = new CallTable(NO_ID);
+    if (!this.#frames || !this.#hasCapacity(this.#frames)) this.#frames = new CallTable(NO_ID);
     const tree = this.#frames.unmerged(symbols, memory);
     return { table: { count: tree.parent.length, view: () => tree }, isShared: false, numberOf: tree.nodeOf };
   }
 
-  #hasRoom({ sizeBytes }: Table): boolean {
+  #hasCapacity({ sizeBytes }: Table): boolean {
     return sizeBytes < this.#tables.tables.limits.tableBytes;
   }
 }

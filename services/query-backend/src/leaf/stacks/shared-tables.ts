@@ -8,7 +8,7 @@ import { memoryLimitsOf, type MemoryLimits } from "./memory-limits.ts";
  * stacks. Once their numbers in a table are cached, a query sums samples without reading symbols.
  *
  * A table cannot forget single entries, so it is dropped as a whole, when it is full or the cache
- * needs the room. Queries that are already running keep using the old table.
+ * needs the memory. Queries that are already running keep using the old table.
  */
 export class SharedTables {
   readonly limits: MemoryLimits;

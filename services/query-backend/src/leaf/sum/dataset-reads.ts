@@ -1,4 +1,4 @@
-import { type DatasetMeta, hasSection, thinPage, tierOfLevel, typedRows } from "@hearth/block";
+import { type DatasetMeta, hasSection, downsamplePage, tierOfLevel, typedRows } from "@hearth/block";
 import { Arena } from "@hearth/columns";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
 import { Intervals, type RowColumns, type SamplePage } from "@hearth/profile";
@@ -11,7 +11,7 @@ import { deletedSpansOf, visibleRows, visibleSeries } from "../select/deleted-se
 import type { LeafRequest } from "../leaf-request.ts";
 import { selectRows, ownRows } from "../select/select-rows.ts";
 import { type Needs, readsSamples, type Selection } from "../selection.ts";
-import { CopyChoice, type Draw } from "../copy-choice.ts";
+import { SubsampleChoice, type Draw } from "../subsample-choice.ts";
 import { minuteOf, type SumSelector, UnsuitableRollup } from "../select/select-sums.ts";
 import { isFault } from "../fetch/known-faults.ts";
 
@@ -20,13 +20,13 @@ export interface ReadPlan {
   readonly needs: Needs;
   readonly stacks: DatasetStacks;
   readonly sums: SumSelector;
-  /** The IDs of the blocks whose copies have turned out to be unreadable. */
-  readonly faultyCopies: ReadonlySet<string>;
+  /** The IDs of the blocks whose subsamples have turned out to be unreadable. */
+  readonly faultySubsamples: ReadonlySet<string>;
   readonly results: DatasetResults | undefined;
   readonly postponed: Map<DatasetMeta, Postponed>;
 }
 
-/** These rows are read ahead. Repeated profiles are dropped later, when the dataset is summed. */
+/** These rows are read ahead. Duplicate profiles are dropped later, when the dataset is summed. */
 export interface SelectedRows {
   readonly selection: Selection;
   /** The sums of some minutes, whose single rows are not in `selection`. */
@@ -40,18 +40,19 @@ export interface SelectedRows {
 
 /** A leaf keeps this for its second pass over a dataset whose rows state no duration. */
 export interface Postponed {
-  /** The selected rows, without repeated profiles. */
+  /** The selected rows, without duplicate profiles. */
   readonly selected: Uint32Array;
   /** See `Holds.add`. */
   readonly inferredMs: () => Uint32Array;
 }
 
 const NO_ROWS = new Uint32Array(0);
-/** This holds the largest copy that is read ahead, once it is decoded. */
-const COPY_BYTES = 16 << 20;
+/** This holds the largest subsample that is read ahead, once it is decoded. */
+const SUBSAMPLE_BYTES = 16 << 20;
 
 /**
- * Selects the series, rows and copy of a dataset. Returns undefined if no series or ID matches.
+ * Selects the series, rows and subsample of a dataset. Returns undefined if no series or ID
+ * matches.
  *
  * @throws {UnsuitableRollup} if the dataset is in a rollup that cannot serve the query.
  */
@@ -96,7 +97,7 @@ function weighed(
   return { ...selection, intervals, ...(!needs.onlyTotals && weighRows(selection, intervals, weighting)) };
 }
 
-/** Chooses the copy to read. The samples of a small dataset are read ahead too. */
+/** Chooses the subsample to read. The samples of a small dataset are read ahead too. */
 async function chooseSamples(
   source: DatasetSource,
   selection: Selection,
@@ -105,10 +106,10 @@ async function chooseSamples(
 ): Promise<SelectedRows> {
   const { request, needs, stacks } = plan;
   if (selection.selected.length === 0) return { selection };
-  if (request.downsampling?.maxQuantum) {
-    const copies = await choiceOf(source, selection, plan, signal);
-    if (readsSamples(needs)) source.draw = copies.choose(request.downsampling.maxQuantum);
-    selection = { ...selection, copies };
+  if (request.downsampling?.maxSamplingInterval) {
+    const subsamples = await choiceOf(source, selection, plan, signal);
+    if (readsSamples(needs)) source.draw = subsamples.choose(request.downsampling.maxSamplingInterval);
+    selection = { ...selection, subsamples };
   }
   if (!readsSamples(needs) || !stacks.isSmall(source.size)) return { selection };
   const slot = await findResult(source, selection, plan, signal);
@@ -126,8 +127,10 @@ async function selectSingleRows(
   const index = namedAsAsked(stored, request.matchers);
   const matching = selectSeries(index, request.matchers);
   const spans = deletedSpansOf(stored, meta, request.deletions.get(block) ?? []);
-  // Sums and copies need only the totals of rows. The other columns tell where all samples are.
-  const hasSubstitute = request.downsampling?.maxQuantum ? hasSection(meta, "copies") : !readsSamples(needs);
+  // Sums and subsamples need only the totals of rows. The other columns tell where all samples are.
+  const hasSubstitute = request.downsampling?.maxSamplingInterval
+    ? hasSection(meta, "subsamples")
+    : !readsSamples(needs);
   const onlyTotals = needs.onlyTotals || (request.downsampling && hasSubstitute);
   const loadRows = (): Promise<RowColumns> => (onlyTotals ? source.totals(signal) : source.rows(signal));
   const series = spans ? await visibleSeries(matching, spans, meta, loadRows) : matching;
@@ -145,17 +148,17 @@ async function selectSingleRows(
 async function choiceOf(
   source: DatasetSource,
   { rows, selected }: Selection,
-  { request, faultyCopies }: ReadPlan,
+  { request, faultySubsamples }: ReadPlan,
   signal: AbortSignal,
-): Promise<CopyChoice> {
+): Promise<SubsampleChoice> {
   const { meta, isRollup, blockId } = source;
   const ignoreFault = (error: unknown): [] => {
     if (isRollup || !isFault(error)) throw error;
     return [];
   };
-  const copies = faultyCopies.has(blockId) ? [] : await source.copies(signal).catch(ignoreFault);
-  const choice = new CopyChoice(copies, { meta, isRollup, rows: rows!, selected }, request);
-  if (choice.finestQuantum === Infinity) throw new UnsuitableRollup();
+  const subsamples = faultySubsamples.has(blockId) ? [] : await source.subsamples(signal).catch(ignoreFault);
+  const choice = new SubsampleChoice(subsamples, { meta, isRollup, rows: rows!, selected }, request);
+  if (choice.finestSamplingInterval === Infinity) throw new UnsuitableRollup();
   return choice;
 }
 
@@ -179,12 +182,13 @@ export async function readPages(
   signal: AbortSignal,
 ): Promise<Pages<Selection>> {
   const { draw } = source;
-  const arena = (draw?.copy && stacks.spareArenas.pop()) ?? new Arena({ keptBytes: COPY_BYTES });
-  const [numbered, copied] = await Promise.all([
+  const arena = (draw?.subsample && stacks.spareArenas.pop()) ?? new Arena({ keptBytes: SUBSAMPLE_BYTES });
+  const [numbered, subsampled] = await Promise.all([
     stacks.of(source, arena, signal),
-    draw?.copy && source.copiedPage(draw.copy, { ...selection, rows: selection.rows! }, arena, signal),
+    draw?.subsample &&
+      source.subsampledPage(draw.subsample, { ...selection, rows: selection.rows! }, arena, signal),
   ]);
-  if (copied) return pageIn(arena, { ...selection, ...numbered, ...copied }, stacks);
+  if (subsampled) return pageIn(arena, { ...selection, ...numbered, ...subsampled }, stacks);
   const numberOf = (numbered.calls ?? numbered.stacks)?.numberOf;
   const count = numberOf?.length ?? source.meta.stacktraceCount;
   const pages = await source.samplePages(selection.selected, count, signal);
@@ -198,10 +202,13 @@ async function* selectedPages(
 ): AsyncGenerator<Selection> {
   const numberOf = (selection.calls ?? selection.stacks)?.numberOf;
   for await (const page of pages)
-    yield { ...selection, ...(draw && numberOf ? thinPage(page, draw.quantum, numberOf) : page) };
+    yield {
+      ...selection,
+      ...(draw && numberOf ? downsamplePage(page, draw.samplingInterval, numberOf) : page),
+    };
 }
 
-/** Yields the only page of a copy, and then passes its arena on. */
+/** Yields the only page of a subsample, and then passes its arena on. */
 function* pageIn(arena: Arena, page: Selection, { spareArenas }: DatasetStacks): Generator<Selection> {
   yield page;
   arena.reset();

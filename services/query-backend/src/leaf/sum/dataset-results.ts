@@ -2,10 +2,10 @@
  * A dashboard repeats its queries over a range that has moved a little, so most datasets give the
  * same result as before. We cache what a query has taken from the samples of each dataset.
  *
- * Such a result depends only on the dataset, its copy, its debug information, the query and which
- * rows were summed with which weights. Ranges, selectors, deletions and repeated profiles do
+ * Such a result depends only on the dataset, its subsample, its debug information, the query and
+ * which rows were summed with which weights. Ranges, selectors, deletions and duplicate profiles do
  * nothing but choose those. So we still choose them for every query, which is cheap, and use a
- * result only if it was made from exactly the same ones. A cached answer can therefore never differ
+ * result only if it was made from exactly the same ones. A cached result can therefore never differ
  * from an uncached one.
  */
 import { hash } from "node:crypto";
@@ -38,7 +38,7 @@ interface Result {
   /** The rows that were summed. */
   readonly rows: Uint32Array;
   readonly weights: Float64Array;
-  /** The checksum of the rows including repeats, which predicts whether `rows` will fit. */
+  /** The checksum of the rows including duplicates, which predicts whether `rows` will fit. */
   readonly checksum: number;
   readonly value: object;
 }
@@ -67,7 +67,7 @@ export class DatasetResults {
   }
 
   /**
-   * Looks for a result, before repeated profiles are dropped from the selection. Returns undefined
+   * Looks for a result, before duplicate profiles are dropped from the selection. Returns undefined
    * if the dataset is too small for caching its result.
    */
   lookUp(
@@ -84,7 +84,7 @@ export class DatasetResults {
     const key = itemKey(
       block,
       meta,
-      `result/${this.#queryKey}/${crc32(series)}/${cuts}/${namingKey}/${draw?.quantum}/${draw?.copy?.types[0]?.picks.offset}`,
+      `result/${this.#queryKey}/${crc32(series)}/${cuts}/${namingKey}/${draw?.samplingInterval}/${draw?.subsample?.types[0]?.retained.offset}`,
     );
     // Overlaps can also change the totals of a rollup's rows.
     const checksum = crc32(selected, isRollup ? crc32(rows!.total.low) : 0);

@@ -80,7 +80,7 @@ class SparseSums {
   reserve(extra: number, positions: Uint32Array): void {
     if (this.count + extra <= this.values.length) return;
     this.compact(positions);
-    // With this much room, compactions take constant time per appended value.
+    // With this much headroom, compactions take constant time per appended value.
     const capacity = 2 * this.count + extra;
     this.stacktraces = grown(this.stacktraces, capacity);
     this.values = grown(this.values, capacity);

@@ -1,7 +1,7 @@
 import { Holds } from "@hearth/profile";
 import type { Usage } from "@hearth/proto/hearth/query/v1";
 import { throwIfAborted } from "@hearth/runtime";
-import { type DatasetMeta, RepeatFilter, typedRows } from "@hearth/block";
+import { type DatasetMeta, DuplicateFilter, typedRows } from "@hearth/block";
 import { WORD } from "@hearth/columns";
 import type { Pages } from "../fetch/sample-pages.ts";
 import type { Accumulator } from "./accumulator.ts";
@@ -17,12 +17,12 @@ export class LeafSums {
     profileCount: 0,
     sampleCount: 0,
     total: 0,
-    quantum: 0,
+    samplingInterval: 0,
     datasets: {} as Usage["datasets"],
   };
   readonly #accumulators: readonly Accumulator[];
   readonly #plan: ReadPlan;
-  readonly #repeats: RepeatFilter;
+  readonly #duplicates: DuplicateFilter;
   readonly #holdsByService = new Map<string, Holds>();
 
   constructor(accumulators: readonly Accumulator[], sources: readonly DatasetSource[], plan: ReadPlan) {
@@ -32,7 +32,7 @@ export class LeafSums {
     const metas = sources.map(({ meta, isRollup }) =>
       isRollup ? { ...meta, minTimeMs: Infinity, maxTimeMs: -Infinity } : meta,
     );
-    this.#repeats = new RepeatFilter(plan.needs.rows ? metas : []);
+    this.#duplicates = new DuplicateFilter(plan.needs.rows ? metas : []);
   }
 
   /**
@@ -48,11 +48,11 @@ export class LeafSums {
     signal: AbortSignal,
   ): Promise<void> {
     const { needs, results, stacks, postponed } = this.#plan;
-    const { index, rows, selected: withRepeats } = read.selection;
+    const { index, rows, selected: withDuplicates } = read.selection;
     const selected =
       rows && needs.rows && !source.isRollup && !postponed.has(source.meta)
-        ? this.#repeats.newRows(position, index, rows, withRepeats)
-        : withRepeats;
+        ? this.#duplicates.newRows(position, index, rows, withDuplicates)
+        : withDuplicates;
     if (read.unstated) {
       const inferredMs = this.#holdsOf(source.meta).add(typedRows({ index, rows: rows! }), read.unstated);
       postponed.set(source.meta, { selected, inferredMs });
@@ -71,7 +71,7 @@ export class LeafSums {
       this.usage.sampleCount += this.#accumulators[0]!.reducer!.add(selection, cached);
       return;
     }
-    const isReadAhead = read.pages && selected.length === withRepeats.length;
+    const isReadAhead = read.pages && selected.length === withDuplicates.length;
     const pages = isReadAhead ? read.pages : await readPages(source, selection, stacks, signal);
     const [result] = await this.#addPages(selection, pages, signal);
     // If the frames could not be named, the result must not be cached as if they had been.
@@ -85,22 +85,22 @@ export class LeafSums {
 
   #count(
     { blockPosition, isRollup, draw }: DatasetSource,
-    { rows, selected, copies, weights }: Selection,
+    { rows, selected, subsamples, weights }: Selection,
     { minutes }: SelectedRows,
   ): void {
     const { usage } = this;
     const whole = this.#plan.request.blocks[blockPosition]!.level === 0 ? "segments" : "blocks";
-    const kind = isRollup ? "rollups" : (draw?.copy ?? minutes) ? "copies" : whole;
+    const kind = isRollup ? "rollups" : (draw?.subsample ?? minutes) ? "subsamples" : whole;
     usage.datasets[kind] = (usage.datasets[kind] ?? 0) + 1;
     usage.profileCount += selected.length;
-    const isSurvey = !readsSamples(this.#plan.needs);
-    if (isSurvey && !copies) return;
+    const isDryRun = !readsSamples(this.#plan.needs);
+    if (isDryRun && !subsamples) return;
     for (let i = 0; i < selected.length; i++) {
       const row = selected[i]!;
-      // A survey's total is compared with the quanta of the stored values.
-      const weight = isSurvey ? 1 : (weights?.[row] ?? 1);
+      // A dry run's total is compared with the sampling intervals of the stored values.
+      const weight = isDryRun ? 1 : (weights?.[row] ?? 1);
       usage.total += weight * (rows!.total.low[row]! + WORD * (rows!.total.high?.[row] ?? 0));
-      usage.quantum = Math.max(usage.quantum, weight * (draw?.quantum ?? 0));
+      usage.samplingInterval = Math.max(usage.samplingInterval, weight * (draw?.samplingInterval ?? 0));
     }
   }
 
@@ -117,7 +117,7 @@ export class LeafSums {
         }
       }
     } finally {
-      // The leaf may go on after damage, and the next dataset must not inherit any sums.
+      // The leaf may go on after corruption, and the next dataset must not inherit any sums.
       for (const accumulator of last ? this.#accumulators : []) {
         accumulator.endDataset?.();
         if (!accumulator.reducer) continue;

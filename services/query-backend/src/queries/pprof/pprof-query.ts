@@ -16,7 +16,7 @@ interface StackSums extends TakenSums {
 
 /**
  * Sums the selected samples by stack trace. Small datasets add up in the shared table. Each large
- * one is shortened and added to the result, which therefore grows only with the answer.
+ * one is shortened and added to the result, which therefore grows only with the final response.
  */
 export function pprofAccumulator(query: PprofQuery, { tables, symbols: shared }: LeafTables): Accumulator {
   const filter = new SampleFilter(query.selector, tables);

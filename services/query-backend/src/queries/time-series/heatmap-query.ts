@@ -28,7 +28,7 @@ interface Cell {
 }
 
 /**
- * Answers one of the two rounds of a heatmap query. In the first round, the query has no row bounds
+ * Handles one of the two rounds of a heatmap query. In the first round, the query has no row bounds
  * yet, and we report the range of the values. In the second round, we count the observations in
  * each cell.
  */

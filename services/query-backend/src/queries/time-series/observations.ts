@@ -11,12 +11,12 @@ import type { Labels, SeriesIndex } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
 import type { Intervals, RowColumns, SampleColumns } from "@hearth/profile";
 import { type Exemplar, ExemplarSchema } from "@hearth/proto/hearth/query/v1";
-import { allowance } from "@hearth/runtime";
+import { scaledLimit } from "@hearth/runtime";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { SamplePredicate } from "../../leaf/select/select-samples.ts";
 
 /** The maximum number of observations per leaf. An observation takes about 70 bytes. */
-const MAX_OBSERVATIONS = allowance(2 ** 21);
+const MAX_OBSERVATIONS = scaledLimit(2 ** 21);
 
 /** A key holds a profile ID or trace ID, a span ID, a group number and a service number. */
 const KEY_WORDS = 8;

@@ -53,8 +53,8 @@ export class RowReducer implements Reducer<RowSums[]> {
   }
 
   add(selection: Selection, pages: RowSums[]): number {
-    const { index, rows: stored, resolutionMs, intervals, copies } = selection;
-    if (copies) this.shown.add(selection, pages);
+    const { index, rows: stored, resolutionMs, intervals, subsamples } = selection;
+    if (subsamples) this.shown.add(selection, pages);
     const low = new Float64Array(stored!.count);
     const dataset = {
       index,

@@ -26,7 +26,7 @@ interface Group {
 
 /**
  * Measures how much an estimate has found for each series of a chart. Its points cannot tell that:
- * they may be weighted by time, and a series without picks has none.
+ * they may be weighted by time, and a series without retained samples has none.
  */
 export class ShownSeries {
   readonly #query: TimeSeriesQuery;

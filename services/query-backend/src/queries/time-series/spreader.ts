@@ -7,14 +7,14 @@ import { grown } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { ProfileCounter, profilesInRow, type RowColumns } from "@hearth/profile";
 import type { TimeSeriesQuery, Weighting } from "@hearth/proto/hearth/query/v1";
-import { allowance } from "@hearth/runtime";
+import { scaledLimit } from "@hearth/runtime";
 import { CountedTime } from "../../leaf/select/weights.ts";
 import { type ObservedDataset, rowValue } from "./observations.ts";
 import type { Points } from "./points.ts";
 import { Presence } from "./presence.ts";
 
 /** With a tiny step, a few profiles could make any number of points. Each takes about 50 bytes. */
-const MAX_POINTS = allowance(2 ** 23);
+const MAX_POINTS = scaledLimit(2 ** 23);
 
 /** Divides rows among the points of their interval. A gauge is multiplied by its hold. */
 export class Spreader {

@@ -14,7 +14,7 @@ import {
   START,
 } from "../../../test/support/histories.ts";
 import {
-  damaged,
+  corrupt,
   logSegment,
   mergedOnce,
   PPROF,
@@ -35,7 +35,7 @@ const rowOf = (service: string, id: number): RowSketch => ({
 });
 
 describe("logs", () => {
-  it("give the same answers as merged datasets, before and after a merge", async () => {
+  it("give the same results as merged datasets, before and after a merge", async () => {
     const anyScenario = fc.record({
       matchers: anyMatchers,
       range: anyRange,
@@ -44,7 +44,7 @@ describe("logs", () => {
     });
     await fc.assert(
       fc.asyncProperty(anyHistory, anyScenario, async (history, { range, deletions, ...scenario }) => {
-        // Most rows are listed for the same segment twice, as if their push had been repeated.
+        // Most rows are listed for the same segment twice, as if their push had been retried.
         const pushes = history.flatMap(({ row, segments }) => segments.map((number) => ({ row, number })));
         const segments = [...Map.groupBy(pushes, ({ number }) => number).values()];
         const build = (make: typeof segment): StoredBlock[] =>
@@ -54,16 +54,16 @@ describe("logs", () => {
               own[0]!.number,
             ),
           );
-        const answer = async (blocks: readonly StoredBlock[]): Promise<unknown> => {
+        const resultOf = async (blocks: readonly StoredBlock[]): Promise<unknown> => {
           const compiled = new Map(blocks.map((_, position) => [position, deletions.map(compileDeletion)]));
           const { reports, usage } = await runQueries(blocks, { ...scenario, ...range, deletions: compiled });
           return [reports.map(contentOf), usage.profileCount];
         };
         const logs = build(logSegment);
         fc.pre(logs.every(({ meta }) => meta.datasets.every(isLog)));
-        expect(await answer(logs)).toEqual(await answer(build(segment)));
+        expect(await resultOf(logs)).toEqual(await resultOf(build(segment)));
         const merged = [await mergedOnce(logs), await mergedOnce(build(segment))] as const;
-        expect(await answer(merged[0])).toEqual(await answer(merged[1]));
+        expect(await resultOf(merged[0])).toEqual(await resultOf(merged[1]));
       }),
       { numRuns: costlyRuns(25) },
     );
@@ -85,8 +85,8 @@ describe("logs", () => {
         number,
       ),
     );
-    const answer = await runQueries(blocks, request);
-    expect({ requestCount: answer.requestCount, read: [...answer.read].sort() }).toEqual({
+    const result = await runQueries(blocks, request);
+    expect({ requestCount: result.requestCount, read: [...result.read].sort() }).toEqual({
       requestCount: 3,
       read,
     });
@@ -108,8 +108,8 @@ describe("logs", () => {
     expect(roundTrips).toBeLessThan(10);
   });
 
-  it.each(["rows", "batches"] as const)("are refused if the section %s is damaged", async (kind) => {
-    const block = damaged(logSegment([rowOf("shop", 1)], 1), [kind]);
+  it.each(["rows", "batches"] as const)("are rejected if the section %s is corrupt", async (kind) => {
+    const block = corrupt(logSegment([rowOf("shop", 1)], 1), [kind]);
     await expect(runQueries([block], {})).rejects.toThrow(DataLossError);
   });
 });

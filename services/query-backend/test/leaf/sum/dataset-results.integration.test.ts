@@ -48,7 +48,7 @@ class CacheWithoutSamples extends SectionCache {
 const newCaches = () => ({ cache: new CacheWithoutSamples(2 ** 24), tables: new SharedTables() });
 
 describe("cached results", () => {
-  it("do not change answers, whatever was repeated, deleted or queried before", async () => {
+  it("do not change results, whatever was duplicated, deleted or queried before", async () => {
     const anyStep = fc.record({
       query: fc.nat(1),
       matchers: fc.oneof({ weight: 3, arbitrary: fc.constant([]) }, anyMatchers),
@@ -64,7 +64,7 @@ describe("cached results", () => {
       anyTwoQueries,
       fc.array(anyStep, { minLength: 6 }),
       async (history, queries, steps) => {
-        // Every block has most of the history, so that it is large and has repeats.
+        // Every block has most of the history, so that it is large and has duplicates.
         const all = [segment, logSegment, segment].map((build, number) =>
           build(
             history.filter((_, i) => i % (3 + 4 * number) > 0).map(({ row }) => row),

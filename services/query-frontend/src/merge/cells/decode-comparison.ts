@@ -14,8 +14,8 @@ interface CellsAndUsage {
   readonly builds: UsageReports;
   /** If the cells are only a sample, the total of all selected samples. */
   readonly sampledTotal: number | undefined;
-  /** If the cells are an estimate, its quantum. */
-  readonly quantum?: number;
+  /** If the cells are an estimate, its sampling interval. */
+  readonly samplingInterval?: number;
 }
 
 export interface ComparisonInputs {
@@ -33,7 +33,7 @@ export interface ComparisonInputs {
 /** Turns the result of `fetchComparison` into the input of `compareProfiles`. */
 export function decodeComparison(inputs: ComparisonInputs): ComparedProfiles {
   const { tree, sides, weighted } = decodeCellsOfSides([inputs.a.cells, inputs.b.cells]);
-  const [a, b] = [inputs.a, inputs.b].map(({ usage, sampledTotal, quantum }, i) => {
+  const [a, b] = [inputs.a, inputs.b].map(({ usage, sampledTotal, samplingInterval }, i) => {
     const whole = mergeUsage(decodeUsage(usage).groups, usage.grid);
     const cells = sampledTotal === undefined ? sides[i]! : scaledTo(sampledTotal, sides[i]!);
     const coverage = coverageOf(whole, usage.grid);
@@ -45,7 +45,7 @@ export function decodeComparison(inputs: ComparisonInputs): ComparedProfiles {
         total: whole.total,
         level: rangeLevelOf(whole, { ...usage, divisorMs }, isGauge(inputs.profileTypeId)),
       },
-      cells: quantum ? cells.map((cell) => ({ ...cell, quantum })) : cells,
+      cells: samplingInterval ? cells.map((cell) => ({ ...cell, samplingInterval })) : cells,
       bucketsMs: bucketsOf(whole, usage.grid, inputs.stepMs),
     };
   });

@@ -41,7 +41,7 @@ export interface ReviewTask {
 }
 
 export interface Review {
-  readonly answer: Uint8Array<ArrayBuffer>;
+  readonly response: Uint8Array<ArrayBuffer>;
   /** The most urgent of the checks that are due, and the number of all of them. */
   readonly due: readonly DueCheck[];
   readonly dueCount: number;

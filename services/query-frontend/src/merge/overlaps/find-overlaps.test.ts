@@ -211,7 +211,7 @@ describe("findOverlaps", () => {
       [{ labels: { hostname: "y" } }],
       [0, 60],
     ],
-    ["a sum that is mostly repeated", [inPod("a")], [sdk({ share: 0.6 })], [60]],
+    ["a sum that is mostly duplicated", [inPod("a")], [sdk({ share: 0.6 })], [60]],
     ["no sum that is mostly unique", [inPod("a")], [sdk({ share: 0.4 })], [0]],
     ["the sum of a brief pod", [inPod("a", "app", { share: 0.2 })], [sdk({ share: 0.1 })], [60]],
   ])("hides %s", (_, ebpf, preferred, want) => {

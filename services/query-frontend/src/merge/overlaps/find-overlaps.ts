@@ -2,14 +2,14 @@ import { joinRuns, limitGaps, recordedMs, type Recording, type Run } from "@hear
 
 import { matchRecorders, type Recorder, recordersOf, WHERE_LABELS } from "./match-recorders.ts";
 
-/** eBPF profiles of one service that repeat those of another source. */
+/** eBPF profiles of one service that duplicate those of another source. */
 export interface Overlap {
   readonly serviceName: string;
   /** The service under which the other source stores the same program. */
   readonly preferredService: string;
   /** Whether the overlaps of this service leave next to nothing of its eBPF profiles. */
   readonly isWhole: boolean;
-  /** The labels that select the repeated series. An empty value stands for a missing label. */
+  /** The labels that select the duplicate series. An empty value stands for a missing label. */
   readonly labels: Readonly<Record<string, string>>;
   /** A series that has one of these labels is not selected. */
   readonly except: readonly { readonly name: string; readonly value: string }[];
@@ -27,7 +27,7 @@ const MAX_GAPS = 2000;
 const WHOLE_SHARE = 0.8;
 
 /**
- * Finds the eBPF profiles that another source repeats.
+ * Finds the eBPF profiles that another source duplicates.
  *
  * @param recordings - CPU time, grouped by `OVERLAP_GROUPS`. Groups may repeat.
  */
@@ -58,7 +58,9 @@ export function findOverlaps(recordings: Record<"ebpf" | "preferred", readonly R
   );
 }
 
-/** Adds the times at which `sources` repeat an eBPF recorder, and their share of all its time. */
+/**
+ * Adds the times at which `sources` duplicate an eBPF recorder, and their share of all its time.
+ */
 function coverOf(recorder: Recorder, sources: readonly Recorder[]) {
   const { runs } = recorder;
   const [firstMs, lastMs] = [runs[0]!.startMs, runs.at(-1)!.endMs];

@@ -52,7 +52,7 @@ const MAX_POD_GAPS = 200_000;
 const DOUBTS = { otherRuntime: 8, otherName: 2, taken: 1.25 };
 
 /**
- * Finds the sources that repeat each eBPF recorder. A source that names its pod is looked for in
+ * Finds the sources that duplicate each eBPF recorder. A source that names its pod is looked for in
  * that pod. One that doesn't is looked for in all pods of the service with its name.
  */
 export function matchRecorders(
@@ -66,7 +66,7 @@ export function matchRecorders(
     if (candidates.length === 0) return;
     const all = joinRecordings(parts);
     const source = { ...all, runs: limitGaps([all.runs], Math.floor(MAX_POD_GAPS / candidates.length))[0]! };
-    for (const each of repeatedBy(source, fitting(source, candidates), matches))
+    for (const each of duplicatedBy(source, fitting(source, candidates), matches))
       matches.set(each, [...(matches.get(each) ?? []), source]);
   };
   // Unless it is set otherwise, a container's host name is the name of its pod.
@@ -121,7 +121,7 @@ function fitting(source: Recorder, candidates: readonly Recorder[]): Recorder[] 
 }
 
 /** Takes the most likely program, and further ones if they help explain the source's CPU time. */
-function repeatedBy(
+function duplicatedBy(
   source: Recorder,
   candidates: readonly Recorder[],
   taken: ReadonlyMap<Recorder, unknown>,

@@ -5,7 +5,7 @@ import { ProfileSchema, type Profile } from "@hearth/proto/google/v1";
 import { ResponseLimit } from "@hearth/runtime";
 import { stringAt } from "@hearth/symbols";
 
-import { encodedColumns, profileColumns } from "../../../test/answers.ts";
+import { encodedColumns, profileColumns } from "../../../test/responses.ts";
 import { mergePprof, type PprofOptions } from "./merge-pprof.ts";
 
 const header = {
@@ -109,7 +109,7 @@ describe("mergePprof for Go's compiler", () => {
     return encodeProfileColumns(columns);
   }
 
-  it.each(["none", "main"])("refuses, or else warns, if the function with a start line is %s", (name) => {
+  it.each(["none", "main"])("fails, or else warns, if the function with a start line is %s", (name) => {
     expect(() => merge([withStartLine(name)])).toThrow("no start lines");
     expect(merge([withStartLine(name)], { needsStartLines: false }).warning).toContain("no start lines");
   });

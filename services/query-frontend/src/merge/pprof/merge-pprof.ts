@@ -1,5 +1,5 @@
 import { FailedPreconditionError, InvalidArgumentError } from "@hearth/errors";
-import type { EncodedAnswer } from "@hearth/formats/output/message";
+import type { EncodedResponse } from "@hearth/formats/output/message";
 import { encodePprof, encodePprofJson } from "@hearth/formats/pprof";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
@@ -24,7 +24,7 @@ export interface PprofOptions {
   readonly maxNodes: number;
   /** Whether to ignore the line in each stack's last function, for profile-guided optimization. */
   readonly aggregateCallees: boolean;
-  /** Whether to refuse a profile for optimization that Go would reject, instead of warning. */
+  /** Whether to reject a profile for optimization that Go cannot use, instead of warning. */
   readonly needsStartLines?: boolean;
 }
 
@@ -44,14 +44,14 @@ const EMPTY: Readonly<Record<Encoding, string>> = { binary: "", json: "{}" };
 export function mergePprof(
   { columns, options, format }: PprofInput & { readonly format: Encoding },
   limit: ResponseLimit,
-): EncodedAnswer {
+): EncodedResponse {
   const { header, maxNodes, aggregateCallees } = options;
   if (columns.length === 0) return { bytes: new TextEncoder().encode(EMPTY[format]), isCut: false };
   const whole = sumProfiles(columns);
   const { isCut } = whole;
   const isRejected = aggregateCallees && !hasStartLines(whole);
   if (isRejected && options.needsStartLines) throw new FailedPreconditionError(NO_START_LINES);
-  const encode = (sum: ProfileSum): EncodedAnswer["bytes"] =>
+  const encode = (sum: ProfileSum): EncodedResponse["bytes"] =>
     (format === "json" ? encodePprofJson : encodePprof)({
       ...truncateStacks(sum, maxNodes),
       sampleType: { type: header.sampleType, unit: header.sampleUnit },

@@ -2,7 +2,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { type FoundProfile, ProfilesReportSchema } from "@hearth/proto/hearth/query/v1";
 
 import { PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
-import { uuid } from "../time-series/series-answer.ts";
+import { uuid } from "../time-series/series-response.ts";
 
 interface ListedProfile extends Pick<FoundProfile, "timeMs" | "value" | "summedCount"> {
   readonly profileId: string;

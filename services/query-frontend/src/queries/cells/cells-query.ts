@@ -96,8 +96,8 @@ export async function fetchCells(
   buckets: TimeBuckets,
   call: MergeCall,
 ): Promise<EncodedCells[]> {
-  const roomSums = Math.ceil(frontend.settings.maxPartialResultsBytes / PARTIAL_BYTES_PER_SUM);
-  const maxSums = Math.min(MAX_SUMS, Math.max(MIN_SUMS, roomSums));
+  const capacitySums = Math.ceil(frontend.settings.maxPartialResultsBytes / PARTIAL_BYTES_PER_SUM);
+  const maxSums = Math.min(MAX_SUMS, Math.max(MIN_SUMS, capacitySums));
   for (let layout: CellLayout = { ...buckets, optionalGroupBy: ENDPOINT_LABELS, bySlot: true }; ;) {
     const sides = await Promise.all(
       selections.map((selection) => fetchReports(frontend, { ...selection, layout, maxSums }, call)),

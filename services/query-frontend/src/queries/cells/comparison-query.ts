@@ -22,10 +22,10 @@ import type { ComparisonInputs } from "../../merge/cells/decode-comparison.ts";
 import { joinEstimates } from "../../execute/query-attempt.ts";
 import { sampleTolerance } from "../../plan/query-scope.ts";
 
-/** If only one side exceeds the budget, the other side keeps at least this many picks. */
-const SMALL_SIDE_PICKS = 85_000;
-/** With this many picks, a function with 5% is within 8% of its value on each side. */
-const MIN_PICKS = 12_000;
+/** If only one side exceeds the budget, the other side retains at least this many samples. */
+const SMALL_SIDE_SAMPLES = 85_000;
+/** With this many retained samples, a function with 5% is within 8% of its value on each side. */
+const MIN_RETAINED_SAMPLES = 12_000;
 
 export interface ComparisonQuery {
   readonly profileTypeId: string;
@@ -92,8 +92,8 @@ export async function fetchComparison(
 }
 
 /**
- * If a side exceeds the budget, both are read from copies. These are small enough for the cells to
- * give the lists and graphs too. Returns undefined if both sides can be exact.
+ * If a side exceeds the budget, both are read from subsamples. These are small enough for the cells
+ * to give the lists and graphs too. Returns undefined if both sides can be exact.
  */
 function fetchEstimates(
   frontend: QueryFrontend,
@@ -109,7 +109,7 @@ function fetchEstimates(
         tolerance: sampleTolerance(side.selector, {
           hours: buckets.stepMs % HOUR_MS === 0,
           share: 1 / 8,
-          minPickCount: MIN_PICKS,
+          minRetainedCount: MIN_RETAINED_SAMPLES,
         }),
       }
     );
@@ -118,18 +118,18 @@ function fetchEstimates(
     if (!plans.some(({ isEstimate }) => isEstimate)) return undefined;
     const usages = await Promise.all(sides.map((side) => fetchCellUsage(frontend, side, call)));
     const planned = plans.map((plan, i): CellSelection => {
-      const maxQuantum = sampleOf(usages[i]!, buckets).total / SMALL_SIDE_PICKS;
+      const maxSamplingInterval = sampleOf(usages[i]!, buckets).total / SMALL_SIDE_SAMPLES;
       return {
         ...sides[i]!,
         sample: undefined,
-        plan: { ...plan, read: (query) => plan.read(query, maxQuantum) },
+        plan: { ...plan, read: (query) => plan.read(query, maxSamplingInterval) },
       };
     });
     const cells = await fetchCells(frontend, planned, buckets, call);
     return plans.map(({ estimates }, i) => ({
       cells: cells[i]!,
       usage: usages[i]!,
-      quantum: joinEstimates(estimates).quantum,
+      samplingInterval: joinEstimates(estimates).samplingInterval,
     }));
   });
 }

@@ -27,7 +27,7 @@ const DEFAULT_TOP_FUNCTIONS = 7;
 const MAX_TOP_FUNCTIONS = 100;
 
 /** Choosing the largest functions takes far fewer samples than measuring them. */
-const FOR_RANKING = { share: 0, pickCount: 10_000 };
+const FOR_RANKING = { share: 0, retainedCount: 10_000 };
 
 interface Selection extends FilteredSelection {
   readonly range: QueryRange | undefined;
@@ -133,11 +133,11 @@ async function fetchFunctionSums(
     sections: SAMPLE_SECTIONS,
     tolerance: sampleTolerance(selector, { hours: grid.stepMs % HOUR_MS === 0, steps }),
   };
-  // An earlier read has only chosen the functions, so its error does not apply to the answer.
+  // An earlier read has only chosen the functions, so its error does not apply to the result.
   call.reading?.takeEstimate();
   return frontend.executor.withPlans([scope], call, async ([plan]) => {
     const all = await plan!.read({ case: "timeSeries", value: query });
     const reports = all.flatMap(({ report }) => (report.case === "timeSeries" ? [report.value] : []));
-    return { reports, estimates: plan!.estimates.filter(({ quantum }) => quantum > 0) };
+    return { reports, estimates: plan!.estimates.filter(({ samplingInterval }) => samplingInterval > 0) };
   });
 }

@@ -1,6 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type LabelNamesRequest, LabelNamesResponseSchema } from "@hearth/proto/types/v1";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 
 import { fetchLabelNames } from "./label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
@@ -26,7 +26,7 @@ export async function labelNames(
   const matchers = labelMatchers(request.matchers, "parsing label selector: failed to parse label selector");
   const names = await fetchLabelNames(frontend, { range, matchers }, call);
   const onlyClassicNames = !call.acceptsUtf8LabelNames;
-  return writtenAnswer(LabelNamesResponseSchema, call, (format) =>
+  return writtenResponse(LabelNamesResponseSchema, call, (format) =>
     frontend.merger.run("strings", { strings: names, onlyClassicNames, format }, call),
   );
 }

@@ -22,8 +22,8 @@ export async function listLabelValues(
     throw new InvalidArgumentError("the label parameter is required, for example ?label=service_name");
   const times = parameters.times(frontend.clock.nowMs());
   if (name === "__name__") {
-    const answer = await profileTypes(frontend, create(ProfileTypesRequestSchema, times), call);
-    return orNull(answer.profileTypes?.map(({ ID = "" }) => ID));
+    const response = await profileTypes(frontend, create(ProfileTypesRequestSchema, times), call);
+    return orNull(response.profileTypes?.map(({ ID = "" }) => ID));
   }
   return orNull(
     (await labelValues(frontend, create(LabelValuesRequestSchema, { name, ...times }), call)).names,

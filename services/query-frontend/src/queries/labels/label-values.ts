@@ -1,7 +1,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
 import { type LabelValuesRequest, LabelValuesResponseSchema } from "@hearth/proto/types/v1";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 
 import { fetchLabelValues } from "./label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
@@ -28,7 +28,7 @@ export async function labelValues(
     throw new InvalidArgumentError('name is required: the name of a label, such as "service_name"');
   const matchers = labelMatchers(request.matchers, "parsing label selector: failed to parse label selector");
   const values = await fetchLabelValues(frontend, { range, matchers, name: request.name }, call);
-  return writtenAnswer(LabelValuesResponseSchema, call, (format) =>
+  return writtenResponse(LabelValuesResponseSchema, call, (format) =>
     frontend.merger.run("strings", { strings: values, onlyClassicNames: false, format }, call),
   );
 }

@@ -26,8 +26,8 @@ export async function profileTypes(
   const range = queriedRange(times, frontend.limitsFor(call.tenants), nowMs, call.warnings);
   if (!range) return {};
   const labelNames = [PROFILE_TYPE_LABEL];
-  const answer = await listDatasetLabels(frontend, { range, labelNames }, "binary", call);
-  const { labelsSet } = fromBinary(SeriesResponseSchema, answer);
+  const response = await listDatasetLabels(frontend, { range, labelNames }, "binary", call);
+  const { labelsSet } = fromBinary(SeriesResponseSchema, response);
   const ids = new Set(labelsSet.flatMap(({ labels }) => labels.map(({ value }) => value)));
   return {
     profileTypes: [...ids].sort(compareBytes).flatMap((id) => {

@@ -1,7 +1,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { compareBytes, isClassicLabelName } from "@hearth/labels";
 import { type SeriesRequest, SeriesResponseSchema } from "@hearth/proto/querier/v1";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
 import { fetchSeries, listDatasetLabels } from "./label-queries.ts";
@@ -16,7 +16,7 @@ import { queriedRange, type QueryRange } from "../../request/time-range.ts";
 
 /**
  * Returns the distinct label sets of the matching series. Every client starts by listing the
- * services and their profile types, so we answer that particular request from metadata alone. All
+ * services and their profile types, so we serve that particular request from metadata alone. All
  * other requests have to read the series from the blocks.
  */
 export async function series(
@@ -37,7 +37,7 @@ export async function series(
   if (matchers.length === 0 && (names === SERVICE_LIST || names === SERVICE_LIST_WITH_TYPE_LABELS)) {
     const withTypeLabels = names === SERVICE_LIST_WITH_TYPE_LABELS;
     const list = { range, labelNames: [PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL], withTypeLabels };
-    return writtenAnswer(SeriesResponseSchema, call, (format) =>
+    return writtenResponse(SeriesResponseSchema, call, (format) =>
       listDatasetLabels(frontend, list, format, call),
     );
   }
@@ -50,7 +50,7 @@ interface SeriesLabels {
 }
 
 /**
- * A request can be answered from metadata alone if it asks for one of these two lists of label
+ * A request can be served from metadata alone if it asks for one of these two lists of label
  * names. Each list is sorted and joined, so that checking a request takes only a string comparison.
  */
 const SERVICE_LIST = [PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL].join();
@@ -81,5 +81,5 @@ async function fromSeries(
   };
   const merge = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.run("labelSets", { reports, options, format }, call);
-  return writtenAnswer(SeriesResponseSchema, call, merge);
+  return writtenResponse(SeriesResponseSchema, call, merge);
 }

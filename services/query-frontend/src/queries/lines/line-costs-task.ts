@@ -11,8 +11,8 @@ import { fetchUsage, oneStep } from "../usage/usage-query.ts";
 import { sampleTolerance } from "../../plan/query-scope.ts";
 import { fetchWeighted } from "../usage/weighting.ts";
 
-/** A function has few lines. With these picks, one with a tenth of its cost is within 7%. */
-const TOLERANCE = { pickCount: 8_500 };
+/** A function has few lines. With this many samples, one with a tenth of its cost is within 7%. */
+const TOLERANCE = { retainedCount: 8_500 };
 
 /** Fetches the inputs of `GetLineCosts`. The usage tells which version is the newest. */
 export async function fetchLineCostsTask(

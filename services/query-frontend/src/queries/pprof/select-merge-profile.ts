@@ -2,7 +2,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { allowedProfileMaxNodes } from "@hearth/limits";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import type { SelectMergeProfileRequest } from "@hearth/proto/querier/v1";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 
 import { fetchPprof } from "./pprof-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
@@ -29,5 +29,5 @@ export async function selectMergeProfile(
     selector: sampleSelector(request),
     goPgo: request.stackTraceSelector?.goPgo,
   };
-  return writtenAnswer(ProfileSchema, call, (format) => fetchPprof(frontend, query, format, call));
+  return writtenResponse(ProfileSchema, call, (format) => fetchPprof(frontend, query, format, call));
 }

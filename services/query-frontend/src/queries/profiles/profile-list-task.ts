@@ -23,12 +23,12 @@ export async function fetchProfileListTask(
   const { matchers, selector } = listedSelection(request);
   const range = halfOpenRange(frontend, request, call);
   if (!range) return { type: "profile-list", reports: [], maxProfiles };
-  const answers = await frontend.executor.run(
+  const results = await frontend.executor.run(
     { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: sectionsFor(selector) },
     { case: "profiles", value: { selector, maxProfiles } },
     call,
   );
-  const reports = answers.flatMap(({ report }) => (report.case === "profiles" ? [report.value] : []));
+  const reports = results.flatMap(({ report }) => (report.case === "profiles" ? [report.value] : []));
   return { type: "profile-list", reports, maxProfiles };
 }
 

@@ -30,7 +30,7 @@ export type TreeQuestion = Pick<
 const NODE_BYTES = 64;
 /** Adding up more nodes than this takes longer than another round. */
 const MAX_ROUND_NODES = 2 ** 21;
-/** However small the answer is, a report may need this many nodes for its names and bounds. */
+/** However small the result is, a report may need this many nodes for its names and bounds. */
 const MIN_LEAF_NODES = 2 ** 16;
 /** A query may always be divided among this many backends or threads. */
 const MIN_LEAVES = 3;

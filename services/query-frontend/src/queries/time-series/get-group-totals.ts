@@ -1,11 +1,11 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { isGauge } from "@hearth/analysis/usage";
 import { type GetGroupTotalsRequest, GetGroupTotalsResponseSchema } from "@hearth/proto/hearth/v1";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 
 import { selectsIds } from "../../plan/query-scope.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";
-import { UNREGISTERED_WARNING } from "../../answer-warnings.ts";
+import { UNREGISTERED_WARNING } from "../../query-warnings.ts";
 import { SAMPLE_SECTIONS, TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
 import { weightingOf } from "../usage/weighting.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
@@ -60,7 +60,7 @@ export async function getGroupTotals(
     maxGroups: request.maxGroups,
     isProvisional: call.warnings.has(UNREGISTERED_WARNING),
   };
-  return writtenAnswer(GetGroupTotalsResponseSchema, call, (format) =>
+  return writtenResponse(GetGroupTotalsResponseSchema, call, (format) =>
     frontend.merger.run("groupTotals", { ...parts, format }, call),
   );
 }

@@ -7,10 +7,10 @@ import {
   SelectHeatmapResponseSchema,
 } from "@hearth/proto/querier/v1";
 import { ExemplarType } from "@hearth/proto/types/v1";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 
 import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
-import { rowBounds } from "../../merge/time-series/heatmap-answer.ts";
+import { rowBounds } from "../../merge/time-series/heatmap-response.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount, queriedStepMs } from "../../request/query-step.ts";
@@ -63,7 +63,7 @@ export async function selectHeatmap(
     lowerBounds,
     limit: Number(request.limit ?? 0n),
   };
-  return writtenAnswer(SelectHeatmapResponseSchema, call, (format) =>
+  return writtenResponse(SelectHeatmapResponseSchema, call, (format) =>
     frontend.merger.run("heatmap", { reports: cells, options, format }, call),
   );
 }

@@ -4,7 +4,7 @@ import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { isGauge } from "@hearth/labels/known-types";
 import { type SelectSeriesRequest, SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
 import { fetchTimeSeries, type TimeSeriesQuery } from "./time-series-query.ts";
@@ -52,7 +52,7 @@ export async function selectSeries(
   );
   const merge = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.run("timeSeries", { ...series, format }, call);
-  return writtenAnswer(SelectSeriesResponseSchema, call, merge);
+  return writtenResponse(SelectSeriesResponseSchema, call, merge);
 }
 
 /** Chooses how to combine profiles if the client names no aggregation, as Grafana does. */

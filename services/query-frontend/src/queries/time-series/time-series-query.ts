@@ -5,7 +5,7 @@ import type { StackFrameFilter } from "@hearth/proto/types/v1";
 import { HOUR_MS, MINUTE_MS } from "@hearth/block";
 
 import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
-import type { TimeSeriesInput } from "../../merge/time-series/series-answer.ts";
+import type { TimeSeriesInput } from "../../merge/time-series/series-response.ts";
 import type { Aggregation } from "../../merge/time-series/time-series.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
@@ -135,7 +135,8 @@ function toleranceOf(query: TimeSeriesQuery): Tolerance | undefined {
   // A step ends at a full hour in Grafana, and a millisecond before it in our own charts.
   const hours = stepMs % HOUR_MS === 0 && (range.startMs + 1) % HOUR_MS <= 1;
   const steps = { startMs: range.startMs + 1 - stepMs, endMs: range.endMs + 1, stepMs };
-  // A mean counts only the profiles that have a selected sample, and a copy cannot tell which do.
+  // A mean counts only the profiles that have a selected sample, and a subsample cannot tell which
+  // do.
   const isMean = aggregation === "average" || aggregation === "perInstance";
   if (callSite.length > 0 || frameFilter)
     return isMean ? undefined : sampleTolerance(undefined, { hours, steps, maxSeries: query.limit });

@@ -6,14 +6,14 @@ import {
   FlameGraphDiffSchema,
   SelectMergeStacktracesRequestSchema,
 } from "@hearth/proto/querier/v1";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
 import { fetchDiffTrees } from "./tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { parseProfileType } from "../../request/selectors.ts";
 import { treeQuery } from "./select-merge-stacktraces.ts";
-import { FLAME_GRAPH_WRAPPER } from "./tree-answers.ts";
+import { FLAME_GRAPH_WRAPPER } from "./tree-responses.ts";
 
 /**
  * Runs two tree queries and returns a flame graph that compares them. The node limit applies to the
@@ -37,7 +37,7 @@ export async function diff(
   const trees = await fetchDiffTrees(frontend, { sides, maxNodes }, call);
   const draw = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.run("diff", { ...trees, maxNodes, format }, call);
-  return { flamegraph: await writtenAnswer(FlameGraphDiffSchema, call, draw, FLAME_GRAPH_WRAPPER) };
+  return { flamegraph: await writtenResponse(FlameGraphDiffSchema, call, draw, FLAME_GRAPH_WRAPPER) };
 }
 
 /** Stands for a side whose time range is older than the lookback limit. */

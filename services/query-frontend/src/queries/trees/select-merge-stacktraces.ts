@@ -9,7 +9,7 @@ import {
   type SelectMergeStacktracesRequest,
   type SelectMergeStacktracesResponseSchema,
 } from "@hearth/proto/querier/v1";
-import { writtenAnswer } from "@hearth/rpc";
+import { writtenResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
 import { fetchDot } from "../pprof/dot-query.ts";
@@ -19,7 +19,7 @@ import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { sampleSelector } from "../../request/sample-selector.ts";
 import { profileSelection } from "../../request/selectors.ts";
 import { queriedRange } from "../../request/time-range.ts";
-import { FLAME_GRAPH_WRAPPER, treeAnswer } from "./tree-answers.ts";
+import { FLAME_GRAPH_WRAPPER, treeResponse } from "./tree-responses.ts";
 
 type Response = MessageInitShape<typeof SelectMergeStacktracesResponseSchema>;
 
@@ -34,9 +34,9 @@ export async function selectMergeStacktraces(
 ): Promise<Response> {
   switch (request.format) {
     case ProfileFormat.DOT:
-      return dotAnswer(frontend, request, call);
+      return dotResponse(frontend, request, call);
     case ProfileFormat.PPROF:
-      return profileAnswer(frontend, request, call);
+      return profileResponse(frontend, request, call);
     default:
       return selectStacks(frontend, request, call);
   }
@@ -68,10 +68,10 @@ export async function selectStacks(
   if (request.format === ProfileFormat.TREE) {
     const trees = await fetchTrees(frontend, query, call);
     const tree = await frontend.merger.run("tree", { trees, maxNodes: query.maxNodes }, call);
-    return treeAnswer(tree, call, frontend.clock);
+    return treeResponse(tree, call, frontend.clock);
   }
   const draw = (format: Encoding): Promise<Uint8Array> => fetchFlameGraph(frontend, query, format, call);
-  return { flamegraph: await writtenAnswer(FlameGraphSchema, call, draw, FLAME_GRAPH_WRAPPER) };
+  return { flamegraph: await writtenResponse(FlameGraphSchema, call, draw, FLAME_GRAPH_WRAPPER) };
 }
 
 /**
@@ -94,7 +94,7 @@ export function treeQuery(
   return { range, matchers, maxNodes, selector: sampleSelector(request) };
 }
 
-async function profileAnswer(
+async function profileResponse(
   frontend: QueryFrontend,
   request: SelectMergeStacktracesRequest,
   call: QueryCall,
@@ -110,7 +110,7 @@ async function profileAnswer(
     selector: sampleSelector(request),
     goPgo: request.stackTraceSelector?.goPgo,
   };
-  const profile = await writtenAnswer(
+  const profile = await writtenResponse(
     ProfileSchema,
     call,
     (format) => fetchPprof(frontend, query, format, call),
@@ -119,7 +119,7 @@ async function profileAnswer(
   return { pprof: { profile } };
 }
 
-async function dotAnswer(
+async function dotResponse(
   frontend: QueryFrontend,
   request: SelectMergeStacktracesRequest,
   call: QueryCall,

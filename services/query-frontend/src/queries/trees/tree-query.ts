@@ -3,18 +3,23 @@ import { Encoding as WireEncoding } from "@hearth/proto/hearth/query/v1";
 import type { Encoding } from "@hearth/runtime";
 import type { MinTotals } from "@hearth/tree";
 
-import { OVERFLOW_WARNING } from "../../answer-warnings.ts";
+import { OVERFLOW_WARNING } from "../../query-warnings.ts";
 import { joinEstimates } from "../../execute/query-attempt.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { readTrees, type TreeSelection } from "../rounds/tree-reader.ts";
 
-/** Two equal values with this many picks each differ by over 20% in about 5% of cases. */
-const MIN_FRAME_PICKS = 200;
-/** However few the picks are, a frame that grows from 1% to 2% of all stacks must stay visible. */
+/**
+ * Two equal values with this many retained samples each differ by over 20% in about 5% of cases.
+ */
+const MIN_FRAME_SAMPLES = 200;
+/**
+ * However few the retained samples are, a frame that grows from 1% to 2% of all stacks must stay
+ * visible.
+ */
 const MAX_FOLDED_SHARE = 0.015;
-/** Even on a small budget, a frame with 1% should have enough picks. */
-const DIFF_TOLERANCE = { minPickCount: 100 * MIN_FRAME_PICKS };
+/** Even on a small budget, a frame with 1% should have enough samples. */
+const DIFF_TOLERANCE = { minRetainedCount: 100 * MIN_FRAME_SAMPLES };
 
 export interface TreeQuery extends TreeSelection {
   /** The maximum number of nodes in the final result, or 0 for no limit. */
@@ -76,7 +81,9 @@ export async function fetchDiffTrees(
  * shares of the totals, so the coarser side decides for both which share is too small.
  */
 function minTotalsOf(sides: readonly Estimate[]): MinTotals {
-  const pickShare = Math.max(...sides.map(({ quantum, total }) => total && quantum / total));
-  const share = Math.min(MAX_FOLDED_SHARE, MIN_FRAME_PICKS * pickShare);
+  const sampleShare = Math.max(
+    ...sides.map(({ samplingInterval, total }) => total && samplingInterval / total),
+  );
+  const share = Math.min(MAX_FOLDED_SHARE, MIN_FRAME_SAMPLES * sampleShare);
   return [share * sides[0]!.total, share * sides[1]!.total];
 }

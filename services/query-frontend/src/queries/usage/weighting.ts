@@ -10,7 +10,7 @@ import {
 import { tierOfLevel } from "@hearth/block";
 import { MAX_HOLD_MS } from "@hearth/profile/cadence";
 
-import { AnswerWarnings } from "../../answer-warnings.ts";
+import { QueryWarnings } from "../../query-warnings.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import { decodeUsage } from "../../merge/usage/decode-usage.ts";
 import { TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
@@ -45,7 +45,7 @@ export function weighted<Selection extends UsageQuery>(
   return { ...selection, weighting: { ...weightingOf(range), ...(endsNow(range, nowMs) && { nowMs }) } };
 }
 
-/** Like {@link weighted}, for an answer with totals. For a gauge, it finds `gaugeUnitOf` first. */
+/** Like {@link weighted}, for a result with totals. For a gauge, it finds `gaugeUnitOf` first. */
 export async function fetchWeighted<Selection extends UsageQuery>(
   frontend: QueryFrontend,
   plain: Selection,
@@ -120,7 +120,7 @@ async function fetchFirstProfiles(
 ): Promise<Usage | undefined> {
   const query = { range: { startMs: oldestMs, endMs: oldestMs }, matchers: [], wholeSums: true };
   // These rows may be those of any service, so what happens to them is no news for the caller.
-  const quiet = { ...call, sources: undefined, warnings: new AnswerWarnings() };
+  const quiet = { ...call, sources: undefined, warnings: new QueryWarnings() };
   if (oldestMs < frontend.clock.nowMs() - MAX_HOLD_MS) {
     const { leaves } = await frontend.executor.plan(
       { ...query, tenants: call.tenants, sections: TIME_SERIES_SECTIONS },

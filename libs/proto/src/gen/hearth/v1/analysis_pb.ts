@@ -185,7 +185,7 @@ export type AnalyzeProfileResponse = Message<"hearth.v1.AnalyzeProfileResponse">
   ownCode?: OwnCode | undefined;
 
   /**
-   * Absent if the answer is exact.
+   * Absent if the result is exact.
    *
    * @generated from field: hearth.v1.Estimate estimate = 12;
    */
@@ -468,7 +468,7 @@ export type CompareProfilesRequest = Message<"hearth.v1.CompareProfilesRequest">
   filter?: SampleFilter | undefined;
 
   /**
-   * Asks for a judgment of the code, even if no version label tells the sides apart.
+   * Asks for an evaluation of the code, even if no version label tells the sides apart.
    *
    * @generated from field: bool is_other_code = 6;
    */
@@ -569,7 +569,7 @@ export type CompareProfilesResponse = Message<"hearth.v1.CompareProfilesResponse
   ownCode?: OwnCode | undefined;
 
   /**
-   * Unset if a side is empty. If the code was judged, and is no leak, `change` is
+   * Unset if a side is empty. If the code was evaluated, and is no leak, `change` is
    * `same_work_change`.
    *
    * @generated from field: hearth.v1.Finding finding = 16;
@@ -577,7 +577,7 @@ export type CompareProfilesResponse = Message<"hearth.v1.CompareProfilesResponse
   finding?: Finding | undefined;
 
   /**
-   * Absent if the answer is exact.
+   * Absent if the result is exact.
    *
    * @generated from field: hearth.v1.Estimate estimate = 17;
    */
@@ -823,7 +823,7 @@ export type ExplainPeakResponse = Message<"hearth.v1.ExplainPeakResponse"> & {
   difference?: Difference | undefined;
 
   /**
-   * Absent if the answer is exact.
+   * Absent if the result is exact.
    *
    * @generated from field: hearth.v1.Estimate estimate = 6;
    */
@@ -1463,7 +1463,7 @@ export type ListChangesRequest = Message<"hearth.v1.ListChangesRequest"> & {
   maxServices: number;
 
   /**
-   * Answers from the stored findings alone, without running the checks that are missing.
+   * Uses the stored findings alone, without running the checks that are missing.
    *
    * @generated from field: bool skip_checks = 8;
    */

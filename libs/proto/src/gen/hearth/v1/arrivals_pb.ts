@@ -139,7 +139,7 @@ export type Arrival = Message<"hearth.v1.Arrival"> & {
   id: string;
 
   /**
-   * When the request was answered. This is not the time at which the profile was recorded.
+   * When the response was sent. This is not the time at which the profile was recorded.
    *
    * @generated from field: int64 time_ms = 2;
    */

@@ -10,7 +10,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/cluster.proto.
  */
 export const file_hearth_v1_cluster: GenFile = /*@__PURE__*/
-  fileDesc("ChdoZWFydGgvdjEvY2x1c3Rlci5wcm90bxIJaGVhcnRoLnYxIhYKFExpc3RQcm9jZXNzZXNSZXF1ZXN0ImQKFUxpc3RQcm9jZXNzZXNSZXNwb25zZRIlCglwcm9jZXNzZXMYASADKAsyEi5oZWFydGgudjEuUHJvY2VzcxIVCg1taXNzaW5nX3BhcnRzGAIgAygJEg0KBW5vdGVzGAMgAygJIuQBCgdQcm9jZXNzEgwKBG5hbWUYASABKAkSDQoFcGFydHMYAiADKAkSJgoFc3RhdGUYAyABKA4yFy5oZWFydGgudjEuUHJvY2Vzc1N0YXRlEg8KB3Byb2JsZW0YBCABKAkSDwoHdmVyc2lvbhgFIAEoCRIRCgl1cHRpbWVfbXMYBiABKAMSFAoMbWVtb3J5X2J5dGVzGAcgASgDEhsKE2lzX21ldGFzdG9yZV9sZWFkZXIYCCABKAgSGwoTZGFtYWdlZF9ibG9ja19jb3VudBgJIAEoDRIPCgd0aW1lX21zGAogASgDIhkKF0dldE1ldHJpY0hpc3RvcnlSZXF1ZXN0InwKGEdldE1ldHJpY0hpc3RvcnlSZXNwb25zZRImCgZwb2ludHMYASADKAsyFi5oZWFydGgudjEuTWV0cmljUG9pbnQSDwoHc3RlcF9tcxgCIAEoAxInCgdjdXJyZW50GAMgASgLMhYuaGVhcnRoLnYxLk1ldHJpY1BvaW50Ip4ECgtNZXRyaWNQb2ludBIPCgd0aW1lX21zGAEgASgDEiQKHGFjY2VwdGVkX3Byb2ZpbGVzX3Blcl9zZWNvbmQYAiABKAESJAoccmVqZWN0ZWRfcHJvZmlsZXNfcGVyX3NlY29uZBgDIAEoARIhChlyZWNlaXZlZF9ieXRlc19wZXJfc2Vjb25kGAQgASgBEhkKEXdyaXRlc19wZXJfc2Vjb25kGAUgASgBEiAKGHdyaXRlX3NlY29uZHNfcGVyX3NlY29uZBgGIAEoARIWCg5idWZmZXJlZF9ieXRlcxgHIAEoARIYChB3YWl0aW5nX3NlZ21lbnRzGAggASgBEh4KFm9sZGVzdF93YWl0aW5nX3NlY29uZHMYCSABKAESDgoGYmxvY2tzGAogASgBEhoKEnF1YXJhbnRpbmVkX2Jsb2NrcxgLIAEoARIaChJkYWlseV9ncm93dGhfYnl0ZXMYESABKAESFwoPZGlza19mcmVlX2J5dGVzGBIgASgBEhkKEWRpc2tfZnVsbF9zZWNvbmRzGBMgASgBEhgKEHJlYWRzX3Blcl9zZWNvbmQYDCABKAESIQoZcmVqZWN0ZWRfcmVhZHNfcGVyX3NlY29uZBgNIAEoARIVCg1ydW5uaW5nX3JlYWRzGA4gASgBSgQIDxAQSgQIEBARUg9iYWNrdXBzX2VuYWJsZWRSE2xhc3RfYmFja3VwX3NlY29uZHMiGgoYTGlzdFJlZnVzZWRQdXNoZXNSZXF1ZXN0IlYKGUxpc3RSZWZ1c2VkUHVzaGVzUmVzcG9uc2USKQoHc2VuZGVycxgBIAMoCzIYLmhlYXJ0aC52MS5SZWZ1c2VkU2VuZGVyEg4KBm5vd19tcxgCIAEoAyKUAQoNUmVmdXNlZFNlbmRlchIOCgZyZWFzb24YASABKAkSEgoKdG9rZW5fbmFtZRgCIAEoCRIPCgdhZGRyZXNzGAMgASgJEhIKCnVzZXJfYWdlbnQYBCABKAkSDQoFY291bnQYBSABKAMSFAoMbGFzdF90aW1lX21zGAYgASgDEhUKDWZvcndhcmRlZF9mb3IYByABKAkiHAoaTGlzdENoYW5nZWRTZXR0aW5nc1JlcXVlc3QiSgobTGlzdENoYW5nZWRTZXR0aW5nc1Jlc3BvbnNlEisKCHNldHRpbmdzGAEgAygLMhkuaGVhcnRoLnYxLkNoYW5nZWRTZXR0aW5nIi0KDkNoYW5nZWRTZXR0aW5nEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkqggEKDFByb2Nlc3NTdGF0ZRIdChlQUk9DRVNTX1NUQVRFX1VOU1BFQ0lGSUVEEAASFwoTUFJPQ0VTU19TVEFURV9SRUFEWRABEhsKF1BST0NFU1NfU1RBVEVfTk9UX1JFQURZEAISHQoZUFJPQ0VTU19TVEFURV9VTlJFQUNIQUJMRRADMpsDCg5DbHVzdGVyU2VydmljZRJXCg1MaXN0UHJvY2Vzc2VzEh8uaGVhcnRoLnYxLkxpc3RQcm9jZXNzZXNSZXF1ZXN0GiAuaGVhcnRoLnYxLkxpc3RQcm9jZXNzZXNSZXNwb25zZSIDkAIBEmAKEEdldE1ldHJpY0hpc3RvcnkSIi5oZWFydGgudjEuR2V0TWV0cmljSGlzdG9yeVJlcXVlc3QaIy5oZWFydGgudjEuR2V0TWV0cmljSGlzdG9yeVJlc3BvbnNlIgOQAgESYwoRTGlzdFJlZnVzZWRQdXNoZXMSIy5oZWFydGgudjEuTGlzdFJlZnVzZWRQdXNoZXNSZXF1ZXN0GiQuaGVhcnRoLnYxLkxpc3RSZWZ1c2VkUHVzaGVzUmVzcG9uc2UiA5ACARJpChNMaXN0Q2hhbmdlZFNldHRpbmdzEiUuaGVhcnRoLnYxLkxpc3RDaGFuZ2VkU2V0dGluZ3NSZXF1ZXN0GiYuaGVhcnRoLnYxLkxpc3RDaGFuZ2VkU2V0dGluZ3NSZXNwb25zZSIDkAIBYgZwcm90bzM");
+  fileDesc("ChdoZWFydGgvdjEvY2x1c3Rlci5wcm90bxIJaGVhcnRoLnYxIhYKFExpc3RQcm9jZXNzZXNSZXF1ZXN0ImkKFUxpc3RQcm9jZXNzZXNSZXNwb25zZRIlCglwcm9jZXNzZXMYASADKAsyEi5oZWFydGgudjEuUHJvY2VzcxIaChJtaXNzaW5nX2NvbXBvbmVudHMYAiADKAkSDQoFbm90ZXMYAyADKAki6QEKB1Byb2Nlc3MSDAoEbmFtZRgBIAEoCRISCgpjb21wb25lbnRzGAIgAygJEiYKBXN0YXRlGAMgASgOMhcuaGVhcnRoLnYxLlByb2Nlc3NTdGF0ZRIPCgdwcm9ibGVtGAQgASgJEg8KB3ZlcnNpb24YBSABKAkSEQoJdXB0aW1lX21zGAYgASgDEhQKDG1lbW9yeV9ieXRlcxgHIAEoAxIbChNpc19tZXRhc3RvcmVfbGVhZGVyGAggASgIEhsKE2NvcnJ1cHRfYmxvY2tfY291bnQYCSABKA0SDwoHdGltZV9tcxgKIAEoAyIZChdHZXRNZXRyaWNIaXN0b3J5UmVxdWVzdCJ8ChhHZXRNZXRyaWNIaXN0b3J5UmVzcG9uc2USJgoGcG9pbnRzGAEgAygLMhYuaGVhcnRoLnYxLk1ldHJpY1BvaW50Eg8KB3N0ZXBfbXMYAiABKAMSJwoHY3VycmVudBgDIAEoCzIWLmhlYXJ0aC52MS5NZXRyaWNQb2ludCKeBAoLTWV0cmljUG9pbnQSDwoHdGltZV9tcxgBIAEoAxIkChxhY2NlcHRlZF9wcm9maWxlc19wZXJfc2Vjb25kGAIgASgBEiQKHHJlamVjdGVkX3Byb2ZpbGVzX3Blcl9zZWNvbmQYAyABKAESIQoZcmVjZWl2ZWRfYnl0ZXNfcGVyX3NlY29uZBgEIAEoARIZChF3cml0ZXNfcGVyX3NlY29uZBgFIAEoARIgChh3cml0ZV9zZWNvbmRzX3Blcl9zZWNvbmQYBiABKAESFgoOYnVmZmVyZWRfYnl0ZXMYByABKAESGAoQd2FpdGluZ19zZWdtZW50cxgIIAEoARIeChZvbGRlc3Rfd2FpdGluZ19zZWNvbmRzGAkgASgBEg4KBmJsb2NrcxgKIAEoARIaChJxdWFyYW50aW5lZF9ibG9ja3MYCyABKAESGgoSZGFpbHlfZ3Jvd3RoX2J5dGVzGBEgASgBEhcKD2Rpc2tfZnJlZV9ieXRlcxgSIAEoARIZChFkaXNrX2Z1bGxfc2Vjb25kcxgTIAEoARIYChByZWFkc19wZXJfc2Vjb25kGAwgASgBEiEKGXJlamVjdGVkX3JlYWRzX3Blcl9zZWNvbmQYDSABKAESFQoNcnVubmluZ19yZWFkcxgOIAEoAUoECA8QEEoECBAQEVIPYmFja3Vwc19lbmFibGVkUhNsYXN0X2JhY2t1cF9zZWNvbmRzIhsKGUxpc3RSZWplY3RlZFB1c2hlc1JlcXVlc3QiWAoaTGlzdFJlamVjdGVkUHVzaGVzUmVzcG9uc2USKgoHc2VuZGVycxgBIAMoCzIZLmhlYXJ0aC52MS5SZWplY3RlZFNlbmRlchIOCgZub3dfbXMYAiABKAMilQEKDlJlamVjdGVkU2VuZGVyEg4KBnJlYXNvbhgBIAEoCRISCgp0b2tlbl9uYW1lGAIgASgJEg8KB2FkZHJlc3MYAyABKAkSEgoKdXNlcl9hZ2VudBgEIAEoCRINCgVjb3VudBgFIAEoAxIUCgxsYXN0X3RpbWVfbXMYBiABKAMSFQoNZm9yd2FyZGVkX2ZvchgHIAEoCSIcChpMaXN0Q2hhbmdlZFNldHRpbmdzUmVxdWVzdCJKChtMaXN0Q2hhbmdlZFNldHRpbmdzUmVzcG9uc2USKwoIc2V0dGluZ3MYASADKAsyGS5oZWFydGgudjEuQ2hhbmdlZFNldHRpbmciLQoOQ2hhbmdlZFNldHRpbmcSDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCSqCAQoMUHJvY2Vzc1N0YXRlEh0KGVBST0NFU1NfU1RBVEVfVU5TUEVDSUZJRUQQABIXChNQUk9DRVNTX1NUQVRFX1JFQURZEAESGwoXUFJPQ0VTU19TVEFURV9OT1RfUkVBRFkQAhIdChlQUk9DRVNTX1NUQVRFX1VOUkVBQ0hBQkxFEAMyngMKDkNsdXN0ZXJTZXJ2aWNlElcKDUxpc3RQcm9jZXNzZXMSHy5oZWFydGgudjEuTGlzdFByb2Nlc3Nlc1JlcXVlc3QaIC5oZWFydGgudjEuTGlzdFByb2Nlc3Nlc1Jlc3BvbnNlIgOQAgESYAoQR2V0TWV0cmljSGlzdG9yeRIiLmhlYXJ0aC52MS5HZXRNZXRyaWNIaXN0b3J5UmVxdWVzdBojLmhlYXJ0aC52MS5HZXRNZXRyaWNIaXN0b3J5UmVzcG9uc2UiA5ACARJmChJMaXN0UmVqZWN0ZWRQdXNoZXMSJC5oZWFydGgudjEuTGlzdFJlamVjdGVkUHVzaGVzUmVxdWVzdBolLmhlYXJ0aC52MS5MaXN0UmVqZWN0ZWRQdXNoZXNSZXNwb25zZSIDkAIBEmkKE0xpc3RDaGFuZ2VkU2V0dGluZ3MSJS5oZWFydGgudjEuTGlzdENoYW5nZWRTZXR0aW5nc1JlcXVlc3QaJi5oZWFydGgudjEuTGlzdENoYW5nZWRTZXR0aW5nc1Jlc3BvbnNlIgOQAgFiBnByb3RvMw");
 
 /**
  * @generated from message hearth.v1.ListProcessesRequest
@@ -30,18 +30,18 @@ export const ListProcessesRequestSchema: GenMessage<ListProcessesRequest> = /*@_
  */
 export type ListProcessesResponse = Message<"hearth.v1.ListProcessesResponse"> & {
   /**
-   * The processes in the order in which a profile passes through their parts.
+   * The processes in the order in which a profile passes through their components.
    *
    * @generated from field: repeated hearth.v1.Process processes = 1;
    */
   processes: Process[];
 
   /**
-   * The parts that no process runs, such as `compaction-worker`.
+   * The components that no process runs, such as `compaction-worker`.
    *
-   * @generated from field: repeated string missing_parts = 2;
+   * @generated from field: repeated string missing_components = 2;
    */
-  missingParts: string[];
+  missingComponents: string[];
 
   /**
    * Reasons why the list may be incomplete.
@@ -70,11 +70,11 @@ export type Process = Message<"hearth.v1.Process"> & {
   name: string;
 
   /**
-   * The parts that the process runs, spelled as in `-target`. The value `all` is expanded.
+   * The components that the process runs, spelled as in `-target`. The value `all` is expanded.
    *
-   * @generated from field: repeated string parts = 2;
+   * @generated from field: repeated string components = 2;
    */
-  parts: string[];
+  components: string[];
 
   /**
    * @generated from field: hearth.v1.ProcessState state = 3;
@@ -113,9 +113,9 @@ export type Process = Message<"hearth.v1.Process"> & {
   /**
    * The number of blocks that queries through this process could not read in the past hour.
    *
-   * @generated from field: uint32 damaged_block_count = 9;
+   * @generated from field: uint32 corrupt_block_count = 9;
    */
-  damagedBlockCount: number;
+  corruptBlockCount: number;
 
   /**
    * The process read this time when it described itself, in Unix milliseconds. That may have
@@ -206,7 +206,7 @@ export type MetricPoint = Message<"hearth.v1.MetricPoint"> & {
   receivedBytesPerSecond: number;
 
   /**
-   * The requests that segment writers have answered.
+   * The requests that segment writers have handled.
    *
    * @generated from field: double writes_per_second = 5;
    */
@@ -297,28 +297,28 @@ export const MetricPointSchema: GenMessage<MetricPoint> = /*@__PURE__*/
   messageDesc(file_hearth_v1_cluster, 5);
 
 /**
- * @generated from message hearth.v1.ListRefusedPushesRequest
+ * @generated from message hearth.v1.ListRejectedPushesRequest
  */
-export type ListRefusedPushesRequest = Message<"hearth.v1.ListRefusedPushesRequest"> & {
+export type ListRejectedPushesRequest = Message<"hearth.v1.ListRejectedPushesRequest"> & {
 };
 
 /**
- * Describes the message hearth.v1.ListRefusedPushesRequest.
- * Use `create(ListRefusedPushesRequestSchema)` to create a new message.
+ * Describes the message hearth.v1.ListRejectedPushesRequest.
+ * Use `create(ListRejectedPushesRequestSchema)` to create a new message.
  */
-export const ListRefusedPushesRequestSchema: GenMessage<ListRefusedPushesRequest> = /*@__PURE__*/
+export const ListRejectedPushesRequestSchema: GenMessage<ListRejectedPushesRequest> = /*@__PURE__*/
   messageDesc(file_hearth_v1_cluster, 6);
 
 /**
- * @generated from message hearth.v1.ListRefusedPushesResponse
+ * @generated from message hearth.v1.ListRejectedPushesResponse
  */
-export type ListRefusedPushesResponse = Message<"hearth.v1.ListRefusedPushesResponse"> & {
+export type ListRejectedPushesResponse = Message<"hearth.v1.ListRejectedPushesResponse"> & {
   /**
-   * The 100 senders that were refused last, the most recent one first.
+   * The 100 senders that were rejected last, the most recent one first.
    *
-   * @generated from field: repeated hearth.v1.RefusedSender senders = 1;
+   * @generated from field: repeated hearth.v1.RejectedSender senders = 1;
    */
-  senders: RefusedSender[];
+  senders: RejectedSender[];
 
   /**
    * The server's time, in milliseconds since the Unix epoch.
@@ -329,18 +329,18 @@ export type ListRefusedPushesResponse = Message<"hearth.v1.ListRefusedPushesResp
 };
 
 /**
- * Describes the message hearth.v1.ListRefusedPushesResponse.
- * Use `create(ListRefusedPushesResponseSchema)` to create a new message.
+ * Describes the message hearth.v1.ListRejectedPushesResponse.
+ * Use `create(ListRejectedPushesResponseSchema)` to create a new message.
  */
-export const ListRefusedPushesResponseSchema: GenMessage<ListRefusedPushesResponse> = /*@__PURE__*/
+export const ListRejectedPushesResponseSchema: GenMessage<ListRejectedPushesResponse> = /*@__PURE__*/
   messageDesc(file_hearth_v1_cluster, 7);
 
 /**
- * The pushes that were refused for one reason, from one sender and with one token.
+ * The pushes that were rejected for one reason, from one sender and with one token.
  *
- * @generated from message hearth.v1.RefusedSender
+ * @generated from message hearth.v1.RejectedSender
  */
-export type RefusedSender = Message<"hearth.v1.RefusedSender"> & {
+export type RejectedSender = Message<"hearth.v1.RejectedSender"> & {
   /**
    * `no_credentials`, `invalid_token`, `expired_token`, `invalid_session`, `wrong_tenant` or
    * `missing_role`.
@@ -372,7 +372,7 @@ export type RefusedSender = Message<"hearth.v1.RefusedSender"> & {
   count: bigint;
 
   /**
-   * The time of the last refusal, in milliseconds since the Unix epoch.
+   * The time of the last rejection, in milliseconds since the Unix epoch.
    *
    * @generated from field: int64 last_time_ms = 6;
    */
@@ -387,10 +387,10 @@ export type RefusedSender = Message<"hearth.v1.RefusedSender"> & {
 };
 
 /**
- * Describes the message hearth.v1.RefusedSender.
- * Use `create(RefusedSenderSchema)` to create a new message.
+ * Describes the message hearth.v1.RejectedSender.
+ * Use `create(RejectedSenderSchema)` to create a new message.
  */
-export const RefusedSenderSchema: GenMessage<RefusedSender> = /*@__PURE__*/
+export const RejectedSenderSchema: GenMessage<RejectedSender> = /*@__PURE__*/
   messageDesc(file_hearth_v1_cluster, 8);
 
 /**
@@ -469,7 +469,7 @@ export const ProcessState = {
   NOT_READY: 2,
 
   /**
-   * The process does not respond. Only its name, parts and problem are set.
+   * The process does not respond. Only its name, components and problem are set.
    *
    * @generated from enum value: PROCESS_STATE_UNREACHABLE = 3;
    */
@@ -513,15 +513,15 @@ export const ClusterService: GenService<{
     output: typeof GetMetricHistoryResponseSchema;
   },
   /**
-   * Lists who was refused a push in the past hour because of their credentials, at any reachable
+   * Lists whose pushes were rejected in the past hour for their credentials, at any reachable
    * distributor.
    *
-   * @generated from rpc hearth.v1.ClusterService.ListRefusedPushes
+   * @generated from rpc hearth.v1.ClusterService.ListRejectedPushes
    */
-  listRefusedPushes: {
+  listRejectedPushes: {
     methodKind: "unary";
-    input: typeof ListRefusedPushesRequestSchema;
-    output: typeof ListRefusedPushesResponseSchema;
+    input: typeof ListRejectedPushesRequestSchema;
+    output: typeof ListRejectedPushesResponseSchema;
   },
   /**
    * Lists the settings of the responding process that differ from their defaults.

@@ -49,7 +49,7 @@ export const ExplanationSchema: GenMessage<Explanation> = /*@__PURE__*/
 export type PlanExplanation = Message<"hearth.v1.PlanExplanation"> & {
   /**
    * The kind of the first question that the backends were asked, such as "tree" or "usage".
-   * "overlaps" is a search for repeated eBPF profiles, and part of another plan's planning time.
+   * "overlaps" is a search for duplicate eBPF profiles, and part of another plan's planning time.
    *
    * @generated from field: string query = 1;
    */
@@ -63,14 +63,14 @@ export type PlanExplanation = Message<"hearth.v1.PlanExplanation"> & {
   reason: string;
 
   /**
-   * The time spent on finding the blocks and choosing among their copies.
+   * The time spent on finding the blocks and choosing among their subsamples.
    *
    * @generated from field: double planning_ms = 3;
    */
   planningMs: number;
 
   /**
-   * The time spent waiting for the backends' answers.
+   * The time spent waiting for the backends' responses.
    *
    * @generated from field: double reading_ms = 4;
    */
@@ -89,8 +89,8 @@ export type PlanExplanation = Message<"hearth.v1.PlanExplanation"> & {
   fetchedBytes: number;
 
   /**
-   * The number of datasets that were read, by kind: "segments", "blocks", "copies" (of blocks), or
-   * "rollups". A dataset counts once for each round.
+   * The number of datasets that were read, by kind: "segments", "blocks", "subsamples" (of blocks),
+   * or "rollups". A dataset counts once for each round.
    *
    * @generated from field: map<string, uint32> datasets = 7;
    */

@@ -36,8 +36,8 @@ export type Finding = Message<"hearth.v1.Finding"> & {
   verdict: string;
 
   /**
-   * The facts, and then the judgment of the code, in plain English. Function names are enclosed in
-   * backticks. `CompareProfiles` judges only if the sides run different versions.
+   * The facts, and then the evaluation of the code, in plain English. Function names are enclosed
+   * in backticks. `CompareProfiles` evaluates it only if the sides run different versions.
    *
    * @generated from field: string summary = 2;
    */
@@ -53,8 +53,8 @@ export type Finding = Message<"hearth.v1.Finding"> & {
 
   /**
    * The headline number: the change in cost for the same work, as a fraction of the old total. For
-   * a leak, it is the growth as a fraction of the old heap. Without a judgment, it is the change in
-   * total.
+   * a leak, it is the growth as a fraction of the old heap. Without an evaluation, it is the change
+   * in total.
    *
    * @generated from field: double change = 3;
    */

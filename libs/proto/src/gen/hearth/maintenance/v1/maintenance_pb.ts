@@ -94,7 +94,7 @@ export const DescribeServerResponseSchema: GenMessage<DescribeServerResponse> = 
   messageDesc(file_hearth_maintenance_v1_maintenance, 1);
 
 /**
- * Lets a maintenance command use the configuration of a server on the same machine. The answer
+ * Lets a maintenance command use the configuration of a server on the same machine. The response
  * contains secrets, so the service is offered only on a socket that other users cannot open.
  *
  * @generated from service hearth.maintenance.v1.MaintenanceService

@@ -186,7 +186,7 @@ export const NodeStateSchema: GenEnum<NodeState> = /*@__PURE__*/
  */
 export const RaftMembershipService: GenService<{
   /**
-   * Returns the node's state and the cluster that the node belongs to. A node can answer even if
+   * Returns the node's state and the cluster that the node belongs to. A node can respond even if
    * its disk is empty.
    *
    * @generated from rpc hearth.raft.v1.RaftMembershipService.GetStatus

@@ -1,0 +1,54 @@
+import { checkForm } from "./check-form.ts";
+import { detectLanguage } from "./detect-language.ts";
+import { removeGoShapes } from "./go-shapes.ts";
+import { repairGoStacks } from "./go-stack-repair.ts";
+import { stabilizeJavaNames } from "./java-names.ts";
+import { demangleNames, type Demangle } from "./mangled-names.ts";
+import { normalizeFrames } from "./normalize-frames.ts";
+import { repairStrings } from "./repair-strings.ts";
+import { truncateStrings } from "./truncate-strings.ts";
+import type { WorkingProfile } from "./working-profile.ts";
+
+export interface NormalizeOptions {
+  /** Longer strings keep only their end. The default, 0, means no limit. */
+  readonly maxStringBytes?: number | undefined;
+  /** The agent that recorded the profile. Without it, we guess the language from the strings. */
+  readonly spyName?: string | undefined;
+  /**
+   * Whether the profile is the result of a query. Its Go stacks were repaired when they arrived,
+   * and repairing the merged stacks again could attach them to the wrong callers.
+   */
+  readonly isQueryResult?: boolean | undefined;
+  /** Without this function, C++ and Rust names stay mangled. */
+  readonly demangle?: Demangle | undefined;
+}
+
+/** The findings and changes of {@link normalizePprof}. */
+export interface NormalizeResult {
+  readonly language: string;
+  readonly truncatedStrings: number;
+  readonly repairedStrings: number;
+  readonly danglingReferences: number;
+  readonly repairedStacks: number;
+}
+
+/**
+ * Validates a profile, and gives its frames the names that users see. Afterwards, all references
+ * are valid, all strings are UTF-8, and every frame has a function, an address or a binary.
+ *
+ * @throws {InvalidPprofError} if the profile's meaning is unclear.
+ */
+export function normalizePprof(profile: WorkingProfile, options: NormalizeOptions = {}): NormalizeResult {
+  const { maxStringBytes = 0, spyName = "", isQueryResult = false, demangle } = options;
+  let truncatedStrings = truncateStrings(profile, maxStringBytes);
+  checkForm(profile);
+  const repairedStrings = repairStrings(profile);
+  const danglingReferences = normalizeFrames(profile);
+  const language = detectLanguage(profile, spyName);
+  if (language === "go") removeGoShapes(profile);
+  const repairedStacks = language === "go" && !isQueryResult ? repairGoStacks(profile) : 0;
+  stabilizeJavaNames(profile);
+  if (demangle && demangleNames(profile, demangle))
+    truncatedStrings += truncateStrings(profile, maxStringBytes);
+  return { language, truncatedStrings, repairedStrings, danglingReferences, repairedStacks };
+}

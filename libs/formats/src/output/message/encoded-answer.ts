@@ -1,7 +1,0 @@
-export interface EncodedAnswer {
-  readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Whether values were clamped because their sum does not fit in a signed 64-bit integer. */
-  readonly isCut: boolean;
-  /** Tells the caller what else the answer lacks. */
-  readonly warning?: string;
-}

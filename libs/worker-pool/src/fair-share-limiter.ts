@@ -1,0 +1,42 @@
+import { ResourcePool } from "@hearth/runtime";
+
+/** One request can make several tasks, so even a tiny limiter divides this many places. */
+const MIN_SHARED_PLACES = 16;
+
+/**
+ * Limits the number of outstanding tasks without letting one owner, such as a tenant, lock out all
+ * others. Any task is admitted until the total reaches `size`. Beyond that, only owners below their
+ * fair share are admitted, up to a hard limit of twice `size`.
+ */
+export class FairShareLimiter {
+  readonly #size: number;
+  readonly #tasks: ResourcePool;
+
+  constructor(size: number) {
+    this.#size = size;
+    this.#tasks = new ResourcePool({ capacity: Math.max(size, MIN_SHARED_PLACES) });
+  }
+
+  /** The total number of tasks across all owners. */
+  get count(): number {
+    return this.#tasks.total;
+  }
+
+  /**
+   * Returns whether `owner` may add another task. Pass an empty string for shared work that has no
+   * single owner.
+   */
+  hasPlaceFor(owner: string): boolean {
+    if (this.count < this.#size) return true;
+    const isModest = owner !== "" && this.#tasks.usedBy(owner) < this.#tasks.fairShare(owner);
+    return isModest && this.count < 2 * this.#size;
+  }
+
+  enter(owner: string): void {
+    this.#tasks.add(owner, 1);
+  }
+
+  leave(owner: string): void {
+    this.#tasks.add(owner, -1);
+  }
+}

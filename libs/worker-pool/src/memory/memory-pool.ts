@@ -1,0 +1,297 @@
+/*
+ * The memory pool divides the memory limit into five amounts:
+ *
+ *     limit = margin + base + reserved + cache + free
+ *
+ * The base is measured. It is all that the process uses apart from its running tasks and the query
+ * cache: code, idle threads, the index, buffers and garbage. Tasks reserve what is free, and what
+ * the cache has.
+ *
+ * Tasks wait in one queue per lane. A lane may have a share, which is memory that is kept for it.
+ * Its headroom is its unused share plus all that is promised to nobody. A lane that has reserved
+ * more than its share is borrowing. One that has waiting tasks although it is not borrowing is
+ * starved.
+ *
+ * docs/internals/memory.md has examples with numbers.
+ */
+import { InvalidArgumentError, invariant, MemoryLimitError } from "@hearth/errors";
+import { type Clock, VirtualTimes, ResourcePool } from "@hearth/runtime";
+
+import { type MemoryNeed, SMALL_TASK_BYTES, type TaskKind, THRESHOLDS } from "./memory-need.ts";
+
+/** Each lane has its own queue, so that a push never stands in line behind a query. */
+export type Lane = "ingest" | "small queries" | "large queries" | "compaction" | "indexing";
+
+const LANES: Record<TaskKind, Lane> = {
+  upload: "ingest",
+  segment: "ingest",
+  read: "large queries",
+  merge: "large queries",
+  compaction: "compaction",
+  indexing: "indexing",
+};
+
+/** If the base leaves no room for a request, it waits this long for garbage to be collected. */
+export const COLLECTION_WAIT_MS = 3_000;
+/**
+ * After this time, background work starts even without headroom. Otherwise segments would pile up,
+ * and make the index and every query larger.
+ */
+export const BACKGROUND_WAIT_MS = 10_000;
+/** A query consists of many tasks, so each waits only this long before it borrows idle shares. */
+const QUERY_WAIT_MS = 200;
+/**
+ * A lane's first task gets at most this fraction of the headroom, unless its minimum is more, so
+ * that other lanes can still start theirs. It may outgrow that later (see `askForMemory`).
+ */
+const MAX_HEADROOM_FRACTION = 2 / 3;
+
+export interface MemoryPoolSettings {
+  readonly limitBytes: number;
+  /** The most that a task could get if the process did nothing else. */
+  readonly maxTaskBytes: number;
+  /** The memory that is kept for a lane. Tasks that fit into it never wait for other lanes. */
+  readonly shares: ReadonlyMap<Lane, number>;
+}
+
+export interface MemoryPoolDeps {
+  readonly clock: Pick<Clock, "monotonicMs">;
+  readonly measure: () => { readonly baseBytes: number; readonly cacheBytes: number };
+  /** Receives the peak of each task that has had its thread to itself. */
+  readonly onPeak?: (need: MemoryNeed, peakBytes: number) => void;
+}
+
+/** Memory that a task may use. Dispose of it when the task has ended. */
+export interface Reservation extends Disposable {
+  /** It is less than the prediction if the task had to start with what was free. */
+  readonly bytes: number;
+  notePeak(peakBytes: number): void;
+}
+
+interface Claim extends PromiseWithResolvers<Reservation> {
+  readonly need: Required<MemoryNeed>;
+  readonly owner: string;
+}
+
+interface Queue {
+  readonly lane: Lane;
+  readonly claims: Set<Claim>;
+  /** Owners are charged for bytes multiplied by time. */
+  readonly virtualTimes: VirtualTimes;
+  /** When the queue last started a task, or stopped being empty. */
+  sinceMs: number;
+}
+
+/** Decides when each task of a process may start, so that their memory fits into the limit. */
+export class MemoryPool {
+  /** Called with the memory that the query cache may use, whenever that may have changed. */
+  onCacheCapacity: (bytes: number) => void = () => {};
+  readonly #settings: MemoryPoolSettings;
+  readonly #deps: MemoryPoolDeps;
+  readonly #reserved = new ResourcePool<Lane | "unqueued">();
+  /** The lanes with waiting tasks, in the order in which they are served. */
+  readonly #queues = new Map<Lane, Queue>();
+  #use = { baseBytes: 0, cacheBytes: 0 };
+
+  constructor(settings: MemoryPoolSettings, deps: MemoryPoolDeps) {
+    this.#settings = settings;
+    this.#deps = deps;
+  }
+
+  /** How the limit is divided, in bytes. `free` is negative while the margin is being used. */
+  get portions(): Record<"margin" | "base" | "reserved" | "cache" | "free", number> {
+    const { baseBytes: base, cacheBytes: cache } = this.#use;
+    const margin = this.#settings.limitBytes - this.#usableBytes;
+    return { margin, base, reserved: this.#reserved.total, cache, free: this.#availableBytes - cache };
+  }
+
+  /** All reservations, and the shares that their lanes are not using. */
+  get promisedBytes(): number {
+    return [...this.#settings.shares.keys()].reduce(
+      (sum, lane) => sum + this.#unusedShare(lane),
+      this.#reserved.total,
+    );
+  }
+
+  get waitingCount(): number {
+    return [...this.#queues.values()].reduce((sum, { claims }) => sum + claims.size, 0);
+  }
+
+  /** Whether a lane stands still for lack of memory. */
+  get isStarved(): boolean {
+    return [...this.#queues.keys()].some((lane) => !this.#isBorrowing(lane));
+  }
+
+  /**
+   * Waits until a task may start.
+   *
+   * @param owner - whose task it is, such as a tenant's. Within a lane, owners are served equally.
+   * @throws {InvalidArgumentError} at once, if the task can never fit.
+   * @throws {MemoryLimitError} if the base leaves no room for it at present.
+   * @throws the abort reason, if `signal` aborts first.
+   */
+  async reserve(need: MemoryNeed, owner: string, signal: AbortSignal): Promise<Reservation> {
+    signal.throwIfAborted();
+    const { kind, bytes, minBytes = bytes / 3 } = need;
+    const isSmall = bytes <= Math.max(SMALL_TASK_BYTES, this.#shareOf("small queries"));
+    const lane = LANES[kind] === "large queries" && isSmall ? "small queries" : LANES[kind];
+    if (minBytes > this.#settings.maxTaskBytes && !isBackground(lane)) throw neverFits(need, this.#settings);
+    const claim = { ...Promise.withResolvers<Reservation>(), need: { ...need, minBytes }, owner };
+    const sinceMs = this.#deps.clock.monotonicMs();
+    const queue = this.#queues.get(lane) ?? {
+      lane,
+      claims: new Set(),
+      virtualTimes: new VirtualTimes(),
+      sinceMs,
+    };
+    this.#queues.set(lane, queue);
+    queue.claims.add(claim);
+    const leave = (): void => {
+      if (!queue.claims.has(claim)) return;
+      this.#remove(queue, claim);
+      claim.reject(signal.reason);
+      this.update();
+    };
+    signal.addEventListener("abort", leave, { once: true });
+    this.update();
+    return await claim.promise.finally(() => signal.removeEventListener("abort", leave));
+  }
+
+  /** Reserves without waiting. The caller must bound such tasks, for example by its threads. */
+  reserveAtOnce(need: MemoryNeed): Reservation {
+    return this.#open("unqueued", need.bytes, { need, owner: "" });
+  }
+
+  /** Measures the base, and starts the tasks that fit. Call this regularly. */
+  update(): void {
+    this.#use = this.#deps.measure();
+    while ([...this.#queues.values()].some((queue) => this.#serve(queue)));
+    this.onCacheCapacity(Math.max(0, this.#availableBytes));
+  }
+
+  /** Starts or rejects the next task of a lane. Returns false if it has to wait. */
+  #serve(queue: Queue): boolean {
+    const { lane, claims, virtualTimes } = queue;
+    const claim = nextOf([...claims], virtualTimes)!;
+    const decision = this.#decide(claim.need, queue);
+    if (decision === "wait") return claim.need.bytes > this.#shareOf(lane) && this.#serveFromShare(queue);
+    if (decision === "reject") {
+      const usedBytes = this.#use.baseBytes + this.#reserved.total;
+      claim.reject(new MemoryLimitError({ usedBytes, limitBytes: this.#settings.limitBytes }));
+    } else {
+      claim.resolve(this.#open(lane, decision, claim));
+      virtualTimes.charge(claim.owner, decision);
+      queue.sinceMs = this.#deps.clock.monotonicMs();
+      this.#queues.delete(lane);
+      this.#queues.set(lane, queue);
+    }
+    this.#remove(queue, claim);
+    return true;
+  }
+
+  /**
+   * Starts a task that fits into the lane's unused share, ahead of a larger one that has to wait.
+   * Returns false if there is none.
+   */
+  #serveFromShare(queue: Queue): boolean {
+    const { lane, claims, virtualTimes } = queue;
+    const claim = nextOf(
+      [...claims].filter(({ need }) => need.bytes <= this.#unusedShare(lane)),
+      virtualTimes,
+    );
+    if (!claim) return false;
+    claim.resolve(this.#open(lane, claim.need.bytes, claim));
+    this.#remove(queue, claim);
+    return true;
+  }
+
+  /** Returns the bytes to reserve if the task can start now, or else what to do with it. */
+  #decide({ bytes, minBytes }: Claim["need"], { lane, sinceMs }: Queue): number | "wait" | "reject" {
+    if (bytes <= this.#unusedShare(lane)) return bytes;
+    const headroomBytes =
+      this.#usableBytes - this.#use.baseBytes - this.promisedBytes + this.#unusedShare(lane);
+    // A lane that is making progress must not take what a starved one is waiting for.
+    if (this.#isBorrowing(lane)) return bytes <= headroomBytes && !this.isStarved ? bytes : "wait";
+
+    // Predictions are cautious, so one task of each lane may try with less.
+    if (minBytes <= headroomBytes)
+      return Math.min(bytes, Math.max(minBytes, MAX_HEADROOM_FRACTION * headroomBytes));
+    const waitedMs = this.#deps.clock.monotonicMs() - sinceMs;
+    if (isBackground(lane)) return waitedMs >= BACKGROUND_WAIT_MS ? bytes : "wait";
+    // If the base stays large, as with a full index, idle shares are better lent than wasted.
+    const mayBorrowShares = waitedMs >= (lane === "ingest" ? COLLECTION_WAIT_MS : QUERY_WAIT_MS);
+    if (mayBorrowShares && minBytes <= this.#availableBytes) return minBytes;
+    const fitsLater = this.#use.baseBytes + minBytes <= this.#usableBytes;
+    return fitsLater || waitedMs < COLLECTION_WAIT_MS ? "wait" : "reject";
+  }
+
+  #open(
+    lane: Lane | "unqueued",
+    grantedBytes: number,
+    { need, owner }: { need: MemoryNeed; owner: string },
+  ): Reservation {
+    const { clock, onPeak } = this.#deps;
+    const [bytes, startMs] = [Math.ceil(grantedBytes), clock.monotonicMs()];
+    invariant(Number.isSafeInteger(bytes) && bytes >= 0, "a prediction is a number of bytes");
+    this.#reserved.add(lane, bytes);
+    return {
+      bytes,
+      notePeak: (peakBytes) => onPeak?.(need, peakBytes),
+      [Symbol.dispose]: () => {
+        this.#reserved.add(lane, -bytes);
+        if (lane === "unqueued") return;
+        this.#queues.get(lane)?.virtualTimes.charge(owner, bytes * (clock.monotonicMs() - startMs));
+        if (this.#queues.size > 0) this.update();
+      },
+    };
+  }
+
+  #remove({ lane, claims }: Queue, claim: Claim): void {
+    claims.delete(claim);
+    if (claims.size === 0) this.#queues.delete(lane);
+  }
+
+  get #usableBytes(): number {
+    return Math.floor(this.#settings.limitBytes * THRESHOLDS.reserve);
+  }
+
+  /** The memory that is not reserved yet. It includes the cache's, which shrinks for tasks. */
+  get #availableBytes(): number {
+    return this.#usableBytes - this.#use.baseBytes - this.#reserved.total;
+  }
+
+  #shareOf(lane: Lane): number {
+    return this.#settings.shares.get(lane) ?? 0;
+  }
+
+  #unusedShare(lane: Lane): number {
+    return Math.max(0, this.#shareOf(lane) - this.#reserved.usedBy(lane));
+  }
+
+  #isBorrowing(lane: Lane): boolean {
+    return this.#reserved.usedBy(lane) > this.#shareOf(lane);
+  }
+}
+
+/** Returns the oldest claim of the owner that has been charged the least. */
+function nextOf(claims: readonly Claim[], virtualTimes: VirtualTimes): Claim | undefined {
+  const owner = virtualTimes.next(claims.map((claim) => claim.owner));
+  return claims.find((claim) => claim.owner === owner);
+}
+
+/** Background work has no caller whom we could reject. */
+function isBackground(lane: Lane): boolean {
+  return lane === "compaction" || lane === "indexing";
+}
+
+function neverFits({ kind, bytes }: MemoryNeed, { limitBytes, maxTaskBytes }: MemoryPoolSettings): Error {
+  const numbers = `predicted_bytes=${Math.ceil(bytes)} available_bytes=${maxTaskBytes} limit_bytes=${limitBytes}`;
+  const remedy =
+    kind === "upload" ? "send less at once" : "lower max_nodes, match fewer series or shorten the time range";
+  return new InvalidArgumentError({
+    reason: kind === "upload" ? "profile_size_limit" : "invalid_request",
+    problem: `this ${kind} needs more memory than the server has: ${numbers} (-memory-limit)`,
+    setting: "-memory-limit",
+    remedy: `${remedy}, or give the server more memory`,
+  });
+}

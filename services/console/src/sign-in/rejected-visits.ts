@@ -1,0 +1,57 @@
+/** Gives people a way forward where a program would get a 401 or a 403 as JSON. */
+import { callerOf } from "@hearth/server";
+import { type AuthRejection, authRejectionError, type RequiredRole } from "@hearth/tenancy";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+
+import { escapeHtml } from "../html/escape-html.ts";
+import { renderPage } from "../html/page-frame.ts";
+import { sendPage } from "../html/page-responses.ts";
+import { localPath, withReturn } from "./return-path.ts";
+
+/** Handles the rejections of all routes that are added to `app` or its children from now on. */
+export function explainRejectedVisits(app: FastifyInstance): void {
+  app.setErrorHandler((error, request, reply) => {
+    const rejection = rejectedVisit(request, request.routeOptions.config.role ?? "none");
+    // Fastify passes a thrown error on to the server's own handler.
+    if (!rejection) throw error;
+    return needsSignIn(rejection) ? redirectToSignIn(reply) : sendNoAccessPage(reply, rejection);
+  });
+}
+
+/** Returns whether a person is opening a page that needs `role`, and has to sign in first. */
+export function mustSignIn(request: FastifyRequest, role: RequiredRole): boolean {
+  const rejection = rejectedVisit(request, role);
+  return rejection !== undefined && needsSignIn(rejection);
+}
+
+export function redirectToSignIn(reply: FastifyReply): FastifyReply {
+  const { root, signInLink } = placeOf(reply.request);
+  return reply.redirect(root + signInLink, 303);
+}
+
+function rejectedVisit({ raw, headers }: FastifyRequest, role: RequiredRole): AuthRejection | undefined {
+  // `Accept` would not do, because some agents ask for HTML too. Over plain HTTP, browsers send
+  // only the second of these headers.
+  const isVisit = headers["sec-fetch-dest"] === "document" || "upgrade-insecure-requests" in headers;
+  // A header takes precedence over the cookie, so signing in would change nothing.
+  return isVisit && !headers.authorization ? callerOf(raw).rejectionFor(role) : undefined;
+}
+
+function needsSignIn({ reason }: AuthRejection): boolean {
+  return reason !== "missing_role" && reason !== "wrong_tenant";
+}
+
+function sendNoAccessPage(reply: FastifyReply, rejection: AuthRejection): FastifyReply {
+  const { root, signInLink } = placeOf(reply.request);
+  const { message } = authRejectionError(rejection);
+  const body = `<p>${escapeHtml(message.charAt(0).toUpperCase() + message.slice(1))}.</p>
+<p>Ask an operator for this role, or <a href="${escapeHtml(signInLink)}">sign in as somebody else</a>.</p>`;
+  return sendPage(reply.code(403), renderPage({ title: "You may not do this", body, root }));
+}
+
+/** Returns the way from the requested page up to the root, and from there to the sign-in form. */
+function placeOf({ url, server }: FastifyRequest): { root: string; signInLink: string } {
+  const page = url.slice(server.prefix.length).replace(/^\//u, "");
+  const depth = page.split("?", 1)[0]!.split("/").length - 1;
+  return { root: "../".repeat(depth) || "./", signInLink: withReturn("sign-in", localPath(page)) };
+}

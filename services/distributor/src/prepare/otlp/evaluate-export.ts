@@ -1,0 +1,62 @@
+import type { PartFate, ProfilePart } from "@hearth/formats/otlp";
+import { labelValue } from "@hearth/labels";
+import { labelsToStore, type MeteringVerdict, type SeriesEvaluator } from "../metering/evaluate-series.ts";
+import type { Relabel } from "../pprof/index.ts";
+import { keepsSampleType } from "../pprof/sample-types.ts";
+import type { ExportTally } from "./export-tally.ts";
+
+/**
+ * The verdict for a profile in an OTLP export. A profile that covers several services gets a
+ * separate verdict for each service.
+ */
+export interface EvaluatedProfile {
+  /** Index of the profile in the export. */
+  readonly index: number;
+  /** Value of the label `__name__`. */
+  readonly profileName: string;
+  readonly sampleCount: number;
+  readonly verdict: MeteringVerdict;
+}
+
+/** The tenant's rules that look at a whole profile. Each is undefined if the tenant has none. */
+export interface ProfileRules {
+  readonly metering: SeriesEvaluator | undefined;
+  readonly sampleType: Relabel | undefined;
+}
+
+/**
+ * Applies usage groups and the rules for sample types to the profiles in an export. As with pprof,
+ * they see the labels of the profile as received, and run before its limits are checked.
+ */
+export class ExportEvaluator {
+  readonly evaluated: EvaluatedProfile[] = [];
+  readonly #rules: ProfileRules;
+  readonly #tally: ExportTally;
+
+  constructor(rules: ProfileRules, tally: ExportTally) {
+    this.#rules = rules;
+    this.#tally = tally;
+  }
+
+  get hasRules(): boolean {
+    return this.#rules.metering !== undefined || this.#rules.sampleType !== undefined;
+  }
+
+  evaluate({ index, labels, sampleType, sampleCount }: ProfilePart): PartFate {
+    const verdict = this.#rules.metering?.(labels);
+    if (verdict)
+      this.evaluated.push({ index, profileName: labelValue(labels, "__name__"), sampleCount, verdict });
+    const stored = labelsToStore(labels, verdict);
+    if (stored === undefined) {
+      if (verdict?.fate === "reject") this.#tally.addOverQuota(labels);
+      else this.#tally.addDropped(index, labels, "dropped_by_sampling_rules");
+      return "skip";
+    }
+    if (verdict?.fate === "strip") this.#tally.stripped.add(index);
+    if (!keepsSampleType(this.#rules.sampleType, stored, sampleType)) {
+      this.#tally.addDropped(index, labels, "dropped_by_sample_type_rules");
+      return "skip";
+    }
+    return verdict?.fate === "strip" ? { totalLabels: stored } : "keep";
+  }
+}

@@ -1,0 +1,124 @@
+import { type Subsample, type DatasetMeta, samplesCostMs } from "@hearth/block";
+import type { RowColumns } from "@hearth/profile";
+import type { LeafRequest } from "./leaf-request.ts";
+
+/** Says which samples of a dataset an estimate reads. */
+export interface Draw {
+  /**
+   * It has only the selected profile types. Without a subsample, all samples are read and
+   * downsampled.
+   */
+  readonly subsample: Subsample | undefined;
+  readonly samplingInterval: number;
+}
+
+/**
+ * The errors of a subsample's rows largely cancel out if all rows are read. They do so less if the
+ * range cuts the dataset, so we divide its limit on the sampling interval by this factor. See
+ * docs/internals/long-ranges.md#subsamples.
+ */
+const CUT_FINENESS = 3;
+/**
+ * A dataset without a suitable subsample is downsampled while it is read, with the limit divided by
+ * this factor. Each row is drawn by itself then, so nothing balances their errors. More samples
+ * make up for that, and cost little once all samples have been decoded.
+ */
+const DOWNSAMPLED_FINENESS = 16;
+
+interface DatasetSelection {
+  readonly meta: DatasetMeta;
+  readonly isRollup: boolean;
+  readonly rows: RowColumns;
+  /** There must be at least one selected row. */
+  readonly selected: Uint32Array;
+}
+
+/** Chooses among the subsamples of a dataset, and prices them. Dry runs and reads both use it. */
+export class SubsampleChoice {
+  /** The times of the first and last selected profile. */
+  firstMs = Infinity;
+  lastMs = -Infinity;
+  readonly exactCostMs: number;
+  readonly #draws: readonly (Draw & { readonly costMs: number })[];
+  readonly #isRollup: boolean;
+  readonly #fineness: number;
+
+  /** @param subsamples - the finest first. */
+  constructor(
+    subsamples: readonly Subsample[],
+    { meta, isRollup, rows, selected }: DatasetSelection,
+    request: LeafRequest,
+  ) {
+    const { startMs, endMs } = request.weighting ?? request;
+    for (const row of selected) {
+      this.firstMs = Math.min(this.firstMs, (rows.firstTimeMs ?? rows.timeMs)[row]!);
+      this.lastMs = Math.max(this.lastMs, rows.timeMs[row]!);
+    }
+    this.#isRollup = isRollup;
+    const isCut =
+      meta.minTimeMs < startMs ||
+      meta.maxTimeMs > endMs ||
+      request.downsampling?.rolledUp.some(
+        (span) => span.startMs <= meta.maxTimeMs && span.endMs > meta.minTimeMs,
+      );
+    // Each step of a chart cuts its datasets, so those at the ends of the range are no different.
+    const isChart = request.queries.some((query) => query.case === "timeSeries");
+    this.#fineness = isCut && !isRollup && !isChart ? CUT_FINENESS : 1;
+
+    const share = selected.length / rows.count;
+    const timeShare = Math.min(1, (this.lastMs + 1 - this.firstMs) / (meta.maxTimeMs + 1 - meta.minTimeMs));
+    // An exact result reads only the pages of the selected time, but all symbols of the dataset. In
+    // place of a rollup, it reads only the blocks of that time, and so saves on symbols too.
+    this.exactCostMs = isRollup
+      ? timeShare * samplesCostMs(meta, Math.min(1, share / timeShare))
+      : samplesCostMs({ ...meta, sampleCount: timeShare * meta.sampleCount }, share);
+
+    this.#draws = subsamples.map((whole) => {
+      const types = whole.types.filter(
+        ({ firstRow, endRow }) => endRow > selected[0]! && firstRow <= selected.at(-1)!,
+      );
+      const subsample = { ...whole, types };
+      return {
+        subsample,
+        samplingInterval: Math.max(...types.map(({ samplingInterval }) => samplingInterval)),
+        costMs: samplesCostMs(sizeOfSubsample(subsample), share),
+      };
+    });
+  }
+
+  /**
+   * The smallest sampling interval that the dataset can give. It is infinite if a rollup can give
+   * none.
+   */
+  get finestSamplingInterval(): number {
+    return this.#isRollup ? (this.#draws[0]?.samplingInterval ?? Infinity) : 0;
+  }
+
+  /**
+   * Returns the cheapest way to read the dataset with at most this sampling interval, or else the
+   * finest.
+   */
+  choose(maxSamplingInterval: number): Draw & { readonly costMs: number } {
+    const limit = Math.max(this.finestSamplingInterval, maxSamplingInterval / this.#fineness);
+    const stored = this.#draws.findLast(({ samplingInterval }) => samplingInterval <= limit);
+    return (
+      stored ?? {
+        subsample: undefined,
+        samplingInterval: maxSamplingInterval / DOWNSAMPLED_FINENESS,
+        costMs: this.exactCostMs,
+      }
+    );
+  }
+}
+
+export function sizeOfSubsample({
+  stacktraceCount,
+  symbols,
+  types,
+}: Subsample): Parameters<typeof samplesCostMs>[0] {
+  return {
+    stacktraceCount,
+    sampleCount: types.reduce((sum, { entryCount }) => sum + entryCount, 0),
+    symbolBytes: symbols.reduce((sum, { rawSizeBytes }) => sum + rawSizeBytes, 0),
+  };
+}

@@ -1,0 +1,140 @@
+import { servicesByTenant } from "@hearth/block/services-by-tenant";
+import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
+import { type Clock, withTimeLimit } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
+
+import type { MetadataClient } from "../clients.ts";
+
+/** A block that a query could not read completely. */
+export interface CorruptBlock {
+  /** The block's full metadata, which lists the datasets of all tenants. */
+  readonly meta: BlockMeta;
+  /** True if the object does not exist, false if its content is corrupt. */
+  readonly isMissing: boolean;
+  readonly reason: string;
+  /** The times of the first and the most recent failure to read the block, in Unix milliseconds. */
+  readonly firstMetMs: number;
+  readonly lastMetMs: number;
+}
+
+export interface CorruptBlocksDeps {
+  readonly metadata: Pick<MetadataClient, "getBlocks">;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/**
+ * How long a corrupt block stays on the list after a query last reported it. After this time, we
+ * assume that the block has been restored, has expired or is no longer being queried.
+ */
+const FORGOTTEN_AFTER_MS = 60 * 60_000;
+/**
+ * The maximum number of corrupt blocks that we track. If this many blocks are corrupt, something is
+ * wrong with the bucket as a whole.
+ */
+const MAX_BLOCKS = 1_000;
+const RECHECK_MS = 10_000;
+const RECHECK_LIMIT = { ms: 10_000, what: "looking up a corrupt block" };
+
+/**
+ * Tracks the blocks that queries could not read, so that operators can inspect them. Each block is
+ * logged once, when it is added to the list.
+ */
+export class CorruptBlocks {
+  readonly #deps: CorruptBlocksDeps;
+  readonly #blocks = new Map<string, CorruptBlock>();
+
+  constructor(deps: CorruptBlocksDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Returns the blocks that queries failed to read within the last hour, starting with the most
+   * recently discovered.
+   */
+  list(): readonly CorruptBlock[] {
+    this.#forgetOld();
+    return [...this.#blocks.values()].toReversed();
+  }
+
+  /**
+   * Records that a query failed to read a block.
+   *
+   * @param found.meta - the metadata that the query had, which may list only some of the block's
+   *   datasets. The first time a block is recorded, we fetch its full metadata from the metastore.
+   */
+  async note(found: Pick<CorruptBlock, "meta" | "isMissing" | "reason">, signal: AbortSignal): Promise<void> {
+    this.#forgetOld();
+    const nowMs = this.#deps.clock.nowMs();
+    const known = this.#blocks.get(found.meta.id);
+    if (known) {
+      this.#blocks.set(found.meta.id, { ...known, lastMetMs: nowMs });
+      return;
+    }
+    if (this.#blocks.size >= MAX_BLOCKS) return;
+    const block = { ...found, firstMetMs: nowMs, lastMetMs: nowMs };
+    this.#blocks.set(found.meta.id, block);
+    const meta = await this.#wholeMeta(found.meta, signal);
+    this.#blocks.set(found.meta.id, { ...block, meta });
+    this.#log({ ...block, meta });
+  }
+
+  /** Drops the blocks that hold data of `tenant`. The queries of other tenants list them again. */
+  forget(tenant: string): void {
+    for (const [id, { meta }] of this.#blocks)
+      if (meta.datasets.some((dataset) => meta.stringTable[dataset.tenant] === tenant))
+        this.#blocks.delete(id);
+  }
+
+  /** Keeps dropping the blocks that have left the index, as they do in a repair or a rebuild. */
+  async recheckUntil(stop: AbortSignal): Promise<void> {
+    const { clock, metadata } = this.#deps;
+    for (;;) {
+      await clock.sleep(RECHECK_MS, stop);
+      for (const { meta } of this.list()) {
+        const lookUp = (signal: AbortSignal) => metadata.getBlocks({ ids: [meta.id] }, signal);
+        const response = await withTimeLimit(RECHECK_LIMIT, clock, lookUp, stop).catch(() => undefined);
+        if (!response) break;
+        if (response.blocks.length === 0) this.#blocks.delete(meta.id);
+      }
+    }
+  }
+
+  async #wholeMeta(meta: BlockMeta, signal: AbortSignal): Promise<BlockMeta> {
+    try {
+      const { blocks } = await this.#deps.metadata.getBlocks({ ids: [meta.id] }, signal);
+      return blocks[0] ?? meta;
+    } catch (error) {
+      this.#deps.logger.warn("failed to fetch the full metadata of a corrupt block", {
+        block: meta.id,
+        error,
+      });
+      return meta;
+    }
+  }
+
+  #log({ meta, isMissing, reason }: CorruptBlock): void {
+    this.#deps.logger.error(
+      "a block cannot be read: queries omit its data and return a warning; see /corrupt-blocks for how to recover it",
+      {
+        block: meta.id,
+        problem: isMissing ? "missing" : "corrupt",
+        reason,
+        blockLevel: meta.level,
+        shard: meta.shard,
+        sizeBytes: Number(meta.sizeBytes),
+        holds: servicesByTenant(meta)
+          .slice(0, 20)
+          .map(({ tenant, services }) => `${tenant}: ${services.slice(0, 20).join(", ")}`)
+          .join("; "),
+        from: new Date(Number(meta.minTimeMs)).toISOString(),
+        until: new Date(Number(meta.maxTimeMs)).toISOString(),
+      },
+    );
+  }
+
+  #forgetOld(): void {
+    const beforeMs = this.#deps.clock.nowMs() - FORGOTTEN_AFTER_MS;
+    for (const [id, { lastMetMs }] of this.#blocks) if (lastMetMs < beforeMs) this.#blocks.delete(id);
+  }
+}

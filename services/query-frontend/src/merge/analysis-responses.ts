@@ -1,0 +1,128 @@
+import type { DescMessage } from "@bufbuild/protobuf";
+import {
+  isGauge,
+  type LineSums,
+  reportHistory,
+  reportLabelTotals,
+  reportLineCosts,
+  reportTopFunctions,
+} from "@hearth/analysis";
+import { assertNever } from "@hearth/errors";
+import {
+  compareAmounts,
+  compareProfiles,
+  explainPeak,
+  listFindings,
+  type Regression,
+} from "@hearth/findings";
+import { AnalysisService } from "@hearth/proto/hearth/v1";
+import type { ResponseLimit, Encoding } from "@hearth/runtime";
+
+import { encodeResult } from "../encode-result.ts";
+import { reportOutliers } from "./findings/outliers-response.ts";
+import { analyzeFunctions, decodeReduced, totalsByService } from "./functions/function-data.ts";
+import type { AnalysisTask } from "./analysis-task.ts";
+import { decodeComparison } from "./cells/decode-comparison.ts";
+import { decodeHistory } from "./functions/decode-history.ts";
+import { decodeUsage } from "./usage/decode-usage.ts";
+import { mergeProfileLists } from "./profiles/profile-list.ts";
+
+/**
+ * Runs a task and encodes its response. The analysis library returns objects that already follow
+ * protobuf's JSON mapping, so a JSON response needs no conversion.
+ */
+export function encodeAnalysis(
+  task: AnalysisTask,
+  format: Encoding,
+  limit: ResponseLimit,
+): Uint8Array<ArrayBuffer> {
+  const [schema, result] = analyze(task);
+  return encodeResult(
+    schema,
+    { ...result, ...(task.estimate && { estimate: task.estimate }) },
+    format,
+    limit,
+  );
+}
+
+function analyze(task: AnalysisTask): [DescMessage, object] {
+  const { method } = AnalysisService;
+  switch (task.type) {
+    case "profile":
+      return [method.analyzeProfile.output, analyzeFunctions(task.data, task.options)];
+    case "comparison": {
+      const { profileTypeId, options, selections } = task;
+      const whole = task.whole && decodeReduced(task.whole, options);
+      const sides = decodeComparison(task);
+      const version = sides.newVersion;
+      const isSameCode = version === undefined && !task.isOtherCode;
+      const { finding, ...rest } = compareProfiles(
+        sides,
+        { ...options, profileTypeId, version, isSameCode },
+        whole,
+      );
+      return [
+        method.compareProfiles.output,
+        { ...rest, ...(finding && { finding: { ...finding, ...selections } }) },
+      ];
+    }
+    case "peak": {
+      const { peak, inputs, prefixes, profileTypeId } = task;
+      const difference = inputs && compareAmounts(decodeComparison(inputs), { prefixes });
+      return [method.explainPeak.output, explainPeak(peak, difference, profileTypeId)];
+    }
+    case "history": {
+      const sums = decodeHistory(task.reports, task.names, task.times.grid.stepCount);
+      return [
+        method.getFunctionHistory.output,
+        reportHistory(sums, task.times, isGauge(task.profileTypeId), task.estimates),
+      ];
+    }
+    case "outliers":
+      return [method.listOutliers.output, reportOutliers(task)];
+    case "profile-list":
+      return [method.listProfiles.output, mergeProfileLists(task.reports, task.maxProfiles)];
+    case "line-costs": {
+      const parts = task.reports.flatMap((json) => JSON.parse(new TextDecoder().decode(json)) as LineSums[]);
+      return [method.getLineCosts.output, reportLineCosts(parts, decodeUsage(task.usage).groups)];
+    }
+    case "top-functions": {
+      const byType = Array.from(
+        task.byType,
+        ([type, data]) => [type, totalsByService(data, task.prefixes)] as const,
+      );
+      return [
+        method.listTopFunctions.output,
+        {
+          ...reportTopFunctions(byType, task.options),
+          omitsEbpf: task.omitsEbpf,
+        },
+      ];
+    }
+    case "label-totals": {
+      const { groups, tallies } = decodeUsage(task.usage);
+      const byType = Map.groupBy(groups, ({ labels }) => labels["__profile_type__"] ?? "");
+      return [
+        method.getLabelTotals.output,
+        {
+          ...reportLabelTotals(byType, tallies, {
+            ...task,
+            grid: task.usage.grid,
+            course: task.course && decodeUsage(task.course).groups,
+          }),
+          omitsEbpf: task.omitsEbpf,
+          ratesFromMs: task.ratesFromMs,
+        },
+      ];
+    }
+    case "findings": {
+      const regressions = task.regressions.map((each) => ({
+        ...each,
+        record: JSON.parse(each.json) as Regression,
+      }));
+      return [method.listFindings.output, { findings: listFindings(regressions, task.nowMs) }];
+    }
+    default:
+      return assertNever(task);
+  }
+}

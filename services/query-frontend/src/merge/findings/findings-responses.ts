@@ -1,0 +1,141 @@
+import { createHash } from "node:crypto";
+import { isGauge, joinInstances, mergeUsage, rangeLevelOf } from "@hearth/analysis/usage";
+import {
+  type ChangeReport,
+  type CheckRecord,
+  chooseSides,
+  type ChosenSides,
+  compareStatistics,
+  type Finding,
+  type Scan,
+  NO_SAMPLES,
+  finishScan,
+  markAccepted,
+  recentReleases,
+  reportChanges,
+  type Subject,
+} from "@hearth/findings";
+import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
+import type { ResponseLimit } from "@hearth/runtime";
+
+import { SERVICE_NAME_LABEL } from "../../request/selectors.ts";
+import { encodeResult } from "../../encode-result.ts";
+import { decodeCells } from "../cells/decode-cells.ts";
+import { decodeComparison } from "../cells/decode-comparison.ts";
+import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
+import { encodeRecord, topicId } from "./encode-record.ts";
+import type { MeasureTask, Review, ReviewTask, ScanTask, SidesTask } from "./findings-task.ts";
+import type { EncodedLabelSets } from "../labels/label-sets-response.ts";
+import { reportedLabelSets } from "../labels/label-sets.ts";
+
+/** Limits the message to the main thread. No call has the time to run more checks than this. */
+const MAX_DUE_CHECKS = 1000;
+
+export function review(task: ReviewTask, limit: ResponseLimit): Review {
+  const { usage, options, known, ownCode, format } = task;
+  const byService = Map.groupBy(known, ({ serviceName }) => serviceName);
+  const recordsOf = ({ serviceName, profileTypeId }: Subject): CheckRecord[] =>
+    withTheirChecks(
+      (byService.get(serviceName) ?? []).filter((entry) => entry.profileTypeId === profileTypeId),
+      ownCode,
+    );
+  const accepted = Map.groupBy(task.acceptances, ({ serviceName }) => serviceName);
+  const acceptedVersions = (name: string) => new Set(accepted.get(name)?.map(({ version }) => version));
+  const { report, due, regressions, latestReleaseMs } = reportChanges(
+    decodeUsage(usage).groups,
+    { ...options, grid: usage.grid, maxServices: 0, acceptedVersions, shownLevelOf: shownLevels(task) },
+    recordsOf,
+  );
+  const replacedEbpf = Array.from(task.replaced ?? [], ([serviceName, preferredService]) => ({
+    serviceName,
+    preferredService,
+  }));
+  const changed = format
+    ? []
+    : regressions.filter((each) => each.records.length > 0 || byService.has(each.serviceName));
+  return {
+    response: format
+      ? encodeResult(ListChangesResponseSchema, responseOf({ ...report, replacedEbpf }, task), format, limit)
+      : new Uint8Array(),
+    due: due.slice(0, MAX_DUE_CHECKS),
+    dueCount: due.length,
+    serviceCount: new Set(regressions.map(({ serviceName }) => serviceName)).size,
+    latestReleaseMs,
+    hasRegression: regressions.some(({ records }) =>
+      records.some((each) => each.type === "regression" && each.endMs === 0),
+    ),
+    regressions: changed.map(({ records, ...subject }) => ({
+      ...subject,
+      records: records.map((record) => encodeRecord(subject, record)),
+    })),
+  };
+}
+
+function shownLevels({ shown, options }: ReviewTask): ((subject: Subject) => number) | undefined {
+  if (!shown) return undefined;
+  const parts = Map.groupBy(
+    decodeUsage(shown).groups,
+    ({ labels }) =>
+      `${labels["__profile_type__"] ?? options.profileTypeId} ${labels[SERVICE_NAME_LABEL] ?? ""}`,
+  );
+  return ({ serviceName, profileTypeId }) => {
+    const usage = mergeUsage(parts.get(`${profileTypeId} ${serviceName}`) ?? [], shown.grid);
+    return rangeLevelOf(usage, shown, isGauge(profileTypeId));
+  };
+}
+
+/** Acceptances change the order of the services, so the list is cut only after they are applied. */
+function responseOf(report: ChangeReport, { options, known, acceptances }: ReviewTask): ChangeReport {
+  const services = markAccepted(report.services, acceptances).slice(0, options.maxServices || Infinity);
+  if (options.serviceName === "") return { ...report, services };
+  const records = known.map(({ profileTypeId, json }) => ({
+    profileTypeId,
+    record: JSON.parse(json) as CheckRecord,
+  }));
+  const sources = { records, acceptances, endMs: options.endMs };
+  return {
+    ...report,
+    services: services.map((each) => ({ ...each, recentReleases: recentReleases(each, sources) })),
+  };
+}
+
+/** Returns a hash of each service's label sets, which holds for any order and any repeats. */
+export function hashVersions(reports: EncodedLabelSets): Map<string, string> {
+  const byService = Map.groupBy(
+    reportedLabelSets(reports),
+    (labels) => labels.find(({ name }) => name === SERVICE_NAME_LABEL)?.value ?? "",
+  );
+  return new Map(
+    Array.from(byService, ([serviceName, own]) => {
+      const texts = [...new Set(own.map((labels) => JSON.stringify(labels)))].sort();
+      return [serviceName, createHash("sha256").update(texts.join()).digest("base64url").slice(0, 12)];
+    }),
+  );
+}
+
+export function chooseSidesOf({ question, a, b }: SidesTask): ChosenSides {
+  const instancesOf = (usage: UsageReports) => joinInstances(decodeUsage(usage).groups, usage.grid);
+  return chooseSides(question, { a: instancesOf(a), b: instancesOf(b) }, a.grid);
+}
+
+/** This is the code of `CompareProfiles`, so a finding's selections reproduce its numbers. */
+export function measurePair({ inputs, ...options }: MeasureTask): Finding {
+  const { profileTypeId } = inputs;
+  return (
+    compareStatistics(decodeComparison(inputs), { ...options, profileTypeId }).overall.finding ?? NO_SAMPLES
+  );
+}
+
+export function scanCells({ scan, cells, ...options }: ScanTask): Scan {
+  return finishScan(scan, decodeCells(cells), { ...options, isGauge: isGauge(options.profileTypeId) });
+}
+
+/** A regression is stored for longer than its check, so it supplies the check once that is gone. */
+function withTheirChecks(known: ReviewTask["known"], ownCode: string): CheckRecord[] {
+  const records = known.map(({ json }) => JSON.parse(json) as CheckRecord);
+  const kept = new Set(records.filter(({ type }) => type !== "regression").map(topicId));
+  const checks = records.flatMap((record, i) =>
+    record.type === "regression" && !known[i]!.isOutdated && !record.check.isIncomplete ? record.check : [],
+  );
+  return [...records, ...checks.filter((check) => check.ownCode === ownCode && !kept.has(topicId(check)))];
+}

@@ -1,0 +1,73 @@
+import { createClient } from "@connectrpc/connect";
+import { combineQueryLimits, type LimitsSource } from "@hearth/limits";
+import { CompactionAdminService } from "@hearth/proto/hearth/metastore/v1";
+import { QueryBackendService as QueryBackendRpc } from "@hearth/proto/hearth/query/v1";
+import type { QueryBackendService } from "@hearth/query-backend";
+import { QueryFrontendService } from "@hearth/query-frontend";
+import { metastoreClients, queryBackendClient } from "@hearth/rpc/clients";
+import { componentCheck } from "@hearth/server";
+import type { ProcessContext } from "../process-context.ts";
+import { internalComponent, type Component } from "./component.ts";
+import { startConsole } from "./start-console.ts";
+import { startTenantApi } from "./start-tenant-api.ts";
+
+const QUERY_BACKEND = {
+  name: "query backend",
+  service: QueryBackendRpc,
+  flag: "-query-backend.address",
+};
+
+/** Starts the query frontend and the services that run with it. */
+export async function startQueryFrontend(
+  context: ProcessContext,
+  limits: LimitsSource,
+  ownBackend: QueryBackendService | undefined,
+): Promise<Component[]> {
+  const { addresses, queryFrontend } = context.settings;
+  const transport = await context.transportTo("metastore", addresses.metastore);
+  const metastore = metastoreClients(transport);
+  const admin = createClient(CompactionAdminService, transport);
+  const pool = context.runs("query-backend") ? undefined : await context.openPool(addresses.queryBackend);
+  const backend = queryBackendClient(pool ?? context.inProcess());
+  const frontend = new QueryFrontendService(queryFrontend, {
+    ...context.shared,
+    metadata: {
+      queryMetadata: (request, signal) => metastore.metadataQuery.queryMetadata(request, { signal }),
+      queryMetadataLabels: (request, signal) =>
+        metastore.metadataQuery.queryMetadataLabels(request, { signal }),
+      getBlocks: (request, signal) => metastore.index.getBlocks(request, { signal }),
+      getTenant: (request, signal) => metastore.tenants.getTenant(request, { signal }),
+    },
+    tenantDeletions: context.tenantDeletions,
+    backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
+    queryThreads: ownBackend?.threads,
+    isBucketLocal: context.settings.storage.backend === "filesystem",
+    openBucket: () => context.openObjectStore(),
+    giveUpBlock: (id, signal) => admin.releaseBlocks({ blocks: [id], giveUp: true }, { signal }),
+    giveUpIndex: (build, id, signal) => context.debugInfo.giveUpIndex(build, id, signal),
+    debugInfoState: (build, signal) => context.debugInfo.state(build, signal),
+    tenantSetting: (tenant, name, signal) => context.tenantSettings.cachedValue(tenant, name, signal),
+    limitsFor: (tenants) => combineQueryLimits(tenants.map((tenant) => limits.limitsFor(tenant))),
+    logger: context.logger.child("query-frontend"),
+  });
+  context.resources.use(frontend);
+  frontend.start();
+  if (ownBackend && context.settings.queryBackend.warmUp) {
+    frontend.warmUp({
+      tenants: async (signal) => (await metastore.tenants.getTenants({}, { signal })).tenants,
+      startThread: () => ownBackend.startThread(),
+      logger: context.logger.child("query-frontend"),
+    });
+  }
+  const component: Component = {
+    ...internalComponent(),
+    publicServices: frontend.services,
+    routes: [(app) => frontend.registerRoutes(app)],
+    checks: pool ? [componentCheck(pool, { ...QUERY_BACKEND, address: addresses.queryBackend })] : [],
+  };
+  return [
+    component,
+    await startTenantApi(context, limits, frontend.threads),
+    await startConsole(context, { limits, corruptBlocks: () => frontend.corruptBlocks() }),
+  ];
+}

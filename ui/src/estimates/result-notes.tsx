@@ -1,0 +1,25 @@
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { useAddress, wantsExact } from "../address/router.ts";
+import { shownCalls } from "../api/use-query.ts";
+import { useShortcut } from "../browser/shortcuts.ts";
+import { useStore } from "../browser/store.ts";
+import { onDemand } from "../controls/on-demand.tsx";
+
+const EstimateBar = onDemand(async () => (await import("./estimate-bar.tsx")).EstimateBar);
+const Explanation = onDemand(async () => (await import("./estimate-bar.tsx")).Explanation);
+
+/** Tells the user how the server has arrived at the results on the screen, in any view. */
+export function ResultNotes(): VNode {
+  const calls = useStore(shownCalls).flat();
+  const hasBar = wantsExact(useAddress()) || calls.some(({ estimate }) => estimate);
+  const [isExplaining, setExplaining] = useState(false);
+  useShortcut("e", () => setExplaining(true));
+  return (
+    <div>
+      {hasBar && <EstimateBar calls={calls} onExplain={() => setExplaining(true)} />}
+      {isExplaining && <Explanation calls={calls} onClose={() => setExplaining(false)} />}
+    </div>
+  );
+}

@@ -1,0 +1,28 @@
+import type { Cluster } from "@hearth/wording/health";
+import { plural } from "@hearth/wording/numbers";
+import { describeRejectedSender } from "@hearth/wording/rejected-pushes";
+import { formatAgo } from "@hearth/wording/times";
+import type { VNode } from "preact";
+
+import { Row, Rows, Section } from "./section.tsx";
+
+/** Lists the senders without valid credentials. It shows nothing without authentication. */
+export function RejectedPushes({ cluster: { rejected } }: { readonly cluster: Cluster }): VNode | null {
+  if (!rejected) return null;
+  const rows = (rejected.senders ?? []).map((sender) => {
+    const { title, remedy, origin } = describeRejectedSender(sender);
+    const ago = formatAgo(Number(rejected.nowMs) - Number(sender.lastTimeMs));
+    return (
+      <Row key={`${title}\n${origin}`} value={`${plural(Number(sender.count), "request")}, ${ago}`}>
+        <b>{title}</b>
+        <p>{remedy}</p>
+        <p class="quiet">From {origin}</p>
+      </Row>
+    );
+  });
+  return (
+    <Section title="Unauthorized pushes" note="all tenants">
+      <Rows rows={rows} otherwise="No push has been rejected for its credentials in the past hour." />
+    </Section>
+  );
+}

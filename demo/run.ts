@@ -1,12 +1,13 @@
 // The entry point of `npm run demo`.
 import { systemClock, untilAborted } from "@hearth/runtime";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { temporaryFolder } from "../test/support/temporary-folder.ts";
 import { linkToGitHost, startGitHost, withSourceLabels } from "./git-host.ts";
 import { parseOptions, RECENT_HOURS, USAGE, type Options } from "./options.ts";
 import { pushFaultyProfiles, pushProfiles } from "./push.ts";
 import { launchServer } from "./server.ts";
-import { HOUR_MS, MINUTE_MS, Shop, type ScheduledProfile } from "./shop/shop.ts";
+import { Shop, type ScheduledProfile } from "./shop/shop.ts";
 
 const LIVE_INTERVAL_MS = 1000;
 /** The pause after each hour of older history leaves CPU time for the user's first queries. */

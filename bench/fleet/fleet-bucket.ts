@@ -1,7 +1,8 @@
 /** Writes the level 3 blocks of a fleet, by repeating one block. */
-import { type BlockMeta, DAY_MS, HOUR_MS, MINUTE_MS, type TimeSpan } from "@hearth/block";
+import { type BlockMeta, type TimeSpan } from "@hearth/block";
 import type { ProfileColumns } from "@hearth/profile";
 import { systemClock } from "@hearth/runtime";
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { describeSizes, RepeatedBlock } from "../system/aging/repeated-block.ts";
 import { fleetColumns, type FleetService, type ProfileShape } from "./fleet-columns.ts";

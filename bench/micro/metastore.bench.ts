@@ -12,6 +12,7 @@ import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { IndexService, MatchType, MetadataQueryService } from "@hearth/proto/hearth/metastore/v1";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
 import { seededRandom, systemClock, systemRandom, UlidFactory, type Clock } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { bench, group } from "mitata";
 
@@ -24,7 +25,6 @@ import { SnapshotStore } from "../../libs/raft-node/src/replicated-log/snapshot-
 const { signal } = new AbortController();
 const BLOCKS = 100_000;
 const DAYS = 7;
-const DAY_MS = 86_400_000;
 const START_MS = 1_767_225_600_000;
 const TENANTS = 50;
 const BATCH = 500;

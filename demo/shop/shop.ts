@@ -1,3 +1,4 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { encodePprof, type PprofSample } from "./encode-pprof.ts";
 import { jitter, noise } from "./noise.ts";
 import { podLabels, podsOf, type Pod } from "./pods.ts";
@@ -6,9 +7,6 @@ import { Release } from "./release.ts";
 import { SERVICES, wave, type Service } from "./services.ts";
 import { EXAMPLE_SPAN, spanLabels } from "./spans.ts";
 import { stacksOf } from "./stacks.ts";
-
-export const MINUTE_MS = 60_000;
-export const HOUR_MS = 60 * MINUTE_MS;
 
 export interface LabeledProfile {
   readonly labels: Readonly<Record<string, string>>;

@@ -6,11 +6,12 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { freePorts } from "@hearth/testing";
 
 import { Tenant, TYPE } from "../integration/deletion/deletion-client.ts";
-import { MINUTE_MS, pushHistory, SLOW, USUAL } from "../integration/findings/push-history.ts";
+import { pushHistory, SLOW, USUAL } from "../integration/findings/push-history.ts";
 import { runProgram } from "../support/commands.ts";
 import { longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";

@@ -1,3 +1,4 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { Dice } from "../../libs/raft-node/test/simulation/dice.ts";
 import type { DeletionRequest } from "../../services/metastore/src/deletions/deletion.ts";
 import { TENANTS } from "./blocks.ts";
@@ -17,7 +18,6 @@ export interface DeleterDeps {
   readonly tenantOfSums: () => string | undefined;
 }
 
-const HOUR_MS = 3_600_000;
 const TRIES = 4;
 /**
  * The maximum time to wait for a merge to start. The deleter holds back some deletions until a

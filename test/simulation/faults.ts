@@ -1,3 +1,4 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import type { Bucket } from "./bucket.ts";
 import type { Ledger } from "./ledger.ts";
 import { keyOf } from "./metastore.ts";
@@ -15,7 +16,6 @@ export interface FaultDeps {
   readonly onStart: (node: MetaNode) => void;
 }
 
-const MINUTE_MS = 60_000;
 /**
  * The simulated election timeout. Freezing the leader for longer than this triggers a leader
  * change.

@@ -1,5 +1,6 @@
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { DEAD_LETTERS_PREFIX } from "@hearth/object-store";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { classifyOutput, isOld } from "../../services/metastore/src/leader/orphans/classify-orphans.ts";
 import { dueRemovals } from "../../services/metastore/src/planning/removals.ts";
@@ -25,7 +26,6 @@ import { World } from "./world.ts";
 import { Writer, type Clients } from "./writer.ts";
 import { planView } from "../../services/metastore/src/compaction/waiting-blocks.ts";
 
-const HOUR_MS = 3_600_000;
 /**
  * The timeout for an acknowledgement. If one arrives later than this, we treat it as never
  * received, because any real client would have given up long before.

@@ -1,6 +1,7 @@
-import { type BlockMeta, HOUR_MS, isDerived } from "@hearth/block";
+import { type BlockMeta, isDerived } from "@hearth/block";
 import type { DataDeletion } from "@hearth/block/deletions";
 import type { Stepwise } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { MatchingBlock } from "../../services/metastore/src/state/metadata-query.ts";

@@ -1,3 +1,4 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import { Pipeline } from "./pipeline.ts";
 import type { Seen } from "./seen.ts";
@@ -26,7 +27,6 @@ export interface SeedOptions {
   readonly isTraced?: boolean;
 }
 
-const HOUR_MS = 3_600_000;
 /**
  * The time allowed for the pipeline to finish its work after the faults stop. This is enough even
  * for a single worker that runs one job at a time and polls every five minutes.

@@ -1,5 +1,6 @@
 import { isDerived, MergeMemory, tierOfLevel, type BlockMeta } from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 
 import { MAX_LEVEL } from "../../services/metastore/src/compaction/compaction-settings.ts";
 import type { CompactionJob } from "../../services/metastore/src/compaction/job-table.ts";
@@ -11,8 +12,6 @@ import type { Sight } from "./seen.ts";
 import type { World } from "./world.ts";
 import type { NewJob } from "../../services/metastore/src/compaction/decision.ts";
 import type { Now } from "../../services/metastore/src/block-index/now.ts";
-
-const DAY_MS = 24 * 3_600_000;
 
 const REGISTERED: ReadonlyMap<string, Sight> = new Map([
   ["day", "day block registered"],

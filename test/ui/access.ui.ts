@@ -1,8 +1,9 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { afterAll, beforeAll, describe, expect } from "@jest/globals";
 import type { Page } from "playwright-core";
 
 import { pushProfiles } from "../../demo/push.ts";
-import { MINUTE_MS, Shop } from "../../demo/shop/shop.ts";
+import { Shop } from "../../demo/shop/shop.ts";
 import {
   accessibilityFindings,
   browserTest,

@@ -1,3 +1,4 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { expect } from "@jest/globals";
 
 import {
@@ -8,8 +9,6 @@ import {
   saveScreenshot,
 } from "./harness/index.ts";
 import { choose, paramOf, press } from "./page-actions.ts";
-
-const HOUR_MS = 3_600_000;
 
 browserTest("the time picker rejects invalid times, and applies valid ones with Enter", async (ui) => {
   const page = await ui.open("?unknown=kept");

@@ -1,7 +1,8 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { expect } from "@jest/globals";
 
 import { pushProfiles } from "../../demo/push.ts";
-import { HOUR_MS, Shop } from "../../demo/shop/shop.ts";
+import { Shop } from "../../demo/shop/shop.ts";
 import {
   NOW_UNIX_MS,
   accessibilityFindings,

@@ -1,3 +1,4 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { expect } from "@jest/globals";
 import type { Page } from "playwright-core";
 
@@ -10,7 +11,6 @@ import {
   settle,
 } from "./harness/index.ts";
 
-const HOUR_MS = 3_600_000;
 const ANALYSES = /\/(?:AnalyzeProfile|CompareProfiles)$/u;
 
 interface Span {

@@ -1,9 +1,10 @@
 // Small services for the situations that the shop lacks. Each one has an hour of history, and
 // changes after half an hour.
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { buildPprof } from "@hearth/testing";
 
 import { pushProfiles } from "../../demo/push.ts";
-import { MINUTE_MS, type ScheduledProfile } from "../../demo/shop/shop.ts";
+import { type ScheduledProfile } from "../../demo/shop/shop.ts";
 import { NOW_UNIX_MS } from "./harness/index.ts";
 
 /** The cost of each stack in one profile. Semicolons separate callers from callees. */

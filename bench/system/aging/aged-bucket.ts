@@ -1,9 +1,9 @@
 /** Pushing days of profiles would take too long, so we write the blocks that would result. */
 import { join } from "node:path";
 
-import { DAY_MS, HOUR_MS, MINUTE_MS } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
 import { systemClock } from "@hearth/runtime";
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { agedColumns, SERVICE } from "./aged-columns.ts";
 import { AgingService, INTERVAL_MS, podInRelease, type ServiceShape } from "./aging-service.ts";

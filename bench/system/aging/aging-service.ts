@@ -3,6 +3,7 @@
  * samples. It has releases, and pods that are replaced. It is deterministic, and all its profiles
  * have the same total.
  */
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 export const INTERVAL_MS = 15_000;
 export const PERIOD_NANOS = 10_000_000;
@@ -11,7 +12,6 @@ export const FUNCTION_COUNT = 12_000;
 /** A location is the number `function * LINES_PER_FUNCTION + line`. */
 export const LINES_PER_FUNCTION = 64;
 
-const HOUR_MS = 3_600_000;
 const POD_LIFE_MS = 6 * HOUR_MS;
 const FILE_COUNT = 1201;
 const WORDS = (

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import type { parseArgs } from "node:util";
 
 import { ESTIMATE_WARNING_START } from "@hearth/analysis/estimate";
-import { HOUR_MS, MINUTE_MS, type TimeSpan } from "@hearth/block";
+import { type TimeSpan } from "@hearth/block";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { ServerProcess } from "../../../test/support/server-process.ts";
 import { cpuSecondsOf, peakMibOf, resetPeakOf } from "../../support/process-cpu.ts";

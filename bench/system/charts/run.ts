@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { seededRandom, systemClock } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { buildPprof } from "@hearth/testing";
 
 import { Tenant } from "../../../test/integration/deletion/deletion-client.ts";
@@ -13,7 +14,6 @@ const USAGE = `Usage: npm run bench -- charts [--pods 20] [--hours 6]
 
 Pushes a CPU and a heap profile for every 15 seconds of each pod, and prints the server's CPU time
 for Grafana's charts, with and without an aggregation. Runs on Linux.`;
-const HOUR_MS = 3_600_000;
 const INTERVAL_MS = 15_000;
 const TYPES = ["process_cpu:cpu:nanoseconds:cpu:nanoseconds", "memory:inuse_space:bytes:space:bytes"];
 const ROUNDS = 5;

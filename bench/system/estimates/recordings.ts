@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 
-import { HOUR_MS } from "@hearth/block";
 import { measurementsOf, ParsedCallTree, parseRecording, readProfileFile, toPprof } from "@hearth/formats";
 import { seededRandom } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { PrefixTree } from "@hearth/symbols";
 import { buildPprof } from "@hearth/testing";
 

@@ -24,8 +24,9 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
-import { DAY_MS, dayOf, MINUTE_MS } from "@hearth/block";
+import { dayOf } from "@hearth/block";
 import { systemClock } from "@hearth/runtime";
+import { DAY_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { temporaryFolder } from "../../../test/support/temporary-folder.ts";
 import { compact, startForQuestions } from "../aging/serve.ts";

@@ -1,6 +1,7 @@
 import { Semaphore, systemClock } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
-import { encodePush, HOUR_MS, INTERVAL_MS, type Load, type PreparedProfile } from "./load.ts";
+import { encodePush, INTERVAL_MS, type Load, type PreparedProfile } from "./load.ts";
 import type { Server } from "./server.ts";
 
 /** Sends the same bytes to all servers at the same time. */

@@ -8,12 +8,11 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
 import { seededRandom } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import type { Options } from "./options.ts";
 import { type Kind, type Program, readPrograms, resample } from "./resample.ts";
 
-export const MINUTE_MS = 60_000;
-export const HOUR_MS = 60 * MINUTE_MS;
 /** Each pod sends its profiles at this interval. */
 export const INTERVAL_MS = 15_000;
 

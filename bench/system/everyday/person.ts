@@ -1,8 +1,8 @@
 // This file says what the person looks at, and in which order.
 import { systemClock } from "@hearth/runtime";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { sum } from "../../support/statistics.ts";
-import { HOUR_MS, MINUTE_MS } from "./load.ts";
 import { type Options, SERVICES_PER_ROUND } from "./options.ts";
 import { chart, diff, flameGraph, podList, type Question, type Scope, serviceList } from "./questions.ts";
 import { flameGraphDigest } from "./responses.ts";

@@ -9,9 +9,10 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { ServerProcess } from "../../../test/support/server-process.ts";
-import { type Fleet, HOUR_MS, MINUTE_MS, PROGRAM_COUNT, push, uploadsIn } from "./fleet.ts";
+import { type Fleet, PROGRAM_COUNT, push, uploadsIn } from "./fleet.ts";
 import { cpuOf, FLAGS, refresh, untilIdle } from "./server.ts";
 
 /** All costs are CPU seconds. */

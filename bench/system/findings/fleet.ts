@@ -8,6 +8,7 @@ import { gunzipSync } from "node:zlib";
 
 import { create, toBinary } from "@bufbuild/protobuf";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { buildPprof, ProtoWriter } from "@hearth/testing";
 
 import {
@@ -18,8 +19,6 @@ import {
 } from "../../../test/interop/releases/compact-set.ts";
 import { post } from "./server.ts";
 
-export const MINUTE_MS = 60_000;
-export const HOUR_MS = 60 * MINUTE_MS;
 export const UPLOAD_INTERVAL_MS = 15_000;
 
 export interface Fleet {

@@ -1,8 +1,9 @@
 import { gzipSync } from "node:zlib";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { ServerProcess } from "../../../test/support/server-process.ts";
 import { sleep } from "../backlog/pushes.ts";
-import { type Fleet, HOUR_MS, push, type Upload, UPLOAD_INTERVAL_MS, uploadsOf } from "./fleet.ts";
+import { type Fleet, push, type Upload, UPLOAD_INTERVAL_MS, uploadsOf } from "./fleet.ts";
 import { cpuOf, FLAGS } from "./server.ts";
 
 const WARM_UP_ROUNDS = 4;

@@ -1,8 +1,9 @@
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { ServerProcess } from "../../../test/support/server-process.ts";
-import { type Fleet, HOUR_MS, MINUTE_MS, push, uploadsOf } from "./fleet.ts";
+import { type Fleet, push, uploadsOf } from "./fleet.ts";
 import { cpuOf, FLAGS, post, refresh, type Target, untilIdle } from "./server.ts";
 
 /** Profiles are this rare to keep the run short, which gives the analysis more weight. */

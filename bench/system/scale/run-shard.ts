@@ -2,6 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { type BlockMeta, blockMetaToWire } from "@hearth/block";
 import { invariant } from "@hearth/errors";
 import { JobCompactedSchema, JobDeletedSchema } from "@hearth/proto/hearth/metastore/v1";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { defaultCompactionSettings } from "../../../services/metastore/src/compaction/compaction-settings.ts";
 import type { CompactionJob, Job } from "../../../services/metastore/src/compaction/job-table.ts";
@@ -12,8 +13,6 @@ import { segmentOf } from "./place-load.ts";
 import { blockOf, START_MS, type Stream, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
 import type { JobOutcome, JobReport, Poll } from "../../../services/metastore/src/planning/poll.ts";
 import { applyPoll, nowAt } from "../../../services/metastore/test/support/planned-commands.ts";
-
-export const HOUR_MS = 3_600_000;
 
 export interface ShardLoad {
   readonly streams: readonly Stream[];

@@ -8,6 +8,7 @@ import { parseArgs } from "node:util";
 
 import { defaultsOf } from "@hearth/config";
 import { atOnce } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { segmentWriterSettings } from "@hearth/segment-writer";
 
 import { Partition } from "../../../services/metastore/src/block-index/partition.ts";
@@ -16,7 +17,7 @@ import { encodeState } from "../../../services/metastore/src/state/snapshot-code
 import { sum } from "../../support/statistics.ts";
 import { usedBytes } from "../../support/used-bytes.ts";
 import { placeLoad } from "./place-load.ts";
-import { HOUR_MS, POLL, runShard, segmentDurationMs, type ShardHour, type ShardLoad } from "./run-shard.ts";
+import { POLL, runShard, segmentDurationMs, type ShardHour, type ShardLoad } from "./run-shard.ts";
 import { addMerged, applyOneSecond, planFlameGraph, runPolls, timed } from "./whole-index.ts";
 import { servicesFor, START_MS, type Stream, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
 import { applyPoll, nowAt } from "../../../services/metastore/test/support/planned-commands.ts";

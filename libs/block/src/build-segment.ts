@@ -2,6 +2,7 @@ import { Arena, type Memory } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { compareLabels } from "@hearth/labels";
 import { decodeProfileColumns, type ProfileColumns, ProfileMerger } from "@hearth/profile";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { BlockMeta } from "./block-meta.ts";
 import { packBlockMeta } from "./codec/packed-meta.ts";
 import { BlockWriter } from "./block-writer.ts";
@@ -9,7 +10,6 @@ import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { BLOCK_FORMATS } from "./format-versions.ts";
 import { indexedLabelSets, segmentNamesProblem } from "./indexed-labels.ts";
 import { MemoryPartSink } from "./part-sink.ts";
-import { HOUR_MS } from "./periods.ts";
 import { splitAtGaps } from "./split-at-gaps.ts";
 
 /**

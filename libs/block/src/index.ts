@@ -65,12 +65,9 @@ export { type Subsample, decodeSubsamples } from "./subsamples/subsamples-sectio
 export { fetchRetainedSamples, pageOfRetainedSamples, downsamplePage } from "./subsamples/read-subsample.ts";
 export { DuplicateFilter } from "./duplicate-filter.ts";
 export {
-  DAY_MS,
   dayOf,
   FIRST_DERIVED_LEVEL,
-  HOUR_MS,
   isDerived,
-  MINUTE_MS,
   type RollupPeriod,
   rollupPeriodOf,
   ROLLUPS,

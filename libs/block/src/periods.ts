@@ -3,10 +3,7 @@
  * It has no profiles of its own, and can be built again at any time. See
  * docs/internals/long-ranges.md.
  */
-
-export const MINUTE_MS = 60_000;
-export const HOUR_MS = 60 * MINUTE_MS;
-export const DAY_MS = 24 * HOUR_MS;
+import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 
 /** The time range `[startMs, endMs)`. */
 export interface TimeSpan {

@@ -1,10 +1,10 @@
 import { encodeProfileColumns } from "@hearth/profile";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { buildProfileColumns } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 import { blockId, merge, type StoredBlock } from "../test/support/merge-fixture.ts";
 import { buildSegment } from "./build-segment.ts";
 import { unpackBlockMeta } from "./codec/packed-meta.ts";
-import { HOUR_MS } from "./periods.ts";
 
 /** Each batch is a list of hours, with one profile at each. */
 function segmentOf(hours: readonly (readonly number[])[], number = 1): StoredBlock {

@@ -1,10 +1,9 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
 import { withAcceptance } from "../src/acceptances.ts";
 import { type CheckRecord, NO_SAMPLES, recentReleases, type ServiceChanges } from "../src/index.ts";
 import type { Verdict } from "../src/verdicts.ts";
-
-const HOUR_MS = 3_600_000;
 
 const findingWith = (verdict: Verdict, version?: string) => ({
   ...NO_SAMPLES,

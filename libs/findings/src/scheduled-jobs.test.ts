@@ -1,9 +1,9 @@
 import { coverageOf, measureUsage } from "@hearth/analysis";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
 import type { ChangeReview } from "../src/index.ts";
 import { CheckedService, scriptedFleet } from "../test/checked-service.ts";
-import { MINUTE_MS } from "../test/simulated-service.ts";
 
 const USUAL = { parse: 3e9, price: 1e9, rank: 2e9, render: 4e9 };
 const SLOW = { ...USUAL, price: 6e9 };

@@ -6,9 +6,7 @@
  * piece of code that is tested, usually an own function with the library code that it calls. Its
  * gain is what it costs more for the same work, and `z` is a change in standard errors.
  */
-
-export const MINUTE_MS = 60_000;
-export const HOUR_MS = 60 * MINUTE_MS;
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 // Step 1: choose comparable sides.
 

@@ -8,6 +8,7 @@ import {
 } from "@hearth/analysis";
 import { cellStepMs, finalSlots, InstanceSlots } from "@hearth/analysis/cell-layout";
 import { sum } from "@hearth/analysis/statistics";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import {
   type ChangeOptions,
@@ -25,7 +26,7 @@ import {
 import { conclude, instanceGrid } from "../src/checks/conclude.ts";
 import { mapSides, totalOf } from "../src/regressions/cell-table.ts";
 import { CellBuilder } from "./cell-builder.ts";
-import { CPU, MINUTE_MS } from "./simulated-service.ts";
+import { CPU } from "./simulated-service.ts";
 
 /** Describes one minute of one pod. `costs` holds the value of each function. */
 export interface PodMinute {

@@ -1,10 +1,11 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { kindOf } from "../src/checked-types.ts";
 import type { ChangeReview, ComparedSelection } from "../src/index.ts";
 import { CheckedService, type PodMinute, type Script, scriptedFleet, START_MS } from "./checked-service.ts";
-import { HEAP, MINUTE_MS } from "./simulated-service.ts";
+import { HEAP } from "./simulated-service.ts";
 
 const JAVA_HEAP = "memory:live_bytes:bytes:objects:count";
 const USUAL = { parse: 3e9, price: 1e9, rank: 2e9, render: 4e9 };

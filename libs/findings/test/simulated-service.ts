@@ -2,8 +2,7 @@ import { type LabeledUsage, measureUsage } from "@hearth/analysis";
 
 import { type ChangeOptions, type ChangeReport, reportChanges } from "../src/index.ts";
 import { seededRandom } from "@hearth/runtime";
-
-export const MINUTE_MS = 60_000;
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 export const HEAP = "memory:inuse_space:bytes:space:bytes";

@@ -1,8 +1,8 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { dueTimes, latestInterval } from "./cadence.ts";
 
-const HOUR_MS = 3_600_000;
 const draws = fc
   .sample(fc.noBias(fc.nat(9999)), { seed: 1, numRuns: 30_011 })
   .map((number) => number / 10_000);

@@ -4,6 +4,7 @@ import {
   ListArrivalsResponseSchema,
   type ListArrivalsRequestSchema,
 } from "@hearth/proto/hearth/v1";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { arrivalsProblem, isAccepted, type Arrival, type Arrivals } from "@hearth/wording/arrivals";
 import { plural } from "@hearth/wording/numbers";
 import { formatAgo, formatClock } from "@hearth/wording/times";
@@ -14,7 +15,6 @@ import type { Server } from "./server.ts";
 import { NoDataError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
 
 const MAX_PROBLEMS = 5;
-const HOUR_MS = 3_600_000;
 
 export async function fetchArrivals(
   { api, signal }: Server,

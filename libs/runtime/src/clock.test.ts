@@ -1,8 +1,7 @@
+import { DAY_MS } from "./time-units.ts";
 import { describe, expect, it, jest } from "@jest/globals";
 
 import { systemClock } from "./clock.ts";
-
-const DAY_MS = 86_400_000;
 
 describe("systemClock.sleep", () => {
   it("supports delays longer than the maximum of `setTimeout`", async () => {

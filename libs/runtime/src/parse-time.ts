@@ -2,6 +2,7 @@
  * The one parser for the times that people and agents write: in `/ingest`, in the HTTP query routes
  * and in the UI. The package exports this file by itself, because browsers can't load the others.
  */
+import { DAY_MS } from "./time-units.ts";
 
 /** Examples of what {@link parseTimeNanos} accepts, for error messages. */
 export const TIME_EXAMPLES =
@@ -9,7 +10,6 @@ export const TIME_EXAMPLES =
 
 type DefaultZone = "local" | "utc";
 
-const DAY_MS = 86_400_000;
 /** The latest time that a `Date` can hold. */
 const MAX_MS = 8.64e15;
 

@@ -1,6 +1,7 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it, jest } from "@jest/globals";
 
-import { Cluster, INTERVAL_MS, MINUTE_MS, slower, START_MS } from "../test/cluster.ts";
+import { Cluster, INTERVAL_MS, slower, START_MS } from "../test/cluster.ts";
 
 describe("background checks", () => {
   it.each([

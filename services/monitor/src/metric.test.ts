@@ -1,6 +1,7 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
-import { Cluster, INTERVAL_MS, MINUTE_MS, slower, START_MS } from "../test/cluster.ts";
+import { Cluster, INTERVAL_MS, slower, START_MS } from "../test/cluster.ts";
 
 const many = (count: number) => Array.from({ length: count }, (_, n) => slower(`service-${n}`, n));
 

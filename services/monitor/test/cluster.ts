@@ -8,6 +8,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement, inProcessTransport } from "@hearth/rpc";
 import type { HttpRequest } from "@hearth/rpc/outbound";
 import { seededRandom } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import type { Caller } from "@hearth/tenancy";
 import { ManualClock, settled } from "@hearth/testing";
@@ -17,7 +18,6 @@ import { MonitorService, type MonitorServiceSettings } from "../src/service.ts";
 
 export type Found = Omit<MessageInitShape<typeof ServiceFindingSchema>, "$typeName">;
 
-export const MINUTE_MS = 60_000;
 export const INTERVAL_MS = 5 * MINUTE_MS;
 export const START_MS = new ManualClock().nowMs();
 

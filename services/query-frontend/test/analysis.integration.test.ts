@@ -5,6 +5,7 @@ import { type UsageQuery, UsageReportSchema } from "@hearth/proto/hearth/query/v
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { ResponseLimit } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { noopLogger } from "@hearth/telemetry";
 import { describe, expect, it } from "@jest/globals";
 
@@ -17,7 +18,6 @@ import { changes } from "../src/findings/changes-route.ts";
 import { encodedColumns, encodedFrames, timeSeriesReport } from "./responses.ts";
 import { callOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 
-const HOUR_MS = 3_600_000;
 const profileTypeId = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const hoursAgo = (from: number, to: number) => ({
   start: BigInt(NOW_MS - from * HOUR_MS),

@@ -3,6 +3,7 @@ import { Code, UnavailableError } from "@hearth/errors";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { AsyncQueryStatus, AsyncQueryType, ProfileFormat } from "@hearth/proto/querier/v1";
 import { seededRandom, untilAborted } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { noopLogger } from "@hearth/telemetry";
 import { removeOutdatedQueries } from "@hearth/tenant-store";
 import { ManualClock, settled } from "@hearth/testing";
@@ -12,7 +13,6 @@ import { AsyncQueries } from "../src/async/async-queries.ts";
 import { encodedColumns, treeReport } from "./responses.ts";
 import { callOf, END_MS, querierClient, START_MS, testFrontend } from "./fakes.ts";
 
-const MINUTE_MS = 60_000;
 const { IN_PROGRESS, SUCCESS, FAILURE } = AsyncQueryStatus;
 const query = {
   start: BigInt(START_MS),

@@ -4,13 +4,12 @@ import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { type UsageQuery, UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService, type ServiceChanges } from "@hearth/proto/hearth/v1";
 import { ResponseLimit, untilAborted } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { ManualClock, settled } from "@hearth/testing";
 import { describe, expect, it, jest } from "@jest/globals";
 
 import { chooseSidesOf, measurePair, review } from "../src/merge/findings/findings-responses.ts";
 import { clientOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
-
-const MINUTE_MS = 60_000;
 
 /** Each service has run two versions for 20 minutes each, so only its release needs a check. */
 function usageReport({ startMs, stepMs, stepCount }: UsageQuery, serviceCount: number): Report {

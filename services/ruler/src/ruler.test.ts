@@ -1,7 +1,8 @@
 import { InvalidArgumentError, StalledError, UnavailableError } from "@hearth/errors";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
-import { Cluster, MINUTE_MS, START_MS, type CallFault } from "../test/cluster.ts";
+import { Cluster, START_MS, type CallFault } from "../test/cluster.ts";
 
 const DOWN = { error: new UnavailableError("down") };
 

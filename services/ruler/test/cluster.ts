@@ -10,6 +10,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement, inProcessTransport } from "@hearth/rpc";
 import type { HttpRequest } from "@hearth/rpc/outbound";
 import { seededRandom, untilAborted, type Random } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import type { Caller } from "@hearth/tenancy";
 import { TenantRules, type RecordingRule, type StaticRule } from "@hearth/tenant-store/rules";
@@ -20,7 +21,6 @@ import { ProgressReader } from "../src/progress-reader.ts";
 import { RuleScheduler, type SchedulerSettings } from "../src/scheduler.ts";
 import { ModelReceiver } from "./receiver.ts";
 
-export const MINUTE_MS = 60_000;
 export const START_MS = new ManualClock().nowMs();
 
 /** The clock moves in steps, so that the rulers can get through several turns of the event loop. */

@@ -5,18 +5,18 @@ import { join } from "node:path";
 
 import { readBlockMeta } from "@hearth/block/testing";
 import { fixtureFile, FIXTURES } from "@hearth/elf/testing";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { TENANT_DATA, type TenantData } from "@hearth/tenant-store";
 import { buildPprof, type PprofSketch } from "@hearth/testing";
 
 import { Tenant, TYPE } from "../../integration/deletion/deletion-client.ts";
-import { MINUTE_MS, pushHistory, SLOW, USUAL } from "../../integration/findings/push-history.ts";
+import { pushHistory, SLOW, USUAL } from "../../integration/findings/push-history.ts";
 import { runHearth } from "../../faults/rebuild/rebuild-command.ts";
 import { pushNative, uploadDebugInfo } from "../../support/native-binaries.ts";
 import { longPushTimeouts, ServerProcess } from "../../support/server-process.ts";
 import { waitUntil } from "../../support/wait-until.ts";
 import { clockAt, READ_UNIX_MS } from "./frozen-release.ts";
 
-const HOUR_MS = 60 * MINUTE_MS;
 const YESTERDAY_MS = READ_UNIX_MS - 30 * HOUR_MS;
 const LAST_WEEK_MS = READ_UNIX_MS - 7 * 24 * HOUR_MS;
 const RECENTLY_MS = READ_UNIX_MS - 25 * MINUTE_MS;

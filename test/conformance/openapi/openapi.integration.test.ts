@@ -4,6 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { buildPprof, freePorts } from "@hearth/testing";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -13,7 +14,6 @@ import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { ajv, description, type Operation, operations, responseProblems } from "./description.ts";
 
 const TENANT = { "x-scope-orgid": "acme" };
-const HOUR_MS = 3_600_000;
 const JSON_BODY = { "content-type": "application/json" };
 /** Every port responds to probes and signs people in, so these are not functions for operators. */
 const EVERY_PORT_TAGS = new Set(["Probes", "Sign-in", "grpc.health.v1.Health"]);

@@ -5,6 +5,7 @@ import { createGrpcTransport } from "@connectrpc/connect-node";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { systemClock } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { loadGoldenCases } from "../../conformance/golden-case.ts";
 import { replayCase } from "../../conformance/replay-case.ts";
@@ -14,7 +15,6 @@ import { PROXY_PORT } from "./tool-pods.ts";
 
 const TENANT = "clients";
 const CALL = { headers: { "x-scope-orgid": TENANT } };
-const HOUR_MS = 3_600_000;
 /**
  * The golden cases to replay. Together they cover /ingest, Push, OTLP over HTTP and
  * /pyroscope/render.

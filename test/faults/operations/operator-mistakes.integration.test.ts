@@ -1,12 +1,12 @@
 import { cpSync, readFileSync, rmSync } from "node:fs";
 
-import { DAY_MS, dayOf } from "@hearth/block";
+import { dayOf } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
+import { DAY_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { expect, it, jest } from "@jest/globals";
 
 import { OperatedServer } from "./operated-server.ts";
 
-const MINUTE_MS = 60_000;
 const PAUSED = "-compaction-worker.start-delay=1h";
 
 jest.setTimeout(240_000);

@@ -5,6 +5,7 @@ import { randomBytes } from "node:crypto";
 import { ROLLUPS } from "@hearth/block";
 import type { ServiceChanges, ServiceFinding } from "@hearth/findings";
 import { systemClock } from "@hearth/runtime";
+import { DAY_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { SERVICE } from "../../../bench/system/aging/aged-columns.ts";
 import { callsAbout } from "../../../bench/system/aging/questions.ts";
@@ -14,13 +15,12 @@ import { fileWithSymbols, nativeProfile } from "../../overload/hostile/debug-fil
 import { ALLOC_SPACE } from "../../interop/scraping/allocator.ts";
 import { AgingLoad } from "./aging-load.ts";
 import type { Caller } from "./caller.ts";
-import { type Day, MINUTE_MS, type Span } from "./day.ts";
+import { type Day, type Span } from "./day.ts";
 import { LAST_WAVE_HOUR, pushFleet, SLOW_SERVICE } from "./fleet.ts";
 import { type Program, RELEASE_HOUR, runReleases } from "./programs.ts";
 import { RETENTION_HOURS, type Tenant } from "./settings.ts";
 import type { Site } from "./site.ts";
 
-const DAY_MS = 86_400_000;
 const FIVE_MINUTES_LEVEL = 5;
 const REFRESH_MS = 15_000;
 /** The monitor looks at a release after 10, 12 and 15 minutes, and other tenants may be ahead. */

@@ -1,6 +1,7 @@
 import { gzipSync } from "node:zlib";
 
 import { systemClock } from "@hearth/runtime";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { buildPprof, type FrameSketch } from "@hearth/testing";
 
 import { SERVICE } from "../../../bench/system/aging/aged-columns.ts";
@@ -14,9 +15,8 @@ import {
   type ProfileHead,
 } from "../../../bench/system/aging/aging-service.ts";
 import type { Caller } from "./caller.ts";
-import { type Day, MINUTE_MS, type Span } from "./day.ts";
+import { type Day, type Span } from "./day.ts";
 
-const HOUR_MS = 3_600_000;
 const RELEASE_EVERY_HOURS = 4;
 /** A push that was acknowledged with a dead letter is found only after the leader has read it. */
 const VISIBLE_WITHIN_MS = 45_000;

@@ -1,6 +1,7 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
-import { Day, MINUTE_MS } from "./day.ts";
+import { Day } from "./day.ts";
 import { type InjectedFault, planFaults, unexplained } from "./faults.ts";
 import { levelOf } from "./levels.ts";
 import { errorsIn } from "./logs.ts";

@@ -1,6 +1,5 @@
 import { systemClock } from "@hearth/runtime";
-
-export const MINUTE_MS = 60_000;
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 /** A span of the run, in Unix milliseconds. */
 export interface Span {

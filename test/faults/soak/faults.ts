@@ -1,9 +1,10 @@
 import { systemClock } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { metricOf } from "../cluster/cluster.ts";
 import { restartEach } from "../cluster/disruptions.ts";
 import { type Component, COMPONENTS } from "../durability/components.ts";
-import { type Day, MINUTE_MS, type Span } from "./day.ts";
+import { type Day, type Span } from "./day.ts";
 import type { Site } from "./site.ts";
 
 const OUTAGE_MS = 25_000;

@@ -1,9 +1,10 @@
 /** Writes the outcome of a run as a Markdown page with charts. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { runProgram } from "../../support/commands.ts";
-import { type Day, MINUTE_MS } from "./day.ts";
+import { type Day } from "./day.ts";
 import type { Incident, InjectedFault } from "./faults.ts";
 import { levelOf, type Line, type MeasureName, MEASURES } from "./levels.ts";
 

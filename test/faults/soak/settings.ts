@@ -3,9 +3,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { authFileText } from "@hearth/auth/testing";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { TENANT as LEDGER_TENANT } from "../durability/client.ts";
-import { MINUTE_MS } from "./day.ts";
 
 /** In the short hours of the day. It is a quarter of the run, so most of the run is steady. */
 export const RETENTION_HOURS = 6;

@@ -8,6 +8,7 @@ import { oidcSettings, openSignIn, uiRoutes } from "@hearth/console";
 import { limitsSettings } from "@hearth/limits";
 import { requestMetrics } from "@hearth/rpc";
 import { systemClock, systemRandom } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { createServer, defaultLimits, HealthStatus, needs } from "@hearth/server";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
@@ -17,7 +18,6 @@ import { afterAll, describe, expect, it } from "@jest/globals";
 import { CLIENT, startIdentityProvider } from "../../support/identity-provider.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 
-const HOUR_MS = 3_600_000;
 /** A proxy that ends TLS serves Hearth under this address. */
 const PUBLIC_URL = "https://hearth.example.com/profiles/";
 const VISIT = { "upgrade-insecure-requests": "1" };

@@ -1,5 +1,6 @@
 import type { CellProfile, LineTree } from "@hearth/analysis";
 import { SLOT_COUNT } from "@hearth/analysis/cell-layout";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
@@ -9,7 +10,7 @@ import { fetchCells } from "../../../services/query-frontend/src/queries/cells/c
 import { decodeCells } from "../../../services/query-frontend/src/merge/cells/decode-cells.ts";
 import { decodeComparison } from "../../../services/query-frontend/src/merge/cells/decode-comparison.ts";
 import { callOf, START_MS, type TestFrontend } from "../../../services/query-frontend/test/fakes.ts";
-import { anySamples, CPU, frontendOver, MINUTE_MS, STORAGES, sums, UNCOMPACTED } from "./stored-profiles.ts";
+import { anySamples, CPU, frontendOver, STORAGES, sums, UNCOMPACTED } from "./stored-profiles.ts";
 
 const STACKS = [
   "main at a.go:1;work at a.go:7",

@@ -1,10 +1,11 @@
 import { AnalysisService, type GetLineCostsResponse } from "@hearth/proto/hearth/v1";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { clientOf, START_MS } from "../../../services/query-frontend/test/fakes.ts";
-import { anySamples, CPU, frontendOver, MINUTE_MS, STORAGES, sums, UNCOMPACTED } from "./stored-profiles.ts";
+import { anySamples, CPU, frontendOver, STORAGES, sums, UNCOMPACTED } from "./stored-profiles.ts";
 
 const SELECTION = { profileTypeId: CPU, start: BigInt(START_MS - 1), end: BigInt(START_MS + 60 * MINUTE_MS) };
 

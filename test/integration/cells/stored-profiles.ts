@@ -19,7 +19,6 @@ import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analy
 import { type TestFrontend, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
 
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
-export const MINUTE_MS = 60_000;
 /** The level of the tier that sums the profiles of five minutes. */
 export const DOWNSAMPLED = 5;
 

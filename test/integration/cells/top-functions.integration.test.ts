@@ -1,10 +1,11 @@
 import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { clientOf, START_MS } from "../../../services/query-frontend/test/fakes.ts";
-import { anySamples, CPU, frontendOver, MINUTE_MS, STORAGES, sums, UNCOMPACTED } from "./stored-profiles.ts";
+import { anySamples, CPU, frontendOver, STORAGES, sums, UNCOMPACTED } from "./stored-profiles.ts";
 
 const NODE_CPU = "process_cpu:cpu:nanoseconds:wall:nanoseconds";
 const HEAP = "memory:inuse_space:bytes:space:bytes";

@@ -3,6 +3,7 @@ import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { blockMetaToWire } from "@hearth/block";
 import { InvokeRequestSchema } from "@hearth/proto/hearth/query/v1";
 import type { SelectSeriesRequestSchema, SelectSeriesResponse } from "@hearth/proto/querier/v1";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
 
@@ -22,7 +23,6 @@ import {
 
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 export const HEAP = "memory:inuse_space:bytes:space:bytes";
-const HOUR_MS = 3_600_000;
 /** The tests give all times in seconds after this one. */
 const ORIGIN_MS = Math.floor(START_MS / HOUR_MS - 5) * HOUR_MS;
 

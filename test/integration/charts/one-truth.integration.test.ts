@@ -1,6 +1,7 @@
 /* Simulates programs whose usage is known at every moment, and holds all views against that. */
-import { HOUR_MS, MINUTE_MS, type TimeSpan } from "@hearth/block";
+import { type TimeSpan } from "@hearth/block";
 import { type Random, seededRandom } from "@hearth/runtime";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 import fc from "fast-check";

@@ -1,4 +1,5 @@
-import { HOUR_MS, type TimeSpan } from "@hearth/block";
+import { type TimeSpan } from "@hearth/block";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 

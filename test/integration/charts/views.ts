@@ -1,5 +1,6 @@
 /* Stores profiles as they are at each stage of their life, and asks every view about a range. */
-import { HOUR_MS, MINUTE_MS, rollupPeriodOf, type TimeSpan } from "@hearth/block";
+import { rollupPeriodOf, type TimeSpan } from "@hearth/block";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
 

@@ -5,9 +5,10 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 
 import { fixtureFile } from "@hearth/elf/testing";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { pushProfiles } from "../../../demo/push.ts";
-import { HOUR_MS, Shop } from "../../../demo/shop/shop.ts";
+import { Shop } from "../../../demo/shop/shop.ts";
 import { NOW_UNIX_MS } from "../../ui/harness/servers.ts";
 import type { Session } from "./transcript.ts";
 

@@ -1,5 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { pushNative, uploadDebugInfo } from "../../support/native-binaries.ts";
 import { goldenFlags, ServerProcess } from "../../support/server-process.ts";
@@ -28,7 +29,6 @@ const QUICK = `metastore:
     - { maxblocks: 10, maxage: 1s }
 `;
 const ORIGIN_MS = Date.UTC(2026, 2, 2, 10);
-const HOUR_MS = 3_600_000;
 const range = { start: ORIGIN_MS, end: ORIGIN_MS + 24 * HOUR_MS };
 
 const seen = (...pods: string[]): Seen => ({

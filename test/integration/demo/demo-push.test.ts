@@ -1,10 +1,11 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
 import { pushProfiles } from "../../../demo/push.ts";
-import { MINUTE_MS, Shop } from "../../../demo/shop/shop.ts";
+import { Shop } from "../../../demo/shop/shop.ts";
 
 const NOW_MS = Date.UTC(2026, 0, 1);
 const profiles = new Shop(NOW_MS).profilesBetween(NOW_MS - MINUTE_MS, NOW_MS).slice(0, 1);

@@ -3,9 +3,10 @@ import { createClient, type Client } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { AnalysisService, type ServiceChanges } from "@hearth/proto/hearth/v1";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { pushProfiles } from "../../../demo/push.ts";
-import { HOUR_MS, MINUTE_MS, Shop } from "../../../demo/shop/shop.ts";
+import { Shop } from "../../../demo/shop/shop.ts";
 import { Tenant } from "../deletion/deletion-client.ts";
 import { longPushTimeouts } from "../../support/server-process.ts";
 import { waitUntil } from "../../support/wait-until.ts";

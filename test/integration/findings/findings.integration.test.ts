@@ -1,12 +1,13 @@
 import { join } from "node:path";
 import type { ChangeReport, Comparison, ServiceChanges, ServiceFinding } from "@hearth/findings";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { connectAssistant } from "../cli/mcp-clients.ts";
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";
 import { goldenFlags, longPushTimeouts, ServerProcess } from "../../support/server-process.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
-import { type History, MINUTE_MS, type PodMinute, pushHistory, SLOW, USUAL } from "./push-history.ts";
+import { type History, type PodMinute, pushHistory, SLOW, USUAL } from "./push-history.ts";
 
 const TIMEOUT_MS = 180_000;
 const FLAGS = [

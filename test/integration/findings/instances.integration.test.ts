@@ -1,3 +1,4 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
@@ -5,7 +6,7 @@ import { connectAssistant } from "../cli/mcp-clients.ts";
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";
 import { goldenFlags, longPushTimeouts, ServerProcess } from "../../support/server-process.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
-import { type History, MINUTE_MS, pushHistory, SLOW, USUAL } from "./push-history.ts";
+import { type History, pushHistory, SLOW, USUAL } from "./push-history.ts";
 
 jest.setTimeout(180_000);
 

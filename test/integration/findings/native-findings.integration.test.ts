@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fixtureFile, FIXTURES } from "@hearth/elf/testing";
 import type { ChangeReport } from "@hearth/findings";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";
@@ -10,7 +11,7 @@ import { LIST_BINARIES, nativeFrames, pushNative, uploadDebugInfo } from "../../
 import { goldenFlags, longPushTimeouts, ServerProcess } from "../../support/server-process.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { waitUntil } from "../../support/wait-until.ts";
-import { MINUTE_MS, pushHistory, USUAL } from "./push-history.ts";
+import { pushHistory, USUAL } from "./push-history.ts";
 
 const TIMEOUT_MS = 120_000;
 const START_MS = (Math.floor(Date.now() / MINUTE_MS) - 60) * MINUTE_MS;

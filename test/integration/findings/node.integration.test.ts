@@ -2,12 +2,13 @@ import type { LabelTotalsReport } from "@hearth/analysis";
 import type { ChangeReport, ServiceFinding } from "@hearth/findings";
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 import { evaluationOf } from "@hearth/findings/verdicts";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { connectAssistant } from "../cli/mcp-clients.ts";
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";
 import { goldenFlags, longPushTimeouts, ServerProcess } from "../../support/server-process.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
-import { type History, MINUTE_MS, type PodMinute, pushHistory, SLOW, USUAL } from "./push-history.ts";
+import { type History, type PodMinute, pushHistory, SLOW, USUAL } from "./push-history.ts";
 
 jest.setTimeout(180_000);
 

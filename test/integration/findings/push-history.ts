@@ -1,8 +1,7 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { buildPprof } from "@hearth/testing";
 
 import type { Tenant } from "../deletion/deletion-client.ts";
-
-export const MINUTE_MS = 60_000;
 
 /** Describes one minute of one pod. */
 export interface PodMinute {

@@ -1,7 +1,8 @@
 import type { CallOptions } from "@connectrpc/connect";
-import { HOUR_MS, isDerived, MINUTE_MS, rollupPeriodOf, type SectionKind } from "@hearth/block";
+import { isDerived, rollupPeriodOf, type SectionKind } from "@hearth/block";
 import type { QueryLimits } from "@hearth/limits";
 import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { beforeAll, describe, expect, it } from "@jest/globals";
 

@@ -2,11 +2,12 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 
-import { BlockWriter, HOUR_MS, MemoryPartSink, rollupPeriodOf } from "@hearth/block";
+import { BlockWriter, MemoryPartSink, rollupPeriodOf } from "@hearth/block";
 import { measurementsOf, readProfileFile } from "@hearth/formats";
 import { ProfileMerger } from "@hearth/profile";
 import type { FlameGraphDiff } from "@hearth/proto/querier/v1";
 import { seededRandom } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { buildProfileColumns } from "@hearth/testing";
 import { beforeAll, describe, expect, it } from "@jest/globals";
 

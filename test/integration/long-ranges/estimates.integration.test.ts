@@ -1,9 +1,9 @@
 import type { CallOptions } from "@connectrpc/connect";
 import { errorOf } from "@hearth/analysis/estimate";
 import { mergeUsage } from "@hearth/analysis/usage";
-import { HOUR_MS, MINUTE_MS } from "@hearth/block";
 import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { seededRandom } from "@hearth/runtime";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { beforeAll, describe, expect, it, jest } from "@jest/globals";
 

@@ -1,6 +1,7 @@
 import type { CallOptions } from "@connectrpc/connect";
-import { HOUR_MS, MINUTE_MS, rollupPeriodOf } from "@hearth/block";
+import { rollupPeriodOf } from "@hearth/block";
 import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { splitWarning } from "@hearth/wording/estimates";
 import { beforeAll, describe, expect, it } from "@jest/globals";

@@ -1,10 +1,11 @@
 /** Generates nine hours of a small fleet from a seed, and asks about them on a tiny budget. */
 import { fromJsonString } from "@bufbuild/protobuf";
 import type { CallOptions } from "@connectrpc/connect";
-import { HOUR_MS, MINUTE_MS, rollupPeriodOf } from "@hearth/block";
+import { rollupPeriodOf } from "@hearth/block";
 import { ExplanationSchema } from "@hearth/proto/hearth/v1";
 import type { FlameGraph } from "@hearth/proto/querier/v1";
 import { type Random, seededRandom } from "@hearth/runtime";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 
 import type { StoredBlock } from "../../../services/query-backend/test/support/query-blocks.ts";

@@ -2,8 +2,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { HOUR_MS, MINUTE_MS } from "@hearth/block";
 import { QuerierService } from "@hearth/proto/querier/v1";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { afterAll, expect, it } from "@jest/globals";
 
 import { Tenant } from "../deletion/deletion-client.ts";

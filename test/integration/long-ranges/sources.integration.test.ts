@@ -1,6 +1,7 @@
 /** Long ranges with a second source of profiles or a second tenant, and their explanations. */
 import type { CallOptions } from "@connectrpc/connect";
-import { HOUR_MS, isDerived, MINUTE_MS, rollupPeriodOf } from "@hearth/block";
+import { isDerived, rollupPeriodOf } from "@hearth/block";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 

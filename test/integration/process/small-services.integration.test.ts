@@ -7,6 +7,7 @@ import { SettingsService } from "@hearth/proto/settings/v1";
 import { VCSService } from "@hearth/proto/vcs/v1";
 import { undiciTransport } from "@hearth/rpc";
 import { callerTransport, defaultPoolSettings } from "@hearth/rpc/clients";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { Caller } from "@hearth/tenancy";
 import { buildPprof } from "@hearth/testing";
 
@@ -16,7 +17,6 @@ import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { waitUntil } from "../../support/wait-until.ts";
 
 const TIMEOUT_MS = 120_000;
-const MINUTE_MS = 60_000;
 const FLAGS = [
   ...longPushTimeouts,
   "-auth.multitenancy-enabled=true",

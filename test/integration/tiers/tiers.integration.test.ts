@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";
 import { ADDRESS, LIST_BINARIES, pushNative, uploadDebugInfo } from "../../support/native-binaries.ts";
@@ -38,7 +39,6 @@ const OVERRIDES = `overrides:
  * every tier.
  */
 const ORIGIN_MS = Date.UTC(2026, 2, 2, 10);
-const MINUTE_MS = 60_000;
 const DAY = { start: ORIGIN_MS - 600 * MINUTE_MS, end: ORIGIN_MS + 840 * MINUTE_MS };
 /** The timestamps of each pod's profiles, in minutes after `ORIGIN_MS`. */
 const TAKEN: Readonly<Record<string, readonly number[]>> = { a: [0, 1, 4, 7, 61], b: [1] };

@@ -4,8 +4,8 @@ import { fromJsonString, type DescMessage, type MessageShape } from "@bufbuild/p
 
 import { ListChangesResponseSchema, type ServiceChanges } from "@hearth/proto/hearth/v1";
 import { mapAhead, retry, Semaphore, systemClock, systemRandom } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
-const MINUTE_MS = 60_000;
 /** How long each version runs in a replayed history. */
 export const SIDE_MS = 15 * MINUTE_MS;
 /** Releases fall on multiples of this, so that the result does not depend on the time of day. */

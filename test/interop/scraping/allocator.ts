@@ -9,6 +9,7 @@ import { ScrapeService, type ListScrapeTargetsResponse } from "@hearth/proto/hea
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { systemClock } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { cleanEnvironment } from "../../support/clean-environment.ts";
 
@@ -17,7 +18,6 @@ export const BLOCK_BYTES = 4096;
 export const STEADY_PERIOD_MS = 20;
 export const ALLOC_SPACE = "memory:alloc_space:bytes:space:bytes";
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
-const HOUR_MS = 3_600_000;
 
 /** Returns the path of the program, which is linked statically so that it also runs in a pod. */
 export async function buildAllocator(folder: string, env: NodeJS.ProcessEnv = {}): Promise<string> {

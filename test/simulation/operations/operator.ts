@@ -5,13 +5,13 @@
  * leader's code is real, including catching up, rebuilding, retention and the sweep for orphans.
  */
 
-import { DAY_MS } from "@hearth/block";
 import { DataDeletionService } from "@hearth/proto/hearth/metastore/v1";
 import type { MemoryObjectStore } from "@hearth/object-store/testing";
 import { atOnce } from "@hearth/runtime";
 import { conditionToWire } from "@hearth/block/deletions";
 import { createClient } from "@connectrpc/connect";
 import { defaultsOf } from "@hearth/config";
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { settled } from "@hearth/testing";
 import { type BlockObject, TENANTS } from "../blocks.ts";
 import { startRollupCheck } from "../check-rollups.ts";
@@ -27,8 +27,6 @@ import type { World } from "../world.ts";
 import { missingOf } from "../../../services/metastore/src/bucket/look-up.ts";
 import { queryMetadata } from "../../../services/metastore/src/state/metadata-query.ts";
 
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
 const STEPS = 30;
 /** The operator corrects all mistakes within the day for which the metastore waits. */
 const MISTAKES_MS = 20 * HOUR_MS;

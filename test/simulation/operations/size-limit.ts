@@ -2,8 +2,8 @@
  * Days in the life of a server whose tenant has a `retention_size`, with pauses, restarts, and a
  * typo or a flood. It has a server of its own, because the other rules know only ages (rule P15).
  */
-import { DAY_MS, HOUR_MS } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
+import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 import { settled } from "@hearth/testing";
 import { Violation } from "../../../libs/raft-node/test/simulation/violation.ts";
 import { metastoreSettings } from "../../../services/metastore/src/config.ts";

@@ -1,6 +1,7 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { Page } from "playwright-core";
 
-import { HOUR_MS, Shop } from "../../../demo/shop/shop.ts";
+import { Shop } from "../../../demo/shop/shop.ts";
 import { settle } from "./network.ts";
 import { NOW_UNIX_MS } from "./servers.ts";
 import type { OpenOptions, UiDriver } from "./ui-driver.ts";

@@ -2,10 +2,11 @@ import { createHash } from "node:crypto";
 import { cpSync, existsSync, globSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { RECENT_HOURS } from "../../../demo/options.ts";
 import { BACKFILL_FLAGS, pushFaultyProfiles, pushProfiles } from "../../../demo/push.ts";
-import { HOUR_MS, MINUTE_MS, Shop } from "../../../demo/shop/shop.ts";
+import { Shop } from "../../../demo/shop/shop.ts";
 import { ServerProcess } from "../../support/server-process.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 

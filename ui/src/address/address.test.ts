@@ -1,3 +1,4 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
 import { formatAddress, parseAddress } from "@hearth/wording/address";
@@ -15,7 +16,6 @@ import fc from "fast-check";
 import { translatePyroscopeLink } from "./pyroscope-links.ts";
 import { editableTime } from "../controls/edited-time.ts";
 
-const HOUR_MS = 3_600_000;
 const NOW_MS = new Date(2026, 1, 10, 19).getTime();
 const LIMITS = { maxQueryLengthMs: 24 * HOUR_MS, maxQueryLookbackMs: 168 * HOUR_MS };
 const anyText = fc.oneof(fc.string({ minLength: 1 }), fc.string({ minLength: 1, unit: anyCodePoint }));

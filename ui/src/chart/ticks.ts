@@ -1,8 +1,7 @@
+import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 import type { TimeRange } from "@hearth/wording/time-range";
 import { formatClock, formatDay, zoneOffsetMs } from "@hearth/wording/times";
 
-const HOUR_MS = 3_600_000;
-const DAY_MS = 86_400_000;
 const DISTANCES_MS = [0.25, 1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((minutes) => minutes * 60_000);
 
 /** Returns up to three round values between 0 and `top`, for the y axis. */

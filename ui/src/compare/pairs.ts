@@ -1,6 +1,7 @@
 import type { LabelTotals } from "@hearth/analysis";
 import { VERSION_LABELS } from "@hearth/labels/identity";
 import type { Release } from "@hearth/findings";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import type { Params } from "@hearth/wording/address";
 import { sidesOfRelease } from "@hearth/wording/events";
 import { addFilter, equals, formatFilters, type Filter } from "@hearth/wording/filters";
@@ -21,7 +22,6 @@ export interface PairContext {
   readonly range: TimeRange;
 }
 
-const DAY_MS = 86_400_000;
 /**
  * Releases that appear this soon after the first profile were probably running already, so their
  * times say nothing about their age. They are ordered by name instead.

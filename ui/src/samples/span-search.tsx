@@ -1,3 +1,4 @@
+import { DAY_MS } from "@hearth/runtime/time-units";
 import { formatFilters, type Filter } from "@hearth/wording/filters";
 import { profileType, typeParam } from "@hearth/wording/profile-types";
 import { fixedRange, type TimeRange } from "@hearth/wording/time-range";
@@ -14,7 +15,6 @@ import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { spanParts, type SpanPart } from "./listed-profiles.ts";
 import "./span-search.css";
 
-const DAY_MS = 86_400_000;
 const MAX_PROFILES = 1000;
 /** A link to a span outside the page's time range shows this much time on either side of it. */
 const MARGIN_MS = 15 * 60_000;

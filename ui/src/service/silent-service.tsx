@@ -1,3 +1,4 @@
+import { DAY_MS } from "@hearth/runtime/time-units";
 import { selectorOf } from "@hearth/wording/filters";
 import { formatDuration } from "@hearth/wording/times";
 import type { VNode } from "preact";
@@ -10,8 +11,6 @@ import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import type { ServiceProps } from "./use-service.ts";
-
-const DAY_MS = 86_400_000;
 
 /** Says whether a service without profiles in the time range has sent any recently. */
 export function SilentService({ service: { name } }: ServiceProps): VNode {

@@ -1,8 +1,7 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { expect, it } from "@jest/globals";
 
 import { cellStepMs } from "./cell-layout.ts";
-
-const MINUTE_MS = 60_000;
 
 it.each([
   { minutes: 0, step: 1, heapStep: 1 },

@@ -1,3 +1,5 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
+
 /** The labels that can name the kind of request that a sample worked for. */
 export const ENDPOINT_LABELS: readonly string[] = [
   "span_name",
@@ -20,7 +22,6 @@ export const SLOT_LABEL = "__slot__";
 export const WEIGHTED_SLOT = -1;
 export const SLOT_COUNT = 8;
 
-const MINUTE_MS = 60_000;
 const STEP_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360, 720];
 const DAY_MINUTES = 1440;
 

@@ -1,5 +1,6 @@
+import { DAY_MS } from "@hearth/runtime/time-units";
+
 export const MAX_CHART_STEPS = 100;
-const DAY_MS = 86_400_000;
 const STEPS_MS = [0.25, 0.5, 1, 2, 4, 5, 10, 15, 30, 60, 120, 240, 480, 1440].map(
   (minutes) => minutes * 60_000,
 );

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { isUlid } from "@hearth/runtime";
+import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 import type { BlockMeta, DatasetMeta } from "../block-meta.ts";
-import { DAY_MS, HOUR_MS } from "../periods.ts";
 import { splitAtGaps } from "../split-at-gaps.ts";
 import { type Tier, tierOfLevel } from "../tiers.ts";
 

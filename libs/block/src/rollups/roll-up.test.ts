@@ -1,3 +1,4 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import { downsampledBlock, readSubsamples, readSums, rollupOf } from "../../test/support/downsampled.ts";
@@ -5,7 +6,7 @@ import type { StoredBlock } from "../../test/support/merge-fixture.ts";
 import type { SectionKind } from "../block-meta.ts";
 import { sumOf } from "../subsamples/retained-samples.ts";
 import { FaultySourcesError } from "../merge/faulty-sources-error.ts";
-import { HOUR_MS, rollupPeriodOf } from "../periods.ts";
+import { rollupPeriodOf } from "../periods.ts";
 
 const PERIOD = rollupPeriodOf(8, 1_772_445_600_000)!;
 

@@ -1,6 +1,7 @@
 import { heap, WORD } from "@hearth/columns";
 import { labelValue } from "@hearth/labels";
 import { Holds, Intervals } from "@hearth/profile";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { SymbolsBuilder } from "@hearth/symbols";
 import { INDEXED_LABELS, PROFILE_TYPE_LABEL } from "../block-meta.ts";
 import type { BlockWriter } from "../block-writer.ts";
@@ -11,7 +12,7 @@ import { downsample } from "../subsamples/downsample.ts";
 import { encodeSubsampleSections } from "../subsamples/write-subsamples.ts";
 import { depthFirst } from "../depth-first.ts";
 import { DuplicateFilter } from "../duplicate-filter.ts";
-import { HOUR_MS, MINUTE_MS, type TimeSpan } from "../periods.ts";
+import { type TimeSpan } from "../periods.ts";
 import { typedRows } from "../typed-rows.ts";
 import {
   readSourceSamples,

@@ -18,10 +18,10 @@ import {
   type TypedRows,
 } from "@hearth/profile";
 import { MAX_HOLD_MS } from "@hearth/profile/cadence";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { PairInterner } from "@hearth/symbols";
 import { PROFILE_TYPE_LABEL } from "../block-meta.ts";
 import { sequence } from "../subsamples/retained-samples.ts";
-import { MINUTE_MS } from "../periods.ts";
 import { typedRows } from "../typed-rows.ts";
 
 /** Some rows of a dataset, and the time that each stands for. */

@@ -3,12 +3,12 @@ import { DataLossError } from "@hearth/errors";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
 import { Intervals, meanDurationMs, type ProfileRows, type RowColumns } from "@hearth/profile";
 import { MIN_CADENCE_MS } from "@hearth/profile/cadence";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 import type { EncodedSection } from "../codec/section-codec.ts";
 import { sequence, sumOf } from "../subsamples/retained-samples.ts";
 import { decodeSeriesSection, encodeSeriesSection } from "../sections/series-section.ts";
 import { tierOfLevel } from "../tiers.ts";
-import { HOUR_MS, MINUTE_MS } from "../periods.ts";
 import { typedRows } from "../typed-rows.ts";
 import {
   type BuiltSums,

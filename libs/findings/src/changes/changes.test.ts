@@ -1,5 +1,6 @@
 import { measureUsage, coverageOf, NO_PROFILES } from "@hearth/analysis";
 import { median } from "@hearth/analysis/statistics";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -7,7 +8,6 @@ import {
   during,
   GRID,
   HEAP,
-  MINUTE_MS,
   report,
   ROLLOUT,
   SCENARIOS,

@@ -3,9 +3,10 @@
  * until it is out of date, for example because profiles arrived late, or because side B has reached
  * a further *stage*: one of the ages in `STAGE_MINUTES`.
  */
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { advance } from "../sides/profiled-time.ts";
 import { lengthOf } from "../sides/time-span.ts";
-import { LATE_SHARE, MINUTE_MS, MIN_SIDE_MS, STAGE_MINUTES } from "../thresholds.ts";
+import { LATE_SHARE, MIN_SIDE_MS, STAGE_MINUTES } from "../thresholds.ts";
 import type { Check, CheckRecord, Comparison, DueCheck, FinishedComparison, Side, Topic } from "./check.ts";
 import { plannedSides } from "./check.ts";
 import { leastCountIn, levelsIn, type ServiceHistory, sideOf, usageOf } from "./service-history.ts";

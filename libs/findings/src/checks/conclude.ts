@@ -5,12 +5,13 @@
  */
 import type { TimeGrid } from "@hearth/analysis";
 import { largest } from "@hearth/analysis/statistics";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { Finding } from "../regressions/finding.ts";
 import type { ChosenSides } from "../sides/choose-sides.ts";
 import { inBackticks, isRegression, isUndecided } from "../verdicts.ts";
 import { lengthOf } from "../sides/time-span.ts";
-import { MINUTE_MS, MIN_EARLY_CHANGE, MIN_LONE_CHANGE, MIN_SIDE_MS } from "../thresholds.ts";
+import { MIN_EARLY_CHANGE, MIN_LONE_CHANGE, MIN_SIDE_MS } from "../thresholds.ts";
 import type { Comparison, FinishedComparison, Result } from "./check.ts";
 
 const MAX_STEPS = 480;

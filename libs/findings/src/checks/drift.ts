@@ -5,11 +5,12 @@
  * the candidates for the baseline are kept in a record, the lineage.
  */
 import { sum } from "@hearth/analysis/statistics";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import type { Finding } from "../regressions/finding.ts";
 import { isRegression, isUndecided, meaningOf } from "../verdicts.ts";
 import { lengthOf } from "../sides/time-span.ts";
-import { HOUR_MS, MIN_SIDE_MS } from "../thresholds.ts";
+import { MIN_SIDE_MS } from "../thresholds.ts";
 import { type CheckBook, type ComparisonPlan, END_TOLERANCE_MS } from "./check-book.ts";
 import { type FinishedComparison, type Lineage, type Link, plannedSides, type Side } from "./check.ts";
 

@@ -2,11 +2,12 @@
  * A regression lasts as long as a version that has it is running. Whether a later version still has
  * it, or whether it went away by itself, is decided by a comparison with the time before it began.
  */
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { Finding } from "../regressions/finding.ts";
 import type { Run } from "../changes/releases.ts";
 import { blindSpotOf } from "../blind-spot.ts";
 import { lengthOf, sumOver } from "../sides/time-span.ts";
-import { CLEAR_LEAK_GROWTH, HOUR_MS, MAX_STANDBY_WORK, MIN_SIDE_MS } from "../thresholds.ts";
+import { CLEAR_LEAK_GROWTH, MAX_STANDBY_WORK, MIN_SIDE_MS } from "../thresholds.ts";
 import { persists } from "./conclude.ts";
 import { isRegression } from "../verdicts.ts";
 import type { CheckBook } from "./check-book.ts";

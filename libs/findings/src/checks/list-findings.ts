@@ -1,7 +1,7 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { withAcceptance } from "../acceptances.ts";
 import type { ServiceFinding } from "../changes/change-report.ts";
 import type { Acceptance } from "../regressions/finding.ts";
-import { MINUTE_MS } from "../thresholds.ts";
 import { findingOf, type Regression, type Subject } from "./check.ts";
 import { mergeByCause } from "./same-cause.ts";
 

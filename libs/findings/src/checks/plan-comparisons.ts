@@ -1,9 +1,10 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { TooEarly } from "../regressions/compare-cells.ts";
 import type { Rollout, Run } from "../changes/releases.ts";
 import { advance } from "../sides/profiled-time.ts";
 import { beforeAndAfter, fullAtMs, hasManySamples } from "../sides/times.ts";
 import { type TimeSpan, lengthOf } from "../sides/time-span.ts";
-import { HOUR_MS, MIN_SIDE_MS, REPLACEMENT, SIDE_MS } from "../thresholds.ts";
+import { MIN_SIDE_MS, REPLACEMENT, SIDE_MS } from "../thresholds.ts";
 import { wavesOf } from "./waves.ts";
 import type { ComparisonPlan } from "./check-book.ts";
 import type { Cut, Side } from "./check.ts";

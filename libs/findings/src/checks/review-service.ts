@@ -5,13 +5,14 @@
  */
 import { isWaiting } from "@hearth/analysis";
 import { largest, mean } from "@hearth/analysis/statistics";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { type TooEarly, tooEarly } from "../regressions/compare-cells.ts";
 import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
 import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../changes/releases.ts";
 import { longestPauseMs } from "../sides/profiled-time.ts";
 import { type TimeSpan, lengthOf } from "../sides/time-span.ts";
-import { HOUR_MS, MINUTE_MS, MIN_SHARE_SHIFT, MIN_SIDE_MS } from "../thresholds.ts";
+import { MIN_SHARE_SHIFT, MIN_SIDE_MS } from "../thresholds.ts";
 import { wavesOf } from "./waves.ts";
 import { isCodeChange, isRegression, isUndecided } from "../verdicts.ts";
 import type { CheckBook, ComparisonPlan } from "./check-book.ts";

@@ -3,12 +3,13 @@
  * is also more wall time, and leaked goroutines hold memory. The reader gets the most telling one.
  */
 import { sum } from "@hearth/analysis/statistics";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import type { CheckedFinding, Release } from "../changes/change-report.ts";
 import { CHECKED_KINDS, CPU_TIME, GOROUTINES, HEAP, isWaiting, kindOf, LOCKS } from "../checked-types.ts";
 import type { FindingCause } from "../regressions/finding.ts";
 import { inBackticks } from "../verdicts.ts";
-import { HOUR_MS, MAX_SIDE_EFFECT } from "../thresholds.ts";
+import { MAX_SIDE_EFFECT } from "../thresholds.ts";
 import type { Subject } from "./check.ts";
 
 export interface ShownRegression extends Subject {

@@ -5,12 +5,13 @@
  * release.
  */
 import type { CellProfile } from "@hearth/analysis";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { findLastingChange, type LastingChangeOptions } from "../regressions/lasting-change.ts";
 import type { Run } from "../changes/releases.ts";
 import { isRegression } from "../verdicts.ts";
 import { lengthOf } from "../sides/time-span.ts";
-import { HOUR_MS, MINUTE_MS, MIN_GOROUTINE_GROWTH, MIN_SIDE_MS } from "../thresholds.ts";
+import { MIN_GOROUTINE_GROWTH, MIN_SIDE_MS } from "../thresholds.ts";
 import { type CheckBook, END_TOLERANCE_MS } from "./check-book.ts";
 import type { Cut, Scan } from "./check.ts";
 import { fullLengthMs } from "../sides/times.ts";

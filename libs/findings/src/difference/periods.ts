@@ -5,10 +5,10 @@
  */
 import { deviation, largest, mean, median, present } from "@hearth/analysis/statistics";
 import { levelsOf, type TimeGrid, type Usage } from "@hearth/analysis/usage";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { Span } from "../changes/timeline.ts";
 import type { Sides } from "../regressions/cell-table.ts";
-import { MINUTE_MS } from "../thresholds.ts";
 
 /** A half-open range in Unix milliseconds. */
 export interface Period {

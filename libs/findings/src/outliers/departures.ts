@@ -1,8 +1,9 @@
 /* Finds the time in which one instance was furthest above the level that its peers predict. */
 import { mean, median } from "@hearth/analysis/statistics";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { Span } from "../changes/timeline.ts";
-import { MIN_LEAK_STEP, MINUTE_MS, OUTLIER } from "../thresholds.ts";
+import { MIN_LEAK_STEP, OUTLIER } from "../thresholds.ts";
 
 /** Describes an instance in each step of a grid. An unknown value is NaN. */
 export interface Course {

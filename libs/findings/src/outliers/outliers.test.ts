@@ -1,8 +1,9 @@
 import { seededRandom } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
 import { findOutliers, type Outlier } from "../index.ts";
-import { CPU, HEAP, MINUTE_MS } from "../../test/simulated-service.ts";
+import { CPU, HEAP } from "../../test/simulated-service.ts";
 
 const GRID = { startMs: 0, stepMs: MINUTE_MS, stepCount: 60 };
 const SEEDS = [1, 2, 3, 4, 5];

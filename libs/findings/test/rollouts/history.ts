@@ -1,9 +1,9 @@
 /** Makes up the history of a fleet in which version 1.1 replaces 1.0. */
 import { mean } from "@hearth/analysis/statistics";
 import { type Random, seededRandom } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { type Fleet, type Profile, START_MS } from "../checked-service.ts";
-import { MINUTE_MS } from "../simulated-service.ts";
 import type { Program } from "./programs.ts";
 
 export const [OLD, NEW] = ["1.0", "1.1"];

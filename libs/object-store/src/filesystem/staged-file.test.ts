@@ -1,8 +1,8 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
 import { isAbandoned, stagedFileName } from "./staged-file.ts";
 
-const HOUR_MS = 3_600_000;
 const observer = {
   host: "writer-0.local",
   pid: 1,

@@ -1,9 +1,8 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 import { ManualClock } from "@hearth/testing";
 
 import { CredentialCache } from "./credentials.ts";
-
-const MINUTE_MS = 60_000;
 
 /** Creates a cache whose fake credential source issues numbered keys, each valid for an hour. */
 function setUp() {

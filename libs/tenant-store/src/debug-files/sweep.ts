@@ -6,6 +6,7 @@ import {
   parseDebugInfoPrefix,
   type ObjectStore,
 } from "@hearth/object-store";
+import { DAY_MS } from "@hearth/runtime/time-units";
 
 import {
   BuildFolder,
@@ -23,7 +24,6 @@ import { MAX_UPLOAD_MS } from "./debug-info-store.ts";
  * allows for clocks that disagree.
  */
 const ABANDONED_MS = 2 * MAX_UPLOAD_MS;
-const DAY_MS = 86_400_000;
 
 /** All times are in Unix milliseconds. */
 export interface SweepRules {

@@ -14,12 +14,12 @@ import {
   type ObjectStore,
 } from "@hearth/object-store";
 import { nextRound } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import * as z from "zod";
 
 import type { TenantDeletions } from "./tenant-deletions.ts";
 import { type TenantStoreDeps, VersionedDocument } from "./versioned-document.ts";
 
-const DAY_MS = 24 * 3_600_000;
 const MAX_CHECK_AGE_MS = 7 * DAY_MS;
 const MAX_REGRESSION_AGE_MS = 30 * DAY_MS;
 /** An entry from further in the future had a wrong clock, and must not stand in for new checks. */

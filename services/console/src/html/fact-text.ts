@@ -1,4 +1,5 @@
 import { formatDuration } from "@hearth/config";
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 const UNITS = ["B", "kB", "MB", "GB", "TB", "PB"];
 
@@ -20,10 +21,6 @@ export function bytesText(bytes: number): string {
 export function timeText(unixMs: number): string {
   return new Date(unixMs).toISOString().slice(0, 19).replace("T", " ");
 }
-
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
 
 /**
  * Formats a duration for display. It is rounded to seconds if it is under an hour, to minutes if it

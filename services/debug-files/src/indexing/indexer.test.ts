@@ -3,6 +3,7 @@ import { MemoryLimitError, storageFailure, UnavailableError } from "@hearth/erro
 import { indexRequestKey } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom, untilAborted } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import {
   DebugInfoStore,
@@ -16,7 +17,6 @@ import type { IndexTask } from "./index-worker.ts";
 import { DebugInfoIndexer, type IndexerDeps } from "./indexer.ts";
 
 const { signal } = new AbortController();
-const DAY_MS = 86_400_000;
 const SETTINGS = { memoryBytes: 1000, timeoutMs: 60_000, pollIntervalMs: 5_000 };
 const FULL: IndexOutcome = { state: "full", bytes: Uint8Array.of(1) };
 const NAMES: IndexOutcome = { ...FULL, state: "names" };

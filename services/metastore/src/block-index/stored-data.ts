@@ -1,5 +1,6 @@
-import { DAY_MS, HOUR_MS, isDerived } from "@hearth/block";
+import { isDerived } from "@hearth/block";
 import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
+import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 import type { BlockIndex } from "./block-index.ts";
 import { findRows } from "./found-rows.ts";
 

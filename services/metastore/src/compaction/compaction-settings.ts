@@ -1,3 +1,5 @@
+import { DAY_MS, MINUTE_MS, SECOND_MS } from "@hearth/runtime/time-units";
+
 /** The merge policy for one level: when its blocks are merged, and how many go into each job. */
 export interface LevelSettings {
   readonly maxBlocks: number;
@@ -50,9 +52,6 @@ export interface CompactionSettings {
  */
 export const MAX_LEVEL = 3;
 
-const SECOND_MS = 1_000;
-const MINUTE_MS = 60 * SECOND_MS;
-const DAY_MS = 24 * 60 * MINUTE_MS;
 const MIB = 2 ** 20;
 
 export const defaultCompactionSettings: CompactionSettings = {

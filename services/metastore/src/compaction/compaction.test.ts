@@ -2,6 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
 import { FailureClass, SourceFaultKind, type PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import {
   defaultCompactionSettings,
   type CompactionSettings,
@@ -17,7 +18,6 @@ import type { PollResult } from "../../src/planning/poll.ts";
 import { applyDecisions, applyPoll, dropsOf, nowAt, pollOf } from "../../test/support/planned-commands.ts";
 import { planReleases } from "../../src/planning/failed-jobs.ts";
 
-const MINUTE_MS = 60_000;
 const settings: CompactionSettings = {
   ...defaultCompactionSettings,
   levels: defaultCompactionSettings.levels.map((level) => ({ ...level, maxBlocks: 2 })),

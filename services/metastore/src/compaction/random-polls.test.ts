@@ -3,6 +3,7 @@ import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
 import { JobReportSchema, SourceFaultKind, type JobReport } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom, type Random } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { checkCompaction } from "../../test/support/compaction-invariants.ts";
 import type { JobClaim } from "../../src/compaction/job-table.ts";
 import { STATE_VERSION, encodeNoteOrphans } from "../../src/state/command-codec.ts";
@@ -21,7 +22,6 @@ const STEPS = 120;
  * dominate the test's running time.
  */
 const CHECK_EVERY = 4;
-const HOUR_MS = 3_600_000;
 
 /**
  * A simulated compaction worker. It remembers which jobs it has claimed, but it may lose responses

@@ -1,9 +1,10 @@
 import { describe, expect, it } from "@jest/globals";
-import { type BlockMeta, blockMetaFromWire, HOUR_MS } from "@hearth/block";
+import { type BlockMeta, blockMetaFromWire } from "@hearth/block";
 import { invariant } from "@hearth/errors";
 import { createMatcher } from "@hearth/labels";
 import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
 import { atOnce, seededRandom } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { claimOf, isRollupJob, type JobClaim } from "../../src/compaction/job-table.ts";
 import { pollResponse } from "../../src/leader/job-broker.ts";
 import { planRollups, ROLLUP_LIMITS, type RollupPlan } from "../../src/planning/due-rollups.ts";

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import type { CompactionJob } from "../../src/compaction/job-table.ts";
 import { pollResponse } from "../../src/leader/job-broker.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
@@ -8,7 +9,6 @@ import { DeletingState } from "../../test/support/deleting-state.ts";
 import { mergedBlocks } from "../../test/support/merged-blocks.ts";
 import { slowDigest } from "../../test/support/slow-digest.ts";
 
-const DAY_MS = 24 * 3_600_000;
 const DAY_END_MS = START_MS + DAY_MS;
 const random = seededRandom(6);
 let made = 0;

@@ -2,6 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import { listDeletionRecords, writeDeletionRecord } from "../../src/bucket/deletion-records.ts";
@@ -11,7 +12,6 @@ import { block, dataset, ulidAt } from "../../test/support/blocks.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
 import { dropsOf } from "../../test/support/planned-commands.ts";
 
-const MINUTE_MS = 60_000;
 const REQUEST_MS = new DeletingState().nowMs;
 const random = seededRandom(2);
 const { signal } = new AbortController();

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta, DatasetMeta } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { statusOf } from "../../src/state/deletion-status.ts";
 import { visibleStats } from "../../src/deletions/visible-data.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
@@ -9,8 +10,6 @@ import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../t
 import { DeletingState } from "../../test/support/deleting-state.ts";
 import { slowDigest } from "../../test/support/slow-digest.ts";
 
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
 const random = seededRandom(1);
 const idAt = (ms: number): string => ulidAt(START_MS + ms, random);
 

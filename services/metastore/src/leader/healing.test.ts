@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
-import { DAY_MS } from "@hearth/block";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import type { Decision } from "../../src/compaction/decision.ts";

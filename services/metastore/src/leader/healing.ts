@@ -1,7 +1,7 @@
 import { type Clock, type Random, mapAhead } from "@hearth/runtime";
-import { DAY_MS } from "@hearth/block";
 import type { Logger } from "@hearth/telemetry";
 import { type ObjectStore, blockObjectKey } from "@hearth/object-store";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import { OBJECT_MISSING } from "../planning/failed-jobs.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";

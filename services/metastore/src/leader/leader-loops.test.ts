@@ -4,6 +4,7 @@ import { MetricRegistry } from "@hearth/telemetry";
 import { UnavailableError } from "@hearth/errors";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import { TaskGroup, seededRandom } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 
@@ -16,7 +17,6 @@ import { Cutoffs } from "../../src/leader/retention/cutoffs.ts";
 import { metastoreMetrics } from "../../src/metrics/metrics.ts";
 
 const INTERVAL_MS = 60_000;
-const DAY_MS = 24 * 3_600_000;
 
 it.each([
   { loop: "retention", part: "bucket", want: { blocks: 0, jobs: 0 } },

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import { STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import {
@@ -14,7 +15,6 @@ import { applyDecisions } from "../../test/support/planned-commands.ts";
 import type { Decision } from "../../src/compaction/decision.ts";
 import type { TierAges } from "../../src/compaction/tier-plan.ts";
 
-const DAY_MS = 24 * 3_600_000;
 const LIMITS = { maxDatasetBytes: 1_000, maxBlockBytes: 2_000, minBlocks: 4 };
 const { signal } = new AbortController();
 

@@ -1,4 +1,5 @@
-import { DAY_MS, TIERS } from "@hearth/block";
+import { TIERS } from "@hearth/block";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Cutoffs } from "./retention/cutoffs.ts";

@@ -2,16 +2,9 @@
  * Plans a rollup for the longest period that is over and has none. The plan depends only on the
  * index, so new, changed and restored data are all treated alike.
  */
-import {
-  DAY_MS,
-  dayOf,
-  HOUR_MS,
-  ROLLUPS,
-  type RollupPeriod,
-  rollupPeriodOf,
-  type TimeSpan,
-} from "@hearth/block";
+import { dayOf, ROLLUPS, type RollupPeriod, rollupPeriodOf, type TimeSpan } from "@hearth/block";
 import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
+import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import { datasetSizeOf } from "../block-index/block-record.ts";
 import type { Partition } from "../block-index/partition.ts";

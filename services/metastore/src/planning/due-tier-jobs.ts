@@ -10,7 +10,8 @@
  * Late-arriving data is summed by a separate job. The result is not merged with the blocks already
  * in the tier, so a day can end up with several blocks in one tier.
  */
-import { DAY_MS, dayOf } from "@hearth/block";
+import { dayOf } from "@hearth/block";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import type { Partition } from "../block-index/partition.ts";

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { atOnce, seededRandom } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
 import { checkCompaction } from "../../test/support/compaction-invariants.ts";
 import { BlockIndex } from "../../src/block-index/block-index.ts";
@@ -8,7 +9,6 @@ import { expiredBlocks } from "../../src/planning/expiry.ts";
 import { applyDecisions, applyPoll, dropsOf, nowAt } from "../../test/support/planned-commands.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 
-const HOUR_MS = 3_600_000;
 const random = seededRandom(3);
 
 /**

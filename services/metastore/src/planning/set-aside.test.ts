@@ -1,13 +1,13 @@
 import { describe, expect, it } from "@jest/globals";
 import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import type { CompactionJob, JobClaim } from "../../src/compaction/job-table.ts";
 import { deletionsOf } from "../../src/state/deletion-status.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
 import { mergedBlocks } from "../../test/support/merged-blocks.ts";
 
-const MINUTE_MS = 60_000;
 const LONGEST_PAUSE_MS = 10 * MINUTE_MS;
 const DAY_END_MS = START_MS + 24 * 60 * MINUTE_MS;
 const random = seededRandom(3);

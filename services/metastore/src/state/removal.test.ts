@@ -2,12 +2,12 @@ import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { compareLabels } from "@hearth/labels";
 import { atOnce, seededRandom } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { BlockIndex } from "../../src/block-index/block-index.ts";
 import { queryLabels, queryMetadata, type MetadataQuery } from "../../src/state/metadata-query.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { noDeletions } from "../../test/support/deletions.ts";
 
-const HOUR_MS = 3_600_000;
 const random = seededRandom(11);
 
 function anyBlock(n: number): BlockMeta {

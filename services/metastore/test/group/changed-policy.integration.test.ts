@@ -7,6 +7,7 @@ import { blockMetaFromWire, blockMetaToWire } from "@hearth/block";
 import { type CompactionJob, CompactionService, IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { inProcessTransport } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { freePorts } from "@hearth/testing";
 import { afterEach, expect, it, jest } from "@jest/globals";
 
@@ -16,7 +17,6 @@ import { packedBlock, START_MS, ulidAt } from "../support/blocks.ts";
 import { mergedBlocks } from "../support/merged-blocks.ts";
 import { type GroupMember, newBucket, startMember, until } from "../support/metastore-group.ts";
 
-const HOUR_MS = 3_600_000;
 const random = seededRandom(1);
 
 afterEach(() => void jest.restoreAllMocks());

@@ -6,8 +6,9 @@
  *   npm run generate -- log
  */
 import { writeFileSync } from "node:fs";
-import { type BlockMeta, DAY_MS, rollupPeriodOf } from "@hearth/block";
+import { type BlockMeta, rollupPeriodOf } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import { TOMBSTONE_CAUSES } from "../../src/block-index/tombstone-records.ts";
 import { type Decision, DROP_CAUSES, type NewJob, NOTES } from "../../src/compaction/decision.ts";
 import { claimOf, type JobClaim } from "../../src/compaction/job-table.ts";

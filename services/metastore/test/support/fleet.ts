@@ -1,5 +1,6 @@
 import type { BlockMeta, Section } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import { block, CPU, dataset, labelsOf, START_MS, ulidAt } from "./blocks.ts";
 
 export interface Fleet {
@@ -12,7 +13,6 @@ export interface Fleet {
   readonly renamesDaily?: boolean;
 }
 
-const DAY_MS = 86_400_000;
 /** The profile types of Go's SDK. */
 const TYPES = [
   ...["block", "mutex"].flatMap((name) => [

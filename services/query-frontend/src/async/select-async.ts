@@ -8,6 +8,7 @@ import {
   SelectMergeStacktracesResponseSchema as ResponseSchema,
 } from "@hearth/proto/querier/v1";
 import { writtenResponse } from "@hearth/rpc";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { selectMergeStacktraces, treeQuery } from "../queries/trees/select-merge-stacktraces.ts";
@@ -16,7 +17,6 @@ import { encodeStoredRequest } from "./stored-request.ts";
 
 type Response = MessageInitShape<typeof ResponseSchema>;
 
-const HOUR_MS = 3_600_000;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
 
 /**

@@ -3,13 +3,13 @@ import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { type BlockMeta, BlockMetaSchema } from "@hearth/proto/hearth/block/v1";
 import { GetBlocksResponseSchema } from "@hearth/proto/hearth/metastore/v1";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 
 import { CorruptBlocks } from "./corrupt-blocks.ts";
 
 const { signal } = new AbortController();
-const HOUR_MS = 3_600_000;
 
 const stringTable = ["", "acme", "shop", "zoo", "till"];
 const ofAcme = { tenant: 1, name: 2 };

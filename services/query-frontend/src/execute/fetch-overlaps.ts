@@ -1,8 +1,8 @@
-import { HOUR_MS } from "@hearth/block";
 import { EBPF } from "@hearth/labels/identity";
 
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { Report } from "@hearth/proto/hearth/query/v1";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import type { QueryContext } from "../query-warnings.ts";
 import { type PlannedBlock, TIME_SERIES_SECTIONS } from "../plan/planned-blocks.ts";

@@ -6,6 +6,7 @@ import {
 } from "@hearth/proto/hearth/v1";
 import { writtenResponse } from "@hearth/rpc";
 import { type Encoding, throwIfAborted } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { fetchUsage } from "../queries/usage/usage-query.ts";
 import { fetchDivisor } from "../queries/usage/weighting.ts";
@@ -14,8 +15,6 @@ import { CheckSession } from "./check-session.ts";
 import { type ChangesRequest, planReview } from "./review-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 import type { CheckingFrontend } from "./check-runner.ts";
-
-const MINUTE_MS = 60_000;
 
 /** A query about this many services waits for all of their checks. */
 const MAX_FOCUSED_SERVICES = 3;

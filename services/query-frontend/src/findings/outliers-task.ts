@@ -3,11 +3,11 @@
  * therefore need single rows, and we read only as many of the latest as the time budget allows.
  */
 import type { TimeGrid } from "@hearth/analysis/usage";
-import { MINUTE_MS } from "@hearth/block";
 import { CPU_TIME, HEAP } from "@hearth/findings/checked-types";
 import { INSTANCE_LABELS, PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ListOutliersRequest } from "@hearth/proto/hearth/v1";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { AnalysisTask } from "../merge/analysis-task.ts";
 import { TIME_SERIES_SECTIONS } from "../plan/planned-blocks.ts";

@@ -1,8 +1,8 @@
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
 import { planReviews, type ReviewNote } from "./review-schedule.ts";
 
-const MINUTE_MS = 60_000;
 const START_MS = 1_772_445_600_000;
 
 /** Refreshes every five minutes, and returns the minutes at which the service is reviewed. */

@@ -9,6 +9,7 @@ import { crc32 } from "node:zlib";
 import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { literalPattern } from "@hearth/labels/literal-pattern";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { LABEL_SECTIONS } from "../plan/planned-blocks.ts";
 import { fetchSeries, type LabelScope } from "../queries/labels/label-queries.ts";
@@ -39,7 +40,6 @@ export interface ScheduledService {
   readonly note: ReviewNote | undefined;
 }
 
-const MINUTE_MS = 60_000;
 /** By the time that a version has been silent for this long, a review takes it for stopped. */
 const RUNNING_MS = 5 * MINUTE_MS;
 /** Most services send several profiles within this time, and it is far cheaper to read. */

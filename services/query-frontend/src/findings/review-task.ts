@@ -5,6 +5,7 @@ import { CHECKED_TYPES } from "@hearth/findings/checked-types";
 import { formatProfileType, isClassicLabelName } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ListChangesRequest } from "@hearth/proto/hearth/v1";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { gridOver, halfOpenRange, type UsageQuery } from "../queries/usage/usage-query.ts";
 import type { ReviewTask } from "../merge/findings/findings-task.ts";
@@ -30,7 +31,6 @@ export interface ReviewPlan {
 }
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
-const MINUTE_MS = 60_000;
 const DEFAULT_PERIOD_MS = 180 * MINUTE_MS;
 const MAX_PERIOD_STEPS = 360;
 const STEP_MINUTES = [1, 2, 4, 10, 30];

@@ -1,7 +1,8 @@
 import { create } from "@bufbuild/protobuf";
-import { HOUR_MS, isDerived, rollupPeriodOf } from "@hearth/block";
+import { isDerived, rollupPeriodOf } from "@hearth/block";
 import { QueryMetadataResponseSchema } from "@hearth/proto/hearth/metastore/v1";
 import { atOnce } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { expect, it } from "@jest/globals";
 import fc from "fast-check";
 

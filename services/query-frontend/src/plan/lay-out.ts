@@ -3,9 +3,10 @@
  * before, between and after them. Every leaf is told which time is whose, so no profile counts
  * twice.
  */
-import { HOUR_MS, isDerived, rollupPeriodOf, type TimeSpan, SAMPLING_INTERVALS } from "@hearth/block";
+import { isDerived, rollupPeriodOf, type TimeSpan, SAMPLING_INTERVALS } from "@hearth/block";
 import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { Stepwise } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { planBlocks, type PlanBounds, planQuery, type QueryLeaf, readBytesOf } from "./plan-query.ts";
 import { type PlannedBlock, TIME_SERIES_SECTIONS, sectionBytes } from "./planned-blocks.ts";
 import { type QueryScope, boundsOf, leafRange } from "./query-scope.ts";

@@ -3,10 +3,11 @@
  * downsampled data that does. Only stored data goes into the decision, never a clock or the load,
  * so the same question about the same data gets the same result.
  */
-import { isDerived, MINUTE_MS, rowsCostMs, samplesCostMs, type TimeSpan } from "@hearth/block";
+import { isDerived, rowsCostMs, samplesCostMs, type TimeSpan } from "@hearth/block";
 import { SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { Stepwise } from "@hearth/runtime";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import {
   chooseSamplingInterval,
   type LeafDryRun,

@@ -5,6 +5,7 @@ import { create } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import { StackTraceSelectorSchema } from "@hearth/proto/types/v1";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { END_MS, noLimits, NOW_MS, START_MS } from "../../test/fakes.ts";
 import { durationText } from "./duration-text.ts";
@@ -13,8 +14,6 @@ import { sampleSelector } from "./sample-selector.ts";
 import { labelMatchers, profileSelection, profileSelectionOfQuery } from "./selectors.ts";
 import { QueryWarnings } from "../query-warnings.ts";
 import { queriedRange } from "./time-range.ts";
-
-const HOUR_MS = 3_600_000;
 
 describe("queriedRange", () => {
   const range = { start: BigInt(START_MS), end: BigInt(END_MS) };

@@ -1,4 +1,5 @@
-const HOUR_MS = 3_600_000;
+import { HOUR_MS } from "@hearth/runtime/time-units";
+
 /** The number of segments that may be flushed in quick succession after a quiet period. */
 const BURST = 4;
 /**

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { GIVEN_UP } from "../../../src/compaction/compaction.ts";
 import { defaultCompactionSettings } from "../../../src/compaction/compaction-settings.ts";
 import { checkCompaction } from "../../../test/support/compaction-invariants.ts";
@@ -15,7 +16,6 @@ import { slowDigest } from "../../../test/support/slow-digest.ts";
 import type { PollResult } from "../../../src/planning/poll.ts";
 import { applyPoll, nowAt, pollOf } from "../../../test/support/planned-commands.ts";
 
-const MINUTE_MS = 60_000;
 const GRACE_MS = 60 * MINUTE_MS;
 const random = seededRandom(5);
 

@@ -9,6 +9,7 @@ import {
 } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom, systemRandom } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { CommandProposer } from "../../../src/leader/proposals/command-proposer.ts";
@@ -25,7 +26,6 @@ import { envelopeAt } from "../../../src/leader/proposals/leader-clock.ts";
 
 const { signal } = new AbortController();
 const random = seededRandom(5);
-const MINUTE_MS = 60_000;
 const GRACE_MS = 60 * MINUTE_MS;
 const settings = { orphanGraceMs: GRACE_MS, orphanMaxShare: 0.1, orphanIncludesOld: false };
 

@@ -3,6 +3,7 @@ import { type BlockMeta, packBlockMeta } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import { ObjectNotFoundError } from "@hearth/object-store";
 import { seededRandom, systemClock } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { MetricRegistry } from "@hearth/telemetry";
 import { BlockRegistry, mustBeLookedUp, OBJECT_GONE } from "../../../src/leader/proposals/block-registry.ts";
 import { metastoreMetrics } from "../../../src/metrics/metrics.ts";
@@ -10,7 +11,6 @@ import { STATE_VERSION } from "../../../src/state/command-codec.ts";
 import { MetastoreState } from "../../../src/state/metastore-state.ts";
 import { block, START_MS, ulidAt, encodeAddBlocks } from "../../../test/support/blocks.ts";
 
-const HOUR_MS = 3_600_000;
 const random = seededRandom(1);
 const segment = block(ulidAt(START_MS, random));
 const newer = block(ulidAt(START_MS + 1, random));

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "@jest/globals";
 import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 import { GroupClock } from "../../../src/leader/proposals/group-clock.ts";
 
-const HOUR_MS = 3_600_000;
 const DOWN = undefined;
 const { signal } = new AbortController();
 

@@ -1,14 +1,13 @@
 import { describe, expect, it, jest } from "@jest/globals";
 import { METASTORE_RETENTION_KEY, ObjectNotFoundError } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
+import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 
 import { Cutoffs, type Rule } from "../../../src/leader/retention/cutoffs.ts";
 import { START_MS } from "../../../test/support/blocks.ts";
 
-const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 const SETTINGS = [
   "retention_period",
   "compaction_downsample_5m_after",

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "@jest/globals";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import { expireDebugInfoUntil } from "./debug-info-retention.ts";
 import { expireTenantObjectsUntil } from "./tenant-object-retention.ts";
 
-const HOUR_MS = 3_600_000;
 const NOW_MS = new ManualClock().nowMs();
 const ALL = {
   number: 1,

@@ -3,7 +3,7 @@
  * tenant is idle, and jumps over gaps and day-long blocks. So the length of a jump says nothing
  * about a mistake. We look for the two causes instead: a lower limit, and a flood.
  */
-import { DAY_MS } from "@hearth/block";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import * as z from "zod";
 import type { StoredData } from "../../block-index/stored-data.ts";
 import { HELD_MS, MAX_LEAP_MS, NEVER, type SteadyCutoff } from "./steady-cutoffs.ts";

@@ -1,8 +1,7 @@
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
 import { advanceCutoff, NEVER, type SteadyCutoff } from "./steady-cutoffs.ts";
-
-const HOUR_MS = 3_600_000;
 
 interface Look {
   /** The cutoff computed from the retention settings, or 0 if nothing expires. */

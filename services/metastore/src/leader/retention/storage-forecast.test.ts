@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
-import { DAY_MS, HOUR_MS } from "@hearth/block";
 import { atOnce, seededRandom } from "@hearth/runtime";
+import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 
 import { forecastStorage } from "../../../src/leader/retention/storage-forecast.ts";
 import { block, dataset, START_MS, ulidAt } from "../../../test/support/blocks.ts";

@@ -1,5 +1,5 @@
-import { DAY_MS } from "@hearth/block";
 import { type Clock, type Stepwise, TimeSlicer } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import type { BlockIndex } from "../../block-index/block-index.ts";
 import { measureStoredData } from "../../block-index/stored-data.ts";
 import type { AgeLimits } from "./cutoffs.ts";

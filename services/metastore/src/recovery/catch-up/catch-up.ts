@@ -10,8 +10,8 @@
  */
 import { DomainError, UnavailableError } from "@hearth/errors";
 import { backoffMs, deadline, untilAborted, type Clock } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import type { Logger } from "@hearth/telemetry";
-import { DAY_MS } from "@hearth/block";
 import type { BucketOwnership } from "../../leader/ownership/bucket-ownership.ts";
 import type { DeletionRegistry } from "../../leader/proposals/deletion-registry.ts";
 import type { Reader } from "../../state-reader.ts";

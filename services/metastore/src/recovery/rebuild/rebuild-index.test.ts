@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, it, jest } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import { seededRandom } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import {
   blockObject,
   objectBytes,
@@ -12,8 +13,6 @@ import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../.
 import { DeletingState } from "../../../test/support/deleting-state.ts";
 import { dumpIndex } from "../../../test/support/dump-index.ts";
 import { StoredState } from "../../../test/support/stored-state.ts";
-
-const HOUR_MS = 3_600_000;
 
 /** Creates `count` test blocks spread across several shards, tenants, levels and partitions. */
 function population(count: number): BlockObject[] {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
-import { HOUR_MS } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { planGivingUp } from "../../../src/planning/removals.ts";
 import { dataset, ulidAt } from "../../../test/support/blocks.ts";
 import { dropsOf } from "../../../test/support/planned-commands.ts";

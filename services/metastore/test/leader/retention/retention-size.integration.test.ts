@@ -1,8 +1,8 @@
 import { expect, it } from "@jest/globals";
-import { DAY_MS, HOUR_MS } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
+import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 

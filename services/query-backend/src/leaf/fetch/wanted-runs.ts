@@ -4,10 +4,10 @@ import {
   hasSection,
   INDEXED_LABELS,
   isLog,
-  MINUTE_MS,
   type Section,
   type SectionKind,
 } from "@hearth/block";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import type { LeafRequest } from "../leaf-request.ts";
 import { type Needs, readsSamples } from "../selection.ts";
 import { type Run, runsOf } from "./run-reader.ts";

@@ -2,12 +2,12 @@ import {
   hasSection,
   HOLD_CLASS_MS,
   marksIntersect,
-  MINUTE_MS,
   SUMMED_INTERVALS_MS,
   type SummedKind,
 } from "@hearth/block";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
 import { meanDurationMs } from "@hearth/profile";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { LeafQuery, LeafRequest } from "../leaf-request.ts";
 import { selectRows, ownRows } from "./select-rows.ts";

@@ -3,10 +3,11 @@
  * these overlaps as deletions without a number. Unlike deleted profiles, they need not vanish
  * without a trace, so a sum that is hidden in part keeps the corresponding share of its total.
  */
-import { HOUR_MS, MINUTE_MS, type SummedRows } from "@hearth/block";
+import { type SummedRows } from "@hearth/block";
 import type { CompiledDeletion, DeletedSpans } from "@hearth/block/deletions";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { meanDurationMs, type RowColumns } from "@hearth/profile";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { PairInterner } from "@hearth/symbols";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 import { deletedSpansOf } from "./deleted-series.ts";

@@ -1,6 +1,7 @@
 import { compileDeletion } from "@hearth/block/deletions";
 import { decodeProfileColumns, profilesInRow } from "@hearth/profile";
 import type { CellsReport } from "@hearth/proto/hearth/query/v1";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { type RowSketch, sketchRows } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import {
@@ -14,7 +15,6 @@ import type { LeafRequest } from "../../leaf/leaf-request.ts";
 import { type QueryFields, queryOf } from "../../../test/support/leaf-requests.ts";
 import { valueOf } from "../../../test/support/read-reports.ts";
 
-const MINUTE_MS = 60_000;
 const START = 19_676 * 1440 * MINUTE_MS;
 const ONE_CELL = { maxOptionalValues: 10, maxCells: 100, maxSums: 100 };
 

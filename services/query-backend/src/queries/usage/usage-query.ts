@@ -8,12 +8,13 @@ import {
   type SeriesProfiles,
   tallyOf,
 } from "@hearth/analysis/usage";
-import { MINUTE_MS, PROFILE_TYPE_LABEL, typedRows } from "@hearth/block";
+import { PROFILE_TYPE_LABEL, typedRows } from "@hearth/block";
 import { checkLabelListSize, labelListEntrySize, type Labels, namedAsAsked } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { Intervals, ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
 import type { UsageQuery, UsageReportSchema, Weighting } from "@hearth/proto/hearth/query/v1";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { CountedTime } from "../../leaf/select/weights.ts";
 import { groupSeries, checkGroupCount } from "../time-series/group-series.ts";
 import { type ObservedDataset, rowValue } from "../time-series/observations.ts";

@@ -2,6 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import { TIERS } from "@hearth/block";
 import type { RowSketch } from "@hearth/testing";
 import { mergeUsage } from "@hearth/analysis/usage";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import fc from "fast-check";
 import {
   mergedOnce,
@@ -15,7 +16,6 @@ import { queryOf } from "../../../test/support/leaf-requests.ts";
 import { valueOf } from "../../../test/support/read-reports.ts";
 
 const START = 19_676 * 86_400_000;
-const HOUR_MS = 3_600_000;
 const GRID = { startMs: START, stepMs: HOUR_MS, stepCount: 3 };
 const TYPE = "goroutine";
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { type Tier, TIERS } from "@hearth/block";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import {
@@ -15,7 +16,6 @@ import { contentOf } from "../../../test/support/read-reports.ts";
 import type { LeafQuery } from "../../../src/leaf/leaf-request.ts";
 import { queryOf } from "../../../test/support/leaf-requests.ts";
 
-const DAY_MS = 86_400_000;
 /** Midnight UTC at the start of the day that the test data covers. */
 const START = 19_676 * DAY_MS;
 const LEVEL = 3;

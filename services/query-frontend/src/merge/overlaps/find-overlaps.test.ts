@@ -1,9 +1,8 @@
 import type { Recording } from "@hearth/analysis/usage";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
 import { findOverlaps, type Overlap } from "./find-overlaps.ts";
-
-const MINUTE_MS = 60_000;
 
 interface Sketch {
   readonly labels: Readonly<Record<string, string>>;

@@ -2,7 +2,7 @@ import type { AnalysisOptions } from "@hearth/analysis";
 import { cellStepMs } from "@hearth/analysis/cell-layout";
 import { isGauge } from "@hearth/analysis/usage";
 import { BUILD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
-import { HOUR_MS } from "@hearth/block";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";

@@ -2,7 +2,7 @@ import type { HistoryTimes } from "@hearth/analysis";
 import { gaugeUnitOf, stepFor } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { GetFunctionHistoryRequest } from "@hearth/proto/hearth/v1";
-import { HOUR_MS } from "@hearth/block";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";

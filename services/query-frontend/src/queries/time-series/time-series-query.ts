@@ -2,7 +2,7 @@ import { GAUGE_UNIT_MS } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import type { StackFrameFilter } from "@hearth/proto/types/v1";
-import { HOUR_MS, MINUTE_MS } from "@hearth/block";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { TimeSeriesInput } from "../../merge/time-series/series-response.ts";

@@ -1,5 +1,5 @@
 import { MAX_CHART_STEPS, type TimeGrid } from "@hearth/analysis/usage";
-import { HOUR_MS, MINUTE_MS } from "@hearth/block";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { sectionsFor, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";

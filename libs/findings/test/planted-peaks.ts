@@ -49,7 +49,7 @@ function isRight(random: Random, isEven: boolean): boolean {
 
   const [first] = explain(fleet, window);
   if (isEven || !first) return isEven && !first;
-  // A pod that is alone on its node is the same result as that node.
+  // A pod that is alone on its node counts the same as that node.
   const isPlanted = new Set(planted);
   return fleet.every((series) => first.values.includes(series.labels[first.name]!) === isPlanted.has(series));
 }

@@ -28,7 +28,7 @@ export interface CallingRequest {
 export class Caller {
   /**
    * The caller's tenants, sorted and distinct. The list is empty if the caller names no valid
-   * tenant, or one in which it has no role, so that unauthenticated clients leave no trace under a
+   * tenant, or one in which it has no role, so that unauthorized callers leave no trace under a
    * tenant's name.
    */
   readonly tenants: readonly string[];

@@ -8,7 +8,7 @@ import type { RulerSettings } from "./config.ts";
 import type { ProgressReader, ProgressReaderDeps } from "./progress-reader.ts";
 
 /**
- * Returns what query frontends serve about the evaluation of rules. The responses come from the
+ * Returns the query frontends' API for the evaluation of rules. The responses come from the
  * bucket, so all frontends agree. Their code is loaded by the first request.
  */
 export function rulerApi(

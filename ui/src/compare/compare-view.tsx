@@ -163,7 +163,7 @@ function Content({
 function useTypeIds(service: string, { b }: Sides): Query<string[]> {
   const { fromMs, toMs } = b.selection;
   return useQuery(b.problem ? undefined : ["types", service, fromMs, toMs], async (signal) => {
-    // The server serves exactly these two labels from its metadata, without reading blocks.
+    // The server returns exactly these two labels from its metadata, without reading blocks.
     const sets = await fetchLabelSets(["service_name", "__profile_type__"], b.selection, signal);
     return sortTypeIds(
       sets.flatMap((set) => (set["service_name"] === service && set["__profile_type__"]) || []),

@@ -1,6 +1,6 @@
 /*
  * A thread that waits for work and one that waits for a database end in the same system call. So we
- * never decide by the wait itself, only by the frames in which runtimes and servers wait for work.
+ * never go by the wait itself, only by the frames in which runtimes and servers wait for work.
  */
 import type { CallNodes } from "../weighted-call-tree.ts";
 

@@ -121,7 +121,7 @@ export function encodeRetainedSamples(
  * Decodes the retained samples of `subsample.types`, which may be only some of the types. Other
  * rows get none.
  *
- * @param parts - the decompressed samples of each type.
+ * @param parts - the retained samples of each type, decompressed.
  * @throws {DataLossError} if they are corrupt, or don't fit the rows.
  */
 export function decodeRetainedSamples(

@@ -72,7 +72,7 @@ describe("downsample", () => {
     }
   });
 
-  it("is balanced: a node with hundreds of samples is off by about one", () => {
+  it("is balanced: a node with hundreds of retained samples is off by about one", () => {
     const truth = valueOf(WHOLE, "main;f1");
     expect(meanOf((retained) => Math.abs(valueOf(retained, "main;f1") - truth))).toBeLessThan(
       1.5 * SAMPLING_INTERVAL,

@@ -80,7 +80,7 @@ export async function registerCompactionRoutes(
 }
 
 /**
- * Calls the `handler` handler. If a metastore call fails or is rejected, sends the error to the
+ * Calls `handler`. If a metastore call fails or is rejected, sends the error to the
  * client as HTML or JSON.
  */
 async function orReject(

@@ -68,7 +68,7 @@ export class EventLabels {
       const known = byValue.get(value)?.get(set);
       if (known !== undefined || this.isFull) return known ?? set;
       const labels = this.sets[set]!;
-      // The sender's labels come first, both for a name and for the label limit of a series.
+      // The sender's labels win if names collide or the series reaches its label limit.
       const fits = labels.length < this.#maxLabels && labels.every((label) => label.name !== name);
       const index = fits ? this.sets.push([...labels, { name, value }]) - 1 : set;
       byValue.set(value, (byValue.get(value) ?? new Map<number, number>()).set(set, index));

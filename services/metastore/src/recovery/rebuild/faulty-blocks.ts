@@ -42,7 +42,7 @@ export async function unknownSuccessors(
   if (isDerived(block) || deletions.touched.get(block.id)?.isCovered) return [];
   const timeMs = ulidTimeMs(block.id);
   for (const other of unknown.filter((one) => one.oldestMs <= timeMs && maySucceed(one, block))) {
-    // After several steps, we can only decide by the times.
+    // After several steps, we can only go by the times.
     if (other.level > block.level + 1) return [other];
     const { meta } = await run.readAgain(other);
     // Its source may be a rewrite of the block, which has the same time. One of the same level may

@@ -185,7 +185,7 @@ describe("an older copy of a metastore's disk", () => {
   );
 
   it(
-    "of three nodes gives no full response without newer segments and dead letters",
+    "of three nodes gives no complete result without newer segments and dead letters",
     async () => {
       const names = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
       const { nodes } = await restart("disks", {}, names);

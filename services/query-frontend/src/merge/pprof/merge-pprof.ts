@@ -24,7 +24,7 @@ export interface PprofOptions {
   readonly maxNodes: number;
   /** Whether to ignore the line in each stack's last function, for profile-guided optimization. */
   readonly aggregateCallees: boolean;
-  /** Whether to reject a profile for optimization that Go cannot use, instead of warning. */
+  /** Whether to fail instead of warning if Go cannot use the profile for optimization. */
   readonly needsStartLines?: boolean;
 }
 

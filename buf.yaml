@@ -4,7 +4,8 @@ modules:
 lint:
   use:
     - MINIMAL
-# test/conformance/compatibility checks these rules against every release.
+# test/conformance/compatibility checks these rules against every release. For proto/hearth, it
+# only checks that the messages stay readable.
 breaking:
   use:
     - PACKAGE

@@ -14,7 +14,7 @@ export const run = settingsCommand({
   relevant: [
     commandSchemas.maintenance.fields.serverPid,
     sourceSettings.fields.configFile,
-    ...Object.values(sharedSchemas.storage.fields).filter(({ isCommon }) => isCommon),
+    ...Object.values(sharedSchemas.storage.fields).filter(({ category }) => category === "basic"),
   ],
   examples: [
     "# The bucket of the server that runs on this machine",

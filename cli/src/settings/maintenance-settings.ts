@@ -37,7 +37,7 @@ export const maintenanceSchemas = {
 export const maintenanceFields = [
   commandSchemas.maintenance.fields.serverPid,
   sourceSettings.fields.configFile,
-  ...Object.values(commandSchemas.storage.fields).filter(({ isCommon }) => isCommon),
+  ...Object.values(commandSchemas.storage.fields).filter(({ category }) => category === "basic"),
   maintenanceSchemas.addresses.fields.metastore,
   commandSchemas.auth.fields.secretFile,
   commandSchemas.metastore.fields.raftDir,

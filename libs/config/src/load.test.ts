@@ -9,7 +9,7 @@ const schemas = {
       flag: "server.http-listen-port",
       default: 4040,
       max: 65_535,
-      common: true,
+      category: "basic",
       doc: "Port.",
     }),
     timeoutMs: setting.durationMs({
@@ -30,6 +30,7 @@ const schemas = {
         yaml: "segment_writer.upload_max_retries",
         yamlAliases: ["segment_writer.upload-retry_max_retries"],
         default: 3,
+        category: "experimental",
         doc: "Retries.",
       }),
       symbolBytes: setting.sizeBytes({
@@ -451,7 +452,7 @@ describe("flags that print a text", () => {
     expect(load({ argv: [flag] })).toEqual({ type: "print", text: want });
   });
 
-  it("-help lists the common flags with their defaults, even if another flag is invalid", () => {
+  it("-help lists the basic flags with their defaults, even if another flag is invalid", () => {
     const outcome = load({ argv: ["-help", "-nonsense"] });
     expect(outcome).toMatchObject({
       type: "print",
@@ -460,9 +461,17 @@ describe("flags that print a text", () => {
     expect(outcome).not.toMatchObject({ text: expect.stringContaining("-storage.key") });
   });
 
-  it("-help-all lists all flags", () => {
+  it("-help leaves out experimental flags", () => {
+    expect(load({ argv: ["-help"] })).toMatchObject({ text: expect.not.stringContaining("Retries.") });
+  });
+
+  it.each([
+    { category: "basic", flag: "-server.http-listen-port int" },
+    { category: "advanced", flag: "-storage.key string" },
+    { category: "experimental", flag: "-segment-writer.upload-max-retries int" },
+  ])("-help-all lists $category flags with their category", ({ category, flag }) => {
     expect(load({ argv: ["-help-all"] })).toMatchObject({
-      text: expect.stringContaining("-storage.key string\n    \tKey.\n"),
+      text: expect.stringContaining(`${flag}\n    \t[${category}] `),
     });
   });
 });

@@ -59,14 +59,14 @@ export const sourceSettings = defineSettings("Configuration file", {
     flag: "config.file",
     yaml: false,
     default: "",
-    common: true,
+    category: "basic",
     doc: "YAML file with settings.",
   }),
   expandEnv: setting.bool({
     flag: "config.expand-env",
     yaml: false,
     default: false,
-    common: true,
+    category: "basic",
     doc: "Replace ${NAME} and ${NAME:-default} in the file of -config.file with environment variables. A setting whose value still contains a variable is rejected.",
   }),
 });
@@ -134,7 +134,7 @@ class Loader {
     const { flags, problems } = parseFlags(input.argv, (name) => this.#shapeOf(name));
     const asked = new Set(flags.map((flag) => flag.name));
     if (asked.has("help-all") || asked.has("help") || asked.has("h"))
-      return helpText(this.#catalog, asked.has("help-all") ? "all" : "common");
+      return helpText(this.#catalog, asked.has("help-all") ? "all" : "basic");
     if (asked.has("version")) return input.versionText;
     if (asked.has("modules")) return input.modulesText;
     this.#problems.push(...problems);

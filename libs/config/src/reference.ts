@@ -1,6 +1,6 @@
-import type { Schemas } from "./catalog.ts";
+import { buildCatalog, type Schemas } from "./catalog.ts";
 import { sourceSettings } from "./load.ts";
-import { environmentName, type Setting, type SettingsSchema } from "./setting.ts";
+import { environmentName, type Setting } from "./setting.ts";
 
 const INTRODUCTION = `# Settings
 
@@ -9,17 +9,21 @@ const INTRODUCTION = `# Settings
 A setting can be given as a flag (\`-server.http-listen-port=4040\`), as an environment variable (\`HEARTH_SERVER_HTTP_LISTEN_PORT=4040\`) or in the YAML file named by \`-config.file\` (\`server.http_listen_port\` is the key \`http_listen_port\` in the section \`server\`). Flags override environment variables, which override the file. Unknown settings are rejected, but settings of Grafana Pyroscope that have no meaning here are accepted with a warning.
 
 Durations are written \`1h30m\`, \`500ms\`, \`7d\` or \`1w\`; bytes \`1048576\` or \`1MiB\`; lists \`a,b\`.
+
+Most installations need only the _basic_ settings, which come first here and which \`-help\` prints. The sections after them list all settings, as \`-help-all\` does. _Advanced_ settings are for tuning and for less common needs, and _experimental_ ones are likely to change. The basic settings and those that Pyroscope also has [stay compatible](compatibility.md).
 `;
 
-/** Generates the Markdown reference documentation for all settings, with one section per schema. */
+/** Generates the Markdown reference: the basic settings, then one section per schema. */
 export function settingsReference(schemas: Schemas): string {
-  const sections = Object.values({ source: sourceSettings, ...schemas }).map((schema) => section(schema));
-  return [INTRODUCTION, ...sections].join("\n");
+  const all: Schemas = { source: sourceSettings, ...schemas };
+  const settings = buildCatalog(all).entries.map(({ setting }) => setting);
+  const basic = settings.filter(({ category }) => category === "basic");
+  const sections = Object.values(all).map(({ title, fields }) => section(title, Object.values(fields)));
+  return [INTRODUCTION, section("Basic settings", basic), ...sections].join("\n");
 }
 
-function section(schema: SettingsSchema): string {
-  const items = Object.values(schema.fields).map((field) => item(field));
-  return `## ${schema.title}\n\n${items.join("\n")}\n`;
+function section(title: string, fields: readonly Setting<unknown>[]): string {
+  return `## ${title}\n\n${fields.map((field) => item(field)).join("\n")}\n`;
 }
 
 function item(field: Setting<unknown>): string {
@@ -32,5 +36,5 @@ function item(field: Setting<unknown>): string {
   const also = others.length === 0 ? "" : `\n  Also ${others.map((text) => `\`${text}\``).join(", ")}.`;
   // Put names like __name__ in backticks, or Markdown would render them in bold.
   const doc = field.doc.replaceAll(/__\w+__/gu, "`$&`");
-  return `- \`${name}\` (${field.kind.name}${byDefault}): ${doc}${also}`;
+  return `- \`${name}\` (${field.kind.name}, ${field.category}${byDefault}): ${doc}${also}`;
 }

@@ -58,22 +58,28 @@ describe("renderSettings", () => {
 });
 
 describe("settingsReference", () => {
+  it("begins with the basic settings", () => {
+    const [, first] = settingsReference(schemas).split("\n## ");
+    expect(first).toMatch(/^Basic settings\n\n- `-config.file` \(string, basic\)/u);
+    expect(first).not.toContain("-server.port");
+  });
+
   it("lists every name of each setting, by schema", () => {
     expect(settingsReference(schemas)).toContain(`
 ## Server
 
-- \`-server.port\` (int, default \`4040\`): Port.
+- \`-server.port\` (int, advanced, default \`4040\`): Port.
   Also \`HEARTH_SERVER_PORT\`, \`server.port\`.
-- \`-server.timeout\` (duration, default \`1m30s\`): Time out.
+- \`-server.timeout\` (duration, advanced, default \`1m30s\`): Time out.
   Also \`HEARTH_SERVER_TIMEOUT\`, \`server.timeout\`.
-- \`-target\` (list, default \`all\`): Components.
+- \`-target\` (list, advanced, default \`all\`): Components.
   Also \`HEARTH_TARGET\`, \`target\`.
 
 ## Storage
 
-- \`-storage.key\` (string): Key.
+- \`-storage.key\` (string, advanced): Key.
   Also \`HEARTH_STORAGE_KEY\`, \`storage.key\`.
-- \`-storage.verbose\` (bool, default \`false\`): Only a flag.
+- \`-storage.verbose\` (bool, advanced, default \`false\`): Only a flag.
   Also \`HEARTH_STORAGE_VERBOSE\`.
 `);
   });

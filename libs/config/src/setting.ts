@@ -32,9 +32,14 @@ export interface Setting<T> {
   /** Alternative names for the setting that are accepted but not documented. */
   readonly flagAliases: readonly string[];
   readonly yamlAliases: readonly string[];
-  /** Whether the setting appears in `-help`. If false, it only appears in `-help-all`. */
-  readonly isCommon: boolean;
+  readonly category: Category;
 }
+
+/**
+ * Basic settings appear in `-help` and stay compatible between releases. Advanced is the default.
+ * Experimental settings are likely to change or to be removed.
+ */
+type Category = "basic" | "advanced" | "experimental";
 
 /**
  * The flag name and YAML path of a setting. The YAML path is derived from the flag name by default.
@@ -49,7 +54,7 @@ type Options<T> = SettingNames & {
   readonly doc: string;
   readonly flagAliases?: readonly string[];
   readonly yamlAliases?: readonly string[];
-  readonly common?: boolean;
+  readonly category?: Category;
 };
 
 interface Bounds<N> {
@@ -113,7 +118,7 @@ function make<T>(kind: Kind<T>, options: Options<T>): Setting<T> {
     yaml: options.yaml === false ? undefined : (options.yaml ?? options.flag?.replaceAll("-", "_")),
     flagAliases: options.flagAliases ?? [],
     yamlAliases: options.yamlAliases ?? [],
-    isCommon: options.common ?? false,
+    category: options.category ?? "advanced",
   };
 }
 

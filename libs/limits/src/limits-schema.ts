@@ -24,7 +24,7 @@ const ingestion = {
     yaml: "limits.ingestion_rate_mb",
     default: 4,
     min: 0,
-    common: true,
+    category: "basic",
     doc: "Rate limit for the profiles of a tenant, in MiB per second. 0: no limit.",
   }),
   ingestionBurstSizeMb: setting.float({
@@ -32,7 +32,7 @@ const ingestion = {
     yaml: "limits.ingestion_burst_size_mb",
     default: 2,
     min: 0,
-    common: true,
+    category: "basic",
     doc: "Amount of data that a tenant may send at once, in MiB. If -validation.max-profile-size-bytes is larger, that applies. A larger request is rejected, unless it is a recording such as JFR.",
   }),
   ingestionBodyLimitMb: setting.int({
@@ -124,12 +124,14 @@ const ingestion = {
     flag: "distributor.otlp.allowed-attributes",
     yaml: "limits.otlp_allowed_attributes",
     default: [],
+    category: "experimental",
     doc: "OpenTelemetry attributes of resources, scopes and samples that become labels: keys, or prefixes followed by *. Empty: all. Process and thread IDs, command lines and environment variables only become labels if their full key is listed.",
   }),
   otlpDeniedAttributes: setting.list({
     flag: "distributor.otlp.denied-attributes",
     yaml: "limits.otlp_denied_attributes",
     default: [],
+    category: "experimental",
     doc: "OpenTelemetry attributes that never become labels, even if they are allowed: keys, or prefixes followed by *.",
   }),
   sampleTypeRelabelRules: setting.structured<RelabelRule[]>({
@@ -253,7 +255,7 @@ const validation = {
     flag: "validation.reject-older-than",
     yaml: "limits.reject_older_than",
     default: "1h",
-    common: true,
+    category: "basic",
     doc: "Profiles older than this are rejected. 0: no limit.",
   }),
   rejectNewerThanMs: setting.durationMs({
@@ -349,26 +351,28 @@ const placement = {
     flag: "retention-period",
     yaml: "limits.retention_period",
     default: "0s",
-    common: true,
+    category: "basic",
     doc: "How long profiles are kept, counted from the time they were taken. 0: forever.",
   }),
   retentionSizeBytes: setting.sizeBytes({
     flag: "retention-size",
     yaml: "limits.retention_size",
     default: 0,
-    common: true,
+    category: "basic",
     doc: "Maximum size of each tenant's stored profiles, such as 50GiB. The oldest are removed first, but never those of the last day. 0: no limit.",
   }),
   compactionDownsample5mAfterMs: setting.durationMs({
     flag: "compaction-downsample-5m-after",
     yaml: "limits.compaction_downsample_5m_after",
     default: "0s",
+    category: "basic",
     doc: "Once a day has been over for this long, the profiles of each series are summed per 5 minutes. This cannot be undone. 0: never.",
   }),
   compactionDownsample1hAfterMs: setting.durationMs({
     flag: "compaction-downsample-1h-after",
     yaml: "limits.compaction_downsample_1h_after",
     default: "0s",
+    category: "basic",
     doc: "Like -compaction-downsample-5m-after, but per hour, from the original profiles or from the sums per 5 minutes. 0: never.",
   }),
 };

@@ -6,14 +6,14 @@ export const querying = {
     flag: "querier.max-query-lookback",
     yaml: "limits.max_query_lookback",
     default: "0s",
-    common: true,
+    category: "basic",
     doc: "Maximum age of the data that queries can read. A query that reaches further back gets a warning. 0: no limit.",
   }),
   maxQueryLengthMs: setting.durationMs({
     flag: "querier.max-query-length",
     yaml: "limits.max_query_length",
     default: "31d",
-    common: true,
+    category: "basic",
     doc: "Maximum time range of a query. 0: no limit.",
   }),
   maxFlamegraphNodesDefault: setting.int({

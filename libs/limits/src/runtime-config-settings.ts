@@ -8,7 +8,7 @@ export const runtimeConfigSettings = defineSettings(
     files: setting.list({
       flag: "runtime-config.file",
       default: [],
-      common: true,
+      category: "basic",
       doc: "YAML files with limits per tenant. They are merged from left to right and reloaded while the process runs.",
     }),
     reloadPeriodMs: setting.durationMs({

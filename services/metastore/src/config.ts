@@ -15,27 +15,31 @@ export const metastoreSettings = defineSettings(
     raftDir: setting.string({
       flag: "metastore.raft.dir",
       default: "./data/v2/metastore/raft",
-      common: true,
+      category: "basic",
       doc: "Directory of the log, the snapshots and the node's persistent Raft state. It must survive restarts.",
     }),
     snapshotsDir: setting.string({
       flag: "metastore.raft.snapshots-dir",
       default: "",
+      category: "basic",
       doc: "Parent directory of the snapshots folder. It must survive restarts. Empty: the directory of -metastore.raft.dir.",
     }),
     serverId: setting.string({
       flag: "metastore.raft.server-id",
       default: "localhost:9099",
+      category: "basic",
       doc: "Name of this node: host:port where its peers reach it. It is stored in the node's files, which cannot be used under another name.",
     }),
     bootstrapPeers: setting.list({
       flag: "metastore.raft.bootstrap-peers",
       default: [],
+      category: "basic",
       doc: "Names (host:port) of the nodes that form a new cluster. Without any, the node is a cluster of its own.",
     }),
     bindAddress: setting.string({
       flag: "metastore.raft.bind-address",
       default: "",
+      category: "basic",
       doc: "Address (host:port) to listen on for other metastore nodes. Empty: a node with peers uses the port of its name, and a node without peers does not listen.",
     }),
     tlsCaPath: setting.string({

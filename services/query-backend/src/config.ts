@@ -25,12 +25,14 @@ export const queryBackendSettings = defineSettings("Query backend", {
   warmUp: setting.bool({
     flag: "query-backend.warm-up",
     default: true,
+    category: "experimental",
     doc: "Once there are profiles, run a few queries in the background, so that the first query of a user is fast. This keeps a query thread in memory even if nobody queries. It applies to a process with both a frontend and a backend.",
   }),
   readAhead: setting.int({
     flag: "query-backend.read-ahead",
     default: 8,
     min: 1,
+    category: "experimental",
     doc: "Number of datasets that one query reads ahead of the one being summed.",
   }),
   resolveTimeoutMs: setting.durationMs({

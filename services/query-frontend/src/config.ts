@@ -19,6 +19,7 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     flag: "query-frontend.check-time",
     default: "10s",
     min: "1ms",
+    category: "experimental",
     doc: "How long one call may wait for the regression checks of many services. It reports the remaining checks as pending.",
   }),
   leafBytes: setting.sizeBytes({
@@ -102,6 +103,7 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
   workerMergeBytes: setting.sizeBytes({
     flag: "query-frontend.worker-merge-size",
     default: 256 * 2 ** 10,
+    category: "experimental",
     doc: "Partial results whose total size exceeds this are merged in a worker thread.",
   }),
   mergeWorkers: setting.int({

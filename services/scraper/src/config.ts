@@ -9,12 +9,13 @@ export const scrapeSettings = defineSettings(
     targets: setting.list({
       flag: "scrape.targets",
       default: [],
-      common: true,
+      category: "basic",
       doc: "Go programs with net/http/pprof to scrape, each as service=host:port or service=URL, such as checkout=localhost:6060.",
     }),
     configFile: setting.string({
       flag: "scrape.config-file",
       default: "",
+      category: "basic",
       doc: "YAML file with scrape_configs, for discovery, relabeling, credentials and tenants; see docs/guides/scraping.md. Changes apply within seconds.",
     }),
     intervalMs: setting.durationMs({

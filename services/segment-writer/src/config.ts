@@ -12,14 +12,14 @@ export const segmentWriterSettings = defineSettings(
       default: "500ms",
       min: "1ms",
       max: "1m",
-      common: true,
+      category: "basic",
       doc: "Time after which a segment is flushed at the latest. A busy shard writes at least one segment per duration, and more within -segment-writer.uploads-per-hour.",
     }),
     uploadsPerHour: setting.int({
       flag: "segment-writer.uploads-per-hour",
       default: 7200,
       min: 0,
-      common: true,
+      category: "basic",
       doc: "A writer flushes segments early, which shortens the wait of pushes, as long as it stores fewer segments per hour than this. Each segment is one PUT request. With the filesystem backend, where requests are free, the default is 14400. 0: never flush early.",
     }),
     lingerMs: setting.durationMs({
@@ -57,6 +57,7 @@ export const segmentWriterSettings = defineSettings(
     buildThreadIdleMs: setting.durationMs({
       flag: "segment-writer.build-thread-idle",
       default: "1m",
+      category: "experimental",
       doc: "Time after which an idle worker thread ends.",
     }),
     uploadTimeoutMs: setting.durationMs({

@@ -8,7 +8,7 @@ export const selfProfilingSettings = defineSettings(
     enabled: setting.bool({
       flag: "self-profiling.enabled",
       default: false,
-      common: true,
+      category: "basic",
       doc: "Continuously profile this process, and store the profiles as the service hearth. A process without a distributor needs -distributor.address.",
     }),
     disablePush: setting.bool({

@@ -12,21 +12,25 @@ export const addressSettings = defineSettings(
     metastore: setting.string({
       flag: "metastore.address",
       default: "localhost:9095",
+      category: "basic",
       doc: `Where the metastore listens: ${FORMS}`,
     }),
     segmentWriter: setting.string({
       flag: "segment-writer.address",
       default: "localhost:9095",
+      category: "basic",
       doc: `Where segment writers listen: ${FORMS}`,
     }),
     queryBackend: setting.string({
       flag: "query-backend.address",
       default: "localhost:9095",
+      category: "basic",
       doc: `Where query backends listen: ${FORMS}`,
     }),
     distributor: setting.string({
       flag: "distributor.address",
       default: "",
+      category: "basic",
       doc: "Where distributors listen for internal calls, in the same forms as -metastore.address. Query frontends collect the latest arrivals from all of them. Empty: only the distributor in this process is asked. Scrapers and self-profiling push to them from other processes.",
     }),
     scraper: setting.string({
@@ -51,6 +55,7 @@ export const smallServiceSettings = defineSettings(
     queryFrontendAddress: setting.string({
       flag: "query-frontend.address",
       default: "localhost:9095",
+      category: "basic",
       doc: "Where query frontends listen for internal calls, in the same forms as -metastore.address. Only a monitor that runs without a query frontend uses it.",
     }),
   },

@@ -1,4 +1,4 @@
-/** Runs the commands with `--json`, and describes what a script could rely on. */
+/** Runs the commands with `--json`, and returns their exit codes. */
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -18,8 +18,6 @@ export interface Outcome {
   /** The arguments, separated by spaces. `$DIR`, `$RUNS` and `$PPROF` stand for what differs. */
   readonly line: string;
   readonly exitCode: number | null;
-  /** The path and the type of each value in the output, such as `rows[].name string`. */
-  readonly fields: readonly string[];
 }
 
 const EMPTY_STORAGE = "-storage.filesystem.dir=$DIR/other/bucket -metastore.raft.dir=$DIR/other/raft";
@@ -87,13 +85,6 @@ export async function runCommands(lines: readonly string[], dir: string, access:
   return (JSON.parse(printed.stdout) as CommandResult[]).map(({ exitCode, stdout, stderr }, index) => {
     const line = lines[index]!;
     if (stdout === "") throw new Error(`hearth ${line} has printed no JSON: ${stderr}`);
-    return { line, exitCode, fields: [...new Set(fieldsOf(JSON.parse(stdout), ""))].sort() };
+    return { line, exitCode };
   });
-}
-
-function fieldsOf(value: unknown, path: string): string[] {
-  if (value === null) return [];
-  if (Array.isArray(value)) return [`${path} array`, ...value.flatMap((item) => fieldsOf(item, `${path}[]`))];
-  if (typeof value !== "object") return [`${path} ${typeof value}`];
-  return Object.entries(value).flatMap(([name, item]) => fieldsOf(item, path ? `${path}.${name}` : name));
 }

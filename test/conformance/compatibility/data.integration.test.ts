@@ -73,7 +73,7 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
   }
 
   it(
-    "gives the same results, and the commands keep their exit codes and the fields of their JSON",
+    "gives the same results, and the commands keep their exit codes",
     async () => {
       using folder = await unpack(version);
       await upgrade(folder.path, version);
@@ -86,11 +86,7 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
         url: server.url,
         token: tokenOf(folder.path),
       });
-      const withoutNewFields = outcomes.map((outcome, index) => ({
-        ...outcome,
-        fields: outcome.fields.filter((field) => frozen[index]!.fields.includes(field)),
-      }));
-      expect(withoutNewFields).toEqual(frozen);
+      expect(outcomes).toEqual(frozen);
     },
     TIMEOUT_MS,
   );

@@ -15,7 +15,7 @@ if (existsSync(files.folder)) {
   process.exit(1);
 }
 
-const names = await currentNames();
+const names = currentNames("promised");
 const [written, served] = [temporaryFolder("written"), temporaryFolder("served")];
 try {
   await writeData(written.path);

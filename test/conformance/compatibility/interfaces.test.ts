@@ -10,7 +10,7 @@ import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { runBuf } from "./buf.ts";
 import { LINES } from "./commands.ts";
 import { BEFORE_FIRST_RELEASE, filesOf, frozenVersions, ROOT } from "./frozen-release.ts";
-import { currentNames } from "./names.ts";
+import { currentNames, PYROSCOPE_SETTINGS } from "./names.ts";
 
 /**
  * `gate` prints as `check` does, and `exec` as `record`. `open` and `serve` run until they are
@@ -18,11 +18,24 @@ import { currentNames } from "./names.ts";
  */
 const NOT_FROZEN = ["open", "gate", "exec", "serve", "mcp", "complete"];
 
-/** Until the first release, a field may be removed if its number and name are reserved. */
-function checkProtos(dir: string, version: string): Promise<void> {
-  const config = parse(readFileSync(join(dir, "buf.yaml"), "utf8")) as { breaking: { use: string[] } };
-  if (version === BEFORE_FIRST_RELEASE) config.breaking.use = ["WIRE_JSON"];
-  return runBuf("breaking", dir, "--config", JSON.stringify(config), "--against", filesOf(version).protobuf);
+/**
+ * All messages must stay readable, because Hearth stores its own and sends them between versions.
+ * From the first release on, Pyroscope's packages must also keep all their methods and fields.
+ */
+async function checkProtos(dir: string, version: string): Promise<void> {
+  const config = parse(readFileSync(join(dir, "buf.yaml"), "utf8")) as { breaking: { ignore: string[] } };
+  const check = (breaking: object): Promise<void> =>
+    runBuf(
+      "breaking",
+      dir,
+      "--config",
+      JSON.stringify({ ...config, breaking }),
+      "--against",
+      filesOf(version).protobuf,
+    );
+  await check({ ...config.breaking, use: ["WIRE_JSON"] });
+  if (version !== BEFORE_FIRST_RELEASE)
+    await check({ ...config.breaking, ignore: ["proto/opentelemetry", "proto/hearth"] });
 }
 
 it("every release in the changelog has been frozen with npm run generate -- release", () => {
@@ -33,19 +46,37 @@ it("every release in the changelog has been frozen with npm run generate -- rele
   expect(frozenVersions()).toEqual(expect.arrayContaining([BEFORE_FIRST_RELEASE, ...versions]));
 });
 
-it("the next release freezes the JSON of every command", () => {
+it("the next release freezes an exit code of every command", () => {
   const isRun = (name: string): boolean => LINES.some((line) => `${line} `.startsWith(`${name} `));
   expect(Object.keys(COMMANDS).filter((name) => !isRun(name))).toEqual(NOT_FROZEN);
+});
+
+describe("the names that the next release freezes", () => {
+  const promised = new Set(currentNames("promised").map((line) => line.split(" ")[1]));
+
+  it.each([
+    { name: "-memory-limit", want: true },
+    { name: "-thread-stall-limit", want: false },
+    { name: "/ingest", want: true },
+    { name: "/mcp", want: false },
+    { name: "objstore_bucket_operation_duration_seconds", want: true },
+  ])("include $name: $want", ({ name, want }) => {
+    expect(promised.has(name)).toBe(want);
+  });
+
+  it("include Pyroscope's settings", () => {
+    expect(PYROSCOPE_SETTINGS.filter((name) => !promised.has(name))).toEqual([]);
+  });
 });
 
 describe.each(frozenVersions())("since %s,", (version) => {
   const files = filesOf(version);
 
-  it("no setting, chart value, metric, label, route or flag of a command has disappeared", async () => {
-    const current = new Set(await currentNames());
+  it("no promised setting, metric, label or route has disappeared", () => {
+    const current = new Set(currentNames("all"));
     const frozen = readFileSync(files.names, "utf8").trimEnd().split("\n");
     expect(frozen.filter((line) => !current.has(line))).toEqual([]);
-  }, 120_000);
+  });
 
   it("no protobuf definition has changed in a breaking way", async () => {
     await expect(checkProtos(ROOT, version)).resolves.toBeUndefined();

@@ -7,7 +7,7 @@ export const adminServerSettings = defineSettings("Admin server", {
     flag: "admin-server.mode",
     oneOf: ["disabled", "additional", "exclusive"],
     default: "disabled",
-    common: true,
+    category: "basic",
     doc: "Where operator pages, metrics and the deletion of profiles are served: on the port for clients (disabled), on that port and an additional one (additional), or only on the additional one (exclusive). /ready and /live are always served on the port for clients.",
   }),
   httpListenAddress: setting.string({

@@ -6,7 +6,7 @@ export const loggingSettings = defineSettings("Logging", {
     yaml: "server.log_level",
     oneOf: ["debug", "info", "warn", "error"],
     default: "info",
-    common: true,
+    category: "basic",
     doc: "Minimum severity of log messages: debug, info, warn or error.",
   }),
   format: setting.choice({
@@ -14,7 +14,7 @@ export const loggingSettings = defineSettings("Logging", {
     yaml: "server.log_format",
     oneOf: ["logfmt", "json"],
     default: "logfmt",
-    common: true,
+    category: "basic",
     doc: "Format of log lines on standard error: logfmt or json.",
   }),
 });

@@ -70,20 +70,20 @@ export const processSettings = defineSettings(
       flag: "target",
       oneOf: [...TARGETS, ...(Object.keys(SUCCESSORS) as OriginalTarget[])],
       default: ["all"],
-      common: true,
+      category: "basic",
       doc: "Components to run in this process, separated by commas.",
     }),
     multitenancyEnabled: setting.bool({
       flag: "auth.multitenancy-enabled",
       yaml: "multitenancy_enabled",
       default: false,
-      common: true,
+      category: "basic",
       doc: "Require the header X-Scope-OrgID and separate the data of tenants. If disabled, all data belongs to the tenant anonymous.",
     }),
     memoryLimitBytes: setting.sizeBytes({
       flag: "memory-limit",
       default: 0,
-      common: true,
+      category: "basic",
       doc: "Memory that the process may use, such as 2GiB. The defaults of caches, queues and thread counts follow from it. 0: the limit of the container, if it has one.",
     }),
     threadStallLimitMs: setting.durationMs({

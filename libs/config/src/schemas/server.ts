@@ -9,26 +9,27 @@ export const serverSettings = defineSettings("Server", {
   httpListenAddress: setting.string({
     flag: "server.http-listen-address",
     default: "",
-    common: true,
+    category: "basic",
     doc: "Address to listen on for clients. Empty: all addresses, IPv6 and IPv4.",
   }),
   httpListenPort: setting.int({
     flag: "server.http-listen-port",
     default: 4040,
     ...PORT,
-    common: true,
+    category: "basic",
     doc: "Port for clients: HTTP/1.1 and HTTP/2, Connect, gRPC, gRPC-Web and REST. 0: any free port.",
   }),
   grpcListenAddress: setting.string({
     flag: "server.grpc-listen-address",
     default: "",
+    category: "basic",
     doc: "Address to listen on for calls between components. Empty: the same as -server.http-listen-address. The metastore's Raft port has -metastore.raft.bind-address.",
   }),
   grpcListenPort: setting.int({
     flag: "server.grpc-listen-port",
     default: 9095,
     ...PORT,
-    common: true,
+    category: "basic",
     doc: "Port for calls between components. 0: any free port.",
   }),
   httpReadTimeoutMs: setting.durationMs({
@@ -100,7 +101,7 @@ export const serverSettings = defineSettings("Server", {
   trustedHosts: setting.hostNames({
     flag: "server.trusted-hosts",
     default: [],
-    common: true,
+    category: "basic",
     doc: "Host names at which browsers reach this server, for example through an ingress: profiles.example.com. Browsers may send profiles, and delete or change data, only at these hosts, at localhost or at an IP address, and only from pages of this server or these hosts. Agents, SDKs and Grafana are not affected.",
   }),
   baseUrl: setting.string({

@@ -6,16 +6,19 @@ export const azureFields = {
   azureContainerName: setting.string({
     flag: "storage.azure.container-name",
     default: "",
+    category: "basic",
     doc: "Name of the Azure Blob Storage container, which must exist.",
   }),
   azureAccountName: setting.string({
     flag: "storage.azure.account-name",
     default: "",
+    category: "basic",
     doc: "Name of the storage account.",
   }),
   azureAccountKey: setting.secret({
     flag: "storage.azure.account-key",
     default: "",
+    category: "basic",
     doc: "Key of the storage account. Without any credentials, AZURE_… variables, workload identity or a managed identity are used.",
   }),
   azureConnectionString: setting.secret({

@@ -7,6 +7,7 @@ export const gcsFields = {
   gcsBucketName: setting.string({
     flag: "storage.gcs.bucket-name",
     default: "",
+    category: "basic",
     doc: "Name of the Google Cloud Storage bucket, which must exist.",
   }),
   gcsServiceAccount: setting.secret({

@@ -7,29 +7,31 @@ export const s3Fields = {
   s3BucketName: setting.string({
     flag: "storage.s3.bucket-name",
     default: "",
-    common: true,
+    category: "basic",
     doc: "Name of the S3 bucket, which must exist.",
   }),
   s3Endpoint: setting.string({
     flag: "storage.s3.endpoint",
     default: "",
-    common: true,
+    category: "basic",
     doc: "Address of the S3 server, as host, host:port or a URL without a path. Leave it empty for AWS.",
   }),
   s3Region: setting.string({
     flag: "storage.s3.region",
     default: "",
-    common: true,
+    category: "basic",
     doc: "Region of the bucket. If empty, it is taken from the endpoint or AWS_REGION, and corrected if the server names another one.",
   }),
   s3AccessKeyId: setting.string({
     flag: "storage.s3.access-key-id",
     default: "",
+    category: "basic",
     doc: "Access key ID. If empty, credentials come from AWS_… variables, profile files, a web identity token, or the role of the container or instance.",
   }),
   s3SecretAccessKey: setting.secret({
     flag: "storage.s3.secret-access-key",
     default: "",
+    category: "basic",
     doc: "Secret of the access key.",
   }),
   s3SessionToken: setting.secret({
@@ -40,6 +42,7 @@ export const s3Fields = {
   s3Insecure: setting.bool({
     flag: "storage.s3.insecure",
     default: false,
+    category: "basic",
     doc: "Use HTTP instead of HTTPS, unless the endpoint is a URL.",
   }),
   s3SignatureVersion: setting.choice({

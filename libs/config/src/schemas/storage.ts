@@ -18,13 +18,13 @@ const fields = {
       cos: "use s3, with the S3-compatible endpoint of COS: -storage.s3.endpoint=cos.REGION.myqcloud.com",
     },
     default: "filesystem",
-    common: true,
+    category: "basic",
     doc: "Storage backend for profiles: filesystem, s3, gcs or azure.",
   }),
   filesystemDir: setting.string({
     flag: "storage.filesystem.dir",
     default: "./data/v2/shared",
-    common: true,
+    category: "basic",
     doc: "Directory of the filesystem backend. Processes that share this directory share their data.",
   }),
   prefix: setting.string({
@@ -32,7 +32,7 @@ const fields = {
     flagAliases: ["storage.storage-prefix"],
     yamlAliases: ["storage.storage_prefix"],
     default: "",
-    common: true,
+    category: "basic",
     doc: "Prefix for the names of all objects. It may contain letters, digits, and the characters _ - . /",
   }),
   requestTimeoutMs: setting.durationMs({

@@ -34,14 +34,14 @@ export const httpTlsSettings = defineSettings(
       flag: "server.http-tls-cert-path",
       yaml: "server.http_tls_config.cert_file",
       default: "",
-      common: true,
+      category: "basic",
       doc: "PEM file with the server's certificate, followed by any intermediate ones. Together with the key, it turns TLS on for the ports for clients and operators.",
     }),
     keyPath: setting.string({
       flag: "server.http-tls-key-path",
       yaml: "server.http_tls_config.key_file",
       default: "",
-      common: true,
+      category: "basic",
       doc: "PEM file with the unencrypted private key of the certificate.",
     }),
     clientAuth: setting.string({

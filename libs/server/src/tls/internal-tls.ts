@@ -11,18 +11,21 @@ export const internalTlsSettings = defineSettings(
       flag: "server.grpc-tls-ca-path",
       yaml: "server.grpc_tls_config.client_ca_file",
       default: "",
+      category: "basic",
       doc: "PEM file with the certificate authorities of the cluster. Together with the next two settings, it enables mutual TLS on -server.grpc-listen-port and for calls to other components.",
     }),
     certPath: setting.string({
       flag: "server.grpc-tls-cert-path",
       yaml: "server.grpc_tls_config.cert_file",
       default: "",
+      category: "basic",
       doc: "PEM file with the certificate of this process, valid for both clients and servers.",
     }),
     keyPath: setting.string({
       flag: "server.grpc-tls-key-path",
       yaml: "server.grpc_tls_config.key_file",
       default: "",
+      category: "basic",
       doc: "PEM file with the unencrypted private key of the certificate.",
     }),
     serverName: setting.string({

@@ -12,11 +12,13 @@ export const oidcSettings = defineSettings(
     issuerUrl: setting.string({
       flag: "auth.oidc.issuer-url",
       default: "",
+      category: "basic",
       doc: "URL of an OpenID Connect provider. Setting it lets people sign in there, with the rights of their `groups` in -auth.file.",
     }),
     clientId: setting.string({
       flag: "auth.oidc.client-id",
       default: "",
+      category: "basic",
       doc: "ID under which Hearth is registered at the provider.",
     }),
     clientSecret: setting.secret({
@@ -27,11 +29,13 @@ export const oidcSettings = defineSettings(
     clientSecretFile: setting.string({
       flag: "auth.oidc.client-secret-file",
       default: "",
+      category: "basic",
       doc: "File with the client secret. It is read again for each sign-in.",
     }),
     redirectUrls: setting.list({
       flag: "auth.oidc.redirect-url",
       default: [],
+      category: "basic",
       doc: `Hearth's address as browsers see it, followed by /${CALLBACK_PATH}. If Hearth has several addresses, such as that of the admin port, list one URL for each.`,
     }),
     scopes: setting.list({

@@ -55,16 +55,19 @@ export const compactionFields = {
   loneAgeMs: setting.durationMs({
     flag: "metastore.compaction-lone-block-age",
     default: formatDuration(defaultCompactionSettings.loneAgeMs),
+    category: "experimental",
     doc: "Age at which a block is merged alone if there are no others of its tenant and level, so that every block reaches the highest level. 0: never.",
   }),
   gatherDatasetBytes: setting.sizeBytes({
     flag: "metastore.compaction-gather-dataset-size",
     default: 2 << 20,
+    category: "experimental",
     doc: "After each day (UTC), small blocks are gathered into larger ones, up to this size per service. Queries over weeks then open fewer blocks, but a query for part of that day reads up to this much. 0: disabled.",
   }),
   rollupMinBytes: setting.sizeBytes({
     flag: "metastore.compaction-rollup-min-size",
     default: 4 << 20,
+    category: "experimental",
     doc: "An hour, four hours or a day (UTC) gets a rollup if a tenant has at least this much stored data in it. Estimates over long ranges read rollups in place of blocks. 0: no rollups are built.",
   }),
   cleanupIntervalMs: setting.durationMs({

@@ -16,7 +16,7 @@ export interface Invocation {
  */
 export interface Command {
   (invocation: Invocation): Promise<number>;
-  /** Describes the arguments and flags. Only the server has no parser. */
+  /** Describes the arguments and flags. Only the command `serve` has no parser. */
   readonly parser?: () => Parser;
 }
 

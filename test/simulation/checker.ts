@@ -225,7 +225,7 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
       for (const id of ids) {
         if (before.has(id) || !isGivenUp(id)) continue;
         this.#world.trace(() => `log: ${id} is given up`);
-        this.#ledger.gaveUp(id, state.lastStampMs, swarm.orphans.graceMs);
+        this.#ledger.gaveUp(id, state.lastLogTimeMs, swarm.orphans.graceMs);
         const tombstone = compaction.tombstones.get(id)!;
         const object = this.#bucket.objects.get(keyOf(tombstone));
         const origin = object?.type === "block" ? object.meta.origin : undefined;
@@ -260,7 +260,7 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
    * removed block has come back (P6).
    */
   #changed(
-    { compaction, deletions, index, lastStampMs }: MetastoreState,
+    { compaction, deletions, index, lastLogTimeMs }: MetastoreState,
     addedIds: readonly string[],
     removedIds: readonly string[],
     stampMs: number,
@@ -298,7 +298,7 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
     }
     if (added.length + removed.length === 0) return;
     this.#world.trace(() => `log: +${added.map(({ meta }) => meta.id).join()} -${removed.join()}`);
-    const nowMs = Math.max(stampMs, lastStampMs);
+    const nowMs = Math.max(stampMs, lastLogTimeMs);
     this.#ledger.changed({ added, removed }, nowMs);
     if (passing.length > 0) this.#ledger.changed({ added: [], removed: passing }, nowMs);
     this.#rollupIds = compaction.rollups.blocks();

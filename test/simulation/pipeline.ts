@@ -134,8 +134,8 @@ export class Pipeline implements Clients {
     if (plan && !isPlanned(state, plan)) return "there are days to sum";
     if (dueRollups((this.log.leader ?? nodes[0]!).state, this.world.swarm, state.now.wallMs).length > 0)
       return "there are periods to roll up";
-    for (const { place } of touched.all()) {
-      if (!notes.isQuarantined(place.id)) return `${place.id} contains deleted rows`;
+    for (const { ref } of touched.all()) {
+      if (!notes.isQuarantined(ref.id)) return `${ref.id} contains deleted rows`;
     }
     for (const { number, goneMs } of table.inForce()) {
       if (goneMs === undefined && touched.countOf(number) === 0 && !isHeld)

@@ -116,7 +116,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "sound sources of a failed job forgotten",
     `${COMPACTION}/compaction.ts`,
-    "else this.waiting.add(this.#index.place(id)!);",
+    "else this.waiting.add(this.#index.blockRef(id)!);",
     "",
   ),
   bug(
@@ -337,8 +337,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "time goes back after a change of leader",
     `services/metastore/src/state/metastore-state.ts`,
-    "if (stampNanos > this.#lastStampNanos) this.#lastStampNanos = stampNanos;",
-    "this.#lastStampNanos = stampNanos;",
+    "if (stampNanos > this.#lastLogTimeNanos) this.#lastLogTimeNanos = stampNanos;",
+    "this.#lastLogTimeNanos = stampNanos;",
   ),
 ];
 

@@ -85,7 +85,7 @@ export class ReplicatedLog {
 
   /** Returns the time that a command of this node would get. */
   now(node: MetaNode): Now {
-    return node.leaderClock.now(this.leader === node ? this.#term : 0, node.state.lastStampMs);
+    return node.leaderClock.now(this.leader === node ? this.#term : 0, node.state.lastLogTimeMs);
   }
 
   /** Proposes a command and waits until the node has applied it. */
@@ -187,9 +187,9 @@ export class ReplicatedLog {
     if (!entry || node.applied >= this.#committed) return;
     const isFirst = node.applied === this.#firstApplied;
     const checkResult = isFirst ? this.#observer.applying(node.state, entry) : undefined;
-    const beforeNanos = node.state.lastStampNanos;
+    const beforeNanos = node.state.lastLogTimeNanos;
     const result = node.state.apply(entry.command);
-    if (node.state.lastStampNanos < beforeNanos) throw new Violation("P1", "log time went back");
+    if (node.state.lastLogTimeNanos < beforeNanos) throw new Violation("P1", "log time went back");
     node.advance();
     this.#compare(node, entry);
     if (isFirst) {

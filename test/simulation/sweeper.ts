@@ -6,7 +6,7 @@ import {
   classifyOutput,
   isOld,
 } from "../../services/metastore/src/leader/orphans/classify-orphans.ts";
-import type { BlockPlace } from "../../services/metastore/src/block-index/block-place.ts";
+import type { BlockRef } from "../../services/metastore/src/block-index/block-ref.ts";
 import { parseBlockKey } from "../../services/metastore/src/bucket/classify-object.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
 import type { MetaNode } from "./node.ts";
@@ -14,7 +14,7 @@ import type { ReplicatedLog } from "./replicated-log.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
 
-interface Unknown extends BlockPlace {
+interface Unknown extends BlockRef {
   readonly key: string;
 }
 
@@ -50,7 +50,7 @@ export class Sweeper {
 
   *#sweep(node: MetaNode): Steps<void> {
     if (!(yield* this.#catchUp(node))) return;
-    const sweepStartMs = node.state.lastStampMs;
+    const sweepStartMs = node.state.lastLogTimeMs;
     const found = yield* this.#unknown(node);
     if (!found) return;
     const letters = yield* this.#bucket.list(DEAD_LETTERS_PREFIX);

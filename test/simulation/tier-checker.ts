@@ -127,7 +127,7 @@ export class TierChecker {
 /** Returns whether a later block of the same queue does not fit into one job with this block. */
 function isTooLargeToPair(id: string, index: MetastoreState["index"], memoryBytes: number): boolean {
   const own = index.summary(id)!;
-  return [...index.places()]
+  return [...index.blockRefs()]
     .filter(({ tenant, shard, level }) => tenant === own.tenant && shard === own.shard && level === own.level)
     .some(
       (other) =>

@@ -22,7 +22,7 @@ import {
   stepSucceeded,
   stepFailed,
 } from "../../services/compaction-worker/src/jobs/poll-timing.ts";
-import { noRest, stepRest } from "../../services/compaction-worker/src/jobs/rest.ts";
+import { noBackoff, stepBackoff } from "../../services/compaction-worker/src/jobs/worker-backoff.ts";
 import {
   decodePollResponse,
   encodePoll,
@@ -58,7 +58,7 @@ export class Worker {
   #maker = "";
   #held!: HeldJobs;
   #history = noPolls;
-  #rest = noRest;
+  #rest = noBackoff;
   #hasNews = false;
   #running = new Set<RunningJob>();
 
@@ -92,7 +92,7 @@ export class Worker {
     this.#lives++;
     this.#held = noJobs({ maxJobs: swarm.workerJobs, jobMemoryBytes: swarm.jobMemoryBytes });
     this.#history = noPolls;
-    this.#rest = noRest;
+    this.#rest = noBackoff;
     this.#hasNews = false;
     this.#running = new Set();
     if (isRough) {
@@ -212,7 +212,7 @@ export class Worker {
   }
 
   #end({ claim }: Job, outcome: JobOutcome): void {
-    this.#rest = stepRest(this.#rest, outcome, this.#world.queue.nowMs);
+    this.#rest = stepBackoff(this.#rest, outcome, this.#world.queue.nowMs);
     const report = { claim, outcome };
     this.#held = applyEnd(this.#held, report, reportSizeBytes(report));
     this.#hasNews = true;

@@ -1,7 +1,7 @@
 import { commandLine } from "@hearth/config/command-line";
 import { FailedPreconditionError, shorten } from "@hearth/errors";
 
-/** The facts in an error response. Those that the server has not stated are undefined. */
+/** The fields of an error response. Those that the server has not stated are undefined. */
 export interface ServerRejection {
   /** The text for people. Nothing may depend on its wording. */
   readonly message: string;

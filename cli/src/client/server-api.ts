@@ -24,7 +24,7 @@ export interface ServerAddress {
   readonly tenant: string;
   /** The token, or an empty string for a server without authentication. */
   readonly token: string;
-  /** The variable whose token is not sent, because it was set for another server. */
+  /** The environment variable whose token is not sent, because it was set for another server. */
   readonly withheld?: string | undefined;
 }
 

@@ -1,6 +1,7 @@
 /*
- * Variables outlive the task that they were set for. A token in one therefore goes only to the
- * server in the URL variable of the same program, whatever else selects the server now.
+ * Environment variables outlive the task that they were set for. A token from the environment is
+ * therefore sent only to the server in the matching URL variable (HEARTH_URL, or PROFILECLI_URL for
+ * Pyroscope's profilecli), even if `--url` selects another server.
  */
 import { CLIENT_VARIABLES } from "@hearth/config/command-line";
 
@@ -10,7 +11,7 @@ export interface ServerVariables {
   readonly url: string;
   readonly tenant: string;
   readonly token: string;
-  /** The variable whose token is for another server, if that leaves this one without a token. */
+  /** If `token` is empty, the variable whose token was skipped as meant for another server. */
   readonly withheld?: string | undefined;
 }
 
@@ -28,7 +29,8 @@ export function serverVariables(givenUrl: string | undefined, env: NodeJS.Proces
     isSameServer(url, isOwn(name) ? ownUrl : env["PROFILECLI_URL"] || DEFAULT_URL);
   const tokens = CLIENT_VARIABLES.token.filter((name) => env[name]);
   const token = tokens.find(applies);
-  // Our own tenant always applies. Without it, a deletion could reach the token's tenant instead.
+  // A tenant from a HEARTH_ variable applies to any server. If it were skipped, a deletion could
+  // reach the token's default tenant instead.
   const tenant = CLIENT_VARIABLES.tenant.find((name) => env[name] && (isOwn(name) || applies(name)));
   return {
     url,

@@ -49,7 +49,8 @@ export async function uploadProfile(
       : uploadNanos(timeMs ?? systemClock.nowMs(), detected);
   const query = new URLSearchParams({ name, ...(format && { format }), ...(from && { from: String(from) }) });
   if (sampleRateHz !== undefined) query.set("sampleRate", String(sampleRateHz));
-  // The server keeps the time of a pprof file. Of two values for a field, protobuf takes the last.
+  // The server prefers the time inside a pprof file to `from`. We override it by appending the
+  // field again: of two values for a field, protobuf takes the last.
   const timeField = (): Uint8Array<ArrayBuffer> =>
     toBinary(ProfileSchema, create(ProfileSchema, { timeNanos: from! }));
   const body = detected === "pprof" && timeMs !== undefined ? new Blob([content, timeField()]) : file;
@@ -59,8 +60,8 @@ export async function uploadProfile(
 }
 
 /**
- * Returns the time that all attempts of an upload state. Unless the file has a clock of its own, a
- * random fraction of a millisecond identifies the upload. A retry then counts once even after a
+ * Returns the time that all attempts of an upload state. Unless the file has timestamps of its own,
+ * a random fraction of a millisecond identifies the upload. A retry then counts once even after a
  * lost response, and two equal files count twice.
  */
 function uploadNanos(timeMs: number, format = ""): bigint {

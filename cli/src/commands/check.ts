@@ -119,7 +119,7 @@ async function withWork(source: Source, work: string | undefined, { pathOf }: Co
   return { source, benchmarkOutputs: [output] };
 }
 
-/** A bare `0.1` could mean 10% or 0.1%, so the sign is required. */
+/** A bare `0.1` could mean 10% or 0.1%, so the percent sign is required. */
 function fraction(text: string): number {
   if (/^(?:\d+(?:\.\d+)?%|0)$/u.test(text)) return Number.parseFloat(text) / 100;
   throw new InvalidArgumentError("Use a percentage such as 10%.");

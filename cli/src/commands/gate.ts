@@ -1,7 +1,7 @@
 /*
  * On a shared machine, even the CPU time of the same work varies by 10% and more from run to run.
- * But two processes that share one core meet the same neighbors within milliseconds, so the ratio
- * of their CPU times is steady.
+ * But two processes that share one core alternate within milliseconds and are disturbed alike, so
+ * the ratio of their CPU times is steady.
  */
 import { execFile } from "node:child_process";
 import { mkdtempDisposable, readFile, stat, writeFile } from "node:fs/promises";
@@ -159,7 +159,7 @@ async function recordInTurns(folders: Words, command: Words, context: Context): 
 async function record(command: Words, options: RunOptions, context: Context): Promise<Recording> {
   const { recording, exitCode, isInterrupted } = await recordRun(command, context, {
     ...options,
-    isAside: true,
+    printsToStderr: true,
   });
   if (isInterrupted) throw new NoDataError("the run was interrupted");
   if (exitCode !== 0) {

@@ -55,7 +55,7 @@ export const run = defineCommand<Flags>({
   examples: ["open cpu.pprof", "open app.jfr --no-browser --port 8080"],
   async run([name = ""], flags, { host, pathOf, terminal }) {
     const file = await openFile(pathOf(name), host.stdin);
-    // A problem with the file belongs in the terminal.
+    // Parse the file here too, so that an error appears in the terminal instead of the browser.
     const { content } = await parseFile(name, file, flags.inputFormat);
     const pages = await pagesOf(
       await new BundleLoader().current(),

@@ -25,8 +25,11 @@ export const rebuildSchemas = {
   }),
 };
 
-/** Running the command again cannot resolve problems of these kinds, so they don't make it fail. */
-const REMARKS = new Set(["doubtful", "overlapping"]);
+/**
+ * These kinds of problem mean that blocks share some profiles. Running the command again cannot
+ * resolve them, so they don't make it fail.
+ */
+const TOLERATED_PROBLEMS = new Set(["doubtful", "overlapping"]);
 
 export const run = settingsCommand({
   description:
@@ -52,7 +55,7 @@ export const run = settingsCommand({
     const { listed, added, discarded, dropped, blockCount, problemCounts } = report;
     const problems = report.problems.map(({ key, kind, reason }) => ({ key, kind, reason }));
     for (const { key, kind, reason } of problems) terminal.note(`${kind}: ${key}: ${reason}`);
-    const isComplete = Object.keys(problemCounts).every((kind) => REMARKS.has(kind));
+    const isComplete = Object.keys(problemCounts).every((kind) => TOLERATED_PROBLEMS.has(kind));
     const counts = { listed, added, discarded, dropped, blockCount, problems: problemCounts };
     terminal.result({ isComplete, counts, problems }, summaryOf(report, isComplete));
     return isComplete ? EXIT.success : EXIT.failure;
@@ -68,7 +71,8 @@ async function rebuild(
   const progress = terminal.longProgress(clock);
   let checked = 0;
   terminal.lines.write("Checking that this build can read all blocks.\n");
-  // The rebuild would notice too, but only after it has taken the bucket from its owner.
+  // The rebuild would notice unreadable blocks too, but only after it has taken ownership of the
+  // bucket from the previous metastore.
   await expectReadableBucket(maintenance, signal, () => progress(`checked ${++checked}`));
   signal.throwIfAborted();
   const index = await maintenance.openIndex();

@@ -61,7 +61,7 @@ function tableText(table: Table, screen: Screen): string {
     titles.map((title, at) =>
       texts.reduce((most, row) => Math.max(most, stringWidth(row[at]!)), stringWidth(title)),
     );
-  // If space is short, the folders of files go first.
+  // If space is short, file paths are first reduced to their base names.
   const wideCells = cellsOf(table, SHORT_NAMES);
   const cells =
     sumOf(widthsOf(wideCells)) <= availableWidth
@@ -115,7 +115,7 @@ function cellsOf({ rows }: Table, style: Style): string[][] {
   return rows.map(({ cells }) => cells.map((cell) => spell(cell, { ...style, function: distinct })));
 }
 
-/** Pads or cuts text to a width. A name loses its middle, and a list or a call pair its end. */
+/** Pads or cuts text to a width. A name loses its middle, a list or "caller → callee" its end. */
 function fitted(text: string, width: number, isRightAligned = false): string {
   let shown = text;
   if (stringWidth(text) > width) {

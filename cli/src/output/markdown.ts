@@ -11,7 +11,7 @@ const STYLE: Style = {
   location: (path) => codeSpan(SHORT_NAMES.location(path)),
 };
 
-/** Writes a report as GitHub's Markdown. It ends in an empty line, so that others can follow. */
+/** Writes a report as GitHub's Markdown. It ends in an empty line, so that more text can follow. */
 export function markdown(title: string, { blocks, link }: Report): string {
   const end = link === undefined ? [] : [`[Open in Hearth](<${spell(link, SHORT_NAMES)}>)`];
   return `${[`### ${spell(title, STYLE)}`, ...blocks.map(blockText), ...end].join("\n\n")}\n\n`;

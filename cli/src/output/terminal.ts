@@ -21,7 +21,7 @@ export class Terminal {
     this.closed = this.#closed.signal;
   }
 
-  /** Takes the lines of a command that reports as it goes. With `--json`, they are progress. */
+  /** Takes the lines of a command that reports as it goes. With `--json`, they go to stderr. */
   readonly lines = {
     write: (text: string): void => {
       const safe = text.split("\n").map(printable).join("\n");

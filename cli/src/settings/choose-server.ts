@@ -12,21 +12,21 @@ export interface ServerFacts {
   readonly raftDir: string;
 }
 
-/** The places that a command was told to work on. A place that was not given is undefined. */
-export interface Places {
+/** The bucket and metastore directory that a command was told to use, or undefined if not given. */
+export interface DataLocations {
   readonly bucket: string | undefined;
   readonly raftDir: string | undefined;
 }
 
 /** Describes the server that a command's flags, environment and configuration file point to. */
-export interface Wish {
+export interface ServerCriteria {
   readonly pid: number | undefined;
   readonly workingDirectory: string;
   readonly configFile: string | undefined;
-  /** The places according to flags and environment. */
-  readonly withoutFile: Places;
-  /** The places according to the file too, or undefined if the command cannot read it alone. */
-  readonly withFile: Places | undefined;
+  /** The locations according to flags and environment. */
+  readonly withoutFile: DataLocations;
+  /** The same with the configuration file applied, or undefined if the command cannot load it. */
+  readonly withFile: DataLocations | undefined;
   /** Whether the default bucket exists in the working directory. */
   readonly hasOwnData: boolean;
 }
@@ -38,10 +38,13 @@ export type Choice<S> =
 
 /**
  * Picks the running server that a command is meant for. A server is never picked if the command was
- * given another bucket or another index.
+ * given another bucket or another metastore directory.
  */
-export function chooseServer<S extends ServerFacts>(servers: readonly S[], wish: Wish): Choice<S> {
-  const fitting = candidates(servers, wish).toSorted((a, b) => a.pid - b.pid);
+export function chooseServer<S extends ServerFacts>(
+  servers: readonly S[],
+  criteria: ServerCriteria,
+): Choice<S> {
+  const fitting = candidates(servers, criteria).toSorted((a, b) => a.pid - b.pid);
   const [first] = fitting;
   if (!first) return { type: "none" };
   // The processes of one installation share a bucket, and any of them can reach the metastore.
@@ -49,8 +52,8 @@ export function chooseServer<S extends ServerFacts>(servers: readonly S[], wish:
   return isOneInstallation ? { type: "one", server: first } : { type: "several", servers: fitting };
 }
 
-function candidates<S extends ServerFacts>(servers: readonly S[], wish: Wish): readonly S[] {
-  const { pid, configFile, withoutFile, withFile } = wish;
+function candidates<S extends ServerFacts>(servers: readonly S[], criteria: ServerCriteria): readonly S[] {
+  const { pid, configFile, withoutFile, withFile } = criteria;
   if (pid !== undefined) return servers.filter((server) => server.pid === pid && fits(server, withoutFile));
   if (configFile !== undefined) {
     // Only the server knows what its file means, since its flags expand and override the file.
@@ -60,11 +63,14 @@ function candidates<S extends ServerFacts>(servers: readonly S[], wish: Wish): r
   }
   if (withoutFile.bucket !== undefined || withoutFile.raftDir !== undefined)
     return servers.filter((server) => fits(server, withoutFile));
-  const nearby = servers.filter(({ workingDirectory }) => workingDirectory === wish.workingDirectory);
-  return nearby.length > 0 || wish.hasOwnData ? nearby : servers;
+  const nearby = servers.filter(({ workingDirectory }) => workingDirectory === criteria.workingDirectory);
+  return nearby.length > 0 || criteria.hasOwnData ? nearby : servers;
 }
 
-function fits(server: ServerFacts, { bucket = server.bucket, raftDir = server.raftDir }: Places): boolean {
+function fits(
+  server: ServerFacts,
+  { bucket = server.bucket, raftDir = server.raftDir }: DataLocations,
+): boolean {
   return bucket === server.bucket && raftDir === server.raftDir;
 }
 

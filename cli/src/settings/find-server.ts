@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { defaultsOf, SettingsError, type AllSettings } from "@hearth/config";
 import { FailedPreconditionError, invariant } from "@hearth/errors";
 import { isSocketOf, liveSockets, serverBehind, type RunningServer } from "@hearth/server/maintenance";
-import { bucketIdentity, chooseServer, type Places, type Wish } from "./choose-server.ts";
+import { bucketIdentity, chooseServer, type DataLocations, type ServerCriteria } from "./choose-server.ts";
 import { commandSchemas, type CommandSchemas } from "./command-settings.ts";
 import { readSettings } from "./read-settings.ts";
 
@@ -26,11 +26,11 @@ export async function findServer<S extends CommandSchemas>(
   host: NodeJS.Process,
   prefers: (server: RunningServer) => boolean = () => true,
 ): Promise<Search<S>> {
-  const { given, wish } = readWish(schemas, argv, host);
+  const { given, criteria } = readCriteria(schemas, argv, host);
   const sockets = await liveSockets(host.getuid?.());
   const responses = await Promise.all(sockets.map(serverBehind));
   const servers = responses.filter((server) => server !== undefined);
-  const choice = chooseServer(servers, wish);
+  const choice = chooseServer(servers, criteria);
   if (choice.type === "several") {
     const lines = choice.servers.map(({ pid, bucket }) => `\n  -server-pid=${pid}  for the bucket ${bucket}`);
     throw new FailedPreconditionError(
@@ -38,20 +38,21 @@ export async function findServer<S extends CommandSchemas>(
     );
   }
   if (choice.type === "none") {
-    // A server that hangs would miss the liveness probe too, and lose its bucket.
-    const bucket = wish.withFile?.bucket ?? "";
+    // Going on without a hung server is unsafe: a rebuild of the index would consider it dead, and
+    // take over its bucket.
+    const bucket = criteria.withFile?.bucket ?? "";
     const hanging = sockets.find((path, at) => responses[at] === undefined && isSocketOf(bucket, path));
     if (hanging !== undefined) {
       throw new FailedPreconditionError(
         `a server of this bucket is running but does not respond; try again, or stop it: socket=${hanging}`,
       );
     }
-    if (wish.pid === undefined) return { given, server: undefined };
+    if (criteria.pid === undefined) return { given, server: undefined };
     throw new FailedPreconditionError(
-      `no server of this user runs with this process ID and bucket; leave out -server-pid, or give the server's flags instead: pid=${wish.pid}`,
+      `no server of this user runs with this process ID and bucket; leave out -server-pid, or give the server's flags instead: pid=${criteria.pid}`,
     );
   }
-  const preferred = chooseServer(servers.filter(prefers), wish);
+  const preferred = chooseServer(servers.filter(prefers), criteria);
   const isSame = preferred.type === "one" && preferred.server.bucket === choice.server.bucket;
   const { server } = isSame ? preferred : choice;
   host.stderr.write(
@@ -86,11 +87,11 @@ export function settingsOfServer(server: RunningServer): AllSettings<CommandSche
   return settingsOf(commandSchemas, { argv, env, readFile: () => configText });
 }
 
-function readWish<S extends CommandSchemas>(
+function readCriteria<S extends CommandSchemas>(
   schemas: S,
   argv: readonly string[],
   host: NodeJS.Process,
-): { given: AllSettings<S>; wish: Wish } {
+): { given: AllSettings<S>; criteria: ServerCriteria } {
   const workingDirectory = host.cwd();
   // The command's own settings may be incomplete, so we do not check how they fit together.
   const entries = Object.entries(schemas).map(([name, schema]) => [name, { ...schema, check: () => [] }]);
@@ -103,7 +104,7 @@ function readWish<S extends CommandSchemas>(
     return "";
   });
   const defaultBucket = bucketIdentity(defaultsOf(commandSchemas.storage), workingDirectory);
-  const placesOf = ({ storage, metastore }: AllSettings<CommandSchemas>): Places => {
+  const locationsOf = ({ storage, metastore }: AllSettings<CommandSchemas>): DataLocations => {
     const bucket = bucketIdentity(storage, workingDirectory);
     const hasDir = metastore.raftDir !== defaultsOf(commandSchemas.metastore).raftDir;
     return {
@@ -111,17 +112,17 @@ function readWish<S extends CommandSchemas>(
       raftDir: hasDir ? resolve(workingDirectory, metastore.raftDir) : undefined,
     };
   };
-  let withFile: Places | undefined;
+  let withFile: DataLocations | undefined;
   try {
-    const { bucket = defaultBucket, raftDir } = placesOf(read((path) => readFileSync(path, "utf8")));
+    const { bucket = defaultBucket, raftDir } = locationsOf(read((path) => readFileSync(path, "utf8")));
     withFile = { bucket, raftDir };
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
   }
   const pid = (given as AllSettings<CommandSchemas>).maintenance.serverPid || undefined;
   const hasOwnData = existsSync(defaultBucket);
-  const withoutFile = placesOf(given);
-  return { given, wish: { pid, workingDirectory, configFile, withoutFile, withFile, hasOwnData } };
+  const withoutFile = locationsOf(given);
+  return { given, criteria: { pid, workingDirectory, configFile, withoutFile, withFile, hasOwnData } };
 }
 
 /** Reads settings for a command line that does not ask for a text such as `-version`. */

@@ -34,9 +34,9 @@ export interface Recording {
   readonly file: File;
   /** The output of `go test`, if it ran benchmarks. */
   readonly benchmarkOutput?: string | undefined;
-  /** Without `profiledNanos`, the CPU time in the files is used. */
+  /** How much of the run's CPU time was profiled. `profiledNanos` defaults to the file's total. */
   readonly coverage?: Omit<Coverage, "profiledNanos"> & Partial<Coverage>;
-  /** The CPU time of the whole run, if its profile may count time on the clock. */
+  /** The CPU time of the whole run, if its profile may count wall-clock time. */
   readonly cpuNanos?: number;
   readonly warnings?: readonly string[];
 }
@@ -116,7 +116,7 @@ export class Recordings {
     if (last !== undefined) terminal.hint("Flame graph", commandLine("open", shellWord(last)));
   }
 
-  /** The notes go into a text file beside the profile, where `check` looks for them. */
+  /** The notes (benchmark output and coverage) go into a file beside the profile, for `check`. */
   async #save(
     output: string,
     source: FileSource,

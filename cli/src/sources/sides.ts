@@ -24,7 +24,7 @@ export function sideOptions(): Option[] {
   ];
 }
 
-/** Opens the two sources of a comparison. */
+/** Opens the two sides of a comparison, A (older) and B. Each is a service, selector or file. */
 export async function openSides(
   [a = "", b]: readonly string[],
   flags: SideFlags,

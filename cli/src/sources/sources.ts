@@ -57,7 +57,7 @@ export function sourceOptions(): Option[] {
   return [typeOption(), ...periodOptions(), inputFormatOption(), ...queryOptions()];
 }
 
-/** Opens the sources that a command line names. It calls the server only if one needs it. */
+/** Opens the services, selectors or files on a command line. Files need no call to the server. */
 export class Sources {
   readonly #flags: SourceFlags;
   readonly #context: Context;

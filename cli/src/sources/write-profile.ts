@@ -19,6 +19,7 @@ export async function encodeProfile(
 ): Promise<Uint8Array> {
   if (format === "pprof" && source instanceof ServerSource) return gzipSync(await source.download());
   const runs = await source.runs();
+  // The profiles (runs) get one call tree. Each cell has the values of one run, by node.
   const { tree, cells } = joinRuns(runs);
   const [, type = "", unit = ""] = source.type.id.split(":");
   const profile = {

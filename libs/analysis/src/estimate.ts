@@ -1,6 +1,7 @@
 /*
- * Servers and clients share these definitions for estimates; see docs/concepts/estimates.md. The
- * file imports nothing, because the browser loads it too.
+ * An estimate is computed from only some of the samples, the retained ones. Its sampling interval
+ * is the most that one of them stands for. Servers and clients share these definitions; see
+ * docs/concepts/estimates.md. The file imports nothing, because the browser loads it too.
  */
 
 /** The JSON form of `hearth.v1.Estimate`, which documents the fields. */

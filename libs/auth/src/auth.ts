@@ -29,7 +29,7 @@ interface OpenStream {
   readonly end: (error: Error) => void;
 }
 
-/** Decides who may do what on the client port and the admin port, and keeps track of it. */
+/** Decides who may do what on the client port and the admin port, and records rejections. */
 export class Auth {
   readonly audit: AuditLog;
   readonly rejectedPushes: RejectedPushes;
@@ -79,7 +79,7 @@ export class Auth {
     this.audit.recordRejection(caller, { ...event, outcome: reason });
   }
 
-  /** Has {@link applyChanges} end a stream whose caller loses its role before `over` aborts. */
+  /** Tracks a stream until `over` aborts. {@link applyChanges} ends it if its role is revoked. */
   watchStream(stream: OpenStream, over: AbortSignal): void {
     if (over.aborted) return;
     this.#streams.add(stream);

@@ -26,7 +26,7 @@ const INVALID_SESSION: Identity = {
 
 /** Turns credentials into an identity. A token costs one hash and one lookup. */
 export class Authenticator {
-  /** When this process last accepted each hash. Only hashes from the file get an entry. */
+  /** When this process last accepted each token hash. Only hashes in `-auth.file` get an entry. */
   readonly lastUsesUnixMs: Map<string, number> = new Map();
   readonly #deps: AuthenticatorDeps;
 
@@ -34,7 +34,7 @@ export class Authenticator {
     this.#deps = deps;
   }
 
-  /** Wrong credentials never count as none, so they never get the rights of anonymous callers. */
+  /** Invalid credentials are not treated as missing, so they never get anonymous rights. */
   identify({ authorization, cookie }: IncomingHttpHeaders): Identity {
     if (authorization) {
       const { token, sentAs } = tokenIn(authorization);

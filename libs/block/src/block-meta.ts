@@ -56,7 +56,7 @@ export interface BlockOrigin {
    * rows. A rewritten block stays at the level of its source.
    */
   readonly isRewrite?: true;
-  /** Blocks of builds before 0.1.0 have none. */
+  /** Absent in blocks that a Hearth version before 0.1.0 wrote. */
   readonly lineage?: Lineage;
 }
 
@@ -67,7 +67,7 @@ export interface BlockOrigin {
 export interface Lineage {
   /** The segments from which the block has its tenant's profiles, as the text of a `SegmentSet`. */
   readonly segments: string;
-  /** The time in the ID of the oldest of them. None is newer than the block's own ID. */
+  /** The time in the ID of the oldest such segment. None is newer than the block's own ID. */
   readonly oldestMs: number;
   /** The fencing token of the job that wrote the block. A later job has a higher one. */
   readonly token: number;
@@ -92,14 +92,14 @@ export interface DatasetMeta {
   readonly labelSets: readonly Labels[];
   readonly seriesCount: number;
   /**
-   * The number of rows in the dataset. A profile has one row for each of its sample types. In a
-   * log, all counts are sums over its batches, so they include duplicates.
+   * The number of rows in the dataset. A profile has one row for each of its sample types. In a log
+   * (see {@link isLog}), all counts are sums over its batches, so they include duplicates.
    */
   readonly profileCount: number;
   readonly sampleCount: number;
   /** The number of stack traces in the symbols, including those that are only callers. */
   readonly stacktraceCount: number;
-  /** The memory that all other symbols take once they are decoded. */
+  /** The memory that all symbols except the stack traces take once they are decoded. */
   readonly symbolBytes: number;
 }
 

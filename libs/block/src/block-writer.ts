@@ -40,8 +40,12 @@ import { sequence } from "./subsamples/retained-samples.ts";
  */
 export const SETTLED_LEVEL = 2;
 
-/** Smaller datasets are so quick to read that they get no subsamples, and no sums of minutes. */
+/**
+ * Smaller datasets are so quick to read that they get no subsamples (copies with only some of the
+ * samples), and no totals summed per minute.
+ */
 const DOWNSAMPLED_FROM = { values: 2 ** 14, rows: 512 };
+/** Each subsample is this many times as coarse as the one before. */
 const SUBSAMPLE_RATIO = 8;
 
 const ALIGNMENT = 8;
@@ -71,13 +75,11 @@ type DatasetTables = ProfileRows & { readonly symbols: Symbols };
 export interface OpenDataset {
   /** Writes the samples of the selected rows, which refer to `series`. */
   add(page: SamplePage, series: readonly Series[], keys?: Uint32Array): void;
-  /**
-   * Writes all other sections. Returns the rows with the numbers of samples that they were given.
-   */
+  /** Writes all other sections. Returns the rows, with the sample counts that were written. */
   finish(tables: DatasetTables, keys?: Uint32Array): ProfileRows;
 }
 
-/** A batch, as it was pushed and decoded. */
+/** The profiles that a distributor sent for one service, both encoded and decoded. */
 export interface LogBatch {
   readonly encoded: Uint8Array;
   readonly columns: DatasetTables;
@@ -161,7 +163,8 @@ export class BlockWriter {
         };
         const tables = { series, rows: stored.rows, symbols };
         const head = { ...name, labelSets: indexedLabelSets(tables) };
-        // The IDs cost less than subsamples, so they pay off sooner.
+        // The index of span, trace and profile IDs costs less than subsamples, so smaller datasets
+        // get one too.
         const hasIds = level > 0 && (valueCount >= least.values / 4 || rows.count >= least.rows);
         const ids = hasIds ? [samples.ids.finish(series, stored)] : [];
         const retained = sampler?.retained.build(keys ?? sequence(rows.count));
@@ -179,7 +182,7 @@ export class BlockWriter {
   }
 
   /**
-   * Appends a dataset that holds batches as they are.
+   * Appends a log: a dataset that holds batches as they arrived, without merging them.
    *
    * @param batches - valid batches, of which at least one has a row.
    * @param memory - the allocator for temporary data, which can be reused once the call returns.
@@ -195,7 +198,7 @@ export class BlockWriter {
     this.#add(head, parts, [section("rows", parts.map(encodeProfileRows)), section("batches", encoded)]);
   }
 
-  /** Appends a dataset of a rollup. */
+  /** Appends an already encoded dataset, for a rollup (a downsampled copy of other blocks). */
   addEncoded(
     head: Omit<DatasetMeta, "offset" | "sizeBytes" | "sections">,
     sections: readonly EncodedSection[],

@@ -14,8 +14,8 @@ import { splitAtGaps } from "./split-at-gaps.ts";
 
 /**
  * With more batches of one service than this, merging them at once takes less CPU time in all than
- * storing a log and merging it later. The result is also less than half as large and as slow to
- * read. See `npm run bench -- segments`.
+ * storing them unmerged, as a "log", and merging them later. The result is also less than half as
+ * large and as slow to read. See `npm run bench -- segments`.
  */
 const MAX_LOG_BATCHES = 15;
 
@@ -86,7 +86,7 @@ function addService(
     .filter(({ columns }) => columns.rows.count > 0);
   if (batches.length === 0) return;
   const parts = batches.map(({ columns }) => columns);
-  // The index keeps each distinct list, so the order in which profiles arrived must not matter.
+  // Sort, because the metastore's index would keep a separate list for each order of arrival.
   const labelSets = indexedLabelSets({ series: parts.flatMap(({ series }) => series) }).sort(compareLabels);
   const problem = segmentNamesProblem({ service, labelSets });
   if (problem !== undefined) throw new InvalidArgumentError(problem);
@@ -102,7 +102,7 @@ function addService(
     writer.addDataset(tenant, service, columns, memory);
 }
 
-/** Merges the rows of some hours. A collector's batch may have those of hosts with other clocks. */
+/** Merges the rows of some hours. One batch can span hours if its hosts' clocks differ. */
 function mergeHours(
   parts: readonly ProfileColumns[],
   hours: ReadonlySet<number>,

@@ -11,7 +11,7 @@ export function depthFirst(symbols: Symbols, memory: Memory): { symbols: Symbols
   const from = symbols.stacktraces;
   const count = from.parent.length;
   const [numbers, parent, location] = [memory.uint32(count), memory.uint32(count), memory.uint32(count)];
-  // Both uses of this array end before it is filled with the parents.
+  // To save memory, `parent` serves as `descendants` and `lastTaken` before it gets the parents.
   const descendants = parent;
   for (let i = count - 1; i > 0; i--) descendants[from.parent[i]!]! += descendants[i]! + 1;
   const lastTaken = descendants;

@@ -4,7 +4,7 @@ import type { RowColumns } from "@hearth/profile";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { DatasetMeta } from "./block-meta.ts";
 
-/** A key holds a time, a series' fingerprint, a profile ID, the rest of the time, and a service. */
+/** A key holds the milliseconds, series fingerprint, profile ID, nanoseconds and service. */
 const KEY_WORDS = 10;
 const [SERIES_WORD, ID_WORD, REST_WORD, SERVICE_WORD] = [2, 4, 8, 9];
 const MIN_FORGOTTEN_ROWS = 4096;
@@ -19,7 +19,8 @@ interface Neighbors {
 /**
  * Filters out profiles that were stored twice because a push was retried. Rows count as duplicates
  * if they have the same tenant, series fingerprint, timestamp and profile ID. A row is remembered
- * only as long as a dataset is to come that could have a copy, so memory doesn't follow the range.
+ * only as long as a dataset is to come that could have a copy, so memory doesn't grow with the time
+ * range.
  */
 export class DuplicateFilter {
   readonly #neighbors: Neighbors[] = [];

@@ -36,12 +36,12 @@ export function defaultIndexQuotaBytes(): number {
 
 /**
  * Reduces the labels of each series to the {@link INDEXED_LABELS} and returns the distinct sets.
- * The result is stored in `DatasetMeta.labelSets`. The mark of eBPF profiles is kept too, so that a
- * query can tell from the metadata whether it has to look for a second source.
+ * The result is stored in `DatasetMeta.labelSets`. The label `profiler="ebpf"` is kept too, so that
+ * a query can tell from the metadata whether eBPF profiles may duplicate those of an SDK.
  */
 export function indexedLabelSets({ series }: Pick<ProfileColumns, "series">): Labels[] {
   const sets = new Map<string, Labels>();
-  // Sample labels make many series of each profile type, which comes first among the labels.
+  // Many series share a profile type, which is their first label. This lets us skip the repeats.
   const latestOfType = new Map<string | undefined, Labels>();
   for (const { labels } of series) {
     const indexed = labels.filter(

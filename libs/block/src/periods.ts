@@ -11,7 +11,7 @@ export interface TimeSpan {
   readonly endMs: number;
 }
 
-/** The time that a rollup of `level` repeats. It starts at a multiple of its length. */
+/** The period that a rollup of `level` covers. It starts at a multiple of its length. */
 export interface RollupPeriod extends TimeSpan {
   readonly level: number;
 }
@@ -26,7 +26,7 @@ export const ROLLUPS: readonly { readonly level: number; readonly lengthMs: numb
 /** The lowest level of a rollup. */
 export const FIRST_DERIVED_LEVEL = 8;
 
-/** Tells whether a block only repeats other blocks. */
+/** Tells whether a block is a rollup, and so has only data that other blocks have too. */
 export function isDerived({ level }: { readonly level: number }): boolean {
   return level >= FIRST_DERIVED_LEVEL;
 }

@@ -18,7 +18,8 @@ export function rowsCostMs({
  * Predicts the time for a flame graph.
  *
  * @param share - the share of the values that is selected. All must be decoded, but only these
- *   become part of a tree. They have more than their share of the stack traces.
+ *   become part of a tree. They use a larger share of the stack traces, which we estimate as
+ *   `sqrt(share)`.
  */
 export function samplesCostMs(
   { sampleCount, stacktraceCount, symbolBytes }: Omit<DatasetCounts, "profileCount" | "seriesCount">,
@@ -29,7 +30,7 @@ export function samplesCostMs(
 }
 
 /**
- * A dry run prices these limits on the sampling interval, which reach from 1 to beyond the largest
- * total.
+ * A sampling interval is the most that one sample of downsampled data stands for. The planner
+ * predicts a query's cost for each of these, which reach from 1 to beyond the largest total.
  */
 export const SAMPLING_INTERVALS: readonly number[] = Array.from({ length: 107 }, (_, i) => 2 ** (i / 2));

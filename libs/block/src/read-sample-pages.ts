@@ -12,7 +12,7 @@ const REQUEST_BYTES = 2 << 20;
 /** Reading this many bytes of unwanted pages is cheaper than making another request. */
 const MAX_GAP_BYTES = 512 << 10;
 
-/** A dataset that is not a log, and the means to read its pages. */
+/** A merged dataset, and the means to read its pages (Parquet row groups of samples). */
 export interface PageSource extends PagedDataset {
   /** The block ID, used in error messages. */
   readonly block: string;
@@ -80,7 +80,7 @@ function fetchPages(
 ): Promise<Uint8Array> {
   const { offset } = pages[0]!;
   const fetched = reader.read(offset, pages.at(-1)!.end - offset, signal);
-  // The caller may stop before it needs these pages. Otherwise it meets the error then.
+  // Avoid an unhandled rejection if the caller stops early. Awaiting `fetched` still throws.
   fetched.catch(() => undefined);
   return fetched;
 }

@@ -1,7 +1,8 @@
 /**
- * The index knows only the first and the last time of a dataset, and must assume profiles at any
- * time in between. One late profile would thus drop the rollups of all that time. So a block gets
- * several datasets for a service whose profiles lie far apart.
+ * The metastore's index knows only the first and the last time of a dataset, and must assume
+ * profiles at any time in between. One late profile would thus invalidate the rollups (downsampled
+ * copies) of all that time. So a block gets several datasets for a service whose profiles lie far
+ * apart.
  */
 import type { DatasetMeta } from "./block-meta.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "@jest/globals";
-import { maySucceed } from "./successor.ts";
+import { mayBeSuccessorOf } from "./successor.ts";
 
 const idAt = (ms: number): string => `01KDVDNA0${ms}0000000000000000`;
 const place = { id: idAt(5), tenant: "acme", shard: 1, level: 2 };
@@ -15,5 +15,5 @@ it.each([
   { name: "another tenant", block: { level: 3, tenant: "other" }, want: false },
   { name: "any tenant, for a segment", block: {}, source: { level: 0, tenant: "" }, want: true },
 ])("the profiles of a source may be in $name: $want", ({ block, source = {}, want }) => {
-  expect(maySucceed({ ...place, ...block }, { ...place, ...source })).toBe(want);
+  expect(mayBeSuccessorOf({ ...place, ...block }, { ...place, ...source })).toBe(want);
 });

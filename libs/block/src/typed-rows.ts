@@ -2,7 +2,7 @@ import type { SeriesIndex } from "@hearth/labels";
 import { type RowColumns, type TypedRows, withFirstTimes } from "@hearth/profile";
 import { PROFILE_TYPE_LABEL } from "./block-meta.ts";
 
-/** Prepares the rows of a dataset for `Intervals` and `Holds`. */
+/** Adds each series' profile type, which is needed to work out the time that each row covers. */
 export function typedRows(dataset: {
   readonly index: SeriesIndex;
   readonly rows: RowColumns;

@@ -87,7 +87,7 @@ export class VarintReader {
   }
 }
 
-// A reader changes its shape once a half has exceeded 31 bits.
+// V8 gives readers a new hidden class once `low` or `high` exceeds 31 bits. Keep that one alive.
 const widened = new VarintReader(new Uint8Array(0), (problem) => new RangeError(problem));
 widened.low = widened.high = TWO_32 - 1;
 keepShape(widened);

@@ -16,7 +16,7 @@ export type RecommendedCommand =
   | "delete-profiles"
   | "rebuild-index";
 
-/** The variables that tell commands how to call a server. The first one that applies wins. */
+/** The variables that tell commands how to call a server. Earlier names take precedence. */
 export const CLIENT_VARIABLES = {
   url: ["HEARTH_URL", "PROFILECLI_URL"],
   tenant: ["HEARTH_TENANT", "HEARTH_TENANT_ID", "PROFILECLI_TENANT_ID"],
@@ -45,9 +45,10 @@ const THIS_LAUNCH: Launch = {
 };
 
 /**
- * Returns what to type to run this copy of Hearth. A clone has npm but no `hearth`. The image and a
- * global installation have `hearth` on the search path. A local installation needs its full path,
- * since `npx hearth` would download an unrelated package if it were typed in another directory.
+ * Returns what to type to run this copy of Hearth. A Git clone has npm but no `hearth`. The
+ * container image and a global installation have `hearth` on the search path. A local installation
+ * needs its full path, since `npx hearth` would download an unrelated package if it were typed in
+ * another directory.
  */
 export function programName(launch = THIS_LAUNCH): string {
   const installation = installationOf(launch);

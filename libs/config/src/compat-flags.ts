@@ -295,7 +295,7 @@ function classify(
 export function isOff(value: unknown): boolean {
   if (typeof value === "object" && value !== null) return Object.values(value).every(isOff);
   if (/^0[0.smhdwy]*$/u.test(String(value))) return true;
-  // "tcp" is the listen network that excludes nothing.
+  // As a listen network, "tcp" allows both IPv4 and IPv6, so it restricts nothing.
   return ["", "false", "disabled", "tcp", "null", "undefined"].includes(String(value));
 }
 

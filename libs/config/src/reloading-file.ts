@@ -13,8 +13,9 @@ export interface FileSource<T> {
 }
 
 /**
- * Holds the last valid content of a file that operators may replace while the server runs. Its
- * owner polls, because file watchers miss the swapped links with which Kubernetes updates a volume.
+ * Holds the last valid content of a file that operators may replace while the server runs. The
+ * caller polls `reload`, because file watchers miss the swapped links with which Kubernetes updates
+ * a volume.
  */
 export class ReloadingFile<T> {
   readonly #source: FileSource<T>;

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { readGitHead } from "./git-head.ts";
 
-/** Identifies the code that runs. A fact that is not known is an empty string. */
+/** Identifies the code that runs. A field that is not known is an empty string. */
 export interface Build {
   /** The version in the root package.json, which is the only place where it is written by hand. */
   readonly version: string;

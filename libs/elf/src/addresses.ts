@@ -1,5 +1,5 @@
 /*
- * Only the low 48 bits of an address are kept. The others are all equal on x86-64 and arm64, and
+ * Only the low 48 bits of an address are kept. The top 16 are all equal on x86-64 and arm64, and
  * without them even a kernel address is a safe integer.
  */
 

@@ -1,13 +1,13 @@
 import type { Memory } from "@hearth/columns";
 import { ResourceExhaustedError } from "@hearth/errors";
 
-/** Real files take less than one step for each byte that is read. */
+/** Work is counted in steps. Real files take less than one step for each byte that is read. */
 const STEPS_PER_BYTE = 16;
 const FREE_STEPS = 1 << 20;
 
 /**
- * Bounds the memory and the work for indexing one file. Memory is never given back, because nobody
- * knows when the garbage collector will free it.
+ * Bounds the memory and the work for indexing one file. Used memory never returns to the budget,
+ * because nobody knows when the garbage collector will free it.
  */
 export class Budget implements Memory {
   readonly #limitBytes: number;

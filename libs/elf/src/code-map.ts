@@ -8,7 +8,7 @@ import { Table } from "./table.ts";
 /** Calls that are inlined more deeply than this are left out. */
 export const MAX_FRAMES = 128;
 
-/** Receives what is known about the code from `offset` on. Each of the others may be 0. */
+/** Receives what is known about the code from `offset` on. An argument is 0 if unknown. */
 export type SpanVisitor = (offset: number, symbol: number, call: number, file: number, line: number) => void;
 
 /**
@@ -30,7 +30,7 @@ export class CodeMap {
   readonly #code: readonly CodeRange[];
   /** Rows of offset, innermost call, file and line. Each holds until the next one of its run. */
   readonly #rows: Table;
-  /** Contiguous pieces of code, as rows of start, end, first row and end row. */
+  /** The runs (contiguous pieces of code), as rows of start, end, first row and end row. */
   readonly #runs: Table;
   #runFirstRow = 0;
 

@@ -2,7 +2,7 @@ import { grown, type Memory } from "@hearth/columns";
 import { ResourceExhaustedError } from "@hearth/errors";
 import { Table } from "./table.ts";
 
-/** A start of 32 bits and a row below this number fit into one double, which sorts quickly. */
+/** A 32-bit start and a row index below this limit fit into one double, a fast sort key. */
 const MAX_RANGES = 2 ** 21;
 
 /** Ranges of code that may contain each other, as a function contains its inlined calls. */

@@ -21,7 +21,7 @@ export interface SymbolIndex {
 }
 
 const PAGES_AHEAD = 16;
-/** Inlined calls multiply the size of a profile, so there is a limit on the frames of a dataset. */
+/** Inlined calls multiply the size of a profile, so there is a limit on the frames that we add. */
 const MAX_ADDED_FRAMES = 8_000_000;
 
 /**
@@ -29,7 +29,7 @@ const MAX_ADDED_FRAMES = 8_000_000;
  * an index knows has its frames. Such a location loses its address, so that all processes of a
  * binary add up. Names that the profile already has are kept.
  *
- * @param indexes - the index of each mapping that has one.
+ * @param indexes - the indexed debug files, keyed by position in `symbols.mappings`.
  * @throws {ResourceExhaustedError} if the result would have too many frames.
  * @throws the errors of reading a page.
  */
@@ -93,7 +93,7 @@ class FoundFrames {
   readonly #strings = new StringInterner();
   /** Numbers pairs of a name and a system name. */
   readonly #names = new PairInterner();
-  /** Numbers pairs of such a number and a file. */
+  /** Numbers pairs of an ID in `#names` and a file. */
   readonly #functions = new PairInterner();
   /** Rows of function and line. Those of a location are adjacent, with the innermost first. */
   readonly #frames = new Table(2, heap);
@@ -198,7 +198,7 @@ class FoundFrames {
   }
 }
 
-/** Appends a copy of each mapping that has no addresses, and says that it is symbolized. */
+/** Appends a copy of each mapping. The copies have no addresses, and are flagged as symbolized. */
 function withNamedCopies(mappings: MappingColumns): MappingColumns {
   const count = mappings.flags.length;
   const twice = (column: Uint32Array): Uint32Array => extended(column, count).copyWithin(count, 0);

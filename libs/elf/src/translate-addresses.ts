@@ -62,7 +62,7 @@ export function translationOf(
 function candidatesFor(mapped: MappedRange, segments: readonly CodeSegment[]) {
   for (const rule of RULES) {
     const all = segments.flatMap((segment) => rule(mapped, segment).map((bias) => ({ segment, bias })));
-    // A range that is just where the file puts a segment is not another segment of that size.
+    // If several segments match by size, prefer the one that is mapped at its own ELF address.
     const unmoved = rule === bySize ? all.filter(({ bias }) => bias === 0) : [];
     if (all.length > 0) return unmoved.length > 0 ? unmoved : all;
   }
@@ -83,7 +83,7 @@ function byFileOffset(mapped: MappedRange, segment: CodeSegment): number[] {
   return isCredible ? [offsetBias(mapped, segment)] : [];
 }
 
-/** Applies if either side lacks the offset, and the mapping is as large as the segment. */
+/** Applies if the mapping or the segment lacks its file offset, and both have the same size. */
 function bySize(mapped: MappedRange, segment: CodeSegment): number[] {
   if (hasOffset(segment) && mapped.offset > 0) return [];
   return [1, ...pageSizesOf(mapped, segment)].flatMap((page) => {

@@ -31,9 +31,9 @@ export abstract class DomainError extends Error {
   readonly retryAfterMs: number | undefined;
   /** The reason, setting and remedy, which clients receive as `google.rpc.ErrorInfo`. */
   readonly rejection: Rejection | undefined;
-  /** Overrides the class that the code implies. Read the class with `failureClassOf`. */
+  /** Overrides the {@link FailureClass} that `code` implies. Read it with `failureClassOf`. */
   declare readonly failureClass?: FailureClass;
-  /** Facts such as an internal address. The log and `failureText` show them, but no client. */
+  /** Details such as an internal address, for the log and `failureText`. Clients never see them. */
   declare readonly operatorFacts?: string;
 
   constructor(what: string | RejectionFacts | Rejection, options: DomainErrorOptions = {}) {
@@ -47,7 +47,7 @@ export abstract class DomainError extends Error {
   }
 }
 
-/** Gives an error another rejection, and keeps its code and its delay for retries. */
+/** Replaces an error's message, reason and remedy, and keeps its code and its retry delay. */
 export class RestatedError extends DomainError {
   readonly code: Code;
 

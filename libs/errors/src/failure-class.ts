@@ -22,9 +22,9 @@ const OUT_OF_MEMORY_CODES: ReadonlySet<unknown> = new Set([
 const V8_LIMIT = /^Array buffer allocation failed|^(?:Map|Set) maximum size exceeded/u;
 
 /**
- * Classifies a failure. A class that the error or one of its causes states comes first, so wrapping
- * an error does not change it. An unexpected exception counts as bad input, because the same input
- * would trigger the same defect again.
+ * Classifies a failure. An explicit `failureClass` on the error or one of its causes wins, so
+ * wrapping an error does not change the result. An unexpected exception counts as bad input,
+ * because the same input would trigger the same defect again.
  */
 export function failureClassOf(error: unknown): FailureClass {
   for (let cause = error; typeof cause === "object" && cause !== null; cause = Reflect.get(cause, "cause")) {

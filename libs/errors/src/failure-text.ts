@@ -14,7 +14,7 @@ export function failureText(error: unknown): string {
   return error instanceof Error && error.stack !== undefined ? error.stack : String(error);
 }
 
-/** Returns an error's message with the first `operatorFacts` of it or of its causes. */
+/** Returns an error's message plus the first operator-only details in its chain of causes. */
 export function operatorMessage(error: Error): string {
   for (let cause: unknown = error; cause instanceof DomainError; cause = cause.cause)
     if (cause.operatorFacts) return `${error.message}: ${cause.operatorFacts}`;

@@ -62,7 +62,7 @@ export interface RejectionFacts extends Pick<Rejection, "reason" | "dependency">
   readonly separator?: ": " | ". ";
 }
 
-/** A remedy that says so little that only the message uses it, and the general one applies. */
+/** This remedy appears only in the message. `Rejection.remedy` gets the reason's general remedy. */
 export const RETRY = "retry";
 
 const SEPARATOR_LENGTH = 2;

@@ -7,7 +7,7 @@ type StorageFailure = DomainError & {
 
 /**
  * Describes a failure that the bucket caused, for an `UnavailableError`. An error loses its class
- * when it passes between threads or processes, but its rejection survives.
+ * when it passes between threads or processes, but its `rejection`, which is plain data, survives.
  */
 export function storageFailure(facts: Pick<RejectionFacts, "problem" | "setting" | "remedy">): Rejection {
   return rejection({ ...facts, reason: "unavailable", dependency: "object_storage" });

@@ -1,6 +1,7 @@
 /*
- * Acceptances are applied to results, and never to stored checks. Accepting and undoing therefore
- * take effect at once, and an accepted regression is still followed until it ends.
+ * With an acceptance, a user declares that a regression is fine. Acceptances are applied to
+ * results, and never to stored checks. Accepting and undoing therefore take effect at once, and an
+ * accepted regression is still followed until it ends.
  */
 import type { ChangeEvent, CheckedFinding, Release, ServiceChanges } from "./changes/change-report.ts";
 import type { Acceptance } from "./regressions/finding.ts";

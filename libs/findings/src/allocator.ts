@@ -1,6 +1,6 @@
 /*
  * The garbage collector is rarely to blame for its own work. If it is a cause of a finding, the
- * allocations of the same two sides show which function produces the garbage.
+ * allocations of the two compared selections show which function produces the garbage.
  */
 import { idPattern, KNOWN_TYPES, withEquivalents } from "@hearth/labels/known-types";
 

@@ -24,7 +24,7 @@ export function resourceOf(profileTypeId: string): string {
 }
 
 /**
- * Writes a level with its unit, such as "1.25 cores", "146 MB" or "2 MB/s".
+ * Writes a usage level with its unit, such as "1.25 cores", "146 MB" or "2 MB/s".
  *
  * @param level - in the unit of the samples: per second, or per instance for a gauge. Not negative.
  */

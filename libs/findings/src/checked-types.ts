@@ -1,6 +1,6 @@
 /*
- * The profile types that are checked unless a request names one. This module is small, so that the
- * query frontend's main thread can load it without the statistics.
+ * The profile types that are checked for regressions unless a request names one. This module is
+ * small, so that the query frontend's main thread can load it without the statistics.
  */
 import { idPattern, KNOWN_TYPES, withEquivalents, type KnownType } from "@hearth/labels/known-types";
 

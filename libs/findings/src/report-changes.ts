@@ -51,15 +51,17 @@ export interface ChangeOptions extends ScanIntervals, DriftOptions {
   readonly includePoints: boolean;
   /** Whether heaps are listed like CPU time. Otherwise, they are listed only with a regression. */
   readonly listsHeaps?: boolean;
-  /** Gives the level that a service has on all other pages. By default, it is that while it ran. */
+  /** Gives a service's level as other UI pages show it. The default is its mean while it ran. */
   readonly shownLevelOf?: ((subject: Subject) => number) | undefined;
 }
 
 export interface ChangeReview {
   readonly report: ChangeReport;
-  /** The checks that the report lacks or that are out of date, the most urgent one first. */
+  /** The checks (reads of samples) that are missing or out of date, the most urgent one first. */
   readonly due: readonly DueCheck[];
-  /** The regressions and the lineage of each reviewed service, which replace its known ones. */
+  /**
+   * Each reviewed service's regressions and lineage (past releases), to replace its stored ones.
+   */
   readonly regressions: readonly (Subject & { readonly records: readonly (Regression | Lineage)[] })[];
   /** When a release of any reviewed service last took over more of the work, or 0. */
   readonly latestReleaseMs: number;
@@ -71,6 +73,7 @@ export type KnownChecks = (subject: Subject) => readonly CheckRecord[];
 interface Service extends Usage, Subject {
   readonly isGauge: boolean;
   readonly usages: readonly LabeledUsage[];
+  /** The usage level in each step: the value per second, or for a gauge the mean per instance. */
   readonly levels: readonly number[];
   readonly level: number;
   readonly activeMs: number;
@@ -87,7 +90,8 @@ const MIN_PREVIOUS_COVERAGE = 0.25;
  * Finds the lasting changes, spikes and releases of all services, and plans their checks. If the
  * usages have a `__profile_type__` label, each checked kind of profile is a fleet of its own.
  *
- * @param usages - grouped by `service_name`, and by program and version.  Groups may repeat.
+ * @param usages - grouped by `service_name`, and by version and program (a part of a service with
+ *   its own releases, such as one namespace). Groups may repeat.
  */
 export function reportChanges(
   usages: readonly LabeledUsage[],
@@ -268,7 +272,7 @@ function periodChanges(
 
 type Reviewed = Service & Pick<CheckedKind, "betweenReleases">;
 
-/** @param trend - undefined if steps and spikes of the totals are not looked for. */
+/** @param trend - how all services move together. Without it, we look for no steps or spikes. */
 function historyOf(
   service: Reviewed,
   trend: readonly number[] | undefined,

@@ -50,8 +50,8 @@ export const MIN_BUSY_RATIO = 1 / 4;
 export const MAX_IMBALANCE = 0.1;
 
 /**
- * A label of unknown meaning can mark pools if it has at most this many values, or at most one for
- * every two instances. With more, it probably names single instances.
+ * A label of unknown meaning can mark pools (groups of like instances) if it has at most this many
+ * values, or at most one for every two instances. With more, it probably names single instances.
  */
 export const FEW_VALUES = 3;
 
@@ -64,8 +64,9 @@ export const MIN_ESTABLISHED_SHARE = 0.4;
 // Step 2: measure.
 
 /**
- * The noise, as an angle, between runs of identical code. JIT decisions, memory layout and the
- * machine cause it, so more samples don't reduce it. It measured 0.045 to 0.093 in four languages.
+ * The noise, as an angle (2·asin(√share)), between runs of identical code. JIT decisions, memory
+ * layout and the machine cause it, so more samples don't reduce it. It measured 0.045 to 0.093 in
+ * four languages.
  */
 export const NOISE_FLOOR = 0.07;
 
@@ -105,10 +106,10 @@ export const MIN_SHARE_OF_CHANGE = 1 / 10;
 /**
  * The functions found inside a unit are named instead of it if they have this share of its gain.
  */
-export const MIN_OF_CHANGE = 1 / 3;
+export const MIN_EXPLAINED_GAIN = 1 / 3;
 
 /** The search inside a unit ends once this share of the gain is found. The rest is mostly noise. */
-export const ENOUGH_OF_CHANGE = 2 / 3;
+export const ENOUGH_EXPLAINED_GAIN = 2 / 3;
 
 /** A function stands out from its surroundings at this `z`. It is picked from only a few. */
 export const MIN_STANDOUT_Z = 3;
@@ -207,7 +208,7 @@ export const MIN_PEAK_GROWTH = 1;
 export const MIN_TREND_Z = { sameCode: 2, otherCode: 4 };
 
 /** The trend must also explain this part of the change, or a weak one would hide a real step. */
-export const MIN_OF_TREND = 1 / 3;
+export const MIN_TREND_SHARE = 1 / 3;
 
 /** Daily traffic follows a straight line for about this long. */
 export const MAX_TREND_MS = 4 * HOUR_MS;
@@ -215,7 +216,7 @@ export const MAX_TREND_MS = 4 * HOUR_MS;
 /**
  * In an early verdict, a rise is a warm-up unless the later half of side B keeps this much of it.
  */
-export const MIN_LASTING = 1 / 2;
+export const MIN_LASTING_SHARE = 1 / 2;
 
 /**
  * A version with less than this share of the other's instances may be getting only some requests.
@@ -263,7 +264,7 @@ export const MIN_SILENCE_MS = 2 * MINUTE_MS;
 /** A version is on standby with this share of its work. A region at night usually keeps more. */
 export const MAX_STANDBY_WORK = 0.1;
 
-/** A step belongs to a release if the version's share of the profiles grew by this much. */
+/** A step in cost belongs to a release if the version's share of the profiles grew by this much. */
 export const MIN_SHARE_SHIFT = 0.1;
 
 /** A check is repeated once this share of profiles has arrived late. Fewer change no verdict. */

@@ -1,6 +1,6 @@
 /*
- * Every verdict, and all that follows from it. Checks, alerts, the command and the UI ask this
- * table instead of keeping lists of verdicts. A new verdict needs a row here and a sentence in
+ * Every verdict, and all that follows from it. Checks, alerts, the CLI and the UI ask this table
+ * instead of keeping lists of verdicts. A new verdict needs a row here and a sentence in
  * `regressions/summary.ts`, and does not compile without either.
  */
 
@@ -67,7 +67,7 @@ export function isUndecided(finding: Evaluated): boolean {
 
 type Worded = { readonly summary: string; readonly facts?: string | undefined };
 
-/** Opens a summary with the facts. Checks reword their evaluations, so this is the last step. */
+/** Puts `facts`, the measured amounts, before the summary. Call it after any other rewording. */
 export function withFacts<Told extends Worded>(finding: Told): Told {
   return { ...finding, summary: `${finding.facts ?? ""} ${finding.summary}`.trim() };
 }

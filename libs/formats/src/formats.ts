@@ -1,7 +1,7 @@
 // The table of file formats. It imports nothing, so that the server's main thread and the UI's page
 // can use it without loading the parsers.
 
-export interface FormatFacts {
+export interface FormatInfo {
   /** The format's name in messages and the UI. */
   readonly title: string;
   /** Other names that `format=` accepts. Any name also works as a file extension. */
@@ -33,7 +33,7 @@ export const FORMATS = {
   gperftools: { title: "gperftools", isDetected: "always", statesUnits: "always" },
   cpuprofile: { title: ".cpuprofile", isDetected: "always", statesUnits: "always" },
   heapprofile: { title: ".heapprofile", isDetected: "always", statesUnits: "always" },
-} as const satisfies Record<string, FormatFacts>;
+} as const satisfies Record<string, FormatInfo>;
 
 export type FileFormat = keyof typeof FORMATS;
 
@@ -45,7 +45,7 @@ export const FILE_FORMATS = Object.keys(FORMATS) as readonly FileFormat[];
 /** Returns the format that has this name or alias. */
 export function formatNamed(name: string): FileFormat | undefined {
   return FILE_FORMATS.find((format) => {
-    const { aliases = [] }: FormatFacts = FORMATS[format];
+    const { aliases = [] }: FormatInfo = FORMATS[format];
     return format === name || aliases.includes(name);
   });
 }

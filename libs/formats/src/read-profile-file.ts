@@ -13,7 +13,7 @@ export interface ReadOptions extends FormatHints, Pick<RecordingOptions, "fillLa
    * The sender's description of an upload. Without this, the values of formats that state no
    * unit stay plain counts. With it, they are CPU samples at 100 Hz unless it says otherwise.
    */
-  readonly upload?: UploadFacts;
+  readonly upload?: UploadInfo;
   /**
    * Whether to read `perf script` as Pyroscope's ad hoc API does: only the sample counts, with
    * stacks that start with the command's name and keep their offsets (`main+0x30`).
@@ -27,7 +27,7 @@ export interface ReadOptions extends FormatHints, Pick<RecordingOptions, "fillLa
   readonly warn?: Warn;
 }
 
-export interface UploadFacts {
+export interface UploadInfo {
   readonly sampleRateHz?: number | undefined;
   /** The kind of the values, as returned by `splitKindSuffix`, if the file does not say. */
   readonly suffix?: string | undefined;

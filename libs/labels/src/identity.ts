@@ -53,8 +53,8 @@ export const INSTANCE_LABELS: readonly string[] = [
 ];
 
 /**
- * Matches the labels that name a region or a kind of machine. Instances that differ in one of them
- * are never compared with each other.
+ * Matches the labels that name a region or a kind of machine. The analysis of regressions never
+ * compares instances that differ in one of these labels.
  */
 export const REGION_OR_MACHINE =
   /(?:^|[._])(?:region|arch|(?:node|instance|machine|host|cpu)[._]?(?:type|model|family))$/iu;
@@ -92,7 +92,7 @@ export const PROGRAM_LABELS: readonly string[] = [...NAMESPACE_LABELS, ...CONTAI
 export const THREAD_LABEL = "thread_name";
 export const CLASS_LABEL = "object_class";
 
-/** This value replaces the lighter values of a sample label that has too many. */
+/** If a sample label has too many values, this replaces those with the smallest sample totals. */
 export const OVERFLOW_VALUE = "[other]";
 
 /** Service meshes and operators inject containers with these names. */

@@ -22,7 +22,7 @@ export {
   type MatcherCondition,
   type MatchOperator,
 } from "./matcher.ts";
-export { MatcherBudget, MatchingLimit } from "./matcher-budget.ts";
+export { MatcherBudget, MAX_MATCHING_STEPS } from "./matcher-budget.ts";
 export { compilePattern, compileSearch } from "./pattern.ts";
 export { formatProfileType, parseProfileType, storedTypeName, type ProfileType } from "./profile-type.ts";
 export {

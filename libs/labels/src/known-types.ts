@@ -1,6 +1,6 @@
 /*
- * The table of the profile types whose meaning we know. Ingest, charts, rules and findings all ask
- * it, so that they agree. It imports nothing, because the browser loads it too.
+ * The table of the profile types whose meaning we know. Ingest, charts, recording rules and
+ * analyses all ask it, so that they agree. It imports nothing, because the browser loads it too.
  */
 
 export interface KnownType {
@@ -27,11 +27,11 @@ export interface KnownType {
   readonly scaling: "period" | "interval" | "none" | "sender";
   /** The `__name__` that a profile gets if its format has none. */
   readonly profileName: string | undefined;
-  /** Types with the same title can stand in for each other. Others are named after their ID. */
+  /** Types with the same title can stand in for each other. Untitled types show their ID. */
   readonly title: string | undefined;
 }
 
-/** The rows with a title are in the order of menus. */
+/** The rows with a title are listed in the order in which the UI's menus show them. */
 export const KNOWN_TYPES = {
   cpu: row("cpu", "rate nanoseconds period", "process_cpu", "CPU"),
   wall: row("wall", "rate nanoseconds period", "wall", "Wall time"),

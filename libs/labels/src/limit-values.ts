@@ -1,7 +1,8 @@
 /*
  * Every distinct set of sample labels becomes a series, so a label such as a request ID makes a
- * series of nearly every sample. We keep a label's heaviest values, and give all other samples one
- * common value. Totals, stacks and the other labels stay as they are.
+ * series of nearly every sample. We keep a label's heaviest values (those with the largest sample
+ * totals), and give all other samples one common value. Totals, stacks and the other labels stay as
+ * they are.
  */
 import { INSTANCE_LABELS, OVERFLOW_VALUE, PROGRAM_LABELS, VERSION_LABELS } from "./identity.ts";
 import { labelValue } from "./label-set.ts";
@@ -67,7 +68,7 @@ function addTo(tally: Tally, set: Labels, weight: number): void {
 
 /**
  * Returns the values to keep for each label that has too many. Ties go to the value that came
- * first, so that several IDs of the same requests keep the same samples, and add no series.
+ * first, so that two labels that both identify a request keep the same requests, and add no series.
  */
 function heaviestValues(tally: Tally, maxValues: number): Map<string, Set<string>> {
   const kept = new Map<string, Set<string>>();

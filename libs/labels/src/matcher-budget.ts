@@ -33,7 +33,7 @@ const MAX_ESCAPES = 30_000;
  * Work is measured in steps, each of which takes up to 0.1 µs. A typical expression needs one to
  * five steps per value.
  */
-export const MatchingLimit = {
+export const MAX_MATCHING_STEPS = {
   /**
    * The limit for matching on the main thread. It is low because slow matching would delay all
    * clients.
@@ -84,7 +84,7 @@ export class MatcherBudget implements MatchWork {
   /**
    * Creates a budget for evaluating matchers that were sent by another Hearth service.
    *
-   * @param matchingSteps - the limit on matching work, taken from {@link MatchingLimit}.
+   * @param matchingSteps - the limit on matching work, taken from {@link MAX_MATCHING_STEPS}.
    */
   static ofServer(matchingSteps: number): MatcherBudget {
     return new MatcherBudget({

@@ -39,7 +39,7 @@ export function createMatcher(
 /**
  * Compiles the matchers in a request from another Hearth service.
  *
- * @param maxSteps - the limit on matching work, taken from {@link MatchingLimit}. The returned
+ * @param maxSteps - the limit on matching work, taken from {@link MAX_MATCHING_STEPS}. The returned
  *   matchers share this limit and throw once it is exceeded.
  * @throws {InvalidArgumentError} if a matcher is invalid, or if the matchers together exceed the
  *   request's {@link MatcherBudget}.

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { RE2JS, RE2JSException } from "re2js";
 
 import { createMatchers } from "./matcher.ts";
-import { MatchingLimit } from "./matcher-budget.ts";
+import { MAX_MATCHING_STEPS } from "./matcher-budget.ts";
 import { PatternMachine } from "./pattern-machine.ts";
 
 const PIECES =
@@ -61,7 +61,9 @@ describe("matching many values against a regular expression", () => {
     { what: "a long list before .*", value: `(${words.slice(0, 100).join("|")})?.*x` },
     { what: "a long list of prefixes", value: words.slice(0, 110).join(".*|") },
   ])("stays far below the limit for ordinary expressions: $what", ({ value }) => {
-    expect(() => compareAll(value, { values: words, limit: MatchingLimit.mainThread / 3 })).not.toThrow();
+    expect(() =>
+      compareAll(value, { values: words, limit: MAX_MATCHING_STEPS.mainThread / 3 }),
+    ).not.toThrow();
   });
 
   it.each([
@@ -70,7 +72,7 @@ describe("matching many values against a regular expression", () => {
     { what: "a repetition after .*", value: `.*a${".".repeat(2000)}` },
     { what: "many substrings", value: Array.from({ length: 20 }, (_, n) => `.*aab${n}.*`).join("|") },
   ])("stops at the limit: $what", ({ value }) => {
-    const compare = () => compareAll(value, { values: long, limit: MatchingLimit.mainThread });
+    const compare = () => compareAll(value, { values: long, limit: MAX_MATCHING_STEPS.mainThread });
     expect(compare).toThrow("against the label values in its time range takes too long");
   });
 });

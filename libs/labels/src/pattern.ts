@@ -64,7 +64,8 @@ export function compilePattern(pattern: string, budget = MatcherBudget.ofUser())
 /**
  * Compiles a regular expression that may match any part of a text, as in Go's `MatchString`.
  *
- * @param budget - is charged only for compiling. Each match is charged to its own argument.
+ * @param budget - is charged only for compiling. Each match is charged to the predicate's `work`
+ *   argument.
  * @throws {InvalidArgumentError} if the pattern is invalid, exceeds the budget, or is longer than
  *   4 KiB.
  */

@@ -9,6 +9,7 @@ import { parseSelector } from "./selector.ts";
  * Parses a selector from a user's request.
  *
  * @param failure - the prefix for error messages.
+ * @throws {InvalidArgumentError} if the selector is invalid or exceeds the budget.
  */
 export function parseUserSelector(
   selector: string,

@@ -32,7 +32,7 @@ export function parseOverrides(
   onIgnored: (warning: string) => void = () => {},
 ): Overrides {
   const classify = (path: string, value: unknown): UnknownKey => {
-    // Even a period of 0 matters here: it exempts the tenant from the default retention.
+    // Pass `true` so that even a period of 0 counts as set: it lifts the default retention.
     const verdict = classifyYamlPath(path, path.endsWith("retention_period") ? true : value);
     if (verdict === undefined) return "unknown";
     if (verdict.type === "rejected") return { problem: `is not supported: ${verdict.reason}` };

@@ -104,7 +104,7 @@ const sampling = z
   })
   .nullable();
 
-/** The fraction of profiles to keep for each usage group. */
+/** The fraction of profiles to keep for each usage group (a named label selector). */
 export type SamplingRules = NonNullable<z.infer<typeof sampling>>;
 export { sampling };
 

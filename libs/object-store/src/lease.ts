@@ -3,9 +3,9 @@ import { putIfAbsent, type ObjectStore } from "./object-store.ts";
 const MAX_AHEAD_MS = 3_600_000;
 
 /**
- * The right to do some work, among processes that meet only in the bucket. Each holder creates
- * the empty object `{prefix}{number}` with the next number, so only one of the processes that saw
- * the same listing succeeds. The lease runs from the modification time of the last object.
+ * The right to do some work, among processes that communicate only through the bucket. Each holder
+ * creates the empty object `{prefix}{number}` with the next number, so only one of the processes
+ * that saw the same listing succeeds. The lease runs from the modification time of the last object.
  *
  * A lease only saves work. If clocks differ or a holder stalls, there can be two holders, so doing
  * the work twice must be harmless.
@@ -32,7 +32,7 @@ export class Lease {
     return (this.holders.at(-1)?.modifiedUnixMs ?? -Infinity) > unixMs;
   }
 
-  /** Returns whether the lease still runs. One from far in the future had a wrong clock. */
+  /** Returns whether the lease still runs. A time far in the future counts as expired. */
   isHeld(nowMs: number, durationMs: number): boolean {
     return this.isRenewedAfter(nowMs - durationMs) && !this.isRenewedAfter(nowMs + MAX_AHEAD_MS);
   }

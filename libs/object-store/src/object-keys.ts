@@ -1,7 +1,8 @@
 /**
  * Defines the keys of all objects in the bucket. Keys are only built in this module, and only from
  * validated components. This ensures that a crafted tenant name cannot reach another tenant's
- * objects or escape the bucket.
+ * objects or escape the bucket. An invalid tenant, shard, block ID or build ID causes an
+ * `InvalidArgumentError`.
  *
  *     segments/{shard}/anonymous/{ulid}/block.bin       level 0 blocks, shared by many tenants
  *     blocks/{shard}/{tenant}/{ulid}/block.bin          blocks of level 1 and above, one tenant each
@@ -23,8 +24,8 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { isUlid } from "@hearth/runtime";
 
 /**
- * The placeholder that segment keys use instead of a tenant ID, because a segment can hold data
- * from many tenants.
+ * The placeholder that segment keys use instead of a tenant ID, because a segment (a new block, not
+ * yet compacted) can hold data from many tenants.
  */
 const NO_TENANT = "anonymous";
 const TENANT_PATTERN = /^[A-Za-z0-9!_.*'()-]{1,150}$/;
@@ -53,6 +54,7 @@ export interface BlockLocation {
   readonly tenant: string;
   /** The shard number, from 1 to 2^32 - 1. */
   readonly shard: number;
+  /** The compaction level, which is 0 for a segment. */
   readonly level: number;
   readonly id: string;
 }
@@ -62,6 +64,7 @@ export type ParsedKey =
   | { readonly type: "block"; readonly shard: number; readonly tenant: string; readonly id: string }
   | LetterKey;
 
+/** The key of a dead letter: a block's metadata that the metastore has not registered. */
 export interface LetterKey {
   readonly type: "deadLetter" | "rejectedLetter";
   readonly shard: number;
@@ -126,7 +129,10 @@ export function parseObjectKey(key: string): ParsedKey | undefined {
   }
 }
 
-/** A deletion's key shows whether it has ended, so that a listing tells what an index lacks. */
+/**
+ * Identifies the record of a request to delete data. The key shows whether the deletion has ended,
+ * so a listing is enough to find the changes that the metastore's index has missed.
+ */
 export interface DeletionRecordName {
   readonly number: number;
   readonly isEnded: boolean;
@@ -257,7 +263,7 @@ export function tenantFolderPrefix(tenant: string, name: TenantFolder): string {
   return `${TENANTS_PREFIX}${checkTenant(tenant)}/${name}/`;
 }
 
-/** Returns the key of one version of a document. The keys sort by version. */
+/** Returns the key of one version of a document, such as the settings. Keys sort by version. */
 export function documentKey(tenant: string, name: DocumentName, version: number): string {
   return `${tenantFolderPrefix(tenant, name)}${String(version).padStart(12, "0")}.json`;
 }

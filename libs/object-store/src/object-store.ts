@@ -110,7 +110,7 @@ export class ObjectNotFoundError extends NotFoundError {
 /**
  * Thrown when one object is unreadable while the rest of the bucket works, for example because of
  * wrong permissions or a bad sector. A query leaves the object out as if it were corrupt, but the
- * fault may pass, so nothing final must follow from it.
+ * fault may pass, so callers must not do anything irreversible because of it.
  */
 export class ObjectUnreadableError extends DataLossError {
   constructor(key: string, problem: string, options?: ErrorOptions) {

@@ -54,7 +54,8 @@ export function shareBucket(source: BucketSource): SharedBucket {
 
 /**
  * Opens a bucket handle in a worker thread. Errors that are forwarded from the main thread keep
- * their error code, but not their exact class. Each read counts as progress of the thread.
+ * their error code, but not their exact class. Each read is reported as progress, so that the
+ * thread is not ended as stalled.
  */
 export function openBucketHandle(handle: BucketHandle): BucketReader {
   const reader =

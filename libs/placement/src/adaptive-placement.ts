@@ -1,7 +1,7 @@
 /**
- * Adaptive placement spreads busy datasets over additional shards. The metastore leader measures
- * each dataset's write rate as it registers segments, and distributors poll the leader for the
- * resulting placement rules.
+ * Adaptive placement spreads busy datasets (a tenant's profiles of one service) over additional
+ * shards. The metastore leader measures each dataset's write rate as it registers segments, and
+ * distributors poll the leader for the resulting placement rules.
  *
  * The rules affect only load balancing, so we don't replicate or persist them. Instead, each
  * distributor includes its current rules when it polls, which lets a new leader pick up where the
@@ -36,8 +36,8 @@ const OUTDATED_ROUNDS = 4;
 const ADOPTING_ROUNDS = 2;
 
 /**
- * Tracks the write rate of each dataset and derives placement rules from those rates. All times
- * passed to this class must come from a monotonic clock.
+ * Tracks the write rate of each dataset and derives placement rules from those rates, once per
+ * round of at least `roundMs`. All times passed to this class must come from a monotonic clock.
  */
 export class AdaptivePlacement {
   readonly #roundMs: number;

@@ -12,8 +12,8 @@ export interface AdaptationLimits {
 }
 
 /**
- * The weight of the latest round in the moving average of the write rate. Averaging smooths out the
- * spikes that occur when many agents push at the same time.
+ * The weight of the latest measurement round in the moving average of the write rate. Averaging
+ * smooths out the spikes that occur when many agents push at the same time.
  */
 const SMOOTHING = 0.25;
 /**
@@ -28,9 +28,10 @@ const MAX_SKEW = 1.5;
 const SKEWED_ROUNDS = 4;
 
 /**
- * Measures a dataset's write rate and decides how many shards it needs. We add shards immediately,
- * but remove them only after they have been unnecessary for a whole decay window. The delay keeps
- * the shard count stable, which matters because every change moves series between shards.
+ * Measures the write rate of a dataset (one service of a tenant) and decides how many shards it
+ * needs. We add shards immediately, but remove them only after they have been unnecessary for a
+ * whole decay window. The delay keeps the shard count stable, which matters because every change
+ * moves series between shards.
  */
 export class DatasetLoad {
   shardCount = 1;

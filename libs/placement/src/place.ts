@@ -38,8 +38,9 @@ export interface Placement {
    */
   readonly shard: number;
   /**
-   * The writer slots to try, in order of preference. The dataset's slots come first, then the
-   * tenant's remaining slots, and then all other slots.
+   * The writer slots to try, in order of preference. Slot `n` stands for shard `n + 1`, and belongs
+   * to one segment writer. The dataset's slots come first, then the tenant's remaining slots, and
+   * then all other slots.
    */
   readonly slots: readonly number[];
 }

@@ -15,10 +15,10 @@ export const DEFAULT_INTERVAL_MS = 15_000;
 const MIN_INTERVAL_MS = 500;
 /** No profile covers more time, so a query need not look further beyond its range. */
 export const MAX_HOLD_MS = 60 * 60_000;
-/** A longer pause is an absence. */
+/** A longer gap means that the sender was away, and does not count as an upload interval. */
 const MAX_INTERVAL_MS = MAX_HOLD_MS + 5 * 60_000;
 
-/** Whoever divides a service's profiles by time should leave this much, to reveal their cadence. */
+/** Profiles should span at least this much time to reveal their cadence (upload interval). */
 export const MIN_CADENCE_MS = 10 * 60_000;
 /** Intervals and workers change, so we measure windows of at least this length and size. */
 const WINDOW = { lengthMs: MIN_CADENCE_MS, profiles: 12 };
@@ -50,8 +50,8 @@ export function hasCadence(timesMs: Float64Array): boolean {
 }
 
 /**
- * Returns the time until which each profile holds. That is the time of its sender's next profile,
- * or one interval later if that profile is missing.
+ * Returns the time at which each profile stops being current. That is the time of its sender's next
+ * profile, or one interval later if that profile is missing.
  *
  * @returns undefined if the profiles reveal no interval.
  */
@@ -71,7 +71,7 @@ export function dueTimes(timesMs: Float64Array): Float64Array | undefined {
       cadences.push(found);
     }
   }
-  // A rollout of many workers blurs their pattern, so such a window borrows from its neighbors.
+  // A rollout of many workers blurs their pattern, so such a window uses a neighbor's cadence.
   let cadence = cadences.find(isClear) ?? cadences.find(Boolean);
   if (!cadence) return undefined;
   const dueMs = new Float64Array(timesMs.length);
@@ -169,7 +169,7 @@ function matchBursts(
   for (let start = first, end; start < last; start = end) {
     end = burstEnd(timesMs, start, last);
     const gapMs = end < timesMs.length ? timesMs[end]! - timesMs[start]! : Infinity;
-    // Where the interval has been changed, a window has two. Equal gaps in a row reveal the other.
+    // A window in which the interval changed has two intervals, so a repeated gap counts as well.
     const holdMs = gapMs <= 1.5 * intervalMs || isRepeated(timesMs, start, end) ? gapMs : intervalMs;
     for (let i = start; i < end; i++) dueMs[i] = timesMs[i]! + holdMs;
   }
@@ -187,7 +187,8 @@ function matchWorkers(
     while (next < timesMs.length && timesMs[next]! < expectedMs) next++;
     const earlyMs = expectedMs - timesMs[next - 1]!;
     const lateMs = next < timesMs.length ? timesMs[next]! - expectedMs : Infinity;
-    // A profile that is further away belongs to another worker. At the end, ours is not known.
+    // A profile that is further away belongs to another worker. Near the end of the data, this
+    // worker's next profile is not known.
     const isFound = lateMs < Infinity && Math.min(earlyMs, lateMs) < intervalMs / (next - i) / 2;
     dueMs[i] = isFound ? timesMs[earlyMs < lateMs ? next - 1 : next]! : expectedMs;
   }

@@ -1,5 +1,6 @@
 /*
- * A profile that states no duration holds until its sender's next profile is due.
+ * A profile's "hold" is the time that it covers. If it states no duration, its hold lasts until its
+ * sender's next profile is due.
  *
  * Sample labels split the profiles of one sender into several series, some of which appear only
  * now and then. So holds are inferred for each source: the series that have profiles in common.
@@ -26,14 +27,15 @@ export class Holds {
   #count = 0;
   #timesMs = new Float64Array(0);
   /** A hash of the profile ID. Together with the time, it identifies a profile well enough. */
-  #marks = new Int32Array(0);
-  /** Until the holds are inferred, it has the stated durations. */
+  #idHashes = new Int32Array(0);
+  /** Each row's hold. Until that is inferred, it is the duration that the profile states. */
   #holdsMs = new Uint32Array(0);
 
   /**
-   * @param unstated - see `Intervals.unstated`.
-   * @returns a function that gives the holds by row, with 0 for all other rows and for a rate
-   *   without a cadence. Call it only after the last dataset has been added.
+   * @param unstated - the rows without a usable duration, from `Intervals.unstated`.
+   * @returns a function that gives the holds by row in milliseconds. They are 0 for all other rows,
+   *   and for non-gauge profiles, such as CPU, that reveal no upload interval. Call it only after
+   *   the last dataset has been added.
    */
   add(
     { rows, types, fingerprints }: TypedRows & { readonly fingerprints: ArrayLike<bigint> },
@@ -42,7 +44,7 @@ export class Holds {
     const first = this.#count;
     this.#count += unstated.length;
     const timesMs = (this.#timesMs = grown(this.#timesMs, this.#count));
-    const marks = (this.#marks = grown(this.#marks, this.#count));
+    const idHashes = (this.#idHashes = grown(this.#idHashes, this.#count));
     const holdsMs = (this.#holdsMs = grown(this.#holdsMs, this.#count));
     const { profileId, timeMs, series, count } = rows;
     const ids = new DataView(profileId.buffer, profileId.byteOffset, profileId.length);
@@ -52,7 +54,7 @@ export class Holds {
         const row = unstated[i]!;
         timesMs[first + i] = timeMs[row]!;
         holdsMs[first + i] = meanDurationMs(rows, row);
-        marks[first + i] = finish(mix(timeMs[row]! | 0, ids.getInt32(16 * row + 12)));
+        idHashes[first + i] = finish(mix(timeMs[row]! | 0, ids.getInt32(16 * row + 12)));
       }
       this.#runs.push({
         type: types[own]!,
@@ -70,7 +72,7 @@ export class Holds {
     };
   }
 
-  /** A gauge with too few profiles, such as a new pod's, is given the usual hold of the others. */
+  /** A gauge's source with too few profiles, such as a new pod, gets the median source's hold. */
   #inferType(runs: readonly Run[]): void {
     const isRate = !isGauge(runs[0]!.type);
     const found = this.#sourcesOf(runs).flatMap((source) => this.#inferSource(source, isRate) ?? []);
@@ -84,15 +86,16 @@ export class Holds {
 
   /** To save time, series are only linked through the profiles that some run starts with. */
   #sourcesOf(runs: readonly Run[]): Run[][] {
-    const [timesMs, marks] = [this.#timesMs, this.#marks];
+    const [timesMs, idHashes] = [this.#timesMs, this.#idHashes];
     const [table, shared] = [new SlotTable(1024), new SharedProfiles()];
     const firstRows: number[] = [];
     const find = (row: number): number => {
-      let found = table.firstWith(marks[row]!);
-      while (found >= 0 && timesMs[firstRows[found]!] !== timesMs[row]) found = table.nextWith(marks[row]!);
+      let found = table.firstWith(idHashes[row]!);
+      while (found >= 0 && timesMs[firstRows[found]!] !== timesMs[row])
+        found = table.nextWith(idHashes[row]!);
       return found;
     };
-    for (const { start } of runs) if (find(start) < 0) firstRows[table.add(marks[start]!)] = start;
+    for (const { start } of runs) if (find(start) < 0) firstRows[table.add(idHashes[start]!)] = start;
     for (const { series, start, end } of runs) {
       for (let row = start; row < end; row++) {
         const profile = find(row);
@@ -102,7 +105,7 @@ export class Holds {
     return [...Map.groupBy(runs, ({ series }) => shared.rootOf(series)).values()];
   }
 
-  /** Returns the mean hold and the number of a source's profiles, unless it has no cadence. */
+  /** Returns the mean hold and the number of a source's profiles, if they reveal an interval. */
   #inferSource(runs: readonly Run[], isRate: boolean): Record<"meanMs" | "count", number> | undefined {
     const rows = new Uint32Array(runs.reduce((count, { start, end }) => count + end - start, 0));
     let at = 0;
@@ -112,7 +115,7 @@ export class Holds {
     const [profileOf, allTimesMs] = [new Uint32Array(rows.length), new Float64Array(rows.length)];
     for (let i = 0; i < rows.length; i++) {
       const timeMs = this.#timesMs[rows[i]!]!;
-      profileOf[i] = profiles ? profiles.intern(this.#marks[rows[i]!]! >>> 0, timeMs >>> 0) : i;
+      profileOf[i] = profiles ? profiles.intern(this.#idHashes[rows[i]!]! >>> 0, timeMs >>> 0) : i;
       allTimesMs[profileOf[i]!] = timeMs;
     }
     const timesMs = profiles ? allTimesMs.subarray(0, profiles.count) : allTimesMs;

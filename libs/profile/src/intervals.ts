@@ -18,7 +18,7 @@ export interface TypedRows {
   readonly resolutionMs?: number | undefined;
 }
 
-/** If a snapshot states a longer duration, that is probably the age of its process. */
+/** If a gauge, such as a heap profile, states more, that is probably the age of its process. */
 const MAX_GAUGE_DURATION_MS = 10 * 60_000;
 
 /** Returns the mean duration of the profiles in a row, in whole milliseconds up to the cap. */
@@ -32,7 +32,7 @@ export class Intervals {
   /** The current row covers `[startMs, endMs)`, which is never empty. */
   startMs = NaN;
   endMs = NaN;
-  /** The time of the row's first profile. A sum may be placed a little later. */
+  /** The time of the row's first profile. For a sum of profiles, `startMs` may be later. */
   firstMs = NaN;
   /** The mean hold of the row's profiles. With 0, a profile counts whole at its timestamp. */
   holdMs = 0;
@@ -48,7 +48,7 @@ export class Intervals {
     this.#inferredMs = inferredMs;
   }
 
-  /** Returns the rows whose hold must be inferred. A sum has stored that of its profiles. */
+  /** Returns the rows whose hold must be inferred. Rows summed over time already store theirs. */
   unstated(selected: Uint32Array): Uint32Array {
     const { rows, resolutionMs } = this.#dataset;
     if (resolutionMs) return new Uint32Array(0);
@@ -82,7 +82,7 @@ export class Intervals {
     this.startMs = this.firstMs = times.firstTimeMs![row]!;
     this.endMs = times.timeMs[row]! + holdMs;
     if (count * holdMs <= this.endMs - this.startMs) {
-      // Spreading a gauge over the pauses between its profiles would lower its level.
+      // Spreading a gauge over the pauses between its profiles would lower its charted value.
       if (this.isGauge) this.#keepMiddle(count * holdMs);
     } else if (holdMs <= (1 + JITTER) * resolutionMs) {
       // Uploads every 15 s from many pods span up to 75 s of each minute, and thin out toward both
@@ -122,7 +122,7 @@ export class Intervals {
 /** Times that differ by up to this share of a hold count as equal. */
 const JITTER = 0.1;
 
-/** For each row, the times of the first and last profile in its set. See `ProfileCounter`. */
+/** For each row, the times of the first and last profile among the rows with its profile ID. */
 type SetTimes = Pick<RowColumns, "firstTimeMs" | "timeMs">;
 
 function setTimesOf({ rows, types }: TypedRows): SetTimes {
@@ -142,7 +142,7 @@ function setTimesOf({ rows, types }: TypedRows): SetTimes {
 }
 
 /**
- * Completes the rows of a tier that was written before 0.1.0, whose sums lack the time of their
+ * Completes rows that compaction summed by time before Hearth 0.1.0. They lack the time of their
  * first profile, and may lack holds. We assume that they fill their bucket. Other rows stay as they
  * are.
  */

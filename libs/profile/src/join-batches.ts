@@ -1,7 +1,7 @@
 /**
- * Presents several batches as one set of rows and samples, in the order and without the duplicates
- * that a merge would remove. Their symbols stay apart, because merging them is what makes a merge
- * expensive.
+ * Presents several batches (the profile columns of separate pushes) as one set of rows and samples,
+ * in the order and without the duplicates that a merge would remove. Their symbols stay apart,
+ * because merging them is what makes a merge expensive.
  */
 import { heap } from "@hearth/columns";
 import { copySamples } from "./copy-rows.ts";

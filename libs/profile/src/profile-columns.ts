@@ -62,7 +62,7 @@ export interface RowColumns {
   readonly summed?: SummedCounts;
   /**
    * Only rows that were summed over time have the time of their first profile. Their `timeMs` is
-   * that of the last one, and their duration is the sum of the profiles' holds.
+   * that of the last one, and their duration is the sum of the times that the profiles cover.
    */
   readonly firstTimeMs?: Float64Array;
 }

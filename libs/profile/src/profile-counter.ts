@@ -4,9 +4,10 @@
  * go through this file instead of counting rows.
  *
  * Rows with the same profile ID form a set, which stands for one pushed profile or for all profiles
- * that were summed together. Some rows of a set hold as many profiles as their counts add up to,
- * but never more than the set has. This is exact for whole sets and for single rows. For anything
- * in between it is an upper bound, because sums don't record which profiles they have in common.
+ * that were summed together. A subset of these rows holds as many profiles as their counts add up
+ * to, but never more than the set has. This is exact for whole sets and for single rows. For
+ * anything in between it is an upper bound, because sums don't record which profiles they have in
+ * common.
  */
 import { grown } from "@hearth/columns";
 import { finish, mix, SlotTable } from "@hearth/symbols";
@@ -33,8 +34,8 @@ export class ProfileCounter {
   /**
    * Adds a row, and returns the number of its set. The same row must not be added twice.
    *
-   * @param scope - rows in different scopes or periods are counted separately. Rows of different
-   *   profile types must be in different scopes.
+   * @param scope - any number that groups rows. Rows in different scopes or periods (time buckets)
+   *   are counted separately. Rows of different profile types must be in different scopes.
    */
   add(rows: RowColumns, row: number, scope: number, period = 0): number {
     const size = rows.summed ? rows.summed.setProfiles[row]! : 1;

@@ -18,7 +18,7 @@ export interface ProfileContent {
 
 /**
  * An upload ID with this prefix says that the labels, the time and the ID alone identify a profile.
- * Two scrapers that fetch the same interval get slightly different bytes, but only one may count.
+ * Two scrapers that fetch the same time slot get slightly different bytes, but only one may count.
  */
 export const SLOT_ID_PREFIX = "slot:";
 
@@ -65,7 +65,7 @@ export function numberProfileIds(profileIds: Uint8Array, number: number): void {
   // Multiplying by an odd constant is one-to-one on 32-bit integers, so different numbers
   // always produce different IDs.
   const difference = Math.imul(number, 0x9e37_79b1);
-  // The first bytes choose the shard, and the last one seeds estimates, so both stay as they are.
+  // Change only bytes 10 to 13: the first bytes choose the shard, and the last seeds downsampling.
   for (let at = 10; at < profileIds.length; at += 16) view.setInt32(at, view.getInt32(at) ^ difference);
 }
 

@@ -13,7 +13,7 @@ export interface ExcludedRows {
 
 /**
  * Merges profiles from one service into a single set of columns. It is used both to build segments
- * and to merge blocks. In the result, series are sorted by their labels, and rows are sorted by
+ * and to aggregate pushes. In the result, series are sorted by their labels, and rows are sorted by
  * series, time and profile ID. If several rows have the same sort key, only the first is kept.
  */
 export class ProfileMerger {

@@ -23,7 +23,7 @@ const SHOWN_LENGTH = 64;
  *
  * @param total - the sum of the positive sample values. It doesn't have to be exact, so a double is
  *   sufficient.
- * @returns an error message if the total is too large, otherwise undefined.
+ * @returns the reason and message for rejecting a total that is too large, otherwise undefined.
  */
 export function excessiveTotal({ type, unit }: TypeAndUnit, total: number): RejectionFacts | undefined {
   if (total < MAX_PROFILE_TOTAL) return undefined;

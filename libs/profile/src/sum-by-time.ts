@@ -21,8 +21,8 @@ export interface TimeSumSettings {
  * are added up, and span and trace IDs are always dropped.
  *
  * Each output row takes the first and the latest timestamp of its input rows, their largest period,
- * and the sum of their holds as its duration. It records how many profiles it stands for. Its
- * profile ID is derived from the input IDs; see `sumRowColumns`.
+ * and the sum of their holds (the time that each covers) as its duration. It records how many
+ * profiles it stands for. Its profile ID is derived from the input IDs; see `sumRowColumns`.
  *
  * A busy service has too many values in a bucket to hold them all. So the caller goes through the
  * {@link batches}: it adds the samples of a batch's rows in any order, and then takes their sums.
@@ -32,7 +32,7 @@ export interface TimeSumSettings {
  *   summing per hour directly, apart from the profile IDs.
  */
 export class TimeSums {
-  /** The output rows, sorted like the input. `firstSample` is only valid as in a `SamplePage`. */
+  /** The output rows, sorted like the input. `firstSample` is valid only for the latest page. */
   readonly rows: RowColumns;
   readonly #input: RowColumns;
   readonly #batchValues: number;
@@ -129,8 +129,8 @@ export class TimeSums {
 }
 
 /**
- * Returns the holds of the rows as durations. Once the times are summed away, nothing else could
- * tell four workers from one that uploads more often.
+ * Returns the holds of the rows as durations. We must infer them now: without the single
+ * timestamps, four workers look like one that uploads four times as often.
  */
 function withHolds({ series, rows }: ProfileRows, memory: Memory): Float64Array {
   const types = series.map(({ labels }) => labelValue(labels, "__profile_type__"));

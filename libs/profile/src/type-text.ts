@@ -21,7 +21,7 @@ export const MAX_PROFILE_TYPES_BYTES = 65_536;
  * Checks the length of a type name or unit.
  *
  * @param what - how to refer to the name or unit in the error message.
- * @returns an error message, or undefined if the length is within the limit.
+ * @returns the reason and message for a rejection, or undefined if the length is within the limit.
  */
 export function excessiveTypeText(what: string, sizeBytes: number): RejectionFacts | undefined {
   if (sizeBytes <= MAX_TYPE_TEXT_BYTES) return undefined;

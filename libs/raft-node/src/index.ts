@@ -10,7 +10,7 @@ export { type Directory, openDirectory } from "./disk/directory.ts";
 export { diskProblem, StuckWrites } from "./disk/disk-watch.ts";
 export { hasPeers, parseBindAddress } from "./group/group-settings.ts";
 export { MembershipClient } from "./group/membership-client.ts";
-export { type GroupSightings, PeerOutage, sight, type Sighting } from "./group/peer-outage.ts";
+export { type GroupProbeResults, PeerOutage, probePeer, type ProbeResult } from "./group/peer-outage.ts";
 export { RaftGroup, type Standing } from "./group/raft-group.ts";
 export { notLeader } from "./node/not-leader.ts";
 export { type LogObserver, noNetwork, RaftReplicatedLog } from "./node/raft-replicated-log.ts";

@@ -5,7 +5,8 @@ import { haltWith, type RaftState } from "./raft-state.ts";
 
 /**
  * Implements the follower's side of log replication (Raft §5.3, §7). The follower receives entries,
- * the commit index and snapshots from the leader.
+ * the commit index and snapshots from the leader. A position's `chain` is the running checksum of
+ * the log up to that position.
  */
 
 export function stepAppend(raft: RaftState, append: Append): void {

@@ -2,7 +2,7 @@ import { invariant } from "@hearth/errors";
 
 import type { Membership } from "./membership.ts";
 
-interface Placed {
+interface IndexedMembership {
   readonly index: number;
   readonly membership: Membership;
 }
@@ -17,7 +17,7 @@ export class MembershipLog {
    * The configurations, sorted by log index. The first element is the configuration at the start of
    * the log, which comes from a snapshot or from the initial bootstrap.
    */
-  #placed: Placed[];
+  #placed: IndexedMembership[];
 
   constructor(index: number, membership: Membership) {
     this.#placed = [{ index, membership }];

@@ -78,6 +78,7 @@ export function isLegalStep(current: Membership, next: Membership): boolean {
   return isSameSet(next.voters, current.voters);
 }
 
+/** Encodes a configuration as UTF-8 JSON, for the payload of a membership entry. */
 export function encodeMembership({ voters, outgoing, learners }: Membership): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ voters, outgoing, learners }));
 }

@@ -71,8 +71,9 @@ export interface Append extends Envelope {
   readonly entries: readonly LogEntry[];
   /**
    * The exclusive end of the range of entries to send, set only if those entries are no longer in
-   * memory. In that case, `entries` is empty, and the driver must load the range `[prev.index + 1,
-   * rangeEnd)` from disk before it sends the message.
+   * memory. In that case, `entries` is empty, and the driver (the code that does the I/O for
+   * `RaftCore`) must load the range `[prev.index + 1, rangeEnd)` from disk before it sends the
+   * message.
    */
   readonly rangeEnd: number | undefined;
 }

@@ -10,8 +10,8 @@ export interface TailLimits {
 }
 
 /**
- * Records that the driver was asked to write entries `[firstIndex, lastIndex]` in the `Ready`
- * numbered `seq`.
+ * Records that the driver (the code that does the I/O) was asked to write entries
+ * `[firstIndex, lastIndex]` in the `Ready` (batch of work) numbered `seq`.
  */
 interface Handed {
   readonly firstIndex: number;

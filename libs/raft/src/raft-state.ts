@@ -97,7 +97,8 @@ export type Alarm = "peer-log-regression";
 
 /**
  * The complete state of a Raft node, using the terminology of the Raft paper. The functions in this
- * folder modify it directly, while outside code goes through `RaftCore`. Invariant:
+ * folder modify it directly, while outside code goes through `RaftCore`. That outside code, the
+ * driver, does all I/O, and gets its work in numbered batches of the type `Ready`. Invariant:
  * `log.start.index <= commit <= log.lastIndex`.
  */
 export class RaftState {

@@ -4,9 +4,10 @@ import type { Alarm, Halt, RaftState, Role } from "./raft-state.ts";
 import type { ConfirmedRead } from "./read-queue.ts";
 
 /**
- * A batch of work for the driver. The driver starts persisting `write`, and sends the `immediate`
- * messages without waiting for the disk. Once this write and all earlier writes are on disk, the
- * driver calls `persisted(seq)` and sends the `afterPersist` messages.
+ * A batch of work for the driver, the code that does the I/O for `RaftCore`. The driver starts
+ * persisting `write`, and sends the `immediate` messages without waiting for the disk. Once this
+ * write and all earlier writes are on disk, the driver calls `persisted(seq)` and sends the
+ * `afterPersist` messages.
  */
 export interface Ready {
   /** The sequence number, which increases by one with each `Ready`. */

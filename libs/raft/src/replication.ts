@@ -75,8 +75,8 @@ export function sendAppend(
 }
 
 /**
- * Asks the driver to send a snapshot to a peer. Does nothing if the peer hasn't responded recently,
- * because the transfer would probably fail.
+ * Asks the driver (the code that does the I/O) to send a snapshot to a peer. Does nothing if the
+ * peer hasn't responded recently, because the transfer would probably fail.
  */
 export function sendSnapshot(raft: RaftState, node: NodeId, progress: Progress): void {
   if (!progress.isActive || progress.state === "snapshot") return;

@@ -75,8 +75,8 @@ async function fetchLasting(server: Server, serviceName: string, range: TimeRang
   ]);
   const events = fleet.services.flatMap((each) => each.events.filter(isLastingRegression));
   const stored = findings.filter((each) => each.serviceName === serviceName && each.endMs === 0);
-  const isTold = (found: Found): boolean => events.some((event) => versionOf(event) === versionOf(found));
-  return [...events, ...stored.filter((each) => !isTold(each))];
+  const hasEvent = (found: Found): boolean => events.some((event) => versionOf(event) === versionOf(found));
+  return [...events, ...stored.filter((each) => !hasEvent(each))];
 }
 
 function versionOf({ release, finding }: Found): string {

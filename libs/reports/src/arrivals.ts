@@ -16,6 +16,7 @@ import { NoDataError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
 
 const MAX_PROBLEMS = 5;
 
+/** Fetches arrivals: the records of whether pushed profiles were accepted, dropped or rejected. */
 export async function fetchArrivals(
   { api, signal }: Server,
   request: MessageInitShape<typeof ListArrivalsRequestSchema> = {},

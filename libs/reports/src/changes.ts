@@ -1,7 +1,7 @@
 import type { Finding } from "@hearth/findings";
 import { blindSpotOf } from "@hearth/findings/blind-spot";
 import { isCodeChange, evaluationOf } from "@hearth/findings/verdicts";
-import { describeCoincidence, describeEvent, sidesOfEvent, untoldRelease } from "@hearth/wording/events";
+import { describeCoincidence, describeEvent, sidesOfEvent, unmentionedRelease } from "@hearth/wording/events";
 import { formatFilters, ID_LABELS, parseFilters, splitSelector } from "@hearth/wording/filters";
 import { formatEstimate } from "@hearth/wording/numbers";
 import { typeParam } from "@hearth/wording/profile-types";
@@ -40,9 +40,9 @@ import { ServerSource, withMatchers, type Selection } from "./sources/server-sou
 import { nameTypes } from "./sources/type-names.ts";
 import { callTable, readLists, withPositions } from "./top.ts";
 
-/** The number of events that the report on one service describes. */
+/** The report on one service describes this many events: lasting changes, leaks or spikes. */
 const MAX_EVENTS = 3;
-/** The number of call pairs that are shown if nothing got slower. */
+/** The number of call pairs (own function and callee) that are shown if nothing got slower. */
 const TOP_CALLS = 5;
 
 /**
@@ -108,7 +108,7 @@ export async function explainService(server: Server, selection: Selection): Prom
     blocks.push(eventParagraph(event, range), ...acceptanceNote(event), ...(await causesOf(source, event)));
   const peers = await fetchOutliers(server, { range, type, selector: source.selector }, fleet.services);
   blocks.push(...outlierNotes(peers, range, MAX_EVENTS));
-  const release = untoldRelease({ events, releases }, events.filter(isLastingRegression), range);
+  const release = unmentionedRelease({ events, releases }, events.filter(isLastingRegression), range);
   if (release?.finding) {
     const headline = text`${value(shortVersion(release.version))} arrived at ${formatTime(release.timeMs, range.toMs)}.`;
     blocks.push({ ...paragraph(sentence(evaluationOf(release.finding)), toneOf(release.finding)), headline });
@@ -215,7 +215,7 @@ async function causesOf(source: ServerSource, event: TypedEvent): Promise<Block[
   ];
 }
 
-/** If both sides ran together, their load only reflects how many instances each had. */
+/** If both versions ran together, their load only reflects how many instances each had. */
 function loadNote(
   { totalChange, before, finding }: TypedEvent,
   { loadChange, isSideBySide }: Finding,

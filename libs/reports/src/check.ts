@@ -30,7 +30,7 @@ import { findWorkloads, isTimed, type CheckedSide, type Workload } from "./runs/
 export interface CheckOptions {
   /** The largest increase that passes, as a fraction. */
   readonly maxIncrease: number;
-  /** Call pairs that changed by less than this fraction of A's total are not listed. */
+  /** Calls that changed by less than this fraction of the old total are not listed. */
   readonly minShare: number;
   /** The standard deviation of identical runs, as a fraction. The default depends on the type. */
   readonly noise?: number | undefined;
@@ -41,7 +41,7 @@ export type CheckReport = Report<{ readonly verdict: CheckVerdict }>;
 
 /** The standard deviation of the time that identical runs take on a shared machine. */
 export const TIME_NOISE = 0.12;
-/** Two runs that share a core meet the same disturbances. They measured about 1%. */
+/** Two runs that share a core meet the same disturbances. In tests, they differed by about 1%. */
 const PAIRED_NOISE = 0.02;
 /** Allocations hardly depend on the machine. */
 const COUNT_NOISE = 0.02;
@@ -68,7 +68,8 @@ interface EvaluatedWorkload extends FixedWorkVerdict {
 }
 
 /**
- * Decides whether B costs more than A for the same work. Missing data never passes.
+ * Decides whether the newer side, B, costs more than A for the same work. Missing data never
+ * passes: the report lists it under `gaps`.
  *
  * @throws {InvalidArgumentError} if the sides cannot be compared.
  */

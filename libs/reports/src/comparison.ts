@@ -31,22 +31,22 @@ import type { Sides, Source } from "./sources/source.ts";
 const MAX_COMPARED_ROWS = 200;
 
 /**
- * Compares two sources.
+ * Compares two sources of profiles, each on a server or in files. Side A is the older one.
  *
  * @throws {QuestionError} if the sides measure different things.
  */
 export function reportComparison({ a, b }: Sides<Source>, limit: number): Promise<Report> {
   if (a instanceof ServerSource && b instanceof ServerSource) return reportServerComparison({ a, b }, limit);
-  // The comparison of files would take the error of an estimate for a change.
+  // The comparison of files would mistake sampling error for a change, so ask for exact results.
   for (const side of [a, b]) if (side instanceof ServerSource) side.server.api.isExact = true;
   return reportFileComparison({ a, b }, limit);
 }
 
 /**
- * Lets the server compare two selections. The facts come first, and then any evaluation of the
- * code.
+ * Lets the server compare two selections. The report first states the measured amounts
+ * (`finding.facts`), and then the verdict on whether the code got slower, if there is one.
  *
- * @param isOtherCode - asks for an evaluation, even if no version label tells the sides apart.
+ * @param isOtherCode - asks for a verdict, even if no version label tells the sides apart.
  */
 export async function reportServerComparison(
   { a, b }: Sides<ServerSource>,
@@ -60,7 +60,8 @@ export async function reportServerComparison(
   const changes = { totalChange, loadChange, sameWorkChange };
   return {
     blocks: [
-      // The facts measure a version while it ran, so its mean over the range would contradict them.
+      // `describe` omits the mean over the whole range. That would contradict the amounts below,
+      // which cover only the time in which a version ran.
       paragraph(text`A: ${a.describe()}`),
       paragraph(text`B: ${b.describe()}`),
       { ...paragraph(sentence(detail)), headline: sentence(headline) },
@@ -86,6 +87,7 @@ export function differenceBlocks(difference: Difference, type: ProfileType, limi
   const { hotspot } = difference;
   const { rows, rest, restName } = changedCalls(difference, limit);
   if (rows.length === 0) return [];
+  // The values are levels: rates such as CPU cores, or a gauge's mean per instance.
   const amounts = ({ a, b }: Sides<number>): string[] => [
     formatSigned(b - a, type.formatLevel),
     type.formatShortLevel(a),
@@ -102,7 +104,7 @@ export function differenceBlocks(difference: Difference, type: ProfileType, limi
   ];
 }
 
-/** Lists a finding's causes, each with its change as a fraction of the old total. */
+/** Lists the functions that a verdict blames, with their changes as a fraction of the old total. */
 export function causeTable({ causes }: Finding): Block {
   const rows = causes.map((cause) => ({
     cells: [

@@ -21,7 +21,7 @@ import { withPositions } from "./top.ts";
 
 /**
  * Compares the mean runs of two programs, or the iterations of the Go benchmark that changed most.
- * It claims nothing about noise, which is what the gate is for.
+ * It claims nothing about noise, which is what `hearth gate` is for.
  */
 export async function reportFileComparison(sides: Sides<Source>, limit: number): Promise<Report> {
   const { a, b } = sides;

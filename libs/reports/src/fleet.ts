@@ -32,11 +32,11 @@ export interface ServiceState extends Partial<
   Pick<ServiceChanges, "level" | "activeMs" | "periodChange" | "profileTypeId">
 > {
   readonly serviceName: string;
-  /** All profile types of the service. It has no level if the wanted one is not among them. */
+  /** All profile types of the service. If the wanted type is not among them, `level` is absent. */
   readonly profileTypeIds: readonly string[];
   /** If all of its CPU time is counted under another name, this is that service. */
   readonly countedAs?: string;
-  /** Regressions that still last come first. */
+  /** The lasting changes, leaks and spikes. Regressions that still last come first. */
   readonly events: readonly TypedEvent[];
   readonly releases: ServiceChanges["releases"];
 }
@@ -46,7 +46,8 @@ export interface TypedEvent extends ChangeEvent {
 }
 
 /**
- * Fetches the level and the changes of services, as the UI's first page shows them.
+ * Fetches the usage level (value per second, or a gauge's mean per instance) and the changes of
+ * services, as the UI's first page shows them.
  *
  * @throws {NoDataError} if there are no profiles.
  */
@@ -102,7 +103,7 @@ export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fle
   };
 }
 
-/** Unlike {@link isCurrentRegression}, this includes those that are accepted. */
+/** Unlike {@link isCurrentRegression}, this includes the regressions that a user has accepted. */
 export function isLastingRegression({ finding, isOver }: ChangeEvent): boolean {
   return !isOver && isRegression(finding);
 }

@@ -176,6 +176,7 @@ function neighborsIn(graph: Graph | undefined): { name: string; total: number; s
     .sort((a, b) => b.total - a.total);
 }
 
+/** Lists a function's level over time: its value per second, or a gauge's mean per instance. */
 async function historyOf(source: Source, name: string): Promise<Section> {
   if (!(source instanceof ServerSource)) return { blocks: [], data: {} };
   const { fromMs, toMs } = source.range;

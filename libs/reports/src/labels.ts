@@ -10,7 +10,8 @@ import type { LabelAmount, LabelBreakdown, Source } from "./sources/source.ts";
 const PREVIEW_VALUES = 3;
 
 /**
- * Splits a source by the values of one label. Without a label, it lists the largest values of all.
+ * Splits profiles by the values of one label. Without a label, it lists the largest values of every
+ * label.
  *
  * @throws {NoDataError} if the profiles lack the label.
  */
@@ -38,6 +39,7 @@ export async function reportLabels(
 function valueTable({ type }: Source, { name, values, valueCount }: LabelBreakdown): Block {
   const rows = values.map((each) => {
     const { share, level, total } = each;
+    // Only a server's profiles have a level: a rate, or a gauge's mean per instance.
     const amount = level === undefined ? type.formatTotal(total) : type.formatLevel(level);
     return { cells: [formatShare(share), amount, nameOf(each)], share };
   });

@@ -7,7 +7,7 @@ import type { Fleet, FleetQuery } from "./fleet.ts";
 import { paragraph, sentence, text, value, type Block } from "./report.ts";
 import { times, type Server } from "./server.ts";
 
-/** Fetches the outliers of some services. If the query names a type, others are left out. */
+/** Fetches the instances that use far more than their peers, in the query's type if it has one. */
 export async function fetchOutliers(
   server: Server,
   { range, type, selector: labelSelector = "{}" }: FleetQuery,

@@ -30,7 +30,8 @@ export interface ServicesOptions extends FleetQuery {
 }
 
 /**
- * Lists services with their level and their most important change.
+ * Lists services with their usage level (value per second, or a gauge's mean per instance) and
+ * their most important change.
  *
  * @throws {NoDataError} if there are none.
  */

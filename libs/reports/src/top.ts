@@ -17,15 +17,15 @@ import {
 import { NoDataError, quote, unlessMissed } from "./sources/no-data.ts";
 import type { Source } from "./sources/source.ts";
 
-/** The idle time is summed from the call pairs, so even a short list reads this many. */
+/** The idle time is summed from the listed calls, so even a short list reads this many rows. */
 const MIN_READ_ROWS = 500;
 
 export interface TopOptions {
-  /** Call pairs, libraries, or functions by their self value or by their total. */
+  /** Call pairs (own function and callee), libraries, or functions by self value or by total. */
   readonly list: "calls" | "libraries" | "self" | "total";
   readonly search?: string | undefined;
   readonly limit: number;
-  /** Whether idle frames are listed too. A search always lists them. */
+  /** Whether idle frames, where threads wait for work, are listed. A search always lists them. */
   readonly idle?: boolean | undefined;
   /** Whether call pairs get their lines. On a server, that takes a query for each. */
   readonly showsLines?: boolean;

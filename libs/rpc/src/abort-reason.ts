@@ -17,7 +17,7 @@ export const CALL_IS_OVER = new CanceledError("the call is over");
 export function abortReason(signal: AbortSignal): DomainError {
   const reason: unknown = signal.reason;
   if (reason instanceof DomainError) return reason;
-  // Connect calls it an internal error if a client resets its HTTP/2 stream, but it is not ours.
+  // Connect reports a client's reset of its HTTP/2 stream as `Internal`. That is a cancellation.
   if (reason instanceof ConnectError && reason.code !== Code.Internal) return fromConnectError(reason);
   return new CanceledError("the call was canceled", { cause: reason });
 }

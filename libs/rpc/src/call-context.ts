@@ -13,7 +13,7 @@ export type Tenants = readonly string[];
  */
 export const tenantsKey: ContextKey<Tenants> = createContextKey<Tenants>([], { description: "tenants" });
 
-/** Returns the tenant of a call that cannot span several tenants. */
+/** Returns the call's tenant, and throws an `InvalidArgumentError` unless there is exactly one. */
 export function singleTenant({ values }: HandlerContext): string {
   return onlyTenant(values.get(tenantsKey));
 }
@@ -26,7 +26,7 @@ export const callerKey: ContextKey<Caller | undefined> = createContextKey<Caller
 /** The context key for the ID that identifies a request in logs. The server sets the ID. */
 export const requestIdKey: ContextKey<string> = createContextKey("", { description: "request id" });
 
-/** The time that the caller had left, on the paths that don't use Connect's own timer. */
+/** The caller's timeout in ms. In-process and fast-path calls set it instead of Connect's timer. */
 export const callerTimeKey = createContextKey(Infinity, { description: "the caller's time" });
 
 /** Returns how long the caller will wait. Call this when the handler starts. */

@@ -22,8 +22,9 @@ export function tokenHeader(token: CallToken | undefined): Record<string, string
 }
 
 /**
- * Returns an error if a response says that our token was rejected. It is `unavailable`, because it
- * may reach a client, whose own credentials are fine. SDKs would drop their profile after a 401.
+ * Returns an error if a response says that our token was rejected. Its code is `unavailable`,
+ * because the error may reach a client, whose own credentials are fine. SDKs would drop their
+ * profile after a 401.
  */
 export function tokenRejection(
   responseHeader: Headers,

@@ -16,7 +16,7 @@ export function deadlineInterceptor(maxDurationMs: number): Interceptor {
     const { signal } = limit;
     const { promise: aborted, reject } = Promise.withResolvers<never>();
     signal.addEventListener("abort", () => reject(signal.reason));
-    // The caller's reason may be an error of Connect, which handlers know nothing about.
+    // Convert the abort reason: it may be a `ConnectError`, and handlers expect a `DomainError`.
     const onCallerAbort = (): void => limit.abort(abortReason(request.signal));
     if (request.signal.aborted) onCallerAbort();
     else request.signal.addEventListener("abort", onCallerAbort);

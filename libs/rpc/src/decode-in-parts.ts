@@ -6,15 +6,15 @@ import { scaledLimit, type Stepwise } from "@hearth/runtime";
 import { binaryOptions } from "./codec-options.ts";
 
 const MAX_BYTES = 16 * 2 ** 20;
-/** All of a tenant's stored findings fit into this, however little memory there is. */
+/** The limit shrinks with memory, but must fit a tenant's stored findings (analysis results). */
 const MIN_LIMIT_BYTES = 4 * 2 ** 20;
 const PART_BYTES = 32 * 2 ** 10;
 /** The limit for a single field or element of a list, which is decoded without a pause. */
 const MAX_FIELD_BYTES = 2 ** 20;
 
 /**
- * Decodes a binary response, with a step for every few of its fields. Protobuf defines a message as
- * the merge of its parts, so the result is the same as in one piece.
+ * Decodes a binary response, and yields after every few fields so that other work can run. Protobuf
+ * defines a message as the merge of its parts, so the result is the same as in one piece.
  *
  * @throws {InvalidArgumentError} at once if the response is too large, and from a step if one of
  *   its fields is.

@@ -53,7 +53,7 @@ function mapAndLog(logger: Logger, request: Call, thrown: unknown): ConnectError
   // because it says why the call was aborted.
   const error = request.signal.aborted && isAbort(thrown) ? abortReason(request.signal) : thrown;
   const mapped = toConnectError(error);
-  // The leader's address is a hint for our own processes.
+  // Hide the Raft leader's address from clients. It is only meant for our own processes.
   if (request.contextValues.get(callerKey))
     mapped.details = mapped.details.filter((detail) => !("type" in detail && detail.type === RAFT_NODE_TYPE));
   if (isOurFault(error, mapped)) {

@@ -1,8 +1,8 @@
 /**
  * All conversions between `DomainError` and protocol errors happen in this module. Internally,
- * Hearth throws and catches `DomainError`. The code, message, rejection and retry delay of such an
- * error are passed on to clients. Any other error is a bug, and is reported to clients only as
- * `internal error`.
+ * Hearth throws and catches `DomainError`. The code, message, rejection (structured reason and
+ * remedy) and retry delay of such an error are passed on to clients. Any other error is a bug, and
+ * is reported to clients only as `internal error`.
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { codeToHttpStatus } from "@connectrpc/connect/protocol-connect";
@@ -22,7 +22,7 @@ import { decodeRaftNode, encodeRaftNode, RAFT_NODE_TYPE } from "./raft-node-deta
 import { decodeRetryInfo, encodeRetryInfo, RETRY_INFO_TYPE } from "./retry-info.ts";
 
 const INTERNAL_MESSAGE = "internal error";
-/** Carries the class of a failure, in the rare case that the rest of the error implies another. */
+/** Carries the `FailureClass`, such as `transient`, if the receiver would infer a different one. */
 const FAILURE_CLASS_HEADER = "hearth-failure-class";
 
 /**

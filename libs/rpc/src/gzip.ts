@@ -46,7 +46,7 @@ export const gzipCompression: Compression = {
   name: "gzip",
   async compress(bytes) {
     if (bytes.length <= MAX_SYNC_BYTES) return gzipSync(bytes, { level: LEVEL });
-    // After each chunk of output, the compression has to wait for the main thread.
+    // Use large chunks, because zlib has to wait for the main thread after each chunk of output.
     const chunkSize = Math.min(MAX_CHUNK_BYTES, Math.max(MIN_CHUNK_BYTES, bytes.length >>> 1));
     return await compressGzip(bytes, { level: LEVEL, chunkSize });
   },

@@ -60,8 +60,9 @@ export function http2Transport(settings: Http2TransportSettings): ClosableTransp
 }
 
 /**
- * Connect stops listening to a session as soon as it closes. If the peer doesn't speak HTTP/2, the
- * session reports its error only after that, which would end the process. The calls fail anyway.
+ * Ignores errors of the HTTP/2 session. Connect stops listening to a session as soon as it closes.
+ * If the peer doesn't speak HTTP/2, the session reports its error only after that, which would end
+ * the process. The calls fail anyway.
  */
 class QuietSessionManager extends Http2SessionManager {
   override async request(...request: Parameters<Http2SessionManager["request"]>): Promise<ClientHttp2Stream> {

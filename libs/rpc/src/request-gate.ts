@@ -30,7 +30,7 @@ export function needsTenant({ typeName }: DescService): boolean {
  * read. The function checks that the protocol version is supported, and that the caller is admitted
  * and names at least one tenant. It then stores the tenants in the call's context.
  *
- * @param admit - decides about calls from clients. Pass undefined for calls between Hearth's own
+ * @param admit - authorizes calls from clients. Pass undefined for calls between Hearth's own
  *   processes, which carry the tenants in the message instead.
  * @param services - may have their own checks for the headers of clients.
  */

@@ -38,7 +38,7 @@ export interface ServiceRegistration {
   readonly rejectsUnknownFields?: boolean | undefined;
   /** Throws to reject an admitted call before its body is read. */
   readonly checkHeaders?: ((headers: Headers) => void) | undefined;
-  /** A port for clients refuses to serve a service without roles, such as an internal one. */
+  /** The roles that clients need. Without them, the service can only be served internally. */
   readonly roles?: ServiceRoles | undefined;
 }
 
@@ -51,7 +51,7 @@ export interface AuditedMethod<Method extends Pick<DescMethod, "input" | "output
   readonly role: RequiredRole;
   /**
    * Tells the audit log what a call was aimed at. Describe what the handler understood, because a
-   * caller can pad or disguise the text that it sends.
+   * caller could pad or disguise the raw text to hide the target.
    *
    * @param response - undefined if the call has failed.
    */

@@ -22,8 +22,8 @@ export const sentMessageKey: ContextKey<SentMessage | undefined> = createContext
   { description: "sent message" },
 );
 
-/** The search stops after this many findings, because they have to fit into a header. */
-const MAX_FINDINGS = 10;
+/** The search stops after this many unknown fields, because their list must fit into a header. */
+const MAX_LISTED = 10;
 const MAX_NAME_LENGTH = 48;
 /** Connect has already checked the size of a GET request's message against the service's limit. */
 const MAX_GET_BYTES = 2 ** 30;
@@ -31,7 +31,8 @@ const MAX_GET_BYTES = 2 ** 30;
 /**
  * Lists the fields and enum values of a call's request that its schema doesn't have, as paths such
  * as `left.frameFilter` or `format=9`. The binary format has no names, so there a field appears as
- * its number, such as `left.#12`. At most {@link MAX_FINDINGS} are listed.
+ * its number, such as `left.#12`. At most {@link MAX_LISTED} are listed. Throws an
+ * `InvalidArgumentError` if a binary field has the wrong wire type.
  */
 export async function unknownFieldsOf(context: HandlerContext): Promise<string[]> {
   const sent =
@@ -79,7 +80,7 @@ async function messageInUrl(url: string): Promise<SentMessage> {
 
 function searchJson(schema: DescMessage, json: unknown, path: string, found: Set<string>): void {
   for (const [key, value] of Object.entries(json ?? {})) {
-    if (found.size >= MAX_FINDINGS) return;
+    if (found.size >= MAX_LISTED) return;
     const field = schema.fields.find(({ name, jsonName }) => key === name || key === jsonName);
     if (!field) found.add(path + key.slice(0, MAX_NAME_LENGTH));
     else if (field.fieldKind !== "map") {
@@ -94,7 +95,7 @@ function searchJson(schema: DescMessage, json: unknown, path: string, found: Set
 
 function searchBinary(schema: DescMessage, bytes: Uint8Array, path: string, found: Set<string>): void {
   const reader = new BinaryReader(bytes);
-  while (reader.pos < reader.len && found.size < MAX_FINDINGS) {
+  while (reader.pos < reader.len && found.size < MAX_LISTED) {
     const [number, type] = reader.tag();
     const field = schema.fields.find((each) => each.number === number);
     if (!field) found.add(`${path}#${number}`);
@@ -111,6 +112,6 @@ function isNested(field: DescField): field is DescField & { readonly message: De
 }
 
 function checkEnum({ values }: DescEnum, value: string | number, path: string, found: Set<string>): void {
-  if (found.size < MAX_FINDINGS && !values.some(({ name, number }) => value === name || value === number))
+  if (found.size < MAX_LISTED && !values.some(({ name, number }) => value === name || value === number))
     found.add(`${path}=${String(value).slice(0, MAX_NAME_LENGTH)}`);
 }

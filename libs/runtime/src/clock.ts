@@ -19,7 +19,7 @@ export interface Clock {
   monotonicMs(): number;
   /** Waits for `ms` milliseconds, or rejects with the abort reason if `signal` aborts first. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
-  /** Measures when the process could not run. A simulated clock has no stalls. */
+  /** Measures stalls: times when the process had work but could not run. Absent in simulations. */
   readonly stalls?: Stalls;
 }
 

@@ -9,8 +9,9 @@ import { runningMs, systemClock, type Clock } from "./clock.ts";
 const DISPOSED = Symbol("disposed");
 
 /**
- * Stalls extend a time limit to at most this multiple. That is enough for a twentieth of a core,
- * and it still ends the calls of a process that is permanently overloaded.
+ * Stalls (times in which the process could not run) extend a time limit to at most this multiple.
+ * That is enough for a twentieth of a core, and it still ends the calls of a process that is
+ * permanently overloaded.
  */
 const MAX_STRETCH = 20;
 
@@ -18,8 +19,9 @@ const MAX_STRETCH = 20;
 const endsMs = new WeakMap<AbortSignal, number>();
 
 /**
- * Returns a controller whose signal aborts after `limitMs`. If `parent` aborts first, the signal
- * aborts with the parent's reason. Dispose the result when the work is done, to stop the timer.
+ * Returns a controller whose signal aborts with a `DeadlineExceededError` after `limitMs`. If
+ * `parent` aborts first, the signal aborts with the parent's reason. Dispose the result when the
+ * work is done, to stop the timer.
  *
  * Time in which this process could not run does not count (see `stall-meter.ts`).
  *

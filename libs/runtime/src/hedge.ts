@@ -20,7 +20,7 @@ export interface HedgePolicy {
 /**
  * Calls `operation`, and starts a second call in parallel if the first takes too long. Whichever
  * call succeeds first provides the result, and the other is aborted. The operation must be
- * idempotent, since it may run twice.
+ * idempotent, since it may run twice. Source: Dean and Barroso, "The Tail at Scale" (2013).
  *
  * @throws the earlier error if both calls fail. If the first call fails before the second has
  *   started, its error is thrown right away.

@@ -1,6 +1,7 @@
 /*
  * The one parser for the times that people and agents write: in `/ingest`, in the HTTP query routes
- * and in the UI. The package exports this file by itself, because browsers can't load the others.
+ * and in the UI. The package exports this file by itself, because browsers can't load its other
+ * files.
  */
 import { DAY_MS } from "./time-units.ts";
 
@@ -27,7 +28,7 @@ const UNITS: readonly (readonly [names: RegExp, sizeMs: number])[] = [
 /** The unit of a Unix time follows from its number of digits. Any other number means seconds. */
 const NANOS_BY_DIGITS: Readonly<Record<number, bigint>> = { 13: 1_000_000n, 16: 1000n, 19: 1n };
 
-// In a query string, an unescaped `+` becomes a space. Both patterns therefore do without it.
+// In a query string, an unescaped `+` becomes a space. Both patterns accept the result.
 const RELATIVE = /^(?:now([+-]?)|([+-]))((?:\d+[a-zA-Z]+)+)$/u;
 const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+ -]\d\d:\d\d)?)?$/u;
 

@@ -1,7 +1,7 @@
 /**
  * Counts how much of a limited resource each owner uses, such as the bytes of each tenant. A pool
- * rejects nothing. The limiter above it decides whether work waits, fails or displaces other work.
- * Amounts must be whole numbers, so that an owner who has returned everything is forgotten.
+ * rejects nothing. The limiter that uses it decides whether work waits, fails or displaces other
+ * work. Amounts must be whole numbers, so that an owner who has returned everything is forgotten.
  */
 export class ResourcePool<Owner = string> {
   /** The limit for all owners together. */

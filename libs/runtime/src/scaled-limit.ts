@@ -16,7 +16,8 @@ let fraction = threads && !threads.isMainThread ? Number(threads.getEnvironmentD
 
 /**
  * Scales a limit to the memory of the process. In a worker thread, the result never changes. Code
- * that runs on the main thread must not call this while its module is loaded, which is too early.
+ * that runs on the main thread must not call this at import time, when {@link scaleLimits} has not
+ * run yet.
  *
  * @param full - the limit in a process with 2 GiB or more, in bytes or entries.
  */

@@ -31,7 +31,7 @@ export interface StallMeterDeps {
 
 /** This is well below the 100 ms for which a container's CPU limit pauses a process at a time. */
 const TICK_MS = 20;
-/** Ticks slow down to this interval. It is no multiple of 100 ms, so that they meet such pauses. */
+/** Ticks slow down to this interval. A multiple of 100 ms could always miss those pauses. */
 const CALM_TICK_MS = 130;
 const SLOWDOWN = 1.2;
 /** A tick that is this late is a sign of more stalls to come. */
@@ -41,7 +41,7 @@ const TOLERANCE_MS = 2;
 /** The threads are inspected this rarely, because that takes a file read for each of them. */
 const WINDOW_MS = 250;
 const CALM_WINDOW_MS = 1000;
-/** A window in which a thread has waited for this share of the time is not calm. */
+/** If a thread has waited for this fraction of a window, we go back to the shortest window. */
 const ALARMING_SHARE = 0.2;
 
 export class StallMeter implements Stalls {

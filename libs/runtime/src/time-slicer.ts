@@ -78,7 +78,7 @@ export function atOnce<Result>(steps: Stepwise<Result>): Result {
   }
 }
 
-/** How many rounds in a row computations give way to new connections. */
+/** For how many iterations of the event loop in a row computations give way to new connections. */
 export const MAX_SKIPPED_ROUNDS = 16;
 let acceptedCount = 0;
 

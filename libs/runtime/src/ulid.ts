@@ -44,6 +44,7 @@ export function ulidFrom(timeMs: number, bits: Uint8Array): string {
  * Generates ULIDs, which consist of a 48-bit timestamp in Unix milliseconds and 80 random bits. IDs
  * from the same factory are strictly increasing, unless the clock goes back by more than a minute.
  * They then follow the clock, because the time in an ID decides when its object counts as old.
+ * Source: https://github.com/ulid/spec.
  */
 export class UlidFactory {
   readonly #clock: Clock;

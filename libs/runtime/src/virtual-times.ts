@@ -1,7 +1,7 @@
 /**
- * Shares something, such as a thread's time, equally among the owners that wait for it. An owner's
- * virtual time is how much more it has used than the owner that was served last. So one that
- * arrives now starts at 0, and nobody can save up for later.
+ * Shares something, such as a thread's time, equally among the owners (such as tenants) that wait
+ * for it. An owner's virtual time is how much more it has used than the owner that was served last.
+ * So one that arrives now starts at 0, and nobody can save up for later.
  *
  * Source: Goyal, Vin and Cheng, "Start-time Fair Queueing" (1996).
  */

@@ -65,7 +65,7 @@ export interface ListenerSettings {
    * client-facing listeners. If it is 0 or omitted, there is no limit.
    */
   readonly maxRequestMemoryBytes?: number;
-  /** The same limit for the responses that wait for their clients. */
+  /** The maximum total size of the responses that their clients have not read yet. */
   readonly maxResponseMemoryBytes?: number;
   /** The maximum size of the response to a client's unary call. By default, there is no limit. */
   readonly maxResponseBytes?: number;
@@ -124,8 +124,8 @@ export interface ServerDeps {
 }
 
 /**
- * Node accepts one connection per iteration of the event loop, and its default of 511 would
- * overflow in a burst.
+ * The length of the queue of unaccepted connections. Node accepts one connection per iteration of
+ * the event loop, and its default of 511 would overflow in a burst.
  */
 const BACKLOG = 4096;
 
@@ -275,7 +275,7 @@ export class HearthServer implements AsyncDisposable {
   }
 }
 
-/** Clients can see the ID. A counter would tell them how many requests other tenants send. */
+/** The ID is random, because a counter would show clients how many requests other tenants send. */
 function nextRequestId(): string {
   return Math.floor(systemRandom.next() * 2 ** 48).toString(36);
 }

@@ -3,7 +3,7 @@ import type { Memory } from "@hearth/columns";
 import type { Symbols } from "./columns.ts";
 import type { PrefixTree } from "./prefix-tree.ts";
 
-/** The frame of each line of some symbols, and of each location that has no lines. */
+/** The frame number for each entry of the line table, and for each location that has no lines. */
 export type FrameNumbers = Readonly<Record<"ofLine" | "ofAddress", Uint32Array>>;
 
 /**

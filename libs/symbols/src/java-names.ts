@@ -64,7 +64,7 @@ export function javaIdentity(name: string): string {
     .replaceAll(/(\$[\w-]+?)__\d+(?=[$.])/gu, "$1");
 }
 
-/** Tells whether an identity is that of a generated class, which only passes calls on. */
+/** Tells whether a {@link javaIdentity} is in a generated class that only passes calls on. */
 export function isTrampoline(identity: string): boolean {
   return /\$\$(?:Lambda(?:\$[\w$]{1,200}\$)?|\w{0,40}(?:CGLIB|Guice)\$\$)_\./u.test(identity);
 }

@@ -2,8 +2,8 @@ import { grown, heap, type Memory } from "@hearth/columns";
 import { hashPair } from "./hash.ts";
 
 /**
- * Assigns a sequential ID to each distinct pair of 32-bit numbers. It is used to deduplicate stack
- * traces, which are (parent, location) pairs, and tree nodes, which are (parent, name) pairs.
+ * Assigns a sequential ID to each distinct pair of 32-bit numbers. For example, it deduplicates
+ * tree nodes, which are (parent, name) pairs.
  */
 export class PairInterner {
   first: Uint32Array;

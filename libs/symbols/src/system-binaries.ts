@@ -1,7 +1,7 @@
 /*
- * Only its binary tells that a C function such as `deflate` belongs to the system. Call trees know
- * a frame by its name and its file, so there the binary goes in front of the file, as in
- * `libz.so.1!deflate.c`. Stored and exported profiles keep their files as they are.
+ * The name of a C function such as `deflate` doesn't show that it is system code; its binary does.
+ * Call trees know a frame by its name and its file, so there the binary goes in front of the file,
+ * as in `libz.so.1!deflate.c`. Stored and exported profiles keep their files as they are.
  */
 import type { Symbols } from "./columns.ts";
 import { stringAt } from "./string-at.ts";
@@ -16,7 +16,7 @@ const KERNEL = /^(?:vmlinux$|\[(?:kernel|vdso))/u;
 const LIBRARY = /^[\w.+-]{1,100}\.(?:so[\d.]{0,20}|dylib)$/u;
 const BINARY_IN_FILE = /^(?:vmlinux|[\w.+-]{1,100}\.(?:so[\d.]{0,20}|dylib))!/u;
 
-/** Returns what goes in front of the files of a binary. It is empty unless that is the system's. */
+/** Returns a prefix such as `libz.so.1!` for a system library or the kernel, and "" otherwise. */
 export function systemPrefixOf(binaryPath: string): string {
   const path = binaryPath.replace(/ \(deleted\)$/u, "");
   const name = path.slice(path.lastIndexOf("/") + 1);

@@ -13,6 +13,7 @@ export class BoundedLabel {
     this.#overflow = overflow;
   }
 
+  /** Returns the label value to report: `value` itself if it is kept, or else `overflow`. */
   of(value: string): string {
     if (this.#known.has(value)) return value;
     if (this.#known.size >= this.#capacity) return this.#overflow;

@@ -109,6 +109,7 @@ function describeError(error: Error): string {
   const messages: string[] = [];
   let current: unknown = error;
   for (let depth = 0; depth < MAX_CAUSES && isError(current); depth++) {
+    // These are details for the log that clients must not see, such as an internal address.
     const facts = "operatorFacts" in current ? `: ${String(current.operatorFacts)}` : "";
     messages.push(`${current.name}: ${current.message}${facts}`);
     current = current.cause;

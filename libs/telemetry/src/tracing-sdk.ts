@@ -61,7 +61,10 @@ async function uninstall(provider: TracerProvider, { logger }: TracingDeps): Pro
   diag.disable();
 }
 
-/** An exporter that is given an agent no longer reads the variables that name certificates. */
+/**
+ * Creates the exporter's HTTP agent. An exporter with a custom agent ignores the `OTEL_…` variables
+ * that name certificates, so we read them here.
+ */
 function collectorAgent({ agentFor }: TracingDeps): Agent {
   const read = (name: string): string | undefined =>
     getStringFromEnv(`OTEL_EXPORTER_OTLP_TRACES_${name}`) ?? getStringFromEnv(`OTEL_EXPORTER_OTLP_${name}`);

@@ -20,8 +20,8 @@ export interface AuthRejection {
 }
 
 /**
- * Returns the error for a rejected request. Known callers get a 403, because Grafana's proxy would
- * turn a 401 into a 400 without the message.
+ * Returns the error for a rejected request. Authenticated callers get a 403, because Grafana's
+ * proxy would turn a 401 into a 400 without the message.
  */
 export function authRejectionError({ reason, role, identity, tenant }: AuthRejection): DomainError {
   const who = `the ${identity.type} ${shorten(identity.name)}`;

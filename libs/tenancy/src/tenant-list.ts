@@ -2,13 +2,13 @@ import { InvalidArgumentError, UnauthenticatedError } from "@hearth/errors";
 
 import { noTenant } from "./tenant-id.ts";
 
-/** The share of all requests that name several tenants. No tenant can have this ID. */
+/** The name that all requests for several tenants are charged to. No tenant can have this ID. */
 const SEVERAL_TENANTS = "<several>";
 
 /**
- * Returns the name under which a request takes its share of memory, threads and metric labels. All
- * lists of several tenants have one share together, because a caller can invent any number of
- * lists. Requests without a tenant share the empty name.
+ * Returns the name that a request is charged to in limits on memory and threads, and in metric
+ * labels. It is normally the tenant's ID. All lists of several tenants get the same name, because a
+ * caller can invent any number of lists. Requests without a tenant share the empty name.
  */
 export function shareOf(tenants: readonly string[]): string {
   return tenants.length > 1 ? SEVERAL_TENANTS : (tenants[0] ?? "");

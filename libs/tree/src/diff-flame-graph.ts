@@ -21,7 +21,7 @@ export interface DiffFlameGraph extends BarRows {
   readonly rightTicks: bigint;
 }
 
-/** A node is drawn only if it reaches its side's total on the left or on the right. */
+/** A node gets its own bar only if its total reaches this minimum in the left or the right tree. */
 export type MinTotals = readonly [left: number, right: number];
 
 const VALUES = 7;

@@ -1,6 +1,6 @@
 /*
  * Analyses tell frames apart by their name and their file. A tree has one string for each node, so
- * it then holds a key: the name, the file, and the length of the name in four bytes.
+ * for analyses that string is a key: the name, the file, and the length of the name in four bytes.
  */
 import { copyString, type StringColumn, stringAt, viewOf } from "@hearth/symbols";
 

@@ -17,7 +17,7 @@ export interface SortedChildren {
  */
 export type FoldedPosition = "last" | "by-text";
 
-/** For this many siblings, a view and a call of the built-in sort cost more than the sorting. */
+/** Up to this many siblings, insertion sort beats creating a subarray for the built-in sort. */
 const FEW_SIBLINGS = 12;
 
 const FOLDED_COLUMN: StringColumn = { bytes: FOLDED_BYTES, offsets: Uint32Array.of(0, FOLDED_BYTES.length) };

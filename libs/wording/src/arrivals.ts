@@ -3,6 +3,7 @@ import type { Arrival as ArrivalMessage, ListArrivalsResponse } from "@hearth/pr
 import type { Json } from "./json.ts";
 import { plural } from "./numbers.ts";
 
+/** A record of whether pushed profiles were accepted, dropped or rejected. */
 export type Arrival = Json<ArrivalMessage>;
 export type Arrivals = Json<ListArrivalsResponse>;
 

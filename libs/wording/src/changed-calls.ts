@@ -5,7 +5,7 @@ import { setIdleAside } from "./idle.ts";
 export interface ChangedCalls {
   /** The largest difference comes first. */
   readonly rows: Difference["calls"];
-  /** The levels of all other code. With them, the rows add up to each side. */
+  /** The usage of all other code. With it, the rows add up to each side of the comparison. */
   readonly rest: Readonly<Record<"a" | "b", number>>;
   /** Says what `rest` stands for. */
   readonly restName: string;
@@ -15,8 +15,9 @@ export interface ChangedCalls {
 const MIN_LISTED_SHARE = 0.03;
 
 /**
- * Lists at most `limit` call pairs of a difference, and sums up the others. Idle frames mirror the
- * work, so they are among the others, unless `showsIdle` is set or they are the hotspot.
+ * Lists at most `limit` calls of a difference, and sums up the rest. Idle time falls as work rises,
+ * so idle frames go into the rest, unless `showsIdle` is set or they are the hotspot (the function
+ * that explains the difference).
  */
 export function changedCalls(difference: Difference, limit: number, showsIdle = false): ChangedCalls {
   const { rows: calls, note } = setIdleAside(

@@ -1,6 +1,6 @@
 import { errorOf, ESTIMATE_WARNING_START, type Estimate } from "@hearth/analysis/estimate";
 
-/** An estimate as the warning header states it. Unlike a body, every kind of result has that. */
+/** The precision of a result from only some samples, as the warning header of any API states it. */
 export interface StatedEstimate extends Pick<Estimate, "samplingInterval"> {
   /** Says which value the error is about, in words that the percentage completes. */
   readonly claim: string;

@@ -15,8 +15,9 @@ export interface EventText extends Statement {
 }
 
 /**
- * Describes an event with the same words and numbers on every screen. If the finding says how much
- * changed, the change in total is left out, so that one event has one number.
+ * Describes an event (a lasting change, leak or spike) with the same words and numbers on every
+ * screen. If its finding (the verdict on the code) says how much changed, the change in total is
+ * left out, so that one event has one number.
  */
 export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: number): EventText {
   const { totalChange, finding, after, timeMs } = event;
@@ -50,19 +51,19 @@ export function describeCoincidence({ finding, coincidingRelease }: ChangeEvent)
 }
 
 /** Returns the newest release in a range, unless an event on screen is newer or mentions it. */
-export function untoldRelease(
+export function unmentionedRelease(
   { events: [event] = [], releases }: Partial<ServiceChanges>,
   regressions: readonly ChangeEvent[],
   range: TimeRange,
 ): Release | undefined {
   const release = releases?.at(-1);
-  const told = [event?.release ?? event?.coincidingRelease, ...regressions.map((each) => each.release)];
-  const isUntold =
+  const mentioned = [event?.release ?? event?.coincidingRelease, ...regressions.map((each) => each.release)];
+  const isUnmentioned =
     release &&
     release.timeMs >= Math.max(range.fromMs, event?.timeMs ?? 0) &&
-    !told.some((each) => each?.version === release.version) &&
+    !mentioned.some((each) => each?.version === release.version) &&
     event?.finding?.drift?.version !== release.version;
-  return isUntold ? release : undefined;
+  return isUnmentioned ? release : undefined;
 }
 
 /**

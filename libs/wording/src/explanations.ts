@@ -3,6 +3,7 @@ import type { Explanation, PlanExplanation, QueryProgress } from "@hearth/proto/
 import type { Json } from "./json.ts";
 import { formatBytes, plural } from "./numbers.ts";
 
+/** The server's account of how it planned and ran the queries of one API call. */
 export interface ExplainedCall extends Json<Explanation> {
   readonly method: string;
 }
@@ -27,7 +28,7 @@ export function describePlan(plan: Json<PlanExplanation>): string[] {
   ];
 }
 
-/** Behind a load balancer, another frontend may have responded, which knows of no reads. */
+/** Behind a load balancer, another frontend may have responded, which doesn't know the query. */
 export function describeProgress({ readCount, finishedCount = 0 }: Json<QueryProgress>): string {
   return `Reading all samples…${readCount ? ` ${finishedCount} of ${plural(readCount, "part")}` : ""}`;
 }

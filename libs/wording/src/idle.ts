@@ -6,7 +6,7 @@ import { formatShare } from "./numbers.ts";
 const MIN_IDLE_SHARE = 0.05;
 
 /**
- * Says how much of a profile is set aside as idle.
+ * Says how much of a profile is set aside as idle: the time in which threads wait for work.
  *
  * @param frames - the idle frames with their values. A name may repeat.
  * @returns "" if nothing should be set aside, because there is little of it or nothing else.

@@ -1,7 +1,8 @@
 /**
- * The responses to the offer of a debug file. The protocol has no code for them, so these texts are
- * its constants and must not change. Alloy asks again later only after `in_progress`, profilecli
- * fails only after `disabled`, and the command skips a file only after one that says it exists.
+ * The server's responses when a client offers to upload a debug file. The protocol has no code for
+ * them, so these texts are its constants and must not change. Alloy asks again later only after
+ * `in_progress`, profilecli fails only after `disabled`, and our CLI skips a file only after
+ * `exists` or `exists_without_lines`.
  */
 export const OFFER_REASONS = {
   in_progress:

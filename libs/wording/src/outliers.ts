@@ -11,6 +11,7 @@ import type { Statement } from "./verdicts.ts";
 /** Describes an instance that departs from its peers, with the same words on every screen. */
 export function describeOutlier(outlier: Outlier, nowMs: number): Statement {
   const { label, instance, startMs: fromMs, endMs: toMs, usualLevel, level, peerLevel } = outlier;
+  // A level is CPU time per second, or the bytes of a heap.
   const { isGauge, formatLevel } = profileType(outlier.profileTypeId);
   const name = `${label}=${asWord(instance)}`;
   const period = formatRange({ fromMs, toMs }, nowMs);

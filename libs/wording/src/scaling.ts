@@ -3,7 +3,7 @@ import type { Comparison, Normalization } from "@hearth/findings";
 import { formatShare, type Format } from "./numbers.ts";
 import type { ProfileType } from "./profile-types.ts";
 
-/** Describes how a comparison's values are shown under one normalization. */
+/** How a comparison is shown once the newer side, B, is scaled to A's work, time or total. */
 export interface Scaling {
   /** The factor by which side B's values are multiplied to make them comparable with side A's. */
   readonly scale: number;

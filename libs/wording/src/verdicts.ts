@@ -39,7 +39,7 @@ export function describeAcceptance(
   return `Accepted${acceptedBy && ` by ${acceptedBy}`}: ${note}`;
 }
 
-/** Returns the evaluation of a finding, for the places that tell of a release or a regression. */
+/** Returns a finding's verdict in words, without the measured amounts that open its summary. */
 export function statementOf(finding: Finding): Statement {
   return splitStatement(evaluationOf(finding));
 }

@@ -1,12 +1,12 @@
 import { ResourcePool } from "@hearth/runtime";
 
-/** One request can make several tasks, so even a tiny limiter divides this many places. */
+/** One request can make several tasks, so fair shares are computed from at least this total. */
 const MIN_SHARED_PLACES = 16;
 
 /**
  * Limits the number of outstanding tasks without letting one owner, such as a tenant, lock out all
  * others. Any task is admitted until the total reaches `size`. Beyond that, only owners below their
- * fair share are admitted, up to a hard limit of twice `size`.
+ * fair share (an equal part of `size`) are admitted, up to a hard limit of twice `size`.
  */
 export class FairShareLimiter {
   readonly #size: number;

@@ -1,7 +1,7 @@
 /*
  * A thread that is stuck cannot send messages. So each thread notes its progress in memory that it
- * shares with the main thread, where the watchdog reads it. A step is the work between two such
- * notes.
+ * shares with the main thread, where the watchdog reads it to end stuck threads. A step is the work
+ * between two such notes.
  *
  * The same memory says when the thread may be terminated. Doing so while it loads code, or during a
  * protected call such as one of zlib, would abort the whole process.
@@ -46,7 +46,7 @@ export class Progress {
     return Atomics.load(this.#words, INPUT_KIB_WORD) * 1024;
   }
 
-  /** The owner whose work began last. */
+  /** The owner (usually a tenant) whose work began last. */
   get owner(): string {
     return this.#owner.toString("utf8", 0, Atomics.load(this.#words, OWNER_LENGTH_WORD));
   }
@@ -92,7 +92,7 @@ export class Progress {
   }
 }
 
-/** It is undefined on the main thread, where the functions below do nothing. */
+/** This thread's progress. Undefined on the main thread, where the functions below do nothing. */
 let own: Progress | undefined;
 
 /** Makes this thread note its progress in `buffer`. Its entry file must have been loaded. */
@@ -101,7 +101,7 @@ export function shareProgress(buffer: SharedArrayBuffer): void {
   own.endLoad();
 }
 
-/** Runs `load`, during which the thread is not terminated. It never starts if that is imminent. */
+/** Runs `load`, during which the thread is not terminated. Hangs if termination has begun. */
 export async function whileLoading<T>(load: () => Promise<T>): Promise<T> {
   if (own?.beginLoad() === false) return await new Promise(() => {});
   try {

@@ -18,13 +18,13 @@ export interface RunningThread {
   readonly memory: ThreadMemory;
   /** Updates {@link memory} as soon as the thread can be interrupted. */
   measure(): void;
-  /** Ends the thread. With a `cause`, that counts as a loss. */
+  /** Ends the thread. With a `cause`, {@link lost} resolves too. */
   end(cause?: DomainError): Promise<void>;
 }
 
 export interface ThreadLoss {
   readonly cause: unknown;
-  /** The owner whose work began last, or an empty string. */
+  /** The owner (usually a tenant) whose work began last, or an empty string. */
   readonly owner: string;
 }
 
@@ -38,12 +38,12 @@ export interface ThreadMemory {
   readonly cacheBytes: number;
 }
 
-/** The watchdog evaluates a thread's current work by these figures. */
+/** The watchdog, which ends stuck threads, judges a thread's current work by these figures. */
 export interface ThreadWork {
-  /** This number changes with every step. */
+  /** This number changes with every step (the work between two reports of progress). */
   readonly steps: number;
 
-  /** How many times the watchdog's limit the current step may take. */
+  /** How many times the watchdog's CPU time limit the current step may take. */
   readonly patience: number;
   /** Whether a caller of the work has given up. */
   readonly isAbandoned: boolean;

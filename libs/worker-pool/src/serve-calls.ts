@@ -23,7 +23,7 @@ export type FromThread<Output> =
 
 /**
  * The main thread responds to every caller and guards the memory, so it must not have to share a
- * processor equally with each busy worker. This gives it three times a worker's time.
+ * processor equally with each busy worker. This nice value gives it three times a worker's time.
  */
 const WORKER_NICENESS = 5;
 
@@ -32,7 +32,7 @@ const WORKER_NICENESS = 5;
  * entry file.
  *
  * @param handle - handles one call. Calls start in the order in which they were made, but run
- *   concurrently. The signal aborts if the caller cancels the call. Work for an owner must start
+ *   concurrently. The signal aborts if the caller cancels the call. Work for a tenant must start
  *   with `beginWork`, and long work must call `reportProgress`.
  */
 export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): void {

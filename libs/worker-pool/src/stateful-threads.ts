@@ -16,7 +16,7 @@ export interface StatefulThreadsOptions<Request> {
    * time a thread starts, including when a dead thread is replaced.
    */
   readonly setUp: (slot: number) => ThreadSetup<Request>;
-  /** Called when a slot has lost its thread, which has died or was ended. */
+  /** Called when a slot (a numbered place for one thread) is vacated: its thread died or ended. */
   readonly onVacated?: (slot: number) => void;
   /** The slot in which the calls of a lost thread run again, one at a time. */
   readonly retrySlot: number;
@@ -47,14 +47,14 @@ export interface ThreadSetup<Request> {
 export interface SlotCall {
   /** A number that names the thread. The caller decides how many slots it uses. */
   readonly slot: number;
-  /** It must be the owner that the thread passes to `beginWork`, or empty for housekeeping. */
+  /** Usually a tenant. It must match the call of `beginWork`, or be empty for housekeeping. */
   readonly owner: string;
   readonly need?: MemoryNeed | undefined;
 }
 
 /** This ends the retries if threads keep dying, as when they cannot start. */
 const MAX_ATTEMPTS = 4;
-/** A step that holds up no other owner may take this many times the watchdog's limit. */
+/** Multiplies the time that a call may run without progress, if it holds up no other owner. */
 const PATIENCE = 4;
 
 /**
@@ -135,7 +135,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     }
   }
 
-  /** Memory is measured by thread, so a call may stop itself for what its neighbors have taken. */
+  /** Memory is measured by thread, so a call may stop itself for what concurrent calls took. */
   #hasStoppedForOthers(error: unknown, slot: number): boolean {
     const othersBytes = this.#threads.get(slot)?.thread.memory.reservedBytes ?? 0;
     return (
@@ -158,7 +158,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   }
 
   /**
-   * Suspects use one thread after each other, so it may be full of an earlier one's garbage and
+   * Retried calls take turns on one thread, so it may be full of an earlier call's garbage and
    * cache. A call has filled the memory by itself only if it was the thread's first.
    */
   async #sendAlone(request: Request, call: CallOptions): Promise<unknown> {

@@ -16,7 +16,7 @@ export interface ScheduledTask {
  * may be used.
  */
 export const PATIENCE_MS = 250;
-/** How long the reserve thread stays in use after a backlog. */
+/** How long the last regular thread, if it is held in reserve, stays in use after a backlog. */
 export const RESERVE_MS = 10_000;
 
 /**

@@ -22,7 +22,10 @@ export interface ThreadOptions {
   readonly workerData?: unknown;
   /** Parts of `workerData`, such as a `MessagePort`, that are transferred instead of copied. */
   readonly transferList?: readonly Transferable[] | undefined;
-  /** How many times the watchdog's limit a step may take if it holds up no other owner. */
+  /**
+   * The watchdog ends a thread if a step (the work between two reports of progress) takes too long.
+   * This multiplies its time limit while the thread holds up no other owner.
+   */
   readonly patience?: number;
   /** Called once, when the thread stops taking calls and before its calls fail. */
   readonly onEnd: () => void;
@@ -73,7 +76,7 @@ export class ThreadLostError extends Error {
 const PATIENCE_BYTES = 4 * 2 ** 20;
 
 const LOAD_POLL_MS = 10;
-/** A load that takes longer than this is stuck, and no reason to wait any more. */
+/** If loading code takes longer than this, the thread is stuck, and we terminate it anyway. */
 const MAX_LOAD_MS = 20_000;
 
 interface Call extends PromiseWithResolvers<unknown>, Omit<CallOptions, "transfer"> {}

@@ -54,7 +54,7 @@ export interface TaskThreads {
   call(call: ThreadCall): Promise<unknown>;
 }
 
-/** Idle threads are checked this often. If memory is scarce, the spare thread lives no longer. */
+/** Idle threads are checked this often. If memory is scarce, it also caps a spare's idle time. */
 const SWEEP_MS = 3_000;
 
 /**
@@ -78,7 +78,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
   #isClosed = false;
   /**
    * Whether `#retryLater` has a timer pending. When the timer fires, we check whether a waiting
-   * task can now use the spare or the reserve thread.
+   * task can now use the spare thread, or the one that `reservesLastThread` holds back.
    */
   #isRetryScheduled = false;
 
@@ -95,8 +95,8 @@ export class Threads implements TaskThreads, AsyncDisposable {
   }
 
   /**
-   * A large task first waits for its memory. An urgent one, such as building a segment, does not:
-   * many callers hold memory until it is done, so delaying it would make a shortage worse.
+   * A large task first waits for its memory. An urgent one, such as flushing pushed profiles, does
+   * not: many callers hold memory until it is done, so delaying it would make a shortage worse.
    */
   call(call: ThreadCall): Promise<unknown> {
     const { memory } = this.#settings;

@@ -17,7 +17,7 @@ export interface WatchdogDeps {
   readonly threads: { readonly all: readonly WatchedThread[] };
 }
 
-/** The time since a thread's last step. It counts checks, so a paused process adds nothing. */
+/** The time since a thread's last step (progress report), counted in checks to leave out pauses. */
 interface Stall {
   readonly steps: number;
   elapsedMs: number;

@@ -75,7 +75,7 @@ async function loadTasks(entryPath: string): Promise<Tasks> {
   try {
     const tasks = (await whileLoading(() => import(pathToFileURL(entryPath).href))) as Tasks;
     tasksByPath.set(entryPath, tasks);
-    // The code stays, so it is not a part of the task's memory.
+    // The loaded code outlives the task, so don't count it toward the task's memory.
     readMeter().restart();
     return tasks;
   } catch (error) {
@@ -88,9 +88,7 @@ async function loadTasks(entryPath: string): Promise<Tasks> {
   }
 }
 
-/**
- * Adds up the arrays of bytes and the strings in an input, which are what makes a task take long.
- */
+/** Adds up the sizes of the byte arrays and strings in an input, which make a task take long. */
 export function bytesIn(value: unknown): number {
   if (typeof value === "string") return value.length;
   if (typeof value !== "object" || value === null) return 0;

@@ -7,7 +7,7 @@ import { seededRandom } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
-import { CHECK_MS, type GuardedThread, MemoryGuard, useOf } from "../src/memory/memory-guard.ts";
+import { CHECK_MS, type GuardedThread, MemoryGuard, splitUsage } from "../src/memory/memory-guard.ts";
 import { BACKGROUND_WAIT_MS, MemoryPool, type Reservation } from "../src/memory/memory-pool.ts";
 import type { TaskKind } from "../src/memory/memory-need.ts";
 
@@ -61,7 +61,7 @@ class SimulatedProcess {
       ["small queries", 16 * MIB],
       ["compaction", 32 * MIB],
     ] as const);
-    const measure = () => useOf(this.#usedBytes(), threads.all);
+    const measure = () => splitUsage(this.#usedBytes(), threads.all);
     this.memoryPool = new MemoryPool(
       { limitBytes: LIMIT_BYTES, maxTaskBytes: 240 * MIB, shares },
       { clock, measure },

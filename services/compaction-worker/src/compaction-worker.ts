@@ -26,7 +26,7 @@ import {
 } from "./jobs/held-jobs.ts";
 import { isSameClaim, type Job, type JobReport } from "./jobs/job.ts";
 import { leaseEndMs, nextPollMs, noPolls, stepSucceeded, stepFailed } from "./jobs/poll-timing.ts";
-import { noRest, stepRest } from "./jobs/rest.ts";
+import { noBackoff, stepBackoff } from "./jobs/worker-backoff.ts";
 import type { CompactionWorkerMetrics } from "./metrics.ts";
 import { decodePollResponse, encodePoll, reportSizeBytes } from "./rpc/poll-codec.ts";
 import type { JobRunner } from "./run/job-runner.ts";
@@ -83,7 +83,7 @@ export class CompactionWorker implements AsyncDisposable {
   #held: HeldJobs;
   #firstPollMs = 0;
   #history = noPolls;
-  #rest = noRest;
+  #backoff = noBackoff;
   /**
    * True if a job has ended since the last poll was sent, or if an outcome is still waiting to be
    * reported.
@@ -189,7 +189,7 @@ export class CompactionWorker implements AsyncDisposable {
     const { clock, metrics } = this.#deps;
     const sentMs = clock.monotonicMs();
 
-    const poll = planPoll(this.#held, sentMs < this.#rest.untilMs);
+    const poll = planPoll(this.#held, sentMs < this.#backoff.untilMs);
     this.#hasNews = false;
     try {
       const response = await this.#send(poll, sentMs);
@@ -259,8 +259,9 @@ export class CompactionWorker implements AsyncDisposable {
     this.#stops.set(job, controller);
     const outcome = await this.#deps.runner.run(job, controller.signal);
     this.#stops.delete(job);
-    // A bucket that rejects removals may still allow merges.
-    if (job.type === "compaction") this.#rest = stepRest(this.#rest, outcome, this.#deps.clock.monotonicMs());
+    // Only merges affect the backoff, as a bucket that rejects removals may still allow merges.
+    if (job.type === "compaction")
+      this.#backoff = stepBackoff(this.#backoff, outcome, this.#deps.clock.monotonicMs());
     this.#end({ claim: job.claim, outcome });
   }
 

@@ -19,7 +19,7 @@ import { distributorMetrics } from "./metrics.ts";
 import { PoolPreparer } from "./prepare/worker/preparer.ts";
 import { Distributor } from "./push/distributor.ts";
 import { ArtificialDelay } from "./receive/artificial-delay.ts";
-import { countProfiles } from "./receive/count-profiles.ts";
+import { chargeProfileMemory } from "./receive/profile-memory.ts";
 import { throwExplained } from "./receive/explain-error.ts";
 import { registerIngestRoutes } from "./receive/ingest/ingest-route.ts";
 import { Mirror, MIRRORED_HEADER } from "./receive/mirror/mirror.ts";
@@ -31,11 +31,11 @@ import { push } from "./receive/push-rpc.ts";
 export interface DistributorServiceDeps {
   readonly memory?: MemoryPool | undefined;
   readonly router: Router;
-  /** See `SegmentWriterService.untilFlushMs`. It is absent if the writers are other processes. */
+  /** Returns the time until the next segment flush. Absent if the writers are other processes. */
   readonly untilFlushMs?: (() => number) | undefined;
   /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
   readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
-  /** Asks the metastore how much of its quota a tenant uses. */
+  /** Asks the metastore how much of its quota for the index a tenant uses. */
   readonly fetchIndexUsage?: FetchIndexUsage | undefined;
   readonly limits: LimitsSource;
   readonly clock: Clock;
@@ -58,8 +58,8 @@ const IDLE_TIMEOUT_MS = 60_000;
  */
 export class DistributorService implements AsyncDisposable {
   /**
-   * Records arrivals. The caller must attach `arrivals.observer` to the public port, and serve
-   * `arrivals.serve` on the internal port.
+   * Records what became of pushed profiles. The caller must attach `arrivals.observer` to the
+   * public port, and serve `arrivals.serve` on the internal port.
    */
   readonly arrivals: ArrivalRecorder;
   readonly #deps: DistributorServiceDeps;
@@ -114,7 +114,7 @@ export class DistributorService implements AsyncDisposable {
         const startMs = this.#delay.start();
         const tenant = tenantOfPush(values.get(tenantsKey));
         const incoming = values.get(incomingRequestKey);
-        countProfiles(
+        chargeProfileMemory(
           incoming,
           request.series.flatMap(({ samples }) => samples.map(({ rawProfile }) => rawProfile)),
         );

@@ -16,7 +16,7 @@ export interface McpSettings {
 
 /** A call of a tool has a few short arguments. */
 const MAX_REQUEST_BYTES = 64 * 1024;
-/** A response is counted only once it has arrived, so few may be on their way at a time. */
+/** An API response counts toward memory only on arrival, so we limit calls per tenant (owner). */
 const CONCURRENT_CALLS = { perOwner: 4, total: 16 };
 /** A decoded response and what a tool makes of it take about this many times its size. */
 const DECODED_GROWTH = 8;

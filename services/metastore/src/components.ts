@@ -105,7 +105,7 @@ export interface Components {
 }
 
 const ASK_LEADER_MS = 5_000;
-/** A deletion waits this long for a node that is down. Its caller gives up after two seconds. */
+/** Timeout for asking a peer's time before a deletion, whose caller gives up after two seconds. */
 const ASK_TIME_MS = 1_000;
 
 export function createComponents(node: OpenNode, settings: MetastoreSettings): Components {
@@ -158,7 +158,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       reader,
       ownership,
       deletions,
-      // The settings and the time must be on record before they can be changed by mistake.
+      // Save the retention cutoffs early, so that a later wrong setting or clock shows as a jump.
       async onLead(isNewTerm, signal) {
         if (node.takesOverBucket || !(isNewTerm || cutoffs.isClockSetBack)) return;
         await cutoffs

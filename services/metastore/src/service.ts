@@ -44,7 +44,7 @@ const TRAILING_BYTES = 2 * SNAPSHOT_BYTES;
  */
 const MAX_LAG_ENTRIES = 10_240;
 
-/** Empty nodes can neither join a survivor that has no majority, nor form a group without it. */
+/** Advice: nodes with empty disks can neither join a minority, nor form a group without it. */
 const LOST_MAJORITY = `If most nodes have lost their disks, restart the rest with an empty -metastore.raft.dir too, and run '${commandLine("rebuild-index")}'`;
 
 /** Client settings for calls to the services of another metastore node. */
@@ -190,7 +190,7 @@ export class MetastoreService implements AsyncDisposable {
       this.#ownership?.problem;
     if (problem !== undefined) {
       this.#caughtUpSinceMs = undefined;
-      // Anybody can cause a rejection, so it only explains a problem, and never is one by itself.
+      // Anybody can send a wrong secret, so that may explain a problem, but is never one itself.
       const rejection = this.#deps.internalToken?.recentProblem;
       return rejection === undefined ? problem : `${problem}; the cause may be: ${rejection}`;
     }

@@ -1,7 +1,7 @@
 /**
  * A file beside the log names the newest state version that the node's files may contain. Commands
  * and snapshots state their versions too, but reading them means opening LevelDB, which rewrites
- * its files. The mark lets us reject another version's files without touching them.
+ * its files. This file, the mark, lets us reject another version's files without touching them.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -11,11 +11,11 @@ import { MonitorApi, type MonitorDeps } from "./monitor-api.ts";
 const PAUSE_FACTOR = 9;
 
 export interface CheckerDeps extends MonitorDeps {
-  /** Called when a tenant's stored findings may have changed. */
+  /** Called when a tenant's stored findings (slower releases and leaks) may have changed. */
   readonly onChecked: (tenant: string) => void;
 }
 
-/** Has the query frontends run the checks that are due, once per interval in the whole cluster. */
+/** Has the query frontends check each tenant for regressions, once per interval in the cluster. */
 export class Checker {
   readonly #intervalMs: number;
   readonly #deps: CheckerDeps;

@@ -16,11 +16,11 @@ export interface MonitorDeps extends SmallServiceDeps, TenantStoreDeps {
 /** Profiles may arrive this late: the Node.js SDK sends them only once a minute. */
 const MAX_DELAY_MS = 2 * 60_000;
 
-/** A service without a recent release is reviewed in one of this many refreshes. */
+/** A service without a recent release is reviewed for regressions in one of this many refreshes. */
 const REFRESHES_PER_REVIEW = 24;
 /**
- * The reviews of a service with a regression, which has twice as many turns, are at most this far
- * apart. Otherwise, `ListFindings` would take the service for gone.
+ * A service with a regression is reviewed twice per `maxAgeMs`, and these reviews must be at most
+ * this far apart. Otherwise, `ListFindings` would take the service for gone.
  */
 const MAX_REVIEW_GAP_MS = 65 * 60_000;
 
@@ -73,7 +73,7 @@ export class MonitorApi {
     return response;
   }
 
-  /** Returns the findings that still last, at most one for each service, type and version. */
+  /** Returns the regressions that still last, at most one for each service, type and version. */
   async lastingFindings(tenant: string, signal: AbortSignal): Promise<ServiceFinding[]> {
     const { findings } = await this.#analysis(tenant).listFindings({}, { signal });
     this.#deps.metrics.changeChecks.inc({ result: "success" });

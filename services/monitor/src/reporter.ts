@@ -4,7 +4,7 @@ import { childController, throwIfAborted } from "@hearth/runtime";
 import type { MonitorSettings } from "./config.ts";
 import { MonitorApi, type MonitorDeps } from "./monitor-api.ts";
 
-/** The current findings of some tenants. */
+/** The current findings (slower releases and leaks) of some tenants. */
 export interface Report {
   readonly findings: ReadonlyMap<string, readonly ServiceFinding[]>;
   /** All tenants that have profiles, if the report knows them. The others have no findings. */
@@ -19,7 +19,7 @@ interface Reading {
   readonly findings: readonly ServiceFinding[];
   /** When the findings were last known to be current, on the monotonic clock. */
   readonly confirmedMs: number;
-  /** Whether they cannot change until the tenant sends profiles again. */
+  /** Whether the findings cannot change until the tenant sends profiles again. */
   isFinal: boolean;
 }
 

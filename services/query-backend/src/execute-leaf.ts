@@ -24,7 +24,7 @@ import { SumSelector, UnsuitableRollup } from "./leaf/select/select-sums.ts";
 /** The number of segments that a leaf fetches ahead of the one that it is reading. */
 const SEGMENTS_AHEAD = 24;
 
-/** Dry runs and sums take little from each of many datasets, so they read further ahead. */
+/** Queries of downsampled data that need no samples read this many times further ahead. */
 const SUMS_AHEAD = 4;
 
 export interface LeafDeps {
@@ -49,9 +49,10 @@ export interface LeafDeps {
 }
 
 /**
- * Runs a leaf's queries over all of its datasets, counting duplicate profiles only once. Small
- * datasets are prefetched concurrently, and large ones are read one at a time. All are summed in
- * request order, so that the result does not depend on which read finishes first.
+ * Runs the queries of a leaf (one backend's share of a client's query) over all of its datasets,
+ * counting duplicate profiles only once. Small datasets are prefetched concurrently, and large ones
+ * are read one at a time. All are summed in request order, so that the result does not depend on
+ * which read finishes first.
  *
  * @throws {InvalidArgumentError} if a report exceeds the request's `responseLimit`.
  */
@@ -60,8 +61,9 @@ export async function executeLeaf(
   deps: LeafDeps,
   signal: AbortSignal,
 ): Promise<InvokeResponse> {
-  // If a subsample is unreadable, we start again and read that block's full samples instead.
-  // Nothing is lost then, so we report corruption only if the samples are unreadable too.
+  // If a subsample (a stored subset of the samples, for estimates) is unreadable, we start again
+  // and read that block's full samples instead. Nothing is lost then, so we report corruption only
+  // if the samples are unreadable too.
   let fetchedBytes = 0n;
   for (const faultySubsamples = new Set<string>(); ;) {
     const knownCount = faultySubsamples.size;
@@ -129,8 +131,9 @@ async function attempt(
     }
   };
   await addAll(first);
-  // The cadence of a series is known only now. Its datasets are read again, usually from the cache,
-  // because keeping them all would take memory in proportion to the range.
+  // Profiles without a duration were postponed until we knew how often their series uploads. Their
+  // datasets are now read again, usually from the cache, because keeping them all would take memory
+  // in proportion to the range.
   const second = plan.postponed.size > 0 ? openBlocks(request, needs, deps, plan.postponed) : undefined;
   if (second) await addAll(second);
   const readers = [...first.readers, ...(second?.readers ?? [])];
@@ -207,7 +210,7 @@ function segmentPrefetcher(
     ) {
       const block = blocks[next]!;
       const [first] = block.datasets;
-      // If a log has been read before, the cache probably has all that this query needs of it.
+      // If the rows of this unmerged dataset are cached, the rest of it probably is too.
       if (first && isLog(first) && !cache.has(itemKey(block, first, "rows"))) readers[next]!.prefetch(signal);
     }
   };

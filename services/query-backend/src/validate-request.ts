@@ -6,7 +6,7 @@ import {
   deletionsOfBlock,
 } from "@hearth/block/deletions";
 import { InvalidArgumentError } from "@hearth/errors";
-import { createMatchers, MatchingLimit } from "@hearth/labels";
+import { createMatchers, MAX_MATCHING_STEPS } from "@hearth/labels";
 import {
   type InvokeRequest,
   type Query,
@@ -18,7 +18,8 @@ import { MAX_MARKED_GROUPS } from "./leaf/select/function-marks.ts";
 import { type LeafQuery, type LeafRequest, selectorOf } from "./leaf/leaf-request.ts";
 
 /**
- * Validates a request, and compiles its matchers and deletions.
+ * Validates the request for a leaf (one backend's share of a query), and compiles its matchers and
+ * deletions.
  *
  * @throws {InvalidArgumentError} if a field is invalid.
  */
@@ -27,11 +28,13 @@ export function leafRequestFromWire(wire: InvokeRequest): LeafRequest {
   if (wire.queries.length === 0) throw new InvalidArgumentError("no query provided");
   return {
     ...wire,
+    // With a weighting, a profile counts by the share of its duration that lies in the range.
+    // Its timestamp may lie outside, so the weighting has a wider range to read.
     startMs: Number(wire.weighting?.readStartMs ?? wire.startTimeMs),
     // If `wholeEndMs` is set, the query must include every row within the final millisecond. We
     // signal this to the leaf by giving `endMs` a fractional part.
     endMs: Number(wire.weighting?.readEndMs ?? wire.endTimeMs) + (wire.wholeEndMs ? 0.5 : 0),
-    matchers: createMatchers(wire.matchers.map(conditionFromWire), MatchingLimit.workerThread),
+    matchers: createMatchers(wire.matchers.map(conditionFromWire), MAX_MATCHING_STEPS.workerThread),
     queries: wire.queries.map(validateQuery),
     blocks: wire.blocks.map(blockMetaFromWire),
     deletions: deletionsOfBlock(
@@ -58,6 +61,8 @@ function validateQuery({ query }: Query): LeafQuery {
     throw new InvalidArgumentError(`unknown view of a tree: view=${value.view}`);
   const selector = selectorOf(query);
   if (selector) checkSelector(selector);
+  // Each function takes one bit in a mask per stack trace. With `pairRules`, a stack trace counts
+  // toward only one function, so there is no mask and no limit.
   if (kind === "timeSeries" && !value.pairRules) checkCount("functions", value.functions, MAX_MARKED_GROUPS);
   return query;
 }
@@ -66,7 +71,7 @@ function checkSelector({ spanIds, traceIds, profileIds, withFunctions }: SampleS
   checkIds("span id", spanIds, 8);
   checkIds("trace id", traceIds, 16);
   checkIds("profile id", profileIds, 16);
-  // The unwanted functions share the last group.
+  // Each of `with_functions` takes one bit of the mask, and all `without_functions` share one more.
   checkCount("with_functions", withFunctions, MAX_MARKED_GROUPS - 1);
 }
 

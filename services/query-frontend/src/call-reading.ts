@@ -14,8 +14,8 @@ const MAX_ID_LENGTH = 64;
 
 /**
  * Holds what a client has asked for in its headers, such as an exact result or an explanation.
- * While the call runs, it collects what the client is told: the progress, the plans and the error
- * of an estimate.
+ * While the call runs, it collects what the client is told: the progress, the plans and the margin
+ * of error of an estimate (a result from a subset of the samples).
  */
 export class CallReading {
   readonly wantsExact: boolean;

@@ -56,12 +56,12 @@ export interface QueryContext {
   /** A signal that is aborted when the caller disconnects or the request deadline passes. */
   readonly signal: AbortSignal;
   readonly warnings: QueryWarnings;
-  /** If present, it collects the entries of the backends' `NamingUsage.indexes`. */
+  /** If present, it collects which index of a debug file named the frames of each binary. */
   readonly usedIndexes?: Map<string, string> | undefined;
   /** If present, eBPF profiles are left out where another source has recorded the same program. */
   readonly sources?: SourcePreference | undefined;
-  /** Only the calls of clients have this. Without it, every row and sample is read. */
+  /** A client's options for accuracy and explanations. Without it, every row and sample is read. */
   readonly reading?: CallReading | undefined;
-  /** Work without a `reading` of its own is explained here, to the call that has started it. */
+  /** Work without a `reading` adds its plans here, to be explained to the call that started it. */
   readonly plans?: CallReading["plans"];
 }

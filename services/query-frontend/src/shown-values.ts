@@ -1,7 +1,10 @@
 import type { ShownSum } from "@hearth/proto/hearth/query/v1";
 import type { Stepwise } from "@hearth/runtime";
 
-/** These values tell how much of an estimate remains after filters by function and grouping. */
+/**
+ * An estimate is a result from a subset of the samples. These values tell how much of it remains
+ * after filters by function and grouping, which determines its margin of error.
+ */
 export interface ShownValues {
   readonly isChart: boolean;
   /** The total of a graph, or the average point of a chart's smallest series. It may be 0. */
@@ -11,7 +14,7 @@ export interface ShownValues {
 }
 
 /**
- * Adds up what the leaves have found. Returns undefined if the query has no filter by function.
+ * Adds up what the backends have found. Returns undefined if the query has no filter by function.
  *
  * @param maxSeries - how many of the largest series the result keeps, or 0 for all.
  */

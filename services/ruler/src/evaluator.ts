@@ -35,9 +35,12 @@ export interface EvaluationTask {
 
 /** Problems are stored with each rule, so they are shortened to this many characters. */
 const MAX_PROBLEM_LENGTH = 400;
-/** A total can grow by this share without any late profile, when inferred holds are corrected. */
-const ROUNDING = 1e-4;
-/** By default, older profiles are rejected. */
+/**
+ * A total can grow by this share without any late profile, because queries may correct their guess
+ * of how long a snapshot, such as a heap profile, stays valid.
+ */
+const GROWTH_TOLERANCE = 1e-4;
+/** We check a window for late profiles for this long. By default, older profiles are rejected. */
 const MAX_WATCH_MS = 60 * 60_000;
 
 /** Evaluates rules with the public query API, which drops duplicates and honors deletions. */
@@ -50,7 +53,7 @@ export class Evaluator {
     this.#deps = deps;
   }
 
-  /** Evaluates one window of a rule. It rejects only if `stop` is aborted. */
+  /** Evaluates a rule for one window of profile time. It rejects only if `stop` is aborted. */
   async evaluate(task: EvaluationTask, stop: AbortSignal): Promise<Evaluation> {
     const { logger, metrics } = this.#deps;
     try {
@@ -73,13 +76,13 @@ export class Evaluator {
     const { tenant, rule, maxBytes } = task;
     const { tenantLabel } = this.#settings;
     const first = await this.#query(task, stop);
-    // If a series has both spellings, the later one wins, which is that of the rule.
+    // If a series has a label both with dots and without, the rule's spelling comes last and wins.
     const others = await this.#otherSpellings(task, first.groups, stop);
     const spelled = { ...rule, groupBy: [...others, ...rule.groupBy] };
     const { groups, isTruncated, warning } =
       others.length > 0 ? await this.#query({ ...task, rule: spelled }, stop) : first;
     const maxSeries = this.#deps.limitsFor(tenant).rulerMaxSeriesPerRule;
-    // A part of the series would look like a drop in the total, so the window gets none.
+    // Recording only some series would look like a drop in the total, so we record none.
     if (isTruncated && groups.length === maxSeries && maxSeries > 0) {
       throw new InvalidArgumentError(
         `the rule has too many series: limit=${maxSeries}; group by fewer labels, or raise ruler_max_series_per_rule (-ruler.max-series-per-rule)`,
@@ -94,7 +97,7 @@ export class Evaluator {
     }
     const { late, older } = await this.#findLateProfiles(task, stop);
     const evaluatedMs = this.#deps.clock.nowMs();
-    // While catching up, the next window is evaluated in a moment, which is too soon for a check.
+    // Late profiles need time to arrive, even when we catch up and the next window follows at once.
     const dueMs = evaluatedMs + this.#settings.intervalMs / 4;
     const latest = {
       ...task.window,
@@ -115,7 +118,8 @@ export class Evaluator {
 
   /**
    * Clients that know only classic names ask for `k8s_pod_name` where profiles have `k8s.pod.name`.
-   * For the labels that some groups lack, this returns those that are recorded under the same name.
+   * For the labels that some groups lack, this returns the profiles' label names that are the same
+   * once dots become underscores.
    */
   async #otherSpellings(
     { tenant, rule, window }: EvaluationTask,
@@ -152,7 +156,7 @@ export class Evaluator {
       // The check is only advice, so its failure must not hold up the rule.
       const response = await this.#query({ tenant, rule, window }, stop).catch(() => throwIfAborted(stop));
       const [recorded, total] = [window.total, totalOf(response?.groups ?? [])];
-      if (total - recorded <= total * ROUNDING) continue;
+      if (total - recorded <= total * GROWTH_TOLERANCE) continue;
       metrics.lateWindows.inc();
       logger.warn("profiles arrived too late for a recording rule", {
         tenant,

@@ -3,8 +3,8 @@ import type { RuleProgress } from "./progress.ts";
 const ESCAPES: Readonly<Record<string, string>> = { "\\": "\\\\", '"': '\\"', "\n": "\\n" };
 
 /**
- * Formats samples in Prometheus's text format. Each has the time of its window, so that a scraper
- * stores it once, however often it asks.
+ * Formats samples in Prometheus's text format. Each has the end of the time range that it measures
+ * as its timestamp, so that Prometheus stores it once, however often it asks.
  */
 export function formatExposition(rules: readonly Pick<RuleProgress, "endMs" | "samples">[]): string {
   // Several rules may share a metric, whose lines have to be adjacent.

@@ -23,7 +23,7 @@ type Settings = Pick<RulerSettings, "enabled" | "remoteWriteUrl" | "intervalMs" 
 
 /** A warning is shown for this long after its cause. */
 const WARNING_MS = 60 * 60_000;
-/** A rule counts as behind if a window has been due for this many intervals. */
+/** A rule counts as behind if its next evaluation has been due for this many intervals. */
 const BEHIND_INTERVALS = 2;
 
 /** Answers questions about a tenant's rules from the progress that the rulers have stored. */

@@ -5,7 +5,7 @@ import { NO_PROGRESS, progressSchema, type Progress } from "./progress.ts";
 /** The size leaves room for the samples, and for the errors of as many rules as can be stored. */
 const LIMITS = { maxBytes: 4 * 2 ** 20, keptVersions: 2 };
 
-/** Keeps the progress of each tenant's rules in the bucket. */
+/** Keeps the progress of each tenant's rules (positions, samples and errors) in object storage. */
 export class ProgressStore {
   readonly #document: VersionedDocument<Progress>;
   readonly #deps: TenantStoreDeps;

@@ -1,8 +1,9 @@
 /*
  * The progress of a tenant's rules, and the pure steps that change it.
  *
- * A receiver accepts a series' newest sample again if it is unchanged, but rejects another value
- * for the same time, and any older sample. Each sample therefore counts exactly once if:
+ * A rule turns each window of profile time into samples. A remote write receiver accepts a series'
+ * newest sample again if it is unchanged, but rejects another value for the same time, and any
+ * older sample. Each sample therefore counts exactly once if:
  *
  * 1. a window's samples are stored before they are sent, and never change afterwards;
  * 2. no window is evaluated while stored samples still wait for the receiver;
@@ -19,7 +20,7 @@ const sampleSchema = z.object({
   value: z.number(),
 });
 
-const noteSchema = z.object({ text: z.string(), timeMs: z.number() });
+const timedMessageSchema = z.object({ text: z.string(), timeMs: z.number() });
 
 /** A recorded window whose query is repeated, to find late profiles. */
 const watchedSchema = z.object({
@@ -47,17 +48,17 @@ const ruleSchema = z.object({
   /** Describes the queries in a row that were too expensive, if the last one was. */
   overruns: z.object({ definition: z.string(), count: z.number(), pausedUntilMs: z.number() }).optional(),
   success: z.object({ endMs: z.number(), seriesCount: z.number() }).optional(),
-  error: noteSchema.optional(),
-  warning: noteSchema.optional(),
+  error: timedMessageSchema.optional(),
+  warning: timedMessageSchema.optional(),
 });
 
 export const progressSchema = z.object({
   /** This random text changes with every write. */
   revision: z.string(),
-  /** The ruler that wrote last goes first in the next round. */
+  /** The ID of the process that wrote last. It gets the first try at the next window. */
   ruler: z.string(),
   rules: z.array(ruleSchema),
-  /** No removed rule got further than this, so a rule that returns cannot repeat a window. */
+  /** The latest `endMs` of any removed rule. It keeps a recreated rule from repeating a window. */
   retiredEndMs: z.number(),
 });
 
@@ -82,7 +83,7 @@ const MAX_PAUSE_MS = 30 * 60_000;
 
 /**
  * A position this far in the future stems from a wrong clock. Prometheus rejects such samples, so
- * the rule can go back without contradicting any.
+ * the rule can go back without contradicting an accepted sample.
  */
 const MAX_AHEAD_MS = 10 * 60_000;
 

@@ -26,11 +26,11 @@ export interface ReceiverDeps {
 type Batch = readonly Pick<RuleProgress, "endMs" | "samples">[];
 
 /**
- * These statuses are about the samples. Any other, such as 401 or 404, may go away when the
- * operator corrects a setting, so the samples are kept.
+ * These statuses mean that the samples themselves are unacceptable. Any other status, such as 401
+ * or 404, may go away when the operator corrects a setting, so the samples are kept.
  */
 const REJECTIONS = new Set([400, 409, 413, 422]);
-/** After these pauses and attempts, the samples wait for the next round. */
+/** The pause before each retry. If all fail, the samples wait until the ruler's next run. */
 const RETRY_PAUSES_MS = [200, 1000];
 
 export class Receiver {

@@ -54,9 +54,9 @@ interface Step {
 const BUCKET_TIMEOUT_MS = 60_000;
 
 /**
- * Brings one tenant's rules up to date. Steps that evaluate a window alternate with steps that send
- * its samples, and each step is stored before the next one begins. Any number of rulers may run a
- * round at once, since only one of them can store a step.
+ * Brings one tenant's rules up to date. Steps that evaluate a window of profile time alternate with
+ * steps that send its samples, and each step is stored before the next one begins. Any number of
+ * rulers may run a round at once, since only one of them can store a step.
  */
 export class Round {
   readonly #tenant: string;
@@ -91,7 +91,7 @@ export class Round {
       step?.count?.();
       metrics.missedWindows.inc({ reason: "too_old" }, missedCount);
       if (missedCount > 0) logger.warn("skipped old windows of recording rules", { tenant, missedCount });
-      // The bucket also keeps the version before the last, which has samples of the removed rules.
+      // The bucket also keeps the previous version. Store again to erase removed rules' samples.
       if (rules.length === 0) await this.#store(stored);
       if (this.#isReceiverDown) return { progress: stored, end: "done" };
       if (this.#isOver) return { progress: stored, end: "paused" };

@@ -1,7 +1,8 @@
 /*
- * Decides when each tenant's rules get a round. Rulers need no leader: the one that stored a
- * tenant's last step starts as soon as a window is due, and the others look about half a window
- * later. They normally find nothing to do, and otherwise take over by doing it.
+ * Decides when each tenant's rules get a round: a run that evaluates and delivers all the windows
+ * of profile time that are due. Rulers need no leader: the one that stored a tenant's latest
+ * progress starts as soon as a window is due, and the others look about half a window later. They
+ * normally find nothing to do, and otherwise take over by doing it.
  */
 import { deadline, Semaphore, TaskGroup, throwIfAborted } from "@hearth/runtime";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
@@ -89,7 +90,7 @@ export class RuleScheduler implements AsyncDisposable {
       try {
         using limit = deadline(DISCOVERY_TIMEOUT_MS, clock, stop);
         for (const tenant of (await find(limit.signal)).filter(isServed)) this.#wake(tenant);
-        this.#export();
+        this.#updateGauges();
       } catch (error) {
         throwIfAborted(stop);
         logger.warn("cannot find the tenants that have recording rules; will retry", { error });
@@ -141,7 +142,7 @@ export class RuleScheduler implements AsyncDisposable {
     }
   }
 
-  #export(): void {
+  #updateGauges(): void {
     const { lag, tenants } = this.#roundDeps.metrics;
     lag.set([...this.#lagsMs.values()].reduce((most, ms) => Math.max(most, ms), 0) / 1000);
     tenants.set(this.#lagsMs.size);

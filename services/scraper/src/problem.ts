@@ -18,7 +18,7 @@ export type Reason =
   | "configuration"
   | "internal";
 
-/** A failure as the Server view shows it. It is plain data, so threads can exchange it. */
+/** A failure as the page /status shows it. It is plain data, so threads can exchange it. */
 export interface Problem {
   readonly reason: Reason;
   readonly message: string;

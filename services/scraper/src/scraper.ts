@@ -92,7 +92,9 @@ export class Scraper implements AsyncDisposable {
     if (this.#deps.peers) this.#tasks.spawn("greetings", (stop) => this.#replicas.greetUntil(stop));
   }
 
-  /** Stops scraping before it tells the peers to take over, so that their slots never overlap. */
+  /**
+   * Stops scraping before it tells the peers to take over, so that no interval is scraped twice.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     const { clock, logger } = this.#deps;
     const { buffers } = this.#shared;
@@ -107,7 +109,7 @@ export class Scraper implements AsyncDisposable {
     await this.#scrapes.stop();
   }
 
-  /** Jobs that have not changed keep running, and so keep their baselines. */
+  /** Jobs that have not changed keep running, and so keep the totals that their deltas need. */
   async #applyJobs(stop: AbortSignal): Promise<void> {
     const configs = this.#deps.jobs.current;
     const isWanted = ({ config }: Job): boolean =>
@@ -115,7 +117,7 @@ export class Scraper implements AsyncDisposable {
     const outdated = this.#jobs.filter((job) => !isWanted(job));
     this.#jobs = this.#jobs.filter((job) => !outdated.includes(job));
     await Promise.all(outdated.map((job) => job[Symbol.asyncDispose]()));
-    // The peers give up our share before we begin.
+    // Announce our jobs first, so that the peers give up our share of targets before we begin.
     this.#replicas.jobs = configs.map(({ name }) => name);
     await this.#replicas.greet(stop);
     for (const config of configs) {

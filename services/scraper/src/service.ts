@@ -62,7 +62,8 @@ export async function openScraper(
       threads,
     ),
   );
-  // The pool is fair to tenants. With few tasks from each group, a tenant's groups take turns too.
+  // The pool is fair to tenants. We pass it only a few tasks from each group (a job and namespace)
+  // at a time, so that a tenant's groups take turns too.
   const groups = new OwnerSemaphore({ perOwner: settings.workerThreads + 1, total: settings.maxTargets });
   const resolver = new Resolver({ timeout: DNS_TIMEOUT_MS, tries: 2 });
   const scraper = new Scraper(settings, {

@@ -7,7 +7,7 @@
  *
  * - Every accepted push gets exactly one response.
  * - If a batch is reported as successful, its segment is in object storage and has been either
- *   registered or recorded in a dead letter.
+ *   registered or recorded in a dead letter, from which the metastore registers it later.
  * - The total size of the pushes waiting to be stored never exceeds `maxInFlightBytes`.
  */
 import {
@@ -276,8 +276,8 @@ export class SegmentWriter implements AsyncDisposable {
   }
 
   /**
-   * Builds a segment. If that is too much for its thread, only the pushes of the largest tenant
-   * fail, and the others are built again.
+   * Builds a segment. If the build fails for a lasting reason, such as its size, only the pushes of
+   * the largest tenant fail, and the segment is built again without them.
    */
   async #build(segment: ClosedSegment, rebuildsLeft = 2): Promise<UnstoredSegment> {
     try {

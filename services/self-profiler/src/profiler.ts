@@ -11,7 +11,7 @@ import type { HeapKind, ProfileName, Recording } from "./recording.ts";
 const PERIOD_MS = 15_000;
 /** Reading the heap forces a full garbage collection, so we do it only in some of the periods. */
 const PERIODS_PER_HEAP = 20;
-/** With a larger heap, the pause for that collection could cost a metastore node its lead. */
+/** With a larger heap, the pause for that collection could cost a metastore its leadership. */
 const MAX_MAIN_HEAP_BYTES = 256 * 2 ** 20;
 const IDLE_MS = 2 * PERIOD_MS;
 
@@ -62,7 +62,7 @@ export class Profiler implements AsyncDisposable {
         if (this.#requested === undefined) this.#liveHeap ??= await this.#startSampler("heap");
         await this.#deps.clock.sleep(PERIOD_MS, stop);
         const ended = cpu;
-        // Without an overlap, V8 would list all compiled code again, which pauses the thread.
+        // Start before stopping, or V8 would list all compiled code again, pausing the thread.
         cpu = new CpuRecorder(this.#deps);
         yield await ended.stop();
         const readsHeap =

@@ -23,7 +23,7 @@ export interface PushTarget {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Each sample interrupts its thread, even an idle one. At 10 ms, that takes 1% of a core each. */
+/** Sampling interrupts even idle threads. At 10 ms, that takes 1% of a core per thread. */
 const INTERVAL_MICROS = { onRequest: 10_000, continuous: 100_000 };
 
 /** Profiles the process that it runs in. It does nothing until it is asked to. */
@@ -50,7 +50,9 @@ export class SelfProfilerService implements AsyncDisposable {
     await (await this.#profiler)?.[Symbol.asyncDispose]();
   }
 
-  /** Whichever kind of profiling comes first decides the interval. */
+  /**
+   * The first caller, a request or continuous profiling, decides the sampling interval for both.
+   */
   #load(intervalMicros: number): Promise<Profiler> {
     return (this.#profiler ??= import("./profiler.ts").then(
       ({ Profiler }) => new Profiler({ ...this.#deps, intervalMicros }),

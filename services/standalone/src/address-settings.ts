@@ -48,7 +48,10 @@ export const addressSettings = defineSettings(
   ],
 );
 
-/** The addresses that only small services need, and only in a process of their own. */
+/**
+ * The addresses for small services: those that use the public APIs as a client would, such as the
+ * monitor. They need the addresses only in a process of their own.
+ */
 export const smallServiceSettings = defineSettings(
   "Small services",
   {

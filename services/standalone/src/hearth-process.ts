@@ -176,8 +176,8 @@ export class HearthProcess implements AsyncDisposable {
     this.#serveCommands({ port: publicServer.port, adminPort: adminServer?.port });
     this.#health.start(this.#context.services.map(({ service }) => service.typeName));
     for (const component of components) component.onListening?.();
-    // Loading has left much garbage, and there is no optimized code to lose yet.
-    // Like the warm-up, this pays only for a server that will run for a while.
+    // Loading has left much garbage, and a collection cannot make V8 discard optimized code yet.
+    // Like the query backend's warm-up, this pays only for a server that will run for a while.
     if (this.#settings.queryBackend.warmUp) processMemory.collect();
     this.#logger.info("listening", {
       port: publicServer.port,

@@ -17,7 +17,7 @@ import { httpTlsSettings, internalTlsSettings } from "@hearth/server";
 import { vcsSettings } from "@hearth/tenant-api";
 import { addressSettings, smallServiceSettings } from "./address-settings.ts";
 
-/** The monitor's settings are listed among those of the query frontend, whose prefix they share. */
+/** The monitor's flags start with `query-frontend.`, so we list them among the frontend's. */
 const { workerMergeBytes, mergeWorkers, ...queryFields } = queryFrontendSettings.fields;
 const frontendFields = { ...queryFields, ...monitorSettings.fields, workerMergeBytes, mergeWorkers };
 

@@ -33,7 +33,7 @@ export function startThreadWatch(
 
   async function reportLoss({ role, lost }: RunningThread): Promise<void> {
     roles.add(role);
-    // A rate misses the first loss unless the series already exists.
+    // Prometheus's `rate` misses the first loss unless the series already exists.
     for (const reason of REASONS) metrics.losses.inc({ role, reason }, 0);
     const { cause, owner } = await lost;
     const reason = reasonOf(cause);

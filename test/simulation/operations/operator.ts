@@ -302,7 +302,7 @@ class Operator {
       if (step === MAX_SETTLING_STEPS) throw new Violation("P7", `not finished: ${problem}`);
     }
     await this.#checkVisible();
-    for (const { id } of this.#site.server.state.index.places())
+    for (const { id } of this.#site.server.state.index.blockRefs())
       if (!(await this.#site.isIntact(id)))
         throw new Violation("P7", `the corrupt block ${id} was not replaced`);
     if ([...this.#site.server.state.deletions.table.all()].some(({ replaces }) => replaces > 0))
@@ -314,20 +314,20 @@ class Operator {
     const { trueMs } = this.#site.clock;
     const { retentionMs } = this.#meant;
     if (compaction.jobs.count + compaction.tombstones.presentCount > 0) return "objects are not removed";
-    if ([...index.places()].some(({ level }) => level === 0)) return "segments are not merged";
+    if ([...index.blockRefs()].some(({ level }) => level === 0)) return "segments are not merged";
     if ([...deletions.table.inForce()].some(({ goneMs }) => goneMs === undefined))
       return "a deletion is not done";
     if ([...compaction.tombstones.watermarks.all()].some(({ timeMs }) => timeMs > trueMs + DAY_MS))
       return "a watermark is in the future";
     const isOverdue = (id: string): boolean => index.summary(id)!.maxTimeMs < trueMs - retentionMs - DAY_MS;
-    return retentionMs > 0 && [...index.places()].some(({ id }) => isOverdue(id))
+    return retentionMs > 0 && [...index.blockRefs()].some(({ id }) => isOverdue(id))
       ? "blocks do not expire"
       : undefined;
   }
 
   async #checkVisible(): Promise<void> {
     const { bucket, server } = this.#site;
-    const [missing] = await missingOf(bucket, [...server.state.index.places()], signal);
+    const [missing] = await missingOf(bucket, [...server.state.index.blockRefs()], signal);
     if (missing) throw new Violation("P3", `the registered block ${missing.id} has no object`);
     this.#checkRegistered();
   }

@@ -93,7 +93,7 @@ class LimitedServer {
   /** Returns the registered blocks, oldest first. */
   #blocks(): { id: string; sizeBytes: number; newestMs: number }[] {
     const { contents, server } = this.site;
-    return Array.from(server.state.index.places(), (place) => ({
+    return Array.from(server.state.index.blockRefs(), (place) => ({
       ...place,
       newestMs: Math.max(...contents.get(place.id)!.rows.get(TENANT)!.map(timeOfRow)),
     })).sort((a, b) => a.newestMs - b.newestMs);

@@ -39,7 +39,7 @@ export async function loadConfig(role: UiRole): Promise<UiConfig> {
   // The last choice may have been made by somebody else who uses this browser.
   const last = readPreference("tenant") ?? "";
   const wanted = linked ?? (offered?.length === 1 ? offered[0] : hasRole(role, last) && last);
-  // A user's only tenant applies by itself, but must not be shown under a link to another one.
+  // The server defaults to a user's only tenant, but a link to another tenant must not show it.
   if (wanted && (!tenant || (offered && linked && linked !== tenant)))
     await chooseTenant(wanted).catch(() => undefined);
   return config.value;

@@ -49,7 +49,7 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
   if (chosenTenant.value && !headers.has("X-Scope-OrgID")) headers.set("X-Scope-OrgID", chosenTenant.value);
   const call: Call = { path };
   if (init.signal) callsBySignal.get(init.signal)?.push(call);
-  // Asking only on demand would explain a second run, which finds the caches warm.
+  // Always ask for the query's explanation. Asking later would explain a rerun with warm caches.
   headers.set("X-Hearth-Explain", "true");
   if (wantsExact()) {
     call.runningId = randomToken();
@@ -70,7 +70,8 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
   }
   if (!response.ok) throw await errorOf(response);
   const { warning, estimate } = splitWarning(response.headers.get("X-Hearth-Warning"));
-  // The search for missing symbols has a range of its own, so its error is not that of the page.
+  // The search for missing symbols covers its own time range, so its margin of error must not be
+  // shown as that of the page's numbers.
   if (!path.includes("BinariesService")) call.estimate = estimate;
   if (warning) serverWarning.set(warning);
   return response;

@@ -85,8 +85,9 @@ function WithTimeRange({ children }: { readonly children: ComponentChildren }): 
   // Ignore the lookback limit. The server trims a range that starts too far back, so an old link
   // can still show the part of its range that is within the limit.
   const problem = rangeProblem(useRangeText(), useNow(), { ...useConfig(), maxQueryLookbackMs: 0 });
-  // One service or a given pair needs the statistics only to shorten the default range on a new
-  // server. In that rare case, loading twice is better than making every visit wait.
+  // The Service view, or a comparison whose two sides are given, needs the statistics only to
+  // shorten the default range on a new server. In that rare case, loading twice is better than
+  // making every visit wait.
   const { view, get } = useAddress();
   const mayStart = view === "service" || get("a") !== get("b");
   if (!problem)

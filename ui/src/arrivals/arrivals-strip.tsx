@@ -9,6 +9,7 @@ import "./arrivals.css";
 
 const SHOWN_COUNT = 7;
 
+/** Summarizes the latest arrivals: records of whether pushed profiles were accepted. */
 export function ArrivalsStrip(): VNode {
   const { arrivals: data, problem } = useArrivals();
   const rate = Number(data?.profilesPerMinute ?? 0);

@@ -5,7 +5,7 @@ import { createClient } from "../api/client.ts";
 import { callStream } from "../api/stream.ts";
 import { after } from "../browser/clock.ts";
 
-/** Either the latest arrivals, or the reason why they are unavailable. Empty while connecting. */
+/** The latest arrivals (push outcomes), or why they are unavailable. Empty while connecting. */
 export interface Feed {
   readonly arrivals?: Arrivals;
   readonly problem?: string;

@@ -17,7 +17,7 @@ interface Broadcast {
   readonly feed: Feed;
 }
 
-/** Follows the tenant's arrivals while the page is visible. Call this hook once per view. */
+/** Follows the outcomes of the tenant's pushes while the page is visible. Call it once per view. */
 export function useArrivals(): Feed {
   const { tenant } = useConfig();
   const [feed, setFeed] = useState<Feed>({});

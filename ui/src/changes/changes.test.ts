@@ -1,7 +1,7 @@
 import type { ChangeEvent, ChangeReport, Finding, ServiceChanges } from "@hearth/findings";
 import { describe, expect, it } from "@jest/globals";
 import { changedCalls } from "@hearth/wording/changed-calls";
-import { describeEvent, sidesOfEvent, sidesOfRelease, untoldRelease } from "@hearth/wording/events";
+import { describeEvent, sidesOfEvent, sidesOfRelease, unmentionedRelease } from "@hearth/wording/events";
 import { CPU_TYPE_ID, isEquivalentType, profileType } from "@hearth/wording/profile-types";
 import { locationOf, shortVersion, statementOf, verdictLabel } from "@hearth/wording/verdicts";
 
@@ -96,7 +96,7 @@ it.each<[string, boolean, Partial<ServiceChanges>, ChangeEvent?]>([
   ["that leaks", false, { events: [] }, RELEASED],
 ])("a release %s gets a note of its own: %s", (...[, want, changes, leak]) => {
   const range = { fromMs: at(10), toMs: at(14) };
-  expect(untoldRelease({ releases: [RELEASE], ...changes }, leak ? [leak] : [], range)).toBe(
+  expect(unmentionedRelease({ releases: [RELEASE], ...changes }, leak ? [leak] : [], range)).toBe(
     want ? RELEASE : undefined,
   );
 });

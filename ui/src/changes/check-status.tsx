@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 
 import type { CheckedQuery } from "./use-checked.ts";
 
-/** Says that findings are still missing, or why they could not be loaded. */
+/** Says that the checks for regressions are still running, or why they have failed. */
 export function CheckStatus({ queries }: { readonly queries: readonly CheckedQuery<unknown>[] }): VNode {
   const failed = queries.find(({ error, checkError }) => error ?? checkError);
   const isChecking = queries.some((query) => query.isChecking);

@@ -39,7 +39,7 @@ interface LineLinkProps {
   readonly version: string | undefined;
 }
 
-/** Links to a cause on the page of its service. */
+/** Links to the function or line that caused a change in cost, on the page of its service. */
 export function LineLink({ service, typeId, cause, version }: LineLinkProps): VNode {
   const page = { service, type: typeParam(typeId) };
   const linkOf = (params: Params): string =>
@@ -67,7 +67,7 @@ export function SourceLink({ place, linkOf = linkWith }: SourceLinkProps): VNode
   );
 }
 
-/** Links to the commits between the two sides of a finding, if their labels reveal them. */
+/** Links to the commits between the two compared versions, if their labels reveal them. */
 export function CommitsLink({ finding }: { readonly finding: Finding | undefined }): VNode | null {
   if (!finding?.commitsUrl) return null;
   return (

@@ -1,24 +1,27 @@
 import type { ChangeEvent } from "@hearth/findings";
 import { isRegression } from "@hearth/findings/verdicts";
 
-/** A regression that still lasts, and that the view's own profile type does not tell in full. */
+/**
+ * An ongoing regression that shows in other profile types than the view's, such as a leak. An event
+ * is a change in a service's usage, and its finding is the verdict on the code behind it.
+ */
 export interface OtherFinding {
   readonly serviceName: string;
   readonly typeId: string;
   readonly event: ChangeEvent;
 }
 
-/** Leaves out the regression of a type that one of the other findings already tells. */
-export function untoldEvents(
+/** Drops the regressions of the profile type `shownId` that `findings` already report. */
+export function withoutReportedEvents(
   events: readonly ChangeEvent[],
   shownId: string,
   findings: readonly OtherFinding[],
 ): ChangeEvent[] {
-  const told = findings.filter(({ typeId, event }) =>
+  const reported = findings.filter(({ typeId, event }) =>
     [typeId, ...(event.finding?.otherProfileTypeIds ?? [])].includes(shownId),
   );
   return events.filter(
     ({ finding, release }) =>
-      !isRegression(finding) || !told.some(({ event }) => event.release?.version === release?.version),
+      !isRegression(finding) || !reported.some(({ event }) => event.release?.version === release?.version),
   );
 }

@@ -18,7 +18,7 @@ export interface OtherFindings {
   readonly pendingChecks: number;
 }
 
-/** Loads the events of a service, within the label matchers in `filters`. */
+/** Loads the changes in a service's usage (events), within the label matchers in `filters`. */
 export function useChanges(
   serviceName: string,
   typeId: string,
@@ -48,8 +48,8 @@ export interface FindingScope {
 }
 
 /**
- * Loads the leaks and the findings about waiting. Views open on CPU time, so they show these along
- * with it. For other types, nothing is loaded.
+ * Loads the regressions in other profile types than CPU time, such as leaks and more waiting. Views
+ * open on CPU time, so they show these regressions there. For other types, nothing is loaded.
  */
 export function useOtherFindings(scope: FindingScope | undefined): CheckedQuery<OtherFindings> {
   const isCpu = (id: string): boolean => profileType(id).name === "CPU";

@@ -4,7 +4,7 @@ import { pendingLoads, useQuery, type Query } from "../api/use-query.ts";
 import { useStore } from "../browser/store.ts";
 
 export interface CheckedQuery<T> extends Query<T> {
-  /** Whether `data` still lacks the findings of checks that are running. */
+  /** Whether `data` still lacks the verdicts (findings) of running checks for regressions. */
   readonly isChecking: boolean;
   /** Why the missing checks could not be run. `data` is still valid. */
   readonly checkError: Error | undefined;

@@ -6,7 +6,7 @@ import { analysis } from "../api/analysis.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import type { FindingScope } from "./use-changes.ts";
 
-/** Loads the instances that depart from their peers. Views of CPU time show those of heaps too. */
+/** Loads the instances whose usage differs from their peers'. CPU views show heap outliers too. */
 export function useOutliers(scope: Omit<FindingScope, "typeIds"> | undefined): Query<OutlierReport> {
   const { type, range, serviceName = "", filters = "" } = scope ?? {};
   const request = {

@@ -18,8 +18,8 @@ import {
 
 /**
  * The chart ranks versions by their age, and shows the mean of the lines that it leaves out. For
- * those, we fetch many more series than it shows. The server picks instances by their peaks, and
- * other series by their sums.
+ * both purposes, we fetch many more series than it shows. The server picks instances by their
+ * peaks, and other series by their sums.
  */
 const MAX_CANDIDATES = 100;
 
@@ -28,7 +28,7 @@ export interface ChartRequest {
   /** The label that splits the chart, or "" for a single series. */
   readonly splitBy: string;
   readonly intervalMs: number;
-  /** See `GetLabelTotalsResponse`. */
+  /** Rates leave out the time before this: the later of the range's start and the first profile. */
   readonly ratesFromMs: number;
   readonly nowMs: number;
 }
@@ -55,8 +55,9 @@ export async function fetchChart(request: ChartRequest, signal: AbortSignal): Pr
 }
 
 /**
- * Fetches the levels of each series, largest series first. Asks for more series than the chart
- * shows, so that the caller can tell whether the chart needs an "Others" series.
+ * Fetches the levels (values per second, or a gauge's means) of each series, largest series first.
+ * Asks for more series than the chart shows, so that the caller can tell whether the chart needs an
+ * "Others" series.
  */
 async function fetchLevels(
   { selection, splitBy, ratesFromMs }: ChartRequest,

@@ -11,7 +11,7 @@ export const OTHERS_COLOR = "var(--edge)";
 
 export interface NamedLevels {
   readonly name: string;
-  /** The level in each step, or NaN if the step has no profiles. */
+  /** The value per second (or a gauge's mean) in each step, or NaN if the step has no profiles. */
   readonly levels: readonly number[];
 }
 
@@ -112,7 +112,8 @@ export function dropIncompleteSteps(chart: ChartData, completeMs: number): Chart
 
 /**
  * If the profiles begin or end within the chart, they fill only a part of their first or last step,
- * so the cost would seem lower there. Such a step is blanked, unless it is the higher all the same.
+ * so the cost would seem lower there. Such a step is blanked, unless it is at least as high as its
+ * neighbor.
  */
 export function blankPartialEnds(chart: ChartData): ChartData {
   const { series, overall } = chart;

@@ -28,7 +28,7 @@ export interface TimeChartProps {
 /** The name of the series whose legend entry is under the pointer. */
 export const pointedSeries = new Store("");
 
-/** Draws levels over time, as lines or stacked on each other. */
+/** Draws levels (values per second, or a gauge's means) over time, as lines or stacked areas. */
 export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartProps): VNode {
   const { grid } = chart;
   const ref = useRef<HTMLDivElement>(null);

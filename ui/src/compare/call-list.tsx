@@ -16,7 +16,7 @@ interface CallListProps {
   readonly type: ProfileType;
 }
 
-/** Lists the calls that make up a difference. With the last row, they add up to it. */
+/** Lists the calls whose cost differs between A and B. The last row has the rest of the change. */
 export function CallList({ difference, type }: CallListProps): VNode {
   const { rows, rest, restName } = changedCalls(difference, MAX_ROWS, useShowsIdle());
   return (

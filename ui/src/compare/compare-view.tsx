@@ -184,7 +184,8 @@ function useChoices(service: string, { a, b }: Sides): Choices {
     analysis("getLabelTotals", request, signal),
   );
   const changes = useChanges(service, a.selection.typeId, page);
-  // The server's own sides give the number that the other views show, but they have no filters.
+  // Prefer the sides that the server used to check the release, so that the number matches the
+  // other views. Those sides lack the user's filters, so they fit only if there are none.
   const newest = changes.data?.releases?.findLast(({ timeMs }) => timeMs >= page.fromMs);
   const releases =
     newest && filters.length === 0 ? checkedPair(newest, page) : releasePair(data?.labels ?? [], filters);

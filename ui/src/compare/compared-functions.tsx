@@ -18,13 +18,17 @@ interface ComparedFunctionsProps {
   readonly isOwnOnly: boolean;
 }
 
-/** Lists each function's total on both sides. Only changes for the same work have an interval. */
+/**
+ * Lists each function's total on both sides. Only changes "for the same work", from which the
+ * change in load is factored out, have a confidence interval.
+ */
 export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFunctionsProps): VNode {
   const { scale, samplingInterval, format, caption, isSameWork } = scaling;
   const { get } = useAddress();
   const sort = get("sort", "delta");
   const busy = useMemo(() => {
-    // A loop's total includes the work that it runs. Its call pair has only the idle time.
+    // An event loop's total includes the work that it runs. Its entry in `calls` without a caller
+    // covers only stacks without the user's code, which is the idle time.
     const outside = new Map(
       listed.calls.filter(({ caller }) => !caller).map(({ callee, a, b }) => [callee, a + b * scale]),
     );

@@ -10,7 +10,7 @@ import { useRef } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
 import type { Changes } from "../changes/use-changes.ts";
-import { EmptyState, Missed, Pane } from "../controls/pane.tsx";
+import { EmptyState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { GraphPane } from "../profile/graph-pane.tsx";
@@ -72,7 +72,8 @@ function Result({
   const search = useSearch(analysis);
   const { get } = useAddress();
   const norm = get("norm");
-  // "The same work" is a question about two versions, and a heap does not follow the work.
+  // "Same work" factors out the change in load. That needs a verdict on two versions, and does not
+  // apply to a gauge such as the heap, which does not grow in step with the load.
   const hasWork = !type.isGauge && result.finding && evaluationOf(result.finding) !== "";
   const usual = hasWork ? "work" : "rate";
   const normalization = norm === "rate" || norm === "share" ? norm : usual;
@@ -105,7 +106,7 @@ function Result({
           <SearchField label="Find a function">
             {search.data && describeMatches(search.data, scaling.scale)}
           </SearchField>
-          {search.data?.functionCount === 0 && <Missed estimate={search.data.estimate} />}
+          {search.data?.functionCount === 0 && <EstimateCaveat estimate={search.data.estimate} />}
           <span class="diff-legend quiet hide-medium">
             less <i /> more in B
           </span>
@@ -147,7 +148,7 @@ function EmptySide({ side, result }: { readonly side: Side; readonly result: Com
   if (selection.filter)
     return (
       <EmptyState title={`No stack in ${name} passes the filters`}>
-        <Missed estimate={result.estimate} />
+        <EstimateCaveat estimate={result.estimate} />
         <RemoveStackFilters />
       </EmptyState>
     );

@@ -17,7 +17,7 @@ export interface FindingsProps {
   readonly children: ComponentChildren;
 }
 
-/** States the difference, and then what the server makes of it, if the sides are two versions. */
+/** States how A and B differ, and the server's verdict (finding) if they are two versions. */
 export function Findings({ children, ...props }: FindingsProps): VNode {
   const { result, finding, sides } = props;
   const { headline, detail } = splitStatement(finding.facts ?? "");
@@ -28,7 +28,7 @@ export function Findings({ children, ...props }: FindingsProps): VNode {
     <section class="findings" aria-label="Verdict">
       <h2>{headline}</h2>
       <p>
-        {/* A cause has the better line, because it allows for lines that have moved. */}
+        {/* If the code changed, `Evaluation` links to the cause, which allows for moved lines. */}
         <Sentence text={detail} /> {hotspot && !isCodeChange(finding) && <SourceLink place={hotspot} />}
       </p>
       {evaluationOf(finding) && <Evaluation {...props} />}

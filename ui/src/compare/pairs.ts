@@ -10,7 +10,7 @@ import type { TimeRange } from "@hearth/wording/time-range";
 import { formatDuration } from "@hearth/wording/times";
 import { shortVersion } from "@hearth/wording/verdicts";
 
-/** A ready-made choice of sides A and B. */
+/** A ready-made choice of the two selections to compare, which are called sides A and B. */
 export interface Pair {
   readonly label: string;
   readonly params: Params;

@@ -9,10 +9,10 @@ import { TimeChart } from "../chart/time-chart.tsx";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import type { Side } from "./use-sides.ts";
 
-/** This chart only serves to choose a time, so it assumes the usual interval instead of asking. */
+/** The usual time between profiles. This chart only serves to pick a time, so a guess will do. */
 const INTERVAL_MS = 15_000;
 
-/** Draws a side's profiles around its time. Dragging over the chart chooses another time. */
+/** Charts one of the two compared selections. Dragging over the chart changes its time range. */
 export function SideChart({ side }: { readonly side: Side }): VNode {
   const { key, name, problem, selection } = side;
   const nowMs = useNow();
@@ -33,7 +33,10 @@ export function SideChart({ side }: { readonly side: Side }): VNode {
   );
 }
 
-/** The page's range stays while the user drags. A side outside of it moves it by whole lengths. */
+/**
+ * Returns the page's range, so that the chart stays still while the user drags. To reach a side
+ * outside of it, the range is shifted by multiples of its length.
+ */
 function chartedRange(side: TimeRange, page: TimeRange): TimeRange {
   const lengthMs = page.toMs - page.fromMs;
   if (side.toMs - side.fromMs >= lengthMs) return { fromMs: side.fromMs, toMs: side.toMs };

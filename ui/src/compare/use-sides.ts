@@ -9,6 +9,7 @@ import type { Selection } from "../selection/selection.ts";
 import { stackFilterOf } from "../selection/stack-filters.ts";
 import { useNow, useRangeText } from "../time/use-time-range.ts";
 
+/** One of the two selections of profiles that are compared. A is the baseline. */
 export interface Side {
   /** The side's URL parameter, which is also the prefix of its time parameters. */
   readonly key: "a" | "b";

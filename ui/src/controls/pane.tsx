@@ -41,8 +41,12 @@ export function EmptyState({
   );
 }
 
-/** Qualifies an empty result, unless it is exact. */
-export function Missed({ estimate }: { readonly estimate: Json<Estimate> | undefined }): VNode | undefined {
+/** For an empty result that was estimated from some samples, says how much it may have missed. */
+export function EstimateCaveat({
+  estimate,
+}: {
+  readonly estimate: Json<Estimate> | undefined;
+}): VNode | undefined {
   return estimate && <p class="quiet grow">This {describeMissed(estimate as Estimate)}.</p>;
 }
 

@@ -14,7 +14,7 @@ interface Shown {
   readonly calls: readonly Call[];
 }
 
-/** States the error of the page's numbers, and switches between estimates and exact numbers. */
+/** States the page's margin of error, and switches between estimates and exact numbers. */
 export function EstimateBar({ calls, onExplain }: Shown & { readonly onExplain: () => void }): VNode {
   const isExact = wantsExact(useAddress());
   const isReading = useStore(pendingLoads).length > 0 && isExact;

@@ -40,7 +40,7 @@ function chainLinks(tree: FrameTree): Uint32Array {
   for (let frame = nextOf.length - 1; frame > ROOT; frame--) {
     const [above, weight] = [tree.parent[frame]!, weightOf(tree, frame)];
     const isOwn = tree.owners[tree.name[frame]!] === "own";
-    // The last own function of a stack is the one that the user can change, however thin it is.
+    // The deepest function of the user's own code is the one to change, so it is never folded.
     if (isOwn && ownWeightBelow[frame]! < weight / 2) nextOf[frame] = ROOT;
     ownWeightBelow[above]! += isOwn ? weight : ownWeightBelow[frame]!;
     if (above !== ROOT && !isOther(tree, frame) && weight >= MIN_PASSED_SHARE * weightOf(tree, above))

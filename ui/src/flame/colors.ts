@@ -52,8 +52,8 @@ export const DARK: Palette = {
 };
 
 /**
- * Returns a warm color for own code, a cool color for libraries, and gray for the rest. A hash of
- * the package name picks the shade.
+ * Returns a warm color for the user's own code, a cool color for libraries, and gray for the rest.
+ * A hash of the package name picks the shade.
  */
 export function originFill(origin: Origin, packageName: string, { isDark }: Palette): Rgb {
   const hash = hashText(packageName);

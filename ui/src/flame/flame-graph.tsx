@@ -82,7 +82,7 @@ export function FlameGraph(props: FlameGraphProps): VNode {
   );
 }
 
-/** Returns the widest match, or else the widest bar of the first cause that has one. */
+/** Returns the widest search match, or else the widest bar of the first drawn name in `causes`. */
 function wantedBar({ layout, isMatch }: Scene, causes: readonly string[]): number | undefined {
   if (isMatch) return widestBar(layout, isMatch);
   return causes

@@ -4,7 +4,7 @@ import { describeIdle } from "@hearth/wording/idle";
 import { type FrameTree, nameOf, ROOT, type Values, valuesOf, weightOf } from "./frame-tree.ts";
 
 /**
- * Gives the idle stacks the value 0, so that the others fill the graph.
+ * Gives the value 0 to stacks in which threads wait for work, so that busy stacks fill the graph.
  *
  * @param isKept - tests for the name indexes that must stay visible, even in an idle stack.
  * @returns the same tree and an empty note if nothing is set aside.

@@ -141,7 +141,8 @@ function shareText({ layout, whole }: Scene, bar: number): string {
   const frame = layout.first[bar]!;
   const share = tree.total[frame]! / whole;
   if (!tree.baseline) return share > MIN_LABELED_SHARE ? formatShare(share) : "";
-  // A factor shows where the change is strongest. A percentage would compete with the verdict's.
+  // A factor shows where the change is strongest. A percentage could be confused with the overall
+  // change that the page states.
   const factor = Number((tree.total[frame]! / tree.baseline.total[frame]!).toPrecision(2));
   if (heatOf(tree, frame) === 0 || factor === 1) return "";
   return factor === Infinity ? "new" : factor === 0 ? "gone" : `${factor}×`;

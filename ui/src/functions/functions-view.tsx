@@ -15,7 +15,7 @@ import { setParams, useAddress } from "../address/router.ts";
 import { analysisService } from "../api/analysis.ts";
 import { fetchLabelSets } from "../api/label-sets.ts";
 import { useQuery } from "../api/use-query.ts";
-import { EmptyState, Missed, Pane } from "../controls/pane.tsx";
+import { EmptyState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
@@ -103,14 +103,14 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
     value: amount,
   }));
   const shown = useShowsIdle() || search ? functions : [...busy.rows];
-  // Totals overlap, and that of a loop includes its work, so their sum is not the idle time.
+  // Totals overlap, and an event loop's includes the work it runs, so they don't sum to idle time.
   const note = measure === "total" ? "Idle frames are set aside, but included in totals." : busy.note;
   const priceFlag = top.totalMonthlyCost === undefined && PRICE_FLAGS[unit];
   if (functions.length === 0)
     return top.totalAmount && search ? (
       <EmptyState title={`No function in this list matches “${search}”`}>
         {measure === "own" && <p>Libraries and the runtime are listed under Self and Total.</p>}
-        <Missed estimate={top.estimate} />
+        <EstimateCaveat estimate={top.estimate} />
       </EmptyState>
     ) : (
       <EmptyState title="No profiles of this type in this time range">

@@ -41,8 +41,8 @@ export async function fetchNarrowedChart(
     const levels = levelsOn(grid, history, functionName ? named?.points : history.totalPoints);
     if (!estimate) return { levels };
     if (functionName) return { levels, errors: levelsOn(grid, history, named?.errors) };
-    // Only functions come with errors, so we convert the sampling interval to the unit of the
-    // levels.
+    // The server sends margins of error only for functions. For totals, we derive them from the
+    // sampling interval (the most that one sample stands for), converted to the chart's unit.
     const sum = unfiltered.reduce((total, level) => total + (level || 0), 0);
     return {
       levels,
@@ -90,7 +90,7 @@ export async function fetchTopChart(
   };
 }
 
-/** Leaves out the steps in which the service starts or stops, as its whole chart does. */
+/** Leaves out the steps in which the service starts or stops, as the chart of all stacks does. */
 function blankedLike({ overall }: ChartData, levels: readonly number[]): number[] {
   return levels.map((level, step) => (Number.isNaN(overall[step]) ? NaN : level));
 }

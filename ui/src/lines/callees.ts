@@ -15,14 +15,14 @@ export interface CallContext {
   /** The version before it, if the selection has one with this function. */
   readonly previous: Version | undefined;
   readonly causes: readonly FindingCause[];
-  /** The sampling interval of the costs, if they are estimates. */
+  /** If the costs are estimates, the most that one sample stands for. */
   readonly samplingInterval?: number | undefined;
 }
 
 export interface ListedCallee {
   readonly name: string;
   readonly total: number;
-  /** Whether a finding blames this call. */
+  /** Whether the server names this call as a cause of a regression. */
   readonly isCause: boolean;
   /** Whether the previous version of the function made no such call on any line. */
   readonly isNew: boolean;
@@ -32,8 +32,8 @@ export interface ListedCallee {
 const MIN_NEW_SHARE = 0.01;
 
 /**
- * Profilers book a few samples on a neighboring line. We leave out a call that is below both of
- * these shares, of the profile and of its line, because the line's numbers don't show it either.
+ * Profilers attribute a few samples to a neighboring line. We leave out a call that is below both
+ * of these shares, of the profile and of its line, because the line's numbers don't show it either.
  */
 const STRAY_SHARE_OF_PROFILE = 0.0005;
 const STRAY_SHARE_OF_LINE = 0.05;

@@ -12,7 +12,7 @@ import { useQuery } from "../api/use-query.ts";
 import { useStore } from "../browser/store.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
-import { EmptyState, Missed, Pane } from "../controls/pane.tsx";
+import { EmptyState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { analysisFields, type Selection } from "../selection/selection.ts";
 import { causesIn, type EvaluatedEvent, type Version } from "./callees.ts";
 import { isOnGitHub } from "./fetch-source.ts";
@@ -31,7 +31,7 @@ export interface LinesProps {
   readonly line?: number | undefined;
   /** The version to show. The default is the newest one that has the function. */
   readonly version?: string | undefined;
-  /** The calls that these events blame are marked. */
+  /** Detected changes in usage. The calls that they name as causes of a regression are marked. */
   readonly events?: readonly EvaluatedEvent[] | undefined;
   /** Leaves the scrolling and the buttons for source to another listing on the same page. */
   readonly isSecondary?: boolean;
@@ -64,7 +64,7 @@ export function Lines({
         if (!shown)
           return (
             <EmptyState title="This function has no samples here">
-              <Missed estimate={estimate} />
+              <EstimateCaveat estimate={estimate} />
             </EmptyState>
           );
         const files = groupByFile(shown.lines ?? []);

@@ -18,7 +18,7 @@ const PLACEHOLDER = /\{(\w*)\}/gu;
 
 /** Explains why a template cannot be used, or returns undefined if it can. */
 export function templateProblem(template: string): string | undefined {
-  // Senders choose the values, so no value may decide on the host.
+  // The values come from pushed profiles, which are untrusted, so they must not affect the host.
   if (!/^https?:\/\/[^/\\{}\s]+\//u.test(template) || !URL.canParse(template))
     return "Start with http:// or https:// and a host without placeholders.";
   const unknown = [...template.matchAll(PLACEHOLDER)].find(

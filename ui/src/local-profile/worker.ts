@@ -10,7 +10,7 @@ import { readFile, type FileOptions } from "@hearth/formats/local-file";
 import { writeStacks, type StackFormat } from "@hearth/formats/output/stacks";
 
 let opened: readonly TypedCallTree[] = [];
-/** The trees that have been analyzed. Exports use `opened`, which has the names as stored. */
+/** The trees with normalized function names, for analysis. Exports use the names in `opened`. */
 let identified: WeightedCallTree[] = [];
 
 const TASKS = {

@@ -71,7 +71,7 @@ export function Deletions(): VNode {
 
 function DeletionForm(): VNode {
   const [{ preview, problem }, setState] = useState<{ preview?: Preview; problem?: string }>({});
-  // The server then records who has asked.
+  // The server records the name of a signed-in user, so the form need not ask for it.
   const isSignedIn = Boolean(session.value?.name);
   const showProblem = (error: Error): void => setState({ problem: error.message });
   const onSubmit = (event: Event): void => {

@@ -6,7 +6,7 @@ import { MenuItem } from "../controls/menu.tsx";
 import { showToast } from "../controls/toast.tsx";
 import { markCode } from "./own-code-prefixes.ts";
 
-/** Menu items that correct the origin of a function's package or file, or of all code around it. */
+/** Menu items that mark a function's package or file, or nearby code, as the user's or not. */
 export function OwnCodeItems({ name, origin }: { readonly name: string; readonly origin: Origin }): VNode[] {
   if (origin === "standard" || origin === "runtime" || !may("edit")) return [];
   const isOwn = origin === "library";

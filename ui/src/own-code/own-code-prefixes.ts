@@ -9,8 +9,9 @@ const SETTING_NAME = "hearth.own-code-prefixes";
 const settings = createClient<typeof SettingsService>("settings.v1.SettingsService");
 
 /**
- * Returns the tenant's own-code prefixes, or undefined if they are not available, for example
- * because no tenant is chosen. Local files can be analyzed without prefixes.
+ * Returns the package and path prefixes that tell the tenant's own code from libraries, or
+ * undefined if they are not available, for example because no tenant is chosen. Local files can be
+ * analyzed without prefixes.
  */
 export function useOwnCodePrefixes(): readonly string[] | undefined {
   return useQuery(useConfig().tenant && may("read") ? ["own-code prefixes"] : undefined, fetchPrefixes).data;

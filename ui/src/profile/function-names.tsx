@@ -15,7 +15,10 @@ export function FunctionName({ name, origin }: { name: string; origin: Origin })
   );
 }
 
-/** Names a call pair on two lines, such as "promo.(*Rule).Matches", "calls regexp.MustCompile". */
+/**
+ * Names a call pair (the last function of the user's own code on a stack, and its callee) on two
+ * lines, such as "promo.(*Rule).Matches", "calls regexp.MustCompile".
+ */
 export function CallName({ note, ...pair }: CallPair & { readonly note?: string }): VNode {
   const { caller, callee, owner } = pair;
   const call = callee ? `calls ${parseFunctionName(callee).short}` : "in the function itself";

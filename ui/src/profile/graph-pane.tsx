@@ -9,7 +9,7 @@ import { useIsPhone } from "../browser/layout.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton } from "../controls/menu.tsx";
-import { EmptyState, ErrorState, Missed, Pane } from "../controls/pane.tsx";
+import { EmptyState, ErrorState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { showToast } from "../controls/toast.tsx";
 import { withChains } from "../flame/chains.ts";
 import { FlameGraph } from "../flame/flame-graph.tsx";
@@ -200,7 +200,7 @@ function CallersAndCallees({ functionName, ...props }: FunctionProps): VNode {
             </>
           ) : (
             <EmptyState title="This function has no samples here">
-              <Missed estimate={props.analysis.result.estimate} />
+              <EstimateCaveat estimate={props.analysis.result.estimate} />
             </EmptyState>
           )
         }

@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";
 
-/** Tells whether the user has asked for the idle frames, which are set aside by default. */
+/** Tells whether to show the frames in which threads wait for work. They are hidden by default. */
 export function useShowsIdle(): boolean {
   return useAddress().get("idle") === "show";
 }

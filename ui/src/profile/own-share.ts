@@ -2,8 +2,9 @@ import type { ProfileAnalysis } from "@hearth/analysis";
 import { formatShare } from "@hearth/wording/numbers";
 
 /**
- * Returns the share of the stacks that contain own code. A large program has more call pairs than
- * a result lists, and then only a lower bound may be known.
+ * Returns the share of the stacks that contain the user's own code. A large program has more
+ * `calls` (pairs of a stack's last own function and its callee) than a result lists, and then only
+ * a lower bound may be known.
  */
 export function ownShareOf({
   calls,

@@ -6,7 +6,7 @@ import { setParams, useAddress } from "../address/router.ts";
 import { useIsPhone } from "../browser/layout.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
 import { Icon } from "../controls/icon.tsx";
-import { EmptyState, Missed, Pane } from "../controls/pane.tsx";
+import { EmptyState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { FunctionList } from "./function-list.tsx";
@@ -41,7 +41,7 @@ export interface ProfilePanelProps {
   readonly versionCount?: number | undefined;
   /** The selected function's lines. A local file has none. */
   readonly lines?: VNode;
-  /** See `GraphPaneProps`. */
+  /** The names of the functions that explain a change, the most important first. */
   readonly causes?: readonly string[] | undefined;
 }
 
@@ -70,7 +70,7 @@ export function ProfilePanel({ source, hasLabelsTab, ...rest }: ProfilePanelProp
                   ? "No stack passes the filters on functions."
                   : "Nothing was measured in this selection. Try another profile type or time range."}
               </p>
-              <Missed estimate={analysis.result.estimate} />
+              <EstimateCaveat estimate={analysis.result.estimate} />
               <RemoveStackFilters />
             </EmptyState>
           )
@@ -100,7 +100,7 @@ function Profile(props: ProfileProps): VNode {
             (search.data.matched > 0 ? formatShare(search.data.matched / search.data.total) : "No matches")}
         </SearchField>
         {search.data?.matched === 0 && search.data.estimate ? (
-          <Missed estimate={search.data.estimate} />
+          <EstimateCaveat estimate={search.data.estimate} />
         ) : (
           <OriginLegend {...analysis} />
         )}

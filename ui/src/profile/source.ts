@@ -10,7 +10,7 @@ export type SourceOptions = Omit<AnalysisOptions, "prefixes">;
 export interface Source<Result extends Graphs = ProfileAnalysis> {
   /** A JSON value that identifies the data. Results are cached under this key. */
   readonly key: unknown;
-  /** The stored profiles, or side B of them. A local file has none, and so no lines or filters. */
+  /** The stored profiles (B in a comparison). A local file has none, and so no lines or filters. */
   readonly selection?: Selection;
   readonly load: (options: SourceOptions, signal?: AbortSignal) => Promise<Result>;
 }

@@ -14,7 +14,7 @@ export interface AcceptableRelease {
   readonly acceptance: Acceptance | undefined;
 }
 
-/** Asks for the note of an acceptance, or for the confirmation to undo one. */
+/** Asks why a release's higher cost is acceptable, or for the confirmation to undo accepting it. */
 export function openAcceptDialog(release: AcceptableRelease): void {
   openDialog((close) => <AcceptDialog {...release} onClose={close} />);
 }

@@ -6,7 +6,7 @@ import { orReload } from "../controls/on-demand.tsx";
 import { showToast } from "../controls/toast.tsx";
 import type { AcceptableRelease } from "./accept-dialog.tsx";
 
-/** Says who accepted a release and why. Editors can accept it here, or undo that. */
+/** Says who accepted a release's higher cost and why. Editors can accept it here, or undo that. */
 export function AcceptanceNote(props: AcceptableRelease): VNode | null {
   const { acceptance } = props;
   if (!acceptance && !may("edit")) return null;

@@ -6,7 +6,7 @@ import {
   describeEvent,
   sidesOfEvent,
   sidesOfRelease,
-  untoldRelease,
+  unmentionedRelease,
   windowOfSpike,
 } from "@hearth/wording/events";
 import { profileType, typeParam } from "@hearth/wording/profile-types";
@@ -17,7 +17,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { linkTo, linkWith } from "../address/router.ts";
 import { CheckStatus } from "../changes/check-status.tsx";
 import { CommitsLink, LineLink, Sentence } from "../changes/finding-text.tsx";
-import { untoldEvents } from "../changes/other-findings.ts";
+import { withoutReportedEvents } from "../changes/other-findings.ts";
 import { OutlierLink } from "../changes/outlier-link.tsx";
 import { useOtherFindings } from "../changes/use-changes.ts";
 import { useOutliers } from "../changes/use-outliers.ts";
@@ -32,7 +32,10 @@ interface TypedProps extends ServiceProps {
   readonly typeId: string;
 }
 
-/** Describes the findings of other types, the most important event, a release and an outlier. */
+/**
+ * Describes regressions in other profile types, the most important event (a change in usage) with
+ * its finding (the verdict on the code), the newest release, and an instance unlike its peers.
+ */
 export function ChangeNotice({ service }: ServiceProps): VNode {
   const { name, range, changes, rangeTotals } = service;
   const totals = rangeTotals.data;
@@ -53,8 +56,8 @@ export function ChangeNotice({ service }: ServiceProps): VNode {
   const outlier = isExplained ? undefined : peers.data?.outliers[0];
   const findings = other.data?.findings ?? [];
   const typeId = changes.data?.type.id ?? "";
-  const [event] = untoldEvents(changes.data?.events ?? [], typeId, findings);
-  const release = untoldRelease(
+  const [event] = withoutReportedEvents(changes.data?.events ?? [], typeId, findings);
+  const release = unmentionedRelease(
     changes.data ?? {},
     findings.map((each) => each.event),
     range,

@@ -98,7 +98,7 @@ function headlineOf({
   const instances = INSTANCE_LABELS.flatMap((known) => totals.labels.filter(({ name }) => name === known));
   const several = type.isGauge ? "per instance, on average" : "for all instances, on average";
   const scope = instances[0]?.valueCount === 1 ? "on average" : several;
-  // The mean of a service that has stopped lies below its whole chart, which needs a reason.
+  // Time without profiles can pull the mean below every point of the chart, so the text says why.
   const hasPaused = !type.isGauge && (usage.level * usage.coveredMs) / 1000 < 0.85 * usage.total;
   if (!chart?.whole)
     return [

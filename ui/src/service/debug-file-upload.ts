@@ -17,7 +17,7 @@ const client = createClient<typeof DebuginfoService>(SERVICE);
 const SEARCHED_BYTES = 1 << 16;
 /** The header of the ELF note `NT_GNU_BUILD_ID` in hexadecimal. It has the ID's length. */
 const BUILD_ID_NOTE = /^(?:.{8})*?04000000(..)00000003000000474e5500/u;
-/** Queries notice a new index within this time. */
+/** Queries notice the symbol index of a newly uploaded file within this time. */
 const POLL_MS = 3_000;
 const MAX_POLLS = 100;
 

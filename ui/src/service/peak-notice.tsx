@@ -10,7 +10,7 @@ import { Sentence, SourceLink } from "../changes/finding-text.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import type { ServiceProps } from "./use-service.ts";
 
-/** Explains the selected window. Without one, it speaks only of a peak that is unusual. */
+/** Explains the time window selected on the chart, or else the highest peak if it is unusual. */
 export function PeakNotice({ service }: ServiceProps): VNode | null {
   const { data, error, isLoading, retry } = service.peak;
   if (data && !isLoading && (service.window || data.difference))

@@ -110,7 +110,8 @@ function ContextBar({ service }: ServiceProps): VNode {
 }
 
 /**
- * Compare keeps the window as side B. Side A is the baseline of its explanation, if there is one.
+ * Returns the times for the Compare view. Side B is the selected window or the peak. Side A is the
+ * ordinary time that the server compared it with, or else the time just before the window.
  */
 function comparedTimes({ window, peak }: Service): Params {
   const { a, b, difference } = (!peak.isLoading && peak.data) || {};

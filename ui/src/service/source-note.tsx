@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 
 import { linkWith } from "../address/router.ts";
 
+/** Says that eBPF profiles are left out because another profiler records the same program. */
 export function SourceNote(): VNode {
   return (
     <section>

@@ -50,10 +50,11 @@ export interface ServiceChart extends SplitChart {
 export interface Service {
   readonly name: string;
   readonly filters: readonly Filter[];
-  /** The filters as text, without those on a span, trace or profile. Changes honor these. */
+  /** The filters as text, without those on a span, trace or profile. They also narrow `changes`. */
   readonly matchers: string;
   readonly hasValidFilters: boolean;
   readonly range: TimeRange;
+  /** The part of `range` that the user has selected on the chart. */
   readonly window: TimeRange | undefined;
   /** The profiles in the window, or in the whole range if there is no window. */
   readonly selection: Selection;
@@ -91,7 +92,7 @@ export function useService(): Service {
   const charted = withoutIds({ ...whole, filter }, [PROFILE_ID]);
   const chart = useHistory(useChart(rangeTotals, get("by")), charted);
   const changes = useChanges(name, whole.typeId, range, matchers);
-  // The most visited page gets another query only if its chart has a peak that no event explains.
+  // To save a query on the busy CPU page, ask only about a peak that no detected change explains.
   const wantsPeak =
     window ||
     profileType(whole.typeId).name !== "CPU" ||

@@ -16,11 +16,12 @@ import { buildOverview, describeServices, type Overview, type ServiceInfo } from
 
 export interface LoadedOverview extends Overview {
   readonly type: ProfileType;
-  /** The types to offer, with only one of each group of equivalent types. */
+  /** The types to offer, with only one of those that measure the same thing, such as CPU time. */
   readonly typeIds: readonly string[];
   /** Every type that has profiles. */
   readonly allTypeIds: readonly string[];
   readonly range: TimeRange;
+  /** The number of checks for regressions that have not run yet or have failed. */
   readonly pendingChecks: number;
 }
 

@@ -26,8 +26,9 @@ export interface Overview {
   readonly rows: readonly ServiceRow[];
   /** The services that sent only other types of profiles. */
   readonly others: readonly ServiceInfo[];
+  /** The median change of all services since the previous period, as a fraction. */
   readonly fleetChange: number;
-  /** The services whose eBPF profiles are left out, at least in part. */
+  /** The services with eBPF profiles that are left out because another profiler covers them. */
   readonly replacedEbpf: NonNullable<ChangeReport["replacedEbpf"]>;
 }
 
@@ -54,7 +55,7 @@ export function describeServices(labelSets: readonly Readonly<Record<string, str
  * Combines the reports of equivalent profile types into one row per service.
  *
  * @param reports - keyed by profile type. If a service appears in several reports, its row comes
- *   from the first report in which its level is above zero.
+ *   from the first report in which its usage (`level`) is above zero.
  */
 export function buildOverview(
   services: readonly ServiceInfo[],

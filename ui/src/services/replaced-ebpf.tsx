@@ -6,7 +6,7 @@ import type { Overview } from "./overview.ts";
 
 const MAX_NAMED = 20;
 
-/** Names the services whose eBPF profiles the list leaves out, and links to those profiles. */
+/** Links to the eBPF profiles that the list omits because another profiler covers the program. */
 export function ReplacedEbpf({ replaced }: { readonly replaced: Overview["replacedEbpf"] }): VNode {
   return (
     <p class="services-note">

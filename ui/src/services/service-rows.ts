@@ -3,7 +3,7 @@ import { notability } from "@hearth/findings/ranking";
 import { isOpen } from "@hearth/findings/verdicts";
 import { compareNames, shortServiceName } from "@hearth/wording/names";
 
-import { untoldEvents, type OtherFinding } from "../changes/other-findings.ts";
+import { withoutReportedEvents, type OtherFinding } from "../changes/other-findings.ts";
 import { MIN_CHANGE, type Overview, type ServiceInfo, type ServiceRow } from "./overview.ts";
 
 const FULL_COLOR_CHANGE = 0.35;
@@ -22,8 +22,9 @@ const NO_CHANGES: Omit<ServiceChanges, "serviceName"> = {
 };
 
 /**
- * Adds outliers and the findings of other types to their services' rows. A service with one of them
- * that lacks the page's profile type gets a row without numbers.
+ * Adds outliers (instances unlike their peers) and findings (here, regressions in other profile
+ * types) to their services' rows. A service with one of them that lacks the page's profile type
+ * gets a row without numbers.
  */
 export function withFindings(
   { rows, others }: Overview,
@@ -40,13 +41,14 @@ export function withFindings(
   });
   const completed = rows.map((row) => {
     const findings = byService.get(row.serviceName) ?? [];
-    // A finding of the row's own type stays among its events, which decide its numbers and rank.
+    // A finding of the row's own type stays among its events (changes in usage), which rank the
+    // row.
     const own = findings.filter(({ typeId }) => typeId === row.typeId);
     return {
       ...row,
       outliers: outliersOf.get(row.serviceName) ?? [],
       findings: findings.filter((each) => !own.includes(each)),
-      events: [...own.map(({ event }) => event), ...untoldEvents(row.events, row.typeId, findings)],
+      events: [...own.map(({ event }) => event), ...withoutReportedEvents(row.events, row.typeId, findings)],
     };
   });
   return {
@@ -67,7 +69,7 @@ export function canCompare(rows: readonly ServiceChanges[]): boolean {
   return rows.some(({ previousLevel }) => previousLevel !== undefined);
 }
 
-/** Rates a service's change relative to the fleet trend, from −1 (fell) to 1 (rose). */
+/** Rates a service's change relative to the median of all services, from −1 (fell) to 1 (rose). */
 export function heatOf({ changeAgainstFleet = 0 }: ServiceChanges): number {
   if (Math.abs(changeAgainstFleet) < MIN_CHANGE) return 0;
   return Math.max(-1, Math.min(1, changeAgainstFleet / FULL_COLOR_CHANGE));

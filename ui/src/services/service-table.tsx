@@ -8,7 +8,7 @@ import {
   describeEvent,
   sidesOfEvent,
   sidesOfRelease,
-  untoldRelease,
+  unmentionedRelease,
   windowOfSpike,
 } from "@hearth/wording/events";
 import { shortServiceName } from "@hearth/wording/names";
@@ -110,7 +110,7 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
   } = row;
   const hasType = isEquivalentType(typeId, type.id);
   const link = serviceLink(row);
-  const release = untoldRelease(
+  const release = unmentionedRelease(
     row,
     findings.map((each) => each.event),
     range,
@@ -177,15 +177,16 @@ function PeriodChange({ overview, row }: RowProps): VNode {
   if (periodChange === undefined) return <span class="quiet hide-phone">no earlier data</span>;
   if (heat === 0 && Math.abs(periodChange) < MIN_CHANGE) return <span class="quiet">same</span>;
   const amount = formatSigned(level - previousLevel, overview.type.formatShortLevel);
-  // The event has its own percentage, and a second one would compete with it.
+  // The "What happened" column already shows a percentage, and a second one would confuse.
   if (row.events.some(({ type }) => type !== "spike"))
     return (
       <span class="quiet hide-phone">
         {amount} <span class="period-change" />
       </span>
     );
-  // Color the number only if the service's own change and its change relative to the fleet trend
-  // have the same sign. For example, a service that fell less than the fleet did stays gray.
+  // Color the number only if the service's own change and its change relative to the fleet (the
+  // median of all services) have the same sign. For example, a service that fell less than the
+  // fleet did stays gray.
   const color = heat * periodChange > 0 ? (heat > 0 ? "more" : "less") : "quiet";
   return (
     <span class={color}>
@@ -241,7 +242,7 @@ function EventSummary({
   );
 }
 
-/** Shows the verdict on a release that caused no event, so that users see that it was checked. */
+/** Shows the verdict on a release that did not change usage, so that users see it was checked. */
 function ReleaseSummary({
   service,
   typeId,

@@ -37,7 +37,7 @@ function ServiceList(): VNode {
   const query = useChecked(["services", typeId, range], (skipChecks, signal) =>
     fetchOverview(typeId, { range, skipChecks }, signal),
   );
-  // The findings of other types are loaded after the list, so that they don't delay it.
+  // Regressions in other profile types are loaded after the list, so that they don't delay it.
   const other = useOtherFindings(
     query.data && { type: query.data.type, typeIds: query.data.allTypeIds, range: query.data.range },
   );

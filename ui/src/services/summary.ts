@@ -23,7 +23,7 @@ export function summarizeLevel({ rows }: Overview, type: ProfileType): string {
 }
 
 /**
- * Returns a sentence that compares the services' level with the previous period. Services without
+ * Returns a sentence that compares the services' usage with the previous period. Services without
  * earlier data are left out, and the text is empty if none remains.
  *
  * @param period - the length of the period as text, such as "3 h".

@@ -20,7 +20,8 @@ const HASHED_BYTES = 4096;
 
 /**
  * Finds the ELF files at the given paths and in their folders. Of several files with one build ID,
- * only the best is returned. Links within folders are not followed.
+ * only the one with the most detailed debug information is returned. Links within folders are not
+ * followed.
  *
  * @throws {UsageError} if a path cannot be read, or names a file that is not an ELF file.
  */

@@ -18,7 +18,7 @@ export interface UploadDeps {
 const { shouldInitiateUpload, uploadFinished } = DebuginfoService.method;
 
 /**
- * Uploads the files that the server wants, and prints a line for each.
+ * Offers each file by its build ID, uploads it if the server accepts, and prints the outcome.
  *
  * @throws if the server cannot be reached or rejects an offer, because that would affect all files.
  */
@@ -28,12 +28,12 @@ export async function uploadFiles(
   signal: AbortSignal,
 ): Promise<Record<"uploaded" | "skipped" | "failed", number>> {
   const { api, out } = deps;
-  const patiently = <T>(call: () => Promise<T>): Promise<T> => retry(call, RETRIES, deps, signal);
+  const withRetries = <T>(call: () => Promise<T>): Promise<T> => retry(call, RETRIES, deps, signal);
   const counts = { uploaded: 0, skipped: 0, failed: 0 };
   for (const [index, { path, sizeBytes, buildId: gnuBuildId, hash, hasCode, detail }] of files.entries()) {
     const type = hasCode ? FileMetadata_Type.EXECUTABLE_FULL : FileMetadata_Type.EXECUTABLE_NO_TEXT;
     const file = { gnuBuildId, otelFileId: hash, name: basename(path), type };
-    const offer = await patiently(() => api.call(shouldInitiateUpload, { file }, signal));
+    const offer = await withRetries(() => api.call(shouldInitiateUpload, { file }, signal));
     out.write(`[${index + 1}/${files.length}] ${path} (${gnuBuildId}, ${(sizeBytes / 1e6).toFixed(1)} MB): `);
     if (!offer.shouldInitiateUpload) {
       const exists =
@@ -44,8 +44,8 @@ export async function uploadFiles(
     }
     try {
       const body = await openAsBlob(path);
-      await patiently(() => api.post(`${DebuginfoService.typeName}/Upload/${gnuBuildId}`, body, signal));
-      await patiently(() => api.call(uploadFinished, { gnuBuildId }, signal));
+      await withRetries(() => api.post(`${DebuginfoService.typeName}/Upload/${gnuBuildId}`, body, signal));
+      await withRetries(() => api.call(uploadFinished, { gnuBuildId }, signal));
       counts.uploaded++;
       out.write(
         detail >= Detail.goTable ? "uploaded\n" : "uploaded, but it has no DWARF; build with -g for lines\n",

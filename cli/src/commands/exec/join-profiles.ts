@@ -14,7 +14,7 @@ interface Wait {
   readonly cores: number;
 }
 
-/** Sampling has a cost even while a thread waits. The last three belong to compilers. */
+/** Sampling has a cost even while a thread waits. The last three entries belong to compilers. */
 const WAITS: readonly Wait[] = [
   { name: "(idle)", file: "", cores: 0.1 },
   { name: "spawnSync", file: "node:internal/child_process", cores: 0.1 },
@@ -32,12 +32,13 @@ const COMPILING: Wait = { name: "", file: "", cores: 1 };
 /**
  * Joins the profiles of several threads into one, in which they follow each other. V8 samples a
  * thread while it waits too. Those samples are left out, or each parent would repeat the time of
- * its children. So is the compiling of TypeScript, which depends on the state of a cache.
+ * its children. We also leave out the compiling of TypeScript, which depends on the state of a
+ * cache.
  */
 export class JoinedProfile {
   readonly #nodes = new Map<string, JoinedNode>();
   readonly #samples: number[] = [];
-  /** It has one entry more than there are samples, which is the length of the last one. */
+  /** The microseconds before each sample. One extra entry is the length of the last sample. */
   readonly #timeDeltas = [0];
   #startTime: number | undefined;
   #totalMicros = 0;
@@ -68,7 +69,7 @@ export class JoinedProfile {
     const lengths: number[] = [];
     let balanceMicros = 0;
     for (const [index, sample] of samples.entries()) {
-      // A sample lasts until the next one. If that came out of order, we make up for it later.
+      // A sample lasts until the next one. A negative length is subtracted from later samples.
       balanceMicros = Math.min(balanceMicros, 0) + (timeDeltas[index + 1] ?? 0);
       const [place, micros] = [places.get(sample), Math.max(balanceMicros, 0)];
       if (place && !("id" in place)) times.overheadMicros += place.cores * micros;
@@ -122,8 +123,8 @@ export class JoinedProfile {
 }
 
 /**
- * V8 times its samples by the clock, so they include the time in which other programs ran. We first
- * shorten the interrupted samples, or one pause would make a random function look expensive.
+ * V8 times its samples by the wall clock, so they include the time in which other programs ran. We
+ * first shorten the interrupted samples, or one pause would make a random function look expensive.
  */
 function asCpuTime(lengths: readonly number[], cpuMicros: number): readonly number[] {
   if (sum(lengths) <= cpuMicros) return lengths;

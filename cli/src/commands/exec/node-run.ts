@@ -45,14 +45,14 @@ export async function collectNodeRun(run: EndedRun): Promise<Partial<Recording>>
   // Launchers, the start of Node.js and the profiler itself are not the program's work.
   let [profiledNanos, runNanos, knownNanos] = [0, 0, 0];
   for (const { total, recorded, busy, overhead } of processes.values()) {
-    // If the system has no CPU times of threads, those of workers are still time on the clock.
+    // Without CPU times per thread, `busy` includes wall-clock time of workers, so it is capped.
     const profiled = Math.min(busy, recorded);
     profiledNanos += 1000 * profiled;
     runNanos += 1000 * Math.max(profiled, recorded - overhead);
     knownNanos += 1000 * total;
   }
   runNanos += Math.max(0, (cpuNanos ?? 0) - knownNanos);
-  // If the system has counted a killed process, we know how much is missing.
+  // `cpuNanos` includes killed processes, so with it only the running ones are unaccounted for.
   const lostCount = cpuNanos === undefined ? unsavedPids(names).length : runningCount;
   return {
     ...(!joined.isEmpty && { file: new File([JSON.stringify(joined)], "recording.cpuprofile") }),

@@ -16,7 +16,7 @@ export interface ProfiledCommand {
   readonly helpers?: Readonly<Record<string, string>>;
   /** Whether standard output may have the results of benchmarks. */
   readonly printsResults?: boolean;
-  /** Whether the command runs `timedCommand` by itself. */
+  /** Whether `args` already include the script that measures CPU time (`timedCommand`). */
   readonly isTimed?: boolean;
   readonly collect: (run: EndedRun) => Promise<Partial<Recording>>;
 }

@@ -25,7 +25,7 @@ export interface RunOptions {
   readonly cwd?: string;
   readonly pairing?: Pairing | undefined;
   /** Whether the program's output goes to standard error, to keep it apart from a report. */
-  readonly isAside?: boolean;
+  readonly printsToStderr?: boolean;
 }
 
 export function noProfile([program]: readonly string[]): NoDataError {
@@ -49,7 +49,8 @@ export async function recordRun(
   const profiled = withProfiler(command, folder.path, context.host, pairing);
   for (const [name, content] of Object.entries({ ...profiled.helpers, [TIMER_FILE]: TIMER }))
     await saveFile(join(folder.path, name), Buffer.from(content), context.host.pid);
-  // The system adds up all of our children, so each of a pair needs a timer of its own.
+  // The system reports one CPU time for all our children, so two runs that share a core (a pairing)
+  // each need a timer script.
   const timer = pairing && !profiled.isTimed ? timedCommand(folder.path, pairing) : [];
   const [program = "", ...args] = [...timer, profiled.program, ...profiled.args];
   const beforeNanos = await descendantsCpuNanos();
@@ -84,9 +85,9 @@ async function runToEnd(
   command: ProfiledCommand & RunOptions,
   { host, pathOf, terminal }: Context,
 ): Promise<Outcome & { output: string; passedSignal: NodeJS.Signals | undefined }> {
-  const { program, args, env, printsResults, cwd = ".", isAside } = command;
+  const { program, args, env, printsResults, cwd = ".", printsToStderr } = command;
   // With --json, standard output belongs to the result.
-  const target = terminal.isJson || isAside ? host.stderr : host.stdout;
+  const target = terminal.isJson || printsToStderr ? host.stderr : host.stdout;
   const stdout = printsResults ? "pipe" : target;
   const child = spawn(program, args, {
     cwd: pathOf(cwd),

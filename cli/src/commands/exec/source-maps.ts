@@ -74,8 +74,8 @@ function mapped(node: CpuNode, map: TraceMap): CpuNode {
 }
 
 /**
- * V8 locates a function by its parameters, where the map would name one of those. A minified name
- * stands just before them, as in `function a(b)` and `a=b=>`.
+ * V8 locates a function at its parameter list, where the map would give a parameter's name. The
+ * function's minified name stands just before the list, as in `function a(b)` and `a=b=>`.
  */
 function originalName({ functionName, lineNumber, columnNumber }: CpuNode["callFrame"], map: TraceMap) {
   if (!/^[\w$]+$/u.test(functionName)) return undefined;

@@ -1,4 +1,7 @@
-/** Writes a source as the three tables that docs/guides/sql.md describes. */
+/**
+ * Writes profiles from the server or from files as the three tables that docs/guides/sql.md
+ * describes.
+ */
 import { identifyFunctions, joinRuns, sourceFileOf, type LineTree, type Run } from "@hearth/analysis";
 import { selectorFor, ServerSource, withMatchers, type FileSource, type Source } from "@hearth/reports";
 import { equals, formatFilters } from "@hearth/wording/filters";
@@ -37,6 +40,7 @@ export async function encodeTables(
     source instanceof ServerSource
       ? await fetchParts(source, options, terminal)
       : await partsOfFiles(source as FileSource);
+  // All parts get one call tree. Cell `i` has the values of part `i`, by node of that tree.
   const { tree, cells } = joinRuns(parts.map(({ run }) => run));
   const samples = cells.flatMap(({ nodes, values }, index) => {
     const byNode = new Map<number, number>();
@@ -79,7 +83,7 @@ async function fetchParts(
   const ofType = selectorFor(withMatchers(selector, formatFilters([equals("__profile_type__", type.id)])));
   const sets = await server.labelSets(ofType, by ? ["service_name", ...by] : [], range);
   const names = [...new Set(sets.flatMap(Object.keys))].filter((name) => !name.startsWith("__")).sort();
-  // An absent label is matched as empty. Otherwise, a series would also select those with more.
+  // An absent label is matched as empty. Otherwise, series with more labels would match too.
   const byMatchers = new Map(
     sets.map((set) => [formatFilters(names.map((name) => equals(name, set[name] ?? ""))), set]),
   );

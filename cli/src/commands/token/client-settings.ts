@@ -149,7 +149,7 @@ export function clientSettings(access: Access): { readonly title: string; readon
   }));
 }
 
-/** These use plain headers, because the eBPF profiler's image has no `bearertokenauth`. */
+/** The exporters use plain headers, because the eBPF profiler's image has no `bearertokenauth`. */
 function collectorLines({ url, token, tenant }: Access): ReturnType<Client["lines"]> {
   const { protocol, hostname, port } = new URL(url);
   const isSecure = protocol === "https:";

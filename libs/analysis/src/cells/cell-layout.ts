@@ -16,7 +16,10 @@ export const ENDPOINT_LABELS: readonly string[] = [
   "transaction",
 ];
 
-/** In a report of a query backend, this label holds the slot of a cell. */
+/**
+ * A cell sums profiles by labels, time bucket and slot (a group of instances). In a report of a
+ * query backend, this label holds the slot.
+ */
 export const SLOT_LABEL = "__slot__";
 /** Marks the cell that has the weighted sum of all profiles. See `CellsQuery` in `query.proto`. */
 export const WEIGHTED_SLOT = -1;
@@ -42,7 +45,8 @@ export function cellStepMs(rangeMs: number, isGauge = false): number {
  *
  * Up to {@link SLOT_COUNT} instances should each have a slot of their own, and more should share
  * the slots by their hash. The first instances therefore keep their whole hash, which is at least
- * `SLOT_COUNT`. Later ones get its remainder. {@link finalSlots} decides once it has all parts.
+ * `SLOT_COUNT`. Later instances get their hash modulo `SLOT_COUNT`. {@link finalSlots} decides once
+ * it has all parts.
  */
 export class InstanceSlots {
   readonly #hashes = new Set<number>();

@@ -17,7 +17,7 @@ export interface LineTree {
 export interface Cell {
   /** The values of the labels that the query grouped by. Absent labels are left out. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Instances are spread over a few slots by a hash, so that a large fleet has few cells. */
+  /** The group of instances. A hash forms a few groups, so that a large fleet has few cells. */
   readonly slot: number;
   readonly startMs: number;
   /** A profile counts once, even if sample labels split it into several series. */
@@ -27,9 +27,7 @@ export interface Cell {
   readonly values: ArrayLike<number>;
   /** The value of one sample, if it is known. Stored profiles don't have it. */
   readonly sampleValue?: number;
-  /**
-   * If the values are an estimate, its sampling interval. It is the same for all cells of a side.
-   */
+  /** In an estimate, the most that one sample stands for. All cells of a selection share it. */
   readonly samplingInterval?: number;
 }
 

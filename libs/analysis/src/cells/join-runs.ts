@@ -11,7 +11,7 @@ export interface Run {
   readonly sampleValue: number;
 }
 
-/** Puts runs on one tree. Cell `i` has the values of run `i`, and counts as an instance. */
+/** Merges the runs' trees. Run `i` keeps its values in `cells[i]`, and counts as one instance. */
 export function joinRuns(runs: readonly Run[]): CellProfile {
   const indexes = new Map([["\0", 0]]);
   const [names, files] = [[""], [""]];

@@ -1,8 +1,9 @@
 /*
- * Beyond some hundred thousand samples, the noise floor of a comparison decides what it can show,
- * not the number of samples. So a large side is evaluated from a sample of its profiles. Whether a
- * profile is chosen follows from its time and ID alone, so the choice doesn't depend on blocks or
- * backends. The chosen profiles lie in a few windows of time, so that most pages are never read.
+ * Beyond some hundred thousand samples, the noise between identical runs decides what a comparison
+ * can show, not the number of samples. So a large selection is evaluated from a sample of its
+ * profiles. Whether a profile is chosen follows from its time and ID alone, so the choice doesn't
+ * depend on blocks or backends. The chosen profiles lie in a few windows of time, so that most
+ * pages of a block are never read.
  */
 import { stableMix } from "@hearth/symbols";
 

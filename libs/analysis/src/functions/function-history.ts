@@ -2,7 +2,7 @@ import { NO_PROFILES } from "../usage/no-profiles.ts";
 import type { TimeGrid } from "../usage/usage.ts";
 import { errorOf } from "../estimate.ts";
 
-/** Values in each step of a grid. Those of a gauge are multiplied by the milliseconds they held. */
+/** Values in each time step. A gauge's are multiplied by the milliseconds that they stood for. */
 export interface StepSums {
   /** Profiles count whether or not they contain any of the functions. */
   readonly hasProfiles: Uint8Array;
@@ -15,13 +15,13 @@ export interface StepSums {
   }[];
 }
 
-/** Holds the inputs for turning sums into levels. */
+/** The times that are needed to turn sums into rates, or into a gauge's means. */
 export interface HistoryTimes {
   readonly grid: TimeGrid;
   /** The half-open range, from the tenant's first profile on. It may cut steps. */
   readonly startMs: number;
   readonly endMs: number;
-  /** The unit of a gauge's totals and sampling intervals. See `gaugeUnitOf`. */
+  /** A gauge's profile that stands for this long has the weight 1. See `gaugeUnitOf`. */
   readonly gaugeUnitMs: number;
 }
 
@@ -56,7 +56,7 @@ export function reportHistory(
     const own = estimates.filter(
       ({ fromMs, beforeMs }) => fromMs < startMs + (step + 1) * stepMs && beforeMs > startMs + step * stepMs,
     );
-    // A retained sample of a gauge is multiplied by its hold, like all values.
+    // A gauge's sums are multiplied by time, so its sampling interval must be too.
     return Math.max(0, ...own.map(({ samplingInterval }) => samplingInterval)) * unit;
   });
   const errorsOf = (sums: Float64Array): number[] =>

@@ -16,13 +16,13 @@ import { FunctionRoles } from "./function-roles.ts";
 import type { AnalysisOptions } from "./options.ts";
 import { ownCallers } from "./own-callers.ts";
 
-/** The last own function on a stack, and the function that it called. */
+/** The last function of the application's own code on a stack, and the function that it called. */
 export interface CallPair {
   /** Empty if the stack has no own code, apart from middleware that has passed the request on. */
   readonly caller: string;
   /** Empty if the value was measured in the caller itself. */
   readonly callee: string;
-  /** The origin of the caller, or of the callee if there is no caller. */
+  /** Whose code the caller is, such as a library's. Without a caller, whose code the callee is. */
   readonly owner: Origin;
 }
 
@@ -112,6 +112,7 @@ export function searchIn(names: readonly string[], search = ""): (name: string) 
   return (name) => found.has(name);
 }
 
+/** Sums the self value of each node of `index.tree` by function and by call pair. */
 export function sumFunctions(index: NodeIndex, selfByNode: ArrayLike<number>): FunctionSums {
   const { tree, isOutermost, pairOf } = index;
   const totalByNode = nodeTotals(tree.parent, selfByNode);
@@ -162,7 +163,7 @@ export function numberPairs(
   const count = parent.length;
   const callers = ownCallers(tree, roles, memory);
   const idleFrameOf = idleFrames(tree, idleKinds, memory.uint32(count));
-  // The work that a loop runs must not be listed under the loop, where it would count as idle.
+  // Work that a thread pool's loop runs must not be listed under the loop, which counts as idle.
   const startsPair = (above: number): boolean =>
     callers[above] !== 0 || idleFrameOf[above] !== 0 || isStart[name[above]!]!;
   const usesLeaves = known.usesLeaves ?? hasLittleOwnCode(tree, callers);

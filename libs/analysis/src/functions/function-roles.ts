@@ -16,11 +16,14 @@ const THREAD_STARTS: ReadonlySet<string> = new Set([
   "start_thread",
 ]);
 
-/** Holds all that call pairs depend on besides the stacks. Each list is indexed by function. */
+/**
+ * What `numberPairs` needs to know to charge a stack to a caller. Lists are indexed by function.
+ */
 export class FunctionRoles {
   readonly parsedNames: FunctionName[] = [];
   readonly isOwn: boolean[] = [];
   readonly isStart: boolean[] = [];
+  /** Whether a web framework passes a request on through the function. */
   readonly dispatches: boolean[] = [];
   readonly idleKinds: IdleKind[] = [];
   /** The packages of library functions are numbered from 1. Other functions have a 0. */

@@ -30,9 +30,13 @@ export interface CallPairTotal extends CallPair {
   readonly value: number;
 }
 
-/** All that the parts of a profile must agree on for their call pairs to add up, as JSON data. */
+/**
+ * Decides which call pair (the last own function on a stack, and its callee) a stack counts toward.
+ * The parts of a profile add up only under the same rules, so these are passed around as JSON.
+ */
 export interface PairRules {
   readonly guess: OwnCodeGuess;
+  /** Whether stacks without own code count toward their leaf function, instead of their root. */
   readonly usesLeaves: boolean;
 }
 
@@ -48,6 +52,7 @@ export function totalsOf(index: NodeIndex, sums: FunctionSums): FunctionTotals {
   return { total: sums.total, matched: sums.matched, functions, calls, libraries };
 }
 
+/** Sums self values by origin, which says whose code a function is. Rows call it `owner`. */
 export function selfByOrigin({ functions }: FunctionTotals): Record<Origin, number> {
   const sums = { own: 0, library: 0, standard: 0, runtime: 0 };
   for (const { owner, self } of functions) sums[owner] += self;

@@ -4,11 +4,11 @@ import type { Origin } from "../names/known-code.ts";
 export interface Graph {
   /** The function names. Indexes {@link ROOT_NAME} and {@link OTHER_NAME} are reserved. */
   readonly names: readonly string[];
-  /** The origin of each name. */
+  /** Whose code each name is: own code, a library, the standard library or the runtime. */
   readonly owners: readonly Origin[];
   readonly parent: readonly number[];
   readonly name: readonly number[];
-  /** In a comparison, `self` holds side A. */
+  /** In a comparison, `self` holds the older profile, side A. */
   readonly self: readonly number[];
   /** Side B of a comparison, before scaling. The column is empty in other graphs. */
   readonly selfB: readonly number[];

@@ -5,7 +5,7 @@ import { compareText } from "../compare-text.ts";
 import { functionIdentity, sourceFileOf } from "../names/function-identity.ts";
 import { childLinks, outermostCalls } from "../weighted-call-tree.ts";
 
-/** What one function costs in the profiles with some labels. Those of parts add up. */
+/** What one function costs in the profiles with some labels. `addLineSums` adds up several. */
 export interface LineSums {
   readonly labels: Cell["labels"];
   readonly functionTotal: number;
@@ -27,9 +27,10 @@ interface SourceLine {
 type Values = Pick<Cell, "labels" | "nodes" | "values">;
 
 /**
- * Splits the cost of a function by line, separately for each cell.
+ * Splits the cost of a function by line, separately for each cell (a sum of profiles).
  *
- * @param functionName - the function's identity, or its stored name.
+ * @param functionName - the function's normalized name (see `functionIdentity`), or its stored
+ *   name.
  */
 export function sumLines(tree: LineTree, cells: readonly Values[], functionName: string): LineSums[] {
   const index = indexLines(tree, functionName);
@@ -61,7 +62,7 @@ interface LineIndex {
   readonly calls: readonly { readonly line: number; readonly name: string }[];
   /** The line that gets a node's self value, and makes its calls. Generated frames pass it on. */
   readonly selfLine: Uint32Array;
-  /** The line that a node is, and the call that led to it, unless they are further up too. */
+  /** A node's line, and the call that led to it. Each is 0 if it also occurs nearer the root. */
   readonly newLine: Uint32Array;
   readonly newCall: Uint32Array;
   /** The deepest node of a node's stack that has a new line or call, or 0. */

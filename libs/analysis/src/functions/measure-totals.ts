@@ -1,6 +1,6 @@
 /*
- * A list of a fleet's functions ranks them by one measure. All totals of each service would take
- * several times as long to work out, to send and to add up.
+ * A list of a fleet's functions ranks them by one measure, such as the self value. All totals of
+ * each service would take several times as long to work out, to send and to add up.
  */
 import type { WeightedCallTree } from "../weighted-call-tree.ts";
 import { indexNodes, type KnownOrigins, sumFunctions } from "./function-index.ts";
@@ -9,10 +9,11 @@ import { type FunctionTotals, ownValues, totalsOf } from "./function-totals.ts";
 const NO_ROWS = { matched: 0, functions: [], calls: [], libraries: [] };
 
 /**
- * Returns the totals of a tree, and the `PairRules.usesLeaves` for further parts of its profile.
+ * Returns the totals of a tree, and whether stacks without own code counted toward their leaves.
+ * Further parts of the same profile must be counted in the same way.
  *
- * @param query.measure - if it is one of `TopFunctionsOptions`, the totals serve only a list by
- *   that measure. Its rows and values are right, and any others may be missing.
+ * @param query.measure - with "own", "self", "total" or "library", only the rows and values for a
+ *   list by that measure are sure to be present.
  */
 export function measureTotals(
   tree: WeightedCallTree,

@@ -7,12 +7,13 @@ import { NO_NAME, numberPairs } from "./function-index.ts";
 import { FunctionRoles } from "./function-roles.ts";
 import type { PairRules } from "./function-totals.ts";
 
-/** This is enough for the tree of a block's finest subsample. Larger trees get new memory. */
+/** Fits the tree of the most detailed sample that a block stores. Larger trees get new memory. */
 const KEPT_BYTES = 16 << 20;
 
 /**
- * Tells which of some functions a stack counts toward, as `ownValues` does. It examines each name
- * once, however many trees of a profile it is given.
+ * Tells which of some functions a stack counts toward, as `ownValues` does: usually its deepest
+ * function in the application's own code. The answer for a stack is its *mark*. It examines each
+ * name once, however many trees of a profile it is given.
  */
 export class OwnFunctionMarks {
   readonly #wanted: ReadonlyMap<string, number>;
@@ -29,7 +30,7 @@ export class OwnFunctionMarks {
     this.#rules = rules;
   }
 
-  /** Returns the entry of a frame for the `codes` of {@link of}. It stays valid. */
+  /** Returns a frame's number for the `codes` of {@link of}. It stays valid for all trees. */
   codeOf(frame: IdentifiedFrame): number {
     return this.#functions.codeOf(frame);
   }

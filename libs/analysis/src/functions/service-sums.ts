@@ -6,7 +6,9 @@ import { rememberingParser } from "./split-tree.ts";
 import { encodeTotals } from "./totals-codec.ts";
 
 interface TotalsQuery extends Readonly<Record<"search" | "measure", string>> {
+  /** Each service's `PairRules` as JSON, which decide the caller and callee that get a stack. */
   readonly pairRules: Readonly<Record<string, string>>;
+  /** The name or path prefixes that mark own code, for the services without `pairRules`. */
   readonly prefixes: readonly string[];
 }
 

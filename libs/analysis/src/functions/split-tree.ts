@@ -7,7 +7,7 @@ import { type FunctionIndex, indexFunctions } from "./function-index.ts";
 
 const MAX_REMEMBERED_NAMES = 100_000;
 
-/** Indexes the cells of each `service_name`. Own code is decided for each service by itself. */
+/** Splits cells (sums of profiles) by `service_name`, and finds each service's own code. */
 export function* indexServices(
   { tree, cells }: CellProfile,
   prefixes: readonly string[],
@@ -34,8 +34,8 @@ export function rememberingParser(): typeof parseFunctionName {
 
 /**
  * Returns a function that extracts the call tree of some cells from the tree that they share with
- * many others. Its work depends only on the size of the extracted tree. A function gets the file
- * that it has in these cells, because one service's own code may be another one's dependency.
+ * many other cells. Its work depends only on the size of the extracted tree. A function gets the
+ * file that it has in these cells, because one service's own code may be another one's dependency.
  *
  * @param functions - the result of `identifyFunctions` for `lines`.
  */

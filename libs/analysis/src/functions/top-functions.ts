@@ -41,7 +41,7 @@ export interface Prices {
 export interface TopFunctionsOptions {
   /** The profile type, or one of the types if these differ only in their period. */
   readonly profileTypeId: string;
-  /** See `RangeTerms`. */
+  /** The time by which totals are divided to get rates. See docs/concepts/charts.md#rates. */
   readonly divisorMs: number;
   /** See `ListTopFunctionsRequest.measure`. */
   readonly measure: "own" | "self" | "total" | "library";
@@ -144,7 +144,7 @@ function* largestTypes(byType: readonly TypeTotals[]): Generator<MeasuredService
   yield* largest.values();
 }
 
-/** A function has the origin that it has in the service that spends the most in it. */
+/** The service that spends the most in a function decides whose code it is (its `owner`). */
 function addService(rows: Map<string, Row>, name: string, owner: Origin, service: ServiceAmount): void {
   let row = rows.get(name);
   if (!row) rows.set(name, (row = { name, owner, amount: 0, serviceCount: 0, services: [] }));

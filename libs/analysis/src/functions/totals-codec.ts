@@ -7,7 +7,7 @@ import type { FunctionTotals } from "./function-totals.ts";
 
 export type ServiceTotals = readonly [service: string, totals: FunctionTotals];
 
-/** Names and origins are indexes into `texts`. */
+/** Names and owners (whose code a function is) are indexes into `texts`. */
 interface Encoded {
   readonly texts: readonly string[];
   readonly services: readonly {
@@ -37,6 +37,7 @@ export function encodeTotals(all: readonly ServiceTotals[]): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ texts: [...indexes.keys()], services }));
 }
 
+/** @throws {SyntaxError} if the bytes are not JSON. Their shape is trusted. */
 export function* decodeTotals(bytes: Uint8Array): Generator<ServiceTotals> {
   const { texts, services } = JSON.parse(new TextDecoder().decode(bytes)) as Encoded;
   for (const { service, ...sums } of services) {

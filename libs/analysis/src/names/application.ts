@@ -28,7 +28,8 @@ export interface Application {
 }
 
 /**
- * The score is multiplied by up to these factors, in proportion to the stacks that were entered so.
+ * The score is multiplied by up to these factors, in proportion to the stacks on which the
+ * organization was called by reflection, or through a lambda.
  */
 const REFLECTION_FACTOR = 20;
 const LAMBDA_FACTOR = 4;

@@ -6,7 +6,7 @@ import { installedPackageOf, stablePath } from "./source-path.ts";
 /** A shaded jar moves its libraries under such a prefix, as in `acme.com.google.gson`. */
 export const SHADING = /^(?:\w{4,}\.(?=(?:com|org|net|jakarta)\.)|[\w.]*\.shaded\.)/u;
 
-/** A plain prefix means `only`, one after `+` means `own`, and one after `-` means `foreign`. */
+/** A plain prefix names the `only` own code. `+` adds `own` code, and `-` marks `foreign` code. */
 export type Mark = "only" | "own" | "foreign";
 
 const MAX_COMMON_PREFIXES = 20;

@@ -6,14 +6,14 @@ import { functionIdentity, isNamedClosure, isUnnamed } from "./function-identity
 import { goSuccessors } from "./go-modules.ts";
 import { likelierFile } from "./source-path.ts";
 
-/** A call tree whose names are function identities, together with the tree that it came from. */
+/** A call tree whose names are identities: normalized names that stay the same across releases. */
 export interface FunctionTree extends CallNodes {
   readonly parent: Uint32Array;
   readonly name: Uint32Array;
   /** The likeliest of each function's files. A line belongs to its own frame's file instead. */
   readonly files: readonly string[];
   /**
-   * Maps each node of the line tree to its node here. A skipped frame maps to its caller's node.
+   * Maps each node of the stored tree to its node here. A skipped frame maps to its caller's node.
    */
   readonly nodeOf: Uint32Array;
 }
@@ -58,6 +58,7 @@ export interface IdentifiedFrame {
   readonly joinsCaller: boolean;
 }
 
+/** Examines one stored name and file, for {@link identifyNodes}. */
 export function identifyFrame(name: string, file: string): IdentifiedFrame {
   const identity = functionIdentity(name, file);
   const joinsCaller = isNamedClosure(name) || isUnnamed(identity);
@@ -139,7 +140,7 @@ function addNodes(
   return count;
 }
 
-/** Converts self values from the nodes of the line tree to those of the function tree. */
+/** Converts self values from the nodes of the stored tree to those of the function tree. */
 export function selfByFunctionNode({ parent, nodeOf }: FunctionTree, self: ArrayLike<number>): Float64Array {
   const sums = new Float64Array(parent.length);
   for (let node = 1; node < nodeOf.length; node++) sums[nodeOf[node]!]! += self[node]!;

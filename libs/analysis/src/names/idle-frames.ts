@@ -19,7 +19,7 @@ const LOOP = endsWithAny(String.raw`futures/thread\.py:_worker ThreadedTaskDispa
   (?<=::)(?:sweeper_loop|(?:service|notification|monitor_deflation)_thread_entry)`);
 const WAIT = /[.:](?:wait\w{0,40}|select|sleep\w{0,40})$/u;
 
-/** Tells whether a function is one under which call pairs list idle time. */
+/** Tells whether a function is one in which threads wait for work. */
 export function isIdleFrame(name: string): boolean {
   return idleKindOf(name) !== undefined;
 }

@@ -20,7 +20,7 @@ export interface OwnCode {
 }
 
 export interface CodeOrigins {
-  /** The origin of each of the tree's names. */
+  /** Whose code each name is: own code, a library, the standard library or the runtime. */
   readonly origins: readonly Origin[];
   /** The parts of each of the tree's names. Names without a value are parsed as empty. */
   readonly parsedNames: readonly FunctionName[];
@@ -36,7 +36,7 @@ export interface OwnCodeGuess {
   readonly prefixes: readonly string[];
   readonly program: Program;
   readonly rule: OwnCode["rule"];
-  /** By position, the organizations of the application. By files, the folders of frameworks. */
+  /** For the rule "position", the application's, as `com.acme.`. For "files", framework folders. */
   readonly organizations: readonly string[];
 }
 
@@ -67,6 +67,7 @@ interface Source {
 interface Described extends Pick<Source, "name" | "file" | "isUsed"> {
   /** The origin, if the function's name or file tells it. */
   readonly known: Origin | undefined;
+  /** What the tenant's prefixes say about the function, if one matches. */
   readonly mark: Mark | undefined;
 }
 

@@ -6,9 +6,7 @@ const VENDORED = /^.*\/(?=(?:gems|vendor)\/)/u;
 const PYTHON_HOME = /^(?:.*\/)?(?:lib(?:64)?\/(?:python|pypy)\d[\d.]*t?|[Pp]ython[\w.-]*\/Lib)\//u;
 const RUBY_HOME = /^(?:.*\/)?lib(?:64)?\/ruby\/(?:\d[\d.]*\/)?/u;
 
-/**
- * A version, a date, a Unix time, a commit or a UUID. `v2` is none, since APIs have such folders.
- */
+/** A version, a date, a Unix time, a commit or a UUID. Not `v2`, since APIs have such folders. */
 const RELEASE =
   /(?<![^_.-])(?:v?\d+(?:\.\d+)+|\d{4}[_-]\d\d[_-]\d\d|(?=[a-f]{0,40}\d)[\da-f]{7,}(?![^_.-])|\d{8}).*/u;
 /** Every folder directly inside one of these is a release, if its name has a digit. */

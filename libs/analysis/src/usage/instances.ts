@@ -8,6 +8,7 @@ type Labels = LabeledUsage["labels"];
 /** This many instances show how a larger fleet is composed, to within a few percent. */
 const MAX_INSTANCES = 512;
 
+/** Returns a key that is the same for all series of one instance. */
 export function instanceKey(labels: Labels): string {
   return JSON.stringify(identifyingLabels(Object.keys(labels)).map((name) => [name, labels[name]]));
 }
@@ -23,7 +24,7 @@ export function sampleInstances<Item>(items: Iterable<Item>, keyOf: (item: Item)
     .map(({ item }) => item);
 }
 
-/** Joins the backends' parts of each instance. It keeps the labels that all of its parts have. */
+/** Merges what the backends report on each instance, and keeps the labels common to its parts. */
 export function joinInstances(parts: readonly LabeledUsage[], grid: TimeGrid): LabeledUsage[] {
   const byKey = Map.groupBy(parts, ({ labels }) => instanceKey(labels));
   return sampleInstances(byKey, ([key]) => key).map(([, own]) => {

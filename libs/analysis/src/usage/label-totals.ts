@@ -26,6 +26,7 @@ export interface ProfileTypeUsage extends Coverage {
   readonly profileTypeId: string;
   readonly isGauge: boolean;
   readonly total: number;
+  /** The value per second, or for a gauge the mean per instance. */
   readonly level: number;
   readonly intervalMs: number;
 }
@@ -45,14 +46,14 @@ export interface LabelValueTotal {
 }
 
 export interface LabelTotalsOptions extends RangeTerms {
-  /** The profile type that the tallies belong to. */
+  /** The profile type that the tallies (totals by label value) belong to. */
   readonly profileTypeId: string;
   /** The usage of that type with more detail in time, which is then used for its level. */
-  readonly course?: readonly Usage[] | undefined;
+  readonly timeSeries?: readonly Usage[] | undefined;
   readonly maxValues: number;
 }
 
-/** Weighted counts are fractions, so their sums can be off by this share. */
+/** A profile can count as a fraction, so sums of counts can be off by this share. */
 const ROUNDING = 1e-9;
 
 /** Merges partial results, in which a profile type or label value may appear several times. */
@@ -91,7 +92,9 @@ export function reportLabelTotals(
 
 function typeUsage(profileTypeId: string, given: Usage, terms: LabelTotalsOptions): ProfileTypeUsage {
   const usage =
-    terms.course && profileTypeId === terms.profileTypeId ? mergeUsage(terms.course, terms.grid) : given;
+    terms.timeSeries && profileTypeId === terms.profileTypeId
+      ? mergeUsage(terms.timeSeries, terms.grid)
+      : given;
   const { total, intervalMs } = usage;
   const coverage = coverageOf(usage, terms.grid);
   const gauge = isGauge(profileTypeId);

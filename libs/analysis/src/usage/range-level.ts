@@ -1,4 +1,7 @@
-/* Turns the weighted usage of a range into the numbers that pages show. */
+/*
+ * Turns the usage of a range into the numbers that the UI shows. A gauge's profile is weighted by
+ * how long it holds, which is until the next one is due. The *unit* is the time with the weight 1.
+ */
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
 import { MAX_CHART_STEPS } from "./chart-step.ts";
 import type { TimeGrid, Usage } from "./usage.ts";

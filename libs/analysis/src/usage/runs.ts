@@ -2,7 +2,7 @@
 export interface Run {
   readonly startMs: number;
   readonly endMs: number;
-  /** This is below 1 for sums that fill only some unknown part of their buckets. */
+  /** The recorded fraction of the time. It is below 1 if summed profiles fill a bucket in part. */
   readonly share: number;
 }
 

@@ -9,7 +9,8 @@ export interface TimeGrid {
 
 /**
  * The sum of some profiles' totals, their number, and the times of the first and last of them. In a
- * weighted query, each profile counts with its weight, and `firstMs` is never before the range.
+ * weighted query, each profile counts with a weight for its time within the range, and `firstMs` is
+ * never before the range.
  */
 export interface Tally {
   total: number;
@@ -31,7 +32,7 @@ export interface LabelTally extends Tally {
 
 /** The totals of a group of series over time. */
 export interface Usage extends Readonly<Tally> {
-  /** The usual time between two profiles of one process, or between two sums. */
+  /** The usual time between two profiles of one process, or between two downsampled sums. */
   readonly intervalMs: number;
   /** The end of the profiled time. */
   readonly endMs: number;
@@ -93,12 +94,12 @@ export function tallyOf(series: SeriesProfiles): Tally {
 }
 
 /**
- * Sums profiles on a grid. Verdicts are about the profiled time, which includes the usual pause
- * between two recordings. So unless profiles are weighted, each also fills that pause. Otherwise,
- * recording 10 seconds of every 5 minutes would look like a row of spikes.
+ * Sums profiles on a grid. Verdicts on releases are about the profiled time, which includes the
+ * usual pause between two recordings. So unless profiles are weighted, each also fills that pause.
+ * Otherwise, recording 10 seconds of every 5 minutes would look like a row of spikes.
  *
- * @param holdMs - the longest hold of a profile, or 0. It serves as the interval if no series has
- *   two profiles.
+ * @param holdMs - the longest time that one profile stands for, or 0. It serves as the interval if
+ *   no series has two profiles.
  */
 export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, holdMs = 0): Usage {
   const intervalMs = usualInterval(series) ?? (holdMs || DEFAULT_INTERVAL_MS);
@@ -162,7 +163,9 @@ export function mergeUsage(parts: readonly Usage[], grid: TimeGrid): Usage {
   return { ...parts.reduce(addTally, emptyTally()), intervalMs, endMs, wholeCount, sums, counts };
 }
 
-/** Returns the level of a file or a verdict: per profiled second, or per profile for a gauge. */
+/**
+ * Returns a total per profiled second, or per profile for a gauge, as files and verdicts use it.
+ */
 export function levelOf(total: number, { profileCount, coveredMs }: Coverage, isGauge: boolean): number {
   const divisor = isGauge ? profileCount : coveredMs / 1000;
   return divisor > 0 ? total / divisor : 0;

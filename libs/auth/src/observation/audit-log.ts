@@ -17,7 +17,7 @@ export interface AuditEvent {
 }
 
 const AUDITED_ROLES: ReadonlySet<RequiredRole> = new Set(["edit", "delete", "operate"]);
-/** This leaves room for the mark of a cut within the length that the log allows a field. */
+/** This leaves room for the suffix "(cut from …)" within the logger's length limit for a field. */
 const MAX_TARGET_LENGTH = 8000;
 const LIMITED_RATE = { ratePerSecond: 1, burst: 60 };
 const RATE_LIMITS_BYTES = 2 ** 20;
@@ -49,7 +49,7 @@ export class AuditLog {
     this.#logger.info("request", fieldsOf(caller, event));
   }
 
-  /** Records that a session has begun or ended. Any token allows that, so the rate is limited. */
+  /** Records that a session has begun or ended. Any token can sign in, so we limit the rate. */
   recordSession(caller: Caller, event: AuditEvent): void {
     const fields = this.#withinRateLimit("session", fieldsOf(caller, event));
     if (fields) this.#logger.info("request", fields);

@@ -23,7 +23,7 @@ const KEEP_MS = 60 * 60_000;
 
 /**
  * Remembers whose pushes were recently rejected, because some SDKs hide a 401 from their users. The
- * list belongs to operators. It names no tenant, since a rejected sender has proved none.
+ * list is for operators only. It names no tenant, since a rejected sender could claim any.
  */
 export class RejectedPushes {
   readonly #clock: Pick<Clock, "nowMs">;

@@ -9,7 +9,7 @@ import type { Secrets } from "./secrets.ts";
 export interface InternalTokenDeps {
   /** Undefined without `-auth.secret-file`. */
   readonly secrets: { readonly current: Secrets } | undefined;
-  /** Whether a port without mutual TLS requires the token. Until then, it is only sent. */
+  /** Whether a port without mutual TLS requires the token. If not, it is only sent. */
   readonly isRequired: boolean;
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly logger: Logger;
@@ -18,7 +18,7 @@ export interface InternalTokenDeps {
 
 /** Rejected callers retry many times per second, so the log gets only a sample. */
 const LOG_RATE = { ratePerSecond: 0.1, burst: 3 };
-/** Metastore nodes that miss a leader call their peers every few seconds. */
+/** How long a rejection counts as recent. Leaderless metastore nodes retry every few seconds. */
 const RECENT_MS = 10_000;
 const REMEDY = "give all processes the same -auth.secret-file";
 
@@ -31,7 +31,7 @@ const PROBLEMS: Readonly<Record<Direction, string>> = {
 
 /**
  * The token by which Hearth's processes recognize each other on the internal ports. Each shared
- * secret yields one token. We send that of the first secret and accept those of all, so that
+ * secret yields one token. We send the first secret's token and accept any secret's, so that
  * processes need not learn of a new secret at the same moment.
  */
 export class InternalToken {

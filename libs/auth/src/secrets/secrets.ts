@@ -9,7 +9,10 @@ const MIN_SECRET_LENGTH = 32;
 const MAX_SECRETS = 8;
 const KEY_BYTES = 32;
 
-/** The secrets that all processes share. The first one is used, and all are accepted. */
+/**
+ * The secrets that all processes share. New cookies and internal tokens use the first secret, and
+ * those made with any of the secrets are accepted.
+ */
 export class Secrets {
   readonly #secrets: readonly string[];
   readonly #keys = new Map<KeyPurpose, readonly Buffer[]>();

@@ -43,7 +43,11 @@ export function withEntry(file: AuthFileText, entry: NewEntry): string {
   return textOf(document, file);
 }
 
-/** Adds a hash to a token, so that its clients can move to a new secret one by one. */
+/**
+ * Adds a hash to a token, so that its clients can move to a new secret one by one.
+ *
+ * @throws {FailedPreconditionError} if the file is invalid, or has no such token.
+ */
 export function withHash(
   file: AuthFileText,
   { name, sha256, expires }: Pick<NewEntry, "name" | "expires"> & { readonly sha256: string },
@@ -57,7 +61,11 @@ export function withHash(
   return textOf(document, file);
 }
 
-/** Removes a token, or only the hash that starts with `hashPrefix`. */
+/**
+ * Removes a token, or only the hash that starts with `hashPrefix`.
+ *
+ * @throws {FailedPreconditionError} if the file is invalid, or no single token or hash matches.
+ */
 export function withoutToken(file: AuthFileText, name: string, hashPrefix?: string): string {
   const { entry, place } = findToken(file, name);
   const document = parseDocument(file.text);

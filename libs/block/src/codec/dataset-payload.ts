@@ -1,7 +1,7 @@
 /**
- * The payload of a dataset holds its sections and its counts. Only those who read the block need
- * them, so the metastore stores a payload as it arrives. The encoding is part of its log and its
- * snapshots, so changing it requires a new state version.
+ * The payload of a dataset holds its sections and its counts. Only readers of the block need them,
+ * so the metastore stores a payload as it arrives. The encoding is part of the metastore's Raft log
+ * and snapshots, so changing it requires a new version of that state.
  */
 import type { ByteReader, ByteWriter } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";

@@ -45,8 +45,8 @@ const ROW = {
 const ROW_BYTES = 48;
 
 /**
- * A few bytes of rows can stand for a great many labels. This limit is what a registration of the
- * largest size could hold as a `BlockMeta` message, so every block in the index is within it.
+ * A few bytes of rows can stand for a great many labels. This limit is what the largest request to
+ * add a block could hold as a `BlockMeta` message, so every block in the index is within it.
  */
 const MAX_LABEL_ENTRIES = 8 * 2 ** 20;
 
@@ -65,7 +65,7 @@ export class PackedBlockList {
   readonly #row = new Uint8Array(ROW_BYTES);
   readonly #rowFields = new DataView(this.#row.buffer);
   readonly #templates = new Map<string, number>();
-  /** The metastore's index has one array of label sets for all datasets of a kind. */
+  /** Caches templates by array identity: in the metastore's index, datasets share these arrays. */
   readonly #known = new Map<DatasetMeta["labelSets"], { service: string; template: number }>();
 
   add(meta: BlockMeta): void {
@@ -158,7 +158,7 @@ export function* readPackedBlocks(list: Uint8Array): Generator<BlockMeta> {
   for (const bytes = new ByteReader(list); !bytes.isAtEnd;) yield unpacked(readBlock(bytes, templates));
 }
 
-/** @param templates - those of the blocks before this one. This block's are appended. */
+/** @param templates - the templates of the earlier blocks. This block's are appended. */
 function readBlock(bytes: ByteReader, templates: LabelTemplate[]): OpaqueBlock {
   const id = bytes.string();
   const names = readNames(bytes);

@@ -4,8 +4,9 @@ import type { Section, SectionCodec, SectionKind } from "../block-meta.ts";
 import { compressZstd, compressZstdFast, decompressZstd } from "./zstd.ts";
 
 /**
- * How sections are compressed, and the size below which that is not worth it. The sections of a log
- * are replaced within a minute, so time matters more for them than space.
+ * How sections are compressed, and the size below which that is not worth it. `fast` is for the
+ * unmerged pushes in a segment. Compaction replaces these within a minute, so time matters more for
+ * them than space.
  */
 const EFFORTS = {
   normal: { compress: compressZstd, fromBytes: 128 },

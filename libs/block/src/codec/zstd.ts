@@ -9,7 +9,9 @@ import { releaseBytes } from "@hearth/runtime";
 
 /** Level 3 is Zstandard's default trade-off between speed and size. */
 const PARAMETERS = { [constants.ZSTD_c_compressionLevel]: 3 };
-/** On batches, long matches and a small table save a fifth of the time, and cost 2% in size. */
+/**
+ * On pushed profiles, long matches and a small table save a fifth of the time, and cost 2% in size.
+ */
 const FAST_PARAMETERS = {
   [constants.ZSTD_c_compressionLevel]: 1,
   [constants.ZSTD_c_minMatch]: 7,
@@ -84,8 +86,8 @@ let keptStream: (ZstdDecompress & NativeStream) | undefined;
  * `zstdDecompressSync` creates a stream and a context for each call, which takes longer than
  * decompressing a column of rows. Node has no public way to reuse them without waiting.
  *
- * @returns undefined unless the frame has exactly `sizeBytes`. The public function then decides, as
- *   it does if a version of Node lacks these internals.
+ * @returns undefined unless the frame has exactly `sizeBytes`. The caller then uses
+ *   `zstdDecompressSync`, as it does if a version of Node lacks these internals.
  */
 function decompressWithKeptContext(stored: Uint8Array, sizeBytes: number): Uint8Array | undefined {
   const stream: NonNullable<typeof keptStream> = (keptStream ??= createZstdDecompress().on(

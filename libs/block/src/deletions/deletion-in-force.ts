@@ -49,6 +49,7 @@ export function mayCover(deletion: DeletionInForce, { startMs, endMs, valuesOf }
   );
 }
 
+/** @throws {InvalidArgumentError} if a matcher is invalid or a number is out of range. */
 export function deletionInForceFromWire({
   deletion,
   requestedMs,

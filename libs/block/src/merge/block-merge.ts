@@ -66,14 +66,14 @@ export interface MergeInput<Sink extends PartSink> {
   /** The deletions to apply during the merge. By default, no rows are deleted. */
   readonly deletions?: MergeDeletions;
   /**
-   * The level of the tier to merge into, which must be higher than the level of the sources. If the
-   * tier has a time resolution, rows are summed per time bucket. For an ordinary merge or a
-   * rewrite, omit this field or set it to 0.
+   * The level of the tier (a compaction level for past days) to merge into, which must be higher
+   * than the level of the sources. If the tier has a time resolution, rows are summed per time
+   * bucket. For an ordinary merge or a rewrite, omit this field or set it to 0.
    */
   readonly outputLevel?: number;
   /** The newest version of the format that the outputs may have. By default, any. */
   readonly maxFormatVersion?: number;
-  /** The fencing token of the job. Without one, the outputs record no lineage. */
+  /** The job's fencing token. Without it, outputs record no lineage (their original segments). */
   readonly token?: number;
   /** The number of values after which a page of samples ends. Only tests change it. */
   readonly pageValues?: number;
@@ -165,7 +165,7 @@ export class BlockMerge<Sink extends PartSink> {
    */
   readonly #faults = new Map<string, SourceFault>();
   #failedReads = 0;
-  /** The decompressed log that is being added, unless the merge will need it again. */
+  /** The decompressed log (unmerged pushes) being added, if it can be freed right afterwards. */
   #log: Uint8Array | undefined;
   readonly #deletions: readonly CompiledDeletion[];
   readonly #deletionsApplied: number;
@@ -214,7 +214,7 @@ export class BlockMerge<Sink extends PartSink> {
     return this.#result(written.map((output) => this.#finish(output, written.length)));
   }
 
-  /** The index doesn't hold the lineage of a block, so we read it from the block's object. */
+  /** The metastore's index lacks a block's lineage, so we read it from the block's object. */
   async #fetchOrigins(): Promise<void> {
     for (const [id, source] of this.#sources) {
       if (source.level === 0) continue;
@@ -284,7 +284,7 @@ export class BlockMerge<Sink extends PartSink> {
     for (const chunk of chunks) {
       const deleted = deletedRows(chunk, planned.dataset, this.#deletions);
       await merge.add(chunk, deleted);
-      this.#noteDeleted(planned.dataset.tenant, deleted?.count ?? 0);
+      this.#countDeleted(planned.dataset.tenant, deleted?.count ?? 0);
     }
     if (this.#log) releaseBytes(this.#log);
     this.#log = undefined;
@@ -297,7 +297,7 @@ export class BlockMerge<Sink extends PartSink> {
     this.#summedRows += merge.keptRows - writtenRows;
   }
 
-  #noteDeleted(tenant: string, count: number): void {
+  #countDeleted(tenant: string, count: number): void {
     if (count === 0) return;
     this.#rowsIn += count;
     this.#deletedRows.set(tenant, (this.#deletedRows.get(tenant) ?? 0) + count);
@@ -370,7 +370,8 @@ export class BlockMerge<Sink extends PartSink> {
   #blame(block: string, error: unknown): undefined {
     const fault = faultOf(block, error);
     if (!fault || this.#signal.aborted) throw error;
-    // Most errors of a bucket don't say whether they concern one object. The other sources show it.
+    // Most errors of a bucket don't say whether they concern one object. If several sources fail,
+    // we assume an outage and blame no block.
     const mayBeOutage = fault.kind === "unreadable" && !(error instanceof DataLossError);
     if (mayBeOutage && ++this.#failedReads >= Math.min(OUTAGE_READS, this.#readers.size)) throw error;
     this.#faults.set(block, fault);
@@ -419,7 +420,7 @@ function logChunks(batches: Uint8Array, dataset: DatasetMeta, memory: Memory): M
   });
 }
 
-/** Serves reads from a copy of the section at `start`, which frees what was fetched with it. */
+/** Serves reads from a copy of the section at `start`, so the fetched buffer can be freed. */
 function readerOfCopy(section: Uint8Array, start: number): RangeReader {
   const bytes = new Uint8Array(section);
   return {

@@ -18,7 +18,7 @@ import { depthFirst, renumbered } from "../depth-first.ts";
 import { ConservationLedger } from "./conservation.ts";
 import type { MergePlan } from "./plan-merge.ts";
 
-/** Rows that share their symbols: one batch of a log, or the whole of any other source dataset. */
+/** Rows that share symbols: a merged source dataset, or one batch of an unmerged one (a log). */
 export interface MergeChunk extends ProfileRows {
   /** These only need to be valid while the chunk is being added. */
   readonly symbols: Symbols;
@@ -47,7 +47,7 @@ interface AddedChunk extends Pick<MergeChunk, "series" | "pages"> {
   readonly numbers: Uint32Array;
 }
 
-/** A tier collects this many pages' worth of values before it sums them. */
+/** A merge that sums rows by time collects this many pages' worth of values at once. */
 export const SUMMED_PAGES = 16;
 
 export class DatasetMerge {
@@ -161,7 +161,7 @@ export class DatasetMerge {
   }
 }
 
-/** Lists the stack traces of the kept rows. Each is at its own index, with the root in between. */
+/** Lists the kept rows' stack traces. Entry `i` is `i` if that one is used, or else 0, the root. */
 async function usedStacktraces(chunk: MergeChunk, kept: Uint32Array, memory: Memory): Promise<Uint32Array> {
   const used = memory.uint32(chunk.symbols.stacktraces.parent.length);
   for await (const page of chunk.pages(kept)) markStacktraces(page, used);

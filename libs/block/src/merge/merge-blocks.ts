@@ -7,12 +7,12 @@ import { planMerge } from "./plan-merge.ts";
  *
  * - By default, the merge produces one block per tenant at the next level.
  * - With `deletions.isRewrite`, it copies a single block, leaving out the deleted rows.
- * - With `outputLevel`, it combines one tenant's blocks into a single block in the given tier.
- *   Depending on the tier, rows may be summed per time bucket.
+ * - With `outputLevel`, it combines one tenant's blocks into a single block in the given tier (a
+ *   level for past days). Depending on the tier, rows may be summed per time bucket.
  *
- * Datasets are merged one at a time, and their samples page by page, so memory follows the symbols
- * and rows of the largest dataset. Duplicate rows are dropped. The same sources always produce the
- * same IDs and bytes, regardless of their order.
+ * Datasets are merged one at a time, and their samples page by page, so memory depends on the
+ * symbols and rows of the largest dataset. Duplicate rows are dropped. The same sources always
+ * produce the same IDs and bytes, regardless of their order.
  *
  * The outputs are verified before they are returned. Apart from duplicates and deleted rows, every
  * series must have the same row count, sample count and sums as in the sources. If rows were

@@ -3,11 +3,11 @@
  * service at a time, and its samples only pass through. What counts is therefore the symbols,
  * series and rows of the largest service.
  *
- * The metadata cannot tell which symbols the sources have in common, so we assume none. The output
- * then never has a higher prediction than its merge, and whoever wrote it can also rewrite it.
+ * The metadata cannot tell which symbols the sources have in common, so we assume none. Rewriting
+ * the output is then never predicted to need more memory than the merge that wrote it.
  *
- * The metastore cuts jobs by this prediction, so changing it requires a new state version.
- * docs/internals/compaction.md has the measurements behind the numbers.
+ * The metastore sizes jobs by this prediction, so a change needs a new version of its replicated
+ * state. docs/internals/compaction.md has the measurements behind the numbers.
  */
 import type { DatasetCounts } from "../codec/dataset-payload.ts";
 import { isReadWhole } from "./source-reader.ts";
@@ -27,20 +27,21 @@ export interface ServiceCounts extends DatasetCounts {
 
 type Totals = Omit<ServiceCounts, "tenant" | "service">;
 
-/** The pages that are being read and written, a tier's batch, and the start of the output. */
+/** The pages being read and written, the values waiting to be summed, and the output's start. */
 const FIXED_BYTES = 48 << 20;
 const BYTES_PER_STACKTRACE = 68;
 const BYTES_PER_SYMBOL_BYTE = 7;
 const BYTES_PER_SERIES = 2_400;
 const BYTES_PER_ROW = 330;
 /**
- * The finest subsample is held until the end. Downsampling it reuses the memory of the hash tables.
+ * The output's largest subsample (a random selection of its samples) is held until the end. Making
+ * smaller ones from it reuses the memory of the hash tables.
  */
 const BYTES_PER_RETAINED_SAMPLE = 24;
 
 /**
- * Segments are the exception to the assumption above. Each profile in them repeats much of the
- * others, so jobs would be many times smaller than they can be. We count only these shares.
+ * The profiles in segments repeat most of each other's symbols and series. Assuming that they share
+ * none would make jobs many times too small, so we count only these fractions.
  */
 const SEGMENT_SHARES = { stacktraces: 1 / 4, series: 1 / 4, symbols: 1 / 16 };
 const WHOLE_SHARES = { stacktraces: 1, series: 1, symbols: 1 };
@@ -53,9 +54,7 @@ const NOTHING: Totals = {
   sampleCount: 0,
 };
 
-/**
- * The predicted memory of a merge, a rewrite or a tier job, as its sources are added one by one.
- */
+/** The predicted memory of any kind of merge, as its sources are added one by one. */
 export class MergeMemory {
   readonly #services = new Map<string, Totals>();
   #largestServiceBytes = 0;

@@ -18,7 +18,7 @@ export interface MergePlan {
    * keeps the source's level, and a merge into a tier uses the level of {@link tier}.
    */
   readonly level: number;
-  /** The tier that the sources are merged into, or undefined for an ordinary merge or a rewrite. */
+  /** The tier (a level for past days) to merge into. Ordinary merges and rewrites have none. */
   readonly tier?: Tier;
   readonly isRewrite: boolean;
   /** The blocks to produce, one per tenant, sorted by tenant. */
@@ -64,7 +64,8 @@ export function planMerge(blocks: readonly BlockMeta[], isRewrite = false, outpu
     datasets.filter(({ profileCount }) => profileCount > 0).map((dataset) => ({ block: id, dataset })),
   );
   const tier = tierOfLevel(outputLevel);
-  // A tier stores the symbols of a day once, even for a job that runs only every few hours.
+  // A tier splits a service's datasets only at gaps of a whole day. A program that runs every few
+  // hours then stores its symbols only once.
   const periodMs = tier ? DAY_MS : HOUR_MS;
   const outputs = grouped(sourceDatasets, ({ dataset }) => dataset.tenant).map(([tenant, ofTenant]) => {
     const services = grouped(ofTenant, ({ dataset }) => dataset.service);

@@ -12,8 +12,8 @@ export interface RollupInput<Sink extends PartSink> {
   readonly period: RollupPeriod;
   readonly openSink: () => Sink;
   /**
-   * Ten random bytes for the ID. A period may be rolled up again from the same blocks, while the
-   * object of its last rollup is being removed.
+   * Ten random bytes for the ID, which must be new: a period may be rolled up again from the same
+   * blocks, while the object of its last rollup is being removed.
    */
   readonly entropy: Uint8Array;
   /** The memory that the job may take. With less, it keeps fewer samples and labels. */
@@ -23,7 +23,8 @@ export interface RollupInput<Sink extends PartSink> {
 }
 
 /**
- * Builds the rollup of a period, in which each profile counts once. It applies no deletions.
+ * Builds a rollup: a downsampled copy of a tenant's profiles of one period, in which each profile
+ * counts once. It applies no deletions.
  *
  * @returns undefined if the period has no profiles, or more profile types than the index allows.
  * @throws {FaultySourcesError} with the first source that is missing, corrupt or unreadable.
@@ -48,6 +49,6 @@ export async function rollUp<Sink extends PartSink>(
     await new ServiceRollup(datasets, input, signal).writeTo(writer);
   if (writer.datasets.length === 0 || writer.datasets.some(namesProblem)) return undefined;
   const timeMs = Math.max(...sources.map(({ meta }) => ulidTimeMs(meta.id)));
-  // The block has no origin, since nothing may take it for a replacement of its sources.
+  // The block lists no sources (`origin`), or it would be mistaken for their replacement.
   return { meta: writer.finish(ulidFrom(timeMs, input.entropy)), sink };
 }

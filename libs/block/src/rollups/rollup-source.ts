@@ -17,7 +17,7 @@ import type { TimeSpan } from "../periods.ts";
 import { MAX_RETAINED_SAMPLES } from "../subsamples/page-sampler.ts";
 import { tierOfLevel } from "../tiers.ts";
 
-/** A dataset in one of the blocks that a rollup is made from. */
+/** A dataset in one of the blocks that a rollup (a downsampled copy of a period) is made from. */
 export interface RollupSource {
   readonly block: string;
   readonly level: number;
@@ -34,8 +34,9 @@ export interface SourceRows extends StoredRows {
 }
 
 export interface WantedSamples extends SourceRows {
-  /** The key under which the retained samples of each selected row are collected. */
+  /** For each selected row, the output row under which its drawn samples are collected. */
   readonly keys: Uint32Array;
+  /** The most that one drawn sample may stand for, in the unit of the row's values. */
   readonly samplingIntervalOf: (row: number) => number;
 }
 
@@ -44,7 +45,10 @@ interface SourceSamples {
   readonly symbols: Symbols;
 }
 
-/** Samples that are drawn row by row are not balanced, so we draw this many times too many. */
+/**
+ * Drawing from each row separately lets random errors add up. So we draw this many times the wanted
+ * samples, and `downsample` later reduces them in a way that cancels errors.
+ */
 const UNBALANCED_EXCESS = 16;
 
 /** @throws {FaultySourcesError} if the source is missing, corrupt or unreadable. */
@@ -76,8 +80,8 @@ export function readSourceRows(
 }
 
 /**
- * Reads the coarsest subsample that is fine enough. Without an intact one, it draws from the
- * samples.
+ * Reads the smallest stored subsample (a random selection of the samples) that is precise enough.
+ * Without an intact one, it draws from all samples.
  *
  * @throws {FaultySourcesError} if the source is missing, corrupt or unreadable.
  */

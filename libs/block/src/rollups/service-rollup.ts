@@ -27,26 +27,24 @@ import type { DatasetCounts } from "../codec/dataset-payload.ts";
 import { encodeSeriesSection } from "../sections/series-section.ts";
 
 /**
- * The finest subsample retains one sample for this many values. Narrow filters can still read the
- * blocks.
+ * A rollup stores subsamples: random selections of the samples. The finest retains one for this
+ * many values. Queries with narrow filters can still read the original blocks.
  */
 const DOWNSAMPLING_FACTOR = 256;
 /**
- * A busy program may have few values, and must not make the sampling interval of a whole fleet
- * coarse.
+ * A busy program may have few, large values. Without this minimum, each retained sample would stand
+ * for so much that queries across many services would be imprecise.
  */
 const MIN_RETAINED_PER_TYPE = 4096;
 const SUBSAMPLE_RATIO = 3;
 
-/** A label with more values probably has one for each request, and its rows would not add up. */
+/** A label with more values probably has one for each request, so summing would save no rows. */
 const MAX_LABEL_VALUES = 10_000;
 
-/**
- * These divide a job's memory, of which each retained sample and each stack trace need about half
- * as much.
- */
+/** The job memory to budget per retained sample and stack trace: about twice their real size. */
 const JOB_BYTES = { perRetainedSample: 256, perStack: 160 };
 const ROWS_SHARE = 1 / 4;
+/** The memory for a row whose profile states no duration, until that has been inferred. */
 const UNSTATED_ROW_BYTES = 64;
 const MAX_ATTEMPTS = 8;
 
@@ -54,9 +52,9 @@ const MAX_ATTEMPTS = 8;
 const MAX_COUNT = 2 ** 32 - 1;
 
 /**
- * Builds one service's dataset in a rollup. A first pass over the rows chooses the sampling
- * intervals and the labels. If the second outgrows its memory, it starts again with fewer samples
- * or labels.
+ * Builds one service's dataset in a rollup, a downsampled copy of a period. A first pass over the
+ * rows chooses the labels and the sampling intervals (the value per retained sample). If the second
+ * pass outgrows its memory, it starts again with fewer samples or labels.
  */
 export class ServiceRollup {
   readonly #sources: readonly RollupSource[];
@@ -65,9 +63,7 @@ export class ServiceRollup {
   readonly #types = new Map<string, { number: number; total: number; valueCount: number }>();
   /** The values of each label, up to just beyond the limit. A missing label has the empty value. */
   readonly #labels = new Map<string, Set<string>>();
-  /**
-   * These describe the profiles that are repeated, so that planners know what reading all costs.
-   */
+  /** The counts of the source profiles, from which planners predict the cost of an exact query. */
   readonly #counts = { seriesCount: 0, profileCount: 0, sampleCount: 0, stacktraceCount: 0, symbolBytes: 0 };
   readonly #times = { minTimeMs: Infinity, maxTimeMs: 0 };
   readonly #holds = new Holds();
@@ -98,7 +94,10 @@ export class ServiceRollup {
     writer.addEncoded({ tenant, service, labelSets, ...this.#times, ...this.#counts }, await this.#encode());
   }
 
-  /** Holds are inferred from all sources together. Those that don't fit infer theirs alone. */
+  /**
+   * Collects the rows without a duration, to infer their holds (the time until the next profile is
+   * due) from all sources together. A source that exceeds the memory for this is inferred alone.
+   */
   #collectUnstated(source: RollupSource, part: SourceRows): void {
     const typed = typedRows(part);
     const unstated = new Intervals(typed).unstated(sequence(part.rows.count));
@@ -159,7 +158,7 @@ export class ServiceRollup {
         samplingIntervals = samplingIntervals.map((interval) => SUBSAMPLE_RATIO * interval);
       else return result;
     }
-    // Queries must find the service, and then read its blocks, since it has no sums.
+    // No attempt fit. An empty dataset lets queries find the service and read its source blocks.
     return [{ kind: "series", raw: encodeSeriesSection([]), compression: "normal" }];
   }
 
@@ -188,12 +187,12 @@ export class ServiceRollup {
     }
     const sums = hours.build();
     const [subsamples, retained] = this.#subsamplesOf(sums, joined);
-    // A query reads `hours` together with `subsamples`.
+    // A query reads `hours` together with `subsamples`, so the two are stored side by side.
     const ofMinutes = encodeSummedRows(minutes.build(), { kind: "minutes", ...this.#times });
     return [ofMinutes, encodeSummedRows(sums, { kind: "hours", ...this.#times }), subsamples!, retained!];
   }
 
-  /** Downsamples a source before it is joined, so that memory follows only the result. */
+  /** Downsamples a source before it is joined, so that memory depends only on the result. */
   async #addRetainedSamples(
     source: RollupSource,
     wanted: WantedSamples,

@@ -1,7 +1,8 @@
 /**
  * The `ids` section tells which pages of samples may have a span, trace or profile ID. It is a hash
- * table of pieces with their own checksums, so a lookup takes one small read. It may name a page
- * that lacks the ID, but never leaves out one that has it. See docs/internals/block-format.md.
+ * table of pieces with their own checksums, so a lookup takes one small read. Like a Bloom filter,
+ * it may name a page that lacks the ID, but never leaves out one that has it. See
+ * docs/internals/block-format.md.
  */
 import { crc32 } from "node:zlib";
 import { DataLossError } from "@hearth/errors";

@@ -1,6 +1,7 @@
 /**
- * The sections of a log. `batches` holds the batches of its pushes as they arrived. `rows` repeats
- * their series, times and totals, so that queries for labels and time series need not read them.
+ * The sections of a log, which is a dataset of unmerged pushes. `batches` holds their profiles as
+ * they arrived. `rows` repeats their series, times and totals, so that queries for labels and time
+ * series need not read them.
  */
 import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";

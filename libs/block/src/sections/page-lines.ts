@@ -1,8 +1,10 @@
 /**
- * Rows of a page can share its lines. The sample types of a profile usually have the same stack
- * traces, and often their values are multiples of each other: 3 samples at 10 ms each are 30 ms of
- * CPU time. So values are divided by the row's unit, their greatest common divisor. A row that then
- * equals an earlier one takes no lines. If only its values differ, its other columns hold zeros.
+ * A page is a Parquet row group of samples. We call its entries lines, because a "row" is what one
+ * profile has for one series. Several rows can share lines. The sample types of a profile usually
+ * have the same stack traces, and often their values are multiples of each other: 3 samples at 10
+ * ms each are 30 ms of CPU time. So values are divided by the row's unit, their greatest common
+ * divisor. A row that then equals an earlier one takes no lines. If only its values differ, its
+ * other columns hold zeros.
  */
 import { ExactSums, grown, type Memory } from "@hearth/columns";
 import { SampleOrder, type SampleColumns } from "@hearth/profile";
@@ -24,7 +26,7 @@ export class PageLines {
   order: Uint32Array = new Uint32Array();
   readonly #memory: Memory;
   readonly #sorter: SampleOrder;
-  /** The rows that store stack traces, by a hash of those. A collision only prevents sharing. */
+  /** Earlier rows, by the hash of their stack traces. A collision only prevents sharing. */
   readonly #known = new Map<number, RowPlace>();
   #count = 0;
   #delta: Uint32Array;

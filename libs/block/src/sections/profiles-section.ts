@@ -13,7 +13,10 @@ export interface StoredRows {
   readonly pages: readonly PagePlace[];
 }
 
-/** Each column has one entry per row. Lines are counted from the start of the row's page. */
+/**
+ * Where each row's samples lie. A page is a Parquet row group of the `samples` section, and a line
+ * is the index of an entry in that page.
+ */
 interface RowPlaces {
   /** Undefined if there is only one page. */
   readonly page: Uint32Array | undefined;
@@ -25,9 +28,7 @@ interface RowPlaces {
   readonly unit: Float64Array | undefined;
 }
 
-/**
- * A row group in `samples`. An only page stores no size or checksum, since its section has them.
- */
+/** A row group in `samples`. If there is only one, its section's size and checksum apply. */
 export interface PagePlace {
   readonly offset: number;
   readonly sizeBytes: number;

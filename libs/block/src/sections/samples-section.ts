@@ -1,7 +1,8 @@
 /**
  * The `samples` section is a Parquet file whose row groups are the dataset's pages. The `profiles`
  * section says where each page lies and where each row's samples lie in it, so a reader needs
- * neither the file's footer nor any other page.
+ * neither the file's footer nor any other page. A "row" is what one profile has for one series, so
+ * we call the entries of a page "lines".
  */
 import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
@@ -33,7 +34,7 @@ export const NO_LINES: SampleColumns = {
   traceId: undefined,
 };
 
-/** Returns the Parquet columns for the lines of a page, whose stack traces are differences. */
+/** Returns the Parquet columns for the lines of a page, whose stack traces are delta-encoded. */
 export function pageColumns({ stacktrace, value, spanId, traceId }: SampleColumns): ParquetColumn[] {
   const columns: ParquetColumn[] = [
     { name: "stacktrace_delta", data: asInt32(stacktrace), encoding: "BYTE_STREAM_SPLIT" },

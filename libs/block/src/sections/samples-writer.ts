@@ -9,12 +9,12 @@ import { PageLines } from "./page-lines.ts";
 import type { PagePlace, StoredRows } from "./profiles-section.ts";
 import { pageColumns } from "./samples-section.ts";
 
-/** A page ends with the profile that brings it to this many values, which take 1.5 MB decoded. */
+/** A page (Parquet row group) ends with the profile that reaches this many values (1.5 MB). */
 export const PAGE_VALUES = 1 << 17;
 /** A page that has grown to this many times its size ends even within a profile. */
 const MAX_OVERSIZE = 4;
 
-/** What is noted about each row until the section ends. */
+/** Where each row's samples lie, kept until the section ends. A line is an entry of a page. */
 const FIELDS = { page: 0, stackLine: 1, valueLine: 2, count: 3 };
 const FIELD_COUNT = 4;
 
@@ -27,6 +27,7 @@ export class SamplesWriter {
   readonly #lines: PageLines;
   readonly #pages: PagePlace[] = [];
   #fields: Uint32Array;
+  /** For each row, the common divisor by which its stored values were divided. */
   #units: Float64Array;
   /** The number of values in the open page, including those that rows share. */
   #valueCount = 0;

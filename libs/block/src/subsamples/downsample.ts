@@ -1,7 +1,7 @@
 /**
- * Builds a coarser subsample from a finer one. If each row drew its samples by itself, the errors
- * of all rows would add up. Instead, each row draws 32 times the samples that it wants, and we
- * halve them five times.
+ * Builds a coarser subsample (a weighted random selection of each row's samples) from a finer one.
+ * If each row drew its samples by itself, the errors of all rows would add up. Instead, each row
+ * draws 32 times the samples that it wants, and we halve them five times.
  *
  * Halving an odd count needs rounding, so each such count gets two mates: a neighbor in its row,
  * and one in the order of the flame graph. If a count is rounded up, its mates are rounded down.
@@ -25,7 +25,7 @@ import {
 
 const HALVINGS = 5;
 
-/** A query rarely selects all times of a dataset, so each such stretch is balanced by itself. */
+/** Queries rarely select a whole dataset, so errors must cancel within stretches of this length. */
 const STRETCH_MS = 20 * 60_000;
 
 /** Downsampling needs the time and the profile type of each row. */
@@ -38,8 +38,8 @@ export interface DownsampledRows {
 /**
  * Returns an unbiased sample of `retained`.
  *
- * @param samplingIntervals - the wanted sampling interval of each profile type. A row that is
- *   coarser stays so.
+ * @param samplingIntervals - for each profile type, the value that one sample should stand for. A
+ *   row whose samples already stand for more keeps their number.
  */
 export function downsample(
   retained: RetainedSamples,
@@ -127,9 +127,7 @@ function halve(
   }
 }
 
-/**
- * Ranks the stack traces so that those below any node of the tree by function follow each other.
- */
+/** Ranks the stack traces in depth-first order of the call tree of function names. */
 function treeRanks(symbols: Symbols): Uint32Array {
   const {
     stacktraces,

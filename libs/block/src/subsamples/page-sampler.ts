@@ -4,22 +4,22 @@ import { PROFILE_TYPE_LABEL } from "../block-meta.ts";
 import { RetainedSampleList, seedOf } from "./retained-samples.ts";
 
 /**
- * The finest subsample of a block retains one sample for this many values, up to about
- * `MAX_RETAINED_SAMPLES` in all.
+ * The finest subsample (random selection of the samples) of a block retains one sample for this
+ * many values, up to about `MAX_RETAINED_SAMPLES` in all.
  */
 const DOWNSAMPLING_FACTOR = 16;
 export const MAX_RETAINED_SAMPLES = 2 ** 20;
 
 /** Returns about how many samples the finest subsample of a dataset retains at most. */
 export function finestRetainedCount(valueCount: number): number {
-  // See `retainedCountsOf` for the factor.
+  // See `retainedCountsOf` for the factor of 2.
   return Math.min(MAX_RETAINED_SAMPLES, (2 * valueCount) / DOWNSAMPLING_FACTOR);
 }
 
 /**
- * Returns how many samples each profile type retains. The error depends only on that number, so a
- * type with few values, such as locks, gets as many as the average type. That less than doubles the
- * sum.
+ * Returns how many samples each profile type retains. The sampling error depends only on that
+ * number, so a type with few values, such as locks, gets as many as the average type. That less
+ * than doubles the sum.
  */
 export function retainedCountsOf(
   valueCounts: readonly number[],
@@ -37,7 +37,8 @@ export function retainedCountsOf(
 
 /**
  * Draws the finest subsample of a dataset while its pages pass. The totals are not known until the
- * end, so the sampling interval follows the mean of the values so far.
+ * end, so the sampling interval (the value that one retained sample stands for) follows the mean of
+ * the values so far.
  */
 export class PageSampler {
   readonly retained = new RetainedSampleList();
@@ -74,7 +75,7 @@ export class PageSampler {
     this.#updateSamplingIntervals();
     return (row, key, order) => {
       const type = typeOf(row);
-      // Values that keep growing would stay above their mean, and all be picked.
+      // Ever-growing values would all be picked, so past this limit a row gets only one sample.
       const isCoarsest = this.retained.count > 2 * MAX_RETAINED_SAMPLES || rows.total.high?.[row];
       const samplingInterval = isCoarsest ? Infinity : type.samplingInterval;
       const seed = seedOf(rows, row, type.rowCount++);

@@ -13,7 +13,8 @@ import {
 } from "./retained-samples.ts";
 
 /**
- * Fetches and decodes the retained samples of `subsample.types`.
+ * Fetches and decodes the samples that a subsample (a stored random selection, weighted by value)
+ * has retained for `subsample.types`.
  *
  * @throws {DataLossError} if they are corrupt.
  */
@@ -79,6 +80,7 @@ export function pageOfRetainedSamples(
  * Downsamples a page of a dataset that has no suitable subsample. Samples that are not picked get
  * the value 0, and each row keeps its exact total.
  *
+ * @param samplingInterval - the value that one picked sample should stand for.
  * @param numberOf - is 0 for the stack traces without frames, whose values stay as they are.
  */
 export function downsamplePage(

@@ -25,7 +25,8 @@ export interface RetainedSamples {
 }
 
 /**
- * This keeps rounding errors from giving `cpu` and `samples` different numbers of retained samples.
+ * Proportional sample types, such as `cpu` and `samples`, must retain equally many samples despite
+ * rounding errors.
  */
 export const EPSILON = 1e-9;
 
@@ -35,8 +36,8 @@ export function retainedCountOf(total: number, samplingInterval: number): number
 }
 
 /**
- * Lays values end to end, and picks at even steps from a random start. Each value is replaced with
- * how often it was picked. These numbers add up to `count`.
+ * Lays values end to end, and picks at even steps from a random start (systematic sampling). Each
+ * value is replaced with how often it was picked. These numbers add up to `count`.
  *
  * @param total - must be the result of {@link sumOf}, and above 0.
  */
@@ -110,9 +111,9 @@ export class RetainedSampleList {
       values[i] = 0;
     }
     const total = sumOf(values);
-    if (total === 0) return this.#noteRow(key, 0, frameless);
+    if (total === 0) return this.#recordRow(key, 0, frameless);
     const count = retainedCountOf(total, samplingInterval);
-    this.#noteRow(key, total / count, frameless);
+    this.#recordRow(key, total / count, frameless);
     pickEvenly(values, total, count, seed);
     for (let i = 0; i < order.length; i++)
       if (values[i]! > 0) this.#push(key, stacktrace[first + order[i]!]!, (values[i]! * total) / count);
@@ -123,7 +124,7 @@ export class RetainedSampleList {
    */
   addRow(retained: RetainedSamples, row: number, key: number, numberOf?: Uint32Array): void {
     const { first, stack, weight } = retained;
-    this.#noteRow(key, retained.samplingInterval[row]!, retained.frameless[row]!);
+    this.#recordRow(key, retained.samplingInterval[row]!, retained.frameless[row]!);
     for (let i = first[row]!; i < first[row + 1]!; i++)
       this.#push(key, numberOf ? numberOf[stack[i]!]! : stack[i]!, weight[i]!);
   }
@@ -160,7 +161,7 @@ export class RetainedSampleList {
     };
   }
 
-  #noteRow(key: number, samplingInterval: number, frameless: number): void {
+  #recordRow(key: number, samplingInterval: number, frameless: number): void {
     this.#samplingInterval = grown(this.#samplingInterval, key + 1);
     this.#frameless = grown(this.#frameless, key + 1);
     this.#samplingInterval[key] = Math.max(this.#samplingInterval[key]!, samplingInterval);

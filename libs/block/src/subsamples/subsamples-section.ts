@@ -1,6 +1,6 @@
 /**
  * The `subsamples` section lists the subsamples of a dataset, and the `retained` section has their
- * content.
+ * content. A subsample has all rows and totals, but retains only a random selection of the samples.
  */
 import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
@@ -24,10 +24,7 @@ export interface Subsample {
 export interface SubsampledType {
   readonly firstRow: number;
   readonly endRow: number;
-  /**
-   * The most that a retained sample stands for. It is infinite if a total is too large to share
-   * out.
-   */
+  /** The most that a retained sample stands for. It is infinite if a total is 2^52 or more. */
   readonly samplingInterval: number;
   readonly entryCount: number;
   readonly retained: Section;
@@ -98,7 +95,7 @@ export function decodeSubsamples(bytes: Uint8Array, dataset: DatasetMeta, block:
   return subsamples;
 }
 
-/** Stores how often each stack trace was picked, which is the same for `cpu` and `samples`. */
+/** Stores how often each stack trace was picked, so proportional sample types encode alike. */
 export function encodeRetainedSamples(
   retained: RetainedSamples,
   { firstRow, endRow }: Pick<SubsampledType, "firstRow" | "endRow">,

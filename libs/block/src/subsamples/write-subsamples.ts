@@ -19,7 +19,8 @@ import { type RetainedSamples, sumOf } from "./retained-samples.ts";
 import { downsample } from "./downsample.ts";
 
 /**
- * A subsample, or its own symbols, must be at most this share of the next finer ones to be stored.
+ * A subsample (a random selection of the samples) is stored only if it has at most this share of
+ * the entries of the next finer one. The same rule decides whether it gets its own symbols.
  */
 const MAX_SHARE = 0.6;
 
@@ -30,9 +31,9 @@ const MAX_SHARE = 0.6;
 const FEW_ENTRIES = 256;
 
 export interface SubsampleOptions {
-  /** How many times as large each sampling interval is as the one before. */
+  /** The factor by which the value per retained sample grows from one subsample to the next. */
   readonly ratio: number;
-  /** Whether the dataset stores its samples and symbols. A rollup has only its subsamples. */
+  /** Whether the dataset also stores all samples and symbols, as all blocks but rollups do. */
   readonly hasSamples: boolean;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Sums the rows of a service by minute or by hour, without the labels that would keep them apart.
- * A sum records its first and last profile and their holds, from which `Intervals` places it.
+ * Sums the rows of a service by minute or by hour, without the labels that would keep them apart. A
+ * sum records its first and last profile and their holds: the time that each profile covers. From
+ * these, `Intervals` works out the time range of the sum.
  */
 import { ExactSums, WORD } from "@hearth/columns";
 import { fingerprint, labelsOf, type SeriesIndex } from "@hearth/labels";
@@ -30,7 +31,7 @@ export interface MeasuredRows {
   readonly rows: RowColumns;
   readonly selected: Uint32Array;
   readonly intervals: Intervals;
-  /** The set that each row has in `profiles`. */
+  /** For each row, the number that `profiles` gave to the set of rows with its profile ID. */
   readonly sets: Uint32Array;
   readonly profiles: ProfileCounter;
 }
@@ -38,7 +39,7 @@ export interface MeasuredRows {
 /** Sums that are sorted by series and time. They have no samples, periods or profile IDs. */
 export interface BuiltSums extends ProfileRows {
   readonly droppedLabels: readonly string[];
-  /** Sums of one interval have the same entry here, a series, if they have profiles in common. */
+  /** A series number per sum. Sums of one interval get the same if they share profiles. */
   readonly linkedSeries: Uint32Array;
   /** The number that {@link RowSummer.add} has returned for each sum. */
   readonly keys: Uint32Array;
@@ -59,7 +60,7 @@ interface Sum {
   ownProfiles: number;
 }
 
-/** Tells whether the sums of minutes keep a label that varies. The list of services needs these. */
+/** Tells whether sums per minute keep a label even if it varies, for the list of services. */
 export function isProgramLabel(name: string): boolean {
   if (name.startsWith("__")) return name !== "__session_id__";
   return PROGRAM_LABELS.includes(name) || VERSION_LABELS.includes(name);
@@ -74,8 +75,8 @@ export const HOLD_CLASS_MS = 22_000;
 const HOLD_CLASS_COUNT = Math.ceil(MAX_HOLD_MS / HOLD_CLASS_MS);
 
 /**
- * @param dataset.resolutionMs - the interval that a tier has summed the rows over, if any.
- * @param inferredMs - see `Holds`. By default, they are inferred from these rows alone.
+ * @param dataset.resolutionMs - the interval that compaction has summed the rows over, if any.
+ * @param inferredMs - each row's inferred hold. By default, `Holds` uses these rows alone.
  */
 export function measureRows(
   dataset: Pick<MeasuredRows, "index" | "rows" | "selected"> & Pick<TypedRows, "resolutionMs">,

@@ -1,4 +1,4 @@
-/** The sections `minutes` and `hours`, which have the same encoding. */
+/** The sections `minutes` and `hours` hold a dataset's totals, summed per series and interval. */
 import { DataLossError } from "@hearth/errors";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
 import { Intervals, meanDurationMs, type ProfileRows, type RowColumns } from "@hearth/profile";
@@ -28,7 +28,10 @@ export interface SummedRows {
   readonly rows: RowColumns;
   /** A query that filters or groups by one of these labels cannot use the sums. */
   readonly droppedLabels: readonly string[];
-  /** See {@link profileMarks}. A rollup has none, since no other block is read for its time. */
+  /**
+   * Hashes of the summed profiles; see {@link profileMarks}. A rollup (a downsampled copy of a
+   * whole period) needs none, since no other block is read for its time.
+   */
   readonly marks: Float64Array;
 }
 
@@ -43,9 +46,9 @@ const MINUTE_MARK = 2 ** 32;
 const MARK_RANGE = 2 ** 52;
 
 /**
- * Returns a short hash of each profile's minute and ID, in ascending order. A retried push may put
- * a profile into two blocks, and cannot be taken out of a sum. So a query reads the sums of a
- * dataset only if it has no mark in common with any other.
+ * Returns "marks": a short hash of each profile's minute and ID, in ascending order. A retried push
+ * may put a profile into two blocks, and cannot be taken out of a sum. So a query reads the sums of
+ * a dataset only if it has no mark in common with any other dataset.
  */
 export function profileMarks({ timeMs, profileId }: RowColumns): Float64Array {
   const ids = new DataView(profileId.buffer, profileId.byteOffset, profileId.length);
@@ -57,6 +60,7 @@ export function profileMarks({ timeMs, profileId }: RowColumns): Float64Array {
   return marks.sort().filter((mark, i) => i === 0 || mark !== marks[i - 1]);
 }
 
+/** Tells whether two results of {@link profileMarks} have a hash in common. */
 export function marksIntersect(a: Float64Array, b: Float64Array): boolean {
   for (let i = 0, j = 0; i < a.length && j < b.length;) {
     if (a[i] === b[j]) return true;
@@ -77,7 +81,7 @@ export function encodeMinutes({ series, rows }: ProfileRows, level: number): Enc
   };
   const minTimeMs = rows.timeMs.reduce((a, b) => Math.min(a, b));
   const isShort = rows.timeMs.every((timeMs) => timeMs < minTimeMs + MIN_CADENCE_MS);
-  // The sums would store holds that only the neighboring blocks can reveal.
+  // Sums store durations, and this time span is too short to infer those that profiles omit.
   if (isShort && new Intervals(typedRows(dataset)).unstated(dataset.selected).length > 0) return [];
   const varying = index.columns.filter(({ values, valueOf }) => values.length > 1 || valueOf.includes(0));
   const summer = new RowSummer(
@@ -162,7 +166,7 @@ export function decodeSummedRows(bytes: Uint8Array, { kind, minTimeMs }: SummedP
     timeMs[row]! += previousMs(rows, row, minTimeMs);
     firstTimeMs[row] = timeMs[row]! - firstTimeMs[row]!;
     rows.durationNanos[row]! *= 1e6 * summed.rowProfiles[row]!;
-    // As in a tier, rows have the same ID if they have profiles in common.
+    // Make up IDs that are equal for sums with profiles in common, as `ProfileCounter` expects.
     ids[4 * row] = timeMs[row]! / SUMMED_INTERVALS_MS[kind];
     ids[4 * row + 1] = meanDurationMs(rows, row) / HOLD_CLASS_MS;
     ids[4 * row + 2] = fingerprints[2 * linkedSeries[row]!]!;

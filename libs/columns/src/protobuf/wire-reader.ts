@@ -37,6 +37,8 @@ const MAX_GROUP_DEPTH = 100;
  * Bounds are checked once per message instead of once per byte, so callers must call `closeAt`
  * after reading a message's last field. Reading past the end of the input is harmless: the missing
  * bytes read as `undefined`, so a truncated varint fails after at most ten bytes.
+ *
+ * @throws {InvalidArgumentError} from its methods, if the input is malformed or exceeds a limit.
  */
 export class WireReader extends VarintReader {
   readonly #subject: string;

@@ -32,22 +32,22 @@ const SUCCESSORS = {
   "ad-hoc-profiles": undefined,
   "overrides-exporter": undefined,
 } as const satisfies Record<string, Target | undefined>;
-type OriginalTarget = keyof typeof SUCCESSORS;
+type PyroscopeTarget = keyof typeof SUCCESSORS;
 
 /**
  * Returns the services to run for the given `-target` names, translating Pyroscope's names to their
  * Hearth equivalents.
  */
-export function targetsOf(names: readonly (Target | OriginalTarget)[]): Target[] {
-  return names.flatMap((name) => (isOriginal(name) ? (SUCCESSORS[name] ?? []) : name));
+export function targetsOf(names: readonly (Target | PyroscopeTarget)[]): Target[] {
+  return names.flatMap((name) => (isPyroscopeTarget(name) ? (SUCCESSORS[name] ?? []) : name));
 }
 
 /**
  * Returns a warning for each `-target` name that exists only in Pyroscope, explaining how Hearth
  * handles it.
  */
-export function targetWarnings(names: readonly (Target | OriginalTarget)[]): string[] {
-  return names.filter(isOriginal).map((name) => {
+export function targetWarnings(names: readonly (Target | PyroscopeTarget)[]): string[] {
+  return names.filter(isPyroscopeTarget).map((name) => {
     const successor = SUCCESSORS[name];
     if (successor !== undefined)
       return `-target=${name} starts the ${successor}, which does this job in Hearth; you can remove it if that runs elsewhere`;
@@ -59,7 +59,7 @@ export function targetWarnings(names: readonly (Target | OriginalTarget)[]): str
   });
 }
 
-function isOriginal(name: string): name is OriginalTarget {
+function isPyroscopeTarget(name: string): name is PyroscopeTarget {
   return Object.hasOwn(SUCCESSORS, name);
 }
 
@@ -68,7 +68,7 @@ export const processSettings = defineSettings(
   {
     target: setting.list({
       flag: "target",
-      oneOf: [...TARGETS, ...(Object.keys(SUCCESSORS) as OriginalTarget[])],
+      oneOf: [...TARGETS, ...(Object.keys(SUCCESSORS) as PyroscopeTarget[])],
       default: ["all"],
       category: "basic",
       doc: "Components to run in this process, separated by commas.",

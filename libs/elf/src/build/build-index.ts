@@ -30,7 +30,7 @@ export interface IndexOptions {
   readonly memoryBytes: number;
   /** Whether to read only the symbol tables. */
   readonly namesOnly?: boolean;
-  /** Opens the supplementary file with the given build ID, if it is available. */
+  /** Opens a supplementary file (DWARF that several binaries share), if it is available. */
   readonly openSupplement?: (buildId: string) => Promise<RangeSource | undefined>;
 }
 
@@ -41,23 +41,24 @@ export interface BuiltIndex {
   readonly hasLines: boolean;
   /** Why some of the file was not used. It reads as the end of a sentence about the file. */
   readonly problem: string | undefined;
-  /** The build ID of a supplementary file that would give a better index. */
+  /** The build ID of a missing supplementary file, without which the DWARF cannot be read. */
   readonly missingSupplement: string | undefined;
   /** Whether the index has only names, because more would have exceeded the memory. */
   readonly isOverBudget: boolean;
 }
 
 /** More code than this outside of Go's tables means that the binary has C code with DWARF. */
-const MAX_FOREIGN_BYTES = 1024;
+const MAX_NON_GO_BYTES = 1024;
 const MAX_CODE_RANGES = 64;
-const MAX_LOST_BYTES = 2 ** 31;
+const MAX_ASSUMED_SECTION_BYTES = 2 ** 31;
 /** Demangling makes real names a few times longer, but crafted ones 2,000 times. */
 const DEMANGLED_PER_BYTE = 16;
 const FREE_DEMANGLED_CHARACTERS = 16 << 20;
 
 /**
- * Turns an ELF file into an index. Corrupt parts of the file are left out. If the file does not fit
- * into the memory, the index has only the names of functions.
+ * Turns an ELF file into an index from addresses to functions and lines. Corrupt parts of the file
+ * are left out. If the file does not fit into the memory, the index has only the names of
+ * functions.
  *
  * @throws {InvalidArgumentError} if the file is unsupported, or names no function at all.
  * @throws {ResourceExhaustedError} if not even the names fit into the memory.
@@ -125,7 +126,7 @@ class IndexBuild {
       hasDwarf && !hasData(this.#elf)
         ? undefined
         : await this.#unlessCorrupt(() => readGo(this.#elf, this.#map));
-    const isAllGo = go !== undefined && this.#map.codeBytes - go.sizeBytes <= MAX_FOREIGN_BYTES;
+    const isAllGo = go !== undefined && this.#map.codeBytes - go.sizeBytes <= MAX_NON_GO_BYTES;
     if (!isAllGo && hasDwarf) await this.#unlessCorrupt(() => this.#readDwarf(go !== undefined));
     return go;
   }
@@ -165,7 +166,7 @@ function codeRangesOf(elf: ElfFile): readonly CodeRange[] {
     .filter(({ flags }) => flags & SectionFlag.executable)
     .map((section) => ({
       address: section.address,
-      sizeBytes: section.sizeBytes || lostSizeOf(section, elf),
+      sizeBytes: section.sizeBytes || assumedSizeOf(section, elf),
     }))
     .filter(({ sizeBytes }) => sizeBytes > 0);
   return sections.length > 0 && sections.length <= MAX_CODE_RANGES ? sections : codeSegmentsOf(elf);
@@ -173,12 +174,13 @@ function codeRangesOf(elf: ElfFile): readonly CodeRange[] {
 
 /**
  * Alloy's and Parca's stripped files keep the address of each section, but not its size. We assume
- * that it reaches to the next one. Too much is harmless, because functions have their own sizes.
+ * that it reaches to the next one. Overestimating is harmless, because functions have their own
+ * sizes.
  */
-function lostSizeOf({ type, address }: Section, { sections }: ElfFile): number {
+function assumedSizeOf({ type, address }: Section, { sections }: ElfFile): number {
   if (type !== SectionType.noBits || address === 0) return 0;
   const later = sections.filter((each) => each.flags & SectionFlag.allocated && each.address > address);
-  return Math.min(MAX_LOST_BYTES, ...later.map((each) => each.address - address));
+  return Math.min(MAX_ASSUMED_SECTION_BYTES, ...later.map((each) => each.address - address));
 }
 
 function codeSegmentsOf({ segments }: ElfFile): CodeSegment[] {

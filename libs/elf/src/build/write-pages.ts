@@ -26,17 +26,20 @@ export interface Pages {
   readonly bytesWithLines: number;
 }
 
-/** Returns the name to show for a string of the map. */
+/** Returns the name to show for the string that has this ID in `CodeMap.strings`. */
 export type NameShortener = (text: string, id: number) => string;
 
 const decoder = new TextDecoder();
 
-/** Divides a code map into pages. Only the names that are in use get demangled. */
+/**
+ * Divides a code map (a binary's functions and lines by address) into the pages of an index. Only
+ * the names that are in use get demangled.
+ */
 export function writePages(map: CodeMap, shorten: NameShortener): Pages {
   const builder = new PageBuilder(map, shorten);
   const totals = { namedBytes: 0, bytesWithLines: 0 };
   let lineCount = 0;
-  // A span is written when the next one starts, because a later visit may replace it.
+  // A span of code is written when the next one starts, since the last visit of an offset wins.
   let [start, symbol, call, file, line] = [0, 0, 0, 0, 0];
   map.forEachSpan((offset, nextSymbol, nextCall, nextFile, nextLine) => {
     if (offset > start && builder.add(start, symbol, call, file, line)) {

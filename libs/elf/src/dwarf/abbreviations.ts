@@ -8,7 +8,7 @@ import type { Cursor } from "../cursor.ts";
 import type { Table } from "../table.ts";
 import { Form, readForm, sizeOfForm, VARIABLE, type Encoding } from "./forms.ts";
 
-/** The attributes that we use. All others go to the slot 0. */
+/** The index in `Attributes` of each attribute that we use. All other attributes share index 0. */
 export const Slot = {
   name: 1,
   linkageName: 2,
@@ -79,9 +79,9 @@ export class Attributes {
 /** One table of abbreviations. An abbreviation is identified by its position in the table. */
 export class Abbreviations {
   /**
-   * Pairs of numbers. An abbreviation has one with its kind and the number of its attributes, and
-   * their total size plus 1. Each attribute has one with its form, slot and size plus 1, and its
-   * implicit value.
+   * Pairs of bit-packed numbers. An abbreviation starts with (kind and attribute count, total
+   * size). One pair per attribute follows: (form, slot and size, implicit value). Sizes are in
+   * bytes plus 1, so that `VARIABLE` is stored as 0.
    */
   readonly #data: Uint32Array;
   readonly #byCode: Uint32Array;

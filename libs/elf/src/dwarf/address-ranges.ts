@@ -1,4 +1,4 @@
-/** Reads which code an entry covers. Source: DWARF 5, section 2.17, and DWARF 4, 2.17.3. */
+/** Reads which code a DWARF entry covers. Source: DWARF 5, section 2.17, and DWARF 4, 2.17.3. */
 import { addressOf } from "../addresses.ts";
 import { Slot, type Attributes } from "./abbreviations.ts";
 import type { Unit } from "./dwarf-file.ts";
@@ -18,7 +18,7 @@ const Entry = {
 } as const;
 
 /** In `.debug_ranges`, a pair with this start sets the base address. */
-const BASE_MARK = addressOf(0xffffffff, 0xffffffff);
+const BASE_ADDRESS_MARKER = addressOf(0xffffffff, 0xffffffff);
 
 /** Visits the ranges of an entry, including empty ones. Returns the size of its list in bytes. */
 export function forEachRange(unit: Unit, entry: Attributes, visit: RangeVisitor): number {
@@ -38,7 +38,7 @@ function visitPairs(unit: Unit, entry: Attributes, unitBase: number, visit: Rang
     const start = input.address();
     const end = input.address();
     if (start === 0 && end === 0) return input.position - first;
-    if (start === BASE_MARK) base = end;
+    if (start === BASE_ADDRESS_MARKER) base = end;
     else visit(base + start, base + end);
   }
 }

@@ -1,4 +1,4 @@
-/** The DWARF sections of a file, divided into units. Source: DWARF 5, section 7.5.1. */
+/** The DWARF sections of a file, divided into compilation units. Source: DWARF 5, section 7.5.1. */
 import type { Budget } from "../budget.ts";
 import { Cursor } from "../cursor.ts";
 import { findSection, type ElfFile } from "../elf/elf-file.ts";
@@ -46,7 +46,7 @@ export async function loadDwarfSections(elf: ElfFile, budget: Budget): Promise<D
 
 export class DwarfFile {
   readonly sections: DwarfSections;
-  /** The file into which dwz has moved what several files have in common. */
+  /** The file into which the tool dwz has moved the DWARF that several files share. */
   readonly supplement: DwarfFile | undefined;
   readonly #budget: Budget;
   readonly #starts: number[] = [];

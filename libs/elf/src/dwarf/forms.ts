@@ -55,7 +55,7 @@ export const ADDRESS_BYTES = 8;
 /** The size of a form whose values differ in length. */
 export const VARIABLE = -1;
 
-/** These properties of a unit decide the sizes of forms. */
+/** These properties of a compilation unit decide the sizes of forms. */
 export interface Encoding {
   readonly version: number;
   readonly offsetBytes: 4 | 8;

@@ -5,12 +5,13 @@ import { Attributes, Slot } from "./abbreviations.ts";
 import type { DwarfFile, Unit } from "./dwarf-file.ts";
 import { Form } from "./forms.ts";
 
-/** Real chains have up to three links. A crafted one may be a loop. */
+/** Real DWARF needs up to three references to reach a name. Crafted references may form a loop. */
 const MAX_LINKS = 8;
 
 /**
  * Finds the names of functions. An entry with code rarely has a name itself. It refers to an
- * abstract function, which may refer to a declaration, possibly in another unit or file.
+ * abstract function, which may refer to a declaration, possibly in another compilation unit or
+ * file.
  */
 export class FunctionNames {
   readonly #map: CodeMap;
@@ -27,8 +28,8 @@ export class FunctionNames {
   }
 
   /**
-   * Returns the linkage name of an entry if there is one, and otherwise its plain name, as a string
-   * of the map. This moves the cursor of `.debug_info`.
+   * Returns the linkage name of an entry if there is one, and otherwise its plain name, as an ID in
+   * `CodeMap.strings`. This moves the cursor of `.debug_info`.
    */
   of(unit: Unit, entry: Attributes): number {
     const isNamed = entry.has(Slot.linkageName) || entry.has(Slot.name);

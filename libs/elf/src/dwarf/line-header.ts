@@ -1,4 +1,4 @@
-/** The header of a line program, which lists a unit's source files. Source: DWARF 5, 6.2.4. */
+/** The header of a line program, which lists a compilation unit's files. Source: DWARF 5, 6.2.4. */
 import { posix } from "node:path";
 import type { CodeMap } from "../code-map.ts";
 import type { Cursor } from "../cursor.ts";
@@ -16,7 +16,7 @@ interface PathEntry {
 const CONTENT_PATH = 1;
 const CONTENT_FOLDER = 2;
 const MAX_PATHS = 1 << 18;
-/** Before DWARF 5, both lists start at 1, and the folder 0 is that of the unit. */
+/** Before DWARF 5, files and folders count from 1, and folder 0 is the unit's own directory. */
 const NO_PATH: PathEntry = { form: 0, value: 0, folder: 0 };
 
 const decoder = new TextDecoder();
@@ -27,7 +27,7 @@ export class LineHeader implements Encoding {
   /** The offsets of the program's instructions in `.debug_line`. */
   readonly start: number;
   readonly end: number;
-  /** The size of the shortest machine instruction, which is the unit of distances. */
+  /** The size of the shortest machine instruction, in multiples of which addresses advance. */
   readonly stepBytes: number;
   readonly lineBase: number;
   readonly lineRange: number;
@@ -62,7 +62,7 @@ export class LineHeader implements Encoding {
     this.#paths = new Uint32Array(this.#files.length);
   }
 
-  /** Returns the full path of a file as a string of the map, or 0 if there is no such file. */
+  /** Returns a file's full path as an ID in `CodeMap.strings`, or 0 if there is no such file. */
   path(index: number): number {
     if (!(index >= 0 && index < this.#paths.length)) return 0;
     return (this.#paths[index] ||= this.#join(this.#files[index]!));

@@ -16,7 +16,7 @@ const Opcode = {
 const END_SEQUENCE = 1;
 const SET_ADDRESS = 2;
 
-/** Holds the lines of one unit at a time. */
+/** Holds the lines of one compilation unit at a time. */
 export class LineProgram {
   /** Rows of offset, index of the file, and line. Offsets do not decrease within a sequence. */
   readonly rows: Table;

@@ -1,4 +1,4 @@
-/** Adds the lines and the inlined calls of DWARF's units to a code map. */
+/** Adds the lines and the inlined calls of DWARF's compilation units to a code map. */
 import { InvalidArgumentError } from "@hearth/errors";
 import { MAX_FRAMES, type CodeMap } from "../code-map.ts";
 import { NestedRanges } from "../nested-ranges.ts";
@@ -33,7 +33,7 @@ export function readUnits(
   for (let index = 0; index < file.unitCount && corruptCount < MAX_CORRUPT_UNITS; index++) {
     try {
       const unit = file.unit(index);
-      // Lines without the inlined calls would be shown in the wrong functions.
+      // The inlined calls are in the .dwo file. Without them, lines would get the wrong functions.
       if (unit.root.has(Slot.splitFile))
         problem ??= "its DWARF is split into .dwo files, which cannot be uploaded";
       else if (!skipsGo || unit.root.get(Slot.language) !== LANGUAGE_GO) reader.read(unit);
@@ -91,7 +91,8 @@ class UnitReader {
       const isFunction = kind === Kind.function || kind === Kind.declaration;
       let call = isFunction ? 0 : this.#calls[depth]!;
       let frameCount = isFunction ? 0 : this.#frameCounts[depth]!;
-      // The calls in a function that was removed have addresses near 0, which may look like code.
+      // The calls in a function that the linker removed have addresses near 0, which may look like
+      // code. Such a function has `call === 0`, so its inlined calls are skipped.
       if (kind === Kind.function || (kind === Kind.inlinedCall && call !== 0 && frameCount < MAX_FRAMES)) {
         abbreviations.read(input, abbreviation, this.#entry);
         const next = input.position;

@@ -7,7 +7,7 @@ const MAX_ID_BYTES = 20;
 
 /**
  * Returns the ID of the supplementary file into which dwz has moved a part of the DWARF, if any.
- * The path next to it means nothing on another machine.
+ * The section also has that file's path, which means nothing on another machine.
  */
 export async function supplementIdOf(elf: ElfFile, budget: Budget): Promise<string | undefined> {
   const section = findSection(elf, ".gnu_debugaltlink", ".debug_sup");
@@ -15,7 +15,7 @@ export async function supplementIdOf(elf: ElfFile, budget: Budget): Promise<stri
   const bytes = await loadSection(elf, section, budget);
   const input = new Cursor(bytes, section.name);
   const isStandard = section.name === ".debug_sup";
-  // Source: DWARF 5, section 7.3.6. The supplement has this section too, and says so.
+  // Source: DWARF 5, section 7.3.6. A nonzero byte here means that this file is the supplement.
   if (isStandard && input.seek(2).uint8() !== 0) return undefined;
   input.skipText();
   const length = isStandard ? input.unsigned() : bytes.length - input.position;

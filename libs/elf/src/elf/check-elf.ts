@@ -4,8 +4,8 @@ import { readBuildIds, readElf } from "./elf-file.ts";
 
 /**
  * Catches the usual mistakes: a different kind of file, a truncated file, or the wrong binary. Only
- * the tables and the notes are read. Unless `needsBuildId` is set, a file without a build ID
- * passes, because some agents identify such a file by a hash that they compute themselves.
+ * the headers and the ELF note sections are read. Unless `needsBuildId` is set, a file without a
+ * build ID passes, because some agents identify such a file by a hash that they compute themselves.
  *
  * @throws {InvalidArgumentError} unless `source` is a complete ELF file with the given build ID.
  */

@@ -1,6 +1,6 @@
 import { findSection, type ElfFile } from "./elf-file.ts";
 
-/** How much a file can tell about its code. Of two files for one binary, the higher is better. */
+/** How much a file can tell about its code. A higher value means more detail. */
 export const Detail = { none: 0, exportedNames: 1, names: 2, goTable: 3, dwarf: 4 } as const;
 export type Detail = (typeof Detail)[keyof typeof Detail];
 

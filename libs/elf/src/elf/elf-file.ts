@@ -71,7 +71,7 @@ const MAX_NAME_BYTES = 64;
 const MAX_NOTE_REGIONS = 16;
 const MAX_NOTE_BYTES = 64 << 10;
 
-/** @throws {InvalidArgumentError} unless `start` is the beginning of an ELF file. */
+/** @throws {InvalidArgumentError} unless `start` has at least the first 64 bytes of an ELF file. */
 export function checkElfStart(start: Buffer): void {
   if (start.toString("latin1", 0, 4) !== "\u007FELF") {
     const found = start.length === 0 ? "is empty" : `starts with ${start.toString("hex", 0, 4)}`;

@@ -11,7 +11,7 @@ const COMPRESSION_HEADER_BYTES = 24;
 /** Older tools name a compressed section `.zdebug_…`, and start it with `ZLIB` and its size. */
 const GNU_HEADER_BYTES = 12;
 
-interface Packing {
+interface Compression {
   readonly headerBytes: number;
   readonly sizeBytes: number;
   readonly decompress: (bytes: Buffer, limits: { chunkSize: number; maxOutputLength: number }) => Buffer;
@@ -19,7 +19,7 @@ interface Packing {
 
 /** Returns the memory that {@link loadSection} will take. */
 export async function memoryFor(elf: ElfFile, section: Section): Promise<number> {
-  return section.fileBytes + ((await packingOf(elf, section))?.sizeBytes ?? 0);
+  return section.fileBytes + ((await compressionOf(elf, section))?.sizeBytes ?? 0);
 }
 
 /**
@@ -29,23 +29,23 @@ export async function memoryFor(elf: ElfFile, section: Section): Promise<number>
 export async function loadSection(elf: ElfFile, section: Section, budget: Budget): Promise<Buffer> {
   const { name, offset, fileBytes } = section;
   if (fileBytes === 0) return Buffer.alloc(0);
-  const packing = await packingOf(elf, section);
-  const sizeBytes = packing?.sizeBytes ?? fileBytes;
+  const compression = await compressionOf(elf, section);
+  const sizeBytes = compression?.sizeBytes ?? fileBytes;
   if (sizeBytes > MAX_SECTION_BYTES) throw new ResourceExhaustedError(`the section ${name} exceeds 2 GiB`);
   budget.takeInput(sizeBytes);
-  if (packing) budget.take(fileBytes);
+  if (compression) budget.take(fileBytes);
   const stored = await elf.source.read(offset, fileBytes);
-  if (!packing) return stored;
+  if (!compression) return stored;
   try {
     // With room to spare in the first chunk, the output is neither split nor copied.
     const limits = { chunkSize: sizeBytes + 64, maxOutputLength: Math.max(1, sizeBytes) };
-    return packing.decompress(stored.subarray(packing.headerBytes), limits);
+    return compression.decompress(stored.subarray(compression.headerBytes), limits);
   } catch (cause) {
     throw new InvalidArgumentError(`the section ${name} is corrupt: it cannot be decompressed`, { cause });
   }
 }
 
-async function packingOf({ source }: ElfFile, section: Section): Promise<Packing | undefined> {
+async function compressionOf({ source }: ElfFile, section: Section): Promise<Compression | undefined> {
   const isGnu = section.name.startsWith(".zdebug_");
   if (!isGnu && (section.flags & SectionFlag.compressed) === 0) return undefined;
   const bytes = await source.read(section.offset, Math.min(section.fileBytes, COMPRESSION_HEADER_BYTES));

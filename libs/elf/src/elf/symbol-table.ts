@@ -14,10 +14,10 @@ const SYMBOL_BYTES = 24;
 const CODE_TYPES = new Set([0, 2, 10]);
 const STB_LOCAL = 0;
 const UNDERSCORE = 0x5f;
-/** It separates a name from its version, as in `memcpy@GLIBC_2.14`. */
+/** Separates a name from its version, as in `memcpy@GLIBC_2.14`. */
 const AT_SIGN = 0x40;
 
-/** Collects functions from several tables, and keeps the best name for each. */
+/** Collects functions from several tables, and keeps the alias of each that ranks first. */
 export class FunctionSymbols {
   readonly #map: CodeMap;
   /** Rows of start, end, name and rank. */

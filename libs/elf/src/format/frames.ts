@@ -3,10 +3,10 @@ import { DataLossError } from "@hearth/errors";
 
 const MAX_RAW_BYTES = 16 << 20;
 
-/** Compresses the header or a page of an index, with a checksum. */
+/** Compresses the header or a page of a debug file's index into a zstd frame with a checksum. */
 export function compressFrame(raw: Uint8Array): Buffer {
   const params = { [constants.ZSTD_c_checksumFlag]: 1 };
-  // Copy the result, which would otherwise keep a whole chunk alive.
+  // Copy the result, which would otherwise keep zlib's whole output buffer alive.
   return Buffer.from(zstdCompressSync(raw, { params }));
 }
 

@@ -1,4 +1,4 @@
-/** The header of an index. The library's README describes the format. */
+/** The header of a debug file's index, which maps addresses to frames. See the library's README. */
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import type { CodeSegment } from "../addresses.ts";
 import type { RangeSource } from "../range-source.ts";

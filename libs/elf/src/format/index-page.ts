@@ -1,13 +1,13 @@
-/** One page of an index. The library's README describes the format. */
+/** A page of a debug file's index: the frames for an address range. See the library's README. */
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import type { StringColumn } from "@hearth/symbols";
 import type { RangeSource } from "../range-source.ts";
 import { compressFrame, corruptIndex, decompressFrame } from "./frames.ts";
 import type { EncodedPage, IndexHeader } from "./index-header.ts";
 
-/** The fields of a call. Its file and line tell where the caller makes it. */
+/** The fields of a function or an inlined call. The file and line are those of the call site. */
 export const Call = { caller: 0, name: 1, systemName: 2, file: 3, line: 4, width: 5 } as const;
-/** The fields of a row, which holds from its offset until the next row. */
+/** The fields of a row, which describes the code from its offset up to that of the next row. */
 export const Row = { offset: 0, call: 1, file: 2, line: 3, width: 4 } as const;
 
 /** A page refers to nothing outside itself. The string 0 is empty, and the call 0 means none. */

@@ -11,7 +11,7 @@ import { loadSection } from "../elf/sections.ts";
 export interface GoModule {
   /** Whether the tables have the layout of Go 1.18 and 1.19. */
   readonly isOld: boolean;
-  /** The size of the shortest machine instruction, which is the unit of distances. */
+  /** The size of the shortest machine instruction, in multiples of which addresses advance. */
   readonly stepBytes: number;
   readonly functionCount: number;
   /** The address that the offsets of functions refer to. */
@@ -21,7 +21,7 @@ export interface GoModule {
   readonly files: Cursor;
   readonly values: Cursor;
   readonly functions: Cursor;
-  /** Addresses, one of which is that of the data with the inlined calls (`gofunc`). */
+  /** Possible addresses of `gofunc`, the data that holds the inlined calls. */
   readonly dataCandidates: readonly number[];
 }
 
@@ -29,7 +29,7 @@ const WORD_BYTES = 8;
 const MAGIC_1_18 = 0xfffffff0;
 const MAGIC_1_20 = 0xfffffff1;
 const HEADER_BYTES = 72;
-/** Positions in `moduledata`, in words. Releases keep adding fields before `gofunc`. */
+/** Positions in `moduledata`, in words. Go releases keep adding fields before `gofunc`. */
 const TEXT_FIELD = 22;
 const DATA_FIELDS = [40, 38, 39, 41, 42, 43, 44, 45, 46];
 const MODULE_BYTES = 47 * WORD_BYTES;

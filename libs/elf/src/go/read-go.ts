@@ -8,7 +8,7 @@ import { findGoModule, LoadedSections, type GoModule } from "./go-module.ts";
 export interface GoCode {
   /** The number of bytes from the first function to the end of the last. */
   readonly sizeBytes: number;
-  /** The strings of the map that name Go functions. */
+  /** The names of the Go functions, as IDs in `CodeMap.strings`. */
   readonly names: ReadonlySet<number>;
 }
 
@@ -17,7 +17,7 @@ const CALL_LAYOUTS = {
   old: { sizeBytes: 20, name: 12, position: 16 },
   current: { sizeBytes: 16, name: 4, position: 8 },
 } as const;
-/** The number of functions whose inlined calls must make sense before we trust their address. */
+/** We have to guess where the inlined calls are stored, and test a guess on this many functions. */
 const CHECKED_FUNCTIONS = 16;
 /** The memory for remembering a string that is already in the map. */
 const MAP_ENTRY_BYTES = 128;
@@ -63,7 +63,7 @@ function hasInlinedCalls(data: Cursor, module: GoModule, map: CodeMap): boolean 
 }
 
 class GoReader {
-  /** The strings of the map, by their offsets in Go's table of names. */
+  /** The IDs in `CodeMap.strings`, by offset in Go's table of names. */
   readonly names = new Map<number, number>();
   readonly #paths = new Map<number, number>();
   readonly #module: GoModule;
@@ -121,7 +121,7 @@ class GoReader {
 
   /** A call names an instruction of its caller, whose position in the source is the call site. */
   #call(fn: GoFunction, index: number, depth: number): { call: number; frameCount: number } {
-    // The links of real binaries can form loops.
+    // Even in real binaries, a chain of callers can form a loop, so the depth is limited.
     const known = this.#calls.get(depth < MAX_FRAMES ? index : NONE);
     if (known) return known;
     const layout = this.#module.isOld ? CALL_LAYOUTS.old : CALL_LAYOUTS.current;

@@ -13,7 +13,7 @@ export const DEMANGLER_FILE = "gecko-profiler-demangle/index_bg.wasm";
 /**
  * Demangles a C++ or Rust name. Returns undefined if that takes too much memory or work.
  *
- * @param budget - lets several names share a limit, which must be positive.
+ * @param budget - the module's remaining function calls, shared by several names. Must be positive.
  */
 export type Demangler = (name: Uint8Array, budget?: { callsLeft: number }) => string | undefined;
 

@@ -8,7 +8,7 @@ const ENTRY_BYTES = 96;
 const MAX_SYMBOL_LENGTH = 16_000;
 const MAX_CHARACTERS = 16 << 20;
 const FREE_CALLS = 1_000_000;
-/** The 219,000 names of Node.js and the Rust compiler need at most 25 calls per byte. */
+/** The 219,000 names of Node.js and the Rust compiler need at most 25 demangler calls per byte. */
 const CALLS_PER_BYTE = 32;
 
 /**

@@ -13,6 +13,7 @@ export interface ChangeReport {
 
 export interface ServiceChanges {
   readonly serviceName: string;
+  /** The usage level: the value per second, or for a gauge the mean per instance. */
   readonly level: number;
   /** For how long the service sent profiles in the period. */
   readonly activeMs: number;
@@ -43,6 +44,7 @@ export interface RecentRelease {
   readonly acceptance?: Acceptance;
 }
 
+/** A change in a service's usage. Its `finding` is the verdict on whether the code caused it. */
 export interface ChangeEvent {
   readonly type: "step" | "leak" | "spike";
   readonly timeMs: number;

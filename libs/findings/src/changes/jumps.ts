@@ -27,7 +27,7 @@ const MIN_JUMP = Math.log(1.08);
 const MIN_RELATIVE_JUMP = 6;
 const MAX_JUMPS_PER_SCALE = 12;
 
-/** Returns the spans in which the usage level moved unusually fast. */
+/** Returns the spans in which a service's usage, such as its CPU time, moved unusually fast. */
 export function findJumps(line: Timeline): Span[] {
   const { values, pointsPerProfile } = line;
   const noise = median(values.slice(pointsPerProfile).map((value, i) => Math.abs(value - values[i]!)));

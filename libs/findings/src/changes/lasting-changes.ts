@@ -1,7 +1,7 @@
 /*
- * A lasting change is a transition between two steady usage levels. Every jump (see `jumps.ts`) and
- * every rollout of a release is a candidate. We evaluate a candidate by comparing the hour before
- * it with the hour after it.
+ * A lasting change is a transition between two steady usage levels, such as from 2 to 3 cores.
+ * Every jump (see `jumps.ts`) and every rollout of a release is a candidate. We evaluate a
+ * candidate by comparing the hour before it with the hour after it.
  */
 import { between, deviation, mean, median } from "@hearth/analysis/statistics";
 
@@ -124,8 +124,9 @@ function isLasting(line: Timeline, around: Surroundings, minLength: number): boo
   const middle = median(before) + change / 2;
   const shareMoved = (values: number[]): number =>
     mean(values.map((value) => Number((value - middle) * change > 0)));
-  // `line.values` is relative to the fleet trend, so a steady service appears to change when the
-  // rest of the fleet moves. We therefore require the measured level to move in the same direction.
+  // `line.values` is relative to the movement that most services share, so a steady service appears
+  // to change when the rest of the fleet moves. We therefore require the measured level to move in
+  // the same direction.
   const actualChange = measure(line, around.after).level - measure(line, around.before).level;
   return (
     Math.abs(change) >= Math.log(1 + MIN_CHANGE_WITH_RELEASE) &&

@@ -14,10 +14,10 @@ import {
 
 import { asWord } from "../verdicts.ts";
 
-/** Says which program of a service a record belongs to. */
+/** Says which program of a service a stored check or regression belongs to. */
 export interface ProgramMark {
   readonly labels: Readonly<Record<string, string>>;
-  /** Tells the reader which one is meant. It is empty if the service had no other at the time. */
+  /** The name that users see. It is empty if the service had no other program at the time. */
   readonly name: string;
 }
 

@@ -77,7 +77,8 @@ export function findVersions(
       const settledMs = run.startMs + rolloutSteps(run.usage, service, step, grid) * grid.stepMs;
       return { release, run, previous, settledMs };
     });
-  // A service that is older than the grid was evaluated when it began. Heaps need a time before.
+  // Versions that run from the start are compared only in a new service: an older one was checked
+  // when it began. Gauges are left out, because a heap is compared with the time before a release.
   const isNew = service.firstMs > grid.startMs + grid.stepMs + 2 * service.intervalMs && !service.isGauge;
   const initial = isNew ? runs.filter((run) => !isLater(run)) : [];
   return { label, runs, rollouts: [...rolloutsUnderWay(initial, label), ...rollouts] };

@@ -18,9 +18,7 @@ const MIN_DEVIATIONS = 5;
  */
 const RECURRING_COUNT = 3;
 
-/**
- * Finds the short periods in which the usage level was far above the level both before and after.
- */
+/** Finds the short periods in which a service's usage was far higher than both before and after. */
 export function findSpikes(line: Timeline): Spike[] {
   const { values } = line;
   const reach = pointsIn(line, MAX_MINUTES, 3);
@@ -80,8 +78,9 @@ export function spikeEvents(line: Timeline, spikes: readonly Spike[]): ChangeEve
     });
     const after = measure(line, plateauOf(line, spike));
     const totalChange = after.level / before.level - 1;
-    // Spikes are found relative to the fleet trend, so a steady service appears to spike when all
-    // other services dip. Skip the spike unless the measured level rose too.
+    // Spikes are found relative to the movement that most services share, so a steady service
+    // appears to spike when all other services dip. Skip the spike unless the measured level rose
+    // too.
     if (totalChange < (MIN_FACTOR - 1) / 2) return [];
     return { type: "spike" as const, timeMs: after.startMs, totalChange, before, after, isOver: true };
   });

@@ -10,16 +10,17 @@ export interface Span {
 }
 
 /**
- * A service's usage level over time, with one point for each step of the grid in which the service
- * was active. Steps in gaps and around restarts have no point.
+ * A service's usage level (value per second, or a gauge's mean per instance) over time, with one
+ * point for each step of the grid in which the service was active. Steps in gaps and around
+ * restarts have no point.
  */
 export interface Timeline {
   readonly grid: TimeGrid;
   /** The step of the grid that each point belongs to. */
   readonly steps: readonly number[];
   /**
-   * The logarithm of each point's usage level, after division by the fleet trend. On this scale, a
-   * rise and the fall that undoes it have the same size.
+   * The logarithm of each point's usage level, after division by the fleet trend (the movement that
+   * most services share). On this scale, a rise and the fall that undoes it have the same size.
    */
   readonly values: readonly number[];
   /** The measured usage level in every step of the grid, or NaN. */

@@ -1,4 +1,5 @@
 /*
+ * A check reads samples, usually to compare an older selection (side A) with a newer one (side B).
  * Every request plans its checks anew, but reading samples is expensive. So a kept result is used
  * until it is out of date, for example because profiles arrived late, or because side B has reached
  * a further *stage*: one of the ages in `STAGE_MINUTES`.
@@ -12,7 +13,7 @@ import { plannedSides } from "./check.ts";
 import { leastCountIn, levelsIn, type ServiceHistory, sideOf, usageOf } from "./service-history.ts";
 
 export interface ComparisonPlan extends Comparison {
-  /** For a release, the result of `wavesOf`. */
+  /** For a release, its waves: the times at which it took over more of the work. */
   readonly wavesMs?: readonly number[];
 }
 
@@ -105,13 +106,13 @@ export class CheckBook {
     );
   }
 
-  /** A side that comes from an earlier check has the count of that check's plan. */
+  /** A side that comes from an earlier check has an outdated profile count, so we count again. */
   #recounted(side: Side): Side {
     return { ...side, profileCount: sideOf(this.history, side.version, side).profileCount };
   }
 
   #isOutdated(known: FinishedComparison, plan: ComparisonPlan): boolean {
-    if (known.finding.verdict === "leak" && this.#isReleased(known.b, plan.b.end)) return false;
+    if (known.finding.verdict === "leak" && this.#isMemoryFreed(known.b, plan.b.end)) return false;
     const { a, b } = plannedSides(known);
     const isNewBreak = (timeMs: number): boolean =>
       !known.breaksMs?.includes(timeMs) &&
@@ -151,7 +152,7 @@ export class CheckBook {
    * Tells whether the heap has lost half of what it gained during `side`, as it does when a leaking
    * process restarts. A longer side would no longer grow steadily, and so would hide the leak.
    */
-  #isReleased(side: Side, untilMs: number): boolean {
+  #isMemoryFreed(side: Side, untilMs: number): boolean {
     const during = levelsIn(this.history, side);
     const later = untilMs > side.end ? levelsIn(this.history, { start: side.end, end: untilMs }) : [];
     const middle = (during[0]! + during.at(-1)!) / 2;

@@ -19,6 +19,7 @@ export interface Topic {
   readonly program?: ProgramMark;
 }
 
+/** One of the two selections of profiles that are compared. Side A is the older one. */
 export interface Side extends ComparedSelection {
   /** The version that the side selects. It is absent if the side selects all versions. */
   readonly version?: string;
@@ -41,7 +42,7 @@ export interface Comparison extends Topic {
   readonly isComplete?: boolean;
   /** The times of other changes, which the sides should not span. */
   readonly breaksMs?: readonly number[];
-  /** A finished step has one too, if it came with new instances. */
+  /** The release under test. A finished step gets one too, if it came with new instances. */
   readonly release?: Release;
   /** For a step, whether its version ran alone. Otherwise, new instances belong to a rollout. */
   readonly isSoleVersion?: boolean;
@@ -55,7 +56,7 @@ export interface Comparison extends Topic {
 /** A finding, and what was compared for it. */
 export interface Result extends Sides<ComparedSelection> {
   readonly pool?: Pool | undefined;
-  /** Whether further pools have a regression too. */
+  /** Whether further pools (groups of like instances, such as regions) have a regression too. */
   readonly isWidespread?: boolean | undefined;
   readonly finding: Finding;
 }

@@ -1,7 +1,8 @@
 /*
- * A comparison has three steps: `chooseSides` picks comparable pairs, `compareStatistics` measures
- * each, and `conclude` joins their findings with what was known before. This module is small, so
- * that the query frontend's main thread can load it without the statistics.
+ * A comparison has three steps: `chooseSides` picks comparable pairs of an older and a newer
+ * selection, one for each pool (a group of like instances, such as a region), `compareStatistics`
+ * measures each, and `conclude` joins their findings with what was known before. This module is
+ * small, so that the query frontend's main thread can load it without the statistics.
  */
 import type { TimeGrid } from "@hearth/analysis";
 import { largest } from "@hearth/analysis/statistics";
@@ -16,7 +17,7 @@ import type { Comparison, FinishedComparison, Result } from "./check.ts";
 
 const MAX_STEPS = 480;
 
-/** Returns the grid on which `chooseSides` needs the instances. Only a release needs steps. */
+/** Returns the grid on which `chooseSides` needs the instances. Only releases need many steps. */
 export function instanceGrid({ type, a, b }: Comparison): TimeGrid {
   const startMs = Math.floor(Math.min(a.start, b.start) / MINUTE_MS) * MINUTE_MS;
   const lengthMs = Math.max(a.end, b.end) - startMs;

@@ -1,8 +1,9 @@
 /*
- * Releases that each cost a little more go unnoticed one by one, so the latest release is also
- * compared with an older one, the baseline. No release since the baseline may have a finding of its
- * own, or that would be reported twice. Releases can be days apart and a plan sees only hours, so
- * the candidates for the baseline are kept in a record, the lineage.
+ * Releases that each cost a little more (*drift*) go unnoticed one by one, so the latest release is
+ * also compared with an older one, the baseline. No release since the baseline may have a finding
+ * of its own, or that would be reported twice. Releases can be days apart and a plan sees only
+ * hours, so the candidates for the baseline are kept in a record, the lineage. Each of its links is
+ * a release. At a *break*, such as a release with a finding, the search for drift starts anew.
  */
 import { sum } from "@hearth/analysis/statistics";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -82,7 +83,7 @@ export function reviewDrift(
   };
 }
 
-/** Two releases may have been evaluated in different pools, so drift chooses its own. */
+/** Widens a side to all instances, since releases may have been checked in different regions. */
 function inAllPools(check: FinishedComparison, side: "a" | "b"): Side {
   return { ...check[side], labelSelector: plannedSides(check)[side].labelSelector };
 }

@@ -1,6 +1,7 @@
 /*
  * A regression lasts as long as a version that has it is running. Whether a later version still has
  * it, or whether it went away by itself, is decided by a comparison with the time before it began.
+ * A *run* is a time in which one version ran, and a *step* is a lasting change without a release.
  */
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { Finding } from "../regressions/finding.ts";

@@ -17,15 +17,17 @@ export interface Step extends Omit<Cut, "isRise"> {
 }
 
 /**
- * A rollout may take days, but its check reads the totals of only this long before its last wave.
+ * A rollout may take days, but its check reads the totals of only this long before its last wave
+ * (the last time at which it took over more of the work).
  */
 const LOOKBACK_MS = 6 * HOUR_MS;
 
 /**
- * Plans the comparison of a release with its predecessor. The sides are only bounds, within which
- * `chooseSides` looks for comparable instances and times.
+ * Plans the comparison of a release with its predecessor. The sides (A for the predecessor, B for
+ * the release) are only bounds, within which `chooseSides` looks for comparable instances and
+ * times.
  *
- * @param cutsOf - returns the times at which a version's proportions changed by themselves.
+ * @param cutsOf - returns the times at which the shares of functions changed within one version.
  */
 export function planRelease(
   history: ServiceHistory,

@@ -1,7 +1,9 @@
 /*
- * Joins what the totals show with what the checks have found. Every release is checked, whether or
- * not the totals moved. So is every step of the totals that no release explains, and every cut that
- * a scan has found. The latest release is also checked for drift.
+ * Joins what the totals show with what the checks (comparisons of samples) have found. Every
+ * release is checked, whether or not the totals moved. So is every step (lasting change) of the
+ * totals that no release explains, and every cut (a time at which the shares of functions changed)
+ * that a scan of the profiles has found. The latest release is also checked for drift: cost that
+ * has built up over several releases.
  */
 import { isWaiting } from "@hearth/analysis";
 import { largest, mean } from "@hearth/analysis/statistics";
@@ -36,7 +38,7 @@ export interface ServiceReview {
   readonly releases: readonly Release[];
   /** When a release last took over more of the work, or 0. */
   readonly latestWaveMs: number;
-  /** The regressions and the lineage to keep, which replace the service's known ones. */
+  /** The regressions and the lineage (past releases) that replace the service's stored ones. */
   readonly regressions: readonly (Regression | Lineage)[];
 }
 
@@ -135,7 +137,7 @@ export function reviewService(
   return { events, releases, latestWaveMs, regressions: drift.lineage ? [...kept, drift.lineage] : kept };
 }
 
-/** Finds the rollouts that began before the grid and have a wave in it, as after a long canary. */
+/** Finds rollouts that began before the time grid and spread within it, as after a long canary. */
 function continuedRollouts({ history, records }: CheckBook): Rollout[] {
   const early = history.runs.filter((run) => !history.rollouts.some((rollout) => rollout.run === run));
   const releases = knownReleases(records).filter(({ timeMs }) => timeMs < history.grid.startMs + MIN_SIDE_MS);
@@ -354,7 +356,7 @@ function earlierRegressions(
     });
 }
 
-/** "Cannot tell" never ends a regression, unless that was found in incomplete data. */
+/** "Cannot tell" never ends a regression, unless the regression was found in incomplete data. */
 function overrules({ finding }: FinishedComparison, { check }: Regression): boolean {
   return !isUndecided(finding) || check.isIncomplete === true;
 }

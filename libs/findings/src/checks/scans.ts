@@ -1,8 +1,8 @@
 /*
  * A change that comes without a release can be anywhere, so every version's profiles are scanned as
  * they arrive. A scan reads only the new profiles and a little before them. It yields nothing but
- * times. An ordinary comparison then evaluates each of those, and is refined like that of a
- * release.
+ * *cuts*: times at which the shares of functions changed, or a leak began. An ordinary comparison
+ * then evaluates each cut, and is repeated as more profiles arrive, like that of a release.
  */
 import type { CellProfile } from "@hearth/analysis";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
@@ -69,7 +69,7 @@ export function planScans(book: CheckBook, intervals: ScanIntervals): Map<string
   );
 }
 
-/** Runs a scan on the cells of its side. */
+/** Runs a scan on the cells (profiles summed by time bucket) that `scan.side` selects. */
 export function finishScan(scan: Scan, profile: CellProfile, options: LastingChangeOptions): Scan {
   const cuts = options.isGauge ? leakCuts(scan, profile, options) : changeCuts(profile, options);
   return { ...scan, cuts: distinct([...scan.cuts, ...cuts]).slice(-MAX_CUTS) };

@@ -8,10 +8,10 @@ import { longestPauseMs } from "../sides/profiled-time.ts";
 import { type TimeSpan, sumOver } from "../sides/time-span.ts";
 import type { Side, Subject } from "./check.ts";
 
-/** Describes one program of a service in one profile type, using only its totals. */
+/** The totals of one program (a service, or its copy in one namespace, say) in one profile type. */
 export interface ServiceHistory extends Subject, Versions {
   readonly usage: Usage;
-  /** The usage level in each step of the grid, or NaN. */
+  /** The usage level (value per second, or a gauge's mean per instance) by time step, or NaN. */
   readonly levels: readonly number[];
   readonly grid: TimeGrid;
   /** The end of the request's time range. No check may look further. */
@@ -48,7 +48,7 @@ export function usageOf({ runs, usage }: ServiceHistory, version: string | undef
   return version === undefined ? usage : runs.find((run) => run.version === version)?.usage;
 }
 
-/** Returns when a run began, or 0 if that may have been before the grid's start. */
+/** Returns when a version's run began, or 0 if that may have been before the grid's start. */
 export function earliestMs(history: ServiceHistory, { startMs, usage }: Run): number {
   const { grid } = history;
   // The grid may begin in a pause between two runs of a scheduled job.

@@ -41,7 +41,10 @@ import type { Finding } from "../regressions/finding.ts";
 import { measure } from "../regressions/measure.ts";
 import { NO_ROW_CHANGES, type RowChange, type RowChanges, rowChangesOf } from "../regressions/row-changes.ts";
 
-/** Two profiles that share one call tree. Each side has its own cells. */
+/**
+ * Two profiles that share one call tree: the older side A and the newer side B. Each has its own
+ * cells (profiles summed by labels, group of instances and time bucket).
+ */
 export interface ComparedProfiles {
   readonly tree: LineTree;
   readonly a: ComparedCells;
@@ -57,9 +60,9 @@ export interface ComparedProfiles {
 interface ComparedCells extends Coverage {
   /** Whole profiles, for the statistics. */
   readonly cells: readonly Cell[];
-  /** If a range cuts profiles, these have the amounts that lie in it. */
+  /** If the time range cuts through profiles, these cells have only the amounts within it. */
   readonly weighted?: readonly Cell[];
-  /** The headline of a range, before any filter by function. Files have none. */
+  /** The total and level that the UI shows before any filter by function. Files have none. */
   readonly shown?: { readonly total: number; readonly level: number };
 }
 
@@ -107,9 +110,7 @@ interface WholeProfiles extends Graphs {
 }
 
 interface ComparisonOptions extends AnalysisOptions, Pick<FindingOptions, "profileTypeId" | "version"> {
-  /**
-   * If both sides run the same code, there is no release to evaluate, and the facts stand alone.
-   */
+  /** If both sides run the same code, the finding only states what differs, and blames nothing. */
   readonly isSameCode?: boolean;
 }
 
@@ -178,7 +179,8 @@ export function compareAmounts(sides: ComparedProfiles, options: AnalysisOptions
 }
 
 /**
- * Like {@link compareProfiles}, without the lists and graphs. `withFacts` is left to the caller.
+ * Like {@link compareProfiles}, without the lists and graphs. The caller must apply `withFacts`,
+ * which opens the finding's summary with the measured amounts.
  */
 export function compareStatistics(
   sides: ComparedProfiles,

@@ -1,6 +1,8 @@
 /*
  * Every comparison begins with arithmetic: both amounts, and the code that makes up their
- * difference. This holds for any two selections, and claims nothing about load or releases.
+ * difference. This holds for any two selections, and claims nothing about load or releases. Amounts
+ * are *levels*: values per second, or a gauge's mean per instance. A *hotspot* is a function under
+ * which much of the difference lies.
  */
 import { type CallPair, type FunctionTotals, ownValues, TotalsSum } from "@hearth/analysis";
 import { isSamplingNoise } from "@hearth/analysis/estimate";

@@ -1,6 +1,7 @@
 /*
  * A peak is explained in three steps: `choosePeriods` finds a baseline, `locatePeak` finds the
- * label values that hold the extra cost, and `explainPeak` finds the code. See
+ * label values that hold the extra cost, and `explainPeak` finds the code. Side A is the baseline
+ * and side B the peak. A level is a value per second, or a gauge's mean per instance. See
  * docs/concepts/findings.md.
  */
 import { isGauge } from "@hearth/labels/known-types";
@@ -56,7 +57,7 @@ export function locatePeak(
  * Puts a peak into words.
  *
  * @param peak - undefined if there is no time to compare with.
- * @param difference - that of the samples to which the peak's labels have narrowed it. It is
+ * @param difference - the difference within the samples that the peak's labels select. It is
  *   undefined unless the peak is unusual.
  */
 export function explainPeak(

@@ -15,7 +15,7 @@ import {
 } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
-import { type Attribution, isShipped } from "../regressions/attribution.ts";
+import { type Attribution, isOwnOrLibrary } from "../regressions/attribution.ts";
 import { nodesUnder, oriented } from "../regressions/call-sums.ts";
 import { mapSides, type Sides } from "../regressions/cell-table.ts";
 import type { SourceLine } from "../regressions/finding.ts";
@@ -29,7 +29,7 @@ export interface Hotspot extends SourceLine, Sides<number> {
 
 export interface ComparedTree {
   readonly attribution: Attribution;
-  /** The self value of each node of the line tree. Each side may have any scale. */
+  /** The self value of each node of `attribution.lines`. Each compared side may have any scale. */
   readonly self: Sides<Float64Array>;
   readonly isGauge: boolean;
 }
@@ -37,11 +37,12 @@ export interface ComparedTree {
 /** A hotspot holds at least this share of the difference. */
 const MIN_SHARE = 0.25;
 /**
- * It must exceed its usual share by this much. An old leak is most of the heap on both sides, and a
- * heap has no load that could explain its growth, so there a little is enough, and size decides.
+ * A hotspot must exceed its usual share by this much. An old leak is most of the heap on both
+ * sides, and a heap has no load that could explain its growth, so there a little is enough, and
+ * size decides.
  */
 const MIN_EXCESS = { rate: 0.25, gauge: 0.01 };
-/** The hotspot reaches the first fraction of the best score, and its named caller the second. */
+/** The hotspot needs `NEARLY_ALL` of the best score, and a caller needs `ALL` to be named too. */
 const NEARLY_ALL = 0.8;
 const ALL = 0.97;
 
@@ -55,8 +56,9 @@ export function findHotspot(tree: ComparedTree, levels: Sides<number>): Hotspot 
   });
   const byNode = mapSides(self, (values) => selfByFunctionNode(functions, values));
   const sums = mapSides(byNode, (values) => sumFunctions(index, values));
-  // A thread that begins to wait leaves the wall time as it was, so a rise counts without a net
-  // one. But if threads have only become idle, the news is the work that they no longer do.
+  // A thread that begins to wait leaves the wall time as it was, so a function's rise counts even
+  // if the total has not risen. But if threads have only become idle, the news is the work that
+  // they no longer do.
   const idle = mapSides(byNode, (values) => sum(values.filter((_, node) => index.idleFrameOf[node] !== 0)));
   const isFreed = idle.b - idle.a > Math.max(NEARLY_ALL * largestGain(sums), 2 * (levels.b - levels.a));
   const direction = !isFreed && largestGain(sums) >= 2 * (levels.a - levels.b) ? 1 : -1;
@@ -64,8 +66,8 @@ export function findHotspot(tree: ComparedTree, levels: Sides<number>): Hotspot 
   const depths = meanDepths(attribution, nodeTotals(functions.parent, gains));
   const scores = scoresOf(tree, oriented(sums, direction));
   const deepestOf = (names: readonly number[]) => largest(names, (each) => depths[each]!);
-  // People can change their own code. But if it is only a middleware, the call pairs have no
-  // caller.
+  // We prefer to name own code, which people can change. Mere middleware doesn't count, because
+  // `index.pairs` has no caller for it.
   const ownGain = sum(gains.filter((_, node) => index.pairs[index.pairOf[node]!]?.caller));
   const prefersOwn = ownGain >= largestGain(oriented(sums, direction)) / 2;
   const name = deepestOf(
@@ -83,7 +85,7 @@ export function findHotspot(tree: ComparedTree, levels: Sides<number>): Hotspot 
     .filter((each) => isOnPath(each) && depths[each]! > depths[name]!)
     .sort((x, y) => depths[x]! - depths[y]!);
   // The inner workings of the standard library say less than the call that enters it.
-  const callee = holders.findLast((each) => isShipped(attribution, each)) ?? holders[0];
+  const callee = holders.findLast((each) => isOwnOrLibrary(attribution, each)) ?? holders[0];
   // The hotspot may be a general helper. A caller with a better score tells what it was working
   // for.
   const entry = deepestOf(leadersOf(scores, ALL).filter(isOnPath)) ?? name;
@@ -116,7 +118,7 @@ function scoresOf({ attribution, isGauge }: ComparedTree, sums: Sides<FunctionSu
   if (unusual.length === 0) return new Map(large.filter(isCharged).map((name) => [name, 1]));
   const isMinor = (name: number): boolean => a.totalByName[name]! < NEARLY_ALL * a.total;
   const pool = preferring(isGauge ? [...unusual, ...large.filter(isMinor)] : unusual, (name) =>
-    isShipped(attribution, name),
+    isOwnOrLibrary(attribution, name),
   );
   return new Map(pool.map((name) => [name, isGauge ? gainOf(name) : excessOf(name)]));
 }

@@ -22,8 +22,9 @@ export interface LabelChange {
   readonly isNew: boolean;
 }
 
-/** The profiles of one period. A label value may have several tallies. */
+/** The profiles of one period. A label value may have several tallies (partial totals). */
 export interface TalliedSide {
+  /** The value per second, or for a gauge the mean per instance. */
   readonly level: number;
   /** The sum of all profiles, in the scale of the tallies. */
   readonly total: number;
@@ -89,7 +90,8 @@ export function findLabelChanges(given: Sides<TalliedSide>, noise: number): Labe
     const suspects = values.filter(
       ({ a, b }) => isSampleLabel || isOneGone || a > 0 || b > MAX_PEER_FACTOR * peer,
     );
-    // Work that moves to one instance leaves the total as it was. In a rollout, the set changes.
+    // Work that moves to one instance leaves the total as it was. In a rollout, the instances
+    // differ.
     const isSameFleet = INSTANCE_LABELS.includes(name) && values.every(({ a }) => a > 0);
     const hasTakenOver = (group: Group): boolean =>
       isSameFleet && group.values.length === 1 && group.b > MIN_LEAD_FACTOR * costs.at(-2)!;

@@ -1,6 +1,7 @@
 /*
  * To explain a peak, we compare it with an ordinary time nearby. The minutes just before a window
- * will not do, because a click in the middle of a spike would compare the spike with itself. This
+ * will not do, because a click in the middle of a spike would compare the spike with itself. A
+ * *level* is the height of the chart: the value per second, or a gauge's mean per instance. This
  * module is small, so that the query frontend's main thread can load it without the statistics.
  */
 import { deviation, largest, mean, median, present } from "@hearth/analysis/statistics";
@@ -72,7 +73,8 @@ export function choosePeriods(
   const spans = selected && !isGauge ? acrossStep(levels, nearby, profileSteps) : nearby;
   const timeOf = (step: number): number => Math.round(startMs + step * stepMs);
   const periodOf = ({ start, end }: Span): Period => ({ startMs: timeOf(start), endMs: timeOf(end) });
-  // Steps that are two profiles apart share none, and their difference hardly includes any trend.
+  // Steps that are two profile intervals apart share no profile, and their difference hardly
+  // includes any trend.
   const ordinary = levels.slice().fill(NaN, spans.b.start, spans.b.end);
   const jumps = ordinary.slice(2 * profileSteps).map((level, i) => level - ordinary[i]!);
   const varianceOf = ({ start, end }: Span): number => Math.min(1, profileSteps / (end - start)) / 2;

@@ -1,4 +1,4 @@
-/* Finds the time in which one instance was furthest above the level that its peers predict. */
+/* Finds the time in which one instance was furthest above the usage that its peers predict. */
 import { mean, median } from "@hearth/analysis/statistics";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
@@ -6,7 +6,8 @@ import type { Span } from "../changes/timeline.ts";
 import { MIN_LEAK_STEP, OUTLIER } from "../thresholds.ts";
 
 /** Describes an instance in each step of a grid. An unknown value is NaN. */
-export interface Course {
+export interface InstanceSeries {
+  /** The nanoseconds of CPU time per second, or the bytes of heap. */
   readonly levels: readonly number[];
   /** The median level of the other instances. */
   readonly peers: readonly number[];
@@ -25,9 +26,9 @@ export interface Excess {
 const HEAP_HOLD_MS = 5 * MINUTE_MS;
 
 /** Looks for a spike or a lasting rise of CPU time. */
-export function cpuDeparture(course: Course, stepMs: number): Excess {
-  const { levels, peers, expected } = course;
-  const excess = excessAfterWarmUp(course);
+export function cpuDeparture(series: InstanceSeries, stepMs: number): Excess {
+  const { levels, peers, expected } = series;
+  const excess = excessAfterWarmUp(series);
   // A single busy minute is common, so the excess must show in two.
   const held = stepMs > MINUTE_MS ? excess : excess.map((value, i) => Math.min(value, excess[i + 1] ?? 0));
   const size = Math.max(...held);
@@ -48,8 +49,8 @@ export function cpuDeparture(course: Course, stepMs: number): Excess {
   return { size, departure: { start, end, usualLevel, level, peerLevel } };
 }
 
-/** Looks for steady growth in a course whose levels come from {@link heapFloor}. */
-export function heapDeparture({ levels, peers, expected }: Course): Excess {
+/** Looks for steady growth in a series whose levels come from {@link heapFloor}. */
+export function heapDeparture({ levels, peers, expected }: InstanceSeries): Excess {
   const excess = levels.map((level, step) => Math.max(0, level - expected[step]!) || 0);
   const size = Math.max(...excess);
   if (size < OUTLIER.minHeapBytes) return { size };
@@ -83,7 +84,7 @@ export function heapFloor(levels: readonly number[], stepMs: number): number[] {
 }
 
 /** Returns 0 for the steps after a start or a pause, until the instance has had two normal ones. */
-function excessAfterWarmUp({ levels, expected }: Course): number[] {
+function excessAfterWarmUp({ levels, expected }: InstanceSeries): number[] {
   let normalCount = 0;
   return levels.map((level, step) => {
     if (Number.isNaN(level)) normalCount = 0;

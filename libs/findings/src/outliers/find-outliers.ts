@@ -9,7 +9,7 @@ import { INSTANCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 
 import { programKey } from "../changes/programs.ts";
 import { OUTLIER } from "../thresholds.ts";
-import { type Course, cpuDeparture, heapDeparture, heapFloor } from "./departures.ts";
+import { type InstanceSeries, cpuDeparture, heapDeparture, heapFloor } from "./departures.ts";
 
 /** The JSON form of `hearth.v1.ListOutliersResponse`, which documents the fields. */
 export interface OutlierReport {
@@ -53,10 +53,10 @@ function outliersAmong(peers: readonly InstanceLevels[], { startMs, stepMs }: Ti
   const { service_name: serviceName = "", __profile_type__: profileTypeId = "" } = peers[0]!.labels;
   const isHeap = isGauge(profileTypeId);
   const all = peers.map(({ levels }) => (isHeap ? heapFloor(levels, stepMs) : levels));
-  const ranked = coursesOf(all)
-    .map((course, i) => ({
+  const ranked = seriesWithPeers(all)
+    .map((series, i) => ({
       ...peers[i]!,
-      ...(isHeap ? heapDeparture(course) : cpuDeparture(course, stepMs)),
+      ...(isHeap ? heapDeparture(series) : cpuDeparture(series, stepMs)),
     }))
     .sort((a, b) => b.size - a.size);
   // A rise is normal for this service if many of its instances have one at some time.
@@ -73,7 +73,7 @@ function outliersAmong(peers: readonly InstanceLevels[], { startMs, stepMs }: Ti
   });
 }
 
-function coursesOf(all: readonly (readonly number[])[]): Course[] {
+function seriesWithPeers(all: readonly (readonly number[])[]): InstanceSeries[] {
   const byStep = all[0]!.map((_, step) => sorted(all.map((levels) => levels[step]!)));
   return all.map((levels) => {
     const peers = levels.map((level, step) => medianWithout(byStep[step]!, level));

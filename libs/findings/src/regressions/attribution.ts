@@ -2,10 +2,10 @@
  * A slow function makes all its callers look slow too. To blame only one place, we count each stack
  * toward exactly one *unit*, and toward one *subunit* of that unit.
  *
- * The unit is the deepest own function, and its subunits are the call pairs. A stack without own
- * code counts toward its deepest library, whose subunits are functions. The remaining stacks, such
- * as those of the garbage collector, count toward the runtime. `regroup.ts` adds units for changes
- * that these would hide.
+ * The unit is the deepest own function, and its subunits are the call pairs: that function with
+ * each foreign function that it calls. A stack without own code counts toward its deepest library,
+ * whose subunits are functions. The remaining stacks, such as those of the garbage collector, count
+ * toward the runtime. `regroup.ts` adds units for changes that this division would hide.
  */
 import {
   type Cell,
@@ -52,9 +52,10 @@ export interface Subunit {
 export const RUNTIME = 0;
 
 /**
- * Decides once, for all cells, what the own code is and what each stack counts toward.
+ * Decides once, for all cells (sums of profiles), what the own code is and what each stack counts
+ * toward.
  *
- * @param olderCells - those of the cells that form side A, if there are two sides.
+ * @param olderCells - those of the cells that form the older side, in a comparison.
  */
 export function attribute(
   lines: LineTree,
@@ -122,7 +123,7 @@ export function unitsByFunctionNode({ functions, subunits, subunitOf }: Attribut
 }
 
 /** Tells whether a function is own code or in a library, so that a release can have changed it. */
-export function isShipped({ index }: Attribution, name: number): boolean {
+export function isOwnOrLibrary({ index }: Attribution, name: number): boolean {
   return name !== 0 && (index.origins[name] === "own" || index.origins[name] === "library");
 }
 

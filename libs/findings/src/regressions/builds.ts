@@ -1,4 +1,4 @@
-/* What the labels of a side say about how it was built. */
+/* What labels say about the builds on the two sides of a comparison. A is the older side. */
 import type { LabeledUsage } from "@hearth/analysis/usage";
 import { BUILD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { largest, sum } from "@hearth/analysis/statistics";

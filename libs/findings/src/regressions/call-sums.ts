@@ -1,15 +1,16 @@
 /*
  * Sums of functions with their callees, and of the calls between them. They are kept by name and
- * not by path, so a function stays the same when one of its callers is renamed.
+ * not by path, so a function stays the same when one of its callers is renamed. A is the older side
+ * of a comparison, and `load` is the work that B did divided by the work that A did.
  */
 import { nodeTotals } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { MIN_INHERITED_SHARE } from "../thresholds.ts";
-import { type Attribution, type CallNames, isShipped } from "./attribution.ts";
+import { type Attribution, type CallNames, isOwnOrLibrary } from "./attribution.ts";
 import { mapSides, type Sides } from "./cell-table.ts";
 
-/** The caller is own code or a library. Frames of the standard library between two are skipped. */
+/** The caller is own code or a library. Frames of the standard library in between are skipped. */
 export interface Call extends CallNames, Sides<number> {}
 
 const HELPER = /[.:](?:forEach\w{0,20}|each|map|flatMap|filter|reduce|some|every|apply|call|invoke)$/u;
@@ -102,14 +103,15 @@ export class CallSums {
   #sumCalls(): Record<keyof CallNames, Map<number, Call[]>> {
     const { functions, index } = this.#attribution;
     const { parent, name, names } = functions;
-    const shipped = names.map((_, i) => isShipped(this.#attribution, i));
+    const ownOrLibrary = names.map((_, i) => isOwnOrLibrary(this.#attribution, i));
     const callerOf = new Uint32Array(parent.length);
     const calls = new Map<number, { caller: number; callee: number; a: number; b: number }>();
     for (let node = 1; node < parent.length; node++) {
       const [above, callee] = [name[parent[node]!]!, name[node]!];
-      const caller = (callerOf[node] = shipped[above] ? above : callerOf[parent[node]!]!);
+      const caller = (callerOf[node] = ownOrLibrary[above] ? above : callerOf[parent[node]!]!);
       const [a, b] = [this.#byNode.a[node]!, this.#byNode.b[node]!];
-      if (a + b === 0 || index.isOutermost[node] === 0 || !(shipped[above] || shipped[callee])) continue;
+      if (a + b === 0 || index.isOutermost[node] === 0 || !(ownOrLibrary[above] || ownOrLibrary[callee]))
+        continue;
       const key = caller * names.length + callee;
       const call = calls.get(key) ?? { caller, callee, a: 0, b: 0 };
       call.a += a;

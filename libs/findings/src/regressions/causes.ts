@@ -1,7 +1,7 @@
 import { nodeTotals, sourceFileOf } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
-import { type CallNames, isShipped, unitsByFunctionNode } from "./attribution.ts";
+import { type CallNames, isOwnOrLibrary, unitsByFunctionNode } from "./attribution.ts";
 import { CallSums, gainOf, masked, oriented } from "./call-sums.ts";
 import { estimateOf, type FindingCause, type SourceLine } from "./finding.ts";
 import { findLibrary } from "./libraries.ts";
@@ -10,7 +10,7 @@ import type { Measurement } from "./measure.ts";
 import { testShare } from "./share-test.ts";
 import { referenceFor, type TestedUnit } from "./unit-significance.ts";
 
-/** Names the functions, libraries and lines in which units have changed. */
+/** Names the functions, libraries and lines in which a unit (a tested piece of code) changed. */
 export class Causes {
   readonly #measurement: Measurement;
 
@@ -48,8 +48,8 @@ export class Causes {
   }
 
   /**
-   * Returns the deepest function outside the standard library that holds half of a unit's gain. It
-   * is often the true cause, but it may also just be called more, so it never comes first.
+   * Returns the deepest function outside the standard library that holds half of a unit's added
+   * cost. It is often the true cause, but it may also just be called more, so it never comes first.
    */
   #deepest(unit: TestedUnit): FindingCause | undefined {
     if (unit.change <= 0) return undefined;
@@ -61,7 +61,7 @@ export class Causes {
       masked(byFunctionNode, (node) => unitOf[node] === unit.column.unit),
     );
     const shareOf = (name: number): number => gainOf(sums.of(name), load) / gainOf(sums.total, load);
-    const holders = sums.names.filter((name) => isShipped(attribution, name) && shareOf(name) >= 1 / 2);
+    const holders = sums.names.filter((name) => isOwnOrLibrary(attribution, name) && shareOf(name) >= 1 / 2);
     const name = largest(holders, (each) => sums.pathTo(each, load).length);
     if (name === undefined) return undefined;
     const share = Math.min(1, shareOf(name));
@@ -102,9 +102,9 @@ export class Causes {
     const load = tests.unchanged.load ** Math.sign(unit.change);
     const gain = gainOf(sums.of(callee), load);
     const calls = sums.callsFrom(callee).map((call) => ({ name: call.callee, gain: gainOf(call, load) }));
-    const passedOn = sum(calls.map((call) => (isShipped(attribution, call.name) ? call.gain : 0)));
+    const passedOn = sum(calls.map((call) => (isOwnOrLibrary(attribution, call.name) ? call.gain : 0)));
     const isItself =
-      caller === 0 || (isShipped(attribution, callee) && sums.of(callee).a > 0 && passedOn < gain / 2);
+      caller === 0 || (isOwnOrLibrary(attribution, callee) && sums.of(callee).a > 0 && passedOn < gain / 2);
     const [name, called] = isItself
       ? [callee, calls.find((call) => call.gain >= gain / 2)?.name ?? 0]
       : [caller, callee];

@@ -1,6 +1,7 @@
 /*
- * The tests work on tables. A row is one instance slot in one time bucket, and a column is a piece
- * of code, such as a function. The scatter between the rows tells how noisy a column is.
+ * The tests work on tables. A row is one slot (a group of instances) in one time bucket, and a
+ * column is a piece of code, such as a function. The scatter between the rows tells how noisy a
+ * column is.
  */
 import type { Cell } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
@@ -30,7 +31,7 @@ export interface SideLayout {
   readonly profilesPerBucket?: number;
 }
 
-/** A side's cells, grouped into rows. Cells that differ only in their labels share a row. */
+/** A side's cells (sums of profiles) by row. Cells that differ only in labels share a row. */
 export interface SideRows extends SideLayout {
   readonly rows: readonly (readonly Cell[])[];
 }

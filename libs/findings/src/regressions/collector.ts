@@ -1,7 +1,7 @@
 /*
- * The garbage collector works for all code at once, so no unit shows what it costs. We test its
- * share against all the other code, which a release can raise by allocating more or by changing
- * the collector's settings.
+ * The garbage collector works for all code at once, so no function of the application shows what it
+ * costs. We test its share against all the other code, which a release can raise by allocating more
+ * or by changing the collector's settings.
  */
 import { largest, sum } from "@hearth/analysis/statistics";
 import { usualName } from "@hearth/labels/known-types";

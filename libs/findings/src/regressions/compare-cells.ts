@@ -1,8 +1,10 @@
 /*
- * Turns a measurement into a finding. Gauges and lock waits have their own tests. All other types
- * get their verdict from `evaluate.ts`, which four things can overrule. It becomes "unclear" if
- * load could explain a longer wait, if the sides' names don't match, or if "faster" came with a new
- * runtime. It becomes "slower" if the garbage collector works harder.
+ * Compares the cells (profiles summed by labels, group of instances and time bucket) of an older
+ * side A and a newer side B, and returns a finding: a verdict with its causes. Gauges and lock
+ * waits have their own tests. All other types get their verdict from `evaluate.ts`, which four
+ * things can overrule. It becomes "unclear" if load could explain a longer wait, if the sides'
+ * names don't match, or if "faster" came with a new runtime. It becomes "slower" if the garbage
+ * collector works harder.
  */
 import type { Cell, LineTree } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
@@ -105,7 +107,7 @@ export function findingOf(measurement: Measurement, sides: ComparedCells, option
 
 type Outcome = Partial<Finding> & Pick<Finding, "verdict"> & { readonly details: Details };
 
-/** Without a leak, the change of a gauge is simply that of its usage level. */
+/** Without a leak, the change of a gauge is simply that of its mean per instance. */
 export function leakVerdict(
   leak: FindingCause | undefined,
   totalChange: number,

@@ -1,8 +1,10 @@
 /*
  * New code can be so slow that a program gets through only a fraction of its former work. Its old
  * code then falls, but its timers and its profiler don't. If the old code is a single function,
- * `findUnchangedCode` sides with those small fixed costs, which are too little to measure the load.
- * The same happens if the small units only grow because the new code calls some of them.
+ * `findUnchangedCode` takes those small fixed costs for the unchanged code, and they are too little
+ * to measure the load (the work of the newer side B, divided by that of A). The same happens if
+ * small units (the pieces of code that are tested) only grow because the new code calls some of
+ * them.
  */
 import { sum } from "@hearth/analysis/statistics";
 

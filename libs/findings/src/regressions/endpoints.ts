@@ -1,10 +1,11 @@
 /*
  * If one endpoint gets more traffic, its functions gain share although no code changed. Where
- * samples name their endpoint, we measure the load of each endpoint, and rescale side B to the
- * traffic mix of side A.
+ * samples name their endpoint, we measure the load (growth in work) of each endpoint, and rescale
+ * the newer side B to the traffic mix of side A.
  *
  * The runtime works for all endpoints, but its samples mostly have no label. So it must not follow
- * the load of the little code that has none either. It keeps its proportion to all code instead.
+ * the load of the little code that has no label either. The runtime keeps its proportion to all
+ * code instead.
  */
 import type { Cell } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
@@ -24,7 +25,7 @@ import { findUnchangedCode } from "./unchanged-code.ts";
 import { type UnitTable, unitTableOf } from "./unit-table.ts";
 
 export interface EvenMix {
-  /** The cells of both sides, as if the traffic mix had not changed. */
+  /** The cells (sums of profiles) of both sides, as if the traffic mix had not changed. */
   readonly cells: Sides<readonly Cell[]>;
   /** The endpoint whose traffic added the most, beyond the overall change in load. */
   readonly busiestEndpoint: string;

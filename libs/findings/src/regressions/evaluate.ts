@@ -1,8 +1,9 @@
 /*
- * A unit that clearly gained share has not necessarily become slower. Before we blame the code, we
- * try the harmless explanations: more requests of one kind (`traffic-mix.ts`), cost that came from
- * another function (`moved-cost.ts`), and a fixed cost, trend or warm-up (`real-step.ts`). Falls
- * are considered only afterwards, and have to pass tests of their own.
+ * A unit (the code that a stack is charged to, usually its deepest own function) that clearly
+ * gained share has not necessarily become slower. Before we blame the code, we try the harmless
+ * explanations: more requests of one kind (`traffic-mix.ts`), cost that came from another function
+ * (`moved-cost.ts`), and a fixed cost, trend or warm-up (`real-step.ts`). Falls are considered only
+ * afterwards, and have to pass tests of their own.
  */
 
 import type { Verdict } from "../verdicts.ts";
@@ -57,7 +58,7 @@ export type Doubt =
 /** Each check of a path takes a pass over the tree, so only the leading causes get one. */
 const MAX_CHECKED_PATHS = 8;
 
-/** Decides what the tests mean. */
+/** Decides what the tests mean. "uniform" says that the total moved, evenly across the code. */
 export function evaluate(measurement: Measurement, totalChange: number): Evaluation {
   const { tests, busierEndpoint, isSideBySide } = measurement;
   const rise = withRealSteps(measurement, explainRise(measurement));
@@ -85,9 +86,7 @@ export function evaluate(measurement: Measurement, totalChange: number): Evaluat
   return { verdict: isUniform ? "uniform" : "unchanged", causes: [], counted };
 }
 
-/**
- * A canary may get only some kinds of request. The code for the others then shrinks, or vanishes.
- */
+/** A canary may get only some kinds of request. The code for other kinds shrinks, or vanishes. */
 function mayLackRequests(measurement: Measurement, unit: TestedUnit): boolean {
   const { isSideBySide, instanceLoad, steadyLoad } = measurement;
   const isCanary = instanceLoad < MIN_FULL_TRAFFIC * steadyLoad;

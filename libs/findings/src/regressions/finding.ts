@@ -11,7 +11,7 @@ export interface Estimate {
 export interface Finding extends Estimate {
   readonly verdict: Verdict;
   readonly summary: string;
-  /** Until `withFacts` has been applied, `summary` has only the evaluation. */
+  /** Sentences that state the measured amounts. `withFacts` puts them before `summary`. */
   readonly facts?: string;
   readonly loadChange: number;
   readonly causes: readonly FindingCause[];
@@ -63,7 +63,7 @@ export interface Library {
   readonly newVersion: string;
 }
 
-/** Drops the other fields of a test, which must not reach the API. */
+/** Drops the other fields of a statistical test, which must not reach the API. */
 export function estimateOf({ change, changeLow, changeHigh }: Estimate): Estimate {
   return { change, changeLow, changeHigh };
 }

@@ -17,10 +17,11 @@ export function chooseColumns(values: Float64Array, minValue: number): number[] 
 }
 
 /**
- * Sums the rows of a side into one column per function, callees included.
+ * Sums the rows of a compared selection (one for each group of instances and time bucket) into one
+ * column per function, callees included.
  *
  * @param names - indexes into the names of the function tree.
- * @param isCounted - flags the nodes of the line tree whose values count. By default, all do.
+ * @param isCounted - flags the nodes of `attribution.lines` whose values count. By default, all do.
  */
 export function sumInclusive(
   attribution: Attribution,

@@ -1,14 +1,15 @@
 /*
- * A unit includes all the library code that its function calls, and a group a whole part of the
- * program. If the unit just ran more often, the proportions inside it stayed the same. If they did
- * not, the function whose share rose most steeply is where the code has changed.
+ * A *unit* is a piece of code that is tested as one: usually an own function with the library code
+ * that it calls, or else a whole part of the program. If the unit just ran more often, the
+ * proportions inside it stayed the same. If they did not, the function whose share rose most
+ * steeply is where the code has changed.
  */
 import { largest } from "@hearth/analysis/statistics";
 
 import {
-  ENOUGH_OF_CHANGE,
+  ENOUGH_EXPLAINED_GAIN,
   MIN_CHANGE,
-  MIN_OF_CHANGE,
+  MIN_EXPLAINED_GAIN,
   MIN_SHARE_OF_CHANGE,
   MIN_STANDOUT_Z,
   NOISE_FLOOR,
@@ -19,7 +20,7 @@ import { addColumns, type Column, NO_COLUMN, type SideRows, type Sides, sumColum
 import { angleChange, MIN_PICKED_Z, testShare } from "./share-test.ts";
 import { type InnerChange, referenceFor, type TestedUnit, type UnitTests } from "./unit-significance.ts";
 
-/** Looking inside a unit takes several passes over the cells, so only this many get one. */
+/** Looking inside a unit takes several passes over the samples, so only this many get one. */
 const MAX_OPENED_UNITS = 5;
 
 const MAX_CHANGES = 3;
@@ -67,7 +68,7 @@ interface Search {
   /** Flags the nodes that are still to be searched. */
   readonly isInside: Uint8Array;
   readonly direction: number;
-  /** The load. For a fall it is inverted, because the search then swaps the sides. */
+  /** New work divided by old work. For a fall it is inverted, as the search swaps the sides. */
   readonly load: number;
 }
 
@@ -88,7 +89,7 @@ function findChanges(search: Search): InnerChange[] {
     entryOf(attribution, sums, name, load) === name;
   if (sums.names.some(isNewCall)) return [];
   const changes: InnerChange[] = [];
-  while (changes.length < MAX_CHANGES && gainOf(sums.total, load) > (1 - ENOUGH_OF_CHANGE) * gain) {
+  while (changes.length < MAX_CHANGES && gainOf(sums.total, load) > (1 - ENOUGH_EXPLAINED_GAIN) * gain) {
     const change = steepestChange({ ...search, isInside }, sums, MIN_SHARE_OF_CHANGE * gain);
     if (!change) break;
     changes.push(change);
@@ -96,7 +97,7 @@ function findChanges(search: Search): InnerChange[] {
     isInside = isInside.map((flag, node) => (isUnder[node] === 1 ? 0 : flag));
     sums = sumsOf(isInside);
   }
-  return gainOf(sums.total, load) <= (1 - MIN_OF_CHANGE) * gain ? changes : [];
+  return gainOf(sums.total, load) <= (1 - MIN_EXPLAINED_GAIN) * gain ? changes : [];
 }
 
 function steepestChange(search: Search, sums: CallSums, minGain: number): InnerChange | undefined {

@@ -15,7 +15,7 @@ import { movedUnits, testUnits } from "./unit-significance.ts";
 /** A change that was found without a version label to point at it. */
 export interface LastingChange {
   readonly timeMs: number;
-  /** Side A ends here. It is empty for a leak that began before the first cell. */
+  /** Side A, the time before the change, ends here. It is empty if a leak grew from the start. */
   readonly beforeEndMs: number;
   /** Side B starts here. The bucket in which the change happened belongs to neither side. */
   readonly afterStartMs: number;
@@ -31,8 +31,8 @@ export interface LastingChangeOptions extends Omit<FindingOptions, "version" | "
 const MIN_SIDE_BUCKETS = 2;
 
 /**
- * Finds the clearest lasting change in the cells, or a leak if they are of a gauge. A rise comes
- * before a fall.
+ * Finds the clearest lasting change in the cells (profiles summed by labels, group of instances and
+ * time bucket), or a leak if they are of a gauge. A rise is preferred to a fall.
  */
 export function findLastingChange(
   profile: CellProfile,

@@ -1,7 +1,8 @@
 /*
  * A leak needs no correction for load, because it shows in the shape of the curve: the floor of a
- * function's live memory keeps rising. Floors ignore the garbage that waits for the next
- * collection.
+ * function's live memory keeps rising. A floor is the minimum over some time, so it ignores the
+ * garbage that waits for the next collection. The input is the cells (profiles summed by time
+ * bucket and *slot*, a group of instances) of an older side A and a newer side B.
  */
 import { type Cell, sumCells, sumFunctions, selfByFunctionNode } from "@hearth/analysis";
 import { largest, mean, median, sum } from "@hearth/analysis/statistics";
@@ -175,7 +176,7 @@ function leakingShare(growths: readonly number[]): number {
   return growths.filter((growth) => growth > 0).length / (growths.length || 1);
 }
 
-/** Returns the unit whose mean value grew most in the stacks that contain a function. */
+/** Returns the unit (tested piece of code) whose mean grew most in the stacks with a function. */
 function grownUnitBelow(
   { lines, functions, subunits, subunitOf, unitCount }: Attribution,
   self: Sides<Float64Array>,

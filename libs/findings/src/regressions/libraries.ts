@@ -19,8 +19,8 @@ const VERSIONED_FOLDERS = [
 ];
 
 /**
- * Returns the library of the first of some functions that is in one, with the version that each
- * side has run most.
+ * Finds the first of the functions that is in a library. Returns that library, with the version
+ * that each side of the comparison has run most.
  *
  * @param names - indexes into the names of the function tree.
  */

@@ -1,6 +1,8 @@
 /*
  * Line numbers shift between versions, so the lines of two versions cannot be compared by number.
- * We align them as a diff would, using the cost of their callees instead of their text.
+ * We align them as a diff would, using the cost of their callees instead of their text. A *unit* is
+ * the code that a stack is charged to, usually its deepest own function, and *subunits* divide it
+ * by callee.
  */
 import { compareText, sourceFileOf } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
@@ -39,7 +41,8 @@ export function locateChange(attribution: Attribution, self: Sides<Float64Array>
   const { name, callee } = subunits[subunit]!;
   const lines = mapSides(self, (values) => linesOf(attribution, values, name));
   const functionName = functions.names[name]!;
-  // The line must be one of B. If B has none that lost cost, the costly line was removed.
+  // The line must be one of the newer side, B. If B has none that lost cost, the costly line was
+  // removed.
   const line = largest(alignLines(lines), (aligned) => Math.sign(change) * aligned.change);
   const isClear = line !== undefined && line.change / change >= 0.1 && line.number > 0;
   return {

@@ -1,10 +1,11 @@
 /*
- * Gathers the evidence for a verdict. It evens out the traffic of the endpoints, forms groups,
- * tests each unit against the unchanged code, and looks inside those that moved most. `evaluate.ts`
- * then decides what the numbers mean.
+ * Gathers the evidence for a verdict. It evens out the traffic of the endpoints, groups code that
+ * changed together, tests each unit (the code that a stack is charged to, usually its deepest own
+ * function) against the unchanged code, and looks inside those that moved most. `evaluate.ts` then
+ * decides what the numbers mean.
  *
- * A *load* is a ratio of sums over whole sides, B divided by A, so it includes their lengths. With
- * equal traffic, ten minutes of B against an hour of A have a load of 1/6.
+ * A *load* is a ratio of sums over whole sides, the newer B divided by A, so it includes their
+ * lengths. With equal traffic, ten minutes of B against an hour of A have a load of 1/6.
  */
 import { type Cell, selfByFunctionNode, sumCells } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
@@ -22,7 +23,7 @@ import { movedUnits, testUnits, type UnitTests } from "./unit-significance.ts";
 /** The tests of two sides, from which the verdict and the rows of a comparison follow. */
 export interface Measurement {
   readonly attribution: Attribution;
-  /** The cells that were tested. Where endpoints are known, B has the traffic mix of A. */
+  /** The sums of profiles that were tested. With known endpoints, B has the traffic mix of A. */
   readonly cells: Sides<readonly Cell[]>;
   readonly rows: Sides<SideRows>;
   /** The self value of each node of the line tree, summed over `cells`. */
@@ -44,7 +45,7 @@ export interface Measurement {
 /**
  * Tests the code of two sides. Neither may be empty.
  *
- * @param totalChange - the change of the usage level from A to B, including any change in load.
+ * @param totalChange - the change of the usage from A to B, including any change in load.
  * @param bucketsMs - the time buckets in which each side has profiles.
  */
 export function measure(

@@ -7,8 +7,9 @@ import { testShare } from "./share-test.ts";
 import { type Direction, neighborsOf, type TestedUnit, type UnitTests } from "./unit-significance.ts";
 
 /**
- * Returns the units that may have given up the cost that `moved` gained, or the reverse. Renaming,
- * extracting and inlining move cost between functions without changing the sum.
+ * Returns the units (tested pieces of code, usually own functions) that may have given up the cost
+ * that `moved` gained, or the reverse. Renaming, extracting and inlining move cost between
+ * functions without changing the sum.
  */
 export function findOffsets(
   attribution: Attribution,
@@ -31,7 +32,8 @@ export function findOffsets(
 
 /**
  * Returns the units that were only renamed or moved, under both of their names. Such a unit has
- * vanished, and a new one costs about the same. Of several, it is the one with the same callees.
+ * vanished, and a new one costs about the same. Of several new units, we take the one whose callees
+ * are most similar.
  */
 export function findRenamed(measurement: Measurement): Set<TestedUnit> {
   const { layout, units, unchanged } = measurement.tests;

@@ -1,20 +1,22 @@
 /*
- * Functions are matched by name. If names are missing, or don't mean the same on both sides, the
- * tests still give a result, but it is worthless.
+ * Functions are matched by name. If names are missing, or don't mean the same in the older profile
+ * (side A) and the newer one (side B), the statistical tests still give a result, but it is
+ * worthless.
  */
 import { isUnnamed, parseFunctionName } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { MIN_MINIFIED_SHARE, MIN_RESPELLED_SHARE, MIN_UNNAMED_SHARE } from "../thresholds.ts";
-import { isShipped, RUNTIME } from "./attribution.ts";
+import { isOwnOrLibrary, RUNTIME } from "./attribution.ts";
 import { CallSums } from "./call-sums.ts";
 import { mapSides } from "./cell-table.ts";
 import type { Evaluation } from "./evaluate.ts";
 import type { Measurement } from "./measure.ts";
 
 export interface NameProblem {
+  /** "respelled" means that a name's last part stayed the same, but the rest of it changed. */
   readonly type: "unnamed" | "minified" | "respelled";
-  /** For "unnamed", the binary. Otherwise, an example. */
+  /** For "unnamed", the binary. Otherwise, an affected function. */
   readonly name: string;
 }
 
@@ -24,12 +26,13 @@ export function findNameProblem(
   verdict: Evaluation["verdict"],
 ): NameProblem | undefined {
   const unnamed = findUnnamed(measurement, verdict);
-  // If the proportions have stayed the same, the names evidently match.
+  // With these verdicts, all functions kept their shares ("uniform": only the total moved), so the
+  // names evidently match.
   if (unnamed || verdict === "unchanged" || verdict === "uniform") return unnamed;
   const { attribution, byFunctionNode } = measurement;
   const sums = new CallSums(attribution, byFunctionNode);
   const functions = sums.names
-    .filter((name) => isShipped(attribution, name))
+    .filter((name) => isOwnOrLibrary(attribution, name))
     .map((name) => {
       const { a, b } = sums.of(name);
       const text = attribution.functions.names[name]!;
@@ -44,7 +47,7 @@ export function findNameProblem(
           syntax === "java"
             ? last.length <= 2
             : /\.[cm]?js$/u.test(file) && /^[\w$]{1,3}(?:\.|$)/u.test(short),
-        bare: syntax === "script" ? `${file}:${last}` : last,
+        unqualifiedName: syntax === "script" ? `${file}:${last}` : last,
       };
     });
   const weightOf = (some: typeof functions): number => sum(some.map(({ weight }) => weight));
@@ -54,8 +57,8 @@ export function findNameProblem(
       : undefined;
   const [gone, added] = [functions.filter(({ b }) => b === 0), functions.filter(({ a }) => a === 0)];
   const alike = (some: typeof functions, others: typeof functions): typeof functions => {
-    const known = new Set(others.map(({ bare }) => bare));
-    return some.filter(({ bare }) => known.has(bare));
+    const known = new Set(others.map(({ unqualifiedName }) => unqualifiedName));
+    return some.filter(({ unqualifiedName }) => known.has(unqualifiedName));
   };
   return (
     problem(
@@ -79,6 +82,7 @@ function findUnnamed(
   const { a, b } = mapSides(self, (values) => {
     let [unnamed, all] = [0, 0];
     for (const [node, value] of values.entries()) {
+      // `name` is the function that this stack is charged to. The runtime's stacks don't count.
       const { unit, name } = subunits[subunitOf[node]!]!;
       if (unit !== RUNTIME) all += value;
       if (!lacksName[name]) continue;
@@ -87,7 +91,8 @@ function findUnnamed(
     }
     return unnamed / all || 0;
   });
-  // Named code can be told from unnamed code, as long as both sides lack the same names.
+  // "slower" stands if both sides have a comparable share of unnamed code, because the named code
+  // can then still be measured against it.
   if (Math.max(a, b) < MIN_UNNAMED_SHARE || (verdict === "slower" && Math.min(a, b) >= Math.max(a, b) / 4))
     return undefined;
   const name = functions.names[largest(byName, ([, value]) => value)![0]]!;

@@ -1,18 +1,18 @@
 /*
  * A share can rise although no code got slower. The other traffic may have fallen, the mix may be
  * shifting with the time of day, or new processes may be warming up. These tests ask whether a rise
- * is a real step in cost.
+ * is a real step in cost. Side A is the older selection, and B the newer.
  */
 import { sum } from "@hearth/analysis/statistics";
 
-import { MAX_TREND_MS, MIN_LASTING, MIN_OF_TREND, MIN_SIDE_MS, MIN_TREND_Z } from "../thresholds.ts";
+import { MAX_TREND_MS, MIN_LASTING_SHARE, MIN_TREND_SHARE, MIN_SIDE_MS, MIN_TREND_Z } from "../thresholds.ts";
 import { gainOf } from "./call-sums.ts";
 import { type Column, mapSides, ratioOf, type Sides } from "./cell-table.ts";
 import type { Measurement } from "./measure.ts";
 import { angleOf } from "./share-test.ts";
 import { referenceFor, type TestedUnit } from "./unit-significance.ts";
 
-/** Code whose share has changed: a unit, or the garbage collector. */
+/** Code whose share has changed: a unit (usually an own function), or the garbage collector. */
 export interface MovedShare {
   readonly column: Column;
   /** The code against which the share is measured. */
@@ -26,6 +26,7 @@ export interface MovedShare {
 /** A share in one time bucket. A bucket with more samples has more weight. */
 interface Point {
   readonly timeMs: number;
+  /** The share as 2·asin(√share), whose noise hardly depends on the size of the share. */
   readonly angle: number;
   readonly weight: number;
 }
@@ -83,7 +84,7 @@ export function followsTrend(measurement: Measurement, share: MovedShare): boole
     Math.abs(distanceMs) <= MAX_TREND_MS &&
     Math.abs(slope) >=
       MIN_TREND_Z[share.isOtherCode ? "otherCode" : "sameCode"] * Math.sqrt(scatter / spread) &&
-    explained >= MIN_OF_TREND &&
+    explained >= MIN_TREND_SHARE &&
     (1 - explained) * share.z < measurement.tests.minZ
   );
 }
@@ -93,7 +94,7 @@ export function isWarmUp(measurement: Measurement, share: MovedShare): boolean {
   const { a, b } = pointsOf(measurement, share);
   if (b.length < 4 || b.at(-1)!.timeMs - b[0]!.timeMs > MIN_SIDE_MS) return false;
   const riseOf = (points: readonly Point[]): number => centerOf(points).angle - centerOf(a).angle;
-  return riseOf(b.slice(b.length / 2)) < MIN_LASTING * riseOf(b.slice(0, b.length / 2));
+  return riseOf(b.slice(b.length / 2)) < MIN_LASTING_SHARE * riseOf(b.slice(0, b.length / 2));
 }
 
 /** Tells whether a unit is new or has changed inside. More requests can cause neither. */

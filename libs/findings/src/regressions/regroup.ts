@@ -1,10 +1,12 @@
 /*
- * Units are cut at the deepest own function, which hides three kinds of change:
+ * Each stack is charged to a *unit*, usually its deepest own function. That hides three kinds of
+ * change:
  * - In large, flat code, many small functions grow under one caller, and pass for load.
  * - A library function that many own functions call adds a little to each of them.
  * - If one unit is most of the program, nothing is left to compare it with.
  * In each case, some function has changed more clearly, with its callees, than any unit. We make
- * its stacks a unit of their own, a *group*. Totals decide that, and the usual tests evaluate it.
+ * its stacks a unit of their own, a *group*. Groups are chosen by their totals, and then tested
+ * like any unit.
  */
 import { largest } from "@hearth/analysis/statistics";
 
@@ -12,7 +14,7 @@ import { MAX_COMPARABLE_SHARE, MAX_UNCHANGED_Z, MIN_HELD_SHARE, NOISE_FLOOR } fr
 import {
   type Attribution,
   type CallNames,
-  isShipped,
+  isOwnOrLibrary,
   type Subunit,
   RUNTIME,
   unitsByFunctionNode,
@@ -39,7 +41,8 @@ interface Move {
  * Adds the groups to an attribution.
  *
  * @param self - the self value of each node of the function tree.
- * @param expectedLoad - the load if nothing else is known. It only breaks ties.
+ * @param expectedLoad - the new work divided by the old, if nothing else is known. It only breaks
+ *   ties.
  */
 export function regroup(
   attribution: Attribution,
@@ -62,7 +65,7 @@ export function regroup(
       ({ score }) => score,
     );
     const moves = sums.names
-      .flatMap((name) => (isShipped(attribution, name) ? moveOf(name, sums.of(name)) : []))
+      .flatMap((name) => (isOwnOrLibrary(attribution, name) ? moveOf(name, sums.of(name)) : []))
       .filter(({ score }) => score > (unit?.score ?? 0))
       .sort((x, y) => y.score - x.score);
     const found = firstRealMove(attribution, kept, moves.slice(0, MAX_CANDIDATES));
@@ -160,7 +163,7 @@ function holderOf(
   return isOwn && gains[unit]! >= MIN_HELD_SHARE * gain ? unit : undefined;
 }
 
-/** A stack keeps its call pair as its subunit, but now within its group. */
+/** Moves stacks into their groups, where they stay divided by caller and callee (subunits). */
 function withGroups(
   attribution: Attribution,
   groups: Attribution["groups"],

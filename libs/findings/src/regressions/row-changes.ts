@@ -16,7 +16,7 @@ import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import type { Measurement } from "./measure.ts";
 import { testShare } from "./share-test.ts";
 
-/** A row's change for the same work, as a fraction of A's total, with its 95% interval. */
+/** A listed row's change for the same work, as a fraction of the old total, with a 95% interval. */
 export interface RowChange {
   readonly sameWorkChange: number;
   readonly sameWorkChangeLow: number;
@@ -24,7 +24,7 @@ export interface RowChange {
   readonly isSignificant: boolean;
 }
 
-/** Estimates a row's change from its total on each side. The cells need not contain the row. */
+/** Estimates a row's change from its total on each side. The tested sample may lack the row. */
 export interface RowChanges {
   readonly ofFunction: (name: string, values: Sides<number>) => RowChange;
   readonly ofPair: (pair: PairNames, values: Sides<number>) => RowChange;
@@ -43,10 +43,10 @@ const NO_CHANGE: RowChange = {
 /** The changes of a comparison with an empty side. */
 export const NO_ROW_CHANGES: RowChanges = { ofFunction: () => NO_CHANGE, ofPair: () => NO_CHANGE };
 
-/** The value of a listed function or call pair, and how much of it is in two kinds of unit. */
+/** The value of a listed function or call pair, and how much of it is in two kinds of code. */
 interface Layers<Value> {
   readonly all: Sides<Value>;
-  /** The part that is in a unit that clearly changed. */
+  /** The part that is in a unit (a tested piece of code) that clearly changed. */
   readonly changed: Sides<Value>;
   readonly runtime: Sides<Value>;
 }
@@ -54,7 +54,7 @@ interface Layers<Value> {
 /** A row that holds more of the unchanged code than this leaves too little to test it against. */
 const MAX_OVERLAP = 0.75;
 
-/** With this many instance slots on each side, their scatter measures the noise between runs. */
+/** With this many groups of instances per side, their scatter measures the noise between runs. */
 const MIN_REPLICAS = 5;
 /**
  * Student's t for two sides of five exceeds this by chance once in 30,000 times. That makes one
@@ -63,12 +63,13 @@ const MIN_REPLICAS = 5;
 const MIN_REPLICATED_Z = 8.3;
 
 /**
- * Estimates the change of every function and call pair. A row is significant if most of its change
- * is in code that the finding regards as changed, or if many instances that ran side by side agree
- * on it. The latter shows changes that are too small for a finding. The rows of a gauge are not
- * corrected for load.
+ * Estimates the change of every function and call pair (the last own function on a stack, and its
+ * callee). A row is significant if most of its change is in code that the finding regards as
+ * changed, or if many instances that ran side by side agree on it. The latter shows changes that
+ * are too small for a finding. The rows of a gauge are not corrected for load.
  *
- * @param read - the sums of the cells, before their traffic mix was evened out.
+ * @param read - the sums of the cells (the profiles that were read), before their traffic mix was
+ *   evened out.
  */
 export function rowChangesOf(
   measurement: Measurement,

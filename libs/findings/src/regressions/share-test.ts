@@ -3,6 +3,8 @@
  * between two pieces of code as it was. This test asks whether one piece of code has changed its
  * share against a reference. Shares are compared as angles, 2·asin(√q), because the noise of an
  * angle hardly depends on the size of the share. docs/internals/finding-method.md has the formulas.
+ * Side A is the older selection. A column has a value for each row, which is one slot (a group of
+ * instances) in one time bucket.
  */
 import { sum } from "@hearth/analysis/statistics";
 
@@ -80,12 +82,12 @@ function shareOf(
   const byRow = code.map((value, row) => value - share * (value + reference[row]!));
   const bySlot = new Map<number, number>();
   for (const [row, slot] of slots.entries()) bySlot.set(slot, (bySlot.get(slot) ?? 0) + byRow[row]!);
-  // The cells of an instance are correlated, so they may understate the noise. But instances
-  // are often too few to show it. The larger estimate is the safer one.
+  // The rows of an instance are correlated, so they may understate the noise. But instances are
+  // often too few to show it. The larger estimate is the safer one.
   const [rowVariance = 0, slotVariance = 0] = [byRow, [...bySlot.values()]].map((residuals) =>
     share > 0 && share < 1 ? scatterOf(residuals) / (total ** 2 * share * (1 - share)) : 0,
   );
-  // A single cell has no scatter, but it still has the error of its few samples.
+  // A single row has no scatter, but it still has the error of its few samples.
   const variance = Math.max(rowVariance, slotVariance, sampleValue / total);
   return { angle: angleOf(share), variance, slotVariance, slotCount: bySlot.size };
 }

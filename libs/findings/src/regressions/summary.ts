@@ -15,7 +15,7 @@ export interface Subject {
   /** The newer side's version, if the sides are releases. */
   readonly version?: string | undefined;
   readonly isGauge: boolean;
-  /** The change of the usage level from A to B, including any change in load. */
+  /** The relative change in usage from the older side A to side B, including any change in load. */
   readonly totalChange: number;
   /** The value of side A per second, if it is known. */
   readonly level?: number;

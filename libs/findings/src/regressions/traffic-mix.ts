@@ -1,7 +1,8 @@
 /*
- * Profiles don't count calls, so a function that runs more often looks like one that became
- * slower. But if one kind of request arrives more often, everything under its handler grows
- * together. Further down, traffic cannot explain that: the caller would have grown too.
+ * Profiles don't count calls, so a function that runs more often looks like one that became slower.
+ * But if one kind of request arrives more often, everything under its handler grows together.
+ * Further down, traffic cannot explain that: the caller would have grown too. A *unit* is the piece
+ * of code under test, usually an own function with the library code that it calls.
  */
 import { largest, sum } from "@hearth/analysis/statistics";
 

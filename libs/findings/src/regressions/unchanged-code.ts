@@ -1,7 +1,8 @@
 /*
  * Profiles don't count requests, so we measure the load by the code that a release left alone. One
- * slower unit lowers the shares of all others, so that they seem to have changed too. That is why
- * units are removed one at a time, and the rest is tested again after each.
+ * slower unit (the code that a stack is charged to, usually its deepest own function) lowers the
+ * shares of all others, so that they seem to have changed too. That is why units are removed one at
+ * a time, and the rest is tested again after each.
  */
 import { largest, sum } from "@hearth/analysis/statistics";
 
@@ -14,7 +15,7 @@ import type { UnitColumn, UnitTable } from "./unit-table.ts";
 export interface UnchangedCode extends Column {
   /** The large units that belong to it. The small ones always do. */
   readonly units: ReadonlySet<UnitColumn>;
-  /** The work that B did, divided by the work that A did. */
+  /** The work that the newer side (B) did, divided by the work that the older side (A) did. */
   readonly load: number;
 }
 

@@ -7,6 +7,7 @@ import { MIN_PICKED_Z, type ShareTest, significantZ, testShare } from "./share-t
 import { findUnchangedCode, type UnchangedCode } from "./unchanged-code.ts";
 import type { UnitColumn, UnitTable } from "./unit-table.ts";
 
+/** A unit is the code that a stack is charged to, usually an own function. A is the older side. */
 export interface UnitTests {
   readonly layout: Layout;
   readonly unchanged: UnchangedCode;
@@ -15,7 +16,7 @@ export interface UnitTests {
   /** False if too little code stayed the same to measure the load. */
   readonly isLoadKnown: boolean;
   readonly units: readonly TestedUnit[];
-  /** The smallest `z` that counts as a change, given the number of tests. */
+  /** The smallest `z` (in standard errors) that counts as a change, given the number of tests. */
   readonly minZ: number;
 }
 
@@ -37,7 +38,8 @@ export interface InnerChange extends CallNames {
 export type Direction = 1 | -1;
 
 /**
- * Tests every unit and subunit against the unchanged code.
+ * Tests every unit and subunit (a part of a unit, such as one of its calls) against the unchanged
+ * code: the code that kept its proportions.
  *
  * @param attempts - the number of comparisons among which the caller will pick the best. More
  *   attempts give noise more chances, so they raise `minZ`.
@@ -55,7 +57,7 @@ export function testUnits(table: UnitTable, expectedLoad: number, attempts = 1):
       Math.abs(z) >= Math.max(minZ, column.isGroup ? MIN_PICKED_Z : 0) && Math.abs(change) >= MIN_CHANGE;
     const reference = referenceFor(unchanged, column);
     const test = testShare(layout, column, reference);
-    // A new call stands out in its call pair long before it does in a large function. The unit must
+    // A new call stands out in its subunit long before it does in a large function. The unit must
     // have changed at least half as much, or else the cost only moved between its callees.
     const subunits = column.subunits
       .filter(isTested)

@@ -14,7 +14,10 @@ import {
   sumColumns,
 } from "./cell-table.ts";
 
-/** The units and subunits that are large enough to be tested, without the runtime. */
+/**
+ * The units and subunits that are large enough to be tested, without the runtime. A unit is the
+ * code that a stack is charged to, usually an own function, and subunits divide it by callee.
+ */
 export interface UnitTable {
   readonly layout: Layout;
   readonly units: readonly UnitColumn[];
@@ -35,10 +38,10 @@ export interface SubunitColumn extends Column {
 }
 
 /**
- * Builds the table of two sides.
+ * Builds the table from the cells (sums of profiles) of the two sides of a comparison.
  *
  * @param periods - the sets of cells in which code must reach {@link MIN_TESTED_SHARE} to get a
- *   column. One set is enough.
+ *   column. Reaching it in one set is enough.
  */
 export function unitTableOf(
   attribution: Attribution,

@@ -36,7 +36,7 @@ export function doubtWaits(
 }
 
 export interface LockEvaluation {
-  /** The units that wait much longer, the largest change first. */
+  /** The units (usually own functions) that wait much longer, the largest change first. */
   readonly units: readonly TestedUnit[];
   /** Returns what some units add, as a fraction of all the old waiting. */
   readonly estimate: (units: readonly TestedUnit[]) => Estimate;
@@ -46,7 +46,7 @@ export interface LockEvaluation {
  * Finds the units that wait `MIN_LOCK_FACTOR` times as long as before, and not just in one burst.
  * They count only if together they have doubled the service's waiting, and added `MIN_LOCK_LEVEL`.
  *
- * @param level - the waiting of side A, in nanoseconds per second.
+ * @param level - the waiting of the older side, in nanoseconds per second.
  */
 export function evaluateLocks({ tests, steadyLoad }: Measurement, level = Infinity): LockEvaluation {
   const { layout } = tests;

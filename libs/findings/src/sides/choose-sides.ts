@@ -1,7 +1,9 @@
 /*
  * The first step of a comparison. A difference says something about the code only if both sides did
  * the same kind of work. A plan names two versions and the longest times that they may be read for.
- * From the totals of their instances, this step picks comparable times and instances.
+ * From the totals of their instances, this step picks comparable times and instances. Side A is the
+ * older one. A *pool* is a group of instances with the same kind of traffic and machine, such as a
+ * region.
  */
 import { isGauge, type LabeledUsage, mergeUsage, type TimeGrid } from "@hearth/analysis";
 import { SLOT_COUNT } from "@hearth/analysis/cell-layout";
@@ -28,7 +30,7 @@ export interface SidesQuestion extends Sides<ComparedSelection>, Pick<Bounds, "b
   /** The times are chosen only for a release. Other comparisons keep those of their plan. */
   readonly type: string;
   readonly profileTypeId: string;
-  /** For a step, whether no other version ran near it. New instances can then be a release. */
+  /** Whether one version ran alone around the change. New instances can then count as a release. */
   readonly isSoleVersion?: boolean | undefined;
   /** The pool of an earlier regression stays apart, or the healthy ones would dilute it. */
   readonly earlier?: { readonly pool?: Pool | undefined; readonly finding: Finding };
@@ -122,8 +124,9 @@ function narrowed(
 }
 
 /**
- * A leak may end its instances again and again. Their many short lives would share the slots of the
- * cells, and blur into a flat line. The matcher selects as many as there are slots.
+ * A leak may end its instances again and again. Their many short lives would be summed into
+ * `SLOT_COUNT` groups, and blur into a flat line. So the matcher selects only that many instances,
+ * those that lived longest.
  */
 function longestLives(instances: readonly LabeledUsage[], span: TimeSpan): string[] {
   const lifeOf = ({ firstMs, lastMs }: LabeledUsage): number =>

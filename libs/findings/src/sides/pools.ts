@@ -1,7 +1,8 @@
 /*
- * A pool is a group of instances with the same kind of traffic and machine, such as a region. Sides
- * may cover several pools, but only in the same proportions. If side A has half of its work in
- * region `eu`, and side B all of it, their difference says nothing about the code.
+ * A pool is a group of instances with the same kind of traffic and machine, such as a region. The
+ * two sides of a comparison may cover several pools, but only in the same proportions. If side A
+ * has half of its work in region `eu`, and side B all of it, their difference says nothing about
+ * the code.
  */
 import type { LabeledUsage } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";

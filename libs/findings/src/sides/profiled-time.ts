@@ -1,6 +1,6 @@
 /*
- * The lengths of sides count profiled time, not time on the clock. A job that runs for five minutes
- * every hour needs twelve hours for the profiles that a server sends in one.
+ * The lengths of a comparison's sides count profiled time, not time on the clock. A job that runs
+ * for five minutes every hour needs twelve hours for the profiles that a server sends in one.
  */
 import type { TimeGrid, Usage } from "@hearth/analysis";
 

@@ -1,6 +1,7 @@
 /*
- * Chooses the times at which a release is compared with its predecessor. Only the time in which a
- * version really serves counts. In a blue-green deployment, both run for hours, but one is idle.
+ * Chooses the times at which a release (side B) is compared with its predecessor (side A). Only the
+ * time in which a version really serves counts. In a blue-green deployment, both run for hours, but
+ * one is idle.
  */
 import type { Usage } from "@hearth/analysis";
 import { median } from "@hearth/analysis/statistics";

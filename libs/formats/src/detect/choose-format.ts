@@ -18,7 +18,7 @@ export interface FormatHints {
   readonly stated?: FileFormat | undefined;
   /** The file's extension is used if the content is not conclusive. */
   readonly fileName?: string | undefined;
-  /** The format to assume if the content is not conclusive, such as the one a form implies. */
+  /** The format to assume if the content is not conclusive, as a multipart form may imply it. */
   readonly fallback?: FileFormat | undefined;
 }
 
@@ -26,11 +26,11 @@ const SUPPORTED = `send ${listDetectedFormats()}`;
 const SHOWN_BYTES = 8;
 
 /** Says how to choose a format. An upload can name one, but a file has only its extension. */
-type Choose = (format: RecordingFormat) => string;
-const BY_PARAMETER: Choose = (format) => `set format=${format}`;
-const BY_EXTENSION: Choose = (format) => `give the file the extension .${format}`;
+type HowToSelect = (format: RecordingFormat) => string;
+const BY_PARAMETER: HowToSelect = (format) => `set format=${format}`;
+const BY_EXTENSION: HowToSelect = (format) => `give the file the extension .${format}`;
 
-function describeShape(shape: TextShape, choose: Choose): ForeignFormat | undefined {
+function describeShape(shape: TextShape, choose: HowToSelect): ForeignFormat | undefined {
   const orAsNames = `, or ${choose("folded")} if the first number is part of a name`;
   const shapes: Partial<Record<TextShape, ForeignFormat>> = {
     "two-counts": {
@@ -96,7 +96,7 @@ function formatByExtension(bytes: Uint8Array, fileName: string): FileFormat | un
   const extension = /\.(\w+)$/.exec(fileName.replace(/\.gz$/, ""))?.[1];
   const format = formatNamed(extension ?? "");
   if (format === undefined || FORMATS[format].isDetected === "always") return undefined;
-  // Differential profiles are named like folded stacks, so the name only decides doubtful cases.
+  // Differential profiles are named like folded stacks, so `.folded` only decides doubtful cases.
   return format !== "folded" || shapeOf(toUtf8(bytes)) === "numbered-lines" ? format : undefined;
 }
 
@@ -118,7 +118,7 @@ function unreadable(text: Uint8Array, shape: TextShape): ForeignFormat | undefin
   return shape === "binary" || format.name === "JSON" ? format : undefined;
 }
 
-function describe(bytes: Uint8Array, choose: Choose): ForeignFormat {
+function describe(bytes: Uint8Array, choose: HowToSelect): ForeignFormat {
   const text = toUtf8(bytes);
   const foreign = recognizeForeignFormat(text);
   const shape = shapeOf(text);
@@ -126,11 +126,11 @@ function describe(bytes: Uint8Array, choose: Choose): ForeignFormat {
   const known = otherToolsFormat(text) ?? describeShape(shape, choose);
   if (known !== undefined) return known;
   if (foreign !== undefined) return foreign.isGeneric === true ? { ...foreign, remedy: SUPPORTED } : foreign;
-  const unmarked = RECORDING_FORMATS.filter(
+  const undetectable = RECORDING_FORMATS.filter(
     (format) => FORMATS[format].isDetected === "never" && parserOf(format).isLineBased !== true,
   );
   return {
     name: `binary data that starts with 0x${toHex(bytes.subarray(0, SHOWN_BYTES))}`,
-    remedy: `check that it is complete, and ${SUPPORTED}; for the formats ${unmarked.join(" and ")}, ${unmarked.map(choose).join(" or ")}`,
+    remedy: `check that it is complete, and ${SUPPORTED}; for the formats ${undetectable.join(" and ")}, ${undetectable.map(choose).join(" or ")}`,
   };
 }

@@ -13,8 +13,8 @@ import { toUtf8 } from "../reading/text.ts";
  */
 export function detectFormat(bytes: Uint8Array): FileFormat | undefined {
   if (isPprof(bytes)) return "pprof";
-  const signed = RECORDING_FORMATS.find((format) => parserOf(format).hasSignature?.(bytes) === true);
-  if (signed !== undefined) return signed;
+  const bySignature = RECORDING_FORMATS.find((format) => parserOf(format).hasSignature?.(bytes) === true);
+  if (bySignature !== undefined) return bySignature;
   const text = toUtf8(bytes);
   return detectJson(text) ?? detectStacks(text);
 }

@@ -10,7 +10,7 @@ import { unwrap } from "./unwrap.ts";
 export interface FileOptions {
   /** Overrides format detection. */
   readonly format?: FileFormat | undefined;
-  /** Whether the file came from this server, and must keep the stacks that its flame graph has. */
+  /** Whether the file came from this server, so its Go stacks must not be repaired again. */
   readonly isQueryResult?: boolean;
   readonly demangle?: Demangle;
 }

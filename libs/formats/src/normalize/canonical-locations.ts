@@ -27,8 +27,8 @@ export function canonicalLocations(profile: PprofProfile, memory: Memory): Canon
 }
 
 /**
- * Nothing but a return may follow this loop. V8 optimizes the loop during its first run, and would
- * leave that code at every call for a later statement that had not run by then.
+ * Nothing but a return may follow this loop. V8 optimizes the loop during its first run, and a
+ * later statement that had not run by then would cause a deoptimization on every call.
  */
 function firstEquals(profile: PprofProfile, dropsAddress: Uint8Array, memory: Memory): Uint32Array {
   const { locations } = profile;

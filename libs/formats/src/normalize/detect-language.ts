@@ -13,8 +13,8 @@ const LANGUAGE_OF_SPY = new Map([
 ]);
 
 /**
- * The string prefixes and suffixes that are characteristic of each language. The languages are
- * checked in the order listed.
+ * Marks are the string prefixes and suffixes that are characteristic of each language. The
+ * languages are checked in the order listed.
  */
 const MARKS = [
   { language: "go", marks: [".go", "/usr/local/go/"] },

@@ -3,14 +3,14 @@ import { GENERATED_NAME_MARK, stableJavaName } from "@hearth/symbols";
 import { stringsThatMayMatch } from "./search-strings.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
-const EVERY_MARK = new RegExp(GENERATED_NAME_MARK, "g");
+const GENERATED_NAME_PATTERN = new RegExp(GENERATED_NAME_MARK, "g");
 
 /**
  * Gives the functions of generated Java classes the same names in every JVM. This runs for all
  * profiles, because one from a whole machine mixes Java with other languages.
  */
 export function stabilizeJavaNames(profile: WorkingProfile): void {
-  const candidates = stringsThatMayMatch(profile, EVERY_MARK);
+  const candidates = stringsThatMayMatch(profile, GENERATED_NAME_PATTERN);
   if (candidates.length === 0) return;
   const { name, systemName, count } = profile.pprof.functions;
   const isName = profile.memory.uint8(profile.stringCount);

@@ -23,7 +23,7 @@ export interface NormalizeOptions {
   readonly demangle?: Demangle | undefined;
 }
 
-/** The findings and changes of {@link normalizePprof}. */
+/** The language that {@link normalizePprof} detected, and the number of its repairs by kind. */
 export interface NormalizeResult {
   readonly language: string;
   readonly truncatedStrings: number;

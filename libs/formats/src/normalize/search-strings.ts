@@ -3,7 +3,7 @@ import { invariant } from "@hearth/errors";
 import { textView } from "../platform/node.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
-/** Matches are noted per block of 8 bytes. */
+/** Matches are recorded per block of 8 bytes. */
 const BLOCK_BITS = 3;
 /**
  * We turn this many bytes into text at a time. V8 maps fresh memory for a text above 128 KiB, which

@@ -13,10 +13,7 @@ const encoder = new TextEncoder();
  */
 export class WorkingProfile {
   pprof: PprofProfile;
-  /**
-   * The allocator for all intermediate data that we derive from this profile before encoding its
-   * rows.
-   */
+  /** The allocator for all intermediate data derived from this profile before encoding it. */
   readonly memory: Memory;
   /**
    * The buffer that holds the strings. `stringStart` and `stringEnd` give the offsets of each

@@ -27,5 +27,5 @@ export function textView(bytes: Uint8Array): node.TextView {
 
 export const withFastSearch: typeof node.withFastSearch = (bytes) => bytes;
 
-/** Browsers decompress only asynchronously, so they cannot tell. */
+/** Detecting Brotli or raw deflate needs synchronous decompression, which browsers lack. */
 export const unmarkedCompression: typeof node.unmarkedCompression = () => undefined;

@@ -1,5 +1,5 @@
-// These functions are faster in Node.js than in browsers, or exist only there. In a bundle
-// for browsers, the `browser` field of its package.json replaces this file with `browser.ts`.
+// These functions are faster in Node.js than in browsers, or exist only there. In a bundle for
+// browsers, the `browser` field of our package.json replaces this file with `browser.ts`.
 import { brotliDecompressSync, constants, inflateRawSync } from "node:zlib";
 
 export { isAscii, isUtf8 } from "node:buffer";

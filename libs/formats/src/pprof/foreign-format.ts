@@ -217,10 +217,10 @@ const TEXT: readonly Rule[] = [
  * format matches, in which case the input may simply be a corrupt pprof profile.
  */
 export function recognizeForeignFormat(bytes: Uint8Array): ForeignFormat | undefined {
-  const signed = recognizeSignature(bytes);
-  const compression = signed ? undefined : unmarkedCompression(bytes);
+  const bySignature = recognizeSignature(bytes);
+  const compression = bySignature ? undefined : unmarkedCompression(bytes);
   return compression === undefined
-    ? signed
+    ? bySignature
     : { name: `data compressed with ${compression}`, remedy: RECOMPRESS };
 }
 

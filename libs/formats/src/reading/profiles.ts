@@ -13,6 +13,7 @@ export const SAMPLE_COUNT: SampleType = { type: "samples", unit: "count" };
 
 const CPU_NANOS = { type: "cpu", unit: "nanoseconds" };
 
+/** Returns the kind for CPU time, where a value of 1 stands for `nanosPerValue` nanoseconds. */
 export function cpuTime(nanosPerValue: number): ProfileKind {
   return {
     name: "process_cpu",
@@ -39,6 +40,7 @@ export function wallTime(nanosPerValue: number): ProfileKind {
   return { name: "wall", sampleTypes, periodType: CPU_NANOS };
 }
 
+/** Returns the kind for a memory profile with one sample type, such as `inuse_space`. */
 export function memoryBytes(type: string): ProfileKind {
   return {
     name: "memory",

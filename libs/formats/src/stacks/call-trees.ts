@@ -35,7 +35,7 @@ export function callTreesOf({ format, parts }: ProfileFile, options?: Measuremen
   const byType = new Map<string, TreeInProgress>();
   for (const measurement of measurementsOf(parts, options)) {
     const { type, unit } = measurement;
-    // The server states a fixed period, whatever the profiles had.
+    // A query result has a fixed period instead of that of its profiles, so we treat it as unknown.
     const period = options?.isQueryResult ? 0 : measurement.period;
     const kind = FORMATS[format].statesUnits === "never" ? "" : measurement.kind;
     const key = JSON.stringify([kind, type, unit]);
@@ -68,7 +68,7 @@ interface TreeInProgress extends Pick<TypedCallTree, "kind" | "type" | "unit"> {
   readonly sink: CallTreeSink;
 }
 
-/** A count of the samples is better than the period, which a profiler may not have kept to. */
+/** Returns one sample's value. We prefer total / count, as a profiler may miss its period. */
 function sampleValueOf({ kind, period, sink }: TreeInProgress, all: readonly TreeInProgress[]): number {
   const counts = all.find((each) => each.kind === kind && each.type === "samples" && each.unit === "count");
   return counts?.sink.total ? sink.total / counts.sink.total : period;

@@ -10,7 +10,7 @@ import { netValues, type NetValues } from "./net-values.ts";
 
 export type MeasurementOptions = Omit<NormalizeOptions, "spyName">;
 
-/** The samples of one type in one part of a file. */
+/** The samples of one type in one part of a file (a profile, or a piece of a large one). */
 export interface Measurement {
   /** The kind of profile, such as `mutex`, or an empty string if the file does not state it. */
   readonly kind: string;
@@ -39,8 +39,8 @@ export interface TreeSink {
 }
 
 /**
- * Checks and normalizes a file's parts as the distributor does, for callers that show them instead
- * of storing them.
+ * Checks and normalizes a file's parts as ingestion does, for callers that show them instead of
+ * storing them.
  *
  * @throws {InvalidArgumentError} while iterating, if a part is unreadable or invalid.
  */

@@ -4,9 +4,9 @@ import { canonicalLocations } from "../normalize/canonical-locations.ts";
 import { BASE_LABEL, countsSamples } from "../normalize/negative-values.ts";
 import type { WorkingProfile } from "../normalize/working-profile.ts";
 
-/** A profile's values, in the layout of `PprofSamples.value`. Those that count are not negative. */
+/** A profile's values, in the layout of `PprofSamples.value`. None of them is negative. */
 export interface NetValues extends ExactColumn {
-  /** Holds 1 for each value that does not count. It is absent if all do. */
+  /** Holds 1 for each value that was dropped or merged into another. Absent if none was. */
   readonly isLeftOut?: Uint8Array;
   /** The sample types for which some stack has a negative sum. */
   readonly negativeColumns: ReadonlySet<number>;
@@ -32,10 +32,10 @@ export function netValues(profile: WorkingProfile): NetValues {
     const sums = sampleTypes.map((_, column) =>
       group.reduce((sum, sample) => sum + signedAt(value, sample * sampleTypes.length + column), 0n),
     );
-    const isSpoiled = isAllOrNothing && sums.some((sum) => sum < 0n);
+    const dropsAllTypes = isAllOrNothing && sums.some((sum) => sum < 0n);
     for (const [column, sum] of sums.entries()) {
       if (sum < 0n) negativeColumns.add(column);
-      if (sum < 0n || isSpoiled) continue;
+      if (sum < 0n || dropsAllTypes) continue;
       const at = group[0]! * sampleTypes.length + column;
       const capped = sum < LARGEST ? sum : LARGEST;
       low[at] = Number(capped % BIG_WORD);

@@ -8,9 +8,9 @@ import {
 import type { LabelColumn, SeriesIndex } from "./series-index.ts";
 
 /**
- * Returns the index in which a query should look. If the matchers ask for the former name of a
- * renamed series, the series has that name again. See `asksForFormerName`. Series keep their
- * numbers and fingerprints.
+ * Returns the index in which a query should look. Node.js CPU profiles are sent as `wall` but
+ * stored as `process_cpu`. If the matchers ask for the former name, these series get it back. See
+ * `asksForFormerName`. Series keep their numbers and fingerprints.
  */
 export function namedAsAsked(index: SeriesIndex, matchers: readonly NameMatcher[]): SeriesIndex {
   const replaced = index.columns.find(({ name }) => name === REPLACED_NAME_LABEL);

@@ -50,7 +50,11 @@ export function encodeLabelSets(
   return writer.finish();
 }
 
-/** Yields the label sets in the repeated field `field`. Equal labels are the same object. */
+/**
+ * Yields the label sets in the repeated field `field`. Equal labels are the same object.
+ *
+ * @throws {InvalidArgumentError} if the message is not valid protobuf.
+ */
 export function* decodeLabelSets(message: Uint8Array, field: number): Generator<Label[]> {
   const reader = new WireReader(message, { subject: "list of series" });
   const encoded = new StringInterner();
@@ -79,7 +83,7 @@ export function* decodeLabelSets(message: Uint8Array, field: number): Generator<
   }
 }
 
-/** Reads a label message that ends at `end`. */
+/** Reads a label that ends at byte `end`. Throws `InvalidArgumentError` if it is malformed. */
 export function readLabel(reader: WireReader, end: number): Label {
   const label = { name: "", value: "" };
   while (reader.position < end) {

@@ -13,7 +13,7 @@ import {
   type BucketClient,
   type FailureKind,
   type Operation,
-  type OperationFacts,
+  type OperationInfo,
   type Page,
   type PageRequest,
 } from "../remote/bucket-client.ts";
@@ -110,7 +110,7 @@ class AzureClient implements BucketClient {
     return { entries: [...objects, ...folders], nextToken: continuationToken || undefined };
   }
 
-  describe(operation: Operation): OperationFacts {
+  describe(operation: Operation): OperationInfo {
     return {
       name: NAMES[operation],
       permission: "the role Storage Blob Data Contributor on the container",

@@ -24,8 +24,9 @@ export class BucketGoneError extends UnavailableError {
  * unmounted disk looks like an empty folder, so without this check, callers would drop their
  * references to every object on that disk.
  *
- * We recognize a bucket by its staging folder. If that folder is gone but other files remain,
- * someone has probably just cleaned up empty folders. In that case, we recreate the staging folder.
+ * We recognize a bucket by its staging folder, which holds temporary files. If that folder is gone
+ * but other files remain, someone has probably just cleaned up empty folders. In that case, we
+ * recreate the staging folder.
  *
  * @param cause - the original "not found" error.
  * @throws {BucketGoneError} if the bucket is missing.
@@ -71,9 +72,9 @@ export function ignoresCase(root: string): Promise<boolean> {
 }
 
 /**
- * Matches the folder names in a segment's path: a shard number or `anonymous`. {@link
- * expectWritable} also checks files and symlinks with such a name, because they could stop us from
- * creating a segment's folder.
+ * Matches the folder names in the path of a segment (an object with new profiles): a shard number
+ * or `anonymous`. {@link expectWritable} also checks files and symlinks with such a name, because
+ * they could stop us from creating a segment's folder.
  */
 const SEGMENT_FOLDER_NAME = /^(?:\d+|anonymous)$/u;
 

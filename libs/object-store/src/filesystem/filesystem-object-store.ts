@@ -31,8 +31,9 @@ import { openReadable, type ReadableFile } from "./readable-file.ts";
 import { isAbandoned, stagedFileName } from "./staged-file.ts";
 
 /**
- * The size of the test file that `checkAccess` writes. It is as large as a small segment, because a
- * nearly full disk might accept a tiny file and still fail real writes.
+ * The size of the test file that `checkAccess` writes. It is as large as a small segment (an object
+ * with new profiles), because a nearly full disk might accept a tiny file and still fail real
+ * writes.
  */
 const PROBE_BYTES = 64 * 1024;
 

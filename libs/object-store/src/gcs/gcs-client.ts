@@ -12,7 +12,7 @@ import {
   RequestError,
   type BucketClient,
   type Operation,
-  type OperationFacts,
+  type OperationInfo,
   type Page,
   type PageRequest,
 } from "../remote/bucket-client.ts";
@@ -138,7 +138,7 @@ export class GcsClient implements BucketClient {
     return { entries: [...objects, ...folders], nextToken: nextPageToken || undefined };
   }
 
-  describe(operation: Operation): OperationFacts {
+  describe(operation: Operation): OperationInfo {
     const { name, permission } = OPERATIONS[operation];
     return {
       name,

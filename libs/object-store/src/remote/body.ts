@@ -56,7 +56,7 @@ export function rangeOfResponse(
   contentRange: string | undefined,
   { offset, length }: ByteRange,
 ): Uint8Array {
-  const { start, sizeBytes } = placeOfResponse(body, contentRange);
+  const { start, sizeBytes } = parseContentRange(body, contentRange);
   if (offset + length > sizeBytes) throw new RequestError("too-short", "InvalidRange");
   if (start > offset || start + body.length < offset + length)
     throw new RequestError("transient", "IncompleteBody", "the response lacks part of the requested range");
@@ -67,7 +67,7 @@ export function rangeOfResponse(
  * Parses a `Content-Range` header to find where the response body starts within the object, and how
  * large the whole object is.
  */
-export function placeOfResponse(
+export function parseContentRange(
   body: Uint8Array,
   contentRange: string | undefined,
 ): { start: number; sizeBytes: number } {

@@ -24,13 +24,13 @@ export interface BucketClient extends AsyncDisposable {
    * Returns a description, for use in error messages, of an operation on the objects under
    * `prefix`.
    */
-  describe(operation: Operation, prefix: string): OperationFacts;
+  describe(operation: Operation, prefix: string): OperationInfo;
 }
 
 export type Operation = "put" | "get" | "delete" | "list";
 
 /** Details about a storage operation, for use in error messages. They never contain secrets. */
-export interface OperationFacts {
+export interface OperationInfo {
   /** The storage service's name for the operation, such as `PutObject`. */
   readonly name: string;
   /**

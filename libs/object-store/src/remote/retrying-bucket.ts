@@ -57,8 +57,8 @@ const HEDGE_MS_PER_MIB = 50;
 const WHOLE_OBJECT_BYTES = 256 * MIB;
 
 /**
- * Rate limits for retries and hedged reads. They keep us from piling extra requests onto a storage
- * service that is already struggling.
+ * Rate limits for retries and hedged reads (duplicates of a slow read). They keep us from piling
+ * extra requests onto a storage service that is already struggling.
  */
 const RETRY_BUDGET = { ratePerSecond: 20, burst: 100 };
 const HEDGE_BUDGET = { ratePerSecond: 5, burst: 20 };
@@ -169,8 +169,8 @@ export class RetryingBucket {
     attempt: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     throwIfAborted(signal);
-    // Give up just before the caller does, so that its error names the bucket. A caller with less
-    // time than one request may take cannot blame the bucket.
+    // Time out just before the caller's deadline, so that the error names object storage as the
+    // cause. If less than one request timeout is left, a timeout is not the storage's fault.
     const leftMs = remainingMs(signal) - RESPONSE_MARGIN_MS;
     const isLimited = Number.isFinite(leftMs) && leftMs > this.#settings.requestTimeoutMs;
     using limit = isLimited ? deadline(leftMs, this.#deps.clock, signal) : undefined;

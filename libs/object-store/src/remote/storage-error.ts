@@ -1,9 +1,9 @@
 import { storageFailure, UnavailableError } from "@hearth/errors";
 
-import type { OperationFacts, RequestError } from "./bucket-client.ts";
+import type { OperationInfo, RequestError } from "./bucket-client.ts";
 
 const MAX_EXPLANATION_CHARACTERS = 600;
-/** The code comes from the server, or from a proxy. Clients see it only if it looks like one. */
+/** A server or proxy may send any text as its error code. Clients see only codes of this form. */
 const PLAIN_CODE = /^(?:[A-Z]\w{0,59}|[a-zA-Z]{1,60}|HTTP \d{3})$/u;
 /** An error may repeat the request's URL, whose query can hold a signature. */
 const QUERY_VALUE = /([?&][\w-]{1,60}=)[^\s&"']+/gu;
@@ -18,7 +18,7 @@ export class StorageError extends UnavailableError {
   /** A detailed description of the failure, intended for operators rather than clients. */
   readonly report: string;
 
-  constructor(failure: RequestError, { name, permission, identity, bucket, endpoint }: OperationFacts) {
+  constructor(failure: RequestError, { name, permission, identity, bucket, endpoint }: OperationInfo) {
     const code = PLAIN_CODE.test(failure.code) ? failure.code : "an unknown error";
     super(storageFailure({ problem: `object storage failed with ${code} on ${name}` }));
     this.failure = failure;

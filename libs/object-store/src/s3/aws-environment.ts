@@ -46,8 +46,8 @@ async function fetchFromSdk(region: string): Promise<Credentials> {
   try {
     const found = await defaultProvider({ ignoreCache: true, clientConfig: { region } })();
     const accessKeyId = found.accessKeyId.trim();
-    const marks = Object.keys((found as { $source?: object }).$source ?? {});
-    const source = SOURCES.find(([mark]) => marks.some((each) => each.startsWith(mark)));
+    const tags = Object.keys((found as { $source?: object }).$source ?? {});
+    const source = SOURCES.find(([tag]) => tags.some((each) => each.startsWith(tag)));
     return {
       accessKeyId,
       secretAccessKey: found.secretAccessKey.trim(),

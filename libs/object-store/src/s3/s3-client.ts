@@ -5,14 +5,14 @@ import type { Clock } from "@hearth/runtime";
 
 import type { ObjectContent } from "../object-content.ts";
 import type { ByteRange, ObjectInfo, PutOptions } from "../object-store.ts";
-import { md5Of, placeOfResponse, rangeOfResponse } from "../remote/body.ts";
+import { md5Of, parseContentRange, rangeOfResponse } from "../remote/body.ts";
 import {
   asRequestError,
   expectGenuine,
   PAGE_ENTRIES,
   type BucketClient,
   type Operation,
-  type OperationFacts,
+  type OperationInfo,
   type Page,
   type PageRequest,
 } from "../remote/bucket-client.ts";
@@ -87,7 +87,7 @@ class S3Client implements BucketClient {
         return this.#getObject(key, undefined, signal);
       },
     );
-    const { sizeBytes } = placeOfResponse(body, headers["content-range"]);
+    const { sizeBytes } = parseContentRange(body, headers["content-range"]);
     return { sizeBytes, modifiedUnixMs: Date.parse(headers["last-modified"] ?? "") };
   }
 
@@ -107,7 +107,7 @@ class S3Client implements BucketClient {
     return decodePage((await this.#connection.send({ method: "GET", key: "", query }, signal)).body);
   }
 
-  describe(operation: Operation, prefix: string): OperationFacts {
+  describe(operation: Operation, prefix: string): OperationInfo {
     const { endpoint, identity } = this.#connection;
     const permission = permissionFor(operation, prefix, this.#settings);
     return { name: NAMES[operation], permission, identity, bucket: this.#settings.s3BucketName, endpoint };
@@ -128,8 +128,8 @@ class S3Client implements BucketClient {
 
 function expectObject(response: HttpResponse): HttpResponse {
   const { headers, body } = response;
-  const isPage = body.length > 0 && headers["content-type"]?.startsWith("text/html") === true;
-  expectGenuine(!isPage && ("etag" in headers || "last-modified" in headers));
+  const isHtmlPage = body.length > 0 && headers["content-type"]?.startsWith("text/html") === true;
+  expectGenuine(!isHtmlPage && ("etag" in headers || "last-modified" in headers));
   return response;
 }
 

@@ -27,7 +27,7 @@ export interface NodeFacts {
   readonly peers: readonly { readonly id: NodeId; readonly address: string; readonly suffrage: string }[];
   /** Additional human-readable details, as pairs of name and value. */
   readonly stats: readonly (readonly [string, string])[];
-  /** The newest command version that this node can apply. */
+  /** The newest command format that this node's state machine (FSM) can apply. */
   readonly supportedFsmVersion: number;
   /** The command version that this node writes, or would write if it were the leader. */
   readonly activeFsmVersion: number;

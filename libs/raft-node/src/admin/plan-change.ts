@@ -21,9 +21,9 @@ export type ChangePlan = { readonly type: "change"; readonly target: MembershipT
  * Plans the addition of a server as a learner. The leader promotes it to voter once it has caught
  * up.
  *
- * If `serverId` is just a name, the server is given a new incarnation number. A full
- * `name/incarnation` ID is used as is, which allows a removed server to be added back with its
- * existing disk.
+ * If `serverId` is just a name, the server is given a new incarnation number, which tells it apart
+ * from earlier servers of that name. A full `name/incarnation` ID is used as is, which allows a
+ * removed server to be added back with its existing disk.
  */
 export function planAddition(facts: LeaderFacts, serverId: string): ChangePlan {
   const server = parseServer(serverId);

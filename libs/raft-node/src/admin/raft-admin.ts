@@ -221,8 +221,8 @@ export class RaftAdmin {
     for (;;) {
       const outcome = attempt(this.#leadership(currentTerm));
       if (!isRejection(outcome)) return outcome;
-      const passes = outcome.kind === "busy" || outcome.kind === "not-live";
-      if (!passes || clock.monotonicMs() >= endMs) throw rejectionError(outcome);
+      const isTemporary = outcome.kind === "busy" || outcome.kind === "not-live";
+      if (!isTemporary || clock.monotonicMs() >= endMs) throw rejectionError(outcome);
       await clock.sleep(POLL_MS, signal);
     }
   }

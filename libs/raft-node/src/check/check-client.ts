@@ -14,7 +14,7 @@ export interface CheckClientDeps {
   readonly credentials: PeerCredentials;
 }
 
-/** Requests state digests from other nodes. */
+/** Requests state digests (hashes of the state machine's contents) from other nodes. */
 export class CheckClient {
   readonly #deps: CheckClientDeps;
 
@@ -23,9 +23,9 @@ export class CheckClient {
   }
 
   /**
-   * Asks a node for its state version and its digest at a checkpoint. Returns undefined if the
-   * request times out, if the node has stopped, or if the node runs a release that is too old to
-   * support the request.
+   * Asks a node for its state version and its digest at a checkpoint (a log index at which every
+   * node records one). Returns undefined if the request times out, if the node has stopped, or if
+   * the node runs a release that is too old to support the request.
    */
   async requestState(
     node: NodeId,

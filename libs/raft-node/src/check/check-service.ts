@@ -28,8 +28,8 @@ export interface CheckServiceDeps {
 const MAX_REQUEST_BYTES = 4096;
 
 /**
- * Creates the RPC service through which the leader requests this node's state digest. Requests are
- * validated in the same way as Raft transport messages.
+ * Creates the RPC service through which the leader requests this node's state digest (a hash of its
+ * state), to detect divergence. Requests are validated in the same way as Raft transport messages.
  */
 export function checkService({ log, stateVersion, observer }: CheckServiceDeps): ServiceRegistration {
   return implement(

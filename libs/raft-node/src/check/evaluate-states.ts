@@ -17,7 +17,8 @@ export type StateVerdict =
   | { readonly type: "unknown" };
 
 /**
- * Compares the nodes' digests at a checkpoint to find out whether any node's state has diverged.
+ * Compares the nodes' digests at a checkpoint to find out whether any node's state has diverged. A
+ * checkpoint is a log index at which every node records a digest (hash) of its state.
  *
  * A digest is accepted as correct only if a quorum of all voters agrees on it. If we counted only
  * the nodes that responded, diverged nodes could outvote a healthy node and make it stop. Learners

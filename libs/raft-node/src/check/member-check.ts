@@ -45,8 +45,9 @@ interface Leadership {
 
 /**
  * Lets the leader run two checks on the other members, outside of the Raft protocol. During an
- * upgrade, the leader asks which command versions each member supports. At each checkpoint, it
- * compares the members' state digests with its own.
+ * upgrade, the leader asks which command versions each member supports. At each checkpoint (a log
+ * index at which every node records a hash, or digest, of its state), it compares the members'
+ * state digests with its own.
  *
  * Call {@link look} periodically. When a call finds a new checkpoint, the comparison is deferred to
  * the next call, so that the other members have time to reach the checkpoint too.

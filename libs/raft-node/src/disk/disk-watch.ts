@@ -16,11 +16,11 @@ const STUCK_WRITE_MS = 30_000;
  * check could be a false alarm: right after a suspended process resumes, a finished write can still
  * appear to be pending.
  */
-const STUCK_LOOKS = 3;
+const STUCK_CHECKS = 3;
 
 /** Detects writes that never finish. */
 export class StuckWrites {
-  #looks = 0;
+  #overdueChecks = 0;
 
   /**
    * Returns true if the current write is stuck, in which case the process must be restarted. Call
@@ -30,8 +30,8 @@ export class StuckWrites {
    *   progress.
    */
   look(elapsedMs: number): boolean {
-    this.#looks = elapsedMs > STUCK_WRITE_MS ? this.#looks + 1 : 0;
-    return this.#looks >= STUCK_LOOKS;
+    this.#overdueChecks = elapsedMs > STUCK_WRITE_MS ? this.#overdueChecks + 1 : 0;
+    return this.#overdueChecks >= STUCK_CHECKS;
   }
 }
 
@@ -47,7 +47,7 @@ export function spaceProblem({ freeBytes, totalBytes }: DiskSpace): string | und
 const TRIAL_FILE = "write-trial";
 const TRIAL_BYTES = 4096;
 
-export interface DiskLook {
+export interface DiskCheck {
   readonly path: string;
   /**
    * The name of a file that has been in the folder since startup. If the file disappears, we
@@ -63,11 +63,12 @@ export interface DiskLook {
 
 /**
  * Checks that the folder is writable. Returns an error describing the problem, or undefined if
- * there is none. Any test file that the check creates is removed afterwards.
+ * there is none. Any test file that the check creates is removed afterwards. Errors that do not
+ * come from the disk are thrown.
  */
 export async function diskProblem(
   directory: Directory,
-  { path, ownFile, tries }: DiskLook,
+  { path, ownFile, tries }: DiskCheck,
 ): Promise<DiskError | undefined> {
   try {
     if (!(await directory.list()).includes(ownFile)) return missingFiles(path);

@@ -65,7 +65,7 @@ export async function decideFirstIdentity(
  * Waits until all peers have created their initial state. Elections must not start before then,
  * because a starting peer treats the cluster as new only if no node has voted yet.
  */
-export async function waitForBeginning(
+export async function waitForPeersToBootstrap(
   { client, clock, logger }: FirstBootDeps,
   { nodeName, initialPeers }: FirstBootSettings,
   signal: AbortSignal,

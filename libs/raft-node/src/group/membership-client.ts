@@ -30,7 +30,8 @@ export class MembershipClient {
 
   /**
    * Returns the members of a cluster according to its leader, or undefined if no leader is found.
-   * The leader may have joined after this node last heard from the group, so we follow referrals.
+   * The leader may have joined after this node last heard from the group, so we also ask any leader
+   * that the nodes in `names` point to.
    */
   async membersOf(clusterId: string, names: readonly string[]): Promise<readonly string[] | undefined> {
     const ask = async (some: readonly string[]) => {

@@ -1,10 +1,12 @@
 /**
  * A rollout replaces one node at a time, and waits for it to become ready. If most nodes are down,
  * for example because of a wrong secret, the first corrected node never gets a leader, and the
- * correction never reaches the others. Such a node therefore reports that it is healthy itself.
+ * correction never reaches the others. Such a node therefore reports itself as healthy, although it
+ * has no leader.
  *
  * It must not do so if the fault may be its own, because the rollout would then take a working
- * group down. So it needs proof that the group does not work: silence proves nothing.
+ * group down. So it needs proof that the group does not work. A timeout is no proof, because this
+ * node's own network could have caused it.
  */
 import { NodeState } from "@hearth/proto/hearth/raft/v1";
 import type { Clock } from "@hearth/runtime";
@@ -12,7 +14,7 @@ import type { Clock } from "@hearth/runtime";
 import type { MembershipClient } from "./membership-client.ts";
 
 /** The result of asking another node for its status. */
-export type Sighting =
+export type ProbeResult =
   /** The node knows a leader. */
   | "led"
   /** The node runs, and waits for a leader. */
@@ -22,29 +24,29 @@ export type Sighting =
   /** The node is still opening its files, or did not respond for a reason that may be ours. */
   | "unknown";
 
-export interface GroupSightings {
+export interface GroupProbeResults {
   /** The result of asking ourselves by name, which also shows whether we can resolve names. */
-  readonly self: Sighting;
-  readonly otherVoters: readonly Sighting[];
+  readonly self: ProbeResult;
+  readonly otherVoters: readonly ProbeResult[];
 }
 
 export interface PeerOutageDeps {
   readonly clock: Pick<Clock, "monotonicMs" | "sleep">;
   /** Whether this node knows a leader. While it does, no other node is asked. */
   readonly hasLeader: () => boolean;
-  readonly look: () => Promise<GroupSightings>;
+  readonly look: () => Promise<GroupProbeResults>;
 }
 
 /** The errors which show that nothing runs at an address, as opposed to that we cannot reach it. */
 const ABSENT = new Set(["ECONNREFUSED", "ENOTFOUND"]);
-const LOOK_EVERY_MS = 1_000;
+const PROBE_EVERY_MS = 1_000;
 /** Nodes that can form a majority elect a leader within this time. */
 const ELECTION_MS = 10_000;
 
 /** Watches whether this node lacks a leader only because other nodes are down. */
 export class PeerOutage {
   readonly #deps: PeerOutageDeps;
-  /** When the outage was first seen, or undefined if the latest look did not prove one. */
+  /** When the outage was first seen, or undefined if the latest check did not prove one. */
   #sinceMs: number | undefined;
 
   constructor(deps: PeerOutageDeps) {
@@ -59,14 +61,15 @@ export class PeerOutage {
   async watchUntil(stop: AbortSignal): Promise<void> {
     const { clock, hasLeader, look } = this.#deps;
     for (;;) {
-      await clock.sleep(LOOK_EVERY_MS, stop);
+      await clock.sleep(PROBE_EVERY_MS, stop);
       const isOutage = !hasLeader() && provesOutage(await look());
       this.#sinceMs = isOutage ? (this.#sinceMs ?? clock.monotonicMs()) : undefined;
     }
   }
 }
 
-export async function sight(client: MembershipClient, name: string): Promise<Sighting> {
+/** Asks the node at `name` (`host:port`) for its status. Never throws. */
+export async function probePeer(client: MembershipClient, name: string): Promise<ProbeResult> {
   try {
     const { state, leaderId } = await client.call(name, (node) => node.getStatus({}));
     if (state === NodeState.CORRUPT) return "down";
@@ -82,8 +85,8 @@ function isAbsent(error: unknown): boolean {
   return ABSENT.has(code) || isAbsent(cause);
 }
 
-function provesOutage({ self, otherVoters }: GroupSightings): boolean {
-  const unknownCount = otherVoters.filter((sighting) => sighting === "unknown").length;
-  const mayWorkUnseen = unknownCount > (otherVoters.length + 1) / 2;
-  return self === "waiting" && otherVoters.includes("down") && !otherVoters.includes("led") && !mayWorkUnseen;
+function provesOutage({ self, otherVoters }: GroupProbeResults): boolean {
+  const unknownCount = otherVoters.filter((probe) => probe === "unknown").length;
+  const mayHaveQuorum = unknownCount > (otherVoters.length + 1) / 2;
+  return self === "waiting" && otherVoters.includes("down") && !otherVoters.includes("led") && !mayHaveQuorum;
 }

@@ -27,7 +27,7 @@ export type PeerState =
   | { readonly type: "member"; readonly clusterId: string };
 
 export type FirstBootPlan =
-  /** Without the cluster ID of a peer, this node is the one that chooses the nonce. */
+  /** Bootstrap with a peer's `clusterId`. If it is absent, this node picks the ID's random part. */
   | { readonly type: "begin"; readonly clusterId?: string }
   | { readonly type: "join" }
   /**
@@ -52,7 +52,7 @@ export function planFirstBoot(
   if (missing.length > 0 || founder === undefined) return { type: "wait", missing };
   const begun = [...peers.values()].find((state) => state.type === "begun");
   if (begun) return { type: "begin", clusterId: begun.clusterId };
-  // The founder with the lowest name goes first, so that all get the same nonce.
+  // The founder with the lowest name goes first, so that the others can copy its cluster ID.
   const earlier = [...peers.keys()].filter((name) => name < founder);
   return earlier.length > 0 ? { type: "wait", missing: earlier } : { type: "begin" };
 }

@@ -23,6 +23,7 @@ export interface MembershipFacts {
   readonly peers: readonly PeerStatus[];
 }
 
+/** Returns the number in `name/incarnation`. A node that loses its disk rejoins with a new one. */
 export function incarnationOf(node: NodeId): number {
   const number = Number(node.slice(node.lastIndexOf("/") + 1));
   return Number.isSafeInteger(number) && number >= 0 ? number : 0;

@@ -40,11 +40,11 @@ import type { Identity } from "../replicated-log/identity.ts";
 import type { StorageDeps } from "../replicated-log/open-storage.ts";
 import type { StateMachine } from "../replicated-log/replicated-log.ts";
 import { FIRST_TERM } from "./plan-first-boot.ts";
-import { decideFirstIdentity, waitForBeginning } from "./first-boot.ts";
+import { decideFirstIdentity, waitForPeersToBootstrap } from "./first-boot.ts";
 import { MembershipClient } from "./membership-client.ts";
 import { membershipService } from "./membership-service.ts";
 import { PeerNetwork } from "./peer-network.ts";
-import { PeerOutage, sight, type GroupSightings } from "./peer-outage.ts";
+import { PeerOutage, probePeer, type GroupProbeResults } from "./peer-outage.ts";
 import { planPromotion } from "./plan-membership.ts";
 
 export interface RaftGroupDeps<Result> extends StorageDeps {
@@ -82,8 +82,8 @@ export interface RaftGroupSettings extends RaftLogSettings {
 }
 
 /**
- * A node without a leader asks its peers where it stands. It is `unreached` if the group has a
- * leader and counts this node as a member, and `unknown` if no leader was found.
+ * A node without a leader asks its peers whether it is still a member. It is `unreached` if the
+ * group has a leader and counts this node as a member, and `unknown` if no leader was found.
  */
 export type Standing = "removed" | "unreached" | "unknown";
 
@@ -143,7 +143,7 @@ export class RaftGroup<Result> implements AsyncDisposable {
       requestState: (...request) => checkClient.requestState(...request),
     });
     const hasLeader = (): boolean => log.node?.status().leader !== undefined;
-    this.peerOutage = new PeerOutage({ clock: deps.clock, hasLeader, look: () => this.#sightVoters() });
+    this.peerOutage = new PeerOutage({ clock: deps.clock, hasLeader, look: () => this.#probeVoters() });
   }
 
   /**
@@ -228,13 +228,13 @@ export class RaftGroup<Result> implements AsyncDisposable {
     });
   }
 
-  async #sightVoters(): Promise<GroupSightings> {
+  async #probeVoters(): Promise<GroupProbeResults> {
     const { nodeName, initialPeers } = this.#settings;
     const voters = this.log.node?.membership.voters.map(nameOf) ?? [];
-    // A node that has not joined yet, or has not received the log, knows only the founders.
+    // A node that has not joined yet, or has not received the log, knows only the initial peers.
     const others = (voters.length > 0 ? voters : initialPeers).filter((name) => name !== nodeName);
     const [self = "unknown", ...otherVoters] = await Promise.all(
-      [nodeName, ...others].map((name) => sight(this.#client, name)),
+      [nodeName, ...others].map((name) => probePeer(this.#client, name)),
     );
     return { self, otherVoters };
   }
@@ -330,7 +330,7 @@ export class RaftGroup<Result> implements AsyncDisposable {
   async #takePartUntil(stop: AbortSignal): Promise<void> {
     const { clock } = this.#deps;
     if ((this.log.node?.status().term ?? 0) <= FIRST_TERM) {
-      await waitForBeginning({ ...this.#deps, client: this.#client }, this.#settings, stop);
+      await waitForPeersToBootstrap({ ...this.#deps, client: this.#client }, this.#settings, stop);
     }
     for (;;) {
       await clock.sleep(TICK_MS, stop);

@@ -152,7 +152,7 @@ export class Applier<Result> {
     while (this.#applied.index < this.#target) {
       const from = this.#applied.index + 1;
       const to = Math.min(this.#target, from + ENTRIES_AT_ONCE - 1) + 1;
-      // One at a time, because a few large entries can use up the slice.
+      // Apply one entry at a time, because a few large entries can use up the time slice.
       const entries = this.#deps.cachedEntries(from, from + 1);
       if (!entries) {
         this.#load(from, to);

@@ -40,8 +40,8 @@ export interface RaftNodeDeps<Result> {
   readonly trailingEntries: number;
   readonly trailingBytes?: number | undefined;
   /**
-   * The number of log entries between checkpoints. All nodes must use the same value. Defaults to
-   * {@link CHECKPOINT_ENTRIES}.
+   * The number of log entries between checkpoints, at which nodes record a hash of their state to
+   * compare. All nodes must use the same value. Defaults to {@link CHECKPOINT_ENTRIES}.
    */
   readonly checkpointEntries?: number | undefined;
 }

@@ -280,7 +280,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
     const cachedBytes = scaledLimit(defaultRaftSettings.cachedBytes);
     const entries = await entriesAtStart(storage, cachedBytes);
     // The sequence number of this write is never reused, so we also use it as the node's boot ID
-    // below.
+    // below, which must increase with every restart.
     await hardStateFile.write(hardState);
     const disk = new FileDisk(
       {
@@ -402,9 +402,10 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
 }
 
 /**
- * Reads the log for the Raft core. It may be larger than the memory, for example after a rebuild.
- * The core keeps only the size of commands that are too old for its cache, so they share one blank
- * buffer. They are read again when they are applied or sent.
+ * Reads the log for the Raft core. The log may not fit in memory, for example after `rebuild-index`
+ * has registered all blocks again. The core keeps only the size of commands that are too old for
+ * its cache, so we replace their payloads with views of one blank buffer. The real payloads are
+ * read again when they are applied or sent.
  */
 async function entriesAtStart({ log, start }: OpenStorage, cachedBytes: number): Promise<LogEntry[]> {
   const entries: LogEntry[] = [];

@@ -103,8 +103,9 @@ export class WritePipeline {
   }
 
   /**
-   * Queues the disk write for the `Ready` whose sequence number is `seq`. A `Ready` that has
-   * nothing to write is still reported as persisted, once all earlier writes have finished.
+   * Queues the disk write for the `Ready` (a batch of work from the Raft core) whose sequence
+   * number is `seq`. A `Ready` that has nothing to write is still reported as persisted, once all
+   * earlier writes have finished.
    */
   add(seq: number, write: ReadyWrite | undefined): void {
     if (this.#hasFailed) return;

@@ -11,7 +11,7 @@ import { nameOf, type LogPosition, type Membership } from "@hearth/raft";
 export interface Identity {
   /** The cluster's 16-byte ID, hex-encoded. */
   readonly clusterId: string;
-  /** The node's ID, in the form `name/incarnation`. */
+  /** The node's ID, `name/incarnation`. The incarnation number changes if the disk is lost. */
   readonly nodeId: string;
 }
 
@@ -21,8 +21,9 @@ const HASH_DIGITS = 2 * (CLUSTER_ID_BYTES - NONCE_BYTES);
 
 /**
  * Returns the identity for a founding member of a cluster. The cluster ID is a hash of the cluster
- * name and the peer list, followed by a nonce that the founding members share. The nonce keeps the
- * files of an earlier cluster with the same peers out: their log could win an election.
+ * name and the peer list, followed by a nonce that the founding members share. Without the nonce, a
+ * node with the files of an earlier cluster of the same peers would be accepted, and could win an
+ * election with its old log.
  */
 export function firstIdentity(cluster: {
   name: string;

@@ -23,7 +23,7 @@ import type { StateMachine } from "./replicated-log.ts";
  */
 
 export interface StorageDeps {
-  /** The directory that holds the hard state file. */
+  /** The directory that holds the hard state file (term, vote and last acknowledged entry). */
   readonly directory: Directory;
   readonly openKv: () => Promise<KvStore>;
   readonly snapshots: SnapshotStore;
@@ -120,7 +120,7 @@ interface ExaminedStorage {
   /** True if no snapshot was loaded, so `membership` was taken from the settings. */
   readonly isMembershipOfSettings: boolean;
   readonly findings: LogFindings;
-  /** The contents of the divergence marker file, if it exists. */
+  /** The contents of the file that marks this node's state as differing from its peers', if any. */
   readonly divergence: string | undefined;
 }
 
@@ -227,9 +227,9 @@ async function checkedMembership(examined: ExaminedStorage, cluster: ClusterSett
 
 /**
  * Works out which of the configured peers founded the group, since the settings may also list nodes
- * that were added later. We look for a subset of the peers that hashes to the cluster ID. We need
- * the exact founders because the first membership change in the log builds on the initial
- * membership.
+ * that were added later. We try each single peer, each prefix of the list and this node alone,
+ * until the names hash to the cluster ID. We need the exact founders because the first membership
+ * change in the log builds on the initial membership.
  */
 function foundingMembership({ clusterId }: Identity, cluster: ClusterSettings): Membership | undefined {
   const { initialPeers, nodeName } = cluster;

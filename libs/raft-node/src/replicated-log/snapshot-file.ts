@@ -9,7 +9,7 @@ import type { LogPosition, Membership } from "@hearth/raft";
 
 /**
  * The header of a snapshot file. The file consists of the magic bytes, one chunk for this header,
- * one chunk for each frame of the state, and a footer:
+ * one chunk for each frame (serialized piece) of the state, and a footer:
  *
  *     chunk:  stored length (4 bytes), CRC-32 of the stored bytes (4 bytes), stored bytes
  *     footer: 0xffffffff, number of frames, number of preceding bytes, SHA-256 of those bytes

@@ -3,9 +3,9 @@ import { MAX_FRAME_BYTES } from "./frame-limits.ts";
 import type { AppendMessage } from "./frame-message.ts";
 
 /**
- * Splits an Append message into parts that each fit into a frame. A part holds at most 1 MiB of
- * entries, except that an entry larger than 1 MiB gets a part to itself. Most messages do not need
- * to be split.
+ * Splits an Append message into parts that each fit into a frame (a batch of Raft messages that is
+ * sent at once). A part holds at most 1 MiB of entries, except that an entry larger than 1 MiB gets
+ * a part to itself. Most messages do not need to be split.
  */
 export function splitAppend(message: AppendMessage): AppendMessage[] {
   const { entries } = message;

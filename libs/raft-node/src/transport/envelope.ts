@@ -18,7 +18,7 @@ export function isNodeId(value: string): boolean {
   return NODE_ID.test(value);
 }
 
-/** Builds the envelope that addresses a request from this node to `receiver`. */
+/** Builds the envelope (cluster, sender and receiver) of a request from this node to `receiver`. */
 export function envelopeTo(receiver: NodeId, { clusterId, nodeId }: Identity): EnvelopeInit {
   return { clusterId, sender: nodeId, receiver };
 }

@@ -13,8 +13,8 @@ export interface FrameConnectionOptions {
 }
 
 /**
- * Maintains a stream to a peer. The stream is opened lazily when the first frame is sent. If the
- * stream ends, sending the next frame opens a new one.
+ * Maintains a stream to a peer. The stream is opened lazily when the first frame (an encoded batch
+ * of Raft messages) is sent. If the stream ends, sending the next frame opens a new one.
  */
 export class FrameConnection implements AsyncDisposable {
   readonly #options: FrameConnectionOptions;

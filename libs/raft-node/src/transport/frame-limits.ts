@@ -1,6 +1,6 @@
 import { entrySizeBytes, type Message } from "@hearth/raft";
 
-/** Size limits for frames, used by both sender and receiver. */
+/** Size limits for frames (batches of Raft messages), used by both sender and receiver. */
 
 /**
  * The maximum total size of the messages in a frame, as measured by {@link messageSizeBytes}. A log

@@ -1,8 +1,8 @@
 import type { ChainFunction, Message, NodeId } from "@hearth/raft";
 
 /**
- * A Raft message that can be sent in a frame. This covers every message type except snapshots,
- * which are transferred separately.
+ * A Raft message that can be sent in a frame (a batch of messages to one peer). This covers every
+ * message type except snapshots, which are transferred separately.
  */
 export type FrameMessage = Exclude<Message, { type: "install-snapshot" }>;
 export type AppendMessage = Extract<Message, { type: "append" }>;

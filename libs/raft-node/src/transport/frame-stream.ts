@@ -7,8 +7,9 @@ import { abortReason, fromConnectError, type ClosableTransport } from "@hearth/r
 import type { EnvelopeInit } from "./envelope.ts";
 
 /**
- * A long-lived streaming RPC to a peer. Frames are sent one at a time, and the peer acknowledges
- * each frame. The stream cannot be reused after an error or after either side has ended it.
+ * A long-lived streaming RPC to a peer. Frames (encoded batches of Raft messages) are sent one at a
+ * time, and the peer acknowledges each frame. The stream cannot be reused after an error or after
+ * either side has ended it.
  */
 export class FrameStream implements AsyncDisposable {
   readonly #transport: ClosableTransport;

@@ -14,7 +14,8 @@ export interface LaneDeps {
   readonly random: Random;
   readonly observer: TransportObserver;
   /**
-   * Delivers one frame to the peer. The returned promise must reject promptly if `signal` aborts.
+   * Delivers one frame (an encoded batch of messages) to the peer. The returned promise must reject
+   * promptly if `signal` aborts.
    */
   readonly deliver: (frame: Uint8Array, signal: AbortSignal) => Promise<void>;
   readonly onUnreachable: (node: NodeId) => void;
@@ -25,10 +26,10 @@ export interface LaneSettings extends Backoff {
 }
 
 /**
- * Sends one class of messages to one peer, in order. Only one frame is in flight at a time.
- * Messages queued in the meantime are batched into the next frame, so frames grow with the load. If
- * a frame cannot be delivered, its messages are dropped, and we rely on Raft to resend any that are
- * still needed.
+ * A send queue for one peer and one class of messages: either log replication, or control messages
+ * such as votes. It keeps their order. Only one frame is in flight at a time. Messages queued in
+ * the meantime are batched into the next frame, so frames grow with the load. If a frame cannot be
+ * delivered, its messages are dropped, and we rely on Raft to resend any that are still needed.
  */
 export class Lane implements AsyncDisposable {
   readonly #deps: LaneDeps;

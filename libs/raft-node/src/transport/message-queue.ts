@@ -35,8 +35,8 @@ export class MessageQueue {
   }
 
   /**
-   * Removes and returns as many messages as fit into one frame. Unless the queue is empty, at least
-   * one message is returned.
+   * Removes and returns as many messages as fit into one frame (a batch that is sent at once).
+   * Unless the queue is empty, at least one message is returned.
    */
   takeFrame(): FrameMessage[] {
     let sizeBytes = 0;

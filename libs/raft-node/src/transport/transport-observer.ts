@@ -6,7 +6,7 @@ import type { NodeId } from "@hearth/raft";
  * immediately.
  */
 export interface TransportObserver {
-  /** Called when a frame has been sent or received successfully. */
+  /** Called when a frame (a batch of Raft messages) has been sent or received successfully. */
   onFrame(frame: FrameReport): void;
   /** Called when outgoing messages are dropped. */
   onDropped(drop: DropReport): void;
@@ -14,6 +14,7 @@ export interface TransportObserver {
   onRejected(rejection: RejectionReport): void;
 }
 
+/** The two send queues of a peer: `append` for log replication, and `control` for the rest. */
 export type LaneName = "control" | "append";
 
 export interface FrameReport {

@@ -42,10 +42,10 @@ export interface RaftTransportServiceDeps {
 }
 
 /**
- * Creates the RPC service that receives Raft messages and snapshots from peers. Each frame is
- * validated in full before any of its messages reach the Raft core. A frame is rejected with
- * `permission_denied` if it is not addressed to this node, and with `invalid_argument` if it is
- * malformed.
+ * Creates the RPC service that receives Raft messages and snapshots from peers. Each frame (batch
+ * of messages) is validated in full before any of its messages reach the Raft core. A frame is
+ * rejected with `permission_denied` if it is not addressed to this node, and with
+ * `invalid_argument` if it is malformed.
  */
 export function raftTransportService(deps: RaftTransportServiceDeps): ServiceRegistration {
   const { observer } = deps;

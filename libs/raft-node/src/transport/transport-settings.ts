@@ -2,7 +2,7 @@ import type { Backoff } from "@hearth/runtime";
 
 /** The settings for the Raft transport. All numeric values must be positive. */
 export interface RaftTransportSettings extends Backoff {
-  /** How long to wait for a response after sending a frame or a snapshot chunk. */
+  /** How long to wait for a response after sending a batch of messages or a snapshot chunk. */
   readonly transportTimeoutMs: {
     readonly control: number;
     readonly append: number;
@@ -13,8 +13,9 @@ export interface RaftTransportSettings extends Backoff {
   };
   readonly connectTimeoutMs: number;
   /**
-   * The limits on each peer's send queues. An empty queue always accepts a message, even if that
-   * message exceeds the size limit.
+   * The limits on each peer's send queues: `append` for log replication, and `control` for votes,
+   * heartbeats and the rest. An empty queue always accepts a message, even if that message exceeds
+   * the size limit.
    */
   readonly controlQueue: QueueLimits;
   readonly appendQueue: QueueLimits;

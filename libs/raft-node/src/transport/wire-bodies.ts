@@ -8,7 +8,7 @@ import { decodeEntries } from "./wire-entries.ts";
 type Head = Pick<Message, "from" | "to" | "term">;
 
 /**
- * Decodes and validates a single message from a frame.
+ * Decodes and validates a single message from a frame (a batch of Raft messages).
  *
  * @param field - the field path to use in error messages.
  * @throws {InvalidFrameError} if the message is invalid.

@@ -71,7 +71,9 @@ async function call(
   }
 }
 
-/** Only the errors of reports are known to quote their names, so others are quoted as a whole. */
+/**
+ * Names are untrusted. Only these two errors quote theirs, so any other message is quoted whole.
+ */
 function errorText(error: unknown): Text {
   if (error instanceof NoDataError || error instanceof QuestionError) return error.message;
   return error instanceof DomainError ? text`The call failed: ${message(error.message)}` : "internal error";

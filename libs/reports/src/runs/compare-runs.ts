@@ -8,7 +8,8 @@ import type { Sides, Source } from "../sources/source.ts";
 /**
  * Compares the runs of two programs.
  *
- * @param costs - what each side's level is. By default, it is the mean total of a run.
+ * @param costs - the cost of one unit of work in each program. By default, it is the mean total of
+ *   a run.
  */
 export function compareRuns(
   runs: Sides<readonly Run[]>,
@@ -21,7 +22,7 @@ export function compareRuns(
     return {
       cells: key === "a" ? cells.slice(0, runs.a.length) : cells.slice(runs.a.length),
       profileCount: runs[key].length,
-      // A level is a total per second, so we let each unit of work last one second.
+      // `compareProfiles` compares totals per second, so we let each unit of work last one second.
       coveredMs: 1000 * (costs ? total / costs[key] : runs[key].length),
     };
   };

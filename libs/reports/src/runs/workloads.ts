@@ -14,6 +14,7 @@ import {
 } from "./go-benchmarks.ts";
 import { keepStacks } from "./keep-stacks.ts";
 
+/** One of the two programs that a performance check compares. Side A is the older one. */
 export interface CheckedSide {
   readonly source: Source;
   /** The number of operations in each run, if the user has stated it. */
@@ -44,7 +45,7 @@ export interface Workloads {
 
 /** With fewer samples on a side, even a large change in one function would not show. */
 const MIN_SAMPLES = 30;
-/** The file beside a profile has hundredths of a second. */
+/** The CPU time that `hearth exec` saves beside a profile is rounded to hundredths of a second. */
 const ROUNDING_NANOS = 5e6;
 
 /** Works out what the two sides can be compared by. */

@@ -115,6 +115,7 @@ export class FileSource implements Source {
   }
 }
 
+/** Sums the samples of a run, in the unit of their profile type. */
 export function totalOf({ tree: { self } }: Run): number {
   let total = 0;
   for (let node = 1; node < self.length; node++) total += self[node]!;

@@ -12,9 +12,9 @@ export interface Source {
   readonly type: ProfileType;
   /** Says what the profiles are and how large, such as "CPU of cpu.pprof: 1.20 s". */
   readonly caption: Text;
-  /** The same for programs. It has the `unit` of all values. */
+  /** What `caption` says, as data for JSON output. It has the `unit` of all values. */
   readonly facts: object;
-  /** Formats a sum of samples: as a level for a server, and as it is for files. */
+  /** Formats a sum of samples: as a rate or a gauge's mean for a server, and as it is for files. */
   readonly format: Format;
   /** The reasons why samples may be missing. */
   readonly gaps: readonly string[];
@@ -56,7 +56,7 @@ export interface LabelAmount {
   readonly total: number;
   /** The value's part of the source's total. */
   readonly share: number;
-  /** Only profiles from a server have a level. */
+  /** The value per second, or a gauge's mean per instance. Only a server's profiles have it. */
   readonly level?: number;
 }
 

@@ -15,8 +15,9 @@ import { timeLeftMs } from "./service-pool.ts";
  * calls pass through `hearth.gateway.v1.GatewayService`, so they behave the same in memory and over
  * the network. Failed calls reject with a `DomainError`.
  *
- * Small services run on the main thread, and a tenant decides how large their responses are. These
- * are therefore limited, and decoded a little at a time.
+ * The users of this transport, such as the ruler, run on the main thread, and a tenant's data
+ * decides how large the responses are. Responses are therefore limited in size, and decoded a
+ * little at a time.
  *
  * @param gatewayFor - returns the transport to a process that serves the RPC service of this name.
  * @param onResponse - is told the size of each response before it is decoded, and may throw.
@@ -34,7 +35,7 @@ export function callerTransport(
         headers: Object.fromEntries(new Headers(header)),
         body: encodeRequest(method.input, input),
       };
-      // A pool has a default timeout and the in-process transport has none, so we always pass one.
+      // Always pass a timeout, because the in-process transport has no default one.
       const options = { timeoutMs: timeoutMs ?? timeLeftMs(signal), ...(signal && { signal }) };
       const gateway = createClient(GatewayService, gatewayFor(method.parent.typeName));
       const { httpStatus, headers, body } = await gateway.call(request, options);

@@ -10,7 +10,7 @@ export type Breaker =
   /** Calls are allowed. `failureCount` is the number of consecutive failures so far. */
   | { readonly type: "closed"; readonly failureCount: number }
   | { readonly type: "open"; readonly untilMs: number }
-  /** The process is on trial. It gets only {@link TRIAL_CALLS} calls, unless there is no other. */
+  /** The process gets only {@link TRIAL_CALLS} calls, unless no other process is available. */
   | { readonly type: "half-open"; readonly inFlightCount: number; readonly successCount: number };
 
 /**
@@ -28,9 +28,10 @@ const TRIAL_CALLS = 5;
 export const closedBreaker: Breaker = { type: "closed", failureCount: 0 };
 
 /**
- * Returns whether calls must fail at once. Callers try processes that {@link admits} calls first,
- * so a call beyond the trial calls has nowhere else to go. Rejecting it would fail queries for as
- * long as five slow ones take, although the process has recovered.
+ * Returns whether calls must fail at once. A half-open breaker never rejects. Callers prefer
+ * processes for which {@link admits} is true, so a call beyond the trial calls has nowhere else to
+ * go. Rejecting it would fail queries until the trial calls end, which can take long, although the
+ * process has recovered.
  */
 export function rejects(breaker: Breaker, nowMs: number): boolean {
   return breaker.type === "open" && nowMs < breaker.untilMs;

@@ -25,20 +25,20 @@ export interface GroupTransportSettings {
    * How long to keep retrying when no member can handle the call. This should be long enough for
    * several leader elections, but shorter than client timeouts, such as Grafana's 30 seconds.
    */
-  readonly patienceMs: number;
+  readonly retryForMs: number;
 }
 
 export const defaultGroupTransportSettings: GroupTransportSettings = {
   defaultTimeoutMs: 30_000,
   pauseMs: 200,
   attemptTimeoutMs: 2_000,
-  patienceMs: 10_000,
+  retryForMs: 10_000,
 };
 
 /**
  * A transport that routes calls to the leader of a replicated group, such as the metastore. The
  * transport tries the last known leader first and follows redirects to a new leader. Failing that,
- * it cycles through all members until `patienceMs` has elapsed or the deadline expires. Retries
+ * it cycles through all members until `retryForMs` has elapsed or the deadline expires. Retries
  * reuse the same request ID, so a request is never applied twice.
  */
 export class GroupTransport implements Transport {
@@ -76,7 +76,7 @@ export class GroupTransport implements Transport {
       );
     };
     try {
-      const result = await this.#retryUntilResponse(call, startMs + this.#settings.patienceMs, limit.signal);
+      const result = await this.#retryUntilResponse(call, startMs + this.#settings.retryForMs, limit.signal);
       if (result === undefined) throw unavailability.toError();
       return result.value as never;
     } catch (error) {

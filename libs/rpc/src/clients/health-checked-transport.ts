@@ -19,8 +19,8 @@ import { outcomeOf } from "./connection.ts";
 
 /**
  * How long a process may go without responding before we send it a health check. This must be
- * longer than the segment flush interval, or a push could trigger a check merely by waiting for its
- * flush.
+ * longer than the interval at which a segment writer flushes profiles to storage, or a push could
+ * trigger a check merely by waiting for its flush.
  */
 const SILENCE_MS = 750;
 const CHECK_TIMEOUT_MS = 1_000;

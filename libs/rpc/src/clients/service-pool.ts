@@ -52,7 +52,7 @@ export interface PoolDeps extends Resolvers {
 
 /** Settings for calls between processes in one data center. */
 export const defaultPoolSettings: PoolSettings = {
-  // The limit is high because each push holds a connection until its segment is stored, which can
+  // The limit is high because each push holds a connection until its profiles are stored, which can
   // take half a second or more.
   maxConnections: 1_024,
   connectTimeoutMs: 2_000,

@@ -1,7 +1,7 @@
 /*
  * Opens the connections to servers that are not part of Hearth. They all choose their proxy with
- * `proxyFor`, and none follows a redirect, so credentials reach only the server that was named.
- * A request ignores its signal while it is connecting, which has its own time limit.
+ * `proxyFor`, and none follows a redirect, so credentials reach only the server that was named. A
+ * request ignores its signal while it is connecting, so that phase has its own time limit.
  */
 import { Agent as PlainAgent } from "node:http";
 import { Agent as TlsAgent, type AgentOptions } from "node:https";
@@ -39,7 +39,7 @@ export function outboundPool(options: PoolOptions = {}): OutboundPool {
 export function outboundFetch(
   options?: PoolOptions,
 ): (url: string | URL, init: RequestInit) => Promise<Response> {
-  // Node's types describe its own copy of undici.
+  // The cast is needed because the types of `fetch` describe Node's own copy of undici.
   const dispatcher = outboundPool(options) as unknown as Required<RequestInit>["dispatcher"];
   return (url, init) => fetch(url, { ...init, dispatcher, redirect: "manual" });
 }

@@ -3,7 +3,7 @@ import { shorten } from "@hearth/errors";
 
 const EXAMINED_CHARACTERS = 8192;
 const MIN_WORD_LENGTH = 4;
-/** Shorter words of a path, such as `write`, are no keys, and often occur in useful messages. */
+/** Shorter words of a path, such as `write`, are not secrets, and often occur in useful errors. */
 const MIN_PATH_WORD_LENGTH = 8;
 const MASK = "***";
 

@@ -1,13 +1,14 @@
 import type { Dispatcher } from "undici";
 
 const MAX_INTERIM_RESPONSES = 8;
-/** Beyond this many chunks, those of a body must have `MIN_CHUNK_BYTES` on average. */
+/** A body may have this many chunks, plus one for every `MIN_CHUNK_BYTES` of its size. */
 const FREE_CHUNKS = 4096;
 const MIN_CHUNK_BYTES = 128;
 
 /**
- * Fails a response that keeps the main thread busy with interim responses or tiny chunks, which a
- * limit on the size of its body does not prevent. undici itself limits headers and trailers.
+ * Fails a response that keeps the main thread busy with interim (1xx) responses or tiny chunks,
+ * which a limit on the size of its body does not prevent. undici itself limits headers and
+ * trailers.
  */
 export const boundFraming: Dispatcher.DispatcherComposeInterceptor = (dispatch) => (options, handler) => {
   let interimCount = 0;

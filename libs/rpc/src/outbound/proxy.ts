@@ -21,7 +21,7 @@ export function proxyFor(url: URL, env = process.env): string | undefined {
   throw new FailedPreconditionError(`${name} must be a URL such as http://proxy:3128`);
 }
 
-/** Node and undici know no address ranges, but Go does, so Pyroscope's operators use them. */
+/** Matches a `NO_PROXY` entry. Unlike Node, we accept CIDR ranges, as Pyroscope does through Go. */
 function covers(entry: string, { hostname, port, protocol }: URL): boolean {
   const [network = "", bits] = entry.split("/");
   if (isIP(network) === 0) {

@@ -14,8 +14,8 @@ export function accessOnClientPort({ mode, httpListenPort }: AdminServerSettings
 }
 
 /**
- * Decides the same for the admin port. If that port is bound to a loopback address, a proxy in
- * front of it is the operator's own, so forwarded requests are accepted too.
+ * Decides who may make such changes through the admin port. If that port is bound to a loopback
+ * address, a proxy in front of it is the operator's own, so forwarded requests are accepted too.
  */
 export function accessOnAdminPort({
   httpListenAddress,

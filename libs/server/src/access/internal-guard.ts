@@ -14,10 +14,11 @@ const STREAMING = /^application\/(?:connect\+|grpc)/iu;
 
 /**
  * Returns a handler that responds with 401, and returns true, unless a request has the internal
- * token. It runs before any routing, so it covers every path and protocol of the port.
+ * token, which Hearth's processes derive from their shared secret. It runs before any routing, so
+ * it covers every path and protocol of the port.
  *
  * @param hasMutualTls - if true, the token is required exactly if this process has a shared secret.
- *   Without one, the handshake has checked the caller's name.
+ *   Without one, the TLS handshake has checked the name in the caller's certificate.
  */
 export function internalGuard(
   token: InternalToken | undefined,

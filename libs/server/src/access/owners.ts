@@ -5,19 +5,19 @@ import { type Caller, identityName, shareOf } from "@hearth/tenancy";
 import { UNAUTHENTICATED } from "../limits/unauthenticated.ts";
 
 /**
- * Returns who is charged for a client's connection, request and response. Without authentication,
- * it is enough to name a tenant.
+ * Returns the owner of a client's connection, request and response: the name under which they count
+ * toward the server's limits. With authentication off, it is the tenant that the client names.
  */
 export function ownerOfClient({ identity, tenants }: Caller): string {
   if (identity === undefined) return tenants.length > 0 ? shareOf(tenants) : UNAUTHENTICATED;
-  // Anonymous callers may have roles in a tenant, but must not displace those with its tokens.
+  // Count anonymous callers separately, so that they can't displace a tenant's token holders.
   if (identity.type === "anonymous") return tenants.length > 0 ? "<anonymous>" : UNAUTHENTICATED;
   if (identity.grants.length === 0) return UNAUTHENTICATED;
   return tenants.length > 0 ? shareOf(tenants) : identityName(identity);
 }
 
 /**
- * Returns the same for a caller on an internal port. Each port is an owner of its own, so that a
+ * Returns the owner for a caller on an internal port. Each port is an owner of its own, so that a
  * flood of internal calls doesn't cost Raft its connections.
  */
 export function ownerOfPeer({ request }: Caller, token: InternalToken | undefined, port: number): string {

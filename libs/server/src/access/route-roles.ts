@@ -14,12 +14,14 @@ declare module "fastify" {
   interface FastifyInstance {
     /** Everything that a client-facing listener serves. The list is complete once it listens. */
     readonly declaredRoutes: readonly DeclaredRoute[];
-    /** Throws unless the caller has `role`. A route calls this if some requests need more. */
+    /** Throws unless the caller has `role`. A route calls this if a request needs another role. */
     readonly requireRole: (reply: FastifyReply, role: RequiredRole) => void;
   }
 }
 
-/** Tells the audit log what the handler makes of a form. The form itself may be padded. */
+/**
+ * Extracts what a posted form acts on, for the audit log. Padding could hide it in the raw form.
+ */
 type FormTarget = (form: URLSearchParams) => string;
 
 export interface DeclaredRoute {

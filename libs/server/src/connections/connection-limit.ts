@@ -18,8 +18,8 @@ const REMEDIES = {
 } as const;
 
 /**
- * Returns the limit for the connections of all ports of a process. It counts what it cuts in a
- * metric, and logs a warning at most once a minute.
+ * Returns the limit for the connections of all ports of a process. It counts the connections and
+ * requests that it closes in a metric, and logs a warning at most once a minute.
  */
 export function limitConnections(
   { maxConnections, maxConnectionBytes }: ConnectionCapacity,

@@ -63,7 +63,7 @@ const SESSION_WINDOW_BYTES = 16 << 20;
 
 /** Roughly the resident memory that each layer of a connection takes. */
 const LAYER_BYTES = { tcp: 8 << 10, tls: 32 << 10, http1: 12 << 10, http2: 32 << 10 } as const;
-/** The same for an open request, without its headers and its body. */
+/** Roughly the resident memory of an open request, without its headers and its body. */
 const REQUEST_BYTES = 20 << 10;
 /** An HTTP/2 request with a body takes this much more, mostly for the stages of an RPC. */
 const STREAMED_BODY_BYTES = 44 << 10;
@@ -93,7 +93,7 @@ export class DualProtocolServer extends Http1Server {
   readonly #unread: UnreadBodies;
   /**
    * Unauthenticated clients have a separate limit, so that their bodies cannot displace those of
-   * others.
+   * authenticated clients.
    */
   readonly #unreadUnauthenticated: UnreadBodies;
 
@@ -123,9 +123,10 @@ export class DualProtocolServer extends Http1Server {
   }
 
   /**
-   * Counts a request, and what arrives of its HTTP/2 body before it is read, until it ends.
+   * Charges the memory of a request to `owner` (usually its tenant) until the request ends. Unread
+   * HTTP/2 body data counts toward a separate limit.
    *
-   * @returns false if the request is gone already, or had to make room itself.
+   * @returns false if the request is gone already, or was closed to stay within a limit.
    */
   count(request: IncomingMessage | Http2ServerRequest, response: ServerResponse, owner: string): boolean {
     const stream = "stream" in request ? request.stream : undefined;

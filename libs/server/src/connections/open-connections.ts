@@ -2,10 +2,11 @@
  * Bounds the number of a process's connections, and the memory that they and their requests take
  * before any body is counted. All ports share one instance, as they share memory and open files.
  *
- * Everything has an owner. A connection belongs to {@link UNAUTHENTICATED} until a request on it
- * authenticates. A request has its own owner, because a proxy sends those of many callers over one
- * connection. Nobody is rejected at a limit, since we cannot know who is calling before we have let
- * them in. Instead, something that is already open has to go.
+ * Everything is charged to an owner, usually a tenant. A connection belongs to
+ * {@link UNAUTHENTICATED} until a request on it authenticates. A request has its own owner, because
+ * a proxy sends those of many callers over one connection. Nobody is rejected at a limit, since we
+ * cannot know who is calling before we have let them in. Instead, we cut (forcibly close) something
+ * that is already open.
  */
 import { ResourcePool } from "@hearth/runtime";
 
@@ -14,13 +15,14 @@ import { NEW_CONNECTIONS, UNAUTHENTICATED, UNAUTHENTICATED_OWNERS } from "../lim
 /** The fraction of the memory that unauthenticated clients may use. */
 const UNAUTHENTICATED_CEILING = 1 / 4;
 /**
- * New connections may borrow more, because a whole fleet connects at once when a network comes
- * back.
+ * The fraction for connections that have not begun to speak HTTP. It is higher, because a whole
+ * fleet connects at once when a network comes back.
  */
 const NEW_CONNECTIONS_CEILING = 1 / 2;
 /**
- * The fraction of each limit that both keep together when it is reached. Without it, a tenant could
- * shut out probes, and every agent that has connected but not sent its token yet.
+ * The fraction of each limit that unauthenticated and new connections together may keep when the
+ * limit is reached. Without it, a tenant could shut out health probes, and every agent that has
+ * connected but not sent its token yet.
  */
 const UNAUTHENTICATED_FLOOR = 1 / 8;
 /** An idle connection ages this much faster than a request, since closing it loses no work. */
@@ -86,7 +88,7 @@ export class OpenConnections {
   /** Each owner's entries, oldest first, and their bytes by address. */
   readonly #owners = new Map<string, { readonly entries: Set<Entry>; readonly byAddress: ResourcePool }>();
   readonly #onCut: (cut: Cut) => void;
-  /** Ages are measured in arrivals, because only those displace anything. */
+  /** The clock for ages. It counts added entries, not time, since only they displace others. */
   #tick = 0;
 
   constructor(capacity: ConnectionCapacity, onCut: (cut: Cut) => void = () => undefined) {
@@ -131,7 +133,7 @@ export class OpenConnections {
   #begin(own: Entry, request: OpenRequest): () => void {
     const { owner, sizeBytes } = request;
     const entry: Entry = { connection: own.connection, request, owner, sizeBytes, sinceTick: 0 };
-    // Unauthenticated requests don't renew a connection, or a client could keep it forever.
+    // Unauthenticated requests don't reset a connection's age, or it could stay open forever.
     if (owner !== UNAUTHENTICATED) this.#transfer(own, owner);
     this.#insert(entry);
     this.#enforceLimits();
@@ -194,9 +196,10 @@ export class OpenConnections {
   }
 
   /**
-   * Chooses by age, multiplied by what the owner holds from the same address. Age alone would let
-   * one address displace all others. Size alone would let a caller with many addresses displace
-   * every busy client on arrival. What waits for the server goes last, and the newest of it first.
+   * Chooses the entry to cut by its age, multiplied by the bytes that the owner holds from the same
+   * address. Age alone would let one address displace all others. Size alone would let a caller
+   * with many addresses displace every busy client on arrival. Requests that wait for our response
+   * are cut last, the newest of them first.
    */
   #leastImportant({ owner, limit }: Cut): Entry {
     const { entries, byAddress } = this.#owners.get(owner)!;
@@ -225,15 +228,16 @@ function loserOf(pool: ResourcePool): string {
   return newConnections > unauthenticated ? NEW_CONNECTIONS : UNAUTHENTICATED;
 }
 
-/** Returns whether others would suffer if we closed the connection of this request. */
+/** Returns whether other owners would suffer if we closed the connection of this request. */
 function isShared({ owner, connection }: Entry): boolean {
   return connection.owner() !== owner || [...connection.requests].some((other) => other.owner !== owner);
 }
 
 /**
- * A probe is an unauthenticated client with a single request that waits for us. It hardly ages,
- * since the wait is our fault: after 4,000 arrivals, it counts as 12 old. It must still age a
- * little, or a flood of probes would displace every agent that has just connected.
+ * Returns an entry's weighted age. A health probe looks like an unauthenticated client with a
+ * single request that waits for us. It hardly ages, since the wait is our fault: after 4,000 ticks,
+ * its age is 12. It must still age a little, or a flood of probes would displace every agent that
+ * has just connected.
  */
 function ageOf(entry: Entry, ticks: number, limit: Cut["limit"]): number {
   if (!UNAUTHENTICATED_OWNERS.includes(entry.owner)) return ticks * agingOf(entry, limit);

@@ -30,7 +30,7 @@ const pipelines = new WeakMap<Socket, Pipeline>();
  *
  * @param socket - a connection accepted by a Node HTTP server. The server must use {@link
  *   PipelinedResponse} as its response class.
- * @param count - learns of the memory for withheld requests. It is negative when that is freed.
+ * @param count - called with each change in the bytes held by withheld requests.
  */
 export function serveOneByOne(socket: Socket, count: (bytes: number) => void): void {
   const parse = socket.listeners("data").at(-1) as Parse;
@@ -96,7 +96,7 @@ class Pipeline {
     if (this.#hasMore) socket.pause().unshift(rest);
     // We can free the buffer, because Node's parser copies the body bytes that it passes on.
     else if (this.#bodyBytesLeft > 0) freePart(bytes);
-    // A paused socket fills up to two buffers. `UnreadRequests` counts those of a waiting body.
+    // A paused socket fills up to two buffers. Within a body, `UnreadRequests` counts them.
     const heldBytes = this.#hasMore && this.#bodyBytesLeft === 0 ? 2 * READ_BYTES : 0;
     if (heldBytes !== this.#countedBytes) this.#count(heldBytes - this.#countedBytes);
     this.#countedBytes = heldBytes;

@@ -10,8 +10,8 @@ const CHUNK_BYTES = 512;
 /**
  * Limits the request data that HTTP/2 streams have received but nobody has read. Flow control alone
  * lets each stream hold megabytes, and any client can keep them there by not accepting its
- * response. At the limit, we reject the streams that have waited longest, since a body that is
- * wanted is read at once.
+ * response. At the limit, we reject the streams that have waited longest, since a handler that
+ * needs its body reads it at once.
  */
 export class UnreadBodies {
   readonly #held: ResourcePool<ServerHttp2Stream>;

@@ -4,19 +4,20 @@ import type { RequestMemory } from "./request-memory.ts";
 import { RequestTurns } from "./request-turns.ts";
 import { UnreadRequests } from "./unread-requests.ts";
 
-/** Calls `begin` once the request may start. `tenant` is the result of `shareOf`. */
+/** Calls `begin` once the request may start. `tenant` is who it counts against (see `shareOf`). */
 type Admit = (request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void) => void;
 
 /**
- * Chains the gates between a request's headers and its handler. A request waits first for memory,
- * and then for its turn, so that freed memory cannot start a burst. Its body stays unread.
+ * Chains the gates (steps that can delay or reject a request) between a request's headers and its
+ * handler. A request waits first for memory, and then for its turn in a round-robin of tenants, so
+ * that freed memory cannot start many requests at once. Its body stays unread meanwhile.
  * "Admission" in docs/internals/architecture.md lists the gates before and after these.
  *
  * @param memory - is undefined on an internal listener, whose requests only take turns.
  */
 export function admission(memory: RequestMemory | undefined, maxUnreadBytes = 0): Admit {
   const turns = new RequestTurns();
-  // Probes have turns of their own. Behind a flood, they would pile up until they were cut off.
+  // Health probes have their own queue. Behind a flood, they would wait until they were cut off.
   const probeTurns = new RequestTurns();
   const unread = new UnreadRequests(memory ? maxUnreadBytes : 0);
   return (request, response, tenant, begin) => {

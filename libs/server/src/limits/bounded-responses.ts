@@ -12,7 +12,8 @@ import { countResponse } from "./response-memory.ts";
 
 /**
  * Returns an interceptor that rejects the response to a unary call before Connect encodes it, if it
- * exceeds `limit`. Other responses are counted until they have been sent.
+ * exceeds `limit`. Accepted responses count toward the memory limit for responses until they have
+ * been sent.
  */
 export function responseInterceptor(limit: ResponseLimit): Interceptor {
   return (next) => async (request) => {
@@ -35,7 +36,7 @@ export function responseInterceptor(limit: ResponseLimit): Interceptor {
   };
 }
 
-/** Counts the responses of plain HTTP routes until they have been sent. */
+/** Counts the memory of the responses of plain HTTP routes until they have been sent. */
 export function countPlainResponses(app: FastifyInstance): void {
   app.addHook("onSend", async ({ raw }, _reply, payload: unknown) => {
     if (typeof payload === "string" || payload instanceof Uint8Array) countResponse(raw, payload.length);

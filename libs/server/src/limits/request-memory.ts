@@ -14,16 +14,16 @@ const TENANT_CEILING = 0.5;
 const RESERVED_FRACTION = 0.25;
 /** A tenant counts as small while it uses no more than this fraction of the memory limit. */
 const SMALL_TENANT_FRACTION = 1 / 32;
-/** We start to read a body while this fraction of the limit suffices, as it may need more later. */
+/** We start to read a body only if usage stays below this fraction, leaving it room to grow. */
 const READING_FRACTION = 0.5;
 
 /**
- * We expect no request to need more than this fraction of the limit, and count no more for the work
- * on its body. A very large request could otherwise never pass while its tenant sends others.
+ * Estimates of the memory that one request needs are capped at this fraction of the limit. A very
+ * large request could otherwise never pass while its tenant sends others.
  */
 const MAX_ESTIMATED_FRACTION = 1 / 8;
 
-/** All other requests together may use this fraction of the limit, however large the largest is. */
+/** However large the largest request is, the rest together may use this fraction of the limit. */
 const BESIDE_LARGEST_FRACTION = 1 / 8;
 
 /** What a waiting request holds in the buffers of Node and of the kernel. */
@@ -62,8 +62,8 @@ interface Account {
  * cannot take more from others than it has really sent.
  *
  * One request may exceed the limit, because a retry would have no better chance of fitting. The
- * others keep a small part of the limit beside it, so that a large file and the agents never cause
- * each other to be rejected.
+ * others keep a small part of the limit beside it, so that a large upload and the agents' regular
+ * pushes never cause each other to be rejected.
  */
 export class RequestMemory {
   readonly #maxBytes: number;
@@ -71,7 +71,7 @@ export class RequestMemory {
   readonly #held = new ResourcePool();
   readonly #reserved = new ResourcePool();
   /** Counts the requests in `#waiting`. */
-  readonly #places: ResourcePool;
+  readonly #waitCounts: ResourcePool;
   readonly #waiting = new FairQueue<Account>();
   /** The accounts that wait or have a reservation. */
   readonly #timed = new Set<Account>();
@@ -83,7 +83,7 @@ export class RequestMemory {
     this.#maxBytes = maxBytes || Infinity;
     this.#clock = deps.clock;
     const capacity = Math.ceil((this.#maxBytes * WAITING_FRACTION) / SOCKET_BYTES);
-    this.#places = new ResourcePool({ capacity, ceiling: Math.ceil(capacity * TENANT_CEILING) });
+    this.#waitCounts = new ResourcePool({ capacity, ceiling: Math.ceil(capacity * TENANT_CEILING) });
   }
 
   /** The memory that all requests hold. */
@@ -95,7 +95,7 @@ export class RequestMemory {
    * Calls `begin` when the request's body may be read, unless the response closes before. From then
    * on, {@link countBody} charges the request's bytes, until the response closes.
    *
-   * @param tenant - the result of `shareOf` for the caller's tenants.
+   * @param tenant - the name that the request is charged to (see `shareOf`).
    */
   admit(request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void): void {
     const bodyBytes = holdableBytes(request);
@@ -117,8 +117,8 @@ export class RequestMemory {
       this.#end(account);
     });
     if (expectedBytes === 0) begin();
-    else if (this.#places.usedBy(tenant) === 0 && this.#hasCapacityFor(account)) this.#reserve(account);
-    else if (this.#places.fits(tenant, 1)) this.#wait(account);
+    else if (this.#waitCounts.usedBy(tenant) === 0 && this.#hasCapacityFor(account)) this.#reserve(account);
+    else if (this.#waitCounts.fits(tenant, 1)) this.#wait(account);
     else beginWithoutReservation(account);
   }
 
@@ -151,7 +151,7 @@ export class RequestMemory {
   }
 
   #wait(account: Account): void {
-    this.#places.add(account.owner, 1);
+    this.#waitCounts.add(account.owner, 1);
     this.#waiting.add(account);
     this.#limitTime(account, MAX_WAIT_MS);
   }
@@ -174,7 +174,7 @@ export class RequestMemory {
     if (!this.#timed.delete(account)) return false;
     this.#addReserved(account, -account.reservedBytes);
     const wasWaiting = this.#waiting.drop(account);
-    if (wasWaiting) this.#places.add(account.owner, -1);
+    if (wasWaiting) this.#waitCounts.add(account.owner, -1);
     return wasWaiting;
   }
 
@@ -183,7 +183,7 @@ export class RequestMemory {
     while (!this.#waiting.isEmpty) {
       const next = this.#waiting.takeIf((account) => this.#hasCapacityFor(account));
       if (next === undefined) return;
-      this.#places.add(next.owner, -1);
+      this.#waitCounts.add(next.owner, -1);
       this.#reserve(next);
     }
   }
@@ -230,12 +230,12 @@ export function countBody(request: IncomingMessage, bytes: number): void {
   counters.get(request)?.(bytes, false);
 }
 
-/** Like {@link countBody}, for an estimate of what will be made from the body. */
+/** Like {@link countBody}, for the estimated memory of processing the body. It is capped. */
 export function countWork(request: IncomingMessage, bytes: number): void {
   counters.get(request)?.(bytes, true);
 }
 
-/** Such a request is rejected early, so that those with a reservation have room to finish. */
+/** Starts a request under a lower limit, so that those with a reservation have room to finish. */
 function beginWithoutReservation(account: Account): void {
   account.fraction = READING_FRACTION;
   account.begin();

@@ -34,7 +34,7 @@ export class RequestTurns {
    * Starts a request by calling `begin`. If this iteration of the event loop has already started
    * the maximum number of requests, the call is queued for a later iteration.
    *
-   * @param share - the result of `shareOf` for the caller's tenants.
+   * @param share - the tenant in whose queue the request waits (see `shareOf`).
    */
   add(request: IncomingMessage, response: ServerResponse, share: string, begin: () => void): void {
     if (this.#startedCount < STARTS_PER_ITERATION) return this.#begin(begin);
@@ -43,7 +43,7 @@ export class RequestTurns {
     const waiting = { owner: queueOf(request), response, begin };
     this.#waiting.set(share, queue);
     queue.add(waiting);
-    // Nothing counts the memory of a closed request, so it must not wait for its turn to go.
+    // Drop a closed request at once, because no limit counts the memory that it holds in the queue.
     response.once("close", () => queue.drop(waiting));
   }
 

@@ -13,7 +13,7 @@ export function holdableBytes({ httpVersionMajor, headers }: IncomingMessage): n
 }
 
 /**
- * Limits the memory of HTTP/1.1 requests that wait, be it for their turn or for memory. Node would
+ * Limits the memory of HTTP/1.1 requests that are queued before their handler starts. Node would
  * read four buffers ahead for each of them. Pausing the socket leaves at most two.
  */
 export class UnreadRequests {

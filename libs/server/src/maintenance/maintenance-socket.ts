@@ -11,7 +11,7 @@ import { errorInterceptor, implement, serveOnSocket, type ServiceRegistration } 
 import { noopLogger } from "@hearth/telemetry";
 import { newSocketPath } from "./server-sockets.ts";
 
-/** Gives commands access to a server that has started all its components. */
+/** Gives maintenance commands of the CLI access to a server that has started all its components. */
 export interface StartedServer {
   readonly deletionUrl: string;
   readonly metastore: () => Promise<Transport>;

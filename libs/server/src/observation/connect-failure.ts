@@ -25,7 +25,7 @@ const LIBRARY_ERRORS: readonly (readonly [Code, string, Omit<RejectionFacts, "pr
   ],
 ];
 
-/** Returns the rejection for an error that Connect itself raised, or undefined for any other. */
+/** Returns the reason and remedy for an error that Connect itself raised, or else undefined. */
 export function libraryRejection({ code, rawMessage: problem }: ConnectError): Rejection | undefined {
   const known = LIBRARY_ERRORS.find(([its, start]) => its === code && problem.startsWith(start));
   return known && rejection({ ...known[2], problem });

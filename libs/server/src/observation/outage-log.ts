@@ -29,7 +29,7 @@ export function loggingOutages(
   };
   return (request, path) => {
     const end = inner?.(request, path);
-    // The response to a probe states its reason, and every process is not ready while it starts.
+    // Don't log readiness probes. Their response has the reason, and they fail during every start.
     if (path === "/ready") return end;
     return (failure) => {
       end?.(failure);

@@ -15,7 +15,7 @@ import type { ReadinessCheck } from "./readiness.ts";
 
 const STORAGE = "object storage";
 const TIMEOUT_MS = 2_000;
-/** This is longer than the other process waits for its own checks (see `ProcessHealth`). */
+/** The timeout for asking another process. It exceeds that process's own (see `ProcessHealth`). */
 const COMPONENT_TIMEOUT_MS = 2_700;
 
 /**
@@ -133,7 +133,7 @@ async function problemOf(
     if (status === ServingStatus.SERVING) return undefined;
     return { check, reason: reason || "it is not ready; check its /ready", isRunning: true };
   } catch (error) {
-    // After several failed calls, the connection repeats their error without asking the process.
+    // After several failed calls, the circuit breaker repeats their error instead of calling.
     if (isStorageFailure(error)) return { check: STORAGE, reason: error.message, isRunning: true };
     return { reason: operatorMessage(error as Error), isRunning: false };
   }

@@ -3,7 +3,8 @@ import type { Readiness } from "./readiness.ts";
 
 /**
  * How long a process waits for its own checks when another process asks. The asking process waits
- * longer, so that it learns which check hangs, but not as long as `/ready` waits for it.
+ * longer, so that it learns which check hangs, but still finishes before its own `/ready` times
+ * out.
  */
 const HEALTH_TIMEOUT_MS = 2_000;
 

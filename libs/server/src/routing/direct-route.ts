@@ -42,7 +42,7 @@ export interface DirectRouteOptions {
    * listeners.
    */
   readonly maxMessageFields: number;
-  /** Decides about calls from clients. It is undefined on internal listeners. */
+  /** Authorizes calls from clients. It is undefined on internal listeners. */
   readonly admit: AdmitCall | undefined;
   /**
    * The metrics and clock for counting calls as HTTP requests. This field is undefined on internal
@@ -61,7 +61,7 @@ interface DirectMethod extends UnaryMethod {
 
 /**
  * Creates a fast path for the most frequent kind of call: unary, binary and uncompressed, over
- * HTTP/1.1. The fast path speaks the Connect protocol and uses the same request gate and
+ * HTTP/1.1. The fast path speaks the Connect protocol and uses the same header checks and
  * interceptors as the normal path. However, it bypasses Fastify and Connect's stream pipeline,
  * whose overhead is several times the cost of the call itself.
  *

@@ -1,10 +1,11 @@
 /**
- * Hearth's small services call the public APIs through this gateway. It builds its handlers with
- * the same code as the public port, so a call meets the same checks and limits as a client's.
+ * Components that act like clients, such as the ruler, call the public APIs through this gateway.
+ * It builds its handlers with the same code as the public port, so a call meets the same checks and
+ * limits as a client's.
  *
  * The call travels inside an internal RPC, instead of under its own path. That way, a client that
  * is pointed at the internal port still gets no responses, the metrics of public routes count only
- * clients, and a pool does not mistake an API's error for a process that is down.
+ * clients, and a connection pool does not mistake an API's error for a process that is down.
  */
 import { createConnectRouter, createContextValues } from "@connectrpc/connect";
 import { createAsyncIterable, type UniversalHandler } from "@connectrpc/connect/protocol";
@@ -68,7 +69,8 @@ function unaryHandlers(bounds: CallBounds, deps: GatewayDeps): UniversalHandler[
 
 /**
  * Without multi-tenancy, the public port turns every caller into the default tenant. We reject
- * other tenants instead, because the service would file the response under the wrong one.
+ * other tenants instead, because the calling component would take the default tenant's data for
+ * theirs.
  */
 function callerOf(request: CallRequest, { multitenancyEnabled }: CallerSettings): Caller {
   const caller = Caller.forTenants(request.caller?.tenants ?? []);

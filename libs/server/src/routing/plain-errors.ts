@@ -29,7 +29,7 @@ export class HttpRejection extends Error {
 
 /**
  * Sends an error response for a plain HTTP route. The body has the form of a Connect error: a JSON
- * object with `code`, `message` and, if the error has a rejection, `details`.
+ * object with `code`, `message` and, if the error has a structured reason and remedy, `details`.
  */
 export function sendPlainError(reply: FastifyReply, error: PlainError): FastifyReply {
   noteFailure(reply.request.raw, error);

@@ -45,8 +45,8 @@ export interface RpcRoutesOptions {
   readonly services: readonly ServiceRegistration[];
   readonly interceptors: readonly Interceptor[];
   /**
-   * Decides about calls from clients. It is undefined on internal listeners, where each message
-   * names its own tenants.
+   * Authorizes calls from clients. It is undefined on internal listeners, where each message names
+   * its own tenants.
    */
   readonly admit: AdmitCall | undefined;
   /** The maximum message size for services that do not set their own limit. */
@@ -76,7 +76,7 @@ export interface RpcDeps extends Pick<RpcRoutesOptions, "services" | "admit"> {
   readonly audit?: Interceptor | undefined;
 }
 
-/** Decides what each call passes through, on a port or through the gateway. */
+/** Chooses the interceptors and limits for calls that arrive on a port or through `gateway.ts`. */
 export function rpcOptions(
   bounds: CallBounds,
   { services, admit, audit, clock, logger, metrics }: RpcDeps,
@@ -117,8 +117,8 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
       abortOnFailedWrite(reply.raw);
       done();
     });
-    // The plugin writes its responses past this hook. If it fails, it only prints the error, and
-    // Fastify would send an empty 200, which looks like an accepted push.
+    // Responses of Connect's plugin bypass this hook. If the plugin fails, it only prints the
+    // error, and Fastify would send an empty 200, which looks like an accepted push.
     app.addHook("onSend", (_request, reply, _payload, done) => {
       if (reply.statusCode === 200) reply.code(500);
       done();

@@ -27,7 +27,7 @@ const FLAG_PREFIXES: Readonly<Record<CertificateUse, string>> = {
 
 /**
  * Holds the certificate of a port, and rereads it while the server runs. The files take effect
- * together or not at all, because they are rarely replaced at once.
+ * together or not at all, because a reload may see a new certificate next to the old key.
  */
 export class CertificateFiles implements TlsSource {
   readonly #settings: CertificateSettings;

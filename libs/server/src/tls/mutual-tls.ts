@@ -1,6 +1,7 @@
 /*
- * An authority often issues certificates for a whole company, so its signature does not show that a
- * caller is one of our processes. The caller's certificate must also have an allowed name.
+ * A certificate authority often issues certificates for a whole company, so its signature does not
+ * show that a caller is one of our processes. The caller's certificate must also have an allowed
+ * name.
  */
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
@@ -26,7 +27,7 @@ export interface PeerNames {
 
 /** Rejected callers retry many times per second, so the log gets only a sample. */
 const LOG_RATE = { ratePerSecond: 0.1, burst: 3 };
-/** A certificate for `*.example.com` may belong to anybody there, so it stands for no one name. */
+/** A certificate for `*.example.com` may belong to anybody in that domain, so it doesn't match. */
 const EXACTLY = { subject: "never", wildcards: false, singleLabelSubdomains: true } as const;
 
 /** Returns a view of `files` that follows their reloads, and that checks the names of callers. */
@@ -67,7 +68,7 @@ export function serverTls(tls: MutualTls): TlsSource {
   let builtFrom: Uint8Array | undefined;
   return {
     get current() {
-      // A reload that finds any change replaces all three buffers.
+      // A reload that finds any change replaces `ca`, `cert` and `key`, so we compare only one.
       if (builtFrom !== tls.cert) built = undefined;
       builtFrom = tls.cert;
       return (built ??= serverOptions(tls));

@@ -61,7 +61,7 @@ function checkPems({ ca, cert, key }: Pems, flagPrefix: string): void {
   });
 }
 
-/** Returns when the first certificate of a chain expires. */
+/** Returns the earliest expiry time of any certificate in a PEM chain. */
 export function chainExpiryUnixMs(chain: Uint8Array): number {
   return Math.min(...certificatesIn(chain).map(({ validToDate }) => validToDate.getTime()));
 }

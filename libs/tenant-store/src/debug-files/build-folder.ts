@@ -14,7 +14,7 @@ import * as z from "zod";
 
 /** The name of the object that records an unfinished upload. */
 export const PENDING = "pending.json";
-/** The name of the object that records the finished upload. Only a better file replaces it. */
+/** Names the record of the finished upload. A file with more functions or lines may replace it. */
 export const FINISHED = "finished.json";
 /** The name of the object whose modification time tells when the binary was last seen. */
 export const USED = "used";
@@ -47,15 +47,16 @@ const recordSchema = z.object({
 
 const indexedSchema = z.object({
   uploadId: z.ulid(),
+  /** A `full` index maps addresses to functions and lines, and a `names` index has no lines. */
   state: z.enum(["full", "names", "failed"]),
   problem: z.string().optional(),
-  /** The file is indexed again once a file with this build ID has been uploaded. */
+  /** The build ID of a file with part of the DWARF. Its upload has this one indexed again. */
   missingSupplement: z.string().optional(),
   /** The file is indexed again by a worker that has more memory than this. */
   exceededBytes: z.int().optional(),
   /** Present if the result is provisional: the failures so far, and when to try again. */
   retry: z.object({ count: z.int(), atMs: z.int() }).optional(),
-  /** How much the index knows, which decides between two files for one binary. */
+  /** Of two files for one binary, we keep the one whose index has more of these. */
   coverage: z.object({ functionCount: z.int(), lineCount: z.int() }).optional(),
   index: z.object({ id: z.ulid(), sizeBytes: z.int() }).optional(),
 });
@@ -246,7 +247,7 @@ export class BuildFolder extends FolderReader {
     return { uploadId, sizeBytes };
   }
 
-  /** A worker would remove them too, but the deletion of a file must not depend on one. */
+  /** An indexer would remove the requests too, but a deletion must work without an indexer. */
   async #removeIndexRequests(): Promise<void> {
     for await (const entry of this.#bucket.list(indexRequestKey(this.#build, ""), {}, this.signal))
       if (entry.type === "object") await this.#bucket.delete(entry.key, this.signal);

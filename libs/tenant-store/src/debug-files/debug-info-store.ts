@@ -20,12 +20,12 @@ import {
 } from "./build-folder.ts";
 import { checkDeletionIsPast } from "../future-deletion.ts";
 import { readIndexState, type IndexState } from "./index-state.ts";
-import { QuotaShare, type QuotaScope } from "./quota.ts";
+import { UploadQuotaCounter, type QuotaScope } from "./quota.ts";
 import { decline, mayReplace, replacementRejection } from "./replacement.ts";
 
 /**
- * An upload must be finished within this time. The sweep relies on this limit when it removes the
- * parts of old, unfinished uploads.
+ * An upload must be finished within this time. The periodic cleanup (`sweepTenant`) relies on this
+ * limit when it removes the parts of old, unfinished uploads.
  */
 export const MAX_UPLOAD_MS = 12 * 3_600_000;
 /**
@@ -57,8 +57,8 @@ export interface DebugInfoStoreDeps {
 export class DebugInfoStore {
   readonly #deps: DebugInfoStoreDeps;
   readonly #ulids: UlidFactory;
-  readonly #receiving = new Set<QuotaShare>();
-  /** Called when this process has asked for an index, so that a local indexer need not poll. */
+  readonly #receiving = new Set<UploadQuotaCounter>();
+  /** Called when a file needs indexing, so that an indexer in this process need not poll. */
   onUploaded: () => void = () => {};
 
   constructor(deps: DebugInfoStoreDeps) {
@@ -68,10 +68,11 @@ export class DebugInfoStore {
 
   /**
    * Decides whether the caller should upload a file. If so, records a pending upload, so that other
-   * callers get the response `in_progress`. A file that may be better than the stored one is
-   * wanted.
+   * callers get the response `in_progress`. Even if a file is stored for the build ID, a different
+   * one is accepted, because it may describe more functions or source lines.
    *
    * @throws {ResourceExhaustedError} if the file is needed, but the tenant's quota is used up.
+   * @throws {FailedPreconditionError} if the tenant is deleted up to a time in the future.
    */
   async claim(
     build: BuildLocation,
@@ -100,10 +101,10 @@ export class DebugInfoStore {
     // A claim from far in the future was made with a wrong clock, and is stale too.
     if (pending && !mayRetry && Math.abs(nowMs - pending.startedUnixMs) < Math.min(staleMs, MAX_UPLOAD_MS))
       return "in_progress";
-    const share = new QuotaShare(scope);
-    await share.measure(signal);
-    share.add(1);
-    // Our clock may be behind the metastore's, but this upload starts after the deletion.
+    const quota = new UploadQuotaCounter(scope);
+    await quota.measure(signal);
+    quota.add(1);
+    // Our clock may trail the metastore's, but this upload must not predate the tenant's deletion.
     const startedUnixMs = Math.max(nowMs, scope.tenantDeletedMs);
     const record = { file, startedUnixMs, failureCount, hasFailed: false, replaces };
     return (await folder.write(PENDING, record, { replaces: Boolean(found) })) ? "granted" : "in_progress";
@@ -129,26 +130,26 @@ export class DebugInfoStore {
     const folder = new BuildFolder(scope.bucket, build, signal);
     if (!(await this.#pending(folder, build, signal))) throw new FailedPreconditionError(notPending(build));
     const uploadId = this.#ulids.next();
-    const share = new QuotaShare(scope, uploadId, this.#receiving);
-    this.#receiving.add(share);
+    const quota = new UploadQuotaCounter(scope, uploadId, this.#receiving);
+    this.#receiving.add(quota);
     let record: UploadRecord;
     try {
-      await share.measure(signal);
-      const content = await folder.writeParts(uploadId, share.meter(body));
+      await quota.measure(signal);
+      const content = await folder.writeParts(uploadId, quota.meter(body));
       await checkElf(folder.open(content), build.buildId, { needsBuildId });
-      await share.measure(signal);
-      share.add(0);
+      await quota.measure(signal);
+      quota.add(0);
       // Somebody may have finished or deleted the upload in the meantime.
       const pending = await this.#pending(folder, build, signal);
       if (!pending) throw new FailedPreconditionError(notPending(build));
       record = { ...pending, content, hasFailed: false };
     } catch (error) {
-      share.release();
-      // The caller needs the original error. If cleaning up fails too, the sweep does it later.
+      quota.release();
+      // The caller needs the original error. If cleaning up fails too, `sweepTenant` does it.
       await this.#discard(build, uploadId).catch(() => undefined);
       throw error;
     } finally {
-      this.#receiving.delete(share);
+      this.#receiving.delete(quota);
     }
     // This write is outside the `try` block on purpose. A write that reports a failure may still
     // have stored the record, so we must not discard the parts that the record refers to.
@@ -156,7 +157,8 @@ export class DebugInfoStore {
   }
 
   /**
-   * Makes the received file permanent. If one is stored already, the indexer decides between them.
+   * Makes the received file permanent. If a file is stored already, the indexer later keeps the one
+   * that describes more functions or source lines.
    *
    * @throws {NotFoundError} if no upload is pending.
    * @throws {FailedPreconditionError} if no file was received, or the upload is already finished.
@@ -194,7 +196,7 @@ export class DebugInfoStore {
       : found;
   }
 
-  /** Has a file indexed again, unless the unreadable index has been replaced or deleted since. */
+  /** Discards an unreadable index and requests a new one, unless it is no longer in use. */
   async giveUpIndex(build: BuildLocation, indexId: string, signal: AbortSignal): Promise<void> {
     const folder = await this.#folder(build, signal);
     const upload = await folder.read(FINISHED);

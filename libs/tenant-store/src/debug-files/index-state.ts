@@ -14,19 +14,19 @@ export type IndexState =
   | { readonly state: "indexing"; readonly uploadedUnixMs: number }
   | Pick<IndexRecord, "state" | "problem" | "index" | "missingSupplement">;
 
-/** Stands for the ID of an index when the parts of one result were named with different ones. */
+/** Replaces the index ID if the frames of one result were symbolized with different indexes. */
 export const MIXED_INDEXES = "mixed";
 
 /**
- * Combines the IDs of the indexes with which two reads have named the frames of one binary. If they
- * differ, the file has just been uploaded, replaced or deleted. A result that is made of both is
- * then out of date, whichever ID is the current one.
+ * Combines the IDs of the indexes with which two reads have symbolized the frames of one binary. If
+ * they differ, the file has just been uploaded, replaced or deleted. A result that is made of both
+ * is then out of date, whichever ID is the current one.
  */
 export function joinIndexIds(earlier: string | undefined, id: string): string {
   return earlier === undefined || earlier === id ? id : MIXED_INDEXES;
 }
 
-/** Lists the build IDs that may have a file, so that nobody has to ask for the others. */
+/** Lists the build IDs that may have a file, which saves lookups for all other binaries. */
 export async function listBuildIds(
   bucket: BucketReader,
   tenant: string,
@@ -40,7 +40,11 @@ export async function listBuildIds(
   return buildIds;
 }
 
-/** A file whose upload began before `tenantDeletedMs` counts as missing. */
+/**
+ * Returns a file's state. An upload from before `tenantDeletedMs` counts as missing.
+ *
+ * @throws {DataLossError} if the record of the upload is corrupt.
+ */
 export async function readIndexState(
   bucket: BucketReader,
   build: BuildLocation & { readonly tenantDeletedMs: number },

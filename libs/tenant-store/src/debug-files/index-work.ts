@@ -1,7 +1,8 @@
 /*
- * Finds the files that need an index, and stores the results. Workers meet only in the bucket: a
- * finished upload leaves a request there, and a worker takes a lease on the file. A
- * request only saves time, because `findUnindexed` finds the same files without one.
+ * Finds the debug files that need an index (of addresses to names), and stores the results. Workers
+ * coordinate only through the bucket: a finished upload leaves a request there, and a worker takes
+ * a lease on the file. A request only saves time, because `findUnindexed` finds the same files
+ * without one.
  */
 import {
   debugInfoFolder,
@@ -46,7 +47,7 @@ export interface IndexerRules {
 }
 
 const ATTEMPT = "indexing-";
-/** These empty objects repeat facts of the record, so that a listing shows them. */
+/** Name prefixes of empty objects that repeat fields of the `IndexRecord` for listings. */
 const WAITS_FOR = "waits-for-";
 const EXCEEDED = "exceeded-";
 const RETRY_AT = "retry-at-";
@@ -96,7 +97,7 @@ export async function findUnindexed(
 interface Work {
   readonly content: Content;
   readonly earlier?: IndexRecord | undefined;
-  /** This is set unless the upload is the stored one. */
+  /** Set if the upload is a further file for the binary, which may replace the stored one. */
   readonly candidate?: UploadRecord;
   readonly isLast: boolean;
 }
@@ -156,7 +157,8 @@ export class IndexClaim {
 
   /**
    * Stores the outcome, and removes all that earlier attempts have left. A candidate replaces the
-   * stored file if its outcome is better, and is removed otherwise.
+   * stored file if its index has more functions or lines (see `isBetter`), and is removed
+   * otherwise.
    *
    * @param id - a new ULID for the index.
    * @returns false if nothing was stored, which also happens if the file was deleted meanwhile.
@@ -209,7 +211,7 @@ export class IndexClaim {
       ...(facts.retry ? [RETRY_AT + facts.retry.atMs] : []),
     ];
     for (const name of marks) await folder.touch(name);
-    // A provisional result is never better than the index that queries already use.
+    // A result that will be retried never replaces an index that queries already use.
     const { state, coverage, index } =
       facts.retry && this.earlier?.index
         ? this.earlier

@@ -19,19 +19,20 @@ export interface QuotaScope {
 }
 
 /** Counts the bytes of one upload against its tenant's quota. */
-export class QuotaShare {
+export class UploadQuotaCounter {
   readonly #scope: QuotaScope;
   /**
-   * The sizes of this upload and of the tenant's uploads that overlap with it in this process, by
-   * upload ID. They count before they are stored, so that only as many are rejected as necessary.
+   * The sizes of this upload and of the tenant's uploads that run at the same time in this process,
+   * by upload ID. They count before they are stored, so that only as many are rejected as
+   * necessary.
    */
   readonly #uploads = new Map<string, { sizeBytes: number }>();
   readonly #uploadId: string;
   readonly #own = { sizeBytes: 0 };
   #storedBytes = 0;
 
-  /** @param running - the shares of all uploads that this process is receiving. */
-  constructor(scope: QuotaScope, uploadId = "", running: Iterable<QuotaShare> = []) {
+  /** @param running - the quota counters of all uploads that this process is receiving. */
+  constructor(scope: QuotaScope, uploadId = "", running: Iterable<UploadQuotaCounter> = []) {
     this.#scope = scope;
     this.#uploadId = uploadId;
     this.#uploads.set(uploadId, this.#own);
@@ -83,7 +84,7 @@ export class QuotaShare {
     }
   }
 
-  /** Gives the bytes of a failed upload back to the uploads that overlap with it. */
+  /** Gives the bytes of a failed upload back to the concurrent uploads. */
   release(): void {
     this.#own.sizeBytes = 0;
   }

@@ -1,8 +1,8 @@
 /*
- * Agents upload the binaries that they see, which are often stripped, and a build pipeline may send
- * the debug file later. Neither an offer nor the names of its sections prove what a file contains.
- * So a further file is only a candidate, and the stored one stays until the candidate's index has
- * turned out to be better.
+ * Agents upload the binaries that they see, which are often stripped of symbols, and a build
+ * pipeline may send the debug file later. Neither an offer (the name and hash sent before an
+ * upload) nor section names prove what a file contains. So a further file is only a candidate, and
+ * the stored one stays until the candidate's index has turned out to have more functions or lines.
  */
 import { hash } from "node:crypto";
 import { readBuildIds, readElf } from "@hearth/elf";
@@ -16,7 +16,7 @@ type Result = Pick<IndexRecord, "coverage" | "missingSupplement" | "exceededByte
 const DECLINED = "declined-";
 const MAX_DECLINED = 16;
 const MAX_CANDIDATES = 4;
-/** Two honest files for one binary may disagree about a few of its functions or lines. */
+/** Two valid files for one binary may disagree about a few of its functions or lines. */
 const TOLERANCE = 0.9;
 
 /** Returns why an offered file is not needed now, or undefined if it may be better. */
@@ -56,11 +56,11 @@ export function isBetter(candidate: Result, stored: Result): boolean {
   const kinds = ["functionCount", "lineCount"] as const;
   if (kinds.some((kind) => after[kind] < TOLERANCE * before[kind])) return false;
   if (kinds.some((kind) => after[kind] > before[kind])) return true;
-  // Of two equal indexes, we prefer one whose DWARF waits for a supplement, for memory or for time.
+  // On a tie, prefer an index that may grow with a supplementary DWARF file, memory or time.
   return kinds.every((kind) => after[kind] === before[kind]) && mayImprove(candidate) && !mayImprove(stored);
 }
 
-/** Remembers an agent's file that was not better, because each of its instances will offer it. */
+/** Remembers an agent's file that was not better, because all other agents will offer it too. */
 export async function decline(folder: BuildFolder, offer: Offer): Promise<void> {
   if (offer.otelFileId === "") return;
   const known = (await folder.entries()).filter(({ name }) => name.startsWith(DECLINED));

@@ -85,7 +85,7 @@ async function planRemoval(
     entries.filter((entry) => entry.modifiedUnixMs < unixMs);
   const finishedMs = timeOf(FINISHED);
   const old = olderThan(rules.nowMs - ABANDONED_MS);
-  // The records decide, because an upload may have been running when its tenant was deleted.
+  // An upload may have been running when its tenant was deleted, so go by its recorded start.
   const recordMs = finishedMs ?? timeOf(PENDING);
   const mayBeDeleted = recordMs !== undefined && recordMs < rules.deletedBeforeMs + ABANDONED_MS;
   if (mayBeDeleted && (await folder.isDeleted(rules.deletedBeforeMs))) return { reason: "deleted", entries };

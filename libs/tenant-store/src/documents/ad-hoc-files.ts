@@ -35,6 +35,7 @@ export class AdHocFiles {
     return fileOf(`${this.#ulids.next()}-${name.slice(-MAX_NAME_LENGTH).replaceAll(/[^\w.-]/gu, "_")}`);
   }
 
+  /** @throws {FailedPreconditionError} if the tenant is deleted up to a time in the future. */
   async put(tenant: string, { id }: AdHocFile, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
     checkDeletionIsPast(
       await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal),
@@ -49,6 +50,10 @@ export class AdHocFiles {
     await Promise.allSettled(surplus.map((old) => bucket.delete(keyOf(tenant, old.id), signal)));
   }
 
+  /**
+   * @throws {InvalidArgumentError} if `id` has illegal characters.
+   * @throws {NotFoundError} if the file does not exist, or was deleted with its tenant.
+   */
   async get(tenant: string, id: string, signal: AbortSignal): Promise<AdHocFile & { bytes: Uint8Array }> {
     const shown = id.slice(0, ULID_LENGTH + 1 + MAX_NAME_LENGTH);
     if (/[^\w.-]/u.test(id))

@@ -7,7 +7,7 @@ export const SOURCES_NAME = "sources";
 
 const schema = z.object({
   tenants: z.array(z.string()),
-  /** The query started after all deletions up to this number, so its result respects them. */
+  /** Deletions are numbered in order. The result already reflects those up to this number. */
   lastDeletion: z.int(),
   startMs: z.number(),
   endMs: z.number(),

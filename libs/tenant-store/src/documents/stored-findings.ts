@@ -33,15 +33,15 @@ const entrySchema = z.object({
   profileTypeId: z.string(),
   /** Unique within the service and profile type. */
   id: z.string(),
-  /** A regression is kept longer than a check, and only the checks can be repeated at any time. */
+  /** Regressions are kept longer than other check results, which can be computed again. */
   isRegression: z.boolean(),
   /** The profiles that the entry stems from lie within `[startMs, endMs]`. */
   startMs: z.number(),
   endMs: z.number(),
-  /** The entry respects all deletions up to this number. */
+  /** Deletions are numbered in order. The entry already reflects those up to this number. */
   lastDeletion: z.number(),
   createdMs: z.number(),
-  /** A hash of the setting for own code that the check used. */
+  /** A hash of the setting that told the check which code is the tenant's own. */
   ownCode: z.string(),
   /** Identifies the debug information that named the native frames, if there were any. */
   symbols: z.string().optional(),
@@ -192,7 +192,7 @@ function isTooOld({ isRegression, createdMs }: FindingEntry, nowMs: number): boo
 
 function isDeletedBy(entry: FindingEntry, deletion: DeletionInForce): boolean {
   if (deletion.number <= entry.lastDeletion) return false;
-  // The profile type rules nothing out, because a deletion may use a type's former name.
+  // The profile type rules nothing out, because a deletion may use an alias of the type.
   const valuesOf = (name: string): string[] | undefined =>
     name === "service_name" ? [entry.serviceName] : undefined;
   return mayCover(deletion, { startMs: entry.startMs, endMs: entry.endMs, valuesOf });

@@ -3,8 +3,9 @@ import * as z from "zod";
 import { type TenantStoreDeps, VersionedDocument } from "./versioned-document.ts";
 
 /**
- * Regressions are kept for only 30 days, so an acceptance of this age no longer matters. Without an
- * end, a tenant that accepts a release now and then would one day reach the document's size limit.
+ * Regressions are kept for only 30 days, so an acceptance of this age no longer matters. Without
+ * expiry, a tenant that accepts a release now and then would one day reach the document's size
+ * limit.
  */
 const MAX_AGE_MS = 90 * 24 * 3_600_000;
 /** Up to this size, expired entries are only hidden, so that a wrong clock cannot remove any. */
@@ -21,7 +22,7 @@ const entrySchema = z.object({
 type Entry = Readonly<z.infer<typeof entrySchema>>;
 type ReleaseKey = Pick<Entry, "serviceName" | "version">;
 
-/** The releases whose cost a tenant's users have accepted. A release has at most one entry. */
+/** The releases whose regressions users have marked as acceptable, with one entry for each. */
 export class TenantAcceptances {
   readonly #deps: TenantStoreDeps;
   readonly #document: VersionedDocument<Entry>;

@@ -19,9 +19,9 @@ export interface TenantData {
   /** Names the data in the response to a deletion request. */
   readonly title: string;
   /**
-   * - `profiles`: the data goes with the profiles that it was derived from.
-   * - `tenant`: the data goes only when the whole tenant is deleted.
-   * - `nothing`: no request deletes the data. The title says when it goes instead.
+   * - `profiles`: the data is deleted with the profiles that it was derived from.
+   * - `tenant`: the data is deleted only with the whole tenant.
+   * - `nothing`: no request deletes the data. The title says when it disappears instead.
    */
   readonly deletedWith: "profiles" | "tenant" | "nothing";
   /** The prefixes of its keys in the bucket, where `*` stands for the tenant. */

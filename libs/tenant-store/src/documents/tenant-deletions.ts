@@ -1,7 +1,7 @@
 /*
  * The metastore is the only authority on deletions. Data in the bucket is checked against it on
  * every read, so the data disappears at once, long before its objects are removed. Data in memory
- * is dropped instead: its owner registers here, and is told about each deletion.
+ * is dropped instead: the component that holds it registers here, and is told about each deletion.
  */
 import { deletesTenant, deletionInForceFromWire, type DeletionInForce } from "@hearth/block/deletions";
 import type { GetDeletionsInForceResponse } from "@hearth/proto/hearth/metastore/v1";
@@ -49,7 +49,7 @@ export class TenantDeletions {
     return Number((await this.#deps.fetch({ tenants: [tenant] }, signal)).tenantDeletedMs);
   }
 
-  /** Returns a number that only the numbers of future deletions exceed. */
+  /** Returns the latest deletion number. All future deletions get higher numbers. */
   async lastNumber(tenants: readonly string[], signal: AbortSignal): Promise<number> {
     return Number((await this.#deps.fetch({ tenants: [...tenants] }, signal)).lastNumber);
   }
@@ -84,10 +84,10 @@ export class TenantDeletions {
   async catchUp(signal: AbortSignal): Promise<void> {
     using limit = deadline(CATCH_UP_TIMEOUT_MS, this.#deps.clock, signal);
     this.#startMs = Math.min(this.#startMs, this.#deps.clock.nowMs());
-    // A deletion's number is never less than its time. Deletions from before the start of this
-    // process cannot affect its memory.
+    // A deletion's number is never less than the Unix time of its request, in ms. Deletions from
+    // before the start of this process cannot affect its memory.
     const number = Math.max(this.#appliedNumber, Math.floor(this.#startMs) - CLOCK_MARGIN_MS);
-    // The readiness check reports an unreachable metastore.
+    // Errors are ignored, since the readiness check reports an unreachable metastore.
     const deletions = await Array.fromAsync(this.after(number, [], limit.signal)).catch(() => []);
     for (const deletion of deletions) {
       if (deletion.number <= this.#appliedNumber) continue;

@@ -11,7 +11,7 @@ interface TenantObject {
 
 /**
  * Returns whether an object below `tenants/` holds data from before the tenant was deleted. Readers
- * apply the same rules, so the sweep removes exactly what they hide.
+ * apply the same rules, so the metastore's cleanup removes exactly what they hide.
  */
 export async function isDeletedObject(
   bucket: ObjectStore,

@@ -59,6 +59,7 @@ export class TenantSettings {
    *
    * @param setting - if `modifiedUnixMs` is not positive, the write always counts as the newest.
    * @throws {AlreadyExistsError} if the stored setting is newer.
+   * @throws {ResourceExhaustedError} beyond 1,000 settings or 1 MiB.
    */
   async set(tenant: string, setting: TenantSetting, signal: AbortSignal): Promise<TenantSetting> {
     const nowMs = Math.floor(this.#deps.clock.nowMs());

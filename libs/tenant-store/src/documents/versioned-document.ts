@@ -73,7 +73,11 @@ export class VersionedDocument<Entry> {
     this.#deps = deps;
   }
 
-  /** Returns the current entries, which include every acknowledged update. */
+  /**
+   * Returns the current entries, which include every acknowledged update.
+   *
+   * @throws {DataLossError} if the latest version is corrupt.
+   */
   async read(tenant: string, signal: AbortSignal): Promise<readonly Entry[]> {
     const read = () => this.#retrying((bucket) => this.#readLatest(bucket, tenant, signal), signal);
     return (await this.#reads.run(tenant, read, signal)).entries;
@@ -86,6 +90,7 @@ export class VersionedDocument<Entry> {
    *   again after a conflict. If it returns its argument, nothing is written.
    * @throws {UnavailableError} if there are too many concurrent changes. The update may or may not
    *   have been stored.
+   * @throws {ResourceExhaustedError} if the document would exceed `maxBytes`.
    */
   async update(
     tenant: string,

@@ -22,7 +22,7 @@ export const storedRule = z.object({
 });
 
 export type RecordingRule = z.infer<typeof storedRule> & {
-  /** True for a static rule, which comes from the tenant's limits. */
+  /** True for a static rule, which comes from the tenant's configuration. */
   readonly provisioned?: boolean;
 };
 
@@ -43,6 +43,8 @@ const MAX_LABELS = 100;
 /**
  * Validates a request and converts it to a rule. The rule's `generation` is that of the stored rule
  * that the client expects to replace.
+ *
+ * @throws {InvalidArgumentError} if the rule is invalid.
  */
 export function parseRule(request: RuleRequest): RecordingRule {
   const { id, matchers, groupBy } = request;
@@ -71,7 +73,12 @@ export function parseRule(request: RuleRequest): RecordingRule {
   };
 }
 
-/** Adds a rule, or replaces the rule that has the same ID and generation. */
+/**
+ * Adds a rule, or replaces the rule that has the same ID and generation (version number).
+ *
+ * @throws {AlreadyExistsError} if the stored rule has another generation.
+ * @throws {ResourceExhaustedError} if a new rule would exceed `maxRules`, unless that is 0.
+ */
 export function withRule(
   rules: readonly RecordingRule[],
   rule: RecordingRule,

@@ -1,7 +1,8 @@
 /*
- * Lets rulers find the tenants that have stored rules without asking the bucket about each tenant.
- * Every change of a rule first overwrites one shared object with random bytes. A ruler polls only
- * that object, and lists the tenants' objects when it starts and after the bytes have changed.
+ * Lets rulers, which evaluate recording rules, find the tenants that have stored rules without
+ * asking the bucket about each tenant. Every change of a rule first overwrites one shared object
+ * with random bytes. A ruler polls only that object, and lists the tenants' objects when it starts
+ * and after the bytes have changed.
  *
  * The announcement comes before the change, so that a crash between the two cannot hide a rule. A
  * ruler therefore keeps listing until the change has certainly been stored or given up.
@@ -70,7 +71,7 @@ async function listVersions(bucket: ObjectStore, signal: AbortSignal): Promise<M
   for await (const entry of bucket.list(TENANTS_PREFIX, {}, signal)) {
     if (entry.type !== "object") continue;
     const { tenant = "", folder } = parseTenantObjectKey(entry.key) ?? {};
-    // The newest version is listed last. Numbers start again after a tenant was deleted.
+    // The newest version is listed last. Deleting a tenant resets the numbers, hence the time.
     if (folder === "recording-rules") versions.set(tenant, `${entry.key} ${entry.modifiedUnixMs}`);
     else if (folder === "rule-samples" && !versions.has(tenant)) versions.set(tenant, "");
   }

@@ -10,7 +10,7 @@ export interface TenantRulesDeps extends TenantStoreDeps {
   readonly staticRulesOf: (tenant: string) => readonly StaticRule[] | null;
 }
 
-/** The recording rules of all tenants: the static ones in their limits, and the stored ones. */
+/** The recording rules of all tenants: static ones from the configuration, and stored ones. */
 export class TenantRules {
   readonly #deps: TenantRulesDeps;
   readonly #stored: VersionedDocument<RecordingRule>;

@@ -5,7 +5,10 @@ import { encodeTree } from "../tree-codec.ts";
 import { type Measures, SketchNodes } from "./sketch-nodes.ts";
 import { decodePins, decodeSketch, type EncodedSketch, type Pins } from "./sketch.ts";
 
-/** The sketches of one round. */
+/**
+ * The answers to one round of requests to the backends. Each is a sketch: the heaviest nodes of a
+ * call tree, with bounds on what was left out. See `sketch.ts`.
+ */
 export interface Round {
   /** A flame graph has one side, and a diff has two. */
   readonly sides: readonly (readonly EncodedSketch[])[];
@@ -17,6 +20,7 @@ export interface Round {
   readonly maxTiedNodes: number;
   /** Whether to leave out ties beyond that limit, instead of failing. */
   readonly dropsTies?: boolean | undefined;
+  /** The "pinned" nodes, which this round asked the backends to count exactly. */
   readonly pins?: Pins | undefined;
 }
 
@@ -28,13 +32,14 @@ export type Settlement = { readonly pins: Pins } | { readonly trees: readonly Ui
 
 /** Totals are compared as doubles. Those that are this close count as a tie. */
 const TOLERANCE = 2 ** -40;
-/** A slice of this width has a single hash, so a narrower one would have the same children. */
+/** A round examines a slice of a node's children, by hash. This width is a single hash. */
 const MIN_WIDTH = 2 ** -32;
 
 /**
  * Adds up the sketches of a round, and finds out whether they determine the result.
  *
  * @throws {InvalidArgumentError} if too many nodes tie for the last place.
+ * @throws {DataLossError} if a sketch or the pins cannot be decoded.
  */
 export function settle(round: Round): Settlement {
   const pinned = round.pins && decodePins(round.pins);
@@ -64,7 +69,10 @@ export function settle(round: Round): Settlement {
   };
 }
 
-/** For each node, the largest weighted value on any side. */
+/**
+ * For each node: bounds on its total, how much that total may lack, and the most that an unreported
+ * child may have. Each is the largest weighted value on any side.
+ */
 type Ranks = Record<"lower" | "upper" | "missing" | "absent", Float64Array> & {
   readonly parent: Uint32Array;
 };
@@ -118,7 +126,7 @@ function tooManyTies(limit: number): Error {
 }
 
 interface Search {
-  /** See `Pins`. */
+  /** For each pinned node, the share of its children's hash range that has been examined. */
   readonly cleared: Float64Array;
   readonly width: number;
 }
@@ -137,7 +145,7 @@ function examine(
   const isNarrowest = before.width === MIN_WIDTH;
   for (let node = 0; node < lower.length; node++) {
     if (node > 0 && isCandidate[parent[node]!] === 0) continue;
-    // If the parent's children are examined again anyway, a doubtful one need not be pinned.
+    // If the parent's children are examined again anyway, pin only those that are surely heavy.
     const rank = isNarrowest || absent[parent[node]!]! < sought ? upper[node]! : lower[node]!;
     const isPinned = node < before.cleared.length;
     const isLight = node > 0 && rank < sought && !(lower[node]! >= tied && tiesLeft-- > 0);

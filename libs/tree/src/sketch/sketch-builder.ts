@@ -8,7 +8,10 @@ import { treeTotals } from "../tree.ts";
 import { SketchNodes } from "./sketch-nodes.ts";
 import { type Bounds, decodePins, type Pins, roughValues, type Sketch } from "./sketch.ts";
 
-/** A call tree to add to a sketch. Unlike in a `Tree`, names may repeat, also among siblings. */
+/**
+ * A partial call tree to add to a sketch, which keeps only the heavy nodes (those with the largest
+ * totals), and bounds on the rest. Unlike in a `Tree`, names may repeat, also among siblings.
+ */
 export interface SketchInput extends TreeNodes {
   readonly self: ExactColumn;
 }
@@ -20,6 +23,7 @@ export interface SketchOptions {
   readonly reportNodes: number;
   /** The number of nodes to hold between partial trees, besides pinned ones. */
   readonly heldNodes: number;
+  /** In rounds of requests after the first, the "pinned" nodes, which must be counted exactly. */
   readonly pins?: Pins | undefined;
 }
 
@@ -47,7 +51,7 @@ const NO_NODE = 0xffff_ffff;
 export class SketchBuilder {
   readonly #options: SketchOptions;
   #sum = new SketchNodes();
-  /** One entry for each pinned node. These are the first nodes of `#sum`. */
+  /** The share of each pinned node's children examined so far. These nodes are first in `#sum`. */
   readonly #cleared: Float64Array = new Float64Array(0);
   readonly #pathHashes: Int32Array;
 
@@ -93,9 +97,9 @@ export class SketchBuilder {
   }
 
   /**
-   * A shortcut for `add` and `build`. If `partial` is the only tree and fits a report, it is its
-   * own sketch. Otherwise, this returns undefined. Most queries have just one small tree, and
-   * copying it would make them a quarter slower.
+   * A shortcut for `add` and `build`. If `partial` is the only tree and is within the node limits,
+   * it is its own sketch. Otherwise, this returns undefined. Most queries have just one small tree,
+   * and copying it would make them a quarter slower.
    *
    * @param partial - must have distinct names, of which the first is empty, and no total of 0.
    */
@@ -209,7 +213,7 @@ export class SketchBuilder {
     return this.#sum.pick(this.#withAllChildren(isKept, upper, maxExtra) ?? isKept, measures);
   }
 
-  /** Returns undefined if that would add more than `maxExtra` nodes. */
+  /** Also keeps all children of the heaviest nodes, or returns undefined beyond `maxExtra` more. */
   #withAllChildren(isKept: Uint8Array, upper: Float64Array, maxExtra: number): Uint8Array | undefined {
     const { parent } = this.#sum.nodes;
     const heavy = kthLargestOf(upper, Math.ceil(PARENT_MARGIN * this.#options.maxNodes));

@@ -6,14 +6,20 @@ import type { TreeNodes } from "../tree-builder.ts";
 import { FOLDED, nameCount, treeTotals } from "../tree.ts";
 import { roughValues, type Sketch } from "./sketch.ts";
 
-/** A sum of sketches. Nodes are numbered in the order in which they are added. */
+/**
+ * A sum of sketches: call trees whose small nodes are folded into one placeholder per parent, with
+ * bounds on what that hides. Nodes are numbered in the order in which they are added.
+ */
 export class SketchNodes {
   readonly names = new StringInterner();
   readonly nodes = new PrefixTree();
   readonly self = new GrowableSums();
   /** The self value of each node, plus what is folded into it. */
   readonly held = new GrowableSums();
-  /** See `Bounds`. These columns lack the nodes that were added since the last call of `bound`. */
+  /**
+   * How much each node's total may be too low, and the largest total of a child that was left out.
+   * These columns lack the nodes that were added since the last call of `bound`.
+   */
   missing = new Float64Array(1);
   absent = new Float64Array(1);
   hasBounds = false;

@@ -34,8 +34,8 @@ export interface EncodedSketch {
 }
 
 /**
- * Describes the request of a round after the first. A pinned node is a candidate for the result.
- * Backends never fold it, so its total becomes exact.
+ * The frontend queries the backends in rounds; this describes a round after the first. A pinned
+ * node is a candidate for the result. Backends never fold it, so its total becomes exact.
  *
  * A pinned node may have too many other children to examine in one round. Each of them has a hash
  * in `[0, 1)`, and is examined only if that lies in `[cleared, cleared + width)`. With `cleared` at
@@ -90,7 +90,7 @@ function roundedUp(bound: number): number {
   return Math.fround(bound) >= bound ? bound : bound * ROUND_UP;
 }
 
-/** Copies the bytes, because those of a message are not aligned. */
+/** Copies the bytes, because a protobuf field is not aligned for a typed array. */
 function eightBytesPerNode(bytes: Uint8Array, nodeCount: number): ArrayBuffer {
   if (bytes.length === 8 * nodeCount) return new Uint8Array(bytes).buffer;
   throw new DataLossError(`a column does not fit its tree: size_bytes=${bytes.length} nodes=${nodeCount}`);

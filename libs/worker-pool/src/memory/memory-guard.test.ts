@@ -1,7 +1,7 @@
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
-import { COLLECT_INTERVAL_MS, MemoryGuard, useOf } from "./memory-guard.ts";
+import { COLLECT_INTERVAL_MS, MemoryGuard, splitUsage } from "./memory-guard.ts";
 
 const MIB = 2 ** 20;
 const IDLE = { isBusy: false, sizeBytes: 0, reservedBytes: 0, growthBytes: 0, cacheBytes: 0 };
@@ -56,7 +56,7 @@ it("rests between collections", async () => {
 it("counts memory as base unless it is a cache or covered by a reservation", () => {
   const within = { ...IDLE, reservedBytes: 50, growthBytes: 20, cacheBytes: 7 };
   const beyond = { ...IDLE, reservedBytes: 10, growthBytes: 40 };
-  expect(useOf(200, [{ memory: within }, { memory: beyond }])).toEqual({
+  expect(splitUsage(200, [{ memory: within }, { memory: beyond }])).toEqual({
     baseBytes: 163,
     cacheBytes: 7,
     taskBytes: 30,

@@ -1,6 +1,6 @@
 /**
- * Predictions can be wrong, and a defect can allocate without end. The guard is the last resort: it
- * watches what the process really uses, and acts before the kernel would kill it.
+ * Tasks reserve their predicted memory, but predictions can be wrong, and a bug can allocate
+ * without end. So the guard watches the real usage, and acts before the kernel kills the process.
  */
 import { MemoryLimitError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
@@ -88,8 +88,8 @@ function isModest({ isBusy, sizeBytes, growthBytes, reservedBytes }: GuardedThre
   return sizeBytes < MIN_ENDED_BYTES || (isBusy && growthBytes <= reservedBytes + SMALL_TASK_BYTES);
 }
 
-/** Divides the memory that a process uses into the amounts that its memory pool needs to know. */
-export function useOf(
+/** Divides a process's memory into running tasks, caches and the base (all the rest). */
+export function splitUsage(
   usedBytes: number,
   threads: readonly Pick<RunningThread, "memory">[],
 ): { baseBytes: number; cacheBytes: number; taskBytes: number } {

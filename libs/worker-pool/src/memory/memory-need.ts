@@ -20,10 +20,10 @@ export const SMALL_TASK_BYTES = 8 * 2 ** 20;
 export const THRESHOLDS = {
   /** From here on, all threads collect their garbage. */
   collect: 0.78,
-  /** The pool hands out memory up to here. The rest is a margin for wrong predictions. */
+  /** `MemoryPool` grants memory up to here. The rest is a margin for wrong predictions. */
   reserve: 0.85,
-  /** Here, the guard ends the largest thread, but spares tasks that keep to their reservations. */
+  /** Here, `MemoryGuard` ends the largest thread, but spares tasks within their reservations. */
   end: 0.86,
-  /** Here, it spares nothing. Under attack, the process has still grown by 35 MB after that. */
+  /** Here, it spares no thread. Under hostile load, usage has overshot this point by 35 MB. */
   endAny: 0.87,
 } as const;

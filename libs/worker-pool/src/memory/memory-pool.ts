@@ -7,10 +7,10 @@
  * cache: code, idle threads, the index, buffers and garbage. Tasks reserve what is free, and what
  * the cache has.
  *
- * Tasks wait in one queue per lane. A lane may have a share, which is memory that is kept for it.
- * Its headroom is its unused share plus all that is promised to nobody. A lane that has reserved
- * more than its share is borrowing. One that has waiting tasks although it is not borrowing is
- * starved.
+ * Tasks wait in one queue per lane (kind of work). A lane may have a share, which is memory that is
+ * kept for it. Its headroom is its unused share plus all that is promised to nobody. A lane that
+ * has reserved more than its share is borrowing. One that has waiting tasks although it is not
+ * borrowing is starved.
  *
  * docs/internals/memory.md has examples with numbers.
  */
@@ -34,8 +34,8 @@ const LANES: Record<TaskKind, Lane> = {
 /** If the base leaves no room for a request, it waits this long for garbage to be collected. */
 export const COLLECTION_WAIT_MS = 3_000;
 /**
- * After this time, background work starts even without headroom. Otherwise segments would pile up,
- * and make the index and every query larger.
+ * After this time, background work starts even without headroom. Otherwise uncompacted blocks would
+ * pile up, and make the metastore's index and every query larger.
  */
 export const BACKGROUND_WAIT_MS = 10_000;
 /** A query consists of many tasks, so each waits only this long before it borrows idle shares. */

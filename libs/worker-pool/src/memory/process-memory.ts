@@ -18,9 +18,9 @@ export const processMemory = {
 export type ProcessMemory = typeof processMemory;
 
 /**
- * LevelDB maps the metastore's log into memory, and a start reads all of it. Those pages count as
- * resident, but the kernel takes them back when it needs memory, so they are no reason to stop
- * work.
+ * Returns the resident memory without mapped data files. LevelDB maps the metastore's log, and
+ * startup reads all of it. The kernel takes those pages back when it needs memory, so they are no
+ * reason to stop work.
  */
 function usedBytes(): number {
   try {
@@ -35,11 +35,9 @@ function usedBytes(): number {
 
 /** The sizes of V8's heap in each worker thread. */
 export interface ThreadHeap {
-  /**
-   * Whether all heaps are collected when they have grown by a quarter, instead of when they triple.
-   */
+  /** Whether heaps are collected when they have grown by a quarter, instead of when they triple. */
   readonly isTight: boolean;
-  /** It only lowers the limit that the main thread has. */
+  /** The old generation's size limit. It applies only if it is below the main thread's limit. */
   readonly maxOldBytes: number;
 }
 

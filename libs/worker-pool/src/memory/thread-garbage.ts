@@ -22,8 +22,8 @@ const GROWTH_BYTES = 12 * 2 ** 20;
 const YOUNG_GROWTH_BYTES = 8 * 2 ** 20;
 
 /**
- * A thread rests this many times as long as a requested collection took, or it would do little
- * else.
+ * After a requested collection, a thread ignores further requests for this many times as long as
+ * the collection took, or it would do little else.
  */
 const REST_FACTOR = 7;
 
@@ -35,7 +35,7 @@ const SAVE_MS = 60_000;
 let saveUntilMs: number | undefined;
 let restUntilMs = -Infinity;
 
-/** The thread's size after its last forced collection, and its least since an incremental one. */
+/** The thread's size after its last forced collection, and its minimum since an incremental one. */
 let bytesAfterCollection = 0;
 let leastBytes = 0;
 let leastArrayBytes = 0;
@@ -82,7 +82,7 @@ export async function collectWhenGrown(
     stopSavingIfDue();
     const heap = getHeapStatistics();
     leastBytes = Math.min(leastBytes, threadBytes(heap));
-    // The cost of a collection grows with the heap, so a large heap must promise more.
+    // The cost of a collection grows with the heap, so a large heap must have grown more.
     if (threadBytes(heap) < leastBytes + Math.max(GROWTH_BYTES, heap.used_heap_size / 3)) continue;
     await untilAborted(collectIncrementally(), stop);
     leastBytes = threadBytes(getHeapStatistics());

@@ -3,13 +3,7 @@ import { MemoryLimitError } from "@hearth/errors";
 import { afterAll, expect, it } from "@jest/globals";
 
 import { noteGarbage } from "./thread-garbage.ts";
-import {
-  askForMemory,
-  collectGarbageBefore,
-  MemoryMeter,
-  readMeter,
-  shareMemoryLimit,
-} from "./thread-memory.ts";
+import { askForMemory, collectBefore, MemoryMeter, readMeter, shareMemoryLimit } from "./thread-memory.ts";
 
 const MIB = 2 ** 20;
 
@@ -71,9 +65,7 @@ it.each([
   shareMemoryLimit(1000 * MIB);
   noteGarbage(1000 * MIB);
 
-  expect(forcesCollection(() => collectGarbageBefore(next * MIB, { usedBytes: () => used * MIB }))).toBe(
-    collects,
-  );
+  expect(forcesCollection(() => collectBefore(next * MIB, { usedBytes: () => used * MIB }))).toBe(collects);
 });
 
 function forcesCollection(work: () => void): boolean {

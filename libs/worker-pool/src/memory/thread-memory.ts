@@ -10,7 +10,7 @@ import { collectIfGrown, noteGarbage, threadBytes } from "./thread-garbage.ts";
 const WORDS = { size: 0, used: 1, lowest: 2, peak: 3, cache: 4, reserved: 5 } as const;
 const LIMIT_KEY = "hearth.memory-limit";
 
-/** Every thread receives this at its start. `promisedKib` has one word, in shared memory. */
+/** Sent to each new thread. `promisedKib[0]`, in shared memory, is what is reserved but unused. */
 interface SharedLimit {
   readonly limitBytes: number;
   readonly promisedKib: Int32Array;
@@ -60,7 +60,7 @@ export class MemoryMeter {
 
 let own = new MemoryMeter();
 
-/** Makes this thread add its readings to the meter that has these words. */
+/** Makes this thread add its readings to the meter that is backed by this shared array. */
 export function shareMeter(words: Int32Array): void {
   own = new MemoryMeter(words);
 }
@@ -72,7 +72,7 @@ export function readMeter(): MemoryMeter {
 }
 
 /**
- * Tells the memory pool how much of this thread's memory is a cache, which can give way to work.
+ * Tells the memory pool how much of this thread's memory is a cache, which can shrink for tasks.
  */
 export function reportCacheSize(bytes: number): void {
   noteGarbage(Math.max(0, own.get("cache") - bytes));
@@ -96,7 +96,7 @@ export function shareMemoryLimit(limitBytes: number): (promisedBytes: number) =>
  * throw.
  *
  * @param nextBytes - what the next step will take. If that is much, it must really be free, because
- *   not even the guard can interrupt native code such as a decompression.
+ *   not even `MemoryGuard` can interrupt native code such as a decompression.
  * @throws {MemoryLimitError} if the task has to stop.
  */
 export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedBytes"> = processMemory): void {
@@ -109,9 +109,9 @@ export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedByt
 
 /**
  * Collects this thread's garbage if a step that takes `nextBytes` would leave the process short of
- * memory. The guard would ask for that too, but a thread only hears it once the step has ended.
+ * memory. `MemoryGuard` would ask for that too, but its message is only handled after the step.
  */
-export function collectGarbageBefore(
+export function collectBefore(
   nextBytes: number,
   memory: Pick<ProcessMemory, "usedBytes"> = processMemory,
 ): void {

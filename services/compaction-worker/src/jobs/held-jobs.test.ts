@@ -45,10 +45,10 @@ describe("a poll", () => {
   });
 
   it.each([
-    { name: "while the worker pauses after storage failures", held: noJobs(limits), isResting: true },
-    { name: "when the worker is closing", held: applyClosing(noJobs(limits)), isResting: false },
-  ])("asks for no jobs $name", ({ held, isResting }) => {
-    expect(planPoll(held, isResting)).toMatchObject({ jobCapacity: 0 });
+    { name: "while the worker pauses after storage failures", held: noJobs(limits), isBackingOff: true },
+    { name: "when the worker is closing", held: applyClosing(noJobs(limits)), isBackingOff: false },
+  ])("asks for no jobs $name", ({ held, isBackingOff }) => {
+    expect(planPoll(held, isBackingOff)).toMatchObject({ jobCapacity: 0 });
   });
 
   it("names running jobs and reports ended ones", () => {

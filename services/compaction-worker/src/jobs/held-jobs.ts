@@ -106,14 +106,14 @@ export function noJobs(limits: WorkerLimits): HeldJobs {
 /**
  * Decides what to send in the next poll.
  *
- * @param isResting - true while the worker is backing off after a transient failure. In that case,
- *   the poll does not ask for new jobs.
+ * @param isBackingOff - true while the worker is backing off after a transient failure. In that
+ *   case, the poll does not ask for new jobs.
  */
-export function planPoll(held: HeldJobs, isResting: boolean): Poll {
+export function planPoll(held: HeldJobs, isBackingOff: boolean): Poll {
   const jobs = [...held.jobs.values()];
   const reports = reportsThatFit(jobs);
   const reported = new Set(reports.map(({ claim }) => claim.job));
-  const takesJobs = !held.isClosing && !isResting;
+  const takesJobs = !held.isClosing && !isBackingOff;
   return {
     jobCapacity: takesJobs ? Math.max(0, held.limits.maxJobs - runningCount(held)) : 0,
     jobMemoryBytes: held.limits.jobMemoryBytes,

@@ -52,7 +52,7 @@ export interface CompactionJob {
    * rewrite.
    */
   readonly outputLevel: number;
-  /** The period of a job that builds a rollup. Its sources have any shards and levels. */
+  /** Set for a rollup, a downsampled copy of a period. Its sources have any shards and levels. */
   readonly period?: RollupPeriod | undefined;
   /** The newest block format that all readers support. */
   readonly maxFormatVersion: number;
@@ -132,7 +132,7 @@ export function failure(
   return { case: "failed", value };
 }
 
-/** Returns the outcome of a job that met faulty blocks. A failed read proves nothing about one. */
+/** Returns the outcome of a job with faulty blocks. Mere read errors count as transient. */
 export function failureOfBlocks(faults: readonly SourceFault[]): JobOutcome {
   const reason = faults.map((fault) => fault.reason).join("; ");
   const bad = faults.filter(({ kind }) => kind !== "unreadable");

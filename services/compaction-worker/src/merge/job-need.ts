@@ -9,9 +9,7 @@ import type { CompactionJob } from "../jobs/job.ts";
 const BUFFERS = { minBytes: 10 * 2 ** 20, perSegmentByte: 12, perBlockByte: 40 };
 const SERIES_BYTES = 2_400;
 
-/**
- * Predicts the memory of a job. The metastore has cut it to `jobMemoryBytes`, if that is possible.
- */
+/** Predicts a job's memory. The metastore has sized the job to fit `jobMemoryBytes` if it can. */
 export function jobNeed({ sources }: CompactionJob, jobMemoryBytes: number): MemoryNeed {
   const bound = sources.reduce((memory, source) => memory.add(source), new MergeMemory());
   const filledBytes = sources.reduce(
@@ -20,8 +18,8 @@ export function jobNeed({ sources }: CompactionJob, jobMemoryBytes: number): Mem
     BUFFERS.minBytes,
   );
   const unusedBytes = Math.max(0, new MergeMemory().bytes - filledBytes);
-  // The bound expects segments to repeat their series, but those within one dataset are all
-  // distinct.
+  // `MergeMemory` assumes that segments (level 0) repeat each other's series. The series within one
+  // dataset are all distinct, so we add memory for the dataset with the most.
   const seriesCount = sources
     .flatMap(({ level, datasets }) => (level === 0 ? datasets : []))
     .reduce((most, each) => Math.max(most, each.seriesCount), 0);

@@ -46,8 +46,8 @@ export interface MergeTask extends ReadingTask {
   readonly packedSources: readonly Uint8Array[];
   readonly deletions: MergeDeletions;
   /**
-   * The level of the output block if the job builds a tier, or 0 for an ordinary merge or a
-   * rewrite.
+   * The level of the output block if the job builds a tier (a level for past days), or 0 for an
+   * ordinary merge or a rewrite.
    */
   readonly outputLevel: number;
   readonly period?: RollupPeriod | undefined;

@@ -17,7 +17,7 @@ export function problemOfOutputs(
   { sources, level, shard, deletions, outputLevel, period }: CompactionJob,
   { outputs, duplicateRows, deletedRows, summedRows }: Outputs,
 ): string | undefined {
-  // A rollup replaces nothing, so no rows can be lost.
+  // Only a rollup job has a period. Its output is an extra copy, so no rows can be lost.
   if (period) return undefined;
   const metas = outputs.map(({ meta }) => meta);
   const wantedLevel = outputLevel || (deletions.isRewrite ? level : level + 1);

@@ -19,7 +19,8 @@ const MAX_CONCURRENT_REMOVALS = 16;
 /**
  * Removes the objects listed in a job. An object that does not exist counts as removed. A failure
  * to remove one object does not stop the remaining removals. Nothing is removed unless all
- * successors match their checksums, since the objects could otherwise be the last good copy.
+ * successors (the blocks that replaced the objects) match their checksums, since the objects could
+ * otherwise be the last good copy.
  *
  * @throws the signal's reason if it is aborted, and any error of the verifying thread.
  */

@@ -26,7 +26,7 @@ const RESOLUTIONS: ReadonlyMap<number, string> = new Map([
 ]);
 /** The compaction level at which a past day's blocks are merged together without downsampling. */
 const GATHERED_LEVEL = 4;
-/** The period of each level of rollups, which have no profiles of their own. */
+/** The period of each level of rollups: blocks that repeat other blocks' profiles, downsampled. */
 const PERIODS: Readonly<Record<number, string>> = { 8: "an hour", 9: "four hours", 10: "a day" };
 /** The value of the `release` form field that releases all quarantined blocks at once. */
 export const RELEASE_ALL = "all";
@@ -239,6 +239,7 @@ function retentionText({ retentionMs, retentionBytes }: TenantReport): string {
   return [period, size].filter(Boolean).join(" or ") || "unlimited";
 }
 
+/** Describes a tier: a level at which the profiles of past days are stored downsampled. */
 function tierText({ level, afterMs, blockCount, sizeBytes }: TenantTier): string {
   const start = afterMs === 0n ? "off" : `after ${formatDuration(Number(afterMs))}`;
   return `per ${resolutionOf(level)} ${start}: ${counted(blockCount, "block")}, ${bytesText(Number(sizeBytes))}`;

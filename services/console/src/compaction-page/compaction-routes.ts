@@ -96,7 +96,10 @@ async function orReject(
   }
 }
 
-/** Returns undefined if the form names no block. A release without blocks is for all of them. */
+/**
+ * Returns the blocks to release from quarantine, or to give up (delete), or undefined if the form
+ * names none. A release with an empty list applies to all quarantined blocks.
+ */
 function changeOf(form: URLSearchParams): { blocks: string[]; giveUp?: true } | undefined {
   const givenUp = form.getAll(GIVE_UP);
   if (givenUp.length > 0) return { blocks: givenUp, giveUp: true };

@@ -168,7 +168,8 @@ export class SignIn {
   }
 
   #sendForm(reply: FastifyReply, returnPath: string, problem: string | undefined): FastifyReply {
-    // The trip must begin under the host name at which it will end, or its cookie would be missing.
+    // The OIDC flow must begin under the host name at which it will end, or its cookie would be
+    // missing.
     const redirectUrl = this.redirectUrlFor(reply.request);
     const oidcUrl = redirectUrl && new URL("oidc-start", redirectUrl).href;
     return sendPage(reply, renderSignInPage({ returnPath, oidcUrl, problem }));

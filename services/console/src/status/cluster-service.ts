@@ -31,8 +31,8 @@ export interface ClusterDeps {
 /** A process may need three seconds for its readiness checks. */
 const TIMEOUT_MS = 4000;
 /**
- * A survey's result is reused for this long, so that the load does not grow with the number of open
- * browser tabs.
+ * The responses of all processes (a survey) are reused for this long, so that the load does not
+ * grow with the number of open browser tabs.
  */
 const SHARING_MS = 2000;
 

@@ -18,6 +18,10 @@ export const MAX_SILENCE_MS = 4 * INTERVAL_MS;
  * replaced by a process with another name.
  */
 const FORGET_AFTER_MS = 5 * 60_000;
+/**
+ * For this long after somebody has listed the processes, the senders count as watched. Only then do
+ * they check their dependencies for a heartbeat, because checking the bucket costs a request.
+ */
 const WATCHED_FOR_MS = 30_000;
 const MAX_SENDERS = 1000;
 /**
@@ -39,6 +43,7 @@ export interface Senders {
 interface Entry {
   readonly process: Process;
   readonly isStopping: boolean;
+  /** The newest block format that the sender and the query backends that it calls can read. */
   readonly blockFormat: number;
   readonly receivedMs: number;
 }

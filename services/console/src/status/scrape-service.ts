@@ -53,7 +53,7 @@ export function scrapeService({ scrapers, clock }: ScrapeDeps): ServiceRegistrat
   );
 }
 
-/** During a handover, two scrapers may list a target. The later scrape is the one that matters. */
+/** While a target moves between two scrapers, both may list it. The later scrape wins. */
 function mergeLists(lists: readonly ListScrapeTargetsResponse[]) {
   const all = lists.flatMap(({ targets }) => targets).sort((a, b) => Number(a.lastScrapeMs - b.lastScrapeMs));
   const targets = distinct(all, nameOf).sort(

@@ -148,7 +148,7 @@ function configFor(request: FastifyRequest, { limits, multitenancyEnabled }: UiO
 
 const checkedMs = new WeakMap<BundleLoader, number>();
 
-/** In a clone, looking for changed sources takes milliseconds, and needs no token. */
+/** Throttles the check for changed UI sources: it takes milliseconds, and anyone can trigger it. */
 function recentBundle(loader: BundleLoader): Promise<Bundle> {
   const nowMs = systemClock.monotonicMs();
   if (nowMs - (checkedMs.get(loader) ?? -Infinity) < SOURCE_CHECK_MS) return loader.current();

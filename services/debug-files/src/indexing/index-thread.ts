@@ -4,9 +4,9 @@ import { type MemoryPool, type MemoryNeed, type PoolTask, Threads, WorkerPool } 
 
 import type * as tasks from "./index-worker.ts";
 
-/** Ending the thread is what gives the memory of a large file back. */
+/** An idle thread ends after this time, which frees the memory that a large file took. */
 const IDLE_MS = 5_000;
-/** Indexing takes this much for its buffers and the demangler, and this many times the file. */
+/** Indexing takes fixed memory for buffers and the demangler, plus a multiple of the file size. */
 const FIXED_BYTES = 6 * 2 ** 20;
 const MEMORY_PER_BYTE = 7;
 

@@ -1,4 +1,4 @@
-/** The worker thread code that turns a debug file into an index. */
+/** The worker thread code that turns a debug file into an index from addresses to frames. */
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { buildIndex, createDemangler, DEMANGLER_FILE } from "@hearth/elf/build";

@@ -38,24 +38,25 @@ export interface IndexerDeps {
   readonly logger: Logger;
 }
 
-/** How often we look for files whose request was lost. */
+/** An upload leaves an index request in the bucket. Scans find files whose request was lost. */
 const SCAN_INTERVAL_MS = 3_600_000;
 /**
- * After this time, a file gives way to a tenant who has had less. Its work is then lost, so the
- * time doubles with each interruption, which lets a large file finish however busy the others are.
+ * After this time (its turn), a file is interrupted if a waiting tenant has had less indexing time.
+ * The work on the file is then lost, so its turn doubles with each interruption, which lets a large
+ * file finish however busy other tenants are.
  */
 const FIRST_TURN_MS = 5_000;
-const RIVAL_POLL_MS = 2_000;
-/** Besides its time, a file is charged a millisecond for this many bytes. */
+const WAITING_TENANTS_POLL_MS = 2_000;
+/** Besides the indexing time, a tenant is charged a millisecond per this many bytes of a file. */
 const BYTES_PER_MS = 100_000;
 /** After this many failures in a round, the bucket is probably down. */
 const MAX_FAILURES = 8;
-/** A file that has taken this many workers down with it is set aside for the longest pause. */
+/** After this many workers have crashed on a file, its full indexing gets the longest backoff. */
 const MAX_CRASHES = 2;
-/** The pauses of a file that ran out of memory or time, which other work may have caused. */
+/** The backoff for a file that ran out of memory or time, which other work may have caused. */
 const RETRY_PAUSES = { minBackoffMs: 5 * 60_000, maxBackoffMs: 24 * 3_600_000 };
-const STORE_MS = 60_000;
-const RELEASE_MS = 2_000;
+const STORE_INDEX_MS = 60_000;
+const RELEASE_CLAIM_MS = 2_000;
 const PAUSE_AFTER_FAILURE_MS = 30_000;
 const FAILURE_PAUSES = { minBackoffMs: PAUSE_AFTER_FAILURE_MS, maxBackoffMs: 10 * 60_000 };
 const THREAD_FAILED = "indexing ran out of memory (-memory-limit), or the stored file is corrupt";
@@ -70,10 +71,11 @@ export class DebugInfoIndexer implements AsyncDisposable {
   readonly #metrics: ReturnType<typeof indexerMetrics>;
   /** The files that scans have found. */
   readonly #found = new Map<string, IndexRequest>();
-  /** Files pause after a transient failure, so that others get a turn. */
+  /** Files pause after a transient failure, so that other files get a turn. */
   readonly #failing = new Map<string, { count: number; untilMs: number }>();
-  /** How often each file has had to give way. */
+  /** How often each file was interrupted for another tenant. */
   readonly #interruptions = new Map<string, number>();
+  /** How many milliseconds more each tenant has been charged than the tenant served last. */
   readonly #virtualTimes = new VirtualTimes();
   readonly #tenantsToScan = new Set<string>();
   #scannedMs = -Infinity;
@@ -99,7 +101,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     this.#sleeper.wake();
   }
 
-  /** Gives the file that is being indexed back. */
+  /** Stops indexing, and releases the current file so that another worker can claim it. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.#tasks.stop();
   }
@@ -171,7 +173,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     return Map.groupBy(ready, ({ tenant }) => tenant);
   }
 
-  /** Resolves once a file has had its turn, and another tenant has more right to the indexer. */
+  /** Resolves once a file has had its turn, and a waiting tenant has had less indexing time. */
   async #untilTurnEnds(build: BuildLocation, signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps;
     const startMs = clock.monotonicMs();
@@ -182,11 +184,11 @@ export class DebugInfoIndexer implements AsyncDisposable {
       const elapsedMs = clock.monotonicMs() - startMs;
       if (tenants.some((tenant) => tenant !== build.tenant && this.#virtualTimes.of(tenant) < elapsedMs))
         return;
-      await clock.sleep(RIVAL_POLL_MS, signal);
+      await clock.sleep(WAITING_TENANTS_POLL_MS, signal);
     }
   }
 
-  /** Returns the errors of the tenants that could not be scanned. They stay due. */
+  /** Returns the errors of the tenants that could not be scanned. The next round retries them. */
   async #scan(stop: AbortSignal): Promise<unknown[]> {
     const { objectStore, clock } = this.#deps;
     if (clock.monotonicMs() - this.#scannedMs >= SCAN_INTERVAL_MS) {
@@ -211,12 +213,12 @@ export class DebugInfoIndexer implements AsyncDisposable {
     const build = { tenant, buildId };
     const { objectStore, clock } = this.#deps;
     const { memoryBytes, timeoutMs } = this.#settings;
-    const rules = { nowMs: clock.nowMs(), staleMs: 2 * timeoutMs + STORE_MS, memoryBytes };
+    const rules = { nowMs: clock.nowMs(), staleMs: 2 * timeoutMs + STORE_INDEX_MS, memoryBytes };
     const claim = await IndexClaim.take(objectStore, build, rules, stop);
     if (claim === "busy") return false;
     if (claim !== "done") {
       this.#virtualTimes.charge(tenant, claim.content.sizeBytes / BYTES_PER_MS);
-      // The request stays for as long as something is left to do.
+      // Keep the request if indexing was interrupted, or another upload of the binary is waiting.
       if (!(await this.#index(build, claim, stop)) || !claim.isLast) return true;
     }
     this.#found.delete(keyOf(build));
@@ -224,7 +226,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     return true;
   }
 
-  /** Returns false if the file had to give way. */
+  /** Returns false if the file was interrupted for another tenant. */
   async #index(build: BuildLocation, claim: IndexClaim, stop: AbortSignal): Promise<boolean> {
     const { clock, logger } = this.#deps;
     const startMs = clock.monotonicMs();
@@ -244,14 +246,14 @@ export class DebugInfoIndexer implements AsyncDisposable {
         problem,
         elapsedMs: Math.round(clock.monotonicMs() - startMs),
       });
-      // A supplementary file fails because it has no code, but other files may be waiting for it.
-      // The scan also schedules the retry of a provisional result.
+      // A supplementary file (DWARF that binaries share) fails because it has no code, so we scan
+      // for the files that wait for it. The scan also schedules the retry of a provisional result.
       if (state === "failed" || missingSupplement !== undefined || retry)
         this.#tenantsToScan.add(build.tenant);
       return true;
     } catch (error) {
-      using limit = deadline(RELEASE_MS, clock);
-      // If this fails too, the claim becomes stale.
+      using limit = deadline(RELEASE_CLAIM_MS, clock);
+      // If this fails too, our claim on the file expires by itself.
       await claim.release(limit.signal).catch(() => undefined);
       throw error;
     }
@@ -285,7 +287,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
 
   /**
    * Tries the whole file, and then only its names if that took too long or ended the thread. The
-   * outcome is then provisional.
+   * outcome is then provisional: it has a time at which the whole file is tried again.
    */
   async #outcomeOf(
     build: BuildLocation,

@@ -11,7 +11,7 @@ const PAUSE_AFTER_FAILURE_MS = 60_000;
  * its build ID appears in new profiles.
  */
 export class BinariesInUse extends BinaryQueue {
-  protected quietMs(tenant: string): number {
+  protected cooldownMs(tenant: string): number {
     return usePrecisionMs(this.deps.limits.limitsFor(tenant).retentionPeriodMs);
   }
 

@@ -22,7 +22,7 @@ const MAX_WAITING_PER_TENANT = 1_000;
 export abstract class BinaryQueue implements AsyncDisposable {
   protected readonly deps: BinaryQueueDeps;
   readonly #tasks: TaskGroup;
-  /** The monotonic time at which each binary's quiet period began. */
+  /** The monotonic time at which each binary's cooldown began. */
   readonly #seenMs = new RecentMap<string, number>(scaledLimit(SEEN_BYTES));
   readonly #queue = new FairQueue<{ readonly owner: string; readonly buildId: string }>();
   readonly #waiting = new ResourcePool({ ceiling: MAX_WAITING_PER_TENANT });
@@ -34,10 +34,10 @@ export abstract class BinaryQueue implements AsyncDisposable {
     this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
   }
 
-  /** Queues the binaries that are not in their quiet period. */
-  note(tenant: string, buildIds: readonly string[]): void {
+  /** Queues the binaries that are not in their cooldown. */
+  enqueue(tenant: string, buildIds: readonly string[]): void {
     const nowMs = this.deps.clock.monotonicMs();
-    const dueMs = nowMs - this.quietMs(tenant);
+    const dueMs = nowMs - this.cooldownMs(tenant);
     for (const buildId of buildIds.flatMap((text) => normalizeBuildId(text) ?? [])) {
       if ((this.#seenMs.get(`${tenant}/${buildId}`) ?? dueMs) > dueMs) continue;
       if (this.#tasks.signal.aborted || !this.#waiting.fits(tenant, 1)) return;
@@ -54,8 +54,8 @@ export abstract class BinaryQueue implements AsyncDisposable {
     return this.#tasks.stop();
   }
 
-  /** Returns how long a binary is left alone after it was queued. */
-  protected abstract quietMs(tenant: string): number;
+  /** Returns how long after being queued a binary is not queued again. */
+  protected abstract cooldownMs(tenant: string): number;
 
   /**
    * Deals with a binary, and returns how many milliseconds to pause. Without pauses, a client that
@@ -63,9 +63,9 @@ export abstract class BinaryQueue implements AsyncDisposable {
    */
   protected abstract handle(build: BuildLocation, stop: AbortSignal): Promise<number>;
 
-  /** Makes the quiet period of a binary end `ms` from now. */
+  /** Makes the cooldown of a binary end `ms` from now. */
   protected retryAfter({ tenant, buildId }: BuildLocation, ms: number): void {
-    this.#seenMs.set(`${tenant}/${buildId}`, this.deps.clock.monotonicMs() + ms - this.quietMs(tenant), 8);
+    this.#seenMs.set(`${tenant}/${buildId}`, this.deps.clock.monotonicMs() + ms - this.cooldownMs(tenant), 8);
   }
 
   async #handleWaiting(stop: AbortSignal): Promise<void> {

@@ -10,7 +10,10 @@ import { uploadTimeoutMs } from "./uploads.ts";
 const SETTLED_MS = 3_600_000;
 const UNSETTLED_MS = 30_000;
 const PAUSE_MS = 250;
-/** With an ID, a file that was no better than the stored one is not downloaded again every hour. */
+/**
+ * The store remembers the `otelFileId` of a file that it declined for naming no more functions or
+ * lines than the stored file. Setting that ID keeps us from downloading such a file every hour.
+ */
 const FILE = { name: "from debuginfod", goBuildId: "", otelFileId: "debuginfod", type: 2 } as const;
 
 /** Fetches the debug information that new profiles lack, and stores it like an upload. */
@@ -24,9 +27,9 @@ export class DebuginfodFetcher extends BinaryQueue {
     this.#servers = debuginfodUrlsOf(settings).map((url) => new DebuginfodServer(url, deps.clock));
   }
 
-  override note(tenant: string, buildIds: readonly string[]): void {
+  override enqueue(tenant: string, buildIds: readonly string[]): void {
     if (this.#servers.length > 0 && this.deps.limits.limitsFor(tenant).symbolizerEnabled)
-      super.note(tenant, buildIds);
+      super.enqueue(tenant, buildIds);
   }
 
   override async [Symbol.asyncDispose](): Promise<void> {
@@ -34,7 +37,7 @@ export class DebuginfodFetcher extends BinaryQueue {
     for (const server of this.#servers) await server[Symbol.asyncDispose]();
   }
 
-  protected quietMs(): number {
+  protected cooldownMs(): number {
     return SETTLED_MS;
   }
 
@@ -52,14 +55,15 @@ export class DebuginfodFetcher extends BinaryQueue {
     if (found.state === "full" || found.state === "indexing") return found.state === "full";
     const supplement = found.state === "missing" ? undefined : found.missingSupplement;
     if (supplement !== undefined) {
-      this.note(build.tenant, [supplement]);
+      this.enqueue(build.tenant, [supplement]);
       return false;
     }
     let isSettled = true;
     for (const server of this.#servers) {
       try {
         if (!server.admit()) isSettled = false;
-        // Once a new file is indexed, it may turn out to need a supplement.
+        // Once a new file is indexed, it may turn out to need a supplement (a file of shared
+        // DWARF).
         else if (await this.#fetch(server, build, stop)) return found.state !== "missing";
       } catch (error) {
         isSettled = this.#report({ ...build, server: server.host }, error, stop) && isSettled;
@@ -96,9 +100,13 @@ export class DebuginfodFetcher extends BinaryQueue {
   }
 
   /** Logs a failure, and returns whether trying again soon would fail in the same way. */
-  #report(facts: BuildLocation & { readonly server?: string }, error: unknown, stop: AbortSignal): boolean {
+  #report(
+    logFields: BuildLocation & { readonly server?: string },
+    error: unknown,
+    stop: AbortSignal,
+  ): boolean {
     if (stop.aborted) throw error;
-    this.deps.logger.warn("cannot fetch debug information from debuginfod", { ...facts, error });
+    this.deps.logger.warn("cannot fetch debug information from debuginfod", { ...logFields, error });
     return error instanceof InvalidArgumentError || error instanceof ResourceExhaustedError;
   }
 }

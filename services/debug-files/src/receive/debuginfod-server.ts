@@ -54,8 +54,8 @@ export class DebuginfodServer implements AsyncDisposable {
       return response.statusCode === 200;
     } catch (error) {
       // A tenant's full quota says nothing about the server.
-      const isOurs = error instanceof ResourceExhaustedError;
-      if (!isOurs && ++this.#failureCount === MAX_FAILURES)
+      const isOwnLimit = error instanceof ResourceExhaustedError;
+      if (!isOwnLimit && ++this.#failureCount === MAX_FAILURES)
         this.#pausedUntilMs = this.#clock.monotonicMs() + PAUSE_MS;
       throw error;
     } finally {

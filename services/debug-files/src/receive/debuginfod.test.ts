@@ -65,8 +65,8 @@ async function start(handler: (buildId: string, server: string) => Buffer | numb
     clock,
     bucket,
     /** Reports binaries, and returns the requests that this causes. */
-    async note(...buildIds: string[]): Promise<string[]> {
-      fetcher.note("acme", buildIds);
+    async enqueue(...buildIds: string[]): Promise<string[]> {
+      fetcher.enqueue("acme", buildIds);
       do await nextRound();
       while (isBusy());
       return requests.splice(0);
@@ -82,10 +82,10 @@ async function start(handler: (buildId: string, server: string) => Buffer | numb
 describe("debuginfod", () => {
   it("stores the file of the first server that has it, and asks only once", async () => {
     await using test = await start((buildId, server) => (server === "second" ? buildElf({ buildId }) : 404));
-    expect(await test.note("AB12", "../x")).toEqual(["first ab12", "second ab12"]);
+    expect(await test.enqueue("AB12", "../x")).toEqual(["first ab12", "second ab12"]);
     expect(await test.stateOf("ab12")).toBe("indexing");
     await test.clock.advance(7_200_000);
-    expect(await test.note("ab12")).toEqual([]);
+    expect(await test.enqueue("ab12")).toEqual([]);
   });
 
   it.each([
@@ -96,18 +96,18 @@ describe("debuginfod", () => {
     { name: "a file over the limit", response: buildElf({ buildId: "ab12", noteOffset: 2000 }) },
   ])("stores nothing for $name, and remembers that for an hour", async ({ response }) => {
     await using test = await start(() => response);
-    expect(await test.note("ab12")).toHaveLength(2);
+    expect(await test.enqueue("ab12")).toHaveLength(2);
     expect(await test.stateOf("ab12")).toBe("missing");
     await test.clock.advance(3_599_000);
-    expect(await test.note("ab12")).toEqual([]);
+    expect(await test.enqueue("ab12")).toEqual([]);
     await test.clock.advance(1000);
-    expect(await test.note("ab12")).toHaveLength(2);
+    expect(await test.enqueue("ab12")).toHaveLength(2);
   });
 
   it.each([500, 302])("leaves a server that responds with %i alone for a minute", async (status) => {
     await using test = await start((_, server) => (server === "first" ? status : 404));
     const ofFirst = async () =>
-      (await test.note("01", "02", "03", "04", "05")).filter((each) => !each.startsWith("second"));
+      (await test.enqueue("01", "02", "03", "04", "05")).filter((each) => !each.startsWith("second"));
     expect(await ofFirst()).toEqual(["first 01", "first 02", "first 03"]);
     await test.clock.advance(30_000);
     expect(await ofFirst()).toEqual([]);
@@ -117,7 +117,7 @@ describe("debuginfod", () => {
 
   it("fetches the supplementary file that a debug file turns out to need", async () => {
     await using test = await start((buildId) => buildElf({ buildId }));
-    await test.note("ab12");
+    await test.enqueue("ab12");
     const rules = { nowMs: 0, staleMs: 0, memoryBytes: 0 };
     const claim = (await IndexClaim.take(
       test.bucket,
@@ -127,6 +127,6 @@ describe("debuginfod", () => {
     )) as IndexClaim;
     await claim.finish({ state: "names", missingSupplement: "cd34" }, "", signal);
     await test.clock.advance(30_000);
-    expect(await test.note("ab12")).toEqual(["first cd34"]);
+    expect(await test.enqueue("ab12")).toEqual(["first cd34"]);
   });
 });

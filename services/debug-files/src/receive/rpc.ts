@@ -90,8 +90,9 @@ async function handleOffer(
   );
   if (claim === "granted") limits.charge(tenant, REQUEST_COST_BYTES);
   if (claim !== "exists") return claim;
-  inUse.note(tenant, [build.buildId]);
-  // Agents offer a file from every instance, and nobody reads what we tell them.
+  inUse.enqueue(tenant, [build.buildId]);
+  // Skip this lookup for agents, which set `otelFileId`. They offer a file from every instance, and
+  // nobody reads the reason in our response.
   const state = file.otelFileId === "" ? (await store.state(build, context.signal)).state : undefined;
   return state === "names" || state === "failed" ? "exists_without_lines" : claim;
 }

@@ -41,8 +41,8 @@ export class DebugInfoReceiver implements AsyncDisposable {
   /** Records that new profiles need the debug information of these binaries. */
   noteBinaries(tenant: string, buildIds: readonly string[]): void {
     if (!this.#uploads.settings.enabled) return;
-    this.#uploads.inUse.note(tenant, buildIds);
-    this.#fetcher.note(tenant, buildIds);
+    this.#uploads.inUse.enqueue(tenant, buildIds);
+    this.#fetcher.enqueue(tenant, buildIds);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -43,7 +43,7 @@ export class UploadLimits {
     );
   }
 
-  /** Like {@link check}, but also occupies a slot until the result is disposed of. */
+  /** Like {@link check}, but also counts as a running upload until the result is disposed of. */
   admit(tenant: string): Disposable {
     this.check(tenant);
     this.#running.add(tenant, 1);

@@ -6,7 +6,7 @@ import { scaledLimit, RecentMap, type Clock } from "@hearth/runtime";
  * stay active for up to twice this time.
  */
 const ACTIVE_MS = 10 * 60_000;
-/** The memory for tracking up to 100,000 tenants. Their items are bounded by their limits. */
+/** The memory for tracking up to 100,000 tenants. It excludes their items, which `limit` bounds. */
 const TENANTS_BYTES = 64 * 2 ** 20;
 const TENANT_BYTES = 500;
 

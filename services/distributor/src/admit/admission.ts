@@ -34,7 +34,7 @@ export interface PushSize {
    * the metastore keeps the names in memory.
    */
   readonly indexedBytes: number;
-  /** The size of the batches, in which labels and symbols may be repeated many times. */
+  /** The size as encoded for segment writers, where labels and symbols may repeat many times. */
   readonly preparedBytes: number;
 }
 
@@ -65,9 +65,10 @@ export function checkProfileCount(count: number, limit: number): void {
  * size is not known until the body has been decompressed, so each push is checked twice: once with
  * an estimated size before any work is done, and again with the actual size.
  *
- * A recording that exceeds the burst size is admitted on credit. Its debt must not stop the agents,
- * so each tenant has two token buckets with the same rate. The debt is paid off from what the other
- * pushes leave unused, which keeps their sum within the rate.
+ * A recording (an uploaded file such as JFR) that exceeds the burst size is admitted on credit. Its
+ * debt must not stop the regular pushes of profiling agents, so each tenant has two token buckets
+ * with the same rate. The debt is paid off from what the other pushes leave unused, which keeps the
+ * sum of all pushes within the rate.
  */
 export class Admission {
   readonly #quota: IngestionQuota;
@@ -103,7 +104,7 @@ export class Admission {
 
   /**
    * Like {@link checkEstimate}, for a recording. Its size says little about its cost, so we only
-   * check that the bucket which will admit it is not overdrawn.
+   * check that the token bucket which will admit it is not overdrawn.
    */
   checkRecording(push: Push, body: Uint8Array): void {
     const { tenant, limits } = push;

@@ -1,8 +1,12 @@
 /**
  * The metastore keeps the names of services and profile types in memory, and cannot reject them: by
  * the time it sees a segment, other tenants' profiles are in it too. So distributors enforce the
- * quota. Only the metastore knows what all of them have added, also before a restart, so we ask it
- * about names that are new to us. To its number we add what we have admitted since.
+ * quota. Only the metastore knows what all distributors have added, also before a restart, so we
+ * ask it about names that are new to us. To the bytes that it reports, we add what we have admitted
+ * since.
+ *
+ * It calls a service "overgrown" if the tenant is far beyond its quota, and the service keeps
+ * combining its profile types in new ways. The names of such a service count as new.
  */
 import { hash } from "node:crypto";
 import { defaultIndexQuotaBytes, INDEX_BYTES } from "@hearth/block";
@@ -26,9 +30,9 @@ export type FetchIndexUsage = (
 ) => Promise<Pick<GetIndexUsageResponse, "usedBytes" | "quotaBytes" | "states">>;
 
 interface Usage {
-  /** The metastore's number at `exactMs`, plus what has been admitted since. */
+  /** The bytes that the metastore reported at `syncedAtMs`, plus what has been admitted since. */
   usedBytes: number;
-  exactMs: number;
+  syncedAtMs: number;
   /** The quota according to the metastore's last response. */
   quotaBytes: number | undefined;
   /** Until this time, the tenant's pushes don't ask about names that we know. */
@@ -40,14 +44,14 @@ const TENANTS_BYTES = 16 * 2 ** 20;
 const USAGE_BYTES = 100;
 /** Names that nobody has pushed for this long are looked up again. */
 const REMEMBERED_MS = 60 * 60_000;
-/** After this time, what we have admitted is part of the metastore's number. */
+/** After this time, what we have admitted is part of the bytes that the metastore reports. */
 const IN_FLIGHT_MS = 60_000;
 const FRESH_MS = 10_000;
-/** Pushes must succeed without a metastore. They wait briefly, and then not at all for a while. */
+/** Pushes must succeed without a metastore, so lookups time out fast, and pause after a failure. */
 const TIMEOUT_MS = 1_000;
 const PAUSE_MS = 10_000;
-/** One question covers names of this size. Any others count as new. */
-const MAX_QUESTION_BYTES = 32 * 2 ** 20;
+/** One lookup covers names up to this total size. Any further names count as new. */
+const MAX_LOOKUP_BYTES = 32 * 2 ** 20;
 /** Longer keys are hashed, to save memory and because V8 hashes very long strings badly. */
 const MAX_KEY_LENGTH = 512;
 const RETRY_AFTER_MS = 60_000;
@@ -117,7 +121,7 @@ export class IndexQuota {
   async #ask(fetch: FetchIndexUsage, { tenant, limits }: Sender, batches: readonly Names[]): Promise<void> {
     const distinct = new Map(batches.map((batch) => [keyOf(tenant, batch), batch]));
     let sizeBytes = 0;
-    const asked = [...distinct].filter(([, batch]) => (sizeBytes += bytesOf(batch)) <= MAX_QUESTION_BYTES);
+    const asked = [...distinct].filter(([, batch]) => (sizeBytes += bytesOf(batch)) <= MAX_LOOKUP_BYTES);
     const names = asked.map(([, { serviceName, profileTypes }]) => ({
       serviceName,
       profileTypes: [...profileTypes],
@@ -132,10 +136,10 @@ export class IndexQuota {
     }
     const usage = this.#usageOf(tenant);
     const usedBytes = Number(response.usedBytes);
-    if (nowMs - usage.exactMs >= IN_FLIGHT_MS) Object.assign(usage, { usedBytes, exactMs: nowMs });
+    if (nowMs - usage.syncedAtMs >= IN_FLIGHT_MS) Object.assign(usage, { usedBytes, syncedAtMs: nowMs });
     usage.usedBytes = Math.max(usage.usedBytes, usedBytes);
     usage.quotaBytes = Number(response.quotaBytes);
-    // Beyond its quota, any of a tenant's services may turn out to be overgrown.
+    // Over the quota, even a known service may be overgrown, so the next push asks again.
     if (usedBytes > usage.quotaBytes) usage.freshUntilMs = nowMs;
     for (const [position, [key]] of asked.entries()) {
       const state = response.states[position];
@@ -149,7 +153,7 @@ export class IndexQuota {
     if (known) return known;
     const usage = {
       usedBytes: 0,
-      exactMs: this.#clock.monotonicMs(),
+      syncedAtMs: this.#clock.monotonicMs(),
       quotaBytes: undefined,
       freshUntilMs: 0,
     };

@@ -13,9 +13,10 @@ interface Period {
 const MAX_PERIODS = 10_000;
 
 /**
- * Enforces the ingestion quotas of tenants and their usage groups. An external system measures
- * usage, and sets a flag in the tenant's limits when a quota has been reached. From then until the
- * quota resets, we admit only a fixed number of pushes per sampling period and reject the rest.
+ * Enforces the ingestion quotas of tenants and their usage groups (sets of series with their own
+ * quota). An external system measures usage, and sets a flag in the tenant's limits when a quota
+ * has been reached. From then until the quota resets, we admit only a fixed number of pushes per
+ * sampling period and reject the rest.
  */
 export class IngestionQuota {
   readonly #clock: Clock;

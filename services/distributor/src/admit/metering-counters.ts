@@ -13,7 +13,7 @@ const MAX_GROUPS = 100;
  */
 const NO_GROUP = "other";
 
-/** Maintains the byte counters for each usage group. */
+/** Maintains the byte counters for each usage group: a set of series that is metered together. */
 export class MeteringCounters {
   readonly #metrics: DistributorMetrics;
   readonly #names = new TenantNames(MAX_GROUPS, NO_GROUP);

@@ -7,8 +7,8 @@ import type { Push } from "./admission.ts";
 import type { IngestionQuota } from "./ingestion-quota.ts";
 
 /**
- * Enforces each usage group's quota, and supplies the metering rules that worker threads apply to a
- * push.
+ * Enforces the quota of each usage group (a configured set of a tenant's series), and supplies the
+ * rules for quotas and sampling that worker threads apply to a push.
  */
 export class MeteringGate {
   readonly #quota: IngestionQuota;
@@ -58,7 +58,7 @@ export class MeteringGate {
   }
 
   /**
-   * Counts an export against the quotas of its usage groups.
+   * Counts an OTLP export against the quotas of its usage groups.
    *
    * @returns an error for each profile that was rejected entirely, keyed by the profile's index in
    *   the export.

@@ -35,7 +35,10 @@ export interface Collected {
 /** How long to wait for a distributor before responding without it. */
 const TIMEOUT_MS = 3000;
 
-/** Collects a tenant's arrivals from all distributors. It runs next to the query frontend. */
+/**
+ * Collects a tenant's arrivals (records of accepted, dropped and rejected profiles) from all
+ * distributors. It runs next to the query frontend.
+ */
 export class ArrivalCollector {
   readonly #deps: ArrivalCollectorDeps;
   readonly #turns = new OwnerSemaphore({ perOwner: 1, total: 1 });

@@ -26,6 +26,7 @@ import {
 interface Entry {
   readonly sequence: number;
   readonly arrival: Arrival;
+  /** The profiles' times and further label names, which only serve to match deletions. */
   readonly unlisted: Unlisted;
   readonly sizeBytes: number;
 }
@@ -47,8 +48,8 @@ const EMPTY_LOG_BYTES = 1500;
 const SERVICE_BYTES = 200;
 
 /**
- * The latest arrivals of one tenant at one distributor. All lists and maps in this class are
- * ordered oldest first.
+ * The latest arrivals (records of accepted, dropped and rejected profiles) of one tenant at one
+ * distributor. All lists and maps in this class are ordered oldest first.
  */
 export class ArrivalLog {
   readonly #id: string;
@@ -112,7 +113,7 @@ export class ArrivalLog {
       if (affected.has(serviceName) || isDeletedArrival(deletion, last, { startMs, endMs, labelNames: [] }))
         this.#removeService(serviceName);
     }
-    // The counts name no service or label, so they go only with the tenant.
+    // The counts name no service or label, so only deleting the whole tenant removes them.
     if (!deletesTenant(deletion)) return;
     this.#acceptedBySecond.forgetUntil(deletion.requestedMs);
     this.#byMinute.forgetUntil(deletion.requestedMs);

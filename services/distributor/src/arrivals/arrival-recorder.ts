@@ -34,7 +34,10 @@ export function reportOf(request: IncomingMessage | undefined): ArrivalReport {
   return (request && reports.get(request)) ?? {};
 }
 
-/** Watches the requests that deliver profiles, and keeps a log of them for each tenant. */
+/**
+ * Watches the requests that deliver profiles, and keeps a log of each tenant's arrivals: records of
+ * whether its profiles were accepted, dropped or rejected.
+ */
 export class ArrivalRecorder {
   readonly #deps: ArrivalRecorderDeps;
   readonly #logs: RecentMap<string, ArrivalLog>;
@@ -46,7 +49,7 @@ export class ArrivalRecorder {
 
   readonly observer: RequestObserver = (request, path) => {
     const origin = originOf(request, path);
-    // A sender without the role must leave no trace among a tenant's arrivals.
+    // A sender without the `write` role must leave no trace among a tenant's arrivals.
     if (origin === undefined || !callerOf(request).may("write")) return undefined;
     reports.set(request, {});
     return (failure) => {
@@ -107,6 +110,7 @@ export class ArrivalRecorder {
   }
 }
 
+/** Copies a string, because in V8 a substring can keep a much longer string alive. */
 function copyOf(tenant: string): string {
   return clip(tenant, Infinity);
 }

@@ -32,14 +32,15 @@ interface Feed {
 const UPDATE_INTERVAL_MS = 2000;
 /** Clients have to reconnect after this time, so that a proxy can authenticate them again. */
 const MAX_STREAM_MS = 5 * 60_000;
-const SHARING_MS = 1000;
+const POLL_REUSE_MS = 1000;
 const MAX_STREAMS = 256;
 const MAX_STREAMS_PER_TENANT = 32;
 
 /**
- * Streams arrivals by polling the distributors. The streams of a tenant share their polls, so that
- * each distributor gets at most one call per second for each tenant. A stream builds its next
- * update only after the previous one has been consumed, so updates never pile up.
+ * Streams arrivals (records of what became of pushed profiles) by polling the distributors. The
+ * streams of a tenant share their polls, so that each distributor gets at most one call per second
+ * for each tenant. A stream builds its next update only after the previous one has been consumed,
+ * so updates never pile up.
  */
 export class ArrivalStreams {
   readonly #deps: ArrivalStreamsDeps;
@@ -111,7 +112,7 @@ export class ArrivalStreams {
     if (feed.collected && clock.monotonicMs() < feed.expiresMs) return feed.collected;
     feed.expiresMs = Infinity;
     feed.collected = collector.collect(tenant, closing).finally(() => {
-      feed.expiresMs = clock.monotonicMs() + SHARING_MS;
+      feed.expiresMs = clock.monotonicMs() + POLL_REUSE_MS;
     });
     return feed.collected;
   }

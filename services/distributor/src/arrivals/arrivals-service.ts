@@ -10,7 +10,10 @@ import { ArrivalStreams, type ArrivalStreamsDeps } from "./arrival-streams.ts";
 /** The limit leaves room for a cursor that has positions for 1,000 distributors. */
 const MAX_REQUEST_BYTES = 64 * 1024;
 
-/** Implements `hearth.v1.ArrivalsService`, which runs next to the query frontend. */
+/**
+ * Implements `hearth.v1.ArrivalsService`, which tells a tenant whether its latest profiles were
+ * accepted, dropped or rejected. It runs next to the query frontend.
+ */
 export function arrivalsService(
   deps: ArrivalCollectorDeps & Omit<ArrivalStreamsDeps, "collector">,
   deletions: Pick<TenantDeletions, "register">,

@@ -21,8 +21,8 @@ const MAX_PROFILE_TYPES = 16;
 const MAX_WARNINGS = 5;
 
 /**
- * Builds an arrival whose size is bounded and which shares no memory with the request. The caller
- * must assign the ID.
+ * Builds an arrival: the record of what became of some pushed profiles. Its size is bounded, and it
+ * shares no memory with the request. The caller must assign the ID.
  */
 export function buildArrival(group: ProfileGroup, origin: Origin, nowMs: number): Arrival {
   const { reason, setting, remedy } = group;

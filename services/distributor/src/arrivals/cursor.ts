@@ -1,8 +1,8 @@
 import { InvalidArgumentError, shorten } from "@hearth/errors";
 
 /**
- * The last sequence number that a client has seen from each log, keyed by the log's ID. A time
- * would not work as a cursor, because the clocks of distributors differ.
+ * The last sequence number that a client has seen from each distributor's log of pushes, keyed by
+ * the log's ID. A time would not work as a cursor, because the clocks of distributors differ.
  */
 export type Cursor = ReadonlyMap<string, bigint>;
 

@@ -9,7 +9,10 @@ export interface Span {
   readonly endMs: number;
 }
 
-/** Holds the facts that deletions need about an arrival's profiles, but that users don't see. */
+/**
+ * The details of an arrival (a record of pushed profiles) that users don't see. They tell whether a
+ * request to delete profiles also applies to the arrival.
+ */
 export interface Unlisted extends Span {
   /** The stored labels that the arrival lacks, such as sample labels. */
   readonly labelNames: readonly string[];
@@ -33,7 +36,7 @@ export function unlistedBytes({ labelNames }: Unlisted): number {
   return labelNames.reduce((sum, name) => sum + stringBytes(name), 100);
 }
 
-/** Returns whether an arrival from before a deletion may describe profiles that it covers. */
+/** Returns whether an arrival from before a deletion may describe profiles that were deleted. */
 export function isDeletedArrival(
   deletion: DeletionInForce,
   {

@@ -1,7 +1,7 @@
 /**
  * Says why a profile was not stored. A rejected profile is explained by the fields of its error, so
- * an arrival never contradicts the response that the sender received. A dropped profile causes no
- * error, and is explained here.
+ * an arrival (our record of the push) never contradicts the response that the sender received. A
+ * dropped profile causes no error, and is explained here.
  */
 import type { Rejection, RejectionReason } from "@hearth/errors";
 import { ArrivalOutcome } from "@hearth/proto/hearth/v1";

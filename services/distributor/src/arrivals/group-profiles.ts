@@ -5,7 +5,7 @@ import type { RequestFailure } from "@hearth/server";
 import { explainDrop, NO_PROBLEM, outcomeOf, type Explanation } from "./explanations.ts";
 import type { ArrivalReport, ReportedProfile } from "./report.ts";
 
-/** The profiles in a request that have the same service and reason. */
+/** The profiles in a request that share a service, and a reason if they were not stored. */
 export interface ProfileGroup extends Explanation {
   readonly serviceName: string;
   readonly labels: readonly Label[];

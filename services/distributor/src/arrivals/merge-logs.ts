@@ -17,7 +17,10 @@ interface Selection extends Pick<ListArrivalsRequest, "serviceName" | "outcome" 
 
 export type LogSummary = Pick<ListArrivalsResponse, "profilesPerMinute" | "counts" | "minutes" | "services">;
 
-/** Merges the counts and services in a tenant's logs from several distributors. */
+/**
+ * Merges the counts and services in several distributors' logs of a tenant's arrivals, which are
+ * records of accepted, dropped and rejected profiles.
+ */
 export function summarizeLogs(logs: readonly ReadLogResponse[]): LogSummary {
   const minutes = mergeMinutes(logs.flatMap((log) => log.minutes));
   return {

@@ -1,5 +1,6 @@
 interface Count {
   readonly startMs: number;
+  /** Why the profiles were dropped or rejected, or "" if they were accepted. */
   readonly reason: string;
   profileCount: number;
 }

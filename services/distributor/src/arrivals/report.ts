@@ -13,7 +13,7 @@ export interface ReportedBatch {
   readonly maxTimeMs?: number;
 }
 
-/** A request handler's findings about one profile, or about several similar ones. */
+/** Holds what a request handler has learned about one profile, or about several similar ones. */
 export interface ReportedProfile {
   readonly labels: readonly Label[];
   /** The number of profiles that this entry stands for. Defaults to 1. */
@@ -30,8 +30,9 @@ export interface ReportedProfile {
 
 /**
  * The facts about a request, which its handler fills in as they become known. When the request is
- * over, the facts are combined with the response and recorded as arrivals. A handler therefore need
- * not report an error that fails the whole request.
+ * over, the facts are combined with the response and recorded as arrivals, which show users what
+ * became of their profiles. A handler therefore need not report an error that fails the whole
+ * request.
  */
 export interface ArrivalReport {
   format?: string;

@@ -1,4 +1,7 @@
-/** These rules decide which arrivals are kept, both at each distributor and after merging. */
+/**
+ * These rules decide which arrivals (records of pushed profiles) are kept, both at each distributor
+ * and after merging their logs. A problem is an arrival that was dropped or rejected.
+ */
 import { hash } from "node:crypto";
 import type { Arrival } from "@hearth/proto/hearth/v1";
 

@@ -23,17 +23,18 @@ export interface BatchSenderDeps {
  * background. Once this limit is reached, further pushes are handled synchronously.
  */
 const MAX_BACKGROUND_BYTES = 64 * 2 ** 20;
-const OUTAGE_MEMORY_MS = 60_000;
+const OUTAGE_REMEMBERED_MS = 60_000;
 
 /**
- * Sends batches to segment writers, using one request per shard. If the tenant has `async_ingest`
- * enabled, the batches are sent in the background and the client gets its response immediately.
+ * Sends batches (one service's encoded profiles) to segment writers, using one request per shard.
+ * If the tenant has `async_ingest` enabled, the batches are sent in the background and the client
+ * gets its response immediately.
  */
 export class BatchSender implements AsyncDisposable {
   readonly #deps: BatchSenderDeps;
   readonly #background: TaskGroup;
   #backgroundBytes = 0;
-  /** The last failure of the bucket, until a later push succeeds. */
+  /** The last failure of the object storage, until a later push succeeds. */
   #outage: { readonly error: Error; readonly atMs: number } | undefined;
 
   constructor(deps: BatchSenderDeps) {
@@ -114,8 +115,8 @@ export class BatchSender implements AsyncDisposable {
   }
 
   /**
-   * Pushes queue up behind a bucket that hangs, and some time out before a writer can say why. They
-   * get the error that the pushes before them got.
+   * Pushes queue up behind object storage that hangs, and some time out before a writer can say
+   * why. They get the error that the pushes before them got.
    */
   #explainTimeouts(outcomes: StoreOutcome[]): StoreOutcome[] {
     const atMs = this.#deps.clock.monotonicMs();
@@ -123,7 +124,7 @@ export class BatchSender implements AsyncDisposable {
     if (error) this.#outage = { error, atMs };
     else if (outcomes.includes(undefined)) this.#outage = undefined;
     const outage = this.#outage;
-    if (!outage || atMs - outage.atMs > OUTAGE_MEMORY_MS) return outcomes;
+    if (!outage || atMs - outage.atMs > OUTAGE_REMEMBERED_MS) return outcomes;
     return outcomes.map((outcome) =>
       outcome?.cause instanceof DeadlineExceededError ? outage.error : outcome,
     );

@@ -39,7 +39,10 @@ export class PlacementRouter implements Router {
     this.#limits = deps.limits;
   }
 
-  /** Replaces the placement rules, which spread busy datasets over several shards. */
+  /**
+   * Replaces the placement rules, which spread a busy dataset (a tenant's service) over several
+   * shards.
+   */
   setRules(rules: readonly PlacementRule[]): void {
     this.#rules = new Map(rules.map((rule) => [`${rule.tenant}/${rule.service}`, rule]));
   }
@@ -53,7 +56,7 @@ export class PlacementRouter implements Router {
       );
     }
     const policy = policyOf(this.#limits.limitsFor(tenant), this.#rules.get(`${tenant}/${serviceName}`));
-    const randomUnit = policy.balancing === "round-robin" ? profileUnit(columns) : 0;
+    const randomUnit = policy.balancing === "round-robin" ? profileIdFraction(columns) : 0;
     const { shard, slots } = place(
       { tenant: hashKey(tenant), dataset: hashKey(serviceName), fingerprint },
       policy,
@@ -69,8 +72,9 @@ export class PlacementRouter implements Router {
   }
 
   /**
-   * Rebuilds the slot table if the list of writers has changed. If the new list is empty, we keep
-   * the old writers, so that a failed service discovery lookup does not stop ingestion.
+   * Rebuilds the slot table, which assigns each shard to a writer, if the list of writers has
+   * changed. If the new list is empty, we keep the old writers, so that a failed service discovery
+   * lookup does not stop ingestion.
    */
   #updateSlots(writers: readonly KnownWriter[]): void {
     if (writers === this.#writers || (writers.length === 0 && this.#writers.length > 0)) return;
@@ -80,7 +84,7 @@ export class PlacementRouter implements Router {
   }
 }
 
-/** Extracts the tenant limits that constrain adaptive placement. */
+/** Extracts the tenant limits for adaptive placement, which gives busy services more shards. */
 export function adaptationLimitsOf(limits: TenantLimits): AdaptationLimits {
   return {
     unitBytes: limits.placementUnitSizeBytes,
@@ -113,7 +117,7 @@ function tenantShardsOf(limits: TenantLimits): number {
  * random number so that a retried push goes to the same shard, where compaction can drop the
  * duplicate.
  */
-function profileUnit(columns: Uint8Array): number {
+function profileIdFraction(columns: Uint8Array): number {
   const [high = 0, low = 0] = profileIdsIn(columns);
   return (high * 256 + low) / 65_536;
 }

@@ -13,8 +13,9 @@ export interface RulePollingDeps {
 }
 
 /**
- * Polls the metastore for placement rules and passes them to the router, until `stop` is aborted.
- * While the metastore is down, the router keeps using the most recent rules.
+ * Polls the metastore for placement rules, which spread busy services over several shards, and
+ * passes them to the router, until `stop` is aborted. While the metastore is down, the router keeps
+ * using the most recent rules.
  */
 export async function followRulesUntil(
   deps: RulePollingDeps,

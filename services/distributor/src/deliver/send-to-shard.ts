@@ -152,7 +152,7 @@ function outcomesOf(count: number, failures: PushResponse["failures"]): StoreOut
 function writerFailure(cause: unknown): DomainError {
   if (cause instanceof DomainError && cause.code === Code.ResourceExhausted) return cause;
   if (isStorageFailure(cause)) return cause;
-  // A writer logs its internal errors itself. Nobody else would learn why it was unreachable.
+  // A writer logs its own errors, but only we know why it was unreachable, so we state that.
   const isOutage = cause instanceof UnavailableError || cause instanceof DeadlineExceededError;
   const why = isOutage ? `: ${problemOf(rejectionOf(cause))}` : "";
   return new UnavailableError(

@@ -15,11 +15,11 @@ import { relabelingOf, type RelabelConfig } from "./relabeling.ts";
 export interface PrepareTask {
   readonly inputs: readonly PrepareInput[];
   readonly relabel: RelabelConfig;
-  /** The tenant's metering rules, or undefined if the tenant has no usage groups. */
+  /** The tenant's quota and sampling rules, if it has usage groups (configured sets of series). */
   readonly metering?: MeteringTask | undefined;
 }
 
-/** A prepared profile with one batch per service. */
+/** A prepared profile with one batch (its rows, encoded for a segment writer) per service. */
 export interface EncodedProfile extends Omit<PreparedProfile, "services"> {
   readonly batches: readonly PreparedBatch[];
 }
@@ -46,7 +46,7 @@ export function profilePreparer(
 ): (input: PrepareInput) => EncodedOutcome {
   const relabeling = relabelingOf(relabel);
   const evaluate = metering && evaluatorOf(metering);
-  // The distributor checks the whole push. This budget stops a single task before it fills memory.
+  // The main thread limits a whole push's growth. This budget stops a task before it fills memory.
   const budget = new ExpansionBudget();
   const demangle = profileNames.demangler();
   return (input) => {

@@ -4,8 +4,8 @@ import { stringAt, unsymbolizedMappings, type Symbols } from "@hearth/symbols";
 import type { Batch } from "./batch.ts";
 
 /**
- * A batch produced by a worker thread, along with the metadata needed to enforce limits and update
- * metrics.
+ * A batch (one service's encoded profiles) produced by a worker thread, along with the metadata
+ * needed to enforce limits and update metrics.
  */
 export interface PreparedBatch extends Batch {
   readonly rowCount: number;

@@ -23,7 +23,9 @@ export interface DeliveryDeps {
   readonly aggregator: Aggregator;
   /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
   readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
-  /** Without this, the quota for the index counts only what this distributor has admitted. */
+  /**
+   * Asks how much of the metastore's index a tenant fills. Without it, we count only our pushes.
+   */
   readonly fetchIndexUsage?: FetchIndexUsage | undefined;
   readonly clock: Clock;
 }
@@ -65,7 +67,7 @@ export class Delivery {
     this.#indexQuota = new IndexQuota(deps);
   }
 
-  /** Fetches what {@link check} needs to know about the profiles. It rarely has to wait. */
+  /** Fetches what {@link check} needs from the metastore's index. It rarely has to wait. */
   lookUp(push: Push, prepared: readonly Prepared[]): Promise<void> | undefined {
     return this.#indexQuota.lookUp(push, prepared.flatMap(batchesOf));
   }
@@ -95,7 +97,7 @@ export class Delivery {
     const { aggregator, sender } = this.#deps;
     const all = pushes.flatMap(({ accepted }) => accepted);
     const batches = all.flatMap(({ encoded }) => encoded.batches);
-    this.#noteBinaries(tenant, batches);
+    this.#reportBinaries(tenant, batches);
     const stored: PendingOutcome[] = isAggregated(limits)
       ? await aggregator.send(
           tenant,
@@ -115,7 +117,7 @@ export class Delivery {
   }
 
   /**
-   * Checks an export's batches against the series limits, and sends the batches that pass.
+   * Checks an OTLP export's batches against the series limits, and sends the batches that pass.
    *
    * @throws the first error if any batch was rejected or could not be stored. The remaining batches
    *   are still stored.
@@ -131,7 +133,7 @@ export class Delivery {
     const limitErrors = batches.map((batch) => this.#admit(push, [batch]));
     const accepted = batches.filter((_, index) => !limitErrors[index]);
     const rejected = batches.filter((_, index) => limitErrors[index]);
-    this.#noteBinaries(tenant, accepted);
+    this.#reportBinaries(tenant, accepted);
     const stored = await this.#deps.sender.send(tenant, accepted, limits, signal);
     this.#counters.rejectedBatches("series_limit", tenant, rejected);
     reportBatches(report, [...accepted, ...rejected], [...stored, ...limitErrors.filter(Boolean)]);
@@ -165,7 +167,7 @@ export class Delivery {
     return error;
   }
 
-  #noteBinaries(tenant: string, batches: readonly PreparedBatch[]): void {
+  #reportBinaries(tenant: string, batches: readonly PreparedBatch[]): void {
     for (const { buildIds } of batches) if (buildIds.length > 0) this.#deps.onBinaries?.(tenant, buildIds);
   }
 }

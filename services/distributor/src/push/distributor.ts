@@ -31,14 +31,14 @@ import { workBytesOf } from "./split-tasks.ts";
 
 export interface DistributorDeps extends DeliveryDeps {
   readonly preparer: Preparer;
-  /** See `PushGroupsDeps`. Only a segment writer in the same process can tell this. */
+  /** Returns the time until the next segment flush. Only a writer in this process can tell it. */
   readonly untilFlushMs?: (() => number) | undefined;
   readonly limits: LimitsSource;
   readonly random: Random;
   readonly metrics: DistributorMetrics;
 }
 
-/** A push of pprof profiles that waits for the outcome of its group. */
+/** A push of pprof profiles that waits for its group: a tenant's pushes, processed together. */
 interface WaitingPush extends ProfilesPush, Groupable {
   readonly numberProfiles: NumberProfiles;
   readonly report: ArrivalReport;
@@ -187,8 +187,8 @@ export class Distributor {
   }
 
   /**
-   * Stores the profiles in a recording. If the recording is invalid, nothing is stored and the
-   * result has a single outcome.
+   * Stores the profiles in a recording (an uploaded file such as JFR). If the recording is invalid,
+   * nothing is stored and the result has a single outcome.
    *
    * @throws {ThrottledError} if the tenant is over its quota or rate limit.
    */
@@ -200,8 +200,8 @@ export class Distributor {
   ): Promise<RecordingOutcome> {
     const { description, body } = pushed;
     const { spyName, fromNanos = description.untilNanos ?? 0n } = description;
-    // Copy the ends of the body now. By the time a failure is recorded, the body may have been
-    // transferred to a worker thread.
+    // A retry is recognized by the first and last bytes of the body, so copy those now. By the time
+    // a failure is recorded, the body may have been transferred to a worker thread.
     const content = {
       tenant,
       profiles: [{ labels: seriesLabels(description), body: copyEnds(body), ingest: { spyName, fromNanos } }],

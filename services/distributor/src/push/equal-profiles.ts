@@ -6,7 +6,8 @@ import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 
 /*
  * Storage counts profiles with the same ID once, and an ID follows from the content. That is right
- * for a profile that something identifies: the client's ID, a recording's clock or a precise time.
+ * if the profile contains something unique: an ID from the client, a clock reading in a recording
+ * (an uploaded file such as JFR), or a very precise time.
  *
  * Other profiles are often equal without being retries, as those of idle replicas or of short PHP
  * requests are. Each request therefore mixes a salt into their IDs. The salt is random, so that it
@@ -29,7 +30,7 @@ const REMEMBERED_MS = 5 * 60_000;
 const UPLOADS_BYTES = 12 * 2 ** 20;
 /** This holds about 10,000 failed requests. */
 const FAILED_BYTES = 3 * 2 ** 20;
-/** The approximate memory of a time and of an `Attempt`. */
+/** The approximate memory of a timestamp and of an `Attempt`. */
 const VALUE_BYTES = { nanos: 24, attempt: 80 };
 
 /**

@@ -21,7 +21,7 @@ export interface PreparationDeps {
   readonly clock: Clock;
   readonly counters: ProfileCounters;
   readonly metering: MeteringGate;
-  /** The maximum number of profiles that a recording may be split into. */
+  /** The maximum number of profiles that a recording (a file such as JFR) may be split into. */
   readonly maxProfiles: number;
 }
 

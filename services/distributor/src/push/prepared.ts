@@ -7,8 +7,8 @@ import type { EncodedRecording } from "../prepare/recording/prepare-recording.ts
 import { UnreadableProfileError } from "./unreadable-profile-error.ts";
 
 /**
- * The size at which a round is complete. With default settings, this much data fills a segment, so
- * the segment writer flushes the round without waiting.
+ * The size at which a round (see `splitIntoRounds`) is complete. With default settings, this much
+ * data fills a segment, so the segment writer flushes the round without waiting.
  */
 const ROUND_BYTES = 8 << 20;
 
@@ -36,7 +36,7 @@ export function pushSizeOf(prepared: readonly Prepared[]): PushSize {
 }
 
 /**
- * Splits a recording's profiles into groups, called rounds, that are sent one after another.
+ * Splits an uploaded file's profiles into groups, called rounds, that are sent one after another.
  * Sending all profiles at once might exceed the size limit for a request to a segment writer.
  */
 export function splitIntoRounds(prepared: readonly Prepared[]): Prepared[][] {

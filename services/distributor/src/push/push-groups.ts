@@ -1,6 +1,6 @@
 /*
  * A deadline, a round trip to a worker thread and a call to a segment writer cost more than a small
- * profile itself. So the pushes of a tenant form groups that share them.
+ * profile itself. So the pushes of a tenant form groups that share these costs.
  *
  * A push waits for its segment's flush anyway, and may as well spend that time in a group. We
  * release all groups when there is just enough time left to prepare them before the next flush.
@@ -18,17 +18,19 @@ const DECAY = 0.8;
 /** Releasing more groups than this at once would keep the main thread busy for too long. */
 const MAX_OPEN_GROUPS = 32;
 
-/** What decides about the group of a push. */
+/** The properties of a push that decide which group it can join. */
 export interface Groupable {
   readonly tenant: string;
   readonly profileCount: number;
-  /** The sum of `workBytesOf` for its profiles. */
+  /** The estimated bytes that a worker thread has to process for the push; see `workBytesOf`. */
   readonly workBytes: number;
 }
 
 export interface PushGroupsDeps<T> {
   readonly clock: Pick<Clock, "monotonicMs" | "sleep">;
-  /** Returns how much later a batch could reach its segment writer without being stored later. */
+  /**
+   * Returns how long profiles can wait and still be in time for the segment writer's next flush.
+   */
   readonly untilFlushMs: () => number;
   /** Starts storing a group. It must not throw. */
   readonly release: (group: readonly T[]) => void;

@@ -28,7 +28,7 @@ export type PushOutcomes = readonly StoreOutcome[];
 
 export interface RecordingOutcome {
   readonly outcomes: PushOutcomes;
-  /** Describes the parts of the recording that were skipped. */
+  /** Describes the parts of the recording (an uploaded file such as JFR) that were skipped. */
   readonly warnings: readonly string[];
   /** Says which units were assumed, and how the sender can state them. */
   readonly assumptions: readonly string[];

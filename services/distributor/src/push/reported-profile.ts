@@ -13,7 +13,7 @@ const DEFECT_WARNINGS = [
   ["negativeValues", "negative values were removed"],
 ] as const satisfies readonly (readonly [keyof PrepareCounts, string])[];
 
-/** Describes the result of preparing a profile for the list of arrivals. */
+/** Describes the result of preparing a profile for the tenant's list of its latest pushes. */
 export function reportedProfile({ profile: { labels }, outcome }: Prepared): ReportedProfile {
   if (outcome.type === "rejected") return { labels, explanation: outcome };
   const warnings = [...(outcome.warnings ?? []), ...defectWarnings(outcome.counts)];

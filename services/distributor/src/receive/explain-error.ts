@@ -4,7 +4,7 @@ import { HttpRejection } from "@hearth/server";
 
 /**
  * Rethrows the error of a push with a reason, so that the client always receives error details.
- * Code that serves more than pushes, such as timeouts, threads and connections, states none.
+ * Errors from general code, such as that for timeouts, threads and connections, have no reason yet.
  */
 export function throwExplained(error: unknown): never {
   if (error instanceof DomainError) throw withRejection(error);

@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { BodyLimit } from "../admit/body-limit.ts";
 import type { Distributor } from "../push/distributor.ts";
 import type { ArtificialDelay } from "./artificial-delay.ts";
-import { countProfiles } from "./count-profiles.ts";
+import { chargeProfileMemory } from "./profile-memory.ts";
 import { type Mirror, MIRRORED_HEADER } from "./mirror/mirror.ts";
 
 /** Dependencies of the HTTP routes that receive profiles. */
@@ -45,8 +45,8 @@ export function tenantOf(request: FastifyRequest): string {
 }
 
 /**
- * Returns the mirror that should receive a copy of the request. Returns undefined if mirroring is
- * disabled or the request is itself a mirrored copy.
+ * Returns the mirror (a second server) that should receive a copy of the request. Returns undefined
+ * if mirroring is disabled or the request is itself a mirrored copy.
  */
 export function mirrorFor(request: FastifyRequest, { mirror }: WriteRouteDeps): Mirror | undefined {
   return MIRRORED_HEADER in request.headers ? undefined : mirror;
@@ -61,7 +61,7 @@ export function mirrorFor(request: FastifyRequest, { mirror }: WriteRouteDeps): 
 export function bodyOf(request: FastifyRequest, limit: BodyLimit): Uint8Array {
   const body = request.body instanceof Uint8Array ? request.body : new Uint8Array(0);
   checkBodySize(body.length, limit);
-  countProfiles(request.raw, [body]);
+  chargeProfileMemory(request.raw, [body]);
   return body;
 }
 

@@ -1,6 +1,6 @@
 import { atOnce, isUlid, type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import type { BlockMeta } from "@hearth/block";
-import type { BlockPlace, BlockSummary } from "./block-place.ts";
+import type { BlockRef, BlockSummary } from "./block-ref.ts";
 import { countsOf, type NewBlock } from "./block-record.ts";
 import { Partition, type SearchRange } from "./partition.ts";
 import { SharedNames } from "./shared-names.ts";
@@ -25,7 +25,7 @@ export interface TenantStats {
  */
 const VACUUM_ROWS = 1_024;
 
-/** This many partitions keep the lookup tables of their vocabularies. The last day has five. */
+/** Only this many recently used partitions keep lookup tables for names. A day touches five. */
 const ACTIVE_PARTITIONS = 8;
 
 const ALL_TIME: SearchRange = { startMs: -Infinity, endMs: Infinity };
@@ -68,9 +68,9 @@ export class BlockIndex {
     return true;
   }
 
-  place(id: string): BlockPlace | undefined {
+  blockRef(id: string): BlockRef | undefined {
     const found = this.locate(id);
-    return found?.partition.place(found.row);
+    return found?.partition.blockRef(found.row);
   }
 
   summary(id: string): BlockSummary | undefined {
@@ -83,12 +83,12 @@ export class BlockIndex {
       datasets.push({ tenant, service, ...countsOf(numbers) });
     });
     const times = { minTimeMs: partition.minTimeOf(row), maxTimeMs: partition.maxTimeOf(row) };
-    return { ...partition.place(row), ...times, datasets };
+    return { ...partition.blockRef(row), ...times, datasets };
   }
 
   /**
    * Decodes a block with its datasets in `range`. The state machine must not depend on the result,
-   * because versions differ in the sections that they can decode.
+   * because Hearth versions differ in the sections that they can decode.
    */
   get(id: string, range = ALL_TIME): BlockMeta | undefined {
     const found = this.locate(id);
@@ -107,26 +107,26 @@ export class BlockIndex {
   }
 
   /**
-   * Yields the {@link BlockPlace} of every block, ordered by partition and then by registration
+   * Yields the {@link BlockRef} of every block, ordered by partition and then by registration
    * order.
    */
-  *places(): Generator<BlockPlace> {
+  *blockRefs(): Generator<BlockRef> {
     for (const [, partition] of this.partitions()) {
-      for (const row of partition.rows()) yield partition.place(row);
+      for (const row of partition.rows()) yield partition.blockRef(row);
     }
   }
 
   /**
-   * Returns the blocks that have at least `sinceMs` in their IDs and are wanted. A block that
-   * enters or leaves the index between two steps may or may not be among them.
+   * Returns the blocks whose IDs date from `sinceMs` or later and that pass `isWanted`. A block
+   * that enters or leaves the index between two steps may or may not be among them.
    */
-  *findPlaces(sinceMs: number, isWanted: (block: BlockPlace) => boolean): Stepwise<BlockPlace[]> {
-    const found: BlockPlace[] = [];
+  *findRefs(sinceMs: number, isWanted: (block: BlockRef) => boolean): Stepwise<BlockRef[]> {
+    const found: BlockRef[] = [];
     for (const number of this.#sortedNumbers) {
       const partition = this.#partitions.get(number);
       if (!partition || (number + 1) * PARTITION_MS <= sinceMs) continue;
       for (const row of partition.rows()) {
-        const block = partition.place(row);
+        const block = partition.blockRef(row);
         if (isWanted(block) && ulidTimeMs(block.id) >= sinceMs) found.push(block);
         yield;
       }
@@ -140,10 +140,10 @@ export class BlockIndex {
    *
    * @param afterId - the ID to continue after, or an empty string to start at the first block.
    */
-  placesAfter(afterId: string, maxCount: number): BlockPlace[] {
+  refsAfter(afterId: string, maxCount: number): BlockRef[] {
     for (const [number, partition] of this.partitions()) {
       if (afterId !== "" && number < partitionNumber(afterId)) continue;
-      const later = Array.from(partition.rows(), (row) => partition.place(row)).filter(
+      const later = Array.from(partition.rows(), (row) => partition.blockRef(row)).filter(
         ({ id }) => id > afterId,
       );
       if (later.length > 0) return later.sort((a, b) => (a.id < b.id ? -1 : 1)).slice(0, maxCount);

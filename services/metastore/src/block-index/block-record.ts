@@ -17,9 +17,9 @@ import type { Vocabulary } from "./vocabulary.ts";
  * ID.
  *
  * Each dataset is stored as a kind, a length in bytes, and the dataset's numeric fields: its time
- * range, offset and size, and its payload. The kind refers to the vocabulary entry that holds the
- * dataset's tenant, service and label sets. The length lets a query skip over datasets that it does
- * not need.
+ * range, offset and size, and its payload (counts and section locations). The kind refers to the
+ * vocabulary entry that holds the dataset's tenant, service and label sets. The length lets a query
+ * skip over datasets that it does not need.
  */
 
 /** A block that is being registered. Its payloads need not have been decoded. */
@@ -54,16 +54,16 @@ export interface RecordHead {
 /** The fields of a {@link RecordHead} before the number of datasets. */
 const HEAD_FIELDS = ["number", "string", "number", "number", "number", "number", "string", "number"] as const;
 
-/** Reads a kind in a record. Memory and snapshots refer to kinds in different ways. */
+/** Reads a reference to a dataset kind. Partitions and snapshots number the kinds differently. */
 export type KindReader = (bytes: ByteReader) => SharedKind;
 
 export type KindWriter = (kind: SharedKind, out: ByteWriter) => void;
 
-/** Appends a copy of a record to `out`, in which the kinds are written by `writeKind`. */
+/** Appends a copy of a record to `out`, with its references to dataset kinds encoded anew. */
 export function translateRecord(
   record: Uint8Array,
-  readKind: KindReader,
-  writeKind: KindWriter,
+  readDatasetKind: KindReader,
+  writeDatasetKind: KindWriter,
   out: ByteWriter,
 ): void {
   const bytes = new ByteReader(record);
@@ -77,7 +77,7 @@ export function translateRecord(
     else out.bytes(bytes.bytes(copyNumber()));
   }
   for (let left = copyNumber(); left > 0; left--) {
-    writeKind(readKind(bytes), out);
+    writeDatasetKind(readDatasetKind(bytes), out);
     out.bytes(bytes.bytes(copyNumber()));
   }
   if (!bytes.isAtEnd) copyNumber();

@@ -73,7 +73,7 @@ function datasetRejection(dataset: NewBlock["datasets"][number], block: NewBlock
     return "the time range is not within that of the block";
   }
   if (!isRange(dataset, 0, block.sizeBytes)) return "the bytes are not within the block";
-  // The labels of an opaque dataset were checked when its template was parsed.
+  // If the payload is still encoded, the labels were checked when their template was parsed.
   if ("payload" in dataset) return namesProblem({ service: dataset.service, labelSets: [] });
   return payloadRejection(dataset) ?? namesProblem(dataset);
 }

@@ -25,9 +25,9 @@ export function checkWireBlock(wire: WireBlockMeta): CheckedBlock {
 }
 
 /**
- * Like {@link checkWireBlock}, for packed metadata.
+ * Like {@link checkWireBlock}, for metadata in the compact encoding of `packBlockMeta`.
  *
- * @param decode - `unpackBlockMeta`, or `openBlockMeta` to leave the payloads unchecked.
+ * @param decode - `unpackBlockMeta`, or `openBlockMeta` to leave counts and sections unchecked.
  */
 export function checkPackedBlock<Block extends NewBlock>(
   packed: Uint8Array,

@@ -9,7 +9,7 @@ interface Run {
   readonly end: number;
 }
 
-/** The rows of one partition and shard, sorted by block ID. */
+/** The rows (one per block) of one index partition and shard, sorted by block ID. */
 export interface ShardRows {
   readonly partition: Partition;
   readonly shard: number;

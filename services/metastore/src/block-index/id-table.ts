@@ -8,7 +8,7 @@ const MAP_COUNT = 256;
  */
 export class IdTable {
   readonly #byHash: (Map<number, number> | undefined)[] = [];
-  /** The entries whose hash was taken when they were added. */
+  /** The entries whose hash collided with that of an earlier entry. */
   readonly #byId = new Map<string, number>();
 
   /** Returns the ID's number. For an ID that is not in the table, it may return that of another. */

@@ -10,12 +10,13 @@ import type { Logger } from "@hearth/telemetry";
 import type { BlockIndex } from "./block-index.ts";
 
 /**
- * A follower that receives a snapshot briefly has two indexes, and the process needs memory too.
+ * The index's share of the memory. A follower that receives a snapshot briefly has two indexes, and
+ * the rest of the process needs memory too.
  */
 const MEMORY_SHARE = 1 / 3;
 /** The node stops when the index reaches this multiple of its limit. */
 const STOP_FACTOR = 1.25;
-/** Measuring visits all partitions, so we do it only after this much of commands or snapshots. */
+/** Measuring visits all partitions, so we do it only after this many bytes of input. */
 const MEASURE_BYTES = 128 * 1024;
 const VACUUM_INTERVAL_MS = 30_000;
 

@@ -2,11 +2,11 @@ import type { Stepwise } from "@hearth/runtime";
 import { type BlockIndex, PARTITION_MS } from "./block-index.ts";
 import type { TenantNames } from "./vocabulary.ts";
 
-/** Names count for a day, so that a nightly job is still known when it runs again. */
+/** Service and profile type names stay known for a day, so that a nightly job is not new again. */
 const RECENT_MS = 24 * 60 * 60_000;
 /**
- * Known names can still fill the index, with ever new lists of their types. At this multiple of the
- * quota, that is stopped too.
+ * A service can fill the index without new names, by combining its profile types in ever new ways.
+ * From this multiple of the quota on, such a service is reported as `overgrown`.
  */
 const OVERGROWN_FACTOR = 2;
 
@@ -25,8 +25,8 @@ export interface IndexUsage {
 }
 
 /**
- * Measures a tenant's part of the index. Partitions share the names that stay in use, so we take
- * the largest of the recent ones rather than their sum.
+ * Measures a tenant's part of the index. Partitions (six hours each) share the names that stay in
+ * use, so we take the largest of the recent ones rather than their sum.
  */
 export function* indexUsage(index: BlockIndex, question: UsageQuestion): Stepwise<IndexUsage> {
   const { tenant, quotaBytes, names, nowMs } = question;

@@ -1,7 +1,7 @@
 import { grown } from "@hearth/columns";
 
-/** Describes how the datasets of one kind relate to a time range. */
-export type KindPlace = "inside" | "outside" | "partly";
+/** How the datasets of one kind (same tenant, service and label sets) relate to a time range. */
+export type KindOverlap = "inside" | "outside" | "partly";
 
 /** The numbers that are kept for each kind. They lie side by side, since they change together. */
 const COUNT = 0;
@@ -33,7 +33,7 @@ export class KindStatistics {
   }
 
   /** Compares the time range of a kind's datasets with the half-open `range`. */
-  place(kind: number, range: { readonly startMs: number; readonly endMs: number }): KindPlace {
+  overlap(kind: number, range: { readonly startMs: number; readonly endMs: number }): KindOverlap {
     const at = kind * FIELDS;
     if ((this.#numbers[at + COUNT] ?? 0) === 0) return "outside";
     const minTimeMs = this.#numbers[at + MIN_TIME]!;

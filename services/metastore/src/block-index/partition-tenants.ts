@@ -2,7 +2,7 @@ import { type BlockMeta, isDerived } from "@hearth/block";
 import { type DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 import { RowList } from "./row-list.ts";
 
-/** One tenant's rows in a partition, along with totals, which leave out rollups. */
+/** A tenant's rows (one per block) in a partition. Totals omit rollups, which are only copies. */
 export interface TenantRows {
   readonly shards: Map<number, RowList>;
   blockCount: number;
@@ -32,7 +32,7 @@ type ListedBlock = Pick<BlockMeta, "shard" | "level" | "sizeBytes">;
 /** The measured memory of the objects of a tenant, a row list and a row in a list. */
 const BYTES = { tenant: 420, list: 290, listed: 6 } as const;
 
-/** It is only used within one call, so all partitions can share it. */
+/** The hasher is only used within one call, so all partitions can share it. */
 const hash = new ElementHash();
 
 /** Lists the rows of one partition by tenant and shard, in the order of their block IDs. */
@@ -42,7 +42,7 @@ export class PartitionTenants {
   readonly #compareRows: (a: number, b: number) => number;
   #listBytes = 0;
 
-  /** @param digest - the partition's digest, which covers each tenant's `lastIngestMs`. */
+  /** @param digest - the partition's checksum, which covers each tenant's `lastIngestMs`. */
   constructor(digest: DigestSum, compareRows: (a: number, b: number) => number) {
     this.#digest = digest;
     this.#compareRows = compareRows;

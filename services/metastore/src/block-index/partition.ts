@@ -1,7 +1,7 @@
 import { grown, ByteReader, ByteWriter } from "@hearth/columns";
 import { type BlockMeta, isDerived } from "@hearth/block";
 import type { Stepwise } from "@hearth/runtime";
-import { placeOf, type BlockPlace } from "./block-place.ts";
+import { refOf, type BlockRef } from "./block-ref.ts";
 import {
   type DatasetVisitor,
   decodeDataset,
@@ -13,7 +13,7 @@ import {
   translateRecord,
   visitDatasets,
 } from "./block-record.ts";
-import { type KindPlace, KindStatistics } from "./kind-statistics.ts";
+import { type KindOverlap, KindStatistics } from "./kind-statistics.ts";
 import { PartitionTenants, type TenantRows } from "./partition-tenants.ts";
 import { RecordStore } from "./record-store.ts";
 import { RowList } from "./row-list.ts";
@@ -63,6 +63,7 @@ const scratchWriter = new ByteWriter(1024);
  * block ID, both for the whole partition (`#byId`) and for each tenant and shard.
  */
 export class Partition {
+  /** Numbers the dataset kinds, which are the combinations of tenant, service and label sets. */
   readonly vocabulary: Vocabulary;
   /**
    * The time range of the partition's data, both ends inclusive. It does not shrink when blocks are
@@ -247,8 +248,8 @@ export class Partition {
    * Returns whether the datasets of the given kind lie inside, outside or partly inside `range`.
    * The check uses their combined time range rather than examining each dataset.
    */
-  kindPlace(kind: number, range: SearchRange): KindPlace {
-    return this.#kinds.place(kind, range);
+  kindOverlap(kind: number, range: SearchRange): KindOverlap {
+    return this.#kinds.overlap(kind, range);
   }
 
   /** Compares two rows by their block IDs. */
@@ -301,10 +302,10 @@ export class Partition {
   }
 
   /** Serializes a row's block ID and record in the format that {@link restoreRow} reads. */
-  encodeRow(row: number, writeKind: KindWriter, out: ByteWriter): void {
+  encodeRow(row: number, writeDatasetKind: KindWriter, out: ByteWriter): void {
     for (let i = 0; i < ULID_WORDS; i++) out.uint32(this.#ids[row * ULID_WORDS + i]!);
     recordWriter.clear();
-    translateRecord(this.#records.record(row), this.#readOwnKind, writeKind, recordWriter);
+    translateRecord(this.#records.record(row), this.#readOwnKind, writeDatasetKind, recordWriter);
     out.integer(recordWriter.length);
     out.bytes(recordWriter.written());
   }
@@ -314,15 +315,15 @@ export class Partition {
    *
    * @throws {DataLossError} if the data is truncated or refers to an unknown vocabulary entry.
    */
-  restoreRow(bytes: ByteReader, readKind: KindReader): number {
+  restoreRow(bytes: ByteReader, readDatasetKind: KindReader): number {
     for (let i = 0; i < ULID_WORDS; i++) this.#soughtId[i] = bytes.uint32();
-    this.#appendForeign(this.#soughtId, bytes.bytes(bytes.integer()), readKind);
+    this.#appendForeign(this.#soughtId, bytes.bytes(bytes.integer()), readDatasetKind);
     return this.rowCount - 1;
   }
 
-  place(row: number): BlockPlace {
+  blockRef(row: number): BlockRef {
     const head = decodeRecordHead(new ByteReader(this.#records.record(row)));
-    return placeOf({ ...head, id: this.idOf(row) });
+    return refOf({ ...head, id: this.idOf(row) });
   }
 
   levelOf(row: number): number {
@@ -341,9 +342,9 @@ export class Partition {
     return { rowCount: this.rowCount, isRemoved: this.#isRemoved };
   }
 
-  #appendForeign(id: Uint32Array, record: Uint8Array, readKind: KindReader): void {
+  #appendForeign(id: Uint32Array, record: Uint8Array, readDatasetKind: KindReader): void {
     recordWriter.clear();
-    translateRecord(record, readKind, this.#writeOwnKind, recordWriter);
+    translateRecord(record, readDatasetKind, this.#writeOwnKind, recordWriter);
     this.#append(id, recordWriter.written());
   }
 

@@ -24,8 +24,8 @@ export class RowList {
    * Inserts a row in sorted order. Insertion is fastest near the end of the list, which is where
    * new blocks usually belong.
    *
-   * @param rank - a row with a higher rank must sort later. It saves us from comparing rows, which
-   *   are rarely in the processor's cache.
+   * @param rank - a row with a higher rank must sort later. A new highest rank saves calling
+   *   `compare`, whose data is rarely in the processor's cache.
    */
   insert(row: number, rank: number, compare: (a: number, b: number) => number): void {
     if (this.#count === this.#rows.length) this.#rows = grown(this.#rows, this.#rows.length + 1);

@@ -1,10 +1,10 @@
 /**
- * A fleet has the same names for months, so all partitions of an index share them. They are stored
- * in three layers: a profile type is a label set without the service's name, services share lists
- * of such types, and a kind gives a list a tenant and a service.
+ * The names of services and profile types stay the same for months, so all partitions of an index
+ * share them. They are stored in three layers: a profile type is a label set without the service's
+ * name, services share lists of such types, and a kind gives a list a tenant and a service.
  *
- * Each entry counts its users, and is forgotten with the last one. Its names never change, so a
- * query or snapshot that still holds an entry can go on reading it.
+ * Each entry has a reference count (`userCount`), and is forgotten at 0. Its names never change, so
+ * a query or snapshot that still holds an entry can go on reading it.
  */
 import { hash } from "node:crypto";
 import { fillTemplate, type LabelTemplate, type OpaqueDataset } from "@hearth/block";
@@ -151,7 +151,7 @@ export class SharedNames {
     return entry;
   }
 
-  /** Takes a user from an entry. Returns whether that was its last one. */
+  /** Decrements an entry's reference count. Returns whether that removed the entry. */
   #leave(table: Map<string, Entry>, entry: Entry): boolean {
     if (--entry.userCount > 0) return false;
     this.#sizeBytes -= entry.sizeBytes;
@@ -159,7 +159,7 @@ export class SharedNames {
   }
 }
 
-/** Returns the text of a label template that has only this type. */
+/** Encodes one type's labels for `parseTemplate`. A null value stands for the service's name. */
 export function typeText(labels: TypeLabels): string {
   const parts = labels.flatMap((label) =>
     typeof label === "string" ? [label, null] : [label.name, label.value],

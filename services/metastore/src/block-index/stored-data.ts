@@ -5,26 +5,27 @@ import type { BlockIndex } from "./block-index.ts";
 import { findRows } from "./found-rows.ts";
 
 /**
- * The sizes of one tenant's blocks and rollups. Segments don't count: they shrink when they are
- * merged, so a backlog of compaction would look like growth, and push out old profiles.
+ * The sizes of one tenant's blocks and rollups (downsampled copies of a period's blocks). Segments,
+ * the fresh blocks of level 0, don't count: they shrink when they are merged, so a backlog of
+ * compaction would look like growth, and push out old profiles.
  */
 export interface StoredData {
   readonly sizeBytes: number;
   /** The tenant's `retention_size`, or 0 if it has none. */
   readonly limitBytes: number;
-  /** The blocks that end before this Unix time are over the limit. It is 0 if all fit. */
+  /** Blocks that end before this Unix time must expire for the rest to fit. 0 if all fit. */
   readonly excessBeforeMs: number;
   /** The size of the blocks that were pushed in the last day, whatever their profiles' times. */
   readonly lastDayBytes: number;
-  /** The mean over the profiles of the last week, or 0 if there are too few to tell. */
+  /** The mean size of a day's profiles over the last week, or 0 if the history is too short. */
   readonly bytesPerDay: number;
 }
 
 const GROWTH_WINDOW_MS = 7 * DAY_MS;
-/** A shorter history consists mostly of small blocks, which will still shrink. */
+/** `bytesPerDay` needs this much history, because younger blocks still shrink in merges. */
 const MIN_HISTORY_MS = 3 * HOUR_MS;
 
-/** Measures a tenant's data as it is at the first step. The index may change between the steps. */
+/** Measures a tenant's data as it is at the start. The index may change at each `yield`. */
 export function* measureStoredData(
   index: BlockIndex,
   { tenant, limitBytes, nowMs }: { tenant: string; limitBytes: number; nowMs: number },
@@ -37,10 +38,11 @@ export function* measureStoredData(
   for (const { partition, rows } of findRows(index.partitionsOverlapping(all), all)) {
     for (const row of rows) {
       yield;
-      const block = partition.place(row);
+      const block = partition.blockRef(row);
       if (block.level === 0) continue;
       const [startMs, endMs] = [partition.minTimeOf(row), partition.maxTimeOf(row) + 1];
-      // A block expires with its newest profile, but a rollup with the first block of its period.
+      // Count the bytes in the hour whose expiry frees them: that of a block's newest profile. A
+      // rollup (`isDerived`) is dropped with the first block that it copies, so its start counts.
       const hour = Math.floor((isDerived(block) ? startMs : endMs - 1) / HOUR_MS);
       bytesByHour.set(hour, (bytesByHour.get(hour) ?? 0) + block.sizeBytes);
       sizeBytes += block.sizeBytes;

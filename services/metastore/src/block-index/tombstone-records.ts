@@ -1,15 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
-import type { BlockPlace } from "./block-place.ts";
+import type { BlockRef } from "./block-ref.ts";
 import { IdTable } from "./id-table.ts";
 
 /**
  * Describes a block that has left the index. The block's object is either awaiting removal from the
  * bucket or has already been removed.
  */
-export interface Tombstone extends BlockPlace {
+export interface Tombstone extends BlockRef {
   /**
-   * The log time at which a worker reported that it had removed the object, or undefined if no
-   * worker has done so yet.
+   * The log time (see `Now`) at which a worker reported that it had removed the object, or
+   * undefined if no worker has done so yet.
    */
   readonly removedMs: number | undefined;
   /** The log time at which the block left the index. */
@@ -30,11 +30,13 @@ export const TOMBSTONE_CAUSES = ["replaced", "corrupt", "partial", "unwanted", "
 /**
  * Why an object is to be removed:
  *
- * - `replaced`: its successors have its profiles. If they turn out to be corrupt, it comes back.
- * - `corrupt`: its sources have come back in its place, and are its successors. It has none if it
- *   was given up.
- * - `partial`: it is a segment that has come back for only some of its tenants, and the successors
- *   have the profiles of the others. This tombstone takes effect when the segment leaves the index.
+ * - `replaced`: its successors have its profiles. If they turn out to be corrupt, it is registered
+ *   again.
+ * - `corrupt`: its sources were registered again in its place, and are its successors. It has none
+ *   if an operator gave it up.
+ * - `partial`: it is a segment that was registered again for only some of its tenants, and the
+ *   successors have the profiles of the others. This tombstone takes effect when the segment leaves
+ *   the index.
  * - `unwanted`: its profiles have expired, or were deleted.
  * - `orphan`: it was never registered, so its profiles may be stored nowhere else.
  */
@@ -51,7 +53,7 @@ export interface TombstoneRecord extends Pick<
   /** The IDs of the blocks, one after another. */
   readonly ids: string;
   readonly sizes: readonly number[];
-  /** One {@link MARK} for each block. */
+  /** One character per block, which gives the progress of its removal. See {@link MARK}. */
   readonly marks: string;
   /** The number and the total size of the objects that are still stored. */
   readonly storedCount: number;

@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 import { ulidTimeMs } from "@hearth/runtime";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
-import type { BlockPlace } from "./block-place.ts";
+import type { BlockRef } from "./block-ref.ts";
 import {
   type Tombstone,
   type TombstoneCause,
@@ -28,8 +28,9 @@ export interface TombstonesCapture {
 
 /**
  * Tracks the blocks that have left the index, so that their objects are removed, and a late
- * registration cannot bring them back. Once an object is removed, a watermark takes the place of
- * its tombstone. See docs/internals/compaction.md.
+ * registration cannot bring them back. Once an object is removed, a watermark (the latest creation
+ * time among the removed blocks of its shard and level) takes the place of its tombstone. See
+ * docs/internals/compaction.md.
  */
 export class Tombstones {
   readonly watermarks = new Watermarks();
@@ -39,7 +40,7 @@ export class Tombstones {
    * in which workers reported the removals.
    */
   readonly #removed = new Map<string, Tombstone>();
-  /** The `partial` tombstones. Their segments are registered, so {@link get} omits them. */
+  /** Tombstones of segments that are still registered for some tenants. {@link get} omits them. */
   readonly #partial = new Map<string, Tombstone>();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();
@@ -106,7 +107,7 @@ export class Tombstones {
   }
 
   add(
-    { id, tenant, shard, level, sizeBytes }: BlockPlace,
+    { id, tenant, shard, level, sizeBytes }: BlockRef,
     sinceMs: number,
     cause: TombstoneCause,
     successors: readonly string[] = [],
@@ -166,8 +167,9 @@ export class Tombstones {
 
   /**
    * Notes that a block's object has been removed, and forgets its tombstone. There are two
-   * exceptions. A late registration of an orphan must be told that its data is lost. And an ID from
-   * the future would raise the watermark so high that all new blocks had to be looked up.
+   * exceptions. A late registration of an orphan (an object removed for being unregistered) must be
+   * told that its data is lost. And an ID from the future would raise the watermark so high that
+   * all new blocks had to be looked up in the bucket.
    */
   noteRemoved(id: string, now: Now): void {
     const tombstone = this.#present.get(id);
@@ -219,7 +221,7 @@ export function hashTombstone(hash: ElementHash, tombstone: Tombstone): HashWord
     .end();
 }
 
-/** The sources of a job share one list, which can have an output for each of 1,000 tenants. */
+/** Cached, since a job's sources share one list of successors, which can have 1,000 entries. */
 const checksums = new WeakMap<readonly string[], number>();
 
 function checksumOf(ids: readonly string[]): number {

@@ -24,8 +24,9 @@ export interface TenantNames {
 const BYTES = { kind: 10, number: 40, service: 250, profileType: 25 } as const;
 
 /**
- * Numbers the dataset kinds of a partition, so that its records can refer to them in a byte or two.
- * The numbers are private to this node: neither snapshots nor digests contain them.
+ * Numbers the dataset kinds (combinations of tenant, service and label sets) of a partition, so
+ * that its records can refer to them in a byte or two. The numbers are private to this node:
+ * neither snapshots nor digests contain them.
  *
  * A vocabulary is append-only, so it can safely be read while blocks are being added.
  */

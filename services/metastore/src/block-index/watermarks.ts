@@ -1,6 +1,6 @@
 import { ulidTimeMs } from "@hearth/runtime";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
-import type { BlockPlace } from "./block-place.ts";
+import type { BlockRef } from "./block-ref.ts";
 
 /** Stands in for all forgotten tombstones of one shard and level. */
 export interface Watermark {
@@ -12,16 +12,16 @@ export interface Watermark {
   readonly forgottenCount: number;
 }
 
-type Block = Pick<BlockPlace, "id" | "shard" | "level">;
+type Block = Pick<BlockRef, "id" | "shard" | "level">;
 
 /**
  * Keeps removed blocks from coming back after their tombstones were forgotten.
  *
- * A block above its watermark was never forgotten. A block at or below it may have been, in which
- * case its object is gone, so the leader registers it only after finding its object. That finding
- * holds only until the next tombstone of the shard and level is forgotten, because it could be the
- * block's own. A command therefore states how many had been forgotten before the leader looked.
- * None of this depends on a clock.
+ * A block whose ID is newer than its watermark was never forgotten. A block at or below it may have
+ * been, in which case its object is gone, so the leader registers it only after finding its object.
+ * That lookup is valid only until the next tombstone of the shard and level is forgotten, because
+ * it could be the block's own. A command therefore states how many had been forgotten before the
+ * leader looked. None of this depends on a clock.
  */
 export class Watermarks {
   readonly #byPlace = new Map<string, Watermark>();
@@ -57,7 +57,7 @@ export class Watermarks {
     this.set({ shard: block.shard, level: block.level, timeMs, forgottenCount: this.#forgottenCount + 1 });
   }
 
-  /** Undoes the effect of a clock that was ahead, which would have every new block looked up. */
+  /** Corrects times from a clock that was ahead, which would cost a lookup for each new block. */
   lower(toMs: number): void {
     for (const watermark of this.all()) if (watermark.timeMs > toMs) this.set({ ...watermark, timeMs: toMs });
   }
@@ -87,6 +87,6 @@ export function hashWatermark(
     .end();
 }
 
-function keyOf({ shard, level }: Pick<BlockPlace, "shard" | "level">): string {
+function keyOf({ shard, level }: Pick<BlockRef, "shard" | "level">): string {
   return `${level}/${shard}`;
 }

@@ -26,8 +26,8 @@ export async function expectReadableBucket(
 }
 
 /**
- * Ends work that has to understand all blocks. Unlike a corrupt block, one of another format cannot
- * be skipped: its profiles are intact, and it may have replaced other blocks.
+ * Throws if this build cannot read a block's format. Unlike a corrupt block, one of another format
+ * cannot be skipped: its profiles are intact, and it may have replaced other blocks.
  */
 export function expectSupported(outcome: ReadOutcome): void {
   if (outcome.type === "rejected" && outcome.rejection.kind === "unsupported")

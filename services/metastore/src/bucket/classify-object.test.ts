@@ -25,8 +25,8 @@ describe("parseBlockKey", () => {
     [`segments/7/anonymous/block.bin`, undefined],
     [`dlq/7/anonymous/${id}/meta.pb`, undefined],
     ["segments/README", undefined],
-  ])("%s", (key, place) => {
-    expect(parseBlockKey(key)).toEqual(place);
+  ])("%s", (key, keyParts) => {
+    expect(parseBlockKey(key)).toEqual(keyParts);
   });
 });
 
@@ -37,42 +37,42 @@ describe("metaRejection", () => {
   const merged: Partial<BlockMeta> = { tenant: "acme", level: 1 };
   it.each<{
     name: string;
-    place: BlockKeyParts;
+    keyParts: BlockKeyParts;
     meta?: Partial<BlockMeta>;
     want: ReturnType<typeof metaRejection>;
   }>([
-    { name: "a segment under its own key", place: segment, want: undefined },
-    { name: "a tenant's block under its own key", place: owned, meta: merged, want: undefined },
+    { name: "a segment under its own key", keyParts: segment, want: undefined },
+    { name: "a tenant's block under its own key", keyParts: owned, meta: merged, want: undefined },
     {
       name: "a copy under another id",
-      place: { ...segment, id: otherId },
+      keyParts: { ...segment, id: otherId },
       want: { kind: "misplaced", reason: `it contains another block: id=${id}` },
     },
     {
       name: "a copy in another shard",
-      place: { ...segment, shard: 2 },
+      keyParts: { ...segment, shard: 2 },
       want: { kind: "misplaced", reason: "it belongs to another shard: shard=1" },
     },
     {
       name: "a segment among the tenants' blocks",
-      place: owned,
+      keyParts: owned,
       want: { kind: "misplaced", reason: "its level does not match the key: level=0" },
     },
     {
       name: "a tenant's block among the segments",
-      place: segment,
+      keyParts: segment,
       meta: merged,
       want: { kind: "misplaced", reason: "its level does not match the key: level=1" },
     },
     {
       name: "a block of another tenant",
-      place: { ...owned, tenant: "other" },
+      keyParts: { ...owned, tenant: "other" },
       meta: merged,
       want: { kind: "misplaced", reason: "it belongs to another tenant" },
     },
     {
       name: "an object whose size differs from its metadata",
-      place: segment,
+      keyParts: segment,
       meta: { sizeBytes: 9_999 },
       want: {
         kind: "corrupt",
@@ -81,18 +81,18 @@ describe("metaRejection", () => {
     },
     {
       name: "invalid metadata",
-      place: segment,
+      keyParts: segment,
       meta: { datasets: [dataset({ tenant: ".." })] },
       want: { kind: "invalid", reason: "dataset 0: the tenant is invalid" },
     },
     {
       name: "a dataset that belongs to another tenant than its block",
-      place: owned,
+      keyParts: owned,
       meta: { ...merged, datasets: [dataset({ tenant: "other" })] },
       want: { kind: "invalid", reason: "dataset 0: the tenant is not that of the block" },
     },
-  ])("$name", ({ place, meta = {}, want }) => {
-    expect(metaRejection({ place, sizeBytes }, block(id, meta))).toEqual(want);
+  ])("$name", ({ keyParts, meta = {}, want }) => {
+    expect(metaRejection({ keyParts, sizeBytes }, block(id, meta))).toEqual(want);
   });
 });
 

@@ -3,7 +3,7 @@ import type { BlockMeta } from "@hearth/block";
 import { blockObjectKey, ObjectUnreadableError, parseObjectKey } from "@hearth/object-store";
 import { blockRejection } from "../block-index/check-block.ts";
 
-/** Builds before 0.1.0 stored sums of days at this level, which would count profiles twice. */
+/** Builds before 0.1.0 stored daily summaries at this level, which duplicate other blocks. */
 const RETIRED_LEVEL = 7;
 
 /** The reason why an object in the bucket could not be registered as a block. */
@@ -58,10 +58,10 @@ export function parseBlockKey(key: string): BlockKeyParts | undefined {
  * @returns the reason for rejecting the block, or undefined if it can be registered.
  */
 export function metaRejection(
-  object: { readonly place: BlockKeyParts; readonly sizeBytes: number },
+  object: { readonly keyParts: BlockKeyParts; readonly sizeBytes: number },
   meta: BlockMeta,
 ): Omit<ObjectRejection, "key"> | undefined {
-  const misplaced = misplacement(object.place, meta);
+  const misplaced = misplacement(object.keyParts, meta);
   if (misplaced !== undefined) return { kind: "misplaced", reason: misplaced };
   if (meta.sizeBytes !== object.sizeBytes) {
     const reason = `the size in the metadata is wrong: object_bytes=${object.sizeBytes} metadata_bytes=${meta.sizeBytes}`;
@@ -88,12 +88,12 @@ export function readRejection(error: unknown): Omit<ObjectRejection, "key"> {
   return { kind: isCorrupt ? "corrupt" : "unreadable", reason };
 }
 
-function misplacement(place: BlockKeyParts, meta: BlockMeta): string | undefined {
-  if (meta.id !== place.id) return `it contains another block: id=${meta.id}`;
-  if (meta.shard !== place.shard) return `it belongs to another shard: shard=${meta.shard}`;
+function misplacement(keyParts: BlockKeyParts, meta: BlockMeta): string | undefined {
+  if (meta.id !== keyParts.id) return `it contains another block: id=${meta.id}`;
+  if (meta.shard !== keyParts.shard) return `it belongs to another shard: shard=${meta.shard}`;
   const isSegment = meta.level === 0;
-  if (isSegment !== (place.tenant === undefined))
+  if (isSegment !== (keyParts.tenant === undefined))
     return `its level does not match the key: level=${meta.level}`;
-  if (meta.tenant !== (place.tenant ?? "")) return "it belongs to another tenant";
+  if (meta.tenant !== (keyParts.tenant ?? "")) return "it belongs to another tenant";
   return undefined;
 }

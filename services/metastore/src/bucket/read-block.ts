@@ -43,8 +43,8 @@ export async function readBlock(
   { key, sizeBytes }: ListedObject,
   signal: AbortSignal,
 ): Promise<ReadOutcome> {
-  const place = parseBlockKey(key);
-  if (!place) return rejected({ key, kind: "foreign", reason: "it is not the key of a block" });
+  const keyParts = parseBlockKey(key);
+  if (!keyParts) return rejected({ key, kind: "foreign", reason: "it is not the key of a block" });
   const reader = {
     read: (offset: number, length: number) => deps.objectStore.getRange(key, { offset, length }, signal),
   };
@@ -52,7 +52,7 @@ export async function readBlock(
   try {
     const fetch = () => fetchBlockMeta(reader, object, signal);
     const { meta, metaSizeBytes } = await retry(fetch, OBJECT_RETRIES, deps, signal);
-    const rejection = metaRejection({ place, sizeBytes }, meta);
+    const rejection = metaRejection({ keyParts, sizeBytes }, meta);
     if (rejection) return rejected({ key, ...rejection });
     return { type: "read", key, meta, metaSizeBytes };
   } catch (error) {

@@ -3,7 +3,7 @@ import { type BlockMeta, blockMetaFromWire, type DatasetMeta, isDerived, verifyB
 import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 import type { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { type Clock, mapAhead, type Random, type RateLimit, retry } from "@hearth/runtime";
-import { placeFromWire } from "../compaction/decision-codec.ts";
+import { refFromWire } from "../compaction/decision-codec.ts";
 import { parseBlockKey, readRejection } from "./classify-object.ts";
 import { listBlockObjects } from "./list-blocks.ts";
 import { OBJECT_RETRIES, OUTAGE_RETRIES } from "./retry-policy.ts";
@@ -31,7 +31,7 @@ export interface BlockProblem {
   readonly kind: "corrupt" | "missing" | "unreadable" | "unregistered";
   readonly reason: string;
   readonly isRollup: boolean;
-  /** It is empty if neither the object nor the index says what the block holds. */
+  /** The affected data. Empty if neither the object nor the index says what the block holds. */
   readonly affected: readonly Pick<DatasetMeta, "tenant" | "service" | "minTimeMs" | "maxTimeMs">[];
 }
 
@@ -44,7 +44,7 @@ interface Sizes {
 /** `meta` has only the affected datasets. Without it, the whole block is affected. */
 type Fault = Pick<BlockProblem, "kind" | "reason"> & { readonly meta?: BlockMeta };
 
-/** Each takes up to `VERIFY_READ_BYTES` of memory. */
+/** Verifying a block takes up to `VERIFY_READ_BYTES` of memory. */
 const CONCURRENT_BLOCKS = 8;
 
 /**
@@ -82,7 +82,7 @@ async function registeredObjects(deps: VerifyDeps, signal: AbortSignal): Promise
     const request = { afterBlock };
     const { blocks } = await retry(() => index.listBlocks(request, { signal }), OUTAGE_RETRIES, deps, signal);
     if (blocks.length === 0) return objects;
-    for (const block of blocks.map(placeFromWire))
+    for (const block of blocks.map(refFromWire))
       objects.set(blockObjectKey(block), { registered: block.sizeBytes });
     afterBlock = blocks.at(-1)!.block;
   }

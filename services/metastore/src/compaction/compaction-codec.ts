@@ -8,8 +8,9 @@ import { type Tombstone, TOMBSTONE_CAUSES } from "../block-index/tombstone-recor
 import type { Watermark } from "../block-index/watermarks.ts";
 
 /**
- * Encodes and decodes the jobs, block notes, tombstones and watermarks in snapshots. The
- * decoders throw {@link DataLossError} if the data is truncated or has an unknown type tag.
+ * Encodes and decodes the jobs, block notes (quarantined, or to be merged alone), tombstones and
+ * watermarks (which summarize forgotten tombstones) in snapshots. The decoders throw {@link
+ * DataLossError} if the data is truncated or has an unknown type tag.
  */
 
 const JOB = { compaction: 1, removal: 2 } as const;
@@ -85,7 +86,7 @@ export function decodeNote(bytes: ByteReader): [id: string, note: BlockNote] {
   return [id, { type: "quarantined", reason: bytes.string(), sinceMs: bytes.integer() }];
 }
 
-/** Returns an encoder that omits the successors of a tombstone if the previous one has the same. */
+/** Returns an encoder that omits `successors` (the replacing blocks) if they repeat. */
 export function tombstoneEncoder(): (tombstone: Tombstone, out: ByteWriter) => void {
   let previous: readonly string[] = [];
   return ({ id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, cause, successors }, out) => {

@@ -103,7 +103,7 @@ class Bench {
   }
 
   get live(): string[] {
-    return Array.from(this.state.index.places(), ({ id }) => id).toSorted();
+    return Array.from(this.state.index.blockRefs(), ({ id }) => id).toSorted();
   }
 
   #envelope() {

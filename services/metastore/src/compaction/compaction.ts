@@ -1,5 +1,5 @@
 import { type BlockMeta, isDerived, rollupPeriodOf, tierOfLevel, type TimeSpan } from "@hearth/block";
-import { placeOf, type BlockPlace } from "../block-index/block-place.ts";
+import { refOf, type BlockRef } from "../block-index/block-ref.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import { ELEMENT, ElementHash, type DigestSum } from "../encoding/state-digest.ts";
@@ -57,11 +57,11 @@ const UNASSIGNED = { worker: "", leaseEndsMs: 0 };
  *
  * Every registered block below {@link MAX_LEVEL} is in exactly one of three states: queued, in a
  * job, or quarantined. Blocks at or above that level are never queued. They join a job only to be
- * rewritten after a deletion, or merged into a tier. The tests' `checkCompaction` verifies these
- * rules.
+ * rewritten after a deletion, or merged into a tier (a level for past days). The tests'
+ * `checkCompaction` verifies these rules.
  *
- * A rollup has exactly the profiles of its tenant and period. Any step that changes those also
- * removes the period's rollups and cancels its rollup jobs.
+ * A rollup (`isDerived`) is a downsampled copy of exactly the profiles of its tenant and period.
+ * Any step that changes those also removes the period's rollups and cancels its rollup jobs.
  */
 export class Compaction {
   readonly #index: BlockIndex;
@@ -76,8 +76,8 @@ export class Compaction {
   /** The most recently issued job number or fencing token. Both are drawn from this one counter. */
   lastNumber = 0;
   /**
-   * The number of requests for a rebuild that are open. While there are any, the index may not
-   * match the bucket, so no job starts or completes, and nothing expires.
+   * The number of open requests to rebuild the index from the bucket. While there are any, the
+   * index may not match the bucket, so no job starts or completes, and nothing expires.
    */
   rebuildRequests = 0;
   readonly #hash = new ElementHash();
@@ -90,9 +90,9 @@ export class Compaction {
 
   /**
    * Registers a block. This is a no-op if the block is in the index or has a tombstone. The caller
-   * must check the watermarks.
+   * must check the watermarks, which stand in for forgotten tombstones.
    *
-   * @param isRestored - whether a rebuild has chosen the block, which overrides a tombstone.
+   * @param isRestored - whether an index rebuild has chosen the block, which overrides a tombstone.
    * @returns the reason for rejecting the block, or undefined on success (including the no-op
    *   case).
    */
@@ -107,14 +107,14 @@ export class Compaction {
     if (this.#index.has(block.id)) return undefined;
     if (isDerived(block)) return "only its job can register a rollup";
     this.#register(block, now.wallMs);
-    // A merge applies its deletions to all sources, and others may be from after the deletion's
-    // end.
+    // If the block has missed a deletion that has ended, it must be merged alone. A merge applies
+    // its deletions to all sources, which may have profiles that arrived after that end.
     if (isRestored && this.#deletions.resumeFor(block.id)) this.notes.set(block.id, { type: "solo" });
     for (const { tenant, minTimeMs, maxTimeMs } of block.datasets)
       this.#dropRollups(tenant, { startMs: minTimeMs, endMs: maxTimeMs + 1 }, now);
-    // A segment that comes back is not new, so it cannot show that a deletion was misdated.
+    // Only a new segment can reveal that a wrong clock dated a deletion, so skip that check.
     if (tombstone) return undefined;
-    // Running merges may be applying a deletion that has just been replaced.
+    // If a deletion's range is corrected, restart all merges, which may be applying the old one.
     if (this.#deletions.spareLaterProfiles(block, now))
       for (const job of this.jobs.all())
         if (job.type === "compaction") this.jobs.set({ ...job, ...UNASSIGNED });
@@ -128,16 +128,16 @@ export class Compaction {
   /** Removes the rollups that a new deletion may affect, since queries cannot filter their rows. */
   noteDeletion(number: number, now: Now): void {
     const touched = [...this.#deletions.touched.all()].filter(({ deletions }) => deletions.includes(number));
-    for (const id of touched.map(({ place }) => place.id).sort()) this.#dropRollupsOf(id, now);
+    for (const id of touched.map(({ ref }) => ref.id).sort()) this.#dropRollupsOf(id, now);
     if (this.#deletions.table.get(number)?.closedMs === undefined) return;
-    // An older index has learned that the deletion has ended. Later blocks must not share a merge.
-    for (const { place } of touched)
-      if (this.#index.has(place.id) && !this.notes.isQuarantined(place.id))
-        this.notes.set(place.id, { type: "solo" });
+    // The deletion is a restored one that has ended. Merge its blocks alone, to spare newer data.
+    for (const { ref } of touched)
+      if (this.#index.has(ref.id) && !this.notes.isQuarantined(ref.id))
+        this.notes.set(ref.id, { type: "solo" });
   }
 
-  /** A rollup job reads no segments, and applies no deletions. */
-  canRollUp({ id, level }: BlockPlace): boolean {
+  /** A rollup job can read neither segments nor blocks that still have deleted rows. */
+  canRollUp({ id, level }: BlockRef): boolean {
     return level > 0 && !this.#deletions.touched.has(id);
   }
 
@@ -159,7 +159,7 @@ export class Compaction {
     const index = {
       // A rebuild may be about to register any object.
       isKnown: (id: string) => this.isRebuilding || this.isKnown(id),
-      remove: (place: BlockPlace) => this.tombstones.add(place, nowMs, "orphan"),
+      remove: (ref: BlockRef) => this.tombstones.add(ref, nowMs, "orphan"),
     };
     return this.orphans.note(notes, index, nowMs);
   }
@@ -196,9 +196,9 @@ export class Compaction {
    * Queues a block for compaction while a snapshot is being restored. Call this for every block
    * before calling `restoreJob` or `restoreNote`.
    */
-  restoreBlock(place: BlockPlace): void {
-    this.waiting.add(place);
-    if (isDerived(place)) this.#noteDerived(place);
+  restoreBlock(ref: BlockRef): void {
+    this.waiting.add(ref);
+    if (isDerived(ref)) this.#noteDerived(ref);
   }
 
   restoreJob(job: Job): void {
@@ -264,9 +264,9 @@ export class Compaction {
     if (blocks.length === 0 || new Set(blocks).size < blocks.length) return false;
     if (blocks.some((id) => this.jobs.ofBlock(id) || this.notes.isQuarantined(id))) return false;
     if (work === "removal") return blocks.every((id) => this.tombstones.isPresent(id));
-    const places = blocks.flatMap((id) => this.#index.place(id) ?? []);
-    const queues = new Set(places.map(({ tenant, shard, level }) => `${level}/${shard}/${tenant}`));
-    return places.length === blocks.length && queues.size === 1;
+    const refs = blocks.flatMap((id) => this.#index.blockRef(id) ?? []);
+    const queues = new Set(refs.map(({ tenant, shard, level }) => `${level}/${shard}/${tenant}`));
+    return refs.length === blocks.length && queues.size === 1;
   }
 
   #addJob({ work, blocks, outputLevel, backoff, lease }: NewJob): void {
@@ -275,10 +275,10 @@ export class Compaction {
     let job: Job = { type: "removal", ...common };
     if (work === "removal") for (const id of blocks) this.tombstones.setTaken(id, true);
     else {
-      const places = blocks.map((id) => this.#index.place(id)!);
-      for (const place of places) this.waiting.remove(place);
-      const { tenant, shard, level } = places[0]!;
-      const sizeBytes = places.reduce((sum, place) => sum + place.sizeBytes, 0);
+      const refs = blocks.map((id) => this.#index.blockRef(id)!);
+      for (const ref of refs) this.waiting.remove(ref);
+      const { tenant, shard, level } = refs[0]!;
+      const sizeBytes = refs.reduce((sum, ref) => sum + ref.sizeBytes, 0);
       const output = { isRewrite: work === "rewrite", outputLevel, deletionsUpTo: 0 };
       job = { type: "compaction", ...common, tenant, shard, level, sizeBytes, ...output };
     }
@@ -348,13 +348,13 @@ export class Compaction {
     this.counts.note("evicted", levelOf(job));
     for (const id of job.blocks) {
       if (job.type === "removal") this.tombstones.setTaken(id, false);
-      else this.waiting.add(this.#index.place(id)!);
+      else this.waiting.add(this.#index.blockRef(id)!);
     }
   }
 
   /**
-   * Ends a job. The outputs of a merge replace its sources in one step, and a rollup replaces the
-   * shorter ones. If the outputs no longer fit the state, the job has to be run again.
+   * Ends a job. The outputs of a merge replace its sources in one step, and a rollup replaces those
+   * of shorter periods. If the outputs no longer fit the state, the job has to be run again.
    */
   #complete(job: Job, outputs: readonly BlockMeta[], now: Now): string | undefined {
     if (this.isRebuilding) return REBUILDING;
@@ -397,31 +397,28 @@ export class Compaction {
   }
 
   #noteBlock({ block, note, reason }: Decision & { type: "note-block" }, now: Now): string | undefined {
-    const place = this.#index.place(block);
-    if (!place || this.jobs.ofBlock(block)) return "the block is in a job, or not registered";
-    this.waiting.remove(place);
+    const ref = this.#index.blockRef(block);
+    if (!ref || this.jobs.ofBlock(block)) return "the block is in a job, or not registered";
+    this.waiting.remove(ref);
     if (note === "none") this.notes.delete(block);
     else
       this.notes.set(block, note === "solo" ? { type: note } : { type: note, reason, sinceMs: now.wallMs });
-    if (note !== "quarantined") this.waiting.add(place);
+    if (note !== "quarantined") this.waiting.add(ref);
     return undefined;
   }
 
-  #discard(
-    { place, cause, successors }: Decision & { type: "discard-object" },
-    now: Now,
-  ): string | undefined {
-    if (cause === "corrupt") this.#forget(place.id, now);
+  #discard({ ref, cause, successors }: Decision & { type: "discard-object" }, now: Now): string | undefined {
+    if (cause === "corrupt") this.#forget(ref.id, now);
     else if (!successors.every((id) => this.#index.has(id))) return "a successor is not registered";
-    if (this.#index.has(place.id) !== (cause === "partial")) return "the block has entered or left the index";
-    this.#deleteTombstone(place.id);
-    this.orphans.forget(place.id);
-    this.tombstones.add(place, now.logMs, cause, successors);
+    if (this.#index.has(ref.id) !== (cause === "partial")) return "the block has entered or left the index";
+    this.#deleteTombstone(ref.id);
+    this.orphans.forget(ref.id);
+    this.tombstones.add(ref, now.logMs, cause, successors);
     return undefined;
   }
 
   #forget(id: string, now: Now): void {
-    const block = this.#index.place(id) ?? this.tombstones.get(id);
+    const block = this.#index.blockRef(id) ?? this.tombstones.get(id);
     if (!block) return;
     if (this.#index.has(id)) {
       this.#dropRollupsOf(id, now);
@@ -440,13 +437,13 @@ export class Compaction {
   #register(block: NewBlock, stampMs: number): void {
     this.orphans.forget(block.id);
     if (!this.#index.add(block, stampMs)) return;
-    const place = placeOf(block);
-    this.waiting.add(place);
-    if (isDerived(place)) this.#noteDerived(place);
+    const ref = refOf(block);
+    this.waiting.add(ref);
+    if (isDerived(ref)) this.#noteDerived(ref);
     this.#deletions.noteAdded(block);
   }
 
-  #noteDerived(block: BlockPlace): void {
+  #noteDerived(block: BlockRef): void {
     const { partition, row } = this.#index.locate(block.id)!;
     const period = rollupPeriodOf(block.level, partition.minTimeOf(row));
     if (period) this.rollups.add(block.tenant, { ...period, type: "block", id: block.id });
@@ -455,7 +452,7 @@ export class Compaction {
   /** Call this before the profiles of a registered block change or leave. */
   #dropRollupsOf(id: string, now: Now): void {
     const { partition, row } = this.#index.locate(id)!;
-    const block = partition.place(row);
+    const block = partition.blockRef(row);
     // Registering a segment drops its rollups, and none is built until it has been merged.
     if (block.level === 0 || isDerived(block)) return;
     partition.forEachDataset(row, (_, numbers) => {
@@ -474,11 +471,9 @@ export class Compaction {
     }
   }
 
-  /**
-   * @param successors - the blocks that have its profiles now, or none if those are meant to go.
-   */
+  /** @param successors - the blocks that have the block's profiles now, if those are kept. */
   #drop(id: string, successors: readonly string[], now: Now): void {
-    const block = this.#index.place(id);
+    const block = this.#index.blockRef(id);
     if (!block) return;
     this.#unregister(block);
     const all = this.tombstones.getPartial(id)?.successors.concat(successors) ?? successors;
@@ -486,7 +481,7 @@ export class Compaction {
     this.tombstones.add(block, now.logMs, all.length > 0 ? "replaced" : "unwanted", all);
   }
 
-  #unregister(block: BlockPlace): void {
+  #unregister(block: BlockRef): void {
     const job = this.jobs.ofBlock(block.id);
     if (job) this.#cancel(job);
     this.waiting.remove(block);
@@ -497,7 +492,7 @@ export class Compaction {
   }
 
   #stopWaiting(id: string): void {
-    const block = this.#index.place(id);
+    const block = this.#index.blockRef(id);
     if (block) this.waiting.remove(block);
   }
 }

@@ -13,7 +13,7 @@ import { isUlid } from "@hearth/runtime";
 import { DROP_CAUSES, type Decision, type Lease, NOTES, WORKS } from "./decision.ts";
 import type { JobClaim, JobBackoff } from "./job-table.ts";
 import { checkWireBlock } from "../block-index/check-wire-block.ts";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import { TOMBSTONE_CAUSES } from "../block-index/tombstone-records.ts";
 import { isTenant } from "../block-index/check-block.ts";
 
@@ -49,10 +49,10 @@ export function decisionToWire(
     case "drop-block":
       return { case: "dropBlock", value: decision };
     case "discard-object": {
-      const { place, cause, successors } = decision;
+      const { ref, cause, successors } = decision;
       return {
         case: "discardObject",
-        value: { object: placeToWire(place), cause, successors: [...successors] },
+        value: { object: refToWire(ref), cause, successors: [...successors] },
       };
     }
     case "forget-block":
@@ -120,7 +120,7 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
       if (!object) throw new InvalidArgumentError("an object is missing");
       return {
         type: "discard-object",
-        place: placeFromWire(object),
+        ref: refFromWire(object),
         cause: oneOf(TOMBSTONE_CAUSES, cause),
         successors,
       };
@@ -149,18 +149,12 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
   }
 }
 
-export function placeToWire({
-  id,
-  tenant,
-  shard,
-  level,
-  sizeBytes,
-}: BlockPlace): Omit<ObjectRef, "$typeName"> {
+export function refToWire({ id, tenant, shard, level, sizeBytes }: BlockRef): Omit<ObjectRef, "$typeName"> {
   return { block: id, tenant, shard, level, sizeBytes: BigInt(sizeBytes) };
 }
 
-/** @throws {InvalidArgumentError} if no block can have this place. */
-export function placeFromWire({ block, tenant, shard, level, sizeBytes }: ObjectRef): BlockPlace {
+/** @throws {InvalidArgumentError} if no block can have this ID, tenant and shard. */
+export function refFromWire({ block, tenant, shard, level, sizeBytes }: ObjectRef): BlockRef {
   if (!isUlid(block) || shard < 1 || !(level === 0 ? tenant === "" : isTenant(tenant)))
     throw new InvalidArgumentError("the place of an object is invalid");
   return { id: block, tenant, shard, level, sizeBytes: safeNumber(sizeBytes) };

@@ -3,13 +3,14 @@
  * same whichever policy chose them (see `planning/`). The state may change between planning and
  * applying. A decision that no longer fits is then skipped, and the leader plans again later.
  *
- * These are not the generated messages, because a command with an invalid decision must change
- * nothing. All its blocks, numbers and words are therefore decoded before the first is applied.
+ * We don't use the protobuf messages directly, because a command with an invalid decision must
+ * change nothing. All its blocks, numbers and enum strings are therefore decoded before the first
+ * is applied.
  */
 import type { BlockMeta, RollupPeriod } from "@hearth/block";
 import type { JobClaim, JobBackoff } from "./job-table.ts";
 import type { TombstoneCause } from "../block-index/tombstone-records.ts";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 
 export type Decision =
   | ({ readonly type: "add-job" } & NewJob)
@@ -25,7 +26,7 @@ export type Decision =
   /** Ends a job without a result, which frees its blocks for other jobs. */
   | { readonly type: "cancel-job"; readonly claim: JobClaim }
   | { readonly type: "complete-job"; readonly claim: JobClaim; readonly outputs: readonly BlockMeta[] }
-  /** Sets or clears the note of a block that is in no job. Only a quarantine has a reason. */
+  /** Quarantines a block that is in no job (with a reason), has it merged alone, or frees it. */
   | {
       readonly type: "note-block";
       readonly block: string;
@@ -35,12 +36,13 @@ export type Decision =
   /** Takes a block out of the index, and cancels its job. */
   | { readonly type: "drop-block"; readonly block: string; readonly cause: DropCause }
   /**
-   * Gives an object a tombstone, in place of any that it has. The successors must be registered,
-   * except those of a `corrupt` block, which this takes out of the index to make way for them.
+   * Gives an object a tombstone, in place of any that it has. Its successors (the blocks with its
+   * profiles) must be registered, except those of a `corrupt` block, which this takes out of the
+   * index to make way for them.
    */
   | {
       readonly type: "discard-object";
-      readonly place: BlockPlace;
+      readonly ref: BlockRef;
       readonly cause: TombstoneCause;
       readonly successors: readonly string[];
     }
@@ -50,11 +52,11 @@ export type Decision =
   | { readonly type: "request-rebuild" }
   | {
       readonly type: "finish-rebuild";
-      /** The number of requests when the rebuild began. A later one needs another rebuild. */
+      /** The open requests when the index rebuild began. A later one needs another rebuild. */
       readonly requestCount: number;
       /** New jobs get higher fencing tokens than this. */
       readonly lastToken: number;
-      /** Whether the bucket may have unknown objects that must not be taken for orphans. */
+      /** Whether the bucket may have unknown objects that must not be removed as orphans. */
       readonly hasLeftovers: boolean;
     }
   | { readonly type: "add-rollup-job"; readonly tenant: string; readonly period: RollupPeriod }
@@ -81,7 +83,7 @@ export interface NewJob {
 
 export interface Lease {
   readonly worker: string;
-  /** The log time at which the lease ends. */
+  /** The log time (see `Now`) at which the lease ends. */
   readonly endsMs: number;
 }
 

@@ -7,13 +7,11 @@ interface Assignment {
   readonly token: number;
   /** The worker that holds the lease; empty while the job is unassigned. */
   readonly worker: string;
-  /**
-   * The log time at which the lease expires, or 0 if the job is unassigned.
-   */
+  /** The log time (see `Now`) at which the lease expires, or 0 if the job is unassigned. */
   readonly leaseEndsMs: number;
   /** The number of failures that were blamed on the sources. */
   readonly failures: number;
-  /** Present once the job has been set aside. From then on, other work usually comes first. */
+  /** Present once the job was postponed after a failure. Other work then usually comes first. */
   readonly backoff?: JobBackoff;
 }
 
@@ -43,7 +41,8 @@ export interface CompactionJob extends Assignment {
    */
   readonly isRewrite: boolean;
   /**
-   * The level of the tier that the job produces, or 0 if the job is an ordinary merge or a rewrite.
+   * The tier (a level for past days) that the job produces, or 0 if the job is an ordinary merge or
+   * a rewrite.
    */
   readonly outputLevel: number;
   /**
@@ -52,8 +51,9 @@ export interface CompactionJob extends Assignment {
    */
   readonly deletionsUpTo: number;
   /**
-   * The period of a rollup job. Such a job has the rollup's level, and no `blocks`: it reads those
-   * that the period has when it is assigned, which other jobs may merge meanwhile.
+   * The period of which a rollup job makes a downsampled copy. Such a job has the rollup's level,
+   * and no `blocks`: it reads those that the period has when it is assigned, which other jobs may
+   * merge meanwhile.
    */
   readonly period?: RollupPeriod;
 }
@@ -137,7 +137,7 @@ export function isRollupJob(job: Job): job is CompactionJob & { readonly period:
   return job.type === "compaction" && job.period !== undefined;
 }
 
-/** Whether the job gathers or sums blocks into a tier. */
+/** Whether the job merges a past day's blocks into a tier. */
 export function isTierJob(job: Job): boolean {
   return job.type === "compaction" && tierOfLevel(job.outputLevel) !== undefined;
 }

@@ -66,7 +66,7 @@ class Run {
 
   get rowsNow(): number {
     const { index } = this.state;
-    return [...index.places()].reduce((sum, { id }) => sum + rowsOf(index.get(id)!.datasets), 0);
+    return [...index.blockRefs()].reduce((sum, { id }) => sum + rowsOf(index.get(id)!.datasets), 0);
   }
 
   #register(): void {
@@ -83,7 +83,7 @@ class Run {
    */
   #sweep(): void {
     this.#orphans.push(this.#segment());
-    const registered = [...this.state.index.places()].slice(0, 3);
+    const registered = [...this.state.index.blockRefs()].slice(0, 3);
     const found = [...this.#orphans, ...registered].filter(() => this.random.next() < 0.95);
     const notes = {
       objects: found.map(({ id, tenant, shard, level, sizeBytes }) => ({
@@ -93,7 +93,7 @@ class Run {
         level: Math.min(level, 1),
         sizeBytes,
       })),
-      sweepStartMs: this.state.lastStampMs,
+      sweepStartMs: this.state.lastLogTimeMs,
       isLast: this.random.next() < 0.8,
       graceMs: 20_000,
     };

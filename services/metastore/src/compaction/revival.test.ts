@@ -10,9 +10,9 @@ const [one, other] = [block(ulidAt(START_MS, random)), block(ulidAt(START_MS, ra
 function dropped(cause: "replaced" | "forgotten"): DeletingState {
   const run = new DeletingState({ tombstoneDelayMs: 0 });
   run.register(one, other);
-  for (const place of [one, other]) {
-    run.record([{ type: "forget-block", block: place.id }]);
-    if (cause === "replaced") run.record([{ type: "discard-object", place, cause, successors: [] }]);
+  for (const ref of [one, other]) {
+    run.record([{ type: "forget-block", block: ref.id }]);
+    if (cause === "replaced") run.record([{ type: "discard-object", ref, cause, successors: [] }]);
   }
   run.restart();
   return run;

@@ -1,14 +1,17 @@
 import { isDerived, type TimeSpan } from "@hearth/block";
 import type { BlockIndex } from "../block-index/block-index.ts";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import { findRows } from "../block-index/found-rows.ts";
 
-/** Yields the blocks and segments that have datasets of a tenant in a period, and counts those. */
+/**
+ * Yields the sources of a rollup (a downsampled copy of a period): the blocks and segments that
+ * have datasets of the tenant in the period, each with the number of those datasets.
+ */
 export function* rollupSources(
   index: BlockIndex,
   tenant: string,
   period: TimeSpan,
-): Generator<BlockPlace & { readonly datasetCount: number }, undefined> {
+): Generator<BlockRef & { readonly datasetCount: number }, undefined> {
   const overlaps = (times?: { minTimeMs: number; maxTimeMs: number }): boolean =>
     times !== undefined && times.minTimeMs < period.endMs && times.maxTimeMs >= period.startMs;
   // A tenant's times may be stale, but are then only too wide.
@@ -23,8 +26,8 @@ export function* rollupSources(
         (_, numbers) => (datasetCount += overlaps(partition.datasetTimes(row, numbers)) ? 1 : 0),
         (kind) => partition.vocabulary.kind(kind).tenant === tenant,
       );
-      const place = partition.place(row);
-      if (datasetCount > 0 && !isDerived(place)) yield { ...place, datasetCount };
+      const ref = partition.blockRef(row);
+      if (datasetCount > 0 && !isDerived(ref)) yield { ...ref, datasetCount };
     }
   }
 }

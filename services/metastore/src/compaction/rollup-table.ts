@@ -9,9 +9,9 @@ export type RollupEntry = RollupPeriod &
   );
 
 /**
- * Finds rollups and their jobs by tenant and time. Nothing here is saved in snapshots. Blocks and
- * jobs are entered again when one is read. The rest differs between nodes, so only planning may
- * depend on it.
+ * Finds rollups (downsampled copies of a period) and their jobs by tenant and time. The table is
+ * not saved in snapshots, but its `block` and `job` entries are recreated from one. The rest
+ * differs between nodes, so only planning may depend on it.
  */
 export class RollupTable {
   /** The fencing token of the rollup job that was assigned last. */

@@ -45,7 +45,7 @@ function planned(...blocks: BlockMeta[]): DeletingState {
 }
 
 const live = ({ state }: DeletingState): [string, number][] =>
-  Array.from(state.index.places(), ({ id, level }) => [id, level]);
+  Array.from(state.index.blockRefs(), ({ id, level }) => [id, level]);
 
 describe("a tier job", () => {
   const sources = [ofLevel(3), ofLevel(3)];

@@ -1,7 +1,8 @@
 /**
- * Returns how old a tenant's data must be before it is summed into each tier. The ages are in
- * milliseconds and are keyed by tier name. A zero or missing entry disables the tier. The ages come
- * from the tenant's limits, which may change at run time.
+ * Returns how old a tenant's data must be before it is summed into each tier (a level for past
+ * days, with one sum per 5 minutes or per hour). The ages are in milliseconds and are keyed by tier
+ * name. A zero or missing entry disables the tier. The ages come from the tenant's limits, which
+ * may change at run time.
  */
 export type TierAges = (tenant: string) => Readonly<Record<string, number>>;
 

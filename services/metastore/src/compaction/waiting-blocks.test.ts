@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { WaitingBlocks, type ReadyJob } from "../../src/compaction/waiting-blocks.ts";
-import type { BlockPlace } from "../../src/block-index/block-place.ts";
+import type { BlockRef } from "../../src/block-index/block-ref.ts";
 import { START_MS, ulidAt } from "../../test/support/blocks.ts";
 
 const random = seededRandom(1);
@@ -11,18 +11,18 @@ const LEVELS = [
   { maxBlocks: 2, maxBytes: 100, maxAgeMs: 600_000 },
 ];
 
-function at(second: number, fields: Partial<BlockPlace> = {}): BlockPlace {
+function at(second: number, fields: Partial<BlockRef> = {}): BlockRef {
   const id = ulidAt(START_MS + second * 1_000, random);
   return { id, tenant: "", shard: 1, level: 0, sizeBytes: 10, ...fields };
 }
 
 function ready(
-  blocks: readonly BlockPlace[],
+  blocks: readonly BlockRef[],
   {
     second = 0,
     solo = [],
     loneAfter = 0,
-  }: { second?: number; solo?: readonly BlockPlace[]; loneAfter?: number } = {},
+  }: { second?: number; solo?: readonly BlockRef[]; loneAfter?: number } = {},
 ): ReadyJob[] {
   const waiting = new WaitingBlocks();
   for (const block of blocks) waiting.add(block);
@@ -34,9 +34,9 @@ function ready(
 const idsOf = (jobs: readonly ReadyJob[]): string[][] => jobs.map(({ blocks }) => blocks.map(({ id }) => id));
 
 describe("a queue of waiting blocks", () => {
-  const [a, b, c, d] = [at(0), at(1), at(2), at(3)] as [BlockPlace, BlockPlace, BlockPlace, BlockPlace];
+  const [a, b, c, d] = [at(0), at(1), at(2), at(3)] as [BlockRef, BlockRef, BlockRef, BlockRef];
 
-  it.each<[string, Parameters<typeof ready>, readonly BlockPlace[][]]>([
+  it.each<[string, Parameters<typeof ready>, readonly BlockRef[][]]>([
     ["is not ready while it is short and its blocks are young", [[a, b], { second: 9 }], []],
     ["is ready when it can fill a job", [[a, b, c]], [[a, b, c]]],
     ["starts with the oldest block, regardless of the order of registration", [[d, b, c, a]], [[a, b, c]]],
@@ -90,7 +90,7 @@ describe("a queue of waiting blocks", () => {
       at(below(20), { shard: below(5), level: below(2), sizeBytes: below(50) }),
     );
     const waiting = new WaitingBlocks();
-    const queued = new Set<BlockPlace>();
+    const queued = new Set<BlockRef>();
     let loneAfter = 0;
     for (let step = 0; step < 2_000; step++) {
       const block = blocks[below(blocks.length)]!;

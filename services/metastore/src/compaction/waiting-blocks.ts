@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { invariant } from "@hearth/errors";
 import { ulidTimeMs } from "@hearth/runtime";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import { MAX_LEVEL, type LevelSettings, type CompactionSettings } from "./compaction-settings.ts";
 import { SortedList } from "./sorted-list.ts";
 import type { BlockNotes } from "./block-notes.ts";
@@ -12,7 +12,7 @@ export interface ReadyJob {
   readonly shard: number;
   readonly level: number;
   /** The source blocks, sorted by ID. */
-  readonly blocks: readonly BlockPlace[];
+  readonly blocks: readonly BlockRef[];
   readonly sizeBytes: number;
 }
 
@@ -50,7 +50,7 @@ interface NextJob extends ReadyJob {
 const SET_BACK_MS = 2 * 60_000;
 
 interface Queue {
-  readonly blocks: BlockPlace[];
+  readonly blocks: BlockRef[];
   /** The job as it was last planned. It is in either `#ready` or `#later`. */
   next: NextJob | undefined;
 }
@@ -76,7 +76,7 @@ export class WaitingBlocks {
   /** The time of the last plan. If the clock goes back, all jobs are planned again. */
   #plannedMs = 0;
 
-  add(block: BlockPlace): void {
+  add(block: BlockRef): void {
     if (block.level >= MAX_LEVEL) return;
     const key = keyOf(block);
     let queue = this.#queues.get(key);
@@ -89,14 +89,14 @@ export class WaitingBlocks {
   }
 
   /** Removes a block from its queue. Returns false if the block was not queued. */
-  remove(block: BlockPlace): boolean {
+  remove(block: BlockRef): boolean {
     const key = keyOf(block);
     const queue = this.#queues.get(key);
     const position = queue ? positionOf(queue.blocks, block.id) : 0;
     if (queue?.blocks[position]?.id !== block.id) return false;
     queue.blocks.splice(position, 1);
     if (queue.blocks.length === 0) this.#queues.delete(key);
-    // A follower never plans, so it must not collect the queues that are gone.
+    // Only planning empties `#changed`. A follower never plans, so dead queues must not stay in it.
     if (queue.blocks.length === 0 && !queue.next) this.#changed.delete(queue);
     else this.#changed.add(queue);
     return true;
@@ -104,7 +104,7 @@ export class WaitingBlocks {
 
   /**
    * Yields the jobs that are ready to start, at most one per queue. They are sorted by ascending
-   * level, and oldest first within a level. The caller must not continue after another call.
+   * level, and oldest first within a level. A new call invalidates the previous generator.
    */
   *readyJobs(view: PlanView): Generator<ReadyJob, undefined> {
     this.#planChanged(view);
@@ -114,14 +114,14 @@ export class WaitingBlocks {
   }
 
   /** Returns the job that the blocks behind `block` in its queue would make, if it is ready. */
-  readyJobAfter(block: BlockPlace, view: PlanView): ReadyJob | undefined {
+  readyJobAfter(block: BlockRef, view: PlanView): ReadyJob | undefined {
     const { blocks } = this.#queues.get(keyOf(block))!;
     const job = nextJob(blocks.slice(positionOf(blocks, block.id) + 1), view);
     return job && job.dueMs <= view.nowMs ? job : undefined;
   }
 
   /** Yields all queues, in no particular order. */
-  *queues(): Generator<readonly BlockPlace[]> {
+  *queues(): Generator<readonly BlockRef[]> {
     for (const { blocks } of this.#queues.values()) yield blocks;
   }
 
@@ -142,11 +142,11 @@ export class WaitingBlocks {
 }
 
 /** Builds a job from the blocks at the head of a queue. */
-function nextJob(queue: readonly BlockPlace[], view: PlanView): NextJob | undefined {
+function nextJob(queue: readonly BlockRef[], view: PlanView): NextJob | undefined {
   const [first] = queue;
   const level = first && view.levels[first.level];
   if (!first || !level) return undefined;
-  const blocks: BlockPlace[] = [first];
+  const blocks: BlockRef[] = [first];
   let { sizeBytes } = first;
   let isFull = view.isSolo(first.id);
   for (let i = 1; i < queue.length && !isFull; i++) {
@@ -172,7 +172,7 @@ function oldestFirst({ blocks: [a] }: ReadyJob, { blocks: [b] }: ReadyJob): numb
   return a!.id === b!.id ? 0 : a!.id < b!.id ? -1 : 1;
 }
 
-function keyOf({ tenant, shard, level }: BlockPlace): string {
+function keyOf({ tenant, shard, level }: BlockRef): string {
   return `${level}/${shard}/${tenant}`;
 }
 
@@ -180,7 +180,7 @@ function keyOf({ tenant, shard, level }: BlockPlace): string {
  * Returns the position of the first block whose ID is greater than or equal to `id`, or the queue's
  * length if there is no such block.
  */
-function positionOf(queue: readonly BlockPlace[], id: string): number {
+function positionOf(queue: readonly BlockRef[], id: string): number {
   // Fast path: a new block usually belongs at the end of the queue.
   if (queue.length > 0 && queue.at(-1)!.id < id) return queue.length;
   let low = 0;

@@ -106,7 +106,7 @@ describe("a deletion from a clock that was ahead", () => {
       run.nowMs = at(minute);
       run.register(segment(minute));
       // A busy server always has segments whose objects wait for their removal.
-      run.record(dropsOf(run.state.index.places(), "unwanted"));
+      run.record(dropsOf(run.state.index.blockRefs(), "unwanted"));
       const removals = run.poll().assigned;
       run.record(removals.map((claim) => ({ type: "complete-job", claim, outputs: [] })));
     }

@@ -26,10 +26,11 @@ export function endOfRequest({ tenant, endMs }: DeletionRequest, index: BlockInd
  * Returns the ranges that must replace a deletion so that it spares a new segment, or undefined if
  * the deletion is right as it is.
  *
- * Say that a clock showed 18:00 at the request, and shows 12:05 five minutes of log time later. By
- * this clock, the request was made at 12:00, and the deletion would swallow six more hours of
- * profiles. If the segment's writer and its profiles confirm the new time, the deletion is split:
- * one range ends at 12:00, and one from 12:15 to 18:00 clears what was stored under the old time.
+ * Say that a clock showed 18:00 at the request, and shows 12:05 five minutes later in log time,
+ * which never jumps. By this clock, the request was made at 12:00, and the deletion would swallow
+ * six more hours of profiles. If the segment's writer and its profiles confirm the new time, the
+ * deletion is split: one range ends at 12:00, and one from 12:15 to 18:00 clears what was stored
+ * under the old time.
  */
 export function splitAtRequest(
   deletion: Deletion,

@@ -5,7 +5,7 @@ import type { Partition } from "../block-index/partition.ts";
 import type { DatasetKind } from "../block-index/shared-names.ts";
 import { kindScope, type KindScope } from "./deletion-scopes.ts";
 
-/** We need only a dataset's numbers, and building its label sets would take time. */
+/** Stands in for a dataset's names. We need only its numbers, and building labels takes time. */
 const NO_NAMES: DatasetKind = { tenant: "", service: "", labelSets: [] };
 
 /** Estimated effect of a deletion, based on the index. */

@@ -88,7 +88,7 @@ export class DeletionScopes {
       for (const { deletion } of touching) found.set(deletion.number, deletion);
       isCovered &&= touching.some((scope) => scope.isWhole && isInside(times!, scope.deletion));
     });
-    // A rollup is never rewritten. It leaves as soon as a deletion affects one of its sources.
+    // A rollup (a downsampled copy) is not rewritten, but dropped if its sources are affected.
     if (found.size === 0 || partition.isDerived(row)) return undefined;
     return { deletions: [...found.values()].sort((a, b) => a.number - b.number), isCovered };
   }
@@ -137,8 +137,9 @@ export function touches(
   const applied = partition.deletionsApplied(row);
   if (number <= applied || times.minTimeMs >= endMs || times.maxTimeMs < startMs) return false;
   if (closedMs === undefined) return true;
-  // A merge after the deletion's end has a higher `applied`, but a segment has only its time.
-  const { id, level } = partition.place(row);
+  // The deletion ended at `closedMs`, and spares later data. Blocks merged since then were ruled
+  // out by `applied` above. For a segment, we can only go by the time in its ID.
+  const { id, level } = partition.blockRef(row);
   return level > 0 || ulidTimeMs(id) < closedMs;
 }
 

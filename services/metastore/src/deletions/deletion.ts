@@ -5,7 +5,8 @@ import { ELEMENT, type ElementHash, type HashWords } from "../encoding/state-dig
 
 /**
  * A requested deletion and its progress. `startMs` and `endMs` refer to the times of profiles. The
- * other times are from the leader's wall clock, unless their names say that they are log times.
+ * other times are from the leader's wall clock, unless their names say that they are log times (see
+ * `Now`).
  */
 export interface Deletion extends CompiledDeletion {
   /**
@@ -34,8 +35,8 @@ export interface Deletion extends CompiledDeletion {
   /** The time at which the deletion ceased to be in force. */
   readonly endedMs: number | undefined;
   /**
-   * The time at which it first ended. A rebuild that finds a block from before then puts the
-   * deletion back into force, but it spares the profiles that have arrived since.
+   * The time at which the deletion first ended. An index rebuild that finds a block from before
+   * then puts the deletion back into force, but it spares the profiles that have arrived since.
    */
   readonly closedMs: number | undefined;
 }

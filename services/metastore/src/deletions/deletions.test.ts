@@ -190,7 +190,7 @@ describe("blocks with deleted rows", () => {
     run.poll();
     run.delete();
     run.poll({ jobCapacity: 0 });
-    expect(Array.from(run.state.index.places(), ({ id }) => id)).toEqual([kept.id]);
+    expect(Array.from(run.state.index.blockRefs(), ({ id }) => id)).toEqual([kept.id]);
     expect(run.state.compaction.tombstones.presentCount).toBe(4);
   });
 

@@ -43,7 +43,7 @@ export class Deletions {
   readonly table = new DeletionTable();
   readonly touched = new TouchedBlocks();
   readonly scopes = new DeletionScopes(this.table);
-  /** The scopes of the deletions that have run their course, as opposed to being withdrawn. */
+  /** Finds the blocks that ended deletions would affect, not counting withdrawn deletions. */
   readonly #pastScopes = new DeletionScopes(this.table, () =>
     [...this.table.all()].filter(({ endedMs, goneMs }) => endedMs !== undefined && goneMs !== undefined),
   );
@@ -87,7 +87,7 @@ export class Deletions {
     const { number, replaces, endedMs, goneMs } = restored;
     if (!this.table.get(number)) {
       this.#withdraw(replaces, now.wallMs);
-      // An older index may also have an earlier correction of the same deletion.
+      // An index from a backup may also have an earlier correction of the same deletion.
       for (const other of replaces > 0 ? this.table.ofTenant(request.tenant) : []) {
         const isSamePart = other.replaces === replaces && other.startMs === request.startMs;
         if (isSamePart && other.number < number) this.#withdraw(other.number, now.wallMs);
@@ -99,7 +99,7 @@ export class Deletions {
     if (goneMs === undefined) return this.#withdraw(number, endedMs);
     this.table.set({ ...deletion, closedMs: endedMs });
     this.#findTouched(request.tenant);
-    // An older index may still have blocks with the deleted rows, and must keep hiding those.
+    // An index from a backup may still have the deleted rows, and must keep hiding those.
     if (this.touched.countOf(number) === 0)
       this.table.set({ ...deletion, clearedMs: goneMs, goneMs, endedMs, closedMs: endedMs });
   }
@@ -117,7 +117,7 @@ export class Deletions {
     return this.ofBlocks([id], Infinity).some(({ closedMs }) => closedMs !== undefined);
   }
 
-  /** Makes unfinished deletions also wait for the objects that a rebuild has just discarded. */
+  /** Makes unfinished deletions also wait for the objects that an index rebuild has discarded. */
   awaitRemovals(): void {
     for (const { number, goneMs } of this.table.inForce()) if (goneMs === undefined) this.#reopen(number);
   }
@@ -148,7 +148,7 @@ export class Deletions {
     return this.table.version !== version;
   }
 
-  /** Ends a deletion whose data is gone, or a range in the future. Otherwise, returns why not. */
+  /** Ends a deletion if its data is gone or {@link isFutureRange} holds, or returns why not. */
   end(number: number, now: Now): string | undefined {
     const deletion = this.table.get(number);
     const mayEnd = deletion && (deletion.goneMs !== undefined || isFutureRange(deletion));
@@ -203,7 +203,7 @@ export class Deletions {
     const { partition, row } = found;
     const scope = this.scopes.ofRow(partition, row);
     if (!scope) return;
-    this.touched.set(partition.place(row), scope);
+    this.touched.set(partition.blockRef(row), scope);
     for (const { number } of scope.deletions) this.#reopen(number);
   }
 
@@ -246,7 +246,7 @@ export class Deletions {
    * longer affects any registered block, but we have not yet confirmed that the deleted data is
    * gone from the bucket.
    */
-  get isMoving(): boolean {
+  get mayAdvance(): boolean {
     for (const { number, goneMs } of this.table.inForce()) {
       if (goneMs === undefined && this.touched.countOf(number) === 0) return true;
     }
@@ -288,7 +288,7 @@ export class Deletions {
   #advanced(deletion: Deletion, tombstones: Tombstones, now: Now): Deletion {
     const { number, clearedMs, goneMs, stageLogMs, tenant } = deletion;
     if (this.touched.countOf(number) > 0 || goneMs !== undefined) return deletion;
-    // A segment that has come back for other tenants may still hold the bytes of this one.
+    // A segment that is registered only for other tenants may still hold this tenant's bytes.
     if (clearedMs === undefined && !tombstones.partial().next().done) return deletion;
     if (clearedMs === undefined) return { ...deletion, clearedMs: now.wallMs, stageLogMs: now.logMs };
     if (tombstones.hasPresentOf(tenant, stageLogMs)) return deletion;
@@ -303,7 +303,7 @@ export class Deletions {
         for (let position = 0; position < list.count; position++) {
           const row = list.at(position);
           const scope = this.scopes.ofRow(partition, row);
-          if (scope) this.touched.set(partition.place(row), scope);
+          if (scope) this.touched.set(partition.blockRef(row), scope);
           else if (this.touched.count > 0) this.touched.delete(partition.idOf(row));
         }
       }

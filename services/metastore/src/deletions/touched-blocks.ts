@@ -1,9 +1,9 @@
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import type { RowScope } from "./deletion-scopes.ts";
 
 /** A registered block that may contain deleted rows. */
 export interface TouchedBlock {
-  readonly place: BlockPlace;
+  readonly ref: BlockRef;
   /**
    * The deletions that affect this block, as deletion numbers in ascending order. The list is never
    * empty.
@@ -51,11 +51,11 @@ export class TouchedBlocks {
     return this.#counts.get(deletion) ?? 0;
   }
 
-  set(place: BlockPlace, { deletions, isCovered }: RowScope): void {
-    this.delete(place.id);
+  set(ref: BlockRef, { deletions, isCovered }: RowScope): void {
+    this.delete(ref.id);
     const numbers = deletions.map(({ number }) => number);
     const sinceMs = Math.min(...deletions.map(({ requestedMs }) => requestedMs));
-    this.#blocks.set(place.id, { place, deletions: numbers, sinceMs, isCovered });
+    this.#blocks.set(ref.id, { ref, deletions: numbers, sinceMs, isCovered });
     for (const number of numbers) this.#counts.set(number, this.countOf(number) + 1);
     if (isCovered) this.#coveredCount++;
   }

@@ -2,7 +2,7 @@ import { type Clock, type Random, mapAhead } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { type ObjectStore, blockObjectKey } from "@hearth/object-store";
 import { DAY_MS } from "@hearth/runtime/time-units";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import { OBJECT_MISSING } from "../planning/failed-jobs.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { Decision } from "../compaction/decision.ts";
@@ -26,8 +26,9 @@ const CONCURRENT_READS = 8;
  * Repairs what a fault has left behind in the index. Call this on the leader.
  *
  * - A block that was quarantined as missing is released once its object can be read.
- * - A rollup whose object is lost or truncated is dropped, which has it built again.
- * - Watermarks from a clock that was ahead are lowered once the clock has been steady for a day.
+ * - A rollup (a downsampled copy) whose object is lost or truncated is dropped, and so rebuilt.
+ * - Watermarks (the latest creation times of removed blocks) from a clock that was ahead are
+ *   lowered once the clock has been steady for a day.
  */
 export async function heal(deps: HealingDeps, signal: AbortSignal): Promise<void> {
   const { logger, proposer } = deps;
@@ -36,13 +37,13 @@ export async function heal(deps: HealingDeps, signal: AbortSignal): Promise<void
   const missing = compaction.notes
     .all()
     .filter(([, note]) => note.type === "quarantined" && note.reason.startsWith(OBJECT_MISSING))
-    .flatMap(([id]) => index.place(id) ?? []);
+    .flatMap(([id]) => index.blockRef(id) ?? []);
   for await (const { block, outcome } of readSome(deps, missing, READS.quarantined, signal)) {
     if (outcome.type !== "read") continue;
     logger.info("a quarantined block can be read again, and is released", { block });
     decisions.push({ type: "note-block", block, note: "none", reason: "" });
   }
-  const rollups = compaction.rollups.blocks().flatMap((id) => index.place(id) ?? []);
+  const rollups = compaction.rollups.blocks().flatMap((id) => index.blockRef(id) ?? []);
   for await (const { block, outcome } of readSome(deps, rollups, READS.rollups, signal)) {
     const isLost =
       outcome.type === "gone" || (outcome.type === "rejected" && outcome.rejection.kind === "corrupt");
@@ -51,7 +52,7 @@ export async function heal(deps: HealingDeps, signal: AbortSignal): Promise<void
     decisions.push({ type: "drop-block", block, cause: "unwanted" });
   }
   const { wallMs } = deps.state().now;
-  // The watch for orphans starts over whenever the clock jumps.
+  // `orphans.sinceMs` is reset whenever the clock jumps, so it tells how long it has been steady.
   const isSteady = wallMs - (compaction.orphans.sinceMs ?? wallMs) >= DAY_MS;
   if (isSteady && [...compaction.tombstones.watermarks.all()].some(({ timeMs }) => timeMs > wallMs + DAY_MS))
     decisions.push({ type: "lower-watermarks", toMs: wallMs });
@@ -60,14 +61,14 @@ export async function heal(deps: HealingDeps, signal: AbortSignal): Promise<void
 
 function readSome(
   deps: HealingDeps,
-  blocks: readonly BlockPlace[],
+  blocks: readonly BlockRef[],
   maxCount: number,
   signal: AbortSignal,
 ): AsyncIterable<{ block: string; outcome: ReadOutcome }> {
   const start = Math.floor(deps.random.next() * blocks.length);
   const chosen = [...blocks.slice(start), ...blocks.slice(0, start)].slice(0, maxCount);
-  return mapAhead(chosen, CONCURRENT_READS, async (place) => ({
-    block: place.id,
-    outcome: await readBlock(deps, { key: blockObjectKey(place), sizeBytes: place.sizeBytes }, signal),
+  return mapAhead(chosen, CONCURRENT_READS, async (ref) => ({
+    block: ref.id,
+    outcome: await readBlock(deps, { key: blockObjectKey(ref), sizeBytes: ref.sizeBytes }, signal),
   }));
 }

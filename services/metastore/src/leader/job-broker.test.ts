@@ -187,7 +187,7 @@ describe("a poll for jobs", () => {
       await fixture.poll();
     }
     expect(fixture.entryCount).toBe(10);
-    expect(fixture.nowMs - fixture.stateMachine.state.lastStampMs).toBeLessThan(60_000);
+    expect(fixture.nowMs - fixture.stateMachine.state.lastLogTimeMs).toBeLessThan(60_000);
   });
 
   it("is left to the leader", async () => {
@@ -201,7 +201,7 @@ describe("a poll for jobs", () => {
     const fixture = new Fixture();
     fixture.register(1);
     const { state } = fixture.stateMachine;
-    applyDecisions(state, dropsOf(state.index.places(), "expired"), state.now);
+    applyDecisions(state, dropsOf(state.index.blockRefs(), "expired"), state.now);
     expect(state.index.blockCount).toBe(0);
     fixture.nowMs += defaultCompactionSettings.tombstoneDelayMs + 1;
     fixture.ownership.isConfirmed = false;

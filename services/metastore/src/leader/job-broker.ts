@@ -11,7 +11,7 @@ import {
 } from "@hearth/proto/hearth/metastore/v1";
 import { type Clock, Semaphore } from "@hearth/runtime";
 import { withoutLabels } from "../block-index/without-labels.ts";
-import { claimToWire, placeToWire } from "../compaction/decision-codec.ts";
+import { claimToWire, refToWire } from "../compaction/decision-codec.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { CommandResult } from "../state/command-result.ts";
@@ -53,7 +53,7 @@ export class JobBroker {
   readonly #expeditedSettings: CompactionSettings;
   /** The monotonic time until which segments are expedited. */
   #expediteEndsMs = -Infinity;
-  /** Workers get jobs one after another, because two plans from one state would choose the same. */
+  /** Serializes assignments, because two plans from the same state would choose the same jobs. */
   readonly #assigning = new Semaphore(1);
 
   constructor(deps: JobBrokerDeps, settings: CompactionSettings) {
@@ -66,8 +66,8 @@ export class JobBroker {
   }
 
   /**
-   * Lowers the age limit of segments for {@link EXPEDITE_MS}. Large merges are cheapest, but only
-   * as long as nobody has to read the waiting segments one by one.
+   * Merges segments sooner, in smaller jobs, for {@link EXPEDITE_MS}. Large merges are cheapest,
+   * but only as long as no query has to read the waiting segments one by one.
    */
   expediteSegments(): void {
     this.#expediteEndsMs = this.#deps.clock.monotonicMs() + EXPEDITE_MS;
@@ -131,12 +131,12 @@ export class JobBroker {
    */
   #needsCommand({ worker }: Poll): boolean {
     const { log, proposer, stateMachine } = this.#deps;
-    const { compaction, deletions, lastStampMs } = stateMachine.state;
+    const { compaction, deletions, lastLogTimeMs } = stateMachine.state;
     return (
       log.status().role !== "leader" ||
       [...compaction.jobs.all()].some((job) => job.worker === worker) ||
-      deletions.isMoving ||
-      proposer.now().logMs - lastStampMs >= MAX_SILENCE_MS
+      deletions.mayAdvance ||
+      proposer.now().logMs - lastLogTimeMs >= MAX_SILENCE_MS
     );
   }
 }
@@ -173,7 +173,7 @@ export function pollResponse(
         claim: claimToWire(claim),
         shard: job.shard,
         level: job.level,
-        // A rollup takes its label sets from the metadata of its sources.
+        // A rollup (a job with a period) takes its label sets from the metadata of its sources.
         sources: sources.map((source) => blockMetaToWire(job.period ? source : withoutLabels(source))),
         deletions: deletions.ofBlocks(job.blocks, job.deletionsUpTo).map(deletionToWire),
         deletionsApplied: BigInt(job.deletionsUpTo),
@@ -183,12 +183,13 @@ export function pollResponse(
       });
     } else {
       const objects = job.blocks.flatMap((id) => compaction.tombstones.get(id) ?? []);
-      // A successor that has failed the check may have been merged into an intact block before.
+      // The worker first verifies the blocks that replaced the objects. If that has failed, it gets
+      // the registered blocks that those were merged into, which may be intact.
       const successors = successorsOf({ index, compaction }, objects, { areRegistered: job.failures > 0 });
       removals.push({
         claim: claimToWire(claim),
-        objects: objects.map(placeToWire),
-        successors: successors.map(placeToWire),
+        objects: objects.map(refToWire),
+        successors: successors.map(refToWire),
       });
     }
   }

@@ -15,6 +15,7 @@ import { type HealingDeps, heal } from "./healing.ts";
 import { type RetentionDeps, expireBlocks, updateCutoffs } from "./retention/retention.ts";
 import { planRollups } from "../planning/due-rollups.ts";
 
+/** How often to plan rollups, the downsampled copies of an hour, four hours or a day. */
 const ROLLUP_INTERVAL_MS = 10_000;
 /** A large index is searched for due rollups less often, so that this takes 1% of the time. */
 const ROLLUP_PAUSE_FACTOR = 100;
@@ -32,7 +33,7 @@ export interface LeaderLoopDeps extends Pick<RetentionDeps, "retentionBytesOf"> 
   readonly cutoffs: Cutoffs;
   /** Returns whether this node leads a metastore that owns the bucket and has caught up with it. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
-  /** Returns whether this node leads, and all nodes know the decisions of this build. */
+  /** Returns whether this node leads, and all nodes can apply this build's commands. */
   readonly leadsCurrentNodes: () => boolean;
 }
 
@@ -64,7 +65,8 @@ export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, setting
 type CleanupDeps = HealingDeps & TierDeps & RetentionDeps & Pick<LeaderLoopDeps, "metrics">;
 
 /**
- * Runs one round of retention, healing and tiers. Returns false if more tier jobs are due.
+ * Expires blocks, repairs the index, and plans the merges of past days into tiers. Returns false if
+ * more tier jobs are due.
  *
  * @throws if the bucket or the log fails. The next round does what remains.
  */

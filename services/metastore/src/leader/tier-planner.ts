@@ -19,8 +19,8 @@ export interface TierDeps {
 }
 
 /**
- * An extra delay before a day's blocks are summed or gathered. It gives late data time to arrive
- * and be merged.
+ * An extra delay before a day's blocks are merged into a tier: summed per 5 minutes or hour, or
+ * gathered unchanged into larger blocks. It gives late data time to arrive and be merged.
  */
 export const TIER_SETTLE_MS = 3 * 60 * 60 * 1_000;
 /**

@@ -54,7 +54,7 @@ export class CompactionMetrics {
     queuedJobs.reset();
     for (const job of jobs.all()) {
       const status = job.worker === "" ? "unassigned" : "in_progress";
-      // A job also counts as set aside during its retries, which would otherwise reset the alert.
+      // A job with a backoff stays `set_aside` during retries, or they would reset the alert.
       queuedJobs.inc({ level: levelOf(job), status: job.backoff ? "set_aside" : status }, 1);
     }
   }

@@ -1,6 +1,6 @@
 import { type BlockMeta, tierOfLevel } from "@hearth/block";
 import type { JobCompacted } from "@hearth/proto/hearth/metastore/v1";
-import type { BlockSummary } from "../block-index/block-place.ts";
+import type { BlockSummary } from "../block-index/block-ref.ts";
 import type { CompactionJob } from "../compaction/job-table.ts";
 
 /** What is compared between the sources and the outputs. */
@@ -24,8 +24,8 @@ export interface OutputTerms {
 /**
  * Checks that a job's output blocks can safely replace its source blocks. There must be one output
  * per tenant, and every source row must be accounted for: it either appears in an output, or was
- * dropped as a duplicate, deleted, or summed into another row by a tier job. The caller must
- * already have validated each output block.
+ * dropped as a duplicate, deleted, or summed into another row by a job that downsamples. The caller
+ * must already have validated each output block.
  *
  * @returns the reason for rejecting the outputs, or undefined if they are acceptable.
  */
@@ -76,7 +76,7 @@ export function outputsRejection(
   return undefined;
 }
 
-/** Like {@link outputsRejection}, for a rollup. A period without profiles has no output. */
+/** Checks a rollup, the downsampled copy of a period. An empty period has no output. */
 export function rollupRejection(
   { tenant, period }: CompactionJob,
   outputs: readonly BlockMeta[],

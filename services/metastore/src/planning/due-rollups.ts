@@ -1,11 +1,12 @@
 /**
- * Plans a rollup for the longest period that is over and has none. The plan depends only on the
- * index, so new, changed and restored data are all treated alike.
+ * Plans a rollup (a downsampled copy of an hour, four hours or a day) for the longest period that
+ * is over and has none. The plan depends only on the index, so new, changed and restored data are
+ * all treated alike.
  */
 import { dayOf, ROLLUPS, type RollupPeriod, rollupPeriodOf, type TimeSpan } from "@hearth/block";
 import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import { datasetSizeOf } from "../block-index/block-record.ts";
 import type { Partition } from "../block-index/partition.ts";
 import { findRows } from "../block-index/found-rows.ts";
@@ -16,7 +17,7 @@ import type { MetastoreState } from "../state/metastore-state.ts";
 
 export interface RollupPlan {
   readonly nowMs: number;
-  /** Periods with less data get no rollup. If it is 0, none does. */
+  /** Periods with less data get no rollup. 0 disables rollups. */
   readonly minBytes: number;
   /** Returns the time before which a tenant's data expires. */
   readonly expiryMsOf: (tenant: string) => number;
@@ -95,7 +96,7 @@ function* openDays(
 function storedSpans(partition: Partition, row: number): StoredSpan[] {
   const [startMs, endMs] = [partition.minTimeOf(row), partition.maxTimeOf(row) + 1];
   if (endMs - startMs <= LONG_BLOCK_MS)
-    return [{ startMs, endMs, sizeBytes: partition.place(row).sizeBytes }];
+    return [{ startMs, endMs, sizeBytes: partition.blockRef(row).sizeBytes }];
   const spans: StoredSpan[] = [];
   const sizes: number[] = [];
   partition.forEachDataset(row, (_, numbers) => sizes.push(datasetSizeOf(numbers)));
@@ -144,10 +145,10 @@ function evaluate(state: MetastoreState, candidate: Candidate, plan: RollupPlan)
   return blocks > 0 ? [{ type: "add-rollup-job", tenant, period }] : [];
 }
 
-/** The last segment of an idle shard would otherwise keep its period waiting for a day. */
+/** Rollups cannot read segments, and a shard's only segment would wait a day for its merge. */
 function mergeIfLone(
   { compaction }: MetastoreState,
-  { id, level }: BlockPlace,
+  { id, level }: BlockRef,
   { nowMs }: RollupPlan,
 ): Decision[] {
   if (level > 0 || Math.abs(nowMs - ulidTimeMs(id)) < LONE_SEGMENT_MS) return [];

@@ -1,6 +1,6 @@
 /**
- * Plans the jobs that merge blocks from past days into tiers. A block belongs to the UTC day that
- * contains its newest data.
+ * Plans the jobs that merge blocks from past days into tiers (levels 4 to 6). A block belongs to
+ * the UTC day that contains its newest data.
  *
  * Once a day is old enough for a tier, that day's blocks are grouped by tenant, shard and level,
  * and each group is packed into as few jobs as possible. Each job sums its sources into one block
@@ -13,7 +13,7 @@
 import { dayOf } from "@hearth/block";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import type { BlockIndex } from "../block-index/block-index.ts";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import type { Partition } from "../block-index/partition.ts";
 import { GATHERED_LEVEL, gatheredTogether, isGatherable } from "./gather-days.ts";
 import type { BlockNotes } from "../compaction/block-notes.ts";
@@ -51,7 +51,7 @@ interface DueGroup {
   readonly shard: number;
   readonly level: number;
   readonly outputLevel: number;
-  readonly blocks: BlockPlace[];
+  readonly blocks: BlockRef[];
 }
 
 /** Plans the jobs that gather or sum past days. They wait until a worker has nothing else to do. */
@@ -85,7 +85,7 @@ export function dueTierJobs(
   return { due, isComplete: true };
 }
 
-/** Returns how many more tier jobs there may be. Jobs that were set aside don't count. */
+/** Returns how many more tier jobs there may be. Jobs with a backoff don't count. */
 function freeJobSlots(jobs: JobTable, { maxJobs }: TierPlan): number {
   return maxJobs - Array.from(jobs.all()).filter((job) => isTierJob(job) && !job.backoff).length;
 }
@@ -130,7 +130,7 @@ function addDue(
       const day = dayOf(partition.maxTimeOf(row));
       const dayEndMs = (day + 1) * DAY_MS;
       if (dayEndMs > latestMs) continue;
-      const block = partition.place(row);
+      const block = partition.blockRef(row);
       const { id, level } = block;
       const canGather = gather !== undefined && isGatherable(block, dayEndMs, gather);
       const outputLevel = dueLevel(level, dayEndMs, cutoffs) || (canGather ? GATHERED_LEVEL : 0);
@@ -173,11 +173,11 @@ function* jobsOf(
 }
 
 function* summedTogether(
-  blocks: readonly BlockPlace[],
+  blocks: readonly BlockRef[],
   notes: BlockNotes,
   { maxBlocks, maxBytes }: TierPlan,
-): Generator<readonly BlockPlace[]> {
-  let taken: BlockPlace[] = [];
+): Generator<readonly BlockRef[]> {
+  let taken: BlockRef[] = [];
   let sizeBytes = 0;
   for (const block of blocks) {
     if (notes.isSolo(block.id)) {

@@ -93,7 +93,7 @@ describe("an expired block", () => {
     expect(gone).toHaveLength(31);
     applyDecisions(state, dropsOf(gone, "expired"), nowAt(at(11)));
     expect(checkCompaction(index, { compaction, deletions })).toEqual([]);
-    expect(Array.from(index.places(), ({ id }) => id).toSorted()).toEqual(
+    expect(Array.from(index.blockRefs(), ({ id }) => id).toSorted()).toEqual(
       segments
         .slice(30)
         .map(({ id }) => id)

@@ -1,6 +1,6 @@
 import type { Stepwise } from "@hearth/runtime";
 import type { BlockIndex } from "../block-index/block-index.ts";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 
 /** Says which blocks have expired. */
 export interface Expiry {
@@ -17,16 +17,16 @@ export interface Expiry {
  * data of every tenant in it has expired. The result is sorted by partition and then by ID. The
  * index may change between the steps, so some of the blocks may have left it.
  */
-export function* expiredBlocks(index: BlockIndex, { cutoffs, maxBlocks }: Expiry): Stepwise<BlockPlace[]> {
-  const found: BlockPlace[] = [];
+export function* expiredBlocks(index: BlockIndex, { cutoffs, maxBlocks }: Expiry): Stepwise<BlockRef[]> {
+  const found: BlockRef[] = [];
   const latestMs = Math.max(...cutoffs.values());
   for (const [, partition] of index.partitions()) {
     if (partition.minTimeMs >= latestMs) continue;
-    const here: BlockPlace[] = [];
+    const here: BlockRef[] = [];
     for (const row of partition.rows()) {
       yield;
       if (partition.rowEndsBefore(row, latestMs) && isExpired(partition.newestOf(row), cutoffs)) {
-        here.push(partition.place(row));
+        here.push(partition.blockRef(row));
       }
     }
     here.sort((a, b) => (a.id < b.id ? -1 : 1));

@@ -6,7 +6,7 @@ import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { Decision, NewJob } from "../compaction/decision.ts";
 import type { Now } from "../block-index/now.ts";
 
-/** The pauses of a job that is set aside. */
+/** The backoff of a job that is set aside (postponed), by the class of its failure. */
 const PAUSES = {
   transient: { minBackoffMs: 5_000, maxBackoffMs: 60_000 },
   too_large: { minBackoffMs: 5_000, maxBackoffMs: 600_000 },
@@ -40,7 +40,7 @@ export function planFailure(
   now: Now,
 ): Decision[] {
   if (isRollupJob(job)) {
-    // No block is quarantined for the sake of a rollup. Shorter periods are tried instead.
+    // A rollup is an optional copy, so we quarantine nothing. Shorter periods are tried instead.
     const isOutage = failure.failureClass === FailureClass.TRANSIENT && failure.faults.length === 0;
     const failures = job.failures + (isOutage ? 0 : 1);
     if (failures >= maxFailures) return [{ type: "cancel-job", claim: claimOf(job) }];

@@ -7,17 +7,17 @@
  */
 import { TIERS } from "@hearth/block";
 import type { BlockIndex } from "../block-index/block-index.ts";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import type { BlockNotes } from "../compaction/block-notes.ts";
 import { MAX_LEVEL } from "../compaction/compaction-settings.ts";
 import type { GatherRule, TierPlan } from "../compaction/tier-plan.ts";
 
-/** The level of the tier that gathers a past day's blocks without summing their profiles. */
+/** The compaction level of gathered blocks. */
 export const GATHERED_LEVEL = TIERS.find(({ resolutionMs }) => resolutionMs === 0)!.level;
 
 /** Returns whether a block is eligible for gathering, based on its level, size and day. */
 export function isGatherable(
-  { level, sizeBytes }: BlockPlace,
+  { level, sizeBytes }: BlockRef,
   dayEndMs: number,
   { sinceMs, beforeMs, maxBlockBytes }: GatherRule,
 ): boolean {
@@ -31,13 +31,13 @@ export function isGatherable(
  * @param blocks - blocks from a single tenant, shard and day, sorted by ID.
  */
 export function* gatheredTogether(
-  blocks: readonly BlockPlace[],
+  blocks: readonly BlockRef[],
   { index, notes }: { readonly index: BlockIndex; readonly notes: BlockNotes },
   { maxBlocks, maxBytes, gather }: TierPlan,
-): Generator<readonly BlockPlace[]> {
+): Generator<readonly BlockRef[]> {
   const { maxDatasetBytes, minBlocks } = gather!;
   if (blocks.length < minBlocks) return;
-  let taken: BlockPlace[] = [];
+  let taken: BlockRef[] = [];
   let sizes = new DatasetSizes();
   for (const block of blocks) {
     // Skip blocks that must be compacted alone because of an earlier failure. Also skip blocks that

@@ -12,9 +12,9 @@ import { splitJob } from "./failed-jobs.ts";
 /** Bounds the number of jobs while the bucket rejects all removals. */
 const MAX_SET_ASIDE_REMOVALS = 100;
 /**
- * Rollups and jobs that were set aside go first once `lastNumber` has grown by this much. A job
- * normally draws twice from that counter, for its number and its fencing token, so this is about 20
- * jobs.
+ * Rollups (downsampled copies) and jobs that were set aside after a failure go first once
+ * `lastNumber` has grown by this much. A job normally draws twice from that counter, for its number
+ * and its fencing token, so this is about 20 jobs.
  */
 const NUMBERS_PER_TURN = 40;
 
@@ -48,8 +48,9 @@ export class JobScheduler {
 
   /**
    * Yields the decisions for one job after another. Existing unassigned jobs come first, followed
-   * by new merges, rewrites, object removals, tier jobs, rollups, and the jobs that were set aside.
-   * Now and then the last two kinds go first, so that a steady load cannot starve them.
+   * by new merges, rewrites, object removals, tier jobs (merges of past days), rollups, and the
+   * jobs that were set aside. Now and then the last two kinds go first, so that a steady load
+   * cannot starve them.
    */
   *offers(): Generator<Decision[], undefined> {
     const { jobs, lastNumber, rollups } = this.#state.compaction;

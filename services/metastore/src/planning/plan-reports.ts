@@ -105,8 +105,8 @@ function evaluateReport(state: MetastoreState, poll: Poll, { claim, outcome }: J
       return { decisions: [{ type: "complete-job", claim, outputs: [] }] };
     case "compacted": {
       if (job.type !== "compaction") return { decisions: [], rejection: "the job does not compact blocks" };
-      // A rebuild may have found an output before the report came, which is no fault of the
-      // sources.
+      // An index rebuild may have found and discarded an output before the report came. That is no
+      // fault of the sources, so it does not count as a failure.
       const { tombstones } = state.compaction;
       if (outcome.value.outputs.some(({ id }) => tombstones.has(id)))
         return { decisions: [releaseJob(job)], rejection: DISCARDED };
@@ -174,7 +174,7 @@ function* planDeletions(
     yield { type: "drop-block", block: id, cause: "unwanted" };
   for (const deletion of deletions.table.inForce()) {
     const { number, goneMs, stageLogMs } = deletion;
-    // A range in the future, or one that had ended before, has no late arrivals to wait for.
+    // A deletion of a future range, or one that ended before, has no late arrivals to wait for.
     const keepMs = isFutureRange(deletion) || deletion.closedMs !== undefined ? 0 : settings.deletionKeepMs;
     if (goneMs !== undefined && now.logMs - stageLogMs >= keepMs) yield { type: "end-deletion", number };
   }

@@ -9,7 +9,7 @@ const MAX_NAME_LENGTH = 256;
 /** One poll gets no more jobs than this, so that the IDs of their blocks fit into a command. */
 const MAX_JOBS = 200;
 
-/** A validated `PollJobsRequest`. Its claims have numbers, as the table of jobs does. */
+/** A worker's validated `PollJobsRequest`, with job numbers and fencing tokens as `number`s. */
 export interface Poll extends Readonly<Pick<PollJobsRequest, "worker" | "jobCapacity" | "jobMemoryBytes">> {
   readonly held: readonly JobClaim[];
   readonly reports: readonly JobReport[];
@@ -45,7 +45,7 @@ export function validatePoll(request: PollJobsRequest, settings: CompactionSetti
     throw new InvalidArgumentError(`worker must not be empty, or longer than ${MAX_NAME_LENGTH} characters`);
   const reports = request.reports.map(({ claim, outcome }) => {
     if (outcome.case === undefined) throw new InvalidArgumentError("a report has no outcome");
-    // If the plan rejected these outputs, it would count a failure against their sources.
+    // Reject an unknown format here. `planReports` would count it as a failure of the sources.
     if (outcome.case === "compacted") outcome.value.outputs.forEach(expectKnownFormat);
     return { claim: claimFromWire(claim), outcome };
   });

@@ -1,11 +1,11 @@
 /**
  * An object is removed only after the blocks that have replaced it, its successors, have been read
- * back and found intact. A successor that fails this check is quarantined, and a rebuild brings its
- * sources back. See docs/internals/compaction.md.
+ * back and found intact. A successor that fails this check is quarantined, and an index rebuild
+ * brings its sources back. See docs/internals/compaction.md.
  */
 import { create } from "@bufbuild/protobuf";
 import { type JobFailed, SourceFaultSchema } from "@hearth/proto/hearth/metastore/v1";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import type { Now } from "../block-index/now.ts";
 import { type Tombstone, waitingIn } from "../block-index/tombstone-records.ts";
 import type { Decision } from "../compaction/decision.ts";
@@ -44,28 +44,28 @@ export function dueRemovals(state: State, count: number, beforeMs: number): stri
  * Returns the blocks that must be intact before `objects` are removed. A successor that has expired
  * or was deleted is not among them.
  *
- * @param options.areRegistered - whether a successor that has been merged in turn gives way to its
- *   own successors. These are larger, so they cost more to verify.
+ * @param options.areRegistered - whether a successor that has been merged in turn is replaced in
+ *   the result by its own successors. These are larger, so they cost more to verify.
  */
 export function successorsOf(
   { index, compaction }: State,
   objects: readonly Pick<Tombstone, "successors">[],
   { areRegistered }: { readonly areRegistered: boolean },
-): BlockPlace[] {
-  const found: BlockPlace[] = [];
+): BlockRef[] {
+  const found: BlockRef[] = [];
   const ids = new Set([...new Set(objects.map(({ successors }) => successors))].flat());
   // The loop also visits what it adds.
   for (const id of ids) {
     const tombstone = compaction.tombstones.get(id);
     const isKept = tombstone?.cause === "replaced" && tombstone.removedMs === undefined;
-    const block = isKept && !areRegistered ? tombstone : index.place(id);
+    const block = isKept && !areRegistered ? tombstone : index.blockRef(id);
     if (block) found.push(block);
     else for (const next of tombstone?.successors ?? []) ids.add(next);
   }
   return found;
 }
 
-/** Decides what becomes of a removal that has failed. Its faults name successors. */
+/** Decides what becomes of a removal that has failed. Its `faults` are about the successors. */
 export function planFailedRemoval(state: State, job: RemovalJob, failure: JobFailed, now: Now): Decision[] {
   const { index, compaction } = state;
   if (!isBadInput(failure))
@@ -97,8 +97,8 @@ export function planRepair(state: State, ids: readonly string[]): Decision[] {
 /** Gives up those of the faulty blocks that are registered. Their sources may then come back. */
 export function planGivingUp(state: State, ids: readonly string[]): Decision[] {
   return [...new Set(ids)].flatMap((id): Decision[] => {
-    const place = state.index.place(id);
-    return place ? [{ type: "discard-object", place, cause: "corrupt", successors: [] }] : [];
+    const ref = state.index.blockRef(id);
+    return ref ? [{ type: "discard-object", ref, cause: "corrupt", successors: [] }] : [];
   });
 }
 

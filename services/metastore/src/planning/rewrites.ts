@@ -1,5 +1,5 @@
 import { ulidTimeMs } from "@hearth/runtime";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import type { TouchedBlock, TouchedBlocks } from "../deletions/touched-blocks.ts";
 import type { JobTable } from "../compaction/job-table.ts";
 import type { BlockNotes } from "../compaction/block-notes.ts";
@@ -27,26 +27,26 @@ const COVERED_BATCH = 500;
  * Normal merges also drop deleted rows, so we rewrite a block only if it has not been merged within
  * the rewrite delay. Low-level blocks are merged quickly and rarely need a rewrite.
  */
-export function dueRewrites(view: RewriteView): BlockPlace[] {
+export function dueRewrites(view: RewriteView): BlockRef[] {
   const { touched } = view;
   if (touched.count === 0) return [];
-  const due: BlockPlace[] = [];
+  const due: BlockRef[] = [];
   for (const block of touched.all()) {
-    if (isDue(block, view) && !view.jobs.ofBlock(block.place.id)) due.push(block.place);
+    if (isDue(block, view) && !view.jobs.ofBlock(block.ref.id)) due.push(block.ref);
   }
   return due.sort((a, b) => a.level - b.level || (a.id < b.id ? -1 : 1));
 }
 
 /** Returns up to {@link COVERED_BATCH} blocks that contain only deleted rows, sorted by ID. */
-export function coveredBlocks(touched: TouchedBlocks): BlockPlace[] {
+export function coveredBlocks(touched: TouchedBlocks): BlockRef[] {
   if (touched.coveredCount === 0) return [];
-  const covered = [...touched.all()].filter(({ isCovered }) => isCovered).map(({ place }) => place);
+  const covered = [...touched.all()].filter(({ isCovered }) => isCovered).map(({ ref }) => ref);
   return covered.sort((a, b) => (a.id < b.id ? -1 : 1)).slice(0, COVERED_BATCH);
 }
 
-function isDue({ place, sinceMs }: TouchedBlock, { notes, nowMs, rewriteDelayMs }: RewriteView): boolean {
+function isDue({ ref, sinceMs }: TouchedBlock, { notes, nowMs, rewriteDelayMs }: RewriteView): boolean {
   // A time in the future comes from a clock that was ahead, and we do not wait for it.
   const isOver = (startMs: number): boolean => startMs > nowMs || nowMs - startMs >= rewriteDelayMs;
   // The block itself must be old enough too, so that a normal merge can pick it up first.
-  return !notes.isQuarantined(place.id) && isOver(sinceMs) && isOver(ulidTimeMs(place.id));
+  return !notes.isQuarantined(ref.id) && isOver(sinceMs) && isOver(ulidTimeMs(ref.id));
 }

@@ -37,7 +37,7 @@ class Run extends DeletingState {
   }
 
   get levels(): number[] {
-    return Array.from(this.state.index.places(), ({ level }) => level);
+    return Array.from(this.state.index.blockRefs(), ({ level }) => level);
   }
 }
 
@@ -141,7 +141,7 @@ it("lets other work pass a job that keeps losing its lease, and blames no block"
 it("merges the neighbors of an unreadable block, and the block itself after the fault", () => {
   const run = new Run();
   run.add(4, 2);
-  const faults = [{ block: [...run.state.index.places()][1]!.id }];
+  const faults = [{ block: [...run.state.index.blockRefs()][1]!.id }];
   for (let n = 0; n < 6; n++) {
     const claim = run.next()!;
     const isAffected = run.state.compaction.jobs.get(claim.job)!.blocks.includes(faults[0]!.block);

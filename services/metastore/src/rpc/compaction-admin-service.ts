@@ -25,7 +25,7 @@ import type { Job } from "../compaction/job-table.ts";
 import type { StateReader } from "../state-reader.ts";
 import { planGivingUp, planRepair } from "../planning/removals.ts";
 import { planReleases } from "../planning/failed-jobs.ts";
-import { placeToWire } from "../compaction/decision-codec.ts";
+import { refToWire } from "../compaction/decision-codec.ts";
 
 export interface CompactionAdminDeps {
   readonly reader: StateReader;
@@ -95,7 +95,7 @@ function reportToWire(report: CompactionReport): GetCompactionReportResponse {
     jobs: report.jobs.map(jobToWire),
     jobCount: report.jobCount,
     quarantined: report.quarantined.map(({ block, reason, sinceMs }) => ({
-      block: placeToWire(block),
+      block: refToWire(block),
       reason,
       sinceMs: BigInt(sinceMs),
     })),

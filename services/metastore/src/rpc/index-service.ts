@@ -19,7 +19,7 @@ import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { BucketOwnership } from "../leader/ownership/bucket-ownership.ts";
 import type { CatchUpProgress } from "../recovery/catch-up/catch-up.ts";
 import type { Rebuilds } from "../recovery/rebuild/rebuilds.ts";
-import { placeToWire } from "../compaction/decision-codec.ts";
+import { refToWire } from "../compaction/decision-codec.ts";
 import type { Reader } from "../state-reader.ts";
 
 /** The maximum number of block IDs in a `getBlocks` request. */
@@ -60,9 +60,9 @@ export function indexService(deps: {
         if (afterBlock !== "" && !isUlid(afterBlock))
           throw new InvalidArgumentError(`after_block: not a block id: ${afterBlock.slice(0, 64)}`);
         const page = await deps.reader.read(signal, ({ index }) =>
-          index.placesAfter(afterBlock, BLOCKS_PER_PAGE),
+          index.refsAfter(afterBlock, BLOCKS_PER_PAGE),
         );
-        return { blocks: page.map(placeToWire) };
+        return { blocks: page.map(refToWire) };
       },
       rebuildIndex: (request, { signal }) => deps.rebuilds.request(request, signal),
     },
@@ -80,8 +80,8 @@ async function addBlocks(
   const problem = ownership.lossProblem ?? fullProblem();
   // If `lossProblem` is set, anything written to the bucket right now would be lost, for example
   // because the disk is not mounted. We reject each block rather than failing the whole call. If
-  // the call failed, the segment writer would store a dead letter in the same bucket and report
-  // success to the client.
+  // the call failed, the segment writer would store a dead letter (a deferred registration) in the
+  // same bucket and report success to the client.
   const rejections = problem
     ? request.packedBlocks.map((packed) => ({ block: packedBlockId(packed), reason: problem }))
     : await registry.register(request, signal);

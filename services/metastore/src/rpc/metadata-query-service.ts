@@ -2,7 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { PackedBlockList } from "@hearth/block";
 import { conditionFromWire, tenantDeletedMs } from "@hearth/block/deletions";
 import { InvalidArgumentError } from "@hearth/errors";
-import { createMatchers, type Labels, MatchingLimit } from "@hearth/labels";
+import { createMatchers, type Labels, MAX_MATCHING_STEPS } from "@hearth/labels";
 import {
   LabelPairSchema,
   LabelSetSchema,
@@ -133,7 +133,7 @@ function decodeQuery(request: WireQuery): MetadataQuery {
     tenants: request.tenants,
     startMs: Number(request.startTimeMs),
     endMs: Number(request.endTimeMs) + 1,
-    predicates: createMatchers(request.matchers.map(conditionFromWire), MatchingLimit.mainThread).map(
+    predicates: createMatchers(request.matchers.map(conditionFromWire), MAX_MATCHING_STEPS.mainThread).map(
       memoized,
     ),
   };

@@ -5,7 +5,7 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import { notLeader } from "@hearth/raft-node";
 
-/** A log has no section of samples. This is about what a sample of a real profile takes in one. */
+/** Estimates the samples' size for a dataset stored as it arrived, without a `samples` section. */
 const BYTES_PER_SAMPLE = 2;
 
 /**

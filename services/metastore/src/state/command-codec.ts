@@ -37,7 +37,7 @@ export const MAX_COMMAND_BYTES = 8 * 1024 * 1024;
 export interface CommandEnvelope {
   /** One of {@link STATE_VERSIONS}, which every node in the group supports. */
   readonly version: number;
-  /** The log time of the command, in nanoseconds. */
+  /** The log time (see `Now`) of the command, in nanoseconds. */
   readonly stampNanos: bigint;
   /** How far the wall clock is ahead of the log time. The default is 0. */
   readonly clockOffsetMs?: number;
@@ -47,7 +47,7 @@ type CommandBody =
   | {
       readonly type: "add-blocks";
       readonly blocks: readonly CheckedBlock<NewBlock>[];
-      /** How many tombstones had been forgotten before the leader looked up the blocks' objects. */
+      /** `Watermarks.forgottenCount` from before the leader checked that the objects exist. */
       readonly forgottenCount: number;
       readonly isRestored: boolean;
     }
@@ -75,7 +75,7 @@ export function encodeRegistration(
   return encodeCommand({ case: "addBlocks", value }, envelope);
 }
 
-/** Encodes a command that records decisions. Without any, it only advances the time. */
+/** Encodes a command that changes jobs or blocks. An empty one only advances the time. */
 export function encodeDecisions(decisions: readonly Decision[], envelope: CommandEnvelope): Uint8Array {
   const wire = decisions.map((decision) => ({ kind: decisionToWire(decision) }));
   const value = create(RecordDecisionsCommandSchema, { decisions: wire });

@@ -1,6 +1,6 @@
 import { TIERS } from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
-import type { BlockPlace } from "../block-index/block-place.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import type { MetastoreState } from "./metastore-state.ts";
 import type { TenantStats } from "../block-index/block-index.ts";
 import type { Compaction } from "../compaction/compaction.ts";
@@ -49,7 +49,7 @@ export interface LevelReport {
 }
 
 export interface QuarantinedBlock {
-  readonly block: BlockPlace;
+  readonly block: BlockRef;
   readonly reason: string;
   readonly sinceMs: number;
 }
@@ -76,8 +76,8 @@ export interface TenantReport {
    */
   readonly expiry: { readonly beginsMs: number; readonly endsMs: number } | undefined;
   /**
-   * A report for each tier that stores summed data, ordered by level. A tier is included only if it
-   * is enabled for the tenant or holds any of the tenant's data.
+   * A report for each tier (a level for past days) that stores summed data, ordered by level. A
+   * tier is included only if it is enabled for the tenant or holds any of the tenant's data.
    */
   readonly tiers: readonly TierReport[];
 }
@@ -146,7 +146,7 @@ function levelReports(state: MetastoreState, plan: CompactionSettings): LevelRep
     levels.set(level, added);
     return added;
   };
-  for (const { level, sizeBytes } of index.places()) {
+  for (const { level, sizeBytes } of index.blockRefs()) {
     const report = of(level);
     report.blockCount++;
     report.sizeBytes += sizeBytes;
@@ -226,7 +226,7 @@ interface Blocks {
 /** Returns the number and total size of the blocks in each summed tier, keyed by `level/tenant`. */
 function blocksOfTiers({ index }: MetastoreState): ReadonlyMap<string, Blocks> {
   const found = new Map<string, Blocks>();
-  for (const { level, tenant, sizeBytes } of index.places()) {
+  for (const { level, tenant, sizeBytes } of index.blockRefs()) {
     if (!SUMS.some((tier) => tier.level === level)) continue;
     const key = `${level}/${tenant}`;
     const blocks = found.get(key) ?? { blockCount: 0, sizeBytes: 0 };

@@ -17,7 +17,7 @@ const DATASET_BYTES = 1200;
 /** The limit for a list of label sets, in which each set counts with its text and `SET_BYTES`. */
 const MAX_LIST_BYTES = 128 * 2 ** 20;
 const SET_BYTES = 256;
-/** A registered rollup has no deleted rows, whichever deletions are in force. */
+/** No deletions apply to a rollup (a downsampled copy of a period): they drop it instead. */
 const ROLLUP_SCOPES = new KindScopes([]);
 
 /** A condition on one label. */
@@ -143,13 +143,13 @@ function* servingRollups(
       const startMs = Math.max(period.startMs, query.rollups.startMs);
       const endMs = Math.min(period.endMs, query.rollups.endMs);
       if (startMs < endMs && selectDatasets({ partition, row }, kinds, ROLLUP_SCOPES, query).selection !== "")
-        serving.set(partition.idOf(row), { tenant: partition.place(row).tenant, startMs, endMs });
+        serving.set(partition.idOf(row), { tenant: partition.blockRef(row).tenant, startMs, endMs });
     }
   }
   return serving;
 }
 
-/** Tells whether the ascending spans in `served` cover all of some times within `range`. */
+/** Tells whether the ascending spans in `served` cover the part of the data within `range`. */
 function isServed(
   { minTimeMs, maxTimeMs }: { minTimeMs: number; maxTimeMs: number },
   served: readonly SearchRange[] | undefined,
@@ -297,8 +297,9 @@ class KindMatcher {
   }
 
   /**
-   * The index doesn't record whether a series was renamed. If the query asks for a former name, we
-   * return every dataset that may have such a series, and leave the rest to the query backend.
+   * The index doesn't record whether a series was renamed (from `wall` to `process_cpu`). If the
+   * query asks for a former name, we return every dataset that may have such a series, and leave
+   * the rest to the query backend.
    */
   #matches(labels: TypeLabels, service: string): boolean {
     if (this.#matchesAll(labels, service)) return true;
@@ -416,9 +417,9 @@ function findKinds(
   for (let number = 0; number < partition.vocabulary.kindCount; number++) {
     const kind = partition.vocabulary.kind(number);
     if (sure.has(kind) || !tenants.has(kind.tenant)) continue;
-    const place = partition.kindPlace(number, query);
-    if (place === "outside") continue;
-    if (place === "inside" && scopes.ofKind(partition, number).length === 0) sure.add(kind);
+    const overlap = partition.kindOverlap(number, query);
+    if (overlap === "outside") continue;
+    if (overlap === "inside" && scopes.ofKind(partition, number).length === 0) sure.add(kind);
     else unsettled.add(number);
   }
   if (unsettled.size === 0) return;

@@ -105,7 +105,7 @@ describe("applying a command", () => {
     const state = new MetastoreState();
     state.apply(command([block(first)], { stampNanos: NANOS + 5_000_000n }));
     state.apply(command([block(second)], { stampNanos: NANOS }));
-    expect(state.lastStampNanos).toBe(NANOS + 5_000_000n);
+    expect(state.lastLogTimeNanos).toBe(NANOS + 5_000_000n);
     expect(state.index.tenantStats("acme")?.lastIngestMs).toBe(START_MS + 5);
   });
 

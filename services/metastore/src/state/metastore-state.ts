@@ -15,7 +15,7 @@ import type { Now } from "../block-index/now.ts";
  * applied.
  */
 export interface StateCapture {
-  readonly lastStampNanos: bigint;
+  readonly lastLogTimeNanos: bigint;
   readonly wallMs: number;
   /** The partitions of the index, sorted by partition number. */
   readonly partitions: readonly (readonly [number: number, partition: PartitionCapture])[];
@@ -32,7 +32,7 @@ export interface StateParts {
    */
   readonly compaction: Compaction;
   readonly deletions: Deletions;
-  readonly lastStampNanos: bigint;
+  readonly lastLogTimeNanos: bigint;
   readonly wallMs: number;
   /** This metastore's claim to the bucket. Defaults to {@link NO_CLAIM}. */
   readonly ownerClaim?: BucketOwnerClaim;
@@ -53,8 +53,8 @@ export class MetastoreState {
   readonly index: BlockIndex;
   readonly compaction: Compaction;
   readonly deletions: Deletions;
-  /** The highest timestamp of any command applied so far. */
-  #lastStampNanos: bigint;
+  /** The highest log time (see {@link Now}) of any command applied so far. */
+  #lastLogTimeNanos: bigint;
   /** The leader's wall clock at the last command. */
   #wallMs: number;
   #ownerClaim: BucketOwnerClaim;
@@ -63,7 +63,7 @@ export class MetastoreState {
     this.index = from.index;
     this.compaction = from.compaction;
     this.deletions = from.deletions;
-    this.#lastStampNanos = from.lastStampNanos;
+    this.#lastLogTimeNanos = from.lastLogTimeNanos;
     this.#wallMs = from.wallMs;
     this.#ownerClaim = from.ownerClaim ?? NO_CLAIM;
   }
@@ -73,17 +73,17 @@ export class MetastoreState {
     return this.#ownerClaim;
   }
 
-  get lastStampNanos(): bigint {
-    return this.#lastStampNanos;
+  get lastLogTimeNanos(): bigint {
+    return this.#lastLogTimeNanos;
   }
 
-  get lastStampMs(): number {
-    return Number(this.#lastStampNanos / NANOS_PER_MS);
+  get lastLogTimeMs(): number {
+    return Number(this.#lastLogTimeNanos / NANOS_PER_MS);
   }
 
   /** The time of the last command. */
   get now(): Now {
-    return { logMs: this.lastStampMs, wallMs: this.#wallMs };
+    return { logMs: this.lastLogTimeMs, wallMs: this.#wallMs };
   }
 
   /** Applies a committed command. */
@@ -98,7 +98,7 @@ export class MetastoreState {
       case "record-decisions":
         return { type: "decisions-recorded", ...this.compaction.record(command.decisions, this.now) };
       case "note-orphans":
-        return { type: "orphans-noted", ...this.compaction.noteOrphans(command.notes, this.lastStampMs) };
+        return { type: "orphans-noted", ...this.compaction.noteOrphans(command.notes, this.lastLogTimeMs) };
       case "claim-bucket":
         this.#ownerClaim = applyClaim(this.#ownerClaim, command.claim);
         // The previous owner may have changed anything in the bucket.
@@ -124,7 +124,7 @@ export class MetastoreState {
     for (const [number, { digest }] of this.index.partitions()) {
       sum.add(hash.begin(ELEMENT.partition).integer(number).words(digest).end());
     }
-    sum.add(hash.begin(ELEMENT.stamp).text(String(this.#lastStampNanos)).integer(this.#wallMs).end());
+    sum.add(hash.begin(ELEMENT.stamp).text(String(this.#lastLogTimeNanos)).integer(this.#wallMs).end());
     this.compaction.addToDigest(sum);
     this.deletions.addToDigest(sum, hash);
     if (isClaim(this.#ownerClaim)) sum.add(hashClaim(hash, this.#ownerClaim));
@@ -133,7 +133,7 @@ export class MetastoreState {
 
   capture(): StateCapture {
     return {
-      lastStampNanos: this.#lastStampNanos,
+      lastLogTimeNanos: this.#lastLogTimeNanos,
       wallMs: this.#wallMs,
       partitions: this.index.partitions().map(([number, partition]) => [number, partition.capture()]),
       compaction: this.compaction.capture(),
@@ -164,7 +164,7 @@ export class MetastoreState {
   #advanceTime({ stampNanos, wallMs }: { stampNanos: bigint; wallMs: number }): void {
     const before = this.now;
     this.#wallMs = wallMs;
-    if (stampNanos > this.#lastStampNanos) this.#lastStampNanos = stampNanos;
+    if (stampNanos > this.#lastLogTimeNanos) this.#lastLogTimeNanos = stampNanos;
     this.compaction.orphans.step(before, this.now);
   }
 }
@@ -173,5 +173,5 @@ function emptyParts(): StateParts {
   const index = new BlockIndex();
   const deletions = new Deletions(index);
   const compaction = new Compaction(index, deletions);
-  return { index, compaction, deletions, lastStampNanos: 0n, wallMs: 0 };
+  return { index, compaction, deletions, lastLogTimeNanos: 0n, wallMs: 0 };
 }

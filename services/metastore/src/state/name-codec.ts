@@ -1,7 +1,8 @@
 /**
- * A snapshot numbers kinds, lists and profile types in the order in which its rows first use them.
- * The first use of a number is followed by what it stands for. So each name is written once, and
- * the bytes do not depend on blocks that have been removed.
+ * A snapshot numbers dataset kinds (a tenant, a service and a list of profile types), those lists
+ * and the types in the order in which its rows first use them. The first use of a number is
+ * followed by what it stands for. So each name is written once, and the bytes do not depend on
+ * blocks that have been removed.
  */
 import { parseTemplate } from "@hearth/block";
 import type { ByteReader, ByteWriter } from "@hearth/columns";
@@ -20,7 +21,7 @@ export class NameEncoder {
   readonly #lists = new Map<TypeList, number>();
   readonly #types = new Map<SharedType, number>();
 
-  readonly writeKind = (kind: SharedKind, out: ByteWriter): void => {
+  readonly writeDatasetKind = (kind: SharedKind, out: ByteWriter): void => {
     if (!writeNumber(this.#kinds, kind, out)) return;
     out.string(kind.tenant);
     out.string(kind.service);

@@ -79,7 +79,7 @@ describe("removing blocks from the index", () => {
     const before = rowCount();
     for (const { id } of blocks.slice(0, 2_400)) index.remove(id);
     expect(rowCount()).toBeLessThan(before / 2);
-    expect(Array.from(index.places(), ({ id }) => id).toSorted()).toEqual(
+    expect(Array.from(index.blockRefs(), ({ id }) => id).toSorted()).toEqual(
       blocks
         .slice(2_400)
         .map(({ id }) => id)

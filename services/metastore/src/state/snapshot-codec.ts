@@ -22,9 +22,9 @@ import type { Partition, PartitionCapture } from "../block-index/partition.ts";
 import { nameDecoder, NameEncoder } from "./name-codec.ts";
 
 /**
- * Encodes the state as a sequence of snapshot frames. Each frame consists of a type code followed
- * by items of that type. The decoder does not care how items are split across frames. Encoding is
- * deterministic, so nodes can compare their states by hashing the frames.
+ * Encodes the metastore's state as a sequence of snapshot frames. Each frame consists of a type
+ * code followed by items of that type. The decoder does not care how items are split across frames.
+ * Encoding is deterministic, so nodes can compare their states by hashing the frames.
  */
 
 /** The version of this encoding. A number is never reused. */
@@ -36,19 +36,22 @@ const FORMAT = 4;
 const FRAME_BYTES = 128 * 1024;
 
 const FRAME = {
+  /** Holds the format, and the last command's log time (time with a leader) and wall-clock time. */
   head: 1,
+  /** Starts six hours of the index. Its blocks (`rows`) and tenants' `lastIngest` times follow. */
   partition: 3,
   lastIngest: 7,
   rows: 8,
   end: 9,
-  /** Holds the last number that was allocated as a job number or a fencing token. */
+  /** Holds the last job number or fencing token, and the count of requests to rebuild the index. */
   compaction: 10,
   jobs: 11,
+  /** Lists the blocks that are quarantined, or must be compacted alone. */
   blockNotes: 12,
   tombstones: 13,
   /**
-   * Holds the time at which orphan tracking started. This frame is omitted if tracking has not
-   * started.
+   * Holds the time at which the tracking of orphans (unregistered objects) started. This frame is
+   * omitted if tracking has not started.
    */
   orphanWatch: 14,
   orphanCandidates: 15,
@@ -60,6 +63,7 @@ const FRAME = {
   deletions: 17,
   /** Holds the metastore's claim to the bucket. This frame is omitted if there is no claim. */
   ownerClaim: 18,
+  /** Holds, per shard and level, the latest creation time of a block that was removed for good. */
   watermarks: 19,
 } as const;
 
@@ -84,7 +88,7 @@ export class StateDecoder {
   readonly #index = new BlockIndex();
   readonly #deletions = new Deletions(this.#index);
   readonly #compaction = new Compaction(this.#index, this.#deletions);
-  #lastStampNanos: bigint | undefined;
+  #lastLogTimeNanos: bigint | undefined;
   #wallMs = 0;
   #ownerClaim: BucketOwnerClaim | undefined;
   #partition: Partition | undefined;
@@ -117,7 +121,7 @@ export class StateDecoder {
    * @throws {DataLossError} if frames are missing.
    */
   finish(): MetastoreState {
-    if (!this.#isComplete || this.#lastStampNanos === undefined) {
+    if (!this.#isComplete || this.#lastLogTimeNanos === undefined) {
       throw new DataLossError("the snapshot is incomplete");
     }
     this.#deletions.finishRestore();
@@ -125,7 +129,7 @@ export class StateDecoder {
       index: this.#index,
       compaction: this.#compaction,
       deletions: this.#deletions,
-      lastStampNanos: this.#lastStampNanos,
+      lastLogTimeNanos: this.#lastLogTimeNanos,
       wallMs: this.#wallMs,
       ...(this.#ownerClaim && { ownerClaim: this.#ownerClaim }),
     });
@@ -192,14 +196,14 @@ export class StateDecoder {
   #row(bytes: ByteReader): void {
     const partition = this.#currentPartition();
     const row = partition.restoreRow(bytes, this.#names);
-    this.#compaction.restoreBlock(partition.place(row));
+    this.#compaction.restoreBlock(partition.blockRef(row));
   }
 
   #head(bytes: ByteReader): void {
     const format = bytes.integer();
     if (format !== FORMAT)
       throw new UnsupportedVersionError("the snapshot", format, { oldest: FORMAT, newest: FORMAT });
-    this.#lastStampNanos = stampOf(bytes.bytes(8));
+    this.#lastLogTimeNanos = stampOf(bytes.bytes(8));
     this.#wallMs = bytes.integer();
   }
 
@@ -212,7 +216,7 @@ export class StateDecoder {
 function* contentFrames(capture: StateCapture): Generator<Uint8Array> {
   yield* frames(FRAME.head, [capture], (head, out) => {
     out.integer(FORMAT);
-    out.bytes(stampBytes(head.lastStampNanos));
+    out.bytes(stampBytes(head.lastLogTimeNanos));
     out.integer(head.wallMs);
   });
   const names = new NameEncoder();
@@ -238,7 +242,7 @@ function* encodeDeletions({ lastNumber, deletions }: DeletionsCapture): Generato
 /**
  * Encodes the compaction state. These frames must come after the frames that hold the blocks,
  * because the decoder starts by putting every block into a compaction queue. It then dequeues the
- * blocks that a job or note refers to.
+ * blocks that are in a job or quarantined.
  */
 function* encodeCompaction({
   lastNumber,
@@ -262,7 +266,7 @@ function* encodePartition(
   const { partition } = capture;
   yield* frames(FRAME.partition, [number], (value, out) => out.integer(value));
   yield* frames(FRAME.rows, partition.rows(capture), (row, out) =>
-    partition.encodeRow(row, names.writeKind, out),
+    partition.encodeRow(row, names.writeDatasetKind, out),
   );
   yield* frames(FRAME.lastIngest, capture.lastIngest, ([tenant, timeMs], out) => {
     out.string(tenant);

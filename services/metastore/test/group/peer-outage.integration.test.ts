@@ -5,7 +5,13 @@ import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 import { ManualClock, freePorts } from "@hearth/testing";
 
-import { MembershipClient, PeerOutage, sight, type GroupSightings, type Sighting } from "@hearth/raft-node";
+import {
+  MembershipClient,
+  PeerOutage,
+  probePeer,
+  type GroupProbeResults,
+  type ProbeResult,
+} from "@hearth/raft-node";
 import { MetastoreGroup, newBucket, startMember, until } from "../support/metastore-group.ts";
 
 class Watch implements Disposable {
@@ -13,11 +19,11 @@ class Watch implements Disposable {
   readonly #stop = new AbortController();
   readonly outage: PeerOutage;
   hasLeader = false;
-  sightings: GroupSightings;
+  sightings: GroupProbeResults;
 
-  constructor(sightings: GroupSightings) {
+  constructor(sightings: GroupProbeResults) {
     this.sightings = sightings;
-    const look = (): Promise<GroupSightings> => Promise.resolve(this.sightings);
+    const look = (): Promise<GroupProbeResults> => Promise.resolve(this.sightings);
     this.outage = new PeerOutage({ clock: this.#clock, hasLeader: () => this.hasLeader, look });
     this.outage.watchUntil(this.#stop.signal).catch(() => undefined);
   }
@@ -33,7 +39,7 @@ class Watch implements Disposable {
 }
 
 describe("an outage of the other nodes", () => {
-  it.each<[want: boolean, situation: string, self: Sighting, ...otherVoters: Sighting[]]>([
+  it.each<[want: boolean, situation: string, self: ProbeResult, ...otherVoters: ProbeResult[]]>([
     [true, "all others are down", "waiting", "down", "down"],
     [true, "the last founder is down", "waiting", "waiting", "down"],
     [true, "one is down, and one cannot be a majority", "waiting", "down", "unknown"],
@@ -50,7 +56,7 @@ describe("an outage of the other nodes", () => {
   });
 
   it("must outlast an election without a break, and ends as soon as there is a leader", async () => {
-    const outage: GroupSightings = { self: "waiting", otherVoters: ["waiting", "down"] };
+    const outage: GroupProbeResults = { self: "waiting", otherVoters: ["waiting", "down"] };
     using watch = new Watch(outage);
     expect(await watch.isProvenAfter(8)).toBe(false);
     watch.sightings = { self: "waiting", otherVoters: ["led", "down"] };
@@ -73,17 +79,17 @@ describe("asking a node", () => {
       rm(path, { recursive: true }),
     );
     await startMember(folder, { name: names[0]!, names, bucket: newBucket() }, opened);
-    await until(async () => (await sight(client, names[0]!)) === "waiting");
-    expect(await sight(client, names[1]!)).toBe("down");
+    await until(async () => (await probePeer(client, names[0]!)) === "waiting");
+    expect(await probePeer(client, names[1]!)).toBe("down");
   });
 
   it("sees the leader of a group, but learns nothing with the wrong protocol", async () => {
     await using group = await MetastoreGroup.start(2);
     const { name, registry } = (await group.settled()).leader;
-    expect(await sight(client, name)).toBe("led");
+    expect(await probePeer(client, name)).toBe("led");
     expect((await registry.expose()).body).toContain("pyroscope_metastore_raft_voters 2\n");
     const none = Buffer.alloc(0);
-    expect(await sight(new MembershipClient({ tls: { ca: none, cert: none, key: none } }), name)).toBe(
+    expect(await probePeer(new MembershipClient({ tls: { ca: none, cert: none, key: none } }), name)).toBe(
       "unknown",
     );
   }, 60_000);

@@ -95,7 +95,7 @@ decide({ type: "forget-block", block: missing.id });
 for (const cause of TOMBSTONE_CAUSES)
   decide({
     type: "discard-object",
-    place: cause === "partial" ? shared : blockOf(1),
+    ref: cause === "partial" ? shared : blockOf(1),
     cause,
     successors: [kept.id],
   });

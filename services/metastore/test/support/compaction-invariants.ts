@@ -40,7 +40,7 @@ export function checkCompaction(
     if (type === "quarantined") note(id, type);
     if (!index.has(id)) problems.push(`there is a note on ${id}, which is not registered`);
   }
-  for (const { id, level } of index.places()) {
+  for (const { id, level } of index.blockRefs()) {
     const found = places.get(id) ?? [];
     // A block below `MAX_LEVEL` must be in exactly one place: in a queue, in a job or in
     // quarantine. A block at or above `MAX_LEVEL` must not be queued, and may be in at most one of
@@ -85,7 +85,7 @@ function sourceProblems(
   const problems: string[] = [];
   for (const id of blocks) {
     const found = index.locate(id);
-    const place = found?.partition.place(found.row);
+    const place = found?.partition.blockRef(found.row);
     if (place && (place.tenant !== tenant || place.shard !== shard || place.level !== level))
       problems.push(`job ${number} has a block of another tenant, shard or level: ${id}`);
   }

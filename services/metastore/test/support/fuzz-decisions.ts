@@ -29,9 +29,9 @@ export function arbitraryDecision(
 ): Decision {
   const any = <T>(...from: T[]): T => pick(random, from);
   const work = any(...WORKS);
-  const known = work === "removal" ? compaction.tombstones.all() : index.places();
-  const places = [...known, pooledBlock(random)];
-  const some = (from = places): string[] => from.slice(0, any(0, 1, 1, 2, 3)).map(() => any(...from).id);
+  const known = work === "removal" ? compaction.tombstones.all() : index.blockRefs();
+  const refs = [...known, pooledBlock(random)];
+  const some = (from = refs): string[] => from.slice(0, any(0, 1, 1, 2, 3)).map(() => any(...from).id);
   const current = any({ job: 1, token: 0 }, ...Array.from(compaction.jobs.all(), claimOf));
   const claim = any(current, current, current, { ...current, token: any(0, current.token + 1) });
   const lease = { worker: any("w", "other"), endsMs: any(1, now.logMs + 15_000) };
@@ -50,8 +50,8 @@ export function arbitraryDecision(
     { type: "release-job", claim, failures: any(0, 9), backoff },
     { type: "cancel-job", claim },
     { type: "complete-job", claim, outputs: some().map(() => pooledBlock(random)) },
-    { type: "note-block", block: any(...places).id, note: any(...NOTES), reason: "why" },
-    { type: "drop-block", block: any(...places).id, cause: any(...DROP_CAUSES) },
+    { type: "note-block", block: any(...refs).id, note: any(...NOTES), reason: "why" },
+    { type: "drop-block", block: any(...refs).id, cause: any(...DROP_CAUSES) },
     {
       type: "add-rollup-job",
       tenant: "acme",
@@ -61,11 +61,11 @@ export function arbitraryDecision(
     { type: "lower-watermarks", toMs: any(0, now.wallMs) },
     {
       type: "discard-object",
-      place: any(...places),
+      ref: any(...refs),
       cause: any(...TOMBSTONE_CAUSES),
-      successors: some([...index.places()]),
+      successors: some([...index.blockRefs()]),
     },
-    { type: "forget-block", block: any(...places).id },
+    { type: "forget-block", block: any(...refs).id },
     // Few decisions fit during a rebuild, so most of the time there should be none.
     any<Decision>({ type: "request-rebuild" }, finish, finish, finish),
   );

@@ -14,14 +14,14 @@ import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../../src/encod
  * every element from scratch, and adds up the hashes.
  */
 export function slowDigest(state: MetastoreState): string {
-  const { partitions, lastStampNanos, wallMs, compaction, deletions, ownerClaim } = state.capture();
+  const { partitions, lastLogTimeNanos, wallMs, compaction, deletions, ownerClaim } = state.capture();
   const top = partitions.map(([number, partition]) =>
     element(ELEMENT.partition)
       .integer(number)
       .words(sumOf([...rowsOf(partition), ...tenantsOf(partition)]))
       .end(),
   );
-  const stamp = element(ELEMENT.stamp).text(String(lastStampNanos)).integer(wallMs).end();
+  const stamp = element(ELEMENT.stamp).text(String(lastLogTimeNanos)).integer(wallMs).end();
   return sumOf([
     ...top,
     stamp,

@@ -51,7 +51,7 @@ export class StoredState extends DeletingState {
 
   /** The sorted IDs of the registered blocks. */
   get ids(): string[] {
-    return idsOf(this.state.index.places());
+    return idsOf(this.state.index.blockRefs());
   }
 
   /** Returns the number of a tenant's rows in the index. Each segment has one. */

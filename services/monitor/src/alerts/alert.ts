@@ -26,7 +26,7 @@ export const ALERT_NAMES = [
 
 type Settings = Pick<AlertSettings, "externalUrl" | "labels" | "includeWaiting">;
 
-/** Returns the alert for a finding, if its verdict calls for one. */
+/** Returns the alert for a finding (the verdict on a release or a change), if it calls for one. */
 export function alertFor(tenant: string, found: ServiceFinding, settings: Settings): Alert | undefined {
   const { serviceName, profileTypeId, release, finding, timeMs } = found;
   const alert = ruleFor(found, settings);
@@ -66,7 +66,8 @@ export function alertFor(tenant: string, found: ServiceFinding, settings: Settin
 function ruleFor({ profileTypeId, finding }: ServiceFinding, { includeWaiting }: Settings) {
   const { alert } = meaningOf(finding);
   if (isWaiting(profileTypeId) && !includeWaiting) return null;
-  // This alert has no version label, so that it does not fire anew with every further release.
+  // Drift is cost that builds up over several releases. Its alert has no version label, so that it
+  // does not fire anew with every further release.
   if (alert && finding?.drift) return { name: SLOW_DRIFT, needsRelease: false };
   if (!alert || kindOf(profileTypeId) !== GOROUTINES) return alert;
   // Goroutines also multiply while the load rises, so a release or the heap must confirm the leak.

@@ -1,10 +1,11 @@
 /*
- * Keeps one Alertmanager's alerts equal to the findings. Every monitor sends every alert, because
- * Alertmanager merges alerts with equal labels.
+ * Keeps one Alertmanager's alerts equal to the findings (slower releases and leaks). Every monitor
+ * sends every alert, because Alertmanager merges alerts with equal labels.
  *
  * An alert is resolved when it is missing from a tenant's current findings. To notice that, we
  * remember what we sent. A new process asks the Alertmanager what its predecessors sent, so no
- * names of services or functions have to be stored, which deletions would then have to reach.
+ * names of services or functions have to be stored, where a deletion of the tenant's data would
+ * have to remove them too.
  */
 import type { HttpClient } from "@hearth/rpc/outbound";
 import { throwIfAborted, type Clock } from "@hearth/runtime";

@@ -1,4 +1,4 @@
-/** A query for some IDs reads only the pages that may have them. Its result stays the same. */
+/** A query for span, trace or profile IDs reads only the pages of samples that may have them. */
 import { ANY_SPAN } from "@hearth/block";
 import { type LeafQuery, selectorOf } from "./leaf-request.ts";
 

@@ -5,8 +5,8 @@ import type { InvokeRequest, Query, SampleSelector } from "@hearth/proto/hearth/
 import type { ResponseLimit } from "@hearth/runtime";
 
 /**
- * A request to execute one leaf of a query plan. The request may contain several queries, which all
- * run over the same rows.
+ * A request to execute one leaf (one backend's share) of a query plan. The request may contain
+ * several queries, which all run over the same rows.
  */
 export interface LeafRequest extends Readonly<
   Pick<InvokeRequest, "tenants" | "allowedOmissions" | "downsampling" | "weighting">

@@ -6,9 +6,10 @@ import type { SubsampleChoice } from "./subsample-choice.ts";
 import type { IdLookup } from "./id-lookup.ts";
 
 /**
- * Specifies what a query needs to read from a dataset, besides the series. A leaf can answer
- * several queries in one pass. `onlyTotals`, `chooseRows`, `ids`, `buildsOwnCalls` and `onlyMarks`
- * would affect the other queries, so they apply only if it has just one.
+ * Specifies what a query needs to read from a dataset, besides the series. A leaf (one backend's
+ * share of the work) can answer several queries in one pass. `onlyTotals`, `chooseRows`, `ids`,
+ * `buildsOwnCalls` and `onlyMarks` would affect the other queries, so they apply only if it has
+ * just one.
  */
 export interface Needs {
   readonly rows?: boolean;
@@ -67,11 +68,11 @@ export interface Selection {
    * range, in ascending order. Duplicate profiles are excluded.
    */
   readonly selected: Uint32Array;
-  /** Present if the request has a weighting. */
+  /** The time that each row covers. Present if rows count by their share within the range. */
   readonly intervals?: Intervals | undefined;
   /** The factor for each selected row's values, indexed by row. Absent if all factors are 1. */
   readonly weights?: Float64Array | undefined;
-  /** Present if the leaf may read subsamples. */
+  /** Present if the result may be estimated from stored subsets of the samples. */
   readonly subsamples?: SubsampleChoice | undefined;
   readonly samples?: SampleColumns;
   /** The stack traces by function. */

@@ -5,10 +5,11 @@ import type { LeafRequest } from "./leaf-request.ts";
 /** Says which samples of a dataset an estimate reads. */
 export interface Draw {
   /**
-   * It has only the selected profile types. Without a subsample, all samples are read and
-   * downsampled.
+   * A stored subset of the dataset's samples, narrowed to the selected profile types. Without a
+   * subsample, all samples are read and downsampled.
    */
   readonly subsample: Subsample | undefined;
+  /** The most that one retained sample stands for, in the unit of the values. */
   readonly samplingInterval: number;
 }
 
@@ -33,7 +34,7 @@ interface DatasetSelection {
   readonly selected: Uint32Array;
 }
 
-/** Chooses among the subsamples of a dataset, and prices them. Dry runs and reads both use it. */
+/** Chooses among the subsamples of a dataset, and prices them. Planning and reads both use it. */
 export class SubsampleChoice {
   /** The times of the first and last selected profile. */
   firstMs = Infinity;
@@ -87,8 +88,8 @@ export class SubsampleChoice {
   }
 
   /**
-   * The smallest sampling interval that the dataset can give. It is infinite if a rollup can give
-   * none.
+   * The smallest sampling interval that the dataset can give. It is infinite for a rollup (a
+   * downsampled copy of blocks) that has no subsample.
    */
   get finestSamplingInterval(): number {
     return this.#isRollup ? (this.#draws[0]?.samplingInterval ?? Infinity) : 0;

@@ -3,7 +3,7 @@ import { SAMPLING_INTERVALS } from "@hearth/block";
 import { DryRunReportSchema } from "@hearth/proto/hearth/query/v1";
 import type { Accumulator } from "../leaf/sum/accumulator.ts";
 
-/** Prices the ways to read the selected samples. See `DryRunReport` in `query.proto`. */
+/** Predicts the CPU time of an exact read and of each coarser one. See `DryRunReport`. */
 export function dryRunAccumulator(): Accumulator {
   const dryRun = create(DryRunReportSchema, { firstMs: Infinity, lastMs: -Infinity });
   const costsMs = (dryRun.costsMs = SAMPLING_INTERVALS.map(() => 0));

@@ -29,7 +29,10 @@ const INDEXING_POLL_MS = 100;
 const CONCURRENT_LOOKUPS = 16;
 const KEPT = "some native frames show addresses";
 
-/** Names frames for one leaf. It looks each binary up once, so all datasets get the same index. */
+/**
+ * Names native frames for one leaf (a backend's share of a query) from the indexes of uploaded
+ * debug files. It looks each binary up once, so all datasets get the same index.
+ */
 export class LeafNamer implements FrameNamer {
   readonly warnings = new Set<string>();
   readonly #settings: LeafNamerSettings;

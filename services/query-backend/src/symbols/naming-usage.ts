@@ -5,7 +5,7 @@ import { joinIndexIds } from "@hearth/tenant-store/debug-files";
 const MAX_INDEXES = 32;
 const COUNTS = ["seconds", "limitErrors", "readErrors", "pages", "loadedPages"] as const;
 
-/** @param build - `tenant/build ID`. */
+/** Records which index of a debug file named the frames of `build`, which is `tenant/build ID`. */
 export function noteIndex({ indexes }: NamingUsage, build: string, indexId: string): void {
   if (build in indexes || Object.keys(indexes).length < MAX_INDEXES)
     indexes[build] = joinIndexIds(indexes[build], indexId);

@@ -1,4 +1,4 @@
-/** The shared memory has a word for waking threads, the present limit, and the use of each slot. */
+/** The shared memory has a word for waking threads, the present limit, and each thread's use. */
 const WAKE_WORD = 0;
 const LIMIT_WORD = 1;
 const FIRST_SLOT_WORD = 2;

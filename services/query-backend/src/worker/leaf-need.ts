@@ -1,8 +1,9 @@
 /*
- * Predicts the peak memory of a leaf from the metadata of its datasets. A short leaf takes about as
- * much as they do once they are decoded. A long one reads a dataset at a time, so it takes the
- * largest of them, its running sums, and the garbage that gathers until V8 collects it. The numbers
- * were measured; `pyroscope_task_memory_ratio` shows how well they hold.
+ * Predicts the peak memory of a leaf (one backend's share of a query) from the metadata of its
+ * datasets. A short leaf takes about as much as they do once they are decoded. A long one reads a
+ * dataset at a time, so it takes the largest of them, its running sums, and the garbage that
+ * gathers until V8 collects it. The numbers were measured; `pyroscope_task_memory_ratio` shows how
+ * well they hold.
  */
 import { isDerived } from "@hearth/block";
 import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
@@ -24,7 +25,7 @@ const BYTES_PER = {
 const PAGE_SAMPLES = 2 ** 18;
 /** The summed rows of a dataset take about this much, however many profiles they stand for. */
 const SUMMED_ROWS_BYTES = MIB / 2;
-/** The budget of a query keeps its subsamples to about this size. */
+/** An estimate reads a subset of a dataset's samples. Its time budget keeps that near this size. */
 const SUBSAMPLE_BYTES = 48 * MIB;
 const GARBAGE_BYTES = { labels: 40 * MIB, rows: 80 * MIB, stacks: 80 * MIB };
 /** Datasets have many stacks in common, so the running sums grow by only this share of each. */

@@ -6,7 +6,7 @@ import type { SharedBudget } from "./cache-budget.ts";
 /** What the main thread asks of a query worker. */
 export type WorkerCall = LeafCall | SweepCall | PoolCall;
 
-/** Executes a leaf. The worker replies with a {@link LeafReply}. */
+/** Executes a leaf (a backend's share of a query). The worker replies with a {@link LeafReply}. */
 export interface LeafCall {
   readonly type: "leaf";
   /**

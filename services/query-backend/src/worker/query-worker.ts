@@ -1,6 +1,6 @@
 /**
  * The entry point of a query worker thread. Each thread has its own caches and can execute several
- * leaves at once. Cancellations take effect between reads.
+ * leaves (shares of queries) at once. Cancellations take effect between reads.
  */
 import { hash } from "node:crypto";
 import { workerData } from "node:worker_threads";
@@ -18,7 +18,7 @@ import { shareOf } from "@hearth/tenancy";
 import {
   askForMemory,
   beginWork,
-  collectGarbageBefore,
+  collectBefore,
   reportProgress,
   runPoolTask,
   serveCalls,
@@ -120,7 +120,7 @@ async function handleLeaf(
   reportProgress();
   const response = { ...result, warnings: [...namer.warnings], naming: namer.usage };
   // The leaf's running sums have just become garbage. For a fleet, they can take 100 MB.
-  if (!isSmall) collectGarbageBefore(RESPONSE_COPIES * sizeOf(response));
+  if (!isSmall) collectBefore(RESPONSE_COPIES * sizeOf(response));
   if (key) keepResponse(key, response);
   const bytes = toBinary(InvokeResponseSchema, response);
   return transferring(replyOf(bytes), bytes.byteLength === bytes.buffer.byteLength ? [bytes.buffer] : []);
@@ -143,15 +143,15 @@ function blockOpener(owner: string): LeafDeps["openBlock"] {
 
 /**
  * Sorting or searching the list of functions asks the backends the same again, and the totals by
- * service are most of its cost. Likewise, the queries of a page all search for the same overlaps.
- * So we cache those responses. Returns undefined for all others.
+ * service are most of its cost. Likewise, the queries of a UI page all search for the same
+ * duplicate eBPF profiles. So we cache those responses. Returns undefined for all others.
  */
 function responseKeyOf(request: InvokeRequest, blockNumbers: Uint32Array): string | undefined {
   const isRepeated = request.queries.every(({ query }) =>
     query.case === "usage" ? query.value.asRecordings : query.case === "tree" && query.value.byService,
   );
   if (!isRepeated) return undefined;
-  // The present only decides about unfinished profiles, and sorting a list should not change it.
+  // The key omits the current time, which differs each time but only affects unfinished profiles.
   const weighting = request.weighting && { ...request.weighting, nowMs: 0 };
   const rest = toBinary(InvokeRequestSchema, { ...request, blocks: [], ...(weighting && { weighting }) });
   return `response/${hash("sha256", rest)}/${hash("sha256", blockNumbers)}`;

@@ -52,8 +52,8 @@ interface UnpackedLeaf extends Pick<LeafCall, "type" | "isSmall"> {
 const IDLE_TIMEOUT_MS = 10 * 60_000;
 
 /**
- * Executes the leaves of query plans on worker threads, which start when there is enough work for
- * them. The threads also run short tasks of other services in the process.
+ * Executes leaves (this backend's shares of queries) on worker threads, which start when there is
+ * enough work for them. The threads also run short tasks of other services in the process.
  */
 export class QueryWorkers implements TaskThreads, AsyncDisposable {
   readonly maxThreads: number;

@@ -1,7 +1,7 @@
 /*
  * The duplicates of a profile belong to the same tenant and service, so different services of a
- * leaf can be read by different threads. We hash services into a few groups, because a block may
- * hold thousands of services and this code runs on the main thread.
+ * leaf (one backend's share of a query) can be read by different threads. We hash services into a
+ * few groups, because a block may hold thousands of services and this code runs on the main thread.
  */
 import { crc32 } from "node:zlib";
 import { create } from "@bufbuild/protobuf";
@@ -124,7 +124,7 @@ export function readsStacks({ query }: Query): boolean {
   return query.case === "tree" || query.case === "pprof" || query.case === "cells" || query.case === "lines";
 }
 
-/** Only plain sums are split. The other queries have limits, lists or a guess for a whole leaf. */
+/** Only plain sums are split. Limits, lists and guessing a service's own code need a whole leaf. */
 function maySplit({ query }: Query): boolean {
   if (query.case === "tree") return query.value.byService || !query.value.totals?.measure;
   return query.case === "pprof" || (query.case === "timeSeries" && query.value.maxSeries === 0);

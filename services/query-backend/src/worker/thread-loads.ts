@@ -53,7 +53,7 @@ export class ThreadLoads {
     this.#nowMs = nowMs;
   }
 
-  /** The slots that have a thread. */
+  /** The slots (numbered places in the thread pool) that have a thread. */
   get slots(): number[] {
     return [...this.#threads.keys()];
   }

@@ -12,7 +12,7 @@ export interface TimeSlicesDeps {
 }
 
 /**
- * Shares a thread's CPU time equally among owners, such as tenants, however many leaves each of
+ * Shares a thread's CPU time equally among owners, such as tenants, however many queries each of
  * them has. Work asks before every step, and the owner that has had the least time goes on first.
  * Nobody holds the thread between steps, so work that waits for the bucket delays no one.
  */
@@ -25,7 +25,7 @@ export class TimeSlices {
   #sliceStartMs = 0;
   #lastStepMs = 0;
   #isDispatching = false;
-  /** The owner that the watchdog knows about. Naming it again would reset the input of its work. */
+  /** The owner last reported to the thread's watchdog. A repeat would reset its count of input. */
   #announced: string | undefined;
   #pause: Promise<unknown> | undefined;
 
@@ -73,8 +73,8 @@ export class TimeSlices {
 
   /**
    * A step cannot be interrupted. If another owner's step of 200 ms followed each of a small
-   * query's 50 reads, that query would take 10 s. So an owner that is far ahead gives such reads a
-   * moment.
+   * query's 50 reads, that query would take 10 s. So an owner that has had far more time waits a
+   * moment for such reads.
    */
   #expectsQuickRead(): boolean {
     if (this.#owner === undefined || this.#sliceStartMs >= this.#lastStepMs + QUICK_READ_MS) return false;

@@ -157,8 +157,9 @@ export class AsyncQueries implements AsyncDisposable {
 
   /**
    * Returns why no further query may start, or undefined if one may. We also count the queries in
-   * `#running`, because the listing in `stored` may lack the newest ones. There, a query of several
-   * tenants counts for each of them, so that inventing lists of tenants does not raise the limit.
+   * `#running`, because the listing in `stored` may lack the newest ones. In `#running`, a query of
+   * several tenants counts for each of them, so that inventing lists of tenants does not raise the
+   * limit.
    */
   #rejection({ tenants }: QueryFolder, stored: readonly StoredQuery[]): string | undefined {
     if (this.#running.size >= MAX_RUNNING_PER_PROCESS)

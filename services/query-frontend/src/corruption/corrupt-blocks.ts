@@ -86,7 +86,7 @@ export class CorruptBlocks {
         this.#blocks.delete(id);
   }
 
-  /** Keeps dropping the blocks that have left the index, as they do in a repair or a rebuild. */
+  /** Keeps dropping the blocks that have left the metastore's index, as when it is rebuilt. */
   async recheckUntil(stop: AbortSignal): Promise<void> {
     const { clock, metadata } = this.#deps;
     for (;;) {

@@ -20,8 +20,8 @@ const PERIOD_MS = 10 * 60_000;
 const TIME_LIMIT = { ms: 30_000, what: "giving up derived data" };
 
 /**
- * Wraps the backend to give up the rollups and the indexes of debug files that it cannot read.
- * Compaction workers then build them again.
+ * Wraps the backend to give up the rollups (downsampled copies of blocks) and the indexes of debug
+ * files that it cannot read. Compaction workers then build them again.
  */
 export function withRepairs(deps: RepairDeps, tasks: TaskGroup): BackendClient {
   const { backend, clock, logger } = deps;

@@ -31,7 +31,7 @@ export interface OverlapDeps {
 
 /** A short range may fall between two profiles of the other source, so we look a little further. */
 const SEARCH_MARGIN_MS = 60_000;
-/** A longer search begins at a whole hour, which rollups serve for less than a part of it costs. */
+/** A longer search begins at a whole hour, because hourly sums cost less than single profiles. */
 const LONG_SEARCH_MS = 3 * HOUR_MS;
 /** The Node.js SDK has a period type of its own, so CPU time is more than one profile type. */
 const CPU_TIME: Matcher = {
@@ -79,7 +79,7 @@ export async function fetchOverlaps(
 function searchedRange({ startMs, endMs }: QueryRange): QueryRange {
   const earlierMs = Math.max(0, startMs - SEARCH_MARGIN_MS);
   if (endMs - startMs < LONG_SEARCH_MS) return { startMs: earlierMs, endMs: endMs + SEARCH_MARGIN_MS };
-  // The margin must not reach into one more hour, which only blocks could serve.
+  // The margin must not reach into one more hour, for which we would read single profiles.
   const hourEndMs = endMs - (endMs % HOUR_MS) + HOUR_MS - 1;
   return { startMs: earlierMs - (earlierMs % HOUR_MS), endMs: Math.min(endMs + SEARCH_MARGIN_MS, hourEndMs) };
 }

@@ -7,7 +7,10 @@ import type { SourcePreference } from "../source-preference.ts";
 import type { PlannedBlock } from "../plan/planned-blocks.ts";
 import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
 
-/** Returns the blocks of a query with deletions, because backends know how to skip deleted rows. */
+/**
+ * Hides overlaps: eBPF profiles of programs that an SDK or the scraper has recorded too. They are
+ * attached to the blocks as deletions, because backends know how to skip deleted rows.
+ */
 export function* hideOverlaps(
   blocks: readonly PlannedBlock[],
   { tenant, overlaps }: { readonly tenant: string; readonly overlaps: readonly Overlap[] },

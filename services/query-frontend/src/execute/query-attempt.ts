@@ -58,7 +58,7 @@ import { type ShownValues, shownValuesOf } from "../shown-values.ts";
 export interface PlanReader {
   readonly leafCount: number;
   readonly isEstimate: boolean;
-  /** After a read, this says how finely each leaf was read. */
+  /** After a read, this says how finely each leaf (one backend's share) was sampled. */
   readonly estimates: readonly LeafEstimate[];
   /** The number of stack traces in the dataset that has the most, or 0 for an estimate. */
   mostStacks(): number;
@@ -75,7 +75,7 @@ export type LeafEstimate = Estimate & Pick<PlannedLeaf, "fromMs" | "beforeMs">;
 /** Debug information has changed between two reads of a plan, so their stacks don't match. */
 export class FramesRenamed extends Error {}
 
-/** Some rollups are corrupt or too coarse for the query, which must be planned without them. */
+/** Some rollups (downsampled copies of blocks) are corrupt or too coarse. Plan without them. */
 export class RollupsUnusable extends Error {
   readonly ids: readonly string[];
 
@@ -161,7 +161,7 @@ export class QueryAttempt {
   }
 
   async affordableStart(scope: QueryScope, budgetMs: number): Promise<number> {
-    // Rollups have the counts of their blocks, in far less metadata.
+    // Rollups state how many rows their source blocks have, in far less metadata.
     const window = rollupWindowOf({ ...scope, tolerance: { reads: "totals", hours: true } });
     const { blocks } = await this.#findBlocks(scope, window);
     return this.#inTimeSlices(affordableStart(blocks, scope, budgetMs));
@@ -174,26 +174,28 @@ export class QueryAttempt {
     const isTolerant =
       reading && !reading.wantsExact && (allowEstimates || scope.tolerance?.reads === "totals");
     const allowed = isTolerant ? scope : { ...scope, tolerance: undefined };
-    const note = this.#addNote();
-    const plan = await this.#timed("planningMs", note, () =>
-      this.#plan(allowed, note, this.#preferredFinder(allowed)),
+    const explanation = this.#addExplanation();
+    const plan = await this.#timed("planningMs", explanation, () =>
+      this.#plan(allowed, explanation, this.#preferredFinder(allowed)),
     );
-    return this.#readerOf(plan, note);
+    return this.#readerOf(plan, explanation);
   }
 
   /** @param shownShare - the share of the total that passes the filters, if that is known. */
-  #readerOf(plan: ReadPlan, note: PlanExplanation, shownShare = 1): PlanReader {
+  #readerOf(plan: ReadPlan, explanation: PlanExplanation, shownShare = 1): PlanReader {
     const { scope } = plan;
     let shown: ShownValues | undefined;
     const [earlier, estimates] = [new Map<string, string>(), [] as LeafEstimate[]];
     const read = async (query: Query, unfilteredSamplingInterval = 0): Promise<Report[]> => {
       const maxSamplingInterval = shownShare * unfilteredSamplingInterval;
-      note.query ||= query.case!;
+      explanation.query ||= query.case!;
       const own =
         maxSamplingInterval > 0
           ? { downsampling: { maxSamplingInterval, minutes: false, hours: false }, ...plan }
           : plan;
-      const responses = await this.#timed("readingMs", note, () => this.#read(query, own, note));
+      const responses = await this.#timed("readingMs", explanation, () =>
+        this.#read(query, own, explanation),
+      );
       this.#checkNaming(responses, earlier);
       await this.#reportOmissions(omittedBlocks(plan, responses), scope);
       for (const [leaf, { fromMs, beforeMs }] of plan.leaves.entries()) {
@@ -225,13 +227,13 @@ export class QueryAttempt {
     if (!tolerance || least >= samplingInterval * wantedSamplesOf(tolerance)) return undefined;
     // There is no third read, so we allow for the first having found too much.
     const shown = Math.max(0, least - errorOf(least, samplingInterval));
-    const note = create(PlanExplanationSchema);
-    const finer = await this.#timed("planningMs", note, async () => plan.refine?.(shown) ?? plan);
-    note.reason = finer.reason;
+    const explanation = create(PlanExplanationSchema);
+    const finer = await this.#timed("planningMs", explanation, async () => plan.refine?.(shown) ?? plan);
+    explanation.reason = finer.reason;
     const isFiner = (finer.downsampling?.maxSamplingInterval ?? 0) < samplingInterval;
     if (!isFiner) return undefined;
-    this.#terms.reading?.plans?.push(note);
-    return this.#readerOf(finer, note, shown / (total || 1));
+    this.#terms.reading?.plans?.push(explanation);
+    return this.#readerOf(finer, explanation, shown / (total || 1));
   }
 
   async labels(scope: QueryScope, query: LabelQuery, labelCache: LabelCache): Promise<string[]> {
@@ -239,10 +241,10 @@ export class QueryAttempt {
     const { known, unknown } = cache.lookUp((await this.#findBlocks(scope)).blocks);
     if (unknown.length === 0) return joinLabelLists([cache.union(known, [])], this.#deps.clock);
     const plan = await this.#inTimeSlices(planBlocks(unknown, this.#settings));
-    const note = this.#addNote(query.case);
-    const reason = (note.reason = "Exact, from the blocks whose labels are not cached.");
-    const responses = await this.#timed("readingMs", note, () =>
-      this.#read(query, { ...plan, scope, reason }, note),
+    const explanation = this.#addExplanation(query.case);
+    const reason = (explanation.reason = "Exact, from the blocks whose labels are not cached.");
+    const responses = await this.#timed("readingMs", explanation, () =>
+      this.#read(query, { ...plan, scope, reason }, explanation),
     );
     const uncached: string[][] = [];
     const fresh = responses.flatMap(({ reports, omissions }, leaf) => {
@@ -260,15 +262,15 @@ export class QueryAttempt {
   }
 
   /** Adds an entry to the call's explanation. It stays there if the attempt fails. */
-  #addNote(query = ""): PlanExplanation {
-    const note = create(PlanExplanationSchema, { query, reason: "Given up while planning." });
-    (this.#terms.reading ?? this.#terms).plans?.push(note);
-    return note;
+  #addExplanation(query = ""): PlanExplanation {
+    const explanation = create(PlanExplanationSchema, { query, reason: "Given up while planning." });
+    (this.#terms.reading ?? this.#terms).plans?.push(explanation);
+    return explanation;
   }
 
   async #plan(
     scope: QueryScope,
-    note: PlanExplanation,
+    explanation: PlanExplanation,
     findBlocks: PlannerDeps["findBlocks"],
   ): Promise<ReadPlan> {
     const plan = await planWithinBudget(scope, {
@@ -277,7 +279,7 @@ export class QueryAttempt {
       findBlocks,
       inTimeSlices: (steps) => this.#inTimeSlices(steps),
       dryRun: async (draft) => {
-        const responses = await this.#read({ case: "dryRun", value: {} }, draft, note);
+        const responses = await this.#read({ case: "dryRun", value: {} }, draft, explanation);
         return responses.flatMap(({ reports, usage, omissions }, leaf) => {
           const more = {
             total: usage?.total ?? 0,
@@ -290,25 +292,29 @@ export class QueryAttempt {
         });
       },
     });
-    note.reason = plan.reason;
+    explanation.reason = plan.reason;
     return plan;
   }
 
   /** Adds the time of a stage to the explanation, and records it as a span. */
-  #timed<T>(stage: "planningMs" | "readingMs", note: PlanExplanation, work: () => Promise<T>): Promise<T> {
+  #timed<T>(
+    stage: "planningMs" | "readingMs",
+    explanation: PlanExplanation,
+    work: () => Promise<T>,
+  ): Promise<T> {
     const { clock } = this.#deps;
     return withSpan(stage === "planningMs" ? "query.plan" : "query.read", {}, async (span) => {
       const startMs = clock.monotonicMs();
       try {
         return await work();
       } finally {
-        note[stage] += Math.round(clock.monotonicMs() - startMs);
+        explanation[stage] += Math.round(clock.monotonicMs() - startMs);
         span.setAttributes({
-          "query.kind": note.query,
-          "query.reason": note.reason,
-          "query.fetched_bytes": note.fetchedBytes,
+          "query.kind": explanation.query,
+          "query.reason": explanation.reason,
+          "query.fetched_bytes": explanation.fetchedBytes,
         });
-        for (const [kind, count] of Object.entries(note.datasets))
+        for (const [kind, count] of Object.entries(explanation.datasets))
           span.setAttribute(`query.datasets.${kind}`, count);
       }
     });
@@ -354,9 +360,13 @@ export class QueryAttempt {
       merger: this.#deps.merger,
       findBlocks: (own) => findAll(own, rollupWindowOf(own)),
       read: async (own, query) => {
-        const note = this.#addNote("overlaps");
-        const plan = await this.#timed("planningMs", note, () => this.#plan(own, note, findAll));
-        const responses = await this.#timed("readingMs", note, () => this.#read(query, plan, note));
+        const explanation = this.#addExplanation("overlaps");
+        const plan = await this.#timed("planningMs", explanation, () =>
+          this.#plan(own, explanation, findAll),
+        );
+        const responses = await this.#timed("readingMs", explanation, () =>
+          this.#read(query, plan, explanation),
+        );
         return responses.flatMap(({ reports }) => reports);
       },
     };
@@ -375,7 +385,7 @@ export class QueryAttempt {
     };
   }
 
-  /** @param earlier - the indexes that earlier reads of the plan have used. It is updated. */
+  /** @param earlier - the indexes of debug files that earlier reads have used. It is updated. */
   #checkNaming(responses: readonly InvokeResponse[], earlier: Map<string, string>): void {
     const indexes = responses.flatMap(({ naming }) => Object.entries(naming?.indexes ?? {}));
     if (
@@ -392,7 +402,7 @@ export class QueryAttempt {
   }
 
   /** Sends every leaf of the plan to a backend. If one fails, the others are canceled. */
-  async #read(query: Query, plan: ReadPlan, note: PlanExplanation): Promise<InvokeResponse[]> {
+  async #read(query: Query, plan: ReadPlan, explanation: PlanExplanation): Promise<InvokeResponse[]> {
     const { signal, warnings, usedIndexes, reading } = this.#terms;
     const limit = new ResponseLimit(this.#settings.maxResponseBytes);
     let receivedBytes = 0;
@@ -404,7 +414,7 @@ export class QueryAttempt {
       const invoke = () => this.#deps.backend.invoke(this.#requestOf(query, plan, leaf), stop.signal);
       const response = await slots.run(() => withServiceName("query backend", invoke()), stop.signal);
       if (reading) reading.progress.finishedCount++;
-      this.#countRead(plan, response, note);
+      this.#countRead(plan, response, explanation);
       const sizeBytes = sizeOf(response.reports);
       limit.check((receivedBytes += sizeBytes) / PARTIAL_RESULTS_FACTOR);
       held.add(sizeBytes);
@@ -470,15 +480,15 @@ export class QueryAttempt {
     reportIncomplete(omissionWarning(blocks), this.#deps.limitsFor(scope.tenants), this.#terms.warnings);
   }
 
-  #countRead(plan: ReadPlan, { usage }: InvokeResponse, note: PlanExplanation): void {
+  #countRead(plan: ReadPlan, { usage }: InvokeResponse, explanation: PlanExplanation): void {
     const fetchedBytes = Number(usage?.fetchedBytes ?? 0n);
     this.#countFetched(plan.scope.tenants, "object_storage", fetchedBytes);
-    note.readCount++;
-    note.fetchedBytes += fetchedBytes;
-    // A dry run only looks at the datasets.
-    if (!note.query) return;
+    explanation.readCount++;
+    explanation.fetchedBytes += fetchedBytes;
+    // A dry run, which only predicts costs, does not count as reading the datasets.
+    if (!explanation.query) return;
     for (const [kind, count] of Object.entries(usage?.datasets ?? {}))
-      note.datasets[kind] = (note.datasets[kind] ?? 0) + count;
+      explanation.datasets[kind] = (explanation.datasets[kind] ?? 0) + count;
   }
 
   #countFetched(tenants: readonly string[], kind: "metastore" | "object_storage", sizeBytes: number): void {

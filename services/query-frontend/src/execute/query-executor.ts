@@ -66,7 +66,7 @@ export class QueryExecutor {
   }
 
   /**
-   * Runs a query and returns one report per leaf, for the caller to merge.
+   * Runs a query and returns one report per leaf (a backend's share), for the caller to merge.
    *
    * If a block's object is missing, compaction has probably replaced the block, so we retry the
    * query once with fresh metadata. If the object is still missing on the retry, its data is left
@@ -82,8 +82,8 @@ export class QueryExecutor {
   /**
    * Like {@link run}, for work that takes several reads. All reads of a scope see the same
    * profiles, whatever is pushed or compacted meanwhile. They share one time limit, and a retry
-   * repeats all. Only a read can tell how much a filter by function leaves of an estimate. If that
-   * is too little, `work` runs once more with finer plans.
+   * repeats all. Only a read can tell how much a filter by function leaves of an estimate's subset
+   * of the samples. If that is too little, `work` runs once more with finer plans.
    *
    * @param scopes - a scope that is undefined has no blocks.
    */
@@ -182,7 +182,7 @@ export class QueryExecutor {
     });
   }
 
-  /** Each attempt but the last rules out some rollups, or uses up the one retry. */
+  /** Each attempt but the last rules out some downsampled blocks, or uses up the one retry. */
   async #attempts<T>(context: TenantContext, work: (attempt: QueryAttempt) => Promise<T>): Promise<T> {
     const unusableRollups: string[] = [];
     for (let isRetry = false; ;) {

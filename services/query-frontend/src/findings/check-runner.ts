@@ -65,9 +65,9 @@ const RETRY_AFTER_MS = 10 * 60_000;
 const INCOMPLETE_LIFETIME = { minBackoffMs: 60_000, maxBackoffMs: 30 * 60_000 };
 
 /**
- * Runs checks, and shares the equal ones between calls. A check goes on if its caller stops
- * waiting. Recent results stay in memory, which is the only place for those of a narrow selector or
- * of several tenants.
+ * Runs checks for regressions, and shares the equal ones between calls. A check goes on if its
+ * caller stops waiting. Recent results stay in memory, which is the only place for those of a
+ * narrow selector or of several tenants.
  */
 export class CheckRunner implements AsyncDisposable {
   readonly deps: CheckRunnerDeps;

@@ -16,7 +16,7 @@ import {
 import type { ReviewNote } from "./review-schedule.ts";
 import { findOutdatedSymbols } from "./used-symbols.ts";
 
-/** The result of one check can make another one due: a scan, then its step, then a recovery. */
+/** A check can make another due: a scan finds a change, which is measured, and may later end. */
 const MAX_ROUNDS = 6;
 
 export interface CheckBudget {
@@ -36,7 +36,7 @@ interface Opening {
   readonly acceptances: readonly Acceptance[];
 }
 
-/** Holds the results that one call knows, and adds to them by running the checks that are due. */
+/** Holds the results that one call knows, and adds to them by running due regression checks. */
 export class CheckSession {
   completedCount = 0;
   readonly #frontend: CheckingFrontend;
@@ -80,7 +80,8 @@ export class CheckSession {
       frontend,
       {
         context: { tenants, matchers, prefixes, lastDeletion },
-        // Without the acceptances, drift would have the wrong baseline, so nothing may be stored.
+        // Drift (cost that builds up over releases) is measured from the last release that a user
+        // has accepted. If the acceptances cannot be read, results may be wrong and are not stored.
         stored: acceptances && stored,
         recent,
         acceptances: acceptances ?? [],
@@ -96,7 +97,7 @@ export class CheckSession {
     this.#ownCode = ownCodeHash(opening.context.prefixes);
     const recent = opening.recent.filter(({ expiresMs }) => frontend.clock.nowMs() < expiresMs);
     for (const entry of [...(opening.stored ?? []), ...recent]) {
-      // A regression outlives a change of the setting, so that it can be checked again.
+      // A regression outlives a change of the own-code prefixes, so that it can be checked again.
       if (entry.ownCode !== this.#ownCode && !entry.isRegression) continue;
       const key = entryKey(entry);
       if (entry.createdMs >= (this.#known.get(key)?.createdMs ?? 0)) this.#known.set(key, entry);
@@ -108,6 +109,7 @@ export class CheckSession {
     return this.#opening.stored !== undefined;
   }
 
+  /** Reports on the services from the known results, and lists the checks that are due. */
   async review(task: SessionTask): Promise<Review> {
     const { serviceName: only } = task.options;
     const isWanted = (entry: FindingEntry): boolean =>
@@ -157,7 +159,7 @@ export class CheckSession {
     return entry && (JSON.parse(entry.json) as ReviewNote);
   }
 
-  /** Adds a note on the review of the profiles in `range`. */
+  /** Records that the profiles in `range` were reviewed. Such notes schedule the next review. */
   addNote(subject: Subject, range: QueryRange, note: ReviewNote): void {
     let repeatMs = Infinity;
     for (const entry of this.#known.values())

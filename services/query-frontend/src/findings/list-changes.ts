@@ -9,19 +9,19 @@ import { type Encoding, throwIfAborted } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { fetchUsage } from "../queries/usage/usage-query.ts";
-import { fetchDivisor } from "../queries/usage/weighting.ts";
+import { fetchRateDuration } from "../queries/usage/weighting.ts";
 import { SourcePreference } from "../source-preference.ts";
 import { CheckSession } from "./check-session.ts";
 import { type ChangesRequest, planReview } from "./review-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 import type { CheckingFrontend } from "./check-runner.ts";
 
-/** A query about this many services waits for all of their checks. */
+/** A query about this many services waits for all of their regression checks. */
 const MAX_FOCUSED_SERVICES = 3;
 const FOCUSED_SCANS = { scanIntervalMs: 5 * MINUTE_MS };
 /**
  * These intervals are longer than those of the background refresh, so that it has usually done a
- * scan before a client would have to wait for it.
+ * scan (a search for changes within one version) before a client would have to wait for it.
  */
 const FLEET_SCANS = { scanIntervalMs: 125 * MINUTE_MS, versionedScanIntervalMs: 275 * MINUTE_MS };
 
@@ -47,7 +47,7 @@ export async function encodeChanges(
   const sources = new SourcePreference(options.serviceName, { searchesOnce: true });
   const [usage, { divisorMs }, session] = await Promise.all([
     fetchUsage(frontend, query, { ...call, sources }),
-    fetchDivisor(frontend, shownQuery.range, call),
+    fetchRateDuration(frontend, shownQuery.range, call),
     CheckSession.open(frontend, options.matchers, call),
   ]);
   const { replaced } = sources;

@@ -53,7 +53,7 @@ export async function fetchOutliersTask(
     // A step is identified by its last millisecond.
     range: { startMs: startMs + stepMs - 1, endMs: startMs + stepCount * stepMs - 1 },
     stepMs,
-    // An instance that uploads less often starts a little later, which makes nobody an outlier.
+    // An instance that uploads less often starts a little later, which causes no false outlier.
     marginMs: stepMs,
     groupBy: GROUP_BY,
     callSite: [],

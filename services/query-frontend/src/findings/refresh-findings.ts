@@ -12,7 +12,10 @@ import type { UsageReports } from "../merge/usage/decode-usage.ts";
 import type { Review } from "../merge/findings/findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 
-/** A service is scanned at each regular review, or every four hours if it has versions. */
+/**
+ * A review looks at a service's totals to find the regression checks that are due. A scan, which
+ * seeks changes within a version, runs at each regular review, or every four hours with versions.
+ */
 const SCAN_INTERVALS = { scanIntervalMs: 25 * 60_000, versionedScanIntervalMs: 210 * 60_000 };
 const MAX_PROFILE_TYPES = 20;
 

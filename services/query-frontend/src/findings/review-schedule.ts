@@ -1,9 +1,10 @@
 /*
- * Reviewing a service reads six hours of its totals, which is too costly to do for a whole fleet
- * every few minutes. A refresh therefore reads only the versions of the latest profiles, and
- * reviews the services that have news or whose regular review is due. A note of each review is
- * stored with the findings, so that all query frontends follow one schedule. Whatever invalidates a
- * service's checks, such as a deletion, takes the note with them.
+ * Reviewing a service, to find the regression checks that are due, reads six hours of its totals,
+ * which is too costly to do for a whole fleet every few minutes. A refresh therefore reads only the
+ * versions of the latest profiles, and reviews the services that have news, such as another
+ * version, or whose regular review is due. A note of each review is stored with the findings, so
+ * that all query frontends follow one schedule. Whatever invalidates a service's checks, such as a
+ * deletion, takes the note with them.
  */
 import { crc32 } from "node:zlib";
 import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
@@ -25,7 +26,7 @@ export interface ReviewNote {
    * time of its last one, so that profiles that arrive with a long delay are news too.
    */
   readonly versions: string;
-  /** When the service's latest release last took over more of the work, or 0. */
+  /** When the service's latest release was last rolled out further, or 0. */
   readonly releaseMs: number;
   /** The time at which a check that read incomplete data is due again, if there was one. */
   readonly repeatMs?: number;

@@ -10,7 +10,7 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { gridOver, halfOpenRange, type UsageQuery } from "../queries/usage/usage-query.ts";
 import type { ReviewTask } from "../merge/findings/findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
-import { weighted } from "../queries/usage/weighting.ts";
+import { withTimeWeights } from "../queries/usage/weighting.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import {
   labelMatchers,
@@ -45,9 +45,10 @@ const OPERATORS: Readonly<Partial<Record<MatchType, string>>> = {
 /**
  * Plans the query for the totals, which cover the requested period and the history before it. The
  * query length limit applies to the period and to the history separately. For a short period, we
- * fetch as much data as for the default period, so that zooming in does not alter the events.
+ * fetch as much data as for the default period, so that zooming in does not alter the reported
+ * changes.
  *
- * `shownQuery` measures the levels of exactly the requested period, as all other pages do.
+ * `shownQuery` measures the mean usage of exactly the requested period, as all UI pages do.
  */
 export function planReview(
   frontend: QueryFrontend,
@@ -74,10 +75,10 @@ export function planReview(
   const matchers = [...selected, { name: PROFILE_TYPE_LABEL, ...types }];
   const typeLabels = chosenType ? [] : [PROFILE_TYPE_LABEL];
   return {
-    shownQuery: weighted(frontend, {
+    shownQuery: withTimeWeights(frontend, {
       range: request.skipLevels ? undefined : period,
       matchers,
-      // Only the level of a gauge depends on its course.
+      // A gauge's mean is taken over the steps of a chart. A rate needs only one total.
       grid: gridOver(period, listsHeaps || isGauge(chosenType ?? "") ? MAX_CHART_STEPS : 1),
       groupBy: [SERVICE_NAME_LABEL, ...typeLabels],
     }),

@@ -33,8 +33,8 @@ interface Reader {
 }
 
 /**
- * Fetches the profiles of a check, and evaluates them in the analysis thread. A check reads a few
- * hours of one service, so the limit on the length of queries does not apply.
+ * Fetches the profiles of a regression check, and evaluates them in the analysis thread. A check
+ * reads a few hours of one service, so the limit on the length of queries does not apply.
  */
 export async function runCheck(
   frontend: QueryFrontend,
@@ -52,6 +52,7 @@ export async function runCheck(
   return { ...encodeRecord(due, { ...record, isIncomplete }), symbols };
 }
 
+/** Searches one version for changes, in cells (profiles summed by labels and time bucket). */
 async function runScan(reader: Reader, scan: Scan): Promise<Scan> {
   const { frontend, profileTypeId, prefixes, call } = reader;
   const { side } = scan;
@@ -62,7 +63,7 @@ async function runScan(reader: Reader, scan: Scan): Promise<Scan> {
   return frontend.merger.scan({ scan, cells: cells!, profileTypeId, prefixes }, call);
 }
 
-/** Takes the three steps of docs/internals/finding-method.md. */
+/** Picks comparable sides, measures each pair, and concludes (docs/internals/finding-method.md). */
 async function runComparison(reader: Reader, plan: PlannedComparison): Promise<FinishedComparison> {
   const { frontend, profileTypeId, call } = reader;
   const fetchInstances = (side: ComparedSelection) =>

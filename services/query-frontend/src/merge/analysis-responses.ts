@@ -108,7 +108,7 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
           ...reportLabelTotals(byType, tallies, {
             ...task,
             grid: task.usage.grid,
-            course: task.course && decodeUsage(task.course).groups,
+            timeSeries: task.timeSeries && decodeUsage(task.timeSeries).groups,
           }),
           omitsEbpf: task.omitsEbpf,
           ratesFromMs: task.ratesFromMs,

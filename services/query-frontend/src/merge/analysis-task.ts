@@ -53,8 +53,8 @@ type AnalysisInputs =
       readonly type: "label-totals";
       readonly profileTypeId: string;
       readonly usage: UsageReports;
-      /** See `LabelTotalsOptions`. */
-      readonly course: UsageReports | undefined;
+      /** For a gauge, its totals with more detail in time than `usage`, to compute its mean. */
+      readonly timeSeries: UsageReports | undefined;
       readonly ratesFromMs: number;
       readonly divisorMs: number;
       readonly maxValues: number;

@@ -48,6 +48,7 @@ interface TreesInput {
 interface DiffInput {
   readonly left: EncodedTrees;
   readonly right: EncodedTrees;
+  /** A node is drawn only if its total reaches this minimum on the left or on the right. */
   readonly minTotals?: MinTotals;
   readonly maxNodes: number;
   readonly format: Encoding;

@@ -164,7 +164,7 @@ export class Merger implements AsyncDisposable {
     );
   }
 
-  /** Finds out whether a round of sketches determines the result. */
+  /** Finds out whether the backends' heaviest nodes determine the result, or we must ask again. */
   settle(round: Round, call: MergeCall): Promise<Settlement> {
     const buffers = round.sides.flat().flatMap(({ tree, bounds }) => [tree, bounds]);
     const pool = sizeOf(buffers) <= SHORT_MERGE_BYTES ? this.#shortPool : this.#pool;
@@ -173,7 +173,7 @@ export class Merger implements AsyncDisposable {
     );
   }
 
-  /** Guesses the own code of a profile from its heavy nodes. */
+  /** Guesses from a profile's heavy nodes which code is the application's own. */
   overview(input: Parameters<typeof overviewOf>[0], call: MergeCall): Promise<Overview> {
     const buffers = input.frames.flat();
     return this.#analyze(buffers, call, (signal, share) =>
@@ -181,7 +181,7 @@ export class Merger implements AsyncDisposable {
     );
   }
 
-  /** Chooses the functions of a history. */
+  /** Chooses the largest functions, for a chart of their cost over time. */
   largest(
     input: Parameters<typeof largestFunctions>[0],
     call: MergeCall,
@@ -231,7 +231,7 @@ export class Merger implements AsyncDisposable {
     );
   }
 
-  /** Evaluates the profiles of one such pair. */
+  /** Compares the profiles of one pair of selections from {@link sides}. */
   check(task: MeasureTask, call: MergeCall): Promise<Finding> {
     const buffers = [...task.inputs.a.cells, ...task.inputs.b.cells];
     return this.#analyze(buffers, call, (signal, share) =>
@@ -239,7 +239,7 @@ export class Merger implements AsyncDisposable {
     );
   }
 
-  /** Finds the times at which one version's proportions changed. */
+  /** Finds the times at which the shares of one version's functions changed. */
   scan(task: ScanTask, call: MergeCall): Promise<Scan> {
     const buffers = task.cells;
     return this.#analyze(buffers, call, (signal, share) =>

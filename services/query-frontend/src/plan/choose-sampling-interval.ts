@@ -3,7 +3,7 @@ import type { DryRunReport } from "@hearth/proto/hearth/query/v1";
 import type { QueryRange } from "../request/time-range.ts";
 import type { Tolerance } from "./query-scope.ts";
 
-/** One leaf's response to a dry run. */
+/** The predicted costs of reading one leaf (a backend's share), at each sampling interval. */
 export interface LeafDryRun extends Omit<DryRunReport, "$typeName"> {
   readonly total: number;
   /**
@@ -37,9 +37,10 @@ export const MAX_OVERDRAFT = 3;
 export const STRETCHED_BUDGET_MS = 1_000;
 
 /**
- * Chooses the limit on the sampling interval, and with it the subsamples that backends read. No
- * result is cheaper than one from the coarsest subsamples, so only the cost beyond theirs counts
- * against the budget. docs/internals/long-ranges.md#the-budget has an example.
+ * Chooses the limit on the sampling interval (the most that one retained sample stands for), and
+ * with it the subsamples (stored subsets of the samples) that backends read. No result is cheaper
+ * than one from the coarsest subsamples, so only the cost beyond theirs counts against the budget.
+ * docs/internals/long-ranges.md#the-budget has an example.
  *
  * @param shown - the least value that the result shows, if a first read has measured it. Until
  *   then, we assume a graph of all stacks, or the chart of a function with 1%.

@@ -1,7 +1,7 @@
 /**
- * Divides a range between rollups and blocks. Rollups serve whole hours, and blocks all the time
- * before, between and after them. Every leaf is told which time is whose, so no profile counts
- * twice.
+ * Divides a range between rollups (downsampled copies of blocks) and blocks. Rollups serve whole
+ * hours, and blocks all the time before, between and after them. Every leaf (one backend's share)
+ * is told which times the rollups serve, so no profile counts twice.
  */
 import { isDerived, rollupPeriodOf, type TimeSpan, SAMPLING_INTERVALS } from "@hearth/block";
 import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
@@ -13,20 +13,20 @@ import { type QueryScope, boundsOf, leafRange } from "./query-scope.ts";
 import { sum } from "./choose-sampling-interval.ts";
 
 export interface PlannedLeaf extends QueryLeaf<PlannedBlock> {
-  /** See `LeafDryRun`. */
+  /** By how many entries of `SAMPLING_INTERVALS` this leaf is read more finely than the query. */
   readonly refinement?: number;
 }
 
 export interface Layout {
   readonly leaves: readonly PlannedLeaf[];
   readonly readBytes: number;
-  /** See `Downsampling` in `query.proto`. */
+  /** The times that are read from rollups instead of blocks. */
   readonly rolledUp?: (TimeSpan & { readonly tenant: string })[];
 }
 
 /**
- * The subsample is not chosen yet when leaves are sized. It usually has about this share of the
- * retained samples.
+ * A dataset stores several subsamples (subsets of its samples), and leaves are sized before one is
+ * chosen. The chosen one usually has about this share of their bytes.
  */
 const USUAL_RETAINED_SHARE = 1 / 16;
 
@@ -129,7 +129,7 @@ function downsampledBytes(dataset: Dataset, { tolerance, sections }: QueryScope)
   return retainedBytes > 0 ? rowBytes + retainedBytes : sectionBytes(dataset, sections);
 }
 
-/** A weighted query rarely needs the samples of a block outside its range. */
+/** A block outside the range is read in case a profile lasts into it, which few do. */
 function withLikelyBytes(block: PlannedBlock, { weighting }: QueryScope): PlannedBlock {
   if (!weighting || (block.maxTimeMs >= weighting.startMs && block.minTimeMs < weighting.endMs)) return block;
   const rowBytes = sum(block.meta.datasets.map((dataset) => sectionBytes(dataset, TIME_SERIES_SECTIONS)));

@@ -40,13 +40,13 @@ export interface ReadPlan extends Layout {
 export interface PlannerDeps {
   readonly bounds: PlanBounds;
   readonly budgetMs: number;
-  /** With a window, the result has rollups in place of the blocks that they repeat. */
+  /** Within a window, rollups (downsampled copies) take the place of their source blocks. */
   readonly findBlocks: (scope: QueryScope, window?: TimeSpan) => Promise<readonly PlannedBlock[]>;
   readonly dryRun: (plan: ReadPlan) => Promise<LeafDryRun[]>;
   readonly inTimeSlices: <Result>(steps: Stepwise<Result>) => Promise<Result>;
 }
 
-/** A dry run only decodes rows, which costs this share of adding them up. */
+/** A dry run, which predicts costs, only decodes rows. That takes this share of summing them. */
 const DRY_RUN_SHARE = 1 / 2;
 
 export async function planWithinBudget(scope: QueryScope, deps: PlannerDeps): Promise<ReadPlan> {

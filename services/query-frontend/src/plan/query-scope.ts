@@ -18,19 +18,19 @@ export interface QueryScope {
   readonly sections: readonly SectionKind[];
   /** Says which coarser data may be read to meet the budget. If unset, all data is read. */
   readonly tolerance?: Tolerance | undefined;
-  /** A lower limit than usual on the number of leaves, for a query with large reports. */
+  /** A lower limit than usual on the number of backend calls, for a query with large reports. */
   readonly maxLeaves?: number;
   /** Whether a summed row is read if its interval touches the range, even if its time does not. */
   readonly wholeSums?: boolean;
   /** If unset, profiles count whole, by their timestamp. */
   readonly weighting?: Weighting | undefined;
-  /** Rows are read up to this far outside a weighted range. The default is the longest hold. */
+  /** Rows are read this far outside a weighted range. By default, as far as a profile can last. */
   readonly marginMs?: number | undefined;
-  /** Whether backends probably keep all rows of a leaf, to infer their holds. */
+  /** Whether backends probably keep all rows of a leaf, to infer the time that each covers. */
   readonly keepsRows?: boolean;
 }
 
-/** See `Weighting` in `query.proto`. */
+/** Makes each profile count by the share of its duration that lies in this time span. */
 export interface Weighting extends TimeSpan {
   readonly gaugeUnitMs: number;
   readonly nowMs?: number;
@@ -42,8 +42,9 @@ export interface Tolerance {
   /** Whether the query needs only the totals of rows, which stay exact, or their samples. */
   readonly reads: "totals" | "samples";
   /**
-   * Whether the query can use rows that were summed by minute, and by hour. The subsamples in a
-   * rollup belong to rows of an hour, so a query for samples can use rollups only with `hours`.
+   * Whether the query can use rows that were summed by minute, and by hour. The subsamples (subsets
+   * of the samples) in a rollup (a downsampled copy of blocks) belong to rows of an hour, so a
+   * query for samples can use rollups only with `hours`.
    */
   readonly minutes?: boolean;
   readonly hours: boolean;
@@ -82,13 +83,13 @@ export function selectsIds({ spanIds, traceIds, profileIds }: IdSelector = {}): 
 }
 
 /** Leaves that keep their rows are this many times smaller. */
-const KEEPING_DIVISOR = 8;
+const LEAF_SIZE_DIVISOR = 8;
 
 export function boundsOf(
   { maxLeaves = Infinity, keepsRows, weighting }: QueryScope,
   usual: PlanBounds,
 ): PlanBounds {
-  const divisor = keepsRows ? KEEPING_DIVISOR : 1;
+  const divisor = keepsRows ? LEAF_SIZE_DIVISOR : 1;
   return {
     ...usual,
     maxLeaves: Math.min(usual.maxLeaves, maxLeaves),

@@ -17,6 +17,7 @@ export interface SampleSelection {
   readonly range: QueryRange | undefined;
   readonly matchers: readonly Matcher[];
   readonly selector?: SampleSelector | undefined;
+  /** If set, each profile counts by the share of its duration that lies in the range. */
   readonly weighting?: Weighting | undefined;
 }
 

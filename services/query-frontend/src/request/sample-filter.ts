@@ -60,8 +60,8 @@ export function filteredSelection(all: readonly Matcher[], filter?: SampleFilter
 
 /**
  * Returns the part of a selector that decides which profiles were being recorded. A profile without
- * the wanted functions or spans still belongs to the time and the count that a usage level is based
- * on.
+ * the wanted functions or spans still belongs to the time and the count that rates and means are
+ * based on.
  */
 export function profilesOf(selector: SampleSelector | undefined): Partial<SampleSelector> | undefined {
   return selector?.profileIds.length ? { profileIds: selector.profileIds, idsInLabels: true } : undefined;

@@ -31,8 +31,8 @@ const EXAMPLE_QUERY = 'process_cpu:cpu:nanoseconds:cpu:nanoseconds{service_name=
  */
 const MAX_SELECTORS = 100;
 
-/** A matcher that excludes profiles whose stacks were stripped by sampling. */
-export const NOT_STRIPPED: Matcher = { name: "__sampled__", value: "true", type: MatchType.NOT_EQUAL };
+/** Excludes the profiles of which sampling at ingestion has kept only the totals. */
+export const HAS_STACK_TRACES: Matcher = { name: "__sampled__", value: "true", type: MatchType.NOT_EQUAL };
 
 /** Selects profiles of one type. */
 export interface ProfileSelection {

@@ -11,14 +11,18 @@ import { undoEncoding } from "./undo-encoding.ts";
 
 export interface ScrapeTask extends Download {
   readonly maxSizeBytes: number;
-  /** The start of the slot, in whole Unix milliseconds. */
+  /**
+   * The start of the slot (the scrape interval that this scrape belongs to), in whole Unix
+   * milliseconds.
+   */
   readonly timeMs: number;
   readonly intervalMs: number;
-  /** Tells how the values must be read; see `ValueKind`. */
+  /** Whether values cover some recorded seconds, the program's life, or the time since a scrape. */
   readonly valueKind: Recording | "totals" | "deltas";
   readonly previous: TimedBaseline | undefined;
 }
 
+/** The cumulative totals of a scrape, which are subtracted from those of the next scrape. */
 export interface TimedBaseline extends Baseline {
   /** The start of the slot in which it was scraped. */
   readonly timeMs: number;
@@ -34,7 +38,7 @@ export type PreparedScrape =
       readonly outcome?: Subtraction["outcome"];
     };
 
-/** A delta over a longer outage is stored as this long, or it could be rejected as too old. */
+/** Caps the duration of a delta after an outage, since its start could be rejected as too old. */
 const MAX_GAP_MS = 10 * 60_000;
 
 /** Turns a response into the profile to push. It is CPU-bound, so call it in a worker thread. */
@@ -71,8 +75,8 @@ function prepare(task: ScrapeTask): PreparedScrape {
   const samples = subtract(pprof, previous);
   if (!samples) return { type: "prepared", profile: encode(undefined, timeMs, intervalMs) };
   const { columns, baseline, outcome } = samples;
-  // A delta has built up before the scrape. The live heap shares its time, even in a first scrape,
-  // which would otherwise cover the same time as the second.
+  // A delta has built up before the scrape, so we date the profile back. We do so even for a first
+  // scrape, whose live heap would otherwise cover the same time as that of the second.
   const durationMs =
     outcome === "delta" ? Math.min(timeMs - previous!.timeMs, Math.max(intervalMs, MAX_GAP_MS)) : intervalMs;
   return {

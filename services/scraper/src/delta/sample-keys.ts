@@ -1,7 +1,8 @@
 /*
  * Recognizes a sample in the next scrape, where all its IDs may differ. A key is a hash of the
  * frames and labels. It ignores how frames are grouped into locations, since that may depend on the
- * order of the samples, and a stack that looked new would count with its whole history again.
+ * order of the samples, and a stack that looked new would count with its whole cumulative total
+ * again.
  */
 import type { PprofProfile } from "@hearth/formats/pprof";
 

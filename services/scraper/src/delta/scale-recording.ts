@@ -1,7 +1,7 @@
 /*
- * A recording covers only part of its slot, but queries add profiles up over time, so the rest
- * would look idle. We therefore scale a recording to its slot, just as a profiler scales a sample
- * to its period.
+ * A recording (a profile requested with `seconds`) covers only part of its slot (scrape interval),
+ * but queries add profiles up over time, so the rest would look idle. We therefore scale a
+ * recording to its slot, just as a profiler scales a sample to its period.
  */
 import { exactToBigInt } from "@hearth/columns";
 import { shorten } from "@hearth/errors";
@@ -28,7 +28,7 @@ const LATE_MS = 250;
  * Scales all values to the time that a recording stands for. That is one interval, unless the
  * target has recorded for longer, and thereby kept us from scraping the next slots.
  *
- * @throws {ScrapeError} if the profile has a level, such as the live heap.
+ * @throws {ScrapeError} if the profile has a gauge, such as the live heap.
  * @throws {InvalidArgumentError} if the samples do not fit the sample types.
  */
 export function scaleRecording(
@@ -42,7 +42,7 @@ export function scaleRecording(
   const [times, by] = [BigInt(durationMs), BigInt(recordedMs)];
   const values = new BigInt64Array(samples.count * sampleTypes.length);
   for (const [column, { type, unit }] of sampleTypes.entries()) {
-    checkNoLevel(textOf(profile, type));
+    checkNotGauge(textOf(profile, type));
     // Counts are small, so their sum is only right if each passes its rounding error on.
     const carries = textOf(profile, unit) === "count";
     let rest = by / 2n;
@@ -57,7 +57,8 @@ export function scaleRecording(
 
 /**
  * Leaves out the time that a profiler needs to stop. The factor is then the same in every slot,
- * which findings rely on: they count samples by the value that the rarest stacks have in common.
+ * which the detection of regressions relies on: it infers the value of a single sample from the
+ * value that the rarest stacks have in common.
  */
 function recordedMsOf({ durationNanos }: PprofProfile): number {
   const statedMs = Math.max(0, Number(durationNanos / 1_000_000n));
@@ -65,7 +66,7 @@ function recordedMsOf({ durationNanos }: PprofProfile): number {
   return wholeMs > 0 && statedMs - wholeMs <= LATE_MS ? wholeMs : statedMs;
 }
 
-function checkNoLevel(type: string): void {
+function checkNotGauge(type: string): void {
   if (knownSampleType(type)?.nature !== "gauge") return;
   throw new ScrapeError({
     reason: "configuration",

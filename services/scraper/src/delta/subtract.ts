@@ -27,7 +27,7 @@ export interface Subtraction extends NewSamples {
   readonly outcome: "delta" | "first" | "restart";
 }
 
-/** A running program's totals never fall, so this share of them cannot be an accident. */
+/** A running program's totals never fall. If more than this share fall or vanish, it restarted. */
 const RESTART_SHARE = 1 / 4;
 const MAX_SAMPLE_TYPES = 64;
 const MAX_TEXT_BYTES = 256;

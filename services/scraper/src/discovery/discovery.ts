@@ -5,7 +5,9 @@ import type { Candidate } from "../targets/target.ts";
 
 /** Receives what one discovery finds. A source is a file, a DNS name or a pod. */
 export interface Sink {
-  /** Replaces the candidates of a source. Await each call before the next. */
+  /**
+   * Replaces a source's candidates (targets before relabeling). Await each call before the next.
+   */
   set(source: string, candidates: Iterable<Candidate>): Promise<void>;
   /** Removes the candidates of all other sources. */
   keepOnly(sources: ReadonlySet<string>): Promise<void>;

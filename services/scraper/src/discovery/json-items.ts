@@ -32,7 +32,7 @@ export class JsonItems {
     this.#itemDepth = itemDepth;
   }
 
-  /** What is around the items, with `0` in the place of each. */
+  /** The JSON around the items, with `0` in the place of each item. */
   get rest(): string {
     return this.#rest.finish().text;
   }

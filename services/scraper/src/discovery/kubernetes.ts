@@ -28,7 +28,7 @@ interface ListMetadata {
   readonly continue?: string;
 }
 
-/** What we rely on in a pod or a status before it has been checked. */
+/** The fields that we read of a pod or an error status before it has been validated. */
 interface ApiObject {
   readonly metadata?: Partial<Record<"namespace" | "name" | "resourceVersion", string | undefined>> | null;
   readonly code?: number;
@@ -38,7 +38,7 @@ interface ApiObject {
 interface WatchEvent {
   readonly type?: string | undefined;
   readonly object?: ApiObject | null;
-  /** Why the object has only its metadata. */
+  /** Why the event could not be parsed. If this is set, `object` has only its metadata. */
   readonly flaw?: string;
 }
 

@@ -1,6 +1,7 @@
 /*
- * Turns a pod into candidates. Whoever can create a pod controls its labels and annotations. They
- * therefore never decide the host, which is always the pod's own address, or the tenant.
+ * Turns a pod into candidates (scrape targets before relabeling). Whoever can create a pod controls
+ * its labels and annotations. They therefore never decide the host, which is always the pod's own
+ * address, or the tenant.
  */
 import { isIPv6 } from "node:net";
 import { shorten } from "@hearth/errors";
@@ -12,7 +13,7 @@ import { MAX_KEY_CHARACTERS, type Candidate } from "../targets/target.ts";
 
 type Texts = Readonly<Record<string, string>>;
 
-/** A longer text cannot be part of a target. We cut it just above that, so it is still rejected. */
+/** Cuts a text just above the size limit of a target, so that such a target is still rejected. */
 const text = z.string().transform((value) => value.slice(0, MAX_KEY_CHARACTERS + 1));
 const optionalText = text.optional();
 const texts = z.record(z.string(), text).optional();
@@ -171,7 +172,7 @@ function podMeta({ metadata, spec, status = {} }: Pod): Texts {
   return meta;
 }
 
-/** Returns the labels that the chart of Pyroscope stores, so that existing queries keep working. */
+/** Returns the labels that Pyroscope's Helm chart stores, so that existing queries keep working. */
 function storedLabels({ metadata }: Pod, container: Container): Texts {
   const { annotations = {} } = metadata;
   const own = asLabels(metadata.labels).filter(([name]) => !name.startsWith("__"));

@@ -8,7 +8,7 @@ export interface DownloadLimits {
   /** The time limit for everything, from the DNS lookup to the last byte. */
   readonly timeoutMs: number;
   readonly maxBytes: number;
-  /** Downloads with different owners take turns on the main thread. */
+  /** The target's job and namespace. Different owners take turns on the main thread. */
   readonly owner: string;
   /** Is told how much memory the download takes so far. */
   readonly reserve: (sizeBytes: number) => void;

@@ -23,7 +23,8 @@ export interface Response {
  * Sends one GET request. It follows no redirects and decompresses nothing. `signal` also ends the
  * reading of the body.
  *
- * @param pacing - must be given for a server that we do not trust.
+ * @param pacing - limits how the response is parsed on the main thread. Required for a server that
+ *   we do not trust.
  * @throws {ScrapeError} if the credentials cannot be read, and otherwise the error of the socket.
  */
 export type Get = (url: URL, signal: AbortSignal, pacing?: Pacing) => Promise<Response>;
@@ -33,8 +34,8 @@ const REREAD_MS = 10_000;
 
 /**
  * Creates a client with a job's credentials. Each request has its own connection, because scrapes
- * are rare, and idle connections to thousands of programs would only cost memory on both sides.
- * As in Prometheus, no proxy is used: targets are inside the network, out of its reach.
+ * are rare, and idle connections to thousands of programs would only cost memory on both sides. As
+ * in Prometheus, no proxy is used: targets are inside the network, where a proxy cannot reach.
  */
 export function httpGet(config: HttpConfig, baseDir: string, clock: Pick<Clock, "monotonicMs">): Get {
   let options: Promise<RequestOptions> | undefined;

@@ -10,7 +10,7 @@ import { FairQueue, nextRound, TimeSlicer, type Clock } from "@hearth/runtime";
 import { ScrapeError } from "../problem.ts";
 
 export interface Pacing {
-  /** Responses with different owners take turns. */
+  /** The target's job and namespace. Responses with different owners take turns. */
   readonly owner: string;
   /** Is told how many bytes have left the kernel and wait for the parser. */
   readonly onWaiting: (sizeBytes: number) => void;
@@ -73,7 +73,8 @@ export function pace(
 
 async function parseWaiting(clock: Pick<Clock, "monotonicMs">): Promise<void> {
   isParsing = true;
-  // Otherwise, each socket that becomes readable in this round would get a turn of its own.
+  // Otherwise, each socket that becomes readable in this event loop iteration would get a time
+  // slice of its own.
   await nextRound();
   const slicer = new TimeSlicer(clock);
   for (let next = queue.take(); next; next = queue.take()) {

@@ -10,14 +10,14 @@ export interface ProfileKind {
 }
 
 /**
- * A recording covers as many seconds as we ask for. The other responses have levels as they are
- * now, and allocations and waits either as totals since the program started, or as deltas since the
- * previous request.
+ * A recording covers as many seconds as we ask for. The other responses have the current values of
+ * gauges, and allocations and waits either as totals since the program started, or as deltas since
+ * the previous request.
  */
 export type ValueKind = "recording" | "totals" | "deltas";
 
-/** With `seconds`, Go's endpoints for these levels would report only by how much they changed. */
-const LEVEL_NAMES = new Set(["memory", "heap", "allocs", "goroutine", "goroutineleak", "threadcreate"]);
+/** With `seconds`, Go's endpoints for these gauges would report only by how much they changed. */
+const GAUGE_NAMES = new Set(["memory", "heap", "allocs", "goroutine", "goroutineleak", "threadcreate"]);
 /** godeltaprof's endpoints subtract the previous request themselves. */
 const DELTA_NAMES = new Set(["delta_heap", "delta_block", "delta_mutex"]);
 
@@ -33,7 +33,7 @@ const BUILT_IN: Readonly<Record<string, Omit<ProfileKind, "name">>> = {
   godeltaprof_mutex: { path: "/debug/pprof/delta_mutex", isEnabled: false, isRecording: false },
 };
 
-/** Lists the built-in profiles and the job's own. An own profile without a path gets "". */
+/** Lists the built-in profiles and the job's own. A custom profile without a path gets "". */
 export function profileKindsOf({ pprof_config }: JobEntry["profiling_config"]): ProfileKind[] {
   const given = new Map(Object.entries(pprof_config));
   const builtIn = new Map(Object.entries(BUILT_IN));
@@ -56,6 +56,6 @@ export function profileKindsOf({ pprof_config }: JobEntry["profiling_config"]): 
 export function valueKindOf({ name, isRecording }: ProfileKind, url: URL): ValueKind {
   const endpoint = url.pathname.split("/").at(-1)!;
   if (name.startsWith("godeltaprof_") || DELTA_NAMES.has(endpoint)) return "deltas";
-  if (LEVEL_NAMES.has(name) || LEVEL_NAMES.has(endpoint)) return "totals";
+  if (GAUGE_NAMES.has(name) || GAUGE_NAMES.has(endpoint)) return "totals";
   return (isRecording ?? url.searchParams.has("seconds")) ? "recording" : "totals";
 }

@@ -29,6 +29,7 @@ interface Running {
   readonly sources: Set<Source>;
 }
 
+/** A file, DNS name or pod in which a discovery has found targets. */
 interface Source {
   readonly discovery: Discovery;
   readonly targets: Set<Running>;
@@ -43,7 +44,7 @@ export class Job implements AsyncDisposable {
   readonly #running = new Map<string, Running>();
   readonly #failures = new Map<Discovery, Problem>();
   /** The sources with targets that `-scrape.max-targets` has left out, and their owners. */
-  readonly #cut = new Map<Source, Owner>();
+  readonly #truncatedSources = new Map<Source, Owner>();
 
   constructor(config: JobConfig, deps: JobDeps) {
     this.config = config;
@@ -69,7 +70,7 @@ export class Job implements AsyncDisposable {
       message: `some targets are not scraped, because all jobs together have more than ${this.#deps.targetShares.capacity}, and this one has its share`,
       remedy: "raise -scrape.max-targets, or drop targets with relabel_configs",
     };
-    return [...this.#failures.values(), ...(this.#cut.size > 0 ? [tooMany] : [])];
+    return [...this.#failures.values(), ...(this.#truncatedSources.size > 0 ? [tooMany] : [])];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -87,7 +88,7 @@ export class Job implements AsyncDisposable {
 
   /**
    * Runs a discovery, and restarts it once there is room for targets that were left out.
-   * Remembering those instead would take the memory that the limit is meant to bound.
+   * Remembering those targets instead would take the memory that the limit is meant to bound.
    */
   async #discover(discovery: Discovery, stop: AbortSignal): Promise<never> {
     const sources = new Map<string, Source>();
@@ -106,7 +107,7 @@ export class Job implements AsyncDisposable {
       };
       run.tasks.spawn("discovery", (restart) => discovery(sink, restart));
       try {
-        // A slow list might never get to its end if we did not wait for its report.
+        // Wait for the first report, or restarts could keep a slow listing from ever finishing.
         do await this.#deps.clock.sleep(this.config.intervalMs, stop);
         while (!(run.hasReported && this.#hasCapacityFor(discovery)));
       } finally {
@@ -119,9 +120,11 @@ export class Job implements AsyncDisposable {
   #hasCapacityFor(discovery: Discovery): boolean {
     const { targetShares } = this.#deps;
     const owners = new Map<string, Owner>();
-    for (const [source, owner] of this.#cut)
+    for (const [source, owner] of this.#truncatedSources)
       if (source.discovery === discovery) owners.set(owner.group, owner);
-    return [...owners.values()].some((owner) => targetShares.fits(1) || targetShares.richerThan(owner, 1));
+    return [...owners.values()].some(
+      (owner) => targetShares.fits(1) || targetShares.itemsToEvictFor(owner, 1),
+    );
   }
 
   /** Adds the new targets before it removes the old ones, so that those in both keep running. */
@@ -141,7 +144,7 @@ export class Job implements AsyncDisposable {
       for (const target of targetsOf(candidate, this.config)) {
         if (this.#acquire(source, target, owner) || successors.has(target.key)) continue;
         if (successors.size < (old?.targets.size ?? 0)) successors.set(target.key, [target, owner]);
-        else this.#markCut(source, owner);
+        else this.#markTruncated(source, owner);
       }
       await slicer.pass();
     }
@@ -151,11 +154,11 @@ export class Job implements AsyncDisposable {
       await slicer.pass();
     }
     for (const [target, owner] of successors.values()) {
-      if (!this.#acquire(source, target, owner)) this.#markCut(source, owner);
+      if (!this.#acquire(source, target, owner)) this.#markTruncated(source, owner);
       await slicer.pass();
     }
-    if (old) this.#cut.delete(old);
-    if (source.targets.size > 0 || this.#cut.has(source)) sources.set(name, source);
+    if (old) this.#truncatedSources.delete(old);
+    if (source.targets.size > 0 || this.#truncatedSources.has(source)) sources.set(name, source);
     else sources.delete(name);
   }
 
@@ -167,13 +170,16 @@ export class Job implements AsyncDisposable {
     return true;
   }
 
-  /** At capacity, a target displaces the newest one of an owner who has more. */
+  /**
+   * At capacity, a target displaces the newest one of an owner (a tenant's job and namespace) that
+   * has more targets.
+   */
   #start(target: Target, owner: Owner): Running | undefined {
     const { targetShares } = this.#deps;
     if (!targetShares.fits(1)) {
-      const other = targetShares.richerThan(owner, 1)?.newest();
+      const other = targetShares.itemsToEvictFor(owner, 1)?.newest();
       if (other === undefined) return undefined;
-      for (const source of other.sources) other.job.#markCut(source, other.loop.owner);
+      for (const source of other.sources) other.job.#markTruncated(source, other.loop.owner);
       other.job.#remove(other);
     }
     const [loop, stop] = [new TargetLoop(target, owner, this.#deps), new AbortController()];
@@ -195,10 +201,10 @@ export class Job implements AsyncDisposable {
     this.#deps.targetShares.set(running.loop.owner, running, 0);
   }
 
-  #markCut(source: Source, owner: Owner): void {
-    if (this.#cut.size === 0)
+  #markTruncated(source: Source, owner: Owner): void {
+    if (this.#truncatedSources.size === 0)
       this.#deps.logger.warn("too many targets; raise -scrape.max-targets", { job: this.config.name });
-    this.#cut.set(source, owner);
+    this.#truncatedSources.set(source, owner);
   }
 
   #report(discovery: Discovery, problem: Problem | undefined): void {

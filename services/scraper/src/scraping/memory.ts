@@ -61,9 +61,10 @@ export interface BaselineHolder {
 }
 
 /**
- * Bounds the memory of baselines. One that does not fit displaces those of an owner who has more,
- * or else is rejected. Evicting the oldest instead would always hit the target that is scraped
- * next, so that none would get a delta.
+ * Bounds the memory of baselines: the totals of each target's previous scrape. A baseline that does
+ * not fit displaces those of an owner (a tenant's job and namespace) that uses more, or else is
+ * rejected. Evicting the oldest instead would always hit the target that is scraped next, so that
+ * no target would get a delta.
  */
 export class BaselineMemory {
   readonly #bytes: Shares<BaselineHolder>;
@@ -93,7 +94,7 @@ export class BaselineMemory {
   #evictFor(owner: Owner, sizeBytes: number): boolean {
     if (sizeBytes > this.#bytes.capacity / 8) return false;
     while (!this.#bytes.fits(sizeBytes)) {
-      const other = this.#bytes.richerThan(owner, sizeBytes)?.oldest();
+      const other = this.#bytes.itemsToEvictFor(owner, sizeBytes)?.oldest();
       if (other === undefined) return false;
       other.dropBaseline();
     }

@@ -18,7 +18,7 @@ const RETRIES: RetryPolicy = {
 
 /**
  * Pushes a scraped profile. Its ID tells the distributor that all profiles of this URL with the
- * same labels and time are one, whichever replica has scraped them.
+ * same labels and time are duplicates, whichever replica has scraped them.
  *
  * @throws {ScrapeError} if the distributor rejects the profile, or stays unavailable.
  */

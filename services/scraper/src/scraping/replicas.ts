@@ -19,8 +19,8 @@ const GREETING_TIMEOUT_MS = 2000;
 const MAX_SILENCE_MS = 10_000;
 
 /**
- * Knows which scrapers are running. Both sides learn of each other from a greeting, so they agree
- * even while DNS has told only one of them about the other.
+ * Knows which scrapers are running. A greeting is a heartbeat from which the caller and the callee
+ * learn of each other, so they agree even while DNS has told only one of them about the other.
  */
 export class Replicas {
   readonly id: string;

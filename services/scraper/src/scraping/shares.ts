@@ -51,10 +51,11 @@ export class Shares<Item> {
   }
 
   /**
-   * Returns the items of the group that has to make room if `owner` needs `amount` more. Only
-   * those who would still have more than `owner` do, so capacity never moves back and forth.
+   * Returns the items of the group that has to make room if `owner` needs `amount` more. Only a
+   * tenant or group that has more than `owner` would then have must make room, so capacity never
+   * moves back and forth.
    */
-  richerThan({ tenant, group }: Owner, amount: number): ResourcePool<Item> | undefined {
+  itemsToEvictFor({ tenant, group }: Owner, amount: number): ResourcePool<Item> | undefined {
     const tenants = this.#tenants;
     const richest = tenants.largest() ?? tenant;
     if (tenants.usedBy(richest) > tenants.usedBy(tenant) + amount) return this.#largestOf(richest);

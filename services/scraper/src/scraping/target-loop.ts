@@ -44,9 +44,13 @@ export interface LastScrape {
   readonly problem: Problem | undefined;
 }
 
-/** Scrapes one target in every slot in which this replica is responsible for it. */
+/**
+ * Scrapes one target in every slot (scrape interval) in which this replica is responsible for it.
+ * The totals of a scrape are kept as the baseline, which the next scrape subtracts to get a delta.
+ */
 export class TargetLoop {
   readonly target: Target;
+  /** The tenant, job and namespace that the target's memory is charged to. */
   readonly owner: Owner;
   /** Whether this replica was responsible when the current slot began. */
   isOwned: boolean;
@@ -66,7 +70,7 @@ export class TargetLoop {
   }
 
   dropBaseline(): void {
-    this.#keep(undefined);
+    this.#setBaseline(undefined);
   }
 
   /** Rejects when `stop` aborts. */
@@ -80,14 +84,14 @@ export class TargetLoop {
           await clock.sleep(slotMs - clock.nowMs(), stop);
         stop.throwIfAborted();
         if (this.#isFarAhead(slotMs)) {
-          this.#keep(undefined);
+          this.#setBaseline(undefined);
           slotMs = nextSlotMs(address, job.intervalMs, clock.nowMs());
           continue;
         }
         this.isOwned = replicas.owns(job.name, address);
         const currentMs = this.#openSlotMs();
         if (!this.isOwned || this.target.problem) {
-          this.#keep(undefined);
+          this.#setBaseline(undefined);
           this.last = undefined;
         } else if (currentMs > slotMs)
           metrics.missedSlots.inc({ scrape_job: job.name }, (currentMs - slotMs) / job.intervalMs);
@@ -95,7 +99,7 @@ export class TargetLoop {
         slotMs = Math.max(currentMs, slotMs + job.intervalMs);
       }
     } finally {
-      this.#keep(undefined);
+      this.#setBaseline(undefined);
     }
   }
 
@@ -121,9 +125,9 @@ export class TargetLoop {
         const { profile, problem } = await this.#fetch(slotMs, memory, stop).finally(prepared.resolve);
         memory.resize(profile?.length ?? 0);
         if (profile) await pushProfile(this.target, profile, this.#deps, memory.signal);
-        this.#note(slotMs, problem);
+        this.#recordResult(slotMs, problem);
       } catch (error) {
-        if (error instanceof ScrapeError || !stop.aborted) this.#note(slotMs, problemOf(error));
+        if (error instanceof ScrapeError || !stop.aborted) this.#recordResult(slotMs, problemOf(error));
       }
     });
     return prepared.promise;
@@ -157,7 +161,7 @@ export class TargetLoop {
     if (result.type === "rejected") throw new ScrapeError(result.problem);
     if (result.outcome !== undefined && result.outcome !== "delta")
       metrics.baselines.inc({ scrape_job: job.name, reason: hasGap ? "gap" : result.outcome });
-    return { profile: result.profile, problem: this.#keep(result.baseline) };
+    return { profile: result.profile, problem: this.#setBaseline(result.baseline) };
   }
 
   async #download(
@@ -184,13 +188,13 @@ export class TargetLoop {
   }
 
   /** Replaces the baseline. If the new one does not fit, there is none, and we return why. */
-  #keep(baseline: TimedBaseline | undefined): Problem | undefined {
+  #setBaseline(baseline: TimedBaseline | undefined): Problem | undefined {
     const problem = this.#deps.baselineMemory.replace(this, sizeOf(baseline));
     this.#baseline = problem ? undefined : baseline;
     return problem;
   }
 
-  #note(slotMs: number, problem: Problem | undefined): void {
+  #recordResult(slotMs: number, problem: Problem | undefined): void {
     const { job, clock, metrics, logger } = this.#deps;
     metrics.scrapes.inc({ scrape_job: job.name, result: problem?.reason ?? "success" });
     if (problem && problem.reason !== this.last?.problem?.reason) {

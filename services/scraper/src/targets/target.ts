@@ -17,7 +17,7 @@ export interface Candidate {
 
 /** One profile of one program. */
 export interface Target {
-  /** Targets with equal keys are the same. A target with a new key starts with a new baseline. */
+  /** Targets with equal keys are the same. With a new key, the computing of deltas starts over. */
   readonly key: string;
   /** `host:port`. It decides which replica scrapes the target, and when. */
   readonly address: string;
@@ -61,7 +61,7 @@ function toTarget(
   const address = values.get("__address__") ?? "";
   const url = urlOf(values, job);
   const valueKind = url ? valueKindOf(kind, url) : "totals";
-  // The parameter applies to a whole job or program, but it is only meant to shorten recordings.
+  // `seconds` is set for a whole job or program, but is meant only for timed profiles, such as CPU.
   if (valueKind !== "recording" && url?.searchParams.has("seconds")) url.searchParams.delete("seconds");
   const labels = labelSet([
     ...relabeled.filter(({ name }) => !name.startsWith("__") || name === "__name__"),
@@ -90,7 +90,7 @@ function urlOf(values: ReadonlyMap<string, string>, job: JobConfig): URL | undef
   if (!/^https?$/u.test(scheme) || !ADDRESS.test(address)) return undefined;
   const url = URL.parse(`${scheme}://${address}`);
   if (url === null) return undefined;
-  // The first name is Alloy's. As there, it replaces the job's prefix.
+  // `__profile_path_prefix__` comes from Grafana Alloy. As there, it replaces the job's prefix.
   const prefix = values.get("__profile_path_prefix__") ?? values.get("__path_prefix__");
   const parts = [prefix, values.get("__profile_path__")];
   const [path = "", ...query] = `/${parts.join("/")}`.split("?");

@@ -3,14 +3,14 @@ import { HOUR_MS } from "@hearth/runtime/time-units";
 /** The number of segments that may be flushed in quick succession after a quiet period. */
 const BURST = 4;
 /**
- * Segments that are full or due are flushed regardless of the budget. We remember only this much of
- * the excess, so that early flushes resume soon after a peak.
+ * Segments that are full or due are flushed regardless of the budget. We remember only this many
+ * flushes of debt, so that early flushes resume soon after a peak.
  */
 const MAX_OWED = 12;
 
 /**
  * Decides when a writer can afford to flush a segment early. Every segment of every shard counts,
- * whatever the reason for its flush, so early flushes only use what the others leave over.
+ * whatever the reason for its flush, so early flushes only use what regular flushes leave over.
  */
 export class FlushBudget {
   /** The time in which the budget earns one flush. It is Infinity if there is no budget. */

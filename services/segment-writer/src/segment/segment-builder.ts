@@ -9,7 +9,7 @@ const MEMORY_PER_BYTE = 2;
 
 /** Builds segments from batches. */
 export interface SegmentBuilder {
-  /** This uses the batches up. Only if it fails for several tenants can they be built again. */
+  /** Consumes the batches, unless the build fails and the segment has several tenants. */
   build(input: SegmentInput, signal: AbortSignal): Promise<BuiltSegment>;
 }
 

@@ -1,6 +1,7 @@
 /**
  * The pipeline that builds, uploads and registers closed segments. Once `store` resolves, the
- * segment is in object storage and has been either registered or recorded in a dead letter.
+ * segment is in object storage and has been either registered or recorded in a dead letter, an
+ * object from which the metastore registers it later.
  */
 import type { BuiltSegment } from "@hearth/block";
 import { blockObjectKey, deadLetterKey, type BlockLocation } from "@hearth/object-store";

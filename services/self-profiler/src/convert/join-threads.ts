@@ -61,7 +61,8 @@ function addCpuTime(
 
 /**
  * V8 writes names into its CPU profiles as they are, even the backslashes of a `RegExp: …`. The
- * expression below gets sampled too, so it asks for a digit, and thus cannot match its own text.
+ * regular expression below can itself appear as such a name. It requires a digit after
+ * `lineNumber`, so that it cannot match its own text.
  */
 function escapeNames(json: string): string {
   return json.replaceAll(

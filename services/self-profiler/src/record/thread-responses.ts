@@ -1,7 +1,7 @@
 import type { Clock } from "@hearth/runtime";
 
 /** A thread responds only while it runs JavaScript or waits, so native code can delay it. */
-const PATIENCE_MS = 5_000;
+const RESPONSE_TIMEOUT_MS = 5_000;
 
 /**
  * Collects the responses of threads. A thread that has ended either fails or never responds. It is
@@ -12,7 +12,7 @@ export async function collectThreadResponses<T>(
   clock: Clock,
 ): Promise<T[]> {
   const done = new AbortController();
-  const timeUp = clock.sleep(PATIENCE_MS, done.signal).then(() => undefined);
+  const timeUp = clock.sleep(RESPONSE_TIMEOUT_MS, done.signal).then(() => undefined);
   const results = await Promise.all(
     responses.map((response) => Promise.race([response, timeUp]).catch(() => undefined)),
   );

@@ -100,7 +100,8 @@ async function startOwnMetastore(context: ProcessContext, onFatal: (problem: str
       "the metastore has peers: start its nodes, then run this command beside one of them or pass their address as -metastore.address",
     );
   }
-  // Disable retention and tiering, so that no data expires or is downsampled meanwhile.
+  // Disable retention and the merging of past days, so that no data expires or is downsampled
+  // meanwhile.
   const limits = { retentionMsOf: () => 0, tierAgesMsOf: () => ({}), overriddenTenants: () => [] };
   await startMetastore(context, { takesOverBucket: true, ...limits }, onFatal);
 }

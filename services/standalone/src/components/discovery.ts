@@ -1,4 +1,4 @@
-/** Tells the console which processes exist, going by `-target` and the address settings. */
+/** Tells the console (the status pages) which processes exist, from `-target` and the addresses. */
 import type { Discovery, KnownProcess, Member, ComponentName } from "@hearth/console";
 import type { KnownDistributors } from "@hearth/distributor";
 import type { ServicePool } from "@hearth/rpc/clients";
@@ -78,7 +78,7 @@ export async function discoverScrapers(
   const hasOwn = runsComponent(context, "scraper");
   if (!hasOwn && addresses.scraper === "") return undefined;
   const pool = addresses.scraper === "" ? undefined : await context.openPool(addresses.scraper);
-  // The scraper starts after the console, and a transport knows only the services before it.
+  // Connect lazily: a transport knows only the services started so far, and the scraper is later.
   let own: Member | undefined;
   return () => [
     ...(hasOwn ? [(own ??= { address: "in process", transport: context.inProcess() })] : []),

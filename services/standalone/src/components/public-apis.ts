@@ -1,4 +1,7 @@
-/** Connects small services with the public APIs. See docs/internals/small-services.md. */
+/**
+ * Connects small services (those that work as a client would, such as the ruler) with the public
+ * APIs, through an internal RPC service called the gateway. See docs/internals/small-services.md.
+ */
 import type { DescService } from "@bufbuild/protobuf";
 import type { Transport } from "@connectrpc/connect";
 import { FailedPreconditionError, invariant } from "@hearth/errors";

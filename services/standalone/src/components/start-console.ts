@@ -57,7 +57,7 @@ export async function openMetastorePages(context: ProcessContext): Promise<reado
   return metastorePages({ nodes: await discoverMetastores(context), leader, clock: context.clock });
 }
 
-/** Creates what every process needs in order to appear in the Server view. */
+/** Creates what every process needs in order to appear on the page /status. */
 export function processStatus(
   context: ProcessContext,
   readiness: Pick<Readiness, "evaluate">,

@@ -81,8 +81,8 @@ async function freeBucketBytes({ settings: { storage } }: ProcessContext): Promi
 /** Rejects the data of another version before anything is changed. */
 async function expectReadableData(context: ProcessContext): Promise<void> {
   const { raftDir } = context.settings.metastore;
-  // This comes first, because even opening the bucket removes unfinished uploads. If the files are
-  // ours, then so are the blocks in their index.
+  // This comes first, because even opening the bucket removes unfinished uploads. If this version
+  // can read the metastore's files, it can also read the blocks that they list.
   if ((await withDiskErrors(raftDir, () => expectReadableFiles(raftDir))) !== undefined) return;
   const objectStore = await context.openObjectStore();
   using limit = deadline(BUCKET_CHECK_MS, context.clock);

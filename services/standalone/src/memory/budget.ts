@@ -18,8 +18,9 @@ export interface Budget extends ContainerLimits {
   readonly threads: ReadonlyMap<string, number>;
   readonly threadHeap: ThreadHeap;
   /**
-   * These add up to the limit. `work` is what is left for tasks and the query cache while all
-   * buffers are full. The memory pool lends them whatever the other portions leave unused.
+   * These add up to the limit. `work` is what is left for worker threads' tasks and the query cache
+   * while all buffers are full. The memory pool lends them whatever the other portions leave
+   * unused.
    */
   readonly portions: Readonly<Record<"margin" | "code" | "buffers" | "work", number>>;
   readonly work: Omit<MemoryPoolSettings, "limitBytes">;
@@ -30,7 +31,9 @@ const MIB = 2 ** 20;
 const BASE_BYTES = 128 * MIB;
 /** A worker thread takes this much for its code and its heap. */
 const THREAD_BYTES = 32 * MIB;
-/** The fraction of those two figures that is still in use after a garbage collection. */
+/**
+ * The fraction of `BASE_BYTES` and `THREAD_BYTES` that is still in use after a garbage collection.
+ */
 const IDLE_SHARE = 3 / 4;
 /** Below this limit, not even the smallest buffers of all services fit together. */
 const MIN_LIMIT_BYTES = 384 * MIB;
@@ -45,14 +48,14 @@ const CACHE_FRACTION = { alone: 3 / 4, besideCompaction: 0.55 };
 /** Every process has connections, so they get a fixed fraction before the other buffers do. */
 const CONNECTIONS_FRACTION = 1 / 6;
 
-/** The fractions of the limit that the memory pool keeps for some kinds of work. */
+/** The fractions of the limit that the memory pool keeps for some lanes (kinds of work). */
 const LANE_SHARES: readonly { lane: Lane; service: Target; fraction: number }[] = [
   { lane: "ingest", service: "distributor", fraction: 1 / 32 },
   { lane: "small queries", service: "query-backend", fraction: 1 / 32 },
   { lane: "compaction", service: "compaction-worker", fraction: 1 / 16 },
 ];
 
-/** Each group's settings. The distributor and the segment writer share their threads. */
+/** The settings of each thread pool. The distributor and the segment writer share their threads. */
 const THREAD_GROUPS: readonly (readonly { readonly flag: string; readonly service: Target }[])[] = [
   [
     { flag: "distributor.worker-threads", service: "distributor" },
@@ -118,10 +121,13 @@ const MIN_JOB_BYTES = 96 * MIB;
 /** A compaction thread needs more than others, or the blocks of busy services would stay small. */
 const MEMORY_PER_JOB_BYTES = 288 * MIB;
 
-/** Nobody pays for requests to a directory, so pushes wait only half as long there. */
+/** Uploads to a local directory are free, so segments may be flushed twice as often there. */
 const LOCAL_UPLOADS_PER_HOUR = 14_400;
 
-/** Queries size their tables for this fraction, for all query threads together. */
+/**
+ * Queries size their tables for this fraction of the memory for data, for all query threads
+ * together.
+ */
 const WORKING_FRACTION = 1 / 3;
 
 /**

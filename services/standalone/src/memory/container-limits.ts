@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
 import { posix } from "node:path";
 
-/** What the process may use. */
+/** The memory and processors that the process may use. */
 export interface ContainerLimits {
   /** It is infinite if there is no limit. */
   readonly memoryBytes: number;

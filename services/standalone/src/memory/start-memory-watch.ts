@@ -6,7 +6,7 @@ import {
   MemoryPool,
   processMemory,
   SMALL_TASK_BYTES,
-  useOf,
+  splitUsage,
   type RunningThreads,
   shareMemoryLimit,
   sizeThreadHeaps,
@@ -18,9 +18,9 @@ const SIZE_BUCKETS = [1, 8, 16, 32, 64, 128, 256, 512].map((mib) => mib * 2 ** 2
 const RATIO_BUCKETS = [0.1, 0.2, 0.33, 0.5, 0.75, 1, 1.5, 2];
 
 /**
- * Reports the budget, and keeps the process within it. Call this before any thread starts.
+ * Reports the memory budget, and keeps the process within it. Call this before any thread starts.
  *
- * @returns the memory pool. Without a limit, it divides the memory of the machine.
+ * @returns the pool from which tasks reserve memory. Without a limit, it has all of the machine's.
  */
 export function startMemoryWatch(
   budget: Budget,
@@ -77,8 +77,8 @@ export function startMemoryWatch(
   const memoryPool: MemoryPool = new MemoryPool(settings, {
     clock,
     measure() {
-      const use = useOf(processMemory.usedBytes(), threads.all);
-      // The cache gives way, so it covers some of what is promised.
+      const use = splitUsage(processMemory.usedBytes(), threads.all);
+      // Report what is reserved but not in use yet, less what the query cache can free for it.
       tellThreads(memoryPool.promisedBytes - use.taskBytes - use.cacheBytes);
       return use;
     },

@@ -19,9 +19,10 @@ export type AdHocPool = WorkerPool<typeof tasks>;
 
 const TIMEOUT_MS = 30_000;
 
-/** Only this many calls hold stored files in memory at a time. */
+/** Only this many calls hold stored files in memory at a time, per tenant and in total. */
 const CONCURRENT_READS = { perOwner: 2, total: 8 };
 
+/** Serves ad hoc files: uploads that are drawn as flame graphs, but not stored as series. */
 export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<typeof AdHocProfileService> {
   const { maxResponseBytes } = deps;
   const files = new AdHocFiles(deps);

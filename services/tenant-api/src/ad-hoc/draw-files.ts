@@ -25,6 +25,7 @@ export interface DrawTask {
 export interface Drawing {
   readonly profileType: string;
   readonly profileTypes: string[];
+  /** The flame graph in Pyroscope's JSON format, which is called flamebearer. */
   readonly flamebearerProfile: string;
 }
 

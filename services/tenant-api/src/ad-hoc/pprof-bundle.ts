@@ -1,7 +1,7 @@
 /**
- * The format in which converted recordings are stored. A magic line is followed by two fields for
- * each profile: its kind and its pprof encoding. Each field is preceded by its length as a
- * little-endian 32-bit integer.
+ * The format in which uploaded JFR files, converted to pprof, are stored. A magic line is followed
+ * by two fields for each profile: its kind and its pprof encoding. Each field is preceded by its
+ * length as a little-endian 32-bit integer.
  */
 import { InvalidArgumentError } from "@hearth/errors";
 import type { ProfilePart } from "@hearth/formats";

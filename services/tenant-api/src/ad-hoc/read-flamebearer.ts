@@ -29,7 +29,9 @@ const schema = z.object({
   }),
 });
 
-/** Recognizes the JSON that `/pyroscope/render` returns and Drilldown exports. */
+/**
+ * Recognizes the JSON that `/pyroscope/render` returns and Grafana's Profiles Drilldown exports.
+ */
 export function isFlamebearer(bytes: Uint8Array): boolean {
   return /^\s*\{.*"flamebearer"\s*:/su.test(new TextDecoder().decode(bytes.subarray(0, 4096)));
 }

@@ -34,7 +34,7 @@ interface Request extends Omit<DeleteProfilesRequest, "$typeName" | "$unknown" |
 /** The maximum request size. It is kept small because selectors are parsed on the main thread. */
 const MAX_REQUEST_BYTES = 2 ** 20;
 
-/** The metastore keeps a thousand deletions of a tenant in memory, and lists them in one piece. */
+/** Selectors must be short: the metastore holds and lists up to 1,000 deletions per tenant. */
 const MAX_MATCHERS_LENGTH = 8192;
 
 const STATE_NAMES: Readonly<Record<DeletionState, string>> = {
@@ -54,7 +54,7 @@ export function profileDeletionService(
   tenantDeletions: Pick<TenantDeletions, "catchUp">,
   clock: Pick<Clock, "nowMs">,
 ): ServiceRegistration {
-  const understood = new WeakMap<DeleteProfilesRequest, Matcher[]>();
+  const parsedMatchers = new WeakMap<DeleteProfilesRequest, Matcher[]>();
   const run = async (request: Request, context: HandlerContext) => {
     const response = await requestDeletion(metastore, request, clock.nowMs(), context);
     if (!request.dryRun) await tenantDeletions.catchUp(context.signal);
@@ -65,7 +65,7 @@ export function profileDeletionService(
     {
       deleteProfiles(request, context) {
         const matchers = matchersOf(request.selector);
-        understood.set(request, matchers);
+        parsedMatchers.set(request, matchers);
         return run({ ...request, matchers }, context);
       },
       deleteTenant: (request, context) => run({ ...request, matchers: [], start: 0n, end: 0n }, context),
@@ -84,7 +84,7 @@ export function profileDeletionService(
         deleteProfiles: {
           role: "delete",
           target: (request, response) =>
-            auditTarget(request, understood.get(request), response?.deletion?.number),
+            auditTarget(request, parsedMatchers.get(request), response?.deletion?.number),
         },
         deleteTenant: {
           role: "delete",
@@ -100,7 +100,7 @@ export function profileDeletionService(
   return { ...registration, rejectsUnknownFields: true, readMaxBytes: MAX_REQUEST_BYTES };
 }
 
-/** Parses a selector into at least one matcher, because no matchers would delete the tenant. */
+/** Parses a selector into at least one matcher, because an empty list would delete the tenant. */
 function matchersOf(selector: string): Matcher[] {
   if (selector === "") throw new InvalidArgumentError("selector is required; use {} to select all profiles");
   const conditions = parseUserSelector(selector, `failed to parse selector ${briefQuote(selector)}`);
@@ -196,8 +196,8 @@ function deletionOf(status: DeletionStatus): Wire<typeof DeletionSchema> {
 }
 
 /**
- * Describes a deletion for the audit log. Short matchers come first, so that long ones cannot push
- * them out of the line. The number leads to the complete record.
+ * Describes a deletion for the audit log. Short matchers come first, so that they survive if the
+ * line is truncated. `GetDeletion` returns the complete record for the number.
  */
 function auditTarget(
   { selector, start, end, dryRun }: DeleteProfilesRequest,

@@ -1,6 +1,7 @@
 /**
- * A user's GitHub tokens live in an encrypted cookie, so any frontend can serve any user. Drilldown
- * expects the cookie to be base64-encoded JSON with the fields `metadata` and `expiry`.
+ * A user's GitHub tokens live in an encrypted cookie, so any frontend can serve any user. Grafana's
+ * Profiles Drilldown expects the cookie to be base64-encoded JSON with the fields `metadata` and
+ * `expiry`.
  */
 import { createHmac } from "node:crypto";
 import { seal, unseal } from "@hearth/auth";

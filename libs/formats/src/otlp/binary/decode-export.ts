@@ -82,7 +82,7 @@ class ExportDecoder {
     const scopes: OtlpScope[] = [];
     while (reader.position < end) {
       const tag = reader.uint32();
-      if (tag === bytesTag(1)) ({ attributes } = this.#readOwner(reader.nestedEnd(end), 1));
+      if (tag === bytesTag(1)) ({ attributes } = this.#readResourceOrScope(reader.nestedEnd(end), 1));
       else if (tag === bytesTag(2)) scopes.push(this.#readScope(reader.nestedEnd(end)));
       else reader.skip(tag, end);
     }
@@ -91,7 +91,7 @@ class ExportDecoder {
   }
 
   /** Decodes a resource, whose attributes are field 1, or a scope, whose attributes are field 3. */
-  #readOwner(end: number, field: number): Pick<OtlpScope, "name" | "attributes"> {
+  #readResourceOrScope(end: number, field: number): Pick<OtlpScope, "name" | "attributes"> {
     const reader = this.#reader;
     let name = "";
     const attributes: OtlpAttribute[] = [];
@@ -114,7 +114,7 @@ class ExportDecoder {
     const profiles: OtlpProfile[] = [];
     while (reader.position < end) {
       const tag = reader.uint32();
-      if (tag === bytesTag(1)) scope = this.#readOwner(reader.nestedEnd(end), 3);
+      if (tag === bytesTag(1)) scope = this.#readResourceOrScope(reader.nestedEnd(end), 3);
       else if (tag === bytesTag(2)) profiles.push(this.#readProfile(reader.nestedEnd(end)));
       else reader.skip(tag, end);
     }

@@ -13,8 +13,9 @@ export interface BuildServicesOptions {
 }
 
 /**
- * Builds the rows for an export and returns one set of columns per service. All services share the
- * same symbol table, so it may contain symbols that a given service doesn't use.
+ * Builds an export's rows (one per profile and series) and returns one set of columns per service.
+ * All services share the same symbol table, so it may contain symbols that a given service doesn't
+ * use.
  */
 export function buildServices(
   { profiles, symbols }: Pick<ConvertedExport, "profiles" | "symbols">,

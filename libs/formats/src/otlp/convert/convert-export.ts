@@ -52,8 +52,9 @@ export interface ConvertOptions {
   /** Whether the relabeling in `prepareLabels` ignores the labels of samples. */
   readonly hasOnlyBuiltInRules?: boolean | undefined;
   /**
-   * Decides about each part of a profile, before the limits and `prepareLabels` apply. If this
-   * function is omitted, all parts are kept.
+   * Decides whether each part of a profile (its samples for one service) is kept, skipped or
+   * reduced to a total, before the limits and `prepareLabels` apply. If this function is omitted,
+   * all parts are kept.
    */
   readonly evaluate?: EvaluatePart | undefined;
   /**
@@ -95,7 +96,7 @@ class ExportConverter {
   readonly #translated: TranslatedPprof;
   readonly #symbols: SymbolsConverter;
   readonly #links: LinkConverter;
-  /** Other senders keep the numbers of their threads, as they do in Pyroscope. */
+  /** Only eBPF thread names have their digits masked. Other senders keep them, as in Pyroscope. */
   readonly #sampleAttributes: Record<"ebpf" | "others", SampleAttributes>;
   readonly #numbering = new PayloadNumbering();
   readonly #profiles: ConvertedProfile[] = [];
@@ -284,7 +285,7 @@ class ExportConverter {
       const stacktrace = isKept ? this.#symbols.stacktrace(samples.stack[i]!) : 0;
       const link = isKept ? this.#links.number(samples.link[i]!) : 0;
       const value = sampleValue(samples, i, rules);
-      // A negative value would reduce a total, whereas it is dropped from a complete profile.
+      // Only this part's total is stored. Leave out negative values, as `dropNegative` would.
       if (!isKept && value < 0) continue;
       const labels = isKept ? limited.labels.get(series[position]!) : scopeLabels.prepared(fate.totalLabels);
       if (value === 0 || labels === undefined) {

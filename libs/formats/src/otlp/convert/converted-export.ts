@@ -84,7 +84,7 @@ export interface ConvertedProfile {
   readonly limitedLabels: readonly string[];
 }
 
-/** A profile of which nothing is stored. */
+/** A profile that was rejected, or has no samples left to store. */
 export interface SkippedProfile {
   /** Index of the profile in the export. */
   readonly index: number;

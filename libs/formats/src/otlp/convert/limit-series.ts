@@ -18,8 +18,9 @@ export interface LimitedSeries {
 }
 
 /**
- * Builds the labels of one profile's series, and limits the values of each label. A tenant's rules
- * must see the real values. Without such rules we limit first, which leaves fewer sets to build.
+ * Builds the labels of one profile's series, and limits the number of values of each label. A
+ * tenant's relabeling rules must see the real values. Without such rules we limit first, which
+ * leaves fewer sets to build.
  *
  * @param weights - the total value of each series.
  * @throws {RejectedProfile} if the tenant's rules reject a label set.

@@ -11,8 +11,8 @@ export interface SampleSeries {
   /** The attributes that become labels, sorted by key and without duplicate keys. */
   readonly attributes: readonly TextAttribute[];
   /**
-   * The best service name in the sample's attributes. It is used unless the resource offers a
-   * service name with a better rank.
+   * The service that the sample's attributes name. It is used unless the resource names a service
+   * in an attribute of higher precedence.
    */
   readonly service: ServiceCandidate;
 }

@@ -20,7 +20,7 @@ export interface ScopeLabelOptions {
   readonly prepareLabels: PrepareLabels;
 }
 
-/** Result of applying the tenant's rules to a label set. */
+/** Result of applying the tenant's relabeling and validation rules to a label set. */
 type Outcome =
   | { readonly type: "kept"; readonly labels: Labels }
   | { readonly type: "dropped" }
@@ -123,7 +123,7 @@ export class ScopeLabels {
     return betterService(service, this.#service).name;
   }
 
-  /** Returns a sample's service, and the attributes that its resource and scope leave to it. */
+  /** Returns a sample's service, and its attributes that the resource and scope do not override. */
   ownLabels(series: SampleSeries): Label[] {
     const labels = [{ name: "service_name", value: this.serviceOf(series) }];
     for (const { key, value } of series.attributes)

@@ -3,7 +3,7 @@ import { containerVersion, VERSION_LABELS } from "@hearth/labels/identity";
 import type { TextAttribute } from "./attribute-reader.ts";
 
 const VERSION_KEY = "service.version";
-/** The Collector has used both of these prefixes for a pod's labels. */
+/** The OpenTelemetry Collector has used both of these prefixes for a pod's labels. */
 const POD_LABEL_PREFIXES = ["k8s.pod.label.", "k8s.pod.labels."];
 
 /**

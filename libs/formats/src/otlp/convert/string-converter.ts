@@ -97,7 +97,7 @@ export class StringIndexes {
     return index === 0 ? this.#firstString : textIndex(this.#strings, index);
   }
 
-  /** Takes the converted index of a function's name, and returns that of its stable form. */
+  /** Maps the converted index of a function's name to that of a form that all JVMs share. */
   functionName(index: number): number {
     if (index === 0 || !this.#mayHaveGeneratedNames) return index;
     let stableIndex = this.#functionNames.get(index);

@@ -18,8 +18,9 @@ import { Uint32List } from "../export/uint32-list.ts";
 
 /**
  * The attributes that can hold a binary's build ID, in order of preference. The GNU build ID comes
- * first because every debugger understands it. The htlhash, which older profilers call `profiling`,
- * comes before Go's ID, because debug files are uploaded under hexadecimal IDs and Go's is not one.
+ * first because every debugger understands it. The htlhash (a hash of the file's head, tail and
+ * length), which older profilers call `profiling`, comes before Go's ID, because debug files are
+ * uploaded under hexadecimal IDs and Go's is not one.
  */
 const BUILD_ID_KEYS = [
   "process.executable.build_id.gnu",

@@ -1,8 +1,9 @@
 /*
- * The Collector's pprof receiver turns each sample type of a pprof profile into an OTLP profile.
- * It changes no values, and does not say which endpoint they came from. We work out what they mean
- * from their content, since pipelines can rename the scope. Unlike the scraper, we cannot subtract
- * the previous profile: exports do not identify their process, and may reach any distributor.
+ * The OpenTelemetry Collector's pprof receiver turns each sample type of a pprof profile into an
+ * OTLP profile. It changes no values, and does not say which endpoint they came from. We work out
+ * what they mean from their content, since pipelines can rename the scope. Unlike the scraper, we
+ * cannot subtract the previous profile: exports do not identify their process, and may reach any
+ * distributor.
  */
 import { knownSampleType } from "@hearth/labels/known-types";
 import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
@@ -19,7 +20,7 @@ const RECEIVER_SCOPE = "pprofreceiver";
 const SCRAPER_SCOPE = "pprofreceiver/httpclientscraper";
 /** Go's mutex and block profiles both have this period type, and the same sample types. */
 const CONTENTIONS = "contentions";
-/** Other senders use the sample types of Go's totals too, but with other period types. */
+/** These identify Go's cumulative profiles. Other senders use the same sample types. */
 const GO_PERIOD_TYPES = new Set(["space", CONTENTIONS]);
 /** Go's mutex profile blames the code that releases a lock, and its block profile the waiter. */
 const RELEASES = /^(?:(?:internal\/)?sync\.\(\*\w{1,20}\)\.R?Unlock|runtime\.(?:unlock|_LostContended))/u;
@@ -30,7 +31,10 @@ export class TranslatedPprof {
   readonly #exported: OtlpExport;
   readonly #reader: AttributeReader;
   readonly #resourceKeys = new Map<OtlpResource, string>();
-  /** The recordings for which the export has CPU time, and not just sample counts. */
+  /**
+   * The recordings (original pprof profiles) for which the export has CPU time, and not just sample
+   * counts.
+   */
   readonly #timedRecordings = new Set<string>();
 
   constructor(exported: OtlpExport, reader: AttributeReader) {
@@ -62,7 +66,8 @@ export class TranslatedPprof {
   check({ name }: ProfileKind, profile: OtlpProfile, { scope }: ProfileOrigin): void {
     const { firstSample, endSample, durationNanos } = profile;
     const { value, timestampCount } = this.#exported.samples;
-    // This is the type as it was sent, because async-profiler's are not totals.
+    // Use the type as it was sent. We give async-profiler's types Go's names, but their values are
+    // not totals since the program started.
     const type = this.#reader.text(profile.sampleType!.type)!;
     const nature = knownSampleType(type)?.nature;
     const isFromGo = GO_PERIOD_TYPES.has(this.#periodType(profile));

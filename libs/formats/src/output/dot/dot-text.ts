@@ -35,7 +35,7 @@ export function profileToDot(
   return drawing.draw(checkSize);
 }
 
-interface Facts {
+interface GraphMetadata {
   readonly binary: string;
   readonly buildId: string;
   readonly sampleType: string;
@@ -46,13 +46,13 @@ interface Facts {
 
 class Drawing {
   readonly #graph: DrawnGraph;
-  readonly #facts: Facts;
+  readonly #metadata: GraphMetadata;
   readonly #numbers: ReadonlyMap<CallNode, number>;
   readonly #maxFlat: number;
 
-  constructor(graph: DrawnGraph, facts: Facts) {
+  constructor(graph: DrawnGraph, metadata: GraphMetadata) {
     this.#graph = graph;
-    this.#facts = facts;
+    this.#metadata = metadata;
     this.#numbers = new Map(graph.nodes.map((node, index) => [node, index + 1]));
     this.#maxFlat = graph.nodes.reduce((max, { flat }) => Math.max(max, flat), 0);
   }
@@ -66,7 +66,7 @@ class Drawing {
     const { nodes } = this.#graph;
     const edges = byWeight(nodes.flatMap(({ callees }) => [...callees.values()]));
     const lines = [
-      `digraph ${quoted(this.#facts.binary || "unnamed")} {`,
+      `digraph ${quoted(this.#metadata.binary || "unnamed")} {`,
       'node [style=filled fillcolor="#f8f8f8"]',
       this.#legend(),
       ...nodes.map((node) => counted(this.#node(node))),
@@ -77,7 +77,7 @@ class Drawing {
   }
 
   #legend(): string {
-    const { binary, buildId, sampleType, timeMs, maxNodes } = this.#facts;
+    const { binary, buildId, sampleType, timeMs, maxNodes } = this.#metadata;
     const { nodes, total, nodeCount } = this.#graph;
     const shown = nodes.reduce((sum, { flat }) => sum + flat, 0);
     const labels = [
@@ -138,7 +138,7 @@ class Drawing {
   }
 
   #value(value: number): string {
-    return valueText(value, this.#facts.unit);
+    return valueText(value, this.#metadata.unit);
   }
 }
 

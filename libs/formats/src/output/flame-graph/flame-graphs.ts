@@ -17,13 +17,15 @@ import {
 import { encodeBars } from "./encode-bars.ts";
 import type { EncodedResponse } from "../message/encoded-response.ts";
 
-/** Encoded trees as reported by backends. */
+/** Encoded call trees, as query backends return them. */
 export type EncodedTrees = readonly Uint8Array[];
 
 /**
  * Merges trees into an encoded `querier.v1.FlameGraph`.
  *
  * @param maxNodes - the maximum number of nodes to keep, or 0 for no limit.
+ * @throws {DataLossError} if a tree is corrupt.
+ * @throws {InvalidArgumentError} if the result exceeds `limit`.
  */
 export function drawFlameGraph(
   trees: EncodedTrees,
@@ -55,7 +57,12 @@ export function drawTree(
   return { bytes, isCut };
 }
 
-/** Merges trees and encodes the result in Pyroscope's `TREE` format. */
+/**
+ * Merges trees and encodes the result in Pyroscope's `TREE` format.
+ *
+ * @throws {DataLossError} if a tree is corrupt.
+ * @throws {InvalidArgumentError} if the names of the nodes are too large in total.
+ */
 export function encodeMergedTree(trees: EncodedTrees, maxNodes: number): EncodedResponse {
   const { tree, isCut } = clamped(sumTrees(trees));
   return { bytes: encodePyroscopeTree(truncateTree(tree, maxNodes), scaledLimit(MAX_NAME_BYTES)), isCut };
@@ -66,6 +73,8 @@ export function encodeMergedTree(trees: EncodedTrees, maxNodes: number): Encoded
  * `querier.v1.FlameGraphDiff`.
  *
  * @param maxNodes - the maximum number of nodes in the combined graph, or 0 for no limit.
+ * @param minTotals - a node is drawn only if its left or right total reaches that side's minimum.
+ * @throws the same errors as {@link drawFlameGraph}.
  */
 export function drawDiff(
   left: EncodedTrees,

@@ -3,7 +3,7 @@ import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
 const encoder = new TextEncoder();
 
-/** Encodes a message, unless it exceeds `limit`. */
+/** @throws {InvalidArgumentError} if the message exceeds `limit`. */
 export function encodeMessage<Desc extends DescMessage>(
   schema: Desc,
   message: MessageShape<Desc>,
@@ -14,7 +14,7 @@ export function encodeMessage<Desc extends DescMessage>(
   return format === "binary" ? toBinary(schema, message) : encoder.encode(toJsonString(schema, message));
 }
 
-/** Encodes plain data as JSON, unless it exceeds `limit`. */
+/** Encodes plain data as JSON. Throws `InvalidArgumentError` if it exceeds `limit`. */
 export function encodeJson(value: unknown, limit: ResponseLimit): Uint8Array<ArrayBuffer> {
   limit.checkValue(value, "json");
   return encoder.encode(JSON.stringify(value));

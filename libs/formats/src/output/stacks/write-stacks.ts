@@ -17,7 +17,7 @@ const TWO_32 = 2 ** 32;
 
 export type StackFormat = keyof typeof WRITERS;
 
-/** Encodes all stacks of a profile. The output has no labels, and only pprof has lines. */
+/** Encodes all stacks of a profile. The output has no labels, and only pprof has line numbers. */
 export function writeStacks(profile: StackProfile, format: StackFormat): Blob {
   const files = profile.tree.files.map((file) => splitFile(file).source);
   return new Blob(WRITERS[format]({ ...profile, tree: { ...profile.tree, files } }));
@@ -27,7 +27,7 @@ function writeCollapsed({ tree }: StackProfile): FilePart[] {
   // The format has no escaping, so replace its separators in names. Other control characters could
   // command a terminal.
   const names = tree.names.map((name) => name.replaceAll(";", ":").replaceAll(/\p{Cc}/gu, " "));
-  // It has no files either, so functions that differ only in their file share a line.
+  // The format has no files either, so functions that differ only in their file share a line.
   const lines = new Map<string, number>();
   for (const { stack, value } of stacksOf(tree)) {
     const text = stack.map((node) => names[tree.name[node]!]).join(";");

@@ -1,4 +1,4 @@
-/** The header's words are 0, 3, the version 0, the sampling period in microseconds, and 0. */
+/** A gperftools header's words are 0, 3, version 0, the sampling period in microseconds, and 0. */
 export const HEADER_WORDS = 5;
 export const PERIOD_WORD = 3;
 

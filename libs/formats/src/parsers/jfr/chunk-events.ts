@@ -13,7 +13,7 @@ import { CONFIGURED_TYPES, Settings } from "./settings.ts";
 import { stackDecoder } from "./stack-traces.ts";
 import { Struct } from "./struct.ts";
 
-/** The size of the buffer for events of one type. It fits in the processor's fastest cache. */
+/** The number of fields (slots) in the buffer for events of one type. It fits in the L1 cache. */
 const BATCH_SLOTS = 1024;
 
 /** The state that all chunks of a recording share. */
@@ -27,8 +27,8 @@ export interface RecordingContext {
 }
 
 /**
- * Reads the events in one chunk. The constructor throws `CorruptionError` if the chunk is
- * unreadable.
+ * Reads the events in one chunk (a self-contained part of a JFR file). The constructor throws
+ * `CorruptionError` if the chunk is unreadable.
  */
 export class ChunkEvents {
   /** The names of the event types that have been seen so far. */

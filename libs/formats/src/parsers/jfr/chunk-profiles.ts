@@ -31,7 +31,7 @@ interface Entry {
   readonly samples: SamplesBuilder;
 }
 
-/** Collects the profiles from one chunk, or from several consecutive chunks. */
+/** Collects the profiles from consecutive chunks (self-contained parts of a JFR file). */
 export class ChunkProfiles {
   readonly tree = new ParsedCallTree();
   readonly #startUnixNanos: bigint;

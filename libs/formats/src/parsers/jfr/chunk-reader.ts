@@ -17,8 +17,8 @@ const TWO_32 = 2 ** 32;
 export class CorruptionError extends FormatError {}
 
 /**
- * Reads primitive values from a chunk. For speed, integer reads are not bounds-checked: callers use
- * {@link checkEnd} once per record.
+ * Reads primitive values from a chunk of a JFR file. For speed, integer reads are not
+ * bounds-checked: callers use {@link checkEnd} once per record.
  */
 export class ChunkReader {
   readonly bytes: Uint8Array;
@@ -125,8 +125,8 @@ export class ChunkReader {
   }
 
   /**
-   * Reads consecutive compressed integers into the slots `[start, end)`. Most of a recording goes
-   * through this loop, so it is unrolled, which helps the processor to predict each length.
+   * Reads consecutive compressed integers into `[start, end)` of both arrays. Most of a recording
+   * goes through this loop, so it is unrolled, which helps the processor to predict each length.
    */
   compressedIntegers(start: number, end: number, lows: Int32Array, highs: Int32Array): void {
     const bytes = this.bytes;

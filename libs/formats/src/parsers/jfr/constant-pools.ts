@@ -28,7 +28,7 @@ const MAX_TEXT_DEPTH = 3;
 
 /** Decodes the value at the reader's position. */
 type Decode<T> = (reader: ChunkReader) => T;
-/** Returns the value of a field in one row of a struct. */
+/** Returns the value of a field in one row (an event or constant) of a `Struct` buffer. */
 export type Getter<T> = (row: number) => T;
 
 /** The form in which a text is returned. */

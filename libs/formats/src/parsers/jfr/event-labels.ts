@@ -15,7 +15,7 @@ const FIELDS = ["contextId", "spanName", "traceIdHi", "traceIdLo", "spanId"];
  * set counts as one label more than it contains.
  */
 const MAX_LABELS = scaledLimit(2_000_000);
-/** The estimated memory for the sets with threads and classes. Further events go without those. */
+/** Memory limit for the label sets that we extend by a thread or class. Beyond it, we add none. */
 const MAX_ADDED_BYTES = scaledLimit(64 << 20);
 const SET_BYTES = 200;
 const CACHED_IDS = 127;
@@ -32,7 +32,7 @@ export class EventLabels {
   #addedBytes = 0;
   readonly #sources = LABEL_SOURCES.map((source) => ({ ...source, add: this.#adder(source.label) }));
 
-  /** @param maxLabels - see `JfrOptions.fillLabelsUpTo`. */
+  /** @param maxLabels - a set gets thread and class labels while it has fewer labels than this. */
   constructor(agent: AgentLabels, maxLabels: number) {
     this.#maxLabels = maxLabels;
     this.#agent = agent;
@@ -60,7 +60,7 @@ export class EventLabels {
     return setOf;
   }
 
-  /** Returns a function that takes the index of a set, and gives that of the set with a label. */
+  /** Returns a function that maps a set's index to the index of that set plus the label `name`. */
   #adder(name: string): (set: number, value: string) => number {
     const byValue = new Map<string, Map<number, number>>();
     return (set, value) => {

@@ -1,6 +1,6 @@
 /*
  * Maps events to profile types. Events that measure the same thing in different ways are never
- * added up: CPU time comes from the best sampler, and other events get different types.
+ * added up: CPU time comes from the most accurate sampler, and other events get different types.
  * docs/reference/jfr.md lists the result.
  */
 import type { ProfileKind, ValueType } from "../../parsed/parsed-profile.ts";

@@ -100,7 +100,7 @@ export class FirstAllocations {
 
   #isInflated(thread: number, { firstBytes, largestLaterBytes }: Weights): boolean {
     const { count, totalBytes, largestBytes } = this.#later;
-    // A thread with few samples says little about its usual weight, so the others count too.
+    // A thread with few samples says little about its usual weight, so other threads count too.
     const usualBytes = largestLaterBytes > 0 ? Math.max(largestLaterBytes, totalBytes / count) : largestBytes;
     return (
       !this.#knownThreads.has(thread) && firstBytes > OUTLIER_FACTOR * Math.max(usualBytes, MIN_USUAL_BYTES)

@@ -13,8 +13,8 @@ import { Settings } from "./settings.ts";
 import { TRUNCATED_FRAME } from "./stack-traces.ts";
 
 /**
- * If a recording has more chunks than this, consecutive chunks are combined into groups, which
- * limits the number of profiles.
+ * If a recording has more chunks (self-contained parts) than this, consecutive chunks are combined
+ * into groups, which limits the number of profiles.
  */
 const MAX_CHUNK_GROUPS = 32;
 const MAX_LISTED_EVENTS = 30;

@@ -35,7 +35,7 @@ export interface SampleContext {
   readonly labelSet: Getter<number> | undefined;
 }
 
-/** A numeric field that contributes to a sample's value. */
+/** A numeric field that contributes to a sample's value. `slot` is its index in the event's row. */
 interface Factor {
   readonly slot: number;
   readonly isFloat: boolean;

@@ -104,8 +104,8 @@ export class Settings {
 }
 
 /**
- * A request's rate overrides the main sampler's interval, as in Pyroscope. The exception is the
- * default rate, which the Java agent also sends if the profiler was set up in some other way.
+ * An upload's sample rate overrides the main sampler's interval, as in Pyroscope. The exception is
+ * the default rate, which the Java agent also sends if the profiler was set up in some other way.
  */
 function mainIntervalNanos(recordedNanos: number, statedNanos = DEFAULT_INTERVAL_NANOS): number {
   return statedNanos === DEFAULT_INTERVAL_NANOS ? recordedNanos : statedNanos;

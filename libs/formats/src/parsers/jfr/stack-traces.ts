@@ -47,6 +47,7 @@ class FrameReader {
   readonly #tree: ParsedCallTree;
   readonly #frame: Struct;
   readonly #hasOnlyIntegers: boolean;
+  /** A slot is the index of a field within a frame. */
   readonly #methodSlot: number;
   readonly #lineSlot: number;
   /** Maps the two halves of a method's ID and a line number to a frame of the call tree. */

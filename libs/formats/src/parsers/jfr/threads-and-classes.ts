@@ -1,6 +1,6 @@
 /*
  * Reads the values of the labels for an event's thread and class. The values must be the same in
- * every process of a service, so they lose counters and addresses.
+ * every process of a service, so we mask the counters and addresses in them.
  */
 import { CLASS_LABEL, THREAD_LABEL } from "@hearth/labels/identity";
 import { stableJavaName } from "@hearth/symbols";

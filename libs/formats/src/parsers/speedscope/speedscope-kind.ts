@@ -16,8 +16,8 @@ export type SpeedscopeOptions = OptionsWithKind & {
   readonly hasKindSuffix?: boolean | undefined;
 };
 
-/** The facts about a whole file that help to interpret each of its profiles. */
-interface FileFacts {
+/** The properties of a whole file that help to interpret each of its profiles. */
+interface FileInfo {
   readonly exporter: string;
   /** The unit of each profile. */
   readonly units: readonly string[];
@@ -47,7 +47,7 @@ const MEMRAY_BYTES = kindOf({ suffix: "inuse_space" });
  */
 export function chooseKind(
   { name, unit }: { readonly name: string; readonly unit: string },
-  file: FileFacts,
+  file: FileInfo,
   options: SpeedscopeOptions,
 ): ProfileKind {
   const { kind, hasKindSuffix } = options;
@@ -74,14 +74,14 @@ export function chooseKind(
  * Decides what a profile without a unit counts. It is sampled time only if nothing in the file
  * speaks against that.
  */
-function unitlessKind(name: string, file: FileFacts, options: SpeedscopeOptions): ProfileKind {
+function unitlessKind(name: string, file: FileInfo, options: SpeedscopeOptions): ProfileKind {
   const { kind, hasKindSuffix } = options;
   // Only a title of plain words describes the values. Other names are threads or command lines.
   const title = /^[a-z _()]+$/i.test(name) ? name.toLowerCase().replaceAll("_", " ") : "";
   const { unit } = kind.sampleTypes[0]!;
   if (hasKindSuffix === true && unit === "count") return kind;
-  // An exporter that states the unit of other profiles would have stated this one if it were the
-  // same, so the values must not be added to theirs.
+  // Other profiles in this file have a unit of time. If this profile measured time too, the
+  // exporter would have said so, so we treat its values as counts.
   if (file.units.some((each) => NANOS_PER_UNIT.has(each)) && !file.units.includes("bytes"))
     return EVENT_COUNT;
   if (file.units.includes("bytes") || file.exporter.startsWith("memray")) {

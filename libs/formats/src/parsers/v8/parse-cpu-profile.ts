@@ -118,7 +118,7 @@ function intervalsOf(
   return { deltas: before.slice(1), lastMicros: hasEnd ? endTime - startTime - sum(before) : Infinity };
 }
 
-/** Estimates the interval of samples that have no distances. */
+/** Estimates the interval between samples if the file has no time deltas for them. */
 function fallbackMicros(profile: JsonObject, sampleCount: number): number {
   return sampleCount === 1 ? DEFAULT_INTERVAL_MICROS : meanIntervalMicros(profile, sampleCount);
 }

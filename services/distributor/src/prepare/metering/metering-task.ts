@@ -1,7 +1,10 @@
 import { seededRandom } from "@hearth/runtime";
 import { MeteringEvaluator, type SeriesEvaluator, type MeteringRules } from "./evaluate-series.ts";
 
-/** A tenant's usage group rules, as plain data that can be sent to a worker thread. */
+/**
+ * The quota and sampling rules of a tenant's usage groups (configured sets of series), as plain
+ * data that can be sent to a worker thread.
+ */
 export interface MeteringTask {
   readonly rules: MeteringRules;
   /**

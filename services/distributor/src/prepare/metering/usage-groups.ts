@@ -6,7 +6,7 @@ import {
   type Matcher,
 } from "@hearth/labels";
 
-/** A usage group that a series belongs to. */
+/** A set of a tenant's series whose bytes are counted, limited and sampled together. */
 export interface UsageGroup {
   /**
    * The group's name with its label placeholders expanded. For example, `team/${labels.team}`

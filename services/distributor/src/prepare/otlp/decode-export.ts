@@ -6,7 +6,7 @@ import { isGzip, OTLP_EXPORT, recognizeForeignFormat } from "@hearth/formats/ppr
 export type ExportEncoding = "protobuf" | "json";
 
 /** Describes a body that is not an export, and tells the sender what to do. */
-interface Found {
+interface WrongFormat {
   readonly name: string;
   readonly remedy: string;
 }
@@ -44,7 +44,7 @@ function beginsLikePprof(body: Uint8Array): boolean {
  * Guesses the format of a body that could not be decoded, and returns a hint to include in the
  * error message. Returns undefined if the body might just be a corrupt export.
  */
-function describe(body: Uint8Array, encoding: ExportEncoding): Found | undefined {
+function describe(body: Uint8Array, encoding: ExportEncoding): WrongFormat | undefined {
   if (isGzip(body)) return { name: "gzip data", remedy: "set the header Content-Encoding to gzip" };
   const isJson = /^\s*[{[]/.test(Buffer.from(body.subarray(0, 100)).toString("latin1"));
   if (isJson)
@@ -58,7 +58,7 @@ function describe(body: Uint8Array, encoding: ExportEncoding): Found | undefined
 
 function notAnExport(
   encoding: ExportEncoding,
-  { name, remedy }: Found,
+  { name, remedy }: WrongFormat,
   options?: ErrorOptions,
 ): RejectedError {
   return new RejectedError(

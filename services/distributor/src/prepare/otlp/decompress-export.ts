@@ -5,7 +5,7 @@ import { ProfileTooLargeError } from "@hearth/formats/pprof";
 export type ExportCompression = "identity" | "gzip" | "zstd";
 
 /**
- * Decompresses the body of an export.
+ * Decompresses the body of an OTLP export request.
  *
  * @param maxSizeBytes - the maximum size of the result, or 0 for no limit.
  * @throws {RejectedError} if the body is corrupt or too large.

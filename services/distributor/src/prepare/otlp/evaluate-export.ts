@@ -6,8 +6,9 @@ import { keepsSampleType } from "../pprof/sample-types.ts";
 import type { ExportTally } from "./export-tally.ts";
 
 /**
- * The verdict for a profile in an OTLP export. A profile that covers several services gets a
- * separate verdict for each service.
+ * The verdict of quotas and sampling on a profile in an OTLP export: keep it, strip it to its
+ * totals, drop it or reject it. A profile that covers several services gets a separate verdict for
+ * each service.
  */
 export interface EvaluatedProfile {
   /** Index of the profile in the export. */
@@ -25,8 +26,9 @@ export interface ProfileRules {
 }
 
 /**
- * Applies usage groups and the rules for sample types to the profiles in an export. As with pprof,
- * they see the labels of the profile as received, and run before its limits are checked.
+ * Applies the quotas and sampling of usage groups (configured sets of series) and the rules for
+ * sample types to the profiles in an export. As with pprof, the rules see the labels of the profile
+ * as received, and run before its limits are checked.
  */
 export class ExportEvaluator {
   readonly evaluated: EvaluatedProfile[] = [];

@@ -11,7 +11,7 @@ import type { PreparedBatch } from "../prepared-batch.ts";
 
 type Fate = Pick<ReportedProfile, "explanation" | "warnings">;
 
-/** Only the main thread knows the quota's figures, which it tells the client. */
+/** This text lacks the quota's size and reset time, because only the main thread knows them. */
 const OVER_QUOTA = rejection({
   reason: "ingest_limit_reached",
   problem: "the quota of a usage group is used up",
@@ -25,8 +25,9 @@ const OVER_QUOTA = rejection({
 const MAX_ENTRIES = 1000;
 
 /**
- * Counts the profiles in an export by service and reason, for the list of arrivals. Doing this in
- * the worker spares the main thread from receiving the labels of thousands of profiles.
+ * Counts the profiles in an OTLP export by service and reason, for the list of arrivals, which
+ * shows users what became of their profiles. Doing this in the worker spares the main thread from
+ * receiving the labels of thousands of profiles.
  */
 export class ExportTally {
   readonly #entries = new Map<string, ReportedProfile & { profileCount: number }>();
@@ -62,7 +63,7 @@ export class ExportTally {
       if (explanation) this.rejected.add(index);
       for (const own of groupByService(groups).values()) {
         const { labels } = own[0]!;
-        // Another service of the same profile may be the one with too many values.
+        // `limitedLabels` had too many values somewhere in the profile, maybe in another service.
         const limited = limitedLabels.length > 0 && own.some(hasOverflow) ? limitedLabels : [];
         this.#add(labels, {
           explanation,

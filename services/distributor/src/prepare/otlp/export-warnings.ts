@@ -2,7 +2,7 @@ import { shorten } from "@hearth/errors";
 import { isUnknownService } from "@hearth/formats/otlp";
 
 /**
- * Returns advice for the sender of an export that was stored under the given service names.
+ * Returns advice for the sender of an OTLP export that was stored under the given service names.
  *
  * We warn only about an export with a single service. A profiler that covers a whole machine always
  * sees unnamed processes, which must not share one name, and a warning about those would make the

@@ -51,7 +51,7 @@ export interface ExportTask extends PushedExport {
   readonly limits: PrepareLimits;
   readonly attributes: AttributePolicy;
   readonly relabel: RelabelConfig;
-  /** The tenant's metering rules, or undefined if the tenant has no usage groups. */
+  /** The tenant's quota and sampling rules, if it has usage groups (configured sets of series). */
   readonly metering?: MeteringTask | undefined;
 }
 
@@ -74,15 +74,15 @@ export interface EncodedExport {
   >;
   readonly decompressedSizeBytes: number;
   /**
-   * The verdicts for the profiles that were not rejected. The list is empty if the tenant has no
-   * usage groups.
+   * The verdicts of quotas and sampling on the profiles that were not rejected. The list is empty
+   * if the tenant has no usage groups.
    */
   readonly evaluated: readonly EvaluatedProfile[];
   /** Whether every profile has a `profile_id`, in which case retries are recognized by that ID. */
   readonly hasUploadIds: boolean;
-  /** Whether an identical export must be a retry, because no replica can have the same times. */
+  /** Whether the times are so precise that an identical export must be a retry, not a replica's. */
   readonly isUnique: boolean;
-  /** A summary of the profiles for the list of arrivals. */
+  /** A summary of the profiles for the list of arrivals, which shows users their latest pushes. */
   readonly reported: readonly ReportedProfile[];
 }
 
@@ -105,7 +105,7 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
   );
   const converted = convertOtlpExport(exported, {
     nowNanos: task.nowNanos,
-    // Pyroscope assumes ten seconds, which our charts would mistake for a measurement.
+    // Pyroscope makes up ten seconds for a missing duration, which our charts would take as real.
     defaultDurationNanos: task.limits.keepsStatedTimes ? 10e9 : 0,
     limits: convertLimits(task.limits),
     demangle: profileNames.demangler(),
@@ -210,7 +210,7 @@ class LabelRules {
   apply(labels: Labels): Labels | undefined | Rejection {
     const relabeled = this.#relabel === undefined ? labels : this.#relabel(labels);
     if (relabeled === undefined || relabeled.length === 0) return undefined;
-    // Once sanitized, the attribute `service.name` would clash with the label that it has become.
+    // Once sanitized, the attribute `service.name` would clash with the label `service_name`.
     const distinct = this.#limits.disableLabelSanitization
       ? relabeled
       : relabeled.filter(({ name }) => name !== "service.name");

@@ -1,7 +1,8 @@
 /*
- * Charts spread a rate from a profile's timestamp over its duration. However, the Node.js SDK
- * stamps a profile with its end. So does the Go SDK for allocations and locks, whose duration is
- * only in the parameters of the request.
+ * Charts take a profile's timestamp as its start, and spread its values over its duration. However,
+ * the Node.js SDK stamps a profile with its end. So does the Go SDK for allocations and locks,
+ * whose duration is only in the parameters of the request: `from` and `until`, which we call its
+ * window. "Spy" is Pyroscope's word for a profiler.
  */
 import type { WorkingProfile } from "@hearth/formats/normalize";
 import { knownSampleType } from "@hearth/labels/known-types";
@@ -30,8 +31,8 @@ export function coveredTime(profile: WorkingProfile, { ingest, limits }: Prepare
     durationNanos === 0n && isGoFlush(timeNanos, ingest) ? timeNanos : (ingest.untilNanos ?? 0n);
   const windowNanos = untilNanos - fromNanos;
   if (limits.keepsStatedTimes || fromNanos === 0n || windowNanos <= 0n) return stated;
-  // A snapshot belongs to the moment at which it was taken. It holds for as long as the window,
-  // which is its sender's interval.
+  // A snapshot, such as the live heap, belongs to the moment at which it was taken. It stays valid
+  // for the length of the window, which is its sender's upload interval.
   if (sampleTypeNames(profile).every((type) => knownSampleType(type)?.nature === "gauge"))
     return { ...stated, durationNanos: durationNanos || windowNanos };
 
@@ -45,7 +46,8 @@ export function coveredTime(profile: WorkingProfile, { ingest, limits }: Prepare
 
 /**
  * When a program ends, the Go SDK rounds `until` down, even to before `from`. The profile's stamp
- * is the true end. A window with two round ends stays as it is, since it may be a regular upload.
+ * is the true end. A window with whole seconds at both ends stays as it is, since it may be a
+ * regular upload.
  */
 function isGoFlush(
   timeNanos: bigint,

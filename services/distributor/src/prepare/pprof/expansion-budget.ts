@@ -11,8 +11,8 @@ const LIMIT_PER_UPLOADED_BYTE = 10;
 /** Approximate size of the labels that describe the profile type of a series. */
 const SERIES_OVERHEAD_BYTES = 200;
 /**
- * The fixed cost charged for each service in an upload. Every service gets its own dataset, and
- * even a tiny dataset takes milliseconds to build.
+ * The fixed cost charged for each service in an upload. Every service gets its own dataset (section
+ * of a stored block), and even a tiny dataset takes milliseconds to build.
  */
 const SERVICE_OVERHEAD_BYTES = 8 * 1024;
 

@@ -9,7 +9,7 @@ import { NANOS_OF_1970 } from "./validate-profile.ts";
 
 /**
  * Adjusts pprof profiles that were sent to `/ingest`, filling in missing names and timestamps and
- * working around the quirks of older agents.
+ * working around the quirks of older agents. "Spy" is Pyroscope's word for a profiler.
  */
 
 const SCRIPTING_SPIES = new Set(["pyspy", "rbspy", "scripting"]);
@@ -23,8 +23,9 @@ const DEFAULT_DISPLAY_NAMES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * The rules for deriving a profile name from a sample type. The first matching rule wins. They are
- * Pyroscope's and not those of the known types, because dashboards depend on the resulting IDs.
+ * The rules for deriving a profile name from a sample type. The first matching rule wins. We follow
+ * Pyroscope rather than our own table of sample types, because dashboards depend on the resulting
+ * profile type IDs.
  */
 const PROFILE_NAMES: readonly { readonly name: string; readonly matches: (type: string) => boolean }[] = [
   { name: "process_cpu", matches: (type) => type.includes("cpu") },

@@ -3,7 +3,7 @@ import type { PprofProfile } from "@hearth/formats/pprof";
 import type { MeteringVerdict } from "../metering/evaluate-series.ts";
 import type { PreparedProfile } from "./prepared-profile.ts";
 
-/** Creates an empty result for a profile that the usage group rules have dropped or rejected. */
+/** Creates an empty result for a profile that sampling has dropped, or a quota has rejected. */
 export function leftOut(
   metering: MeteringVerdict | undefined,
   profile: { readonly labels: Labels; readonly pprof: PprofProfile; readonly payload: Uint8Array },

@@ -35,8 +35,8 @@ export function mergeEqualFunctions(profile: WorkingProfile): void {
 }
 
 /**
- * Maps each string to the first one that has become equal to it, or to itself. Only strings that
- * are as long as a changed one are compared.
+ * Maps each string to the first one that has become equal to it, or to itself. To save time, we
+ * compare only strings that have the same length as some rewritten string.
  */
 function firstEqualStrings(profile: WorkingProfile): Uint32Array {
   const { bytes, stringStart, stringEnd, stringCount, changedStrings, memory } = profile;

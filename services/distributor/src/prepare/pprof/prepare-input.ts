@@ -62,6 +62,7 @@ export interface PrepareLimits {
 
 /** Parameters of `/ingest` that affect how a profile is prepared. */
 export interface IngestHints {
+  /** The name of the profiler, such as `gospy`. */
   readonly spyName: string;
   /** The request's `from` parameter, used as the timestamp if the profile has none. */
   readonly fromNanos: bigint;

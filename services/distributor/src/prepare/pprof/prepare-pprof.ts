@@ -35,7 +35,8 @@ import { checkLimits, checkSampleTypes, checkTime, malformed, profileTooLarge } 
 /** The maximum profile size for tenants that have no size limit of their own. */
 const MAX_PROFILE_SIZE_BYTES = 256 << 20;
 /**
- * The limit on a profile's expansion rejects it before its series take more, with a better error.
+ * We ask for at most this much memory for a profile's series. `ExpansionBudget` rejects a profile
+ * before they take more, and its error is clearer than one about memory.
  */
 const MAX_SERIES_BYTES = 128 << 20;
 const SERIES_BYTES = 3_000;
@@ -47,8 +48,8 @@ export interface PrepareOptions {
    */
   readonly memory?: Memory;
   /**
-   * A callback that is invoked once per profile to apply the tenant's usage group rules, or
-   * undefined if the tenant has no usage groups.
+   * A callback that is invoked once per profile to apply the tenant's quotas and sampling, or
+   * undefined if the tenant has no usage groups (the sets of series to which those apply).
    */
   readonly evaluate?: SeriesEvaluator | undefined;
   readonly demangle?: Demangle;

@@ -14,12 +14,14 @@ export interface PreparedProfile {
   readonly services: readonly ServiceProfile[];
   /** Whether an identical profile in another request must be a retry, and not from a replica. */
   readonly isUnique?: boolean;
-  /** Warnings for the list of arrivals, besides those that follow from `counts`. */
+  /**
+   * Warnings for the tenant's list of its latest pushes, besides those that follow from `counts`.
+   */
   readonly warnings?: readonly string[];
   readonly counts: PrepareCounts;
   /**
-   * The result of applying the tenant's usage group rules, or undefined if the tenant has no usage
-   * groups.
+   * The result of applying the tenant's quotas and sampling, or undefined if the tenant has no
+   * usage groups (the sets of series to which those apply).
    */
   readonly metering?: MeteringVerdict | undefined;
 }

@@ -10,7 +10,7 @@ import { ProfileRejectedError } from "./rejection.ts";
  */
 export function profileRejection(error: unknown): Rejection & { readonly isUnreadable: boolean } {
   if (!(error instanceof InvalidArgumentError)) throw error;
-  // Decoders of protobuf serve more than profiles, so their errors state no reason.
+  // The general protobuf decoders throw errors without a rejection reason, so we supply one.
   const stated = error.rejection ?? rejection({ reason: "malformed_profile", problem: error.message });
   const isInvalid = error instanceof ProfileRejectedError || error instanceof InvalidPprofError;
   return { ...stated, isUnreadable: !isInvalid };

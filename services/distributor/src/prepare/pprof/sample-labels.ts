@@ -30,6 +30,7 @@ type Meaning = (typeof MEANING)[keyof typeof MEANING];
 
 /**
  * The sample labels that get special treatment. Older agents send the span ID as `profile_id`.
+ * `BASE_LABEL` comes from `go tool pprof -diff_base`, and is ignored.
  */
 const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
   ["span_id", MEANING.spanId],

@@ -45,7 +45,7 @@ export interface SplitInput {
   /** For each selected sample, the index of its labels in `sets`. */
   readonly setOf: Uint32Array;
   readonly sets: readonly (readonly Label[])[];
-  /** Returns the weight of each entry in `sets`. */
+  /** Returns the weight of each entry in `sets`, which measures its share of the profile. */
   readonly weigh: () => ArrayLike<number>;
   readonly relabeling: Relabeling;
   readonly limits: PrepareLimits;
@@ -86,8 +86,9 @@ export function splitSamples(input: SplitInput): SplitSamples {
 }
 
 /**
- * A tenant's rules must see the real values, since they may drop or shorten them. Without such
- * rules we limit the values first, which leaves far fewer sets to build and validate.
+ * Builds the series labels of each set, and limits the number of values per label. A tenant's
+ * relabeling rules must see the original values, since a rule may drop or shorten them. Without
+ * such rules we limit the values first, which leaves far fewer sets to build and validate.
  */
 function labelAndLimit(
   { labels, sets, weigh, relabeling, limits }: SplitInput,

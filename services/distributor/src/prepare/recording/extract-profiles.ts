@@ -17,7 +17,7 @@ const MAX_PART_BYTES = 32 * MIB;
  */
 const EXPANSION = { baseBytes: 32 * MIB, factor: 10, maxBytes: 512 * MIB };
 
-/** A decompressed recording. */
+/** A decompressed recording: an uploaded file, such as JFR, that may hold many profiles. */
 export interface Recording extends Pick<PushedRecording, "format" | "fallbackFormat" | "description"> {
   readonly content: Uint8Array;
   readonly agentLabels: () => Uint8Array | undefined;
@@ -92,7 +92,8 @@ function* convertedProfiles(
     if (totalBytes > limitBytes)
       throw tooLarge(`${limitBytes} bytes of profiles (follows its size and -memory-limit)`);
     // Number the profiles. Otherwise, the second of two identical profiles would be mistaken for a
-    // retry of the first. The clock reading is part of the ID because `from` replaces the time.
+    // retry of the first. The `from` parameter replaces the recorded time, so we put the reading of
+    // the recording's own clock into the ID, where it still tells recordings apart.
     yield clockReading === undefined
       ? { ...profile, id: String(count) }
       : { ...profile, id: `${count}@${clockReading}`, isUnique: true };

@@ -41,8 +41,9 @@ export interface ExtractedProfile {
 }
 
 /**
- * Parses a recording and prepares its profiles. If any profile is invalid, the whole recording is
- * rejected, so that the sender can fix the request and upload it again without creating duplicates.
+ * Parses a recording (an uploaded file such as JFR) and prepares its profiles. If any profile is
+ * invalid, the whole recording is rejected, so that the sender can fix the request and upload it
+ * again without creating duplicates.
  *
  * @param arena - the thread's scratch memory. The result holds no references into it.
  */

@@ -23,6 +23,7 @@ export interface UploadDescription {
   /** The part of `name` before the braces. */
   readonly service: string;
   readonly tags: readonly Label[];
+  /** The name of the profiler, such as `gospy`. */
   readonly spyName: string;
   readonly fromNanos: bigint | undefined;
   readonly untilNanos: bigint | undefined;

@@ -4,8 +4,8 @@ import type { UploadDescription } from "./pushed-recording.ts";
 const NANOS_PER_MS = 1_000_000n;
 
 /**
- * Returns a function that sets the time of a recording's profiles. Call the function for each
- * profile, in order.
+ * Returns a function that sets the time of the profiles in an uploaded file. Call the function for
+ * each profile, in order.
  *
  * If the request has neither `from` nor `until`, the profiles keep their recorded times. Otherwise,
  * the first profile moves to `from`. Later profiles keep their distance from the first profile, but

@@ -14,7 +14,7 @@ const MEMORY_PER_BYTE = 9;
 export interface Preparer {
   /** Prepares the task's pprof profiles and returns their outcomes in input order. */
   prepareProfiles(task: PrepareTask, signal: AbortSignal): Promise<EncodedOutcome[]>;
-  /** Parses a recording and prepares the profiles in it. */
+  /** Parses a recording (an uploaded file such as JFR) and prepares the profiles in it. */
   prepareRecording(task: RecordingTask, signal: AbortSignal): Promise<EncodedRecording>;
   /**
    * Decodes an OTLP export and encodes its profiles as one batch per service.
@@ -53,9 +53,9 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
         : await transferableCopy(task.body);
     const agentLabels = task.agentLabels && (await transferableCopy(task.agentLabels));
     const transfer = agentLabels ? [body.buffer, agentLabels.buffer] : [body.buffer];
-    // A large recording occupies a thread for seconds. The pool gives its spare thread only to
-    // other owners, so we run the recording under a separate owner. The tenant's regular pushes can
-    // then use the spare thread in the meantime.
+    // A large recording occupies a thread for seconds. The pool charges each task to an owner,
+    // normally the tenant, and keeps a spare thread for other owners. So we run the recording under
+    // a separate owner. The tenant's regular pushes can then use the spare thread in the meantime.
     const owner =
       estimateDecompressedBytes(body) > LARGE_RECORDING_BYTES ? `${task.tenant}/large` : task.tenant;
     return this.#pool.run("recording", { ...task, body, agentLabels }, transfer, signal, owner);

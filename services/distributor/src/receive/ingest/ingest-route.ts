@@ -86,7 +86,8 @@ async function ingest(
   if (error) throw error;
   mirror?.send(tenant, upload.copyTo(`/ingest${search}`));
   if (parameters.description.untilNanos === undefined) return [...warnings, ...assumptions];
-  // Agents state `until`. Like Pyroscope, we respond to their flawless uploads with an empty body.
+  // We take a request with `until` to be from an agent. Like Pyroscope, we answer its flawless
+  // uploads with an empty body, so the notes on which units we assumed go into a header.
   if (assumptions.length > 0) void reply.header("x-hearth-warning", assumptions.join("; "));
   return warnings;
 }

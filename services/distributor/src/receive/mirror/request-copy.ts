@@ -5,8 +5,8 @@ import { methodPath } from "@hearth/rpc";
 import { FormData } from "undici";
 
 /**
- * A copy of a client's request, in a form that can be sent to the mirror over plain HTTP. The copy
- * never contains the client's credentials.
+ * A copy of a client's request, in a form that can be sent to the mirror (a second server) over
+ * plain HTTP. The copy never contains the client's credentials.
  */
 export interface RequestCopy {
   /** The request path, including the query string but without this server's path prefix. */

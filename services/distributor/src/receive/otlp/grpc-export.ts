@@ -10,7 +10,7 @@ import { tenantOfPush } from "@hearth/tenancy";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import type { Distributor } from "../../push/distributor.ts";
 import type { ArtificialDelay } from "../artificial-delay.ts";
-import { countProfiles } from "../count-profiles.ts";
+import { chargeProfileMemory } from "../profile-memory.ts";
 import { throwExplained } from "../explain-error.ts";
 import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
@@ -42,7 +42,7 @@ export function exportService(
     const body = received?.bytes ?? toBinary(rawExportSchema, request);
     const pushed = { body, encoding: "protobuf", compression: received?.compression ?? "identity" } as const;
     const incoming = context.values.get(incomingRequestKey);
-    countProfiles(incoming, [body]);
+    chargeProfileMemory(incoming, [body]);
     const report = reportOf(incoming);
     const partialSuccess = partialSuccessOf(
       await distributor.pushExport(tenant, pushed, context.signal, report).catch(throwExplained),

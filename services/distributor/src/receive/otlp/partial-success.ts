@@ -24,7 +24,8 @@ export function partialSuccessOf({
     return warnings.length === 0 ? undefined : { rejectedProfiles: 0, errorMessage: warnings.join("; ") };
   const rejected = rejections.length + unlistedRejections;
   const isAll = rejected === receivedProfiles;
-  // A sender of valid OTLP gets the same status however its profiles happen to be batched.
+  // Profiles with ambiguous values are still valid OTLP. They never fail a request by themselves,
+  // so that the status does not depend on which other profiles they are batched with.
   const isInvalid = isAll && rejections.some(({ reason }) => reason !== "ambiguous_values");
   if (isInvalid && receivedProfiles === 1) throw new RejectedError(first);
   const counted = inContext(

@@ -4,8 +4,8 @@ import { RejectedError, shorten } from "@hearth/errors";
 export const VERSION_HEADER = "otlp-profiles-development-version";
 
 /**
- * Rejects an export whose version we cannot decode. Without the header, the version is 1, so a
- * mirror's copy needs none.
+ * Rejects an export whose version we cannot decode. Without the header, the version is 1, so a copy
+ * for `-distributor.mirror.url` needs no header.
  *
  * @param version - the header's value. Repeated headers arrive joined by commas, and are rejected.
  * @throws {RejectedError} if the version is unsupported, malformed or repeated.

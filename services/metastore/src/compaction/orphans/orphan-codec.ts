@@ -2,8 +2,8 @@ import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { Candidate } from "./orphan-watch.ts";
 
 /**
- * Encodes an orphan candidate for a snapshot. The corresponding decoder throws `DataLossError` if
- * the data is truncated.
+ * Encodes an orphan candidate (an unregistered object in the bucket) for a snapshot. The
+ * corresponding decoder throws `DataLossError` if the data is truncated.
  */
 
 export function encodeCandidate(candidate: Candidate, out: ByteWriter): void {

@@ -1,6 +1,6 @@
 import type { NoteOrphansCommand } from "@hearth/proto/hearth/metastore/v1";
 import { isUlid } from "@hearth/runtime";
-import type { BlockPlace } from "../../block-index/block-place.ts";
+import type { BlockRef } from "../../block-index/block-ref.ts";
 import { isTenant } from "../../block-index/check-block.ts";
 
 /**
@@ -12,14 +12,14 @@ export interface OrphanNotes {
    * The objects that were found, as parsed from their keys. A key does not include the block's
    * level, so segments are listed as level 0 and all other blocks as level 1.
    */
-  readonly objects: readonly BlockPlace[];
+  readonly objects: readonly BlockRef[];
   /** The time at which the sweep started, according to the timestamps in the replicated log. */
   readonly sweepStartMs: number;
   /** Whether this command completes the sweep. */
   readonly isLast: boolean;
   /**
-   * The grace period, measured in log time. An object is removed only if it was first seen at least
-   * this long before the current sweep started.
+   * The grace period, measured in log time (see `Now`). An object is removed only if it was first
+   * seen at least this long before the current sweep started.
    */
   readonly graceMs: number;
 }
@@ -40,7 +40,7 @@ const MAX_SHARD = 0xffff_ffff;
  * @returns the decoded notes, or an error message if the command is invalid.
  */
 export function orphanNotesFromWire(wire: NoteOrphansCommand): OrphanNotes | string {
-  const objects: BlockPlace[] = [];
+  const objects: BlockRef[] = [];
   for (const { block: id, tenant, shard, sizeBytes: bytes } of wire.objects) {
     const sizeBytes = Number(bytes);
     const isValid =

@@ -1,12 +1,10 @@
-import { placeOf, type BlockPlace } from "../../block-index/block-place.ts";
+import { refOf, type BlockRef } from "../../block-index/block-ref.ts";
 import { DigestSum, ELEMENT, ElementHash } from "../../encoding/state-digest.ts";
 import type { OrphanNotes, OrphansNoted } from "./orphan-notes.ts";
 import type { Now } from "../../block-index/now.ts";
 
-/**
- * An unregistered object that may be an orphan. All times are log times.
- */
-export interface Candidate extends BlockPlace {
+/** An unregistered object that may be removed as an orphan. Times are log times (see `Now`). */
+export interface Candidate extends BlockRef {
   /** When a sweep first found the object. */
   readonly firstMs: number;
   /** When a sweep most recently found the object. */
@@ -28,7 +26,7 @@ export interface WatchedIndex {
    */
   isKnown(id: string): boolean;
   /** Schedules a block's object for removal. After this, the block can never be registered. */
-  remove(place: BlockPlace): void;
+  remove(ref: BlockRef): void;
 }
 
 /**
@@ -89,7 +87,7 @@ export class OrphanWatch {
       else if (this.#isDue(found, object, notes)) {
         counts.removed++;
         this.forget(object.id);
-        index.remove(placeOf(object));
+        index.remove(refOf(object));
       } else this.set({ ...found, lastMs: nowMs });
     }
     if (notes.isLast) this.#forgetUnseen(notes.sweepStartMs);
@@ -141,9 +139,9 @@ export class OrphanWatch {
    * Starts tracking an object as a possible orphan. Returns 1 if the object was added, or 0 if
    * there are already too many candidates.
    */
-  #begin(object: BlockPlace, nowMs: number): number {
+  #begin(object: BlockRef, nowMs: number): number {
     if (this.#candidates.size >= MAX_CANDIDATES) return 0;
-    this.set({ ...placeOf(object), firstMs: nowMs, lastMs: nowMs });
+    this.set({ ...refOf(object), firstMs: nowMs, lastMs: nowMs });
     return 1;
   }
 
@@ -156,7 +154,7 @@ export class OrphanWatch {
    * Returns false if `object` merely shares the candidate's ID, but belongs to a different tenant
    * or shard.
    */
-  #isDue(found: Candidate, object: BlockPlace, { graceMs, sweepStartMs }: OrphanNotes): boolean {
+  #isDue(found: Candidate, object: BlockRef, { graceMs, sweepStartMs }: OrphanNotes): boolean {
     const isSame = found.shard === object.shard && found.tenant === object.tenant;
     return isSame && sweepStartMs - found.firstMs >= graceMs;
   }

@@ -30,8 +30,9 @@ export type LetterOutcome =
   | { readonly type: "rejected"; readonly reason: string };
 
 /**
- * Reads the block metadata from a dead letter. If that metadata is invalid, falls back to the copy
- * stored in the block's own object.
+ * Reads the block metadata from a dead letter, which a writer leaves in the bucket if it cannot
+ * register a segment. If that metadata is invalid, falls back to the copy stored in the block's own
+ * object.
  *
  * @throws if the bucket returns a transient error or `signal` is aborted.
  */

@@ -37,8 +37,9 @@ interface ReadableLetter extends Letter {
 }
 
 /**
- * Registers the block described by each dead letter, and then deletes the letter. A crash between
- * the two steps is harmless, because registering a block again is a no-op.
+ * Registers the block described by each dead letter (metadata that a writer could not register),
+ * and then deletes the letter. A crash between the two steps is harmless, because registering a
+ * block again is a no-op.
  *
  * A letter is also deleted if its block has since been compacted and removed, or if the block was
  * discarded as an orphan before the letter arrived. If the block is rejected for any other reason,
@@ -92,7 +93,7 @@ async function registerLetters(
       await putAside(deps, letter, reason, signal);
       continue;
     }
-    // Without its letter, an acknowledged segment would be an orphan, so one lookup is not enough.
+    // Confirm with a listing: if the segment exists, it would be removed once its letter is gone.
     if (reason === OBJECT_GONE && (await isListed(deps, blockKeyOfLetter(letter.letter), signal))) continue;
     await deps.objectStore.delete(letter.key, signal);
     deps.metrics.deadLetters.inc({ status: STATUS[reason ?? "registered"] });

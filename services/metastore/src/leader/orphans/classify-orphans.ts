@@ -6,11 +6,12 @@ import { MAX_STEP_MS } from "../../compaction/orphans/orphan-watch.ts";
  * A sweep can find up to this many unregistered objects without being considered suspicious, even
  * if they make up most of the bucket.
  */
-const MAX_BELIEVED = 100;
+const MAX_PLAUSIBLE_ORPHANS = 100;
 
 /**
- * Returns whether an object may be older than the metastore's watch, so that the index may have
- * lost its registration. An ID from the future comes from a wrong clock, and says nothing.
+ * Returns whether an object may predate the watch (the time in which the index has seen every
+ * registration), so that the index may have lost its registration. An ID from the future comes from
+ * a wrong clock, and says nothing.
  *
  * @param sinceMs - the start of the watch, see `OrphanWatch`.
  */
@@ -31,7 +32,7 @@ export function hasTooManyUnknown(
   { objectCount, unknownCount }: { readonly objectCount: number; readonly unknownCount: number },
   maxShare: number,
 ): boolean {
-  return unknownCount > MAX_BELIEVED && unknownCount > objectCount * maxShare;
+  return unknownCount > MAX_PLAUSIBLE_ORPHANS && unknownCount > objectCount * maxShare;
 }
 
 /**
@@ -39,8 +40,8 @@ export function hasTooManyUnknown(
  *
  * - `unfinished`: all of the output's source blocks are still registered, so the job may yet
  *   register the output.
- * - `orphan`: at least one source is no longer registered, so the job can never complete. A
- *   rollup is always an orphan, because a repeated job gives its output another ID.
+ * - `orphan`: at least one source is no longer registered, so the job can never complete. A rollup
+ *   (a downsampled copy) is always an orphan, because a repeated job gives its output another ID.
  * - `unreadable`: the sources cannot be determined, so the object is left alone.
  *
  * @param isRegistered - looks up a block in the index. The lookup must reflect every registration

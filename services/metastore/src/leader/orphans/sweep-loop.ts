@@ -20,8 +20,8 @@ export interface SweepLoopSettings extends SweepSettings {
 }
 
 /**
- * Periodically sweeps the bucket for orphans while this node is the leader. The first sweep runs
- * after one full interval.
+ * Periodically sweeps the bucket for orphans (objects that the index doesn't know) while this node
+ * is the leader. The first sweep runs after one full interval.
  */
 export async function sweepUntil(
   deps: SweepLoopDeps,

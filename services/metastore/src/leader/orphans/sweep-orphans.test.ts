@@ -96,7 +96,7 @@ class Fixture {
   /** Expires all registered blocks. */
   expireAll(): void {
     const { state } = this.stateMachine;
-    applyDecisions(state, dropsOf(state.index.places(), "expired"), state.now);
+    applyDecisions(state, dropsOf(state.index.blockRefs(), "expired"), state.now);
   }
 
   apply(command: Uint8Array): void {

@@ -6,9 +6,9 @@ import {
   type ObjectStore,
 } from "@hearth/object-store";
 import { type Clock, mapAhead, type Random, TimeSlicer, ulidTimeMs } from "@hearth/runtime";
-import { isDerived, maySucceed } from "@hearth/block";
+import { isDerived, mayBeSuccessorOf } from "@hearth/block";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
-import type { BlockPlace } from "../../block-index/block-place.ts";
+import type { BlockRef } from "../../block-index/block-ref.ts";
 import { encodeNoteOrphans } from "../../state/command-codec.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { parseBlockKey } from "../../bucket/classify-object.ts";
@@ -54,7 +54,7 @@ export type SweepOutcome =
   | { readonly type: "refused"; readonly objectCount: number; readonly unknownCount: number };
 
 /** An object that is not in the index, along with the fields parsed from its key. */
-interface Unknown extends BlockPlace {
+interface Unknown extends BlockRef {
   readonly key: string;
 }
 
@@ -67,10 +67,11 @@ const CONCURRENT_READS = 8;
  * log. This must be called on the leader.
  *
  * To avoid mistaking a live block for an orphan, we list the blocks first, then list the dead
- * letters, and read the index last. A dead letter is deleted only after its block is registered, so
- * if we miss the letter, we find the block in the index. Likewise, if we list the output of a
- * running job, the job's source blocks are already in the index when we read it. Blocks that are
- * registered after we read the index are filtered out when the command is applied.
+ * letters (pending registrations), and read the index last. A dead letter is deleted only after its
+ * block is registered, so if we miss the letter, we find the block in the index. Likewise, if we
+ * list the output of a running job, the job's source blocks are already in the index when we read
+ * it. Blocks that are registered after we read the index are filtered out when the command is
+ * applied.
  *
  * @throws {UnavailableError} if the bucket or the log fails. Some objects may already have been
  *   recorded by then.
@@ -80,7 +81,7 @@ export async function sweepOrphans(
   settings: SweepSettings,
   signal: AbortSignal,
 ): Promise<SweepOutcome> {
-  // An idle log has no recent time, and has not noticed if the clock has jumped.
+  // An empty command updates the state's time, and makes it notice if the clock has jumped.
   await deps.proposer.record([], signal);
   const { logMs: sweepStartMs, wallMs } = deps.state().now;
   const predatesWatch = (id: string): boolean => isOld(id, deps.state().compaction.orphans.sinceMs, wallMs);
@@ -109,26 +110,28 @@ export async function sweepOrphans(
  */
 async function withoutNeeded(
   { clock, objectStore, state }: SweepDeps,
-  orphans: readonly BlockPlace[],
+  orphans: readonly BlockRef[],
   signal: AbortSignal,
-): Promise<BlockPlace[]> {
-  const needed = new Set<BlockPlace>();
+): Promise<BlockRef[]> {
+  const needed = new Set<BlockRef>();
   for (const [shard, own] of Map.groupBy(orphans, (orphan) => orphan.shard)) {
     const sinceMs = Math.min(...own.map(({ id }) => ulidTimeMs(id)));
     const later = await new TimeSlicer(clock).finish(
-      state().index.findPlaces(sinceMs, (block) => block.shard === shard),
+      state().index.findRefs(sinceMs, (block) => block.shard === shard),
       signal,
     );
     const merged = later.filter((block) => block.level > 0 && !isDerived(block));
     const missing = await missingOf(objectStore, merged, signal);
-    for (const orphan of own) if (missing.some((block) => maySucceed(block, orphan))) needed.add(orphan);
+    for (const orphan of own)
+      if (missing.some((block) => mayBeSuccessorOf(block, orphan))) needed.add(orphan);
   }
   return orphans.filter((orphan) => !needed.has(orphan));
 }
 
 /**
- * Lists the unregistered block objects in the bucket. Up to {@link MAX_CANDIDATES} old ones and as
- * many new ones are returned in `found`, keyed by ID. `beyond` counts the remaining old ones.
+ * Lists the unregistered block objects in the bucket. Up to {@link MAX_CANDIDATES} old ones (see
+ * `isOld`) and as many new ones are returned in `found`, keyed by ID. `beyond` counts the remaining
+ * old ones.
  */
 async function listUnknown(
   deps: SweepDeps,
@@ -139,10 +142,10 @@ async function listUnknown(
   let objectCount = 0;
   const counts = { old: 0, new: 0 };
   for await (const { key, sizeBytes } of listBlockObjects(deps, signal)) {
-    const place = parseBlockKey(key);
-    if (!place) continue;
+    const keyParts = parseBlockKey(key);
+    if (!keyParts) continue;
     objectCount++;
-    const { id, shard, tenant = "" } = place;
+    const { id, shard, tenant = "" } = keyParts;
     if (deps.state().compaction.isKnown(id)) continue;
     if (counts[predatesWatch(id) ? "old" : "new"]++ < MAX_CANDIDATES)
       found.set(id, { key, id, shard, tenant, level: tenant === "" ? 0 : 1, sizeBytes });
@@ -178,10 +181,10 @@ async function classify(
   deps: SweepDeps,
   unknown: readonly Unknown[],
   signal: AbortSignal,
-): Promise<{ orphans: BlockPlace[]; unfinished: number; unreadable: number }> {
+): Promise<{ orphans: BlockRef[]; unfinished: number; unreadable: number }> {
   const { orphans: watch } = deps.state().compaction;
   const isSure = ({ id }: Unknown): boolean => watch.has(id);
-  const orphans: BlockPlace[] = unknown.filter(isSure);
+  const orphans: BlockRef[] = unknown.filter(isSure);
   const counts = { unfinished: 0, unreadable: 0 };
   const doubtful = unknown.filter((object) => !isSure(object));
   const read = async (object: Unknown) => ({ object, outcome: await readBlock(deps, object, signal) });
@@ -209,7 +212,7 @@ function classifySegment(outcome: ReadOutcome): "orphan" | "unreadable" {
  */
 async function note(
   { proposer }: SweepDeps,
-  { objects, sweepStartMs }: { objects: readonly BlockPlace[]; sweepStartMs: number },
+  { objects, sweepStartMs }: { objects: readonly BlockRef[]; sweepStartMs: number },
   { orphanGraceMs: graceMs }: SweepSettings,
   signal: AbortSignal,
 ): Promise<OrphansNoted> {

@@ -28,8 +28,9 @@ const ARRIVAL_MS = 15_000;
  *
  * To avoid listing the bucket, we first sample a few blocks from the index and look for their
  * objects. If none of the objects exists, we list the bucket and check whether the first block we
- * find is in our index. The listing skips blocks that have a dead letter or may be about to get
- * one, because segment writers may have stored those blocks before any metastore was running.
+ * find is in our index. The listing skips blocks that have a dead letter (a pending registration)
+ * or may be about to get one, because segment writers may have stored those blocks before any
+ * metastore was running.
  *
  * @throws if the bucket returns a transient error.
  */
@@ -58,7 +59,7 @@ function sampleOf(index: BlockIndex): BlockLocation[] {
   for (const [, partition] of index.partitions().toReversed()) {
     let ofPartition = 0;
     for (const row of partition.rows()) {
-      blocks.push(partition.place(row));
+      blocks.push(partition.blockRef(row));
       if (blocks.length === SAMPLES) return blocks;
       if (++ofPartition === SAMPLES_OF_PARTITION) break;
     }
@@ -73,11 +74,11 @@ async function firstRegistered(
 ): Promise<string | undefined> {
   for (const prefix of [BLOCKS_PREFIX, SEGMENTS_PREFIX]) {
     for await (const entry of objectStore.list(prefix, {}, signal)) {
-      const place = entry.type === "object" ? parseBlockKey(entry.key) : undefined;
-      if (!place) continue;
+      const keyParts = entry.type === "object" ? parseBlockKey(entry.key) : undefined;
+      if (!keyParts) continue;
       // The writer's clock may be ahead of ours.
-      if (prefix === SEGMENTS_PREFIX && Math.abs(nowMs - ulidTimeMs(place.id)) < ARRIVAL_MS) continue;
-      if (!(await isThere(objectStore, letterOf(place), signal))) return place.id;
+      if (prefix === SEGMENTS_PREFIX && Math.abs(nowMs - ulidTimeMs(keyParts.id)) < ARRIVAL_MS) continue;
+      if (!(await isThere(objectStore, letterOf(keyParts), signal))) return keyParts.id;
     }
   }
   return undefined;

@@ -95,7 +95,7 @@ export class BucketOwnership {
   readonly #livenessProbe: LivenessProbe;
   readonly #lock = new Semaphore(1);
   #verdict: Verdict = { type: "unknown", reason: "the owner record has not been read yet" };
-  /** The group's claim when the last successful check began. A takeover replaces it. */
+  /** The Raft group's claim when the last successful check began. A takeover replaces it. */
   #checkedClaim: BucketOwnerClaim | undefined;
 
   constructor(deps: BucketOwnershipDeps, settings: { readonly takeoverWaitMs: number }) {

@@ -92,9 +92,7 @@ function factsOf({ ownerId, since, host }: BucketOwnerRecord): string {
   return `owner=${ownerId} since=${since} host=${host}`;
 }
 
-/**
- * Returns the reason for a rejection as tenants may see it. Readiness and the log have all of it.
- */
+/** Strips the host from a reason that tenants will see. Readiness checks and logs keep it. */
 export function withoutHost(reason: string): string {
   return reason.split(" host=", 1)[0]!;
 }

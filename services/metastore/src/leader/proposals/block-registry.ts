@@ -29,8 +29,9 @@ export const OBJECT_GONE = "the object does not exist: it was compacted and remo
 
 /**
  * Before registering a block whose time is further from the present than this, we check that its
- * object still exists. Watermarks don't cover the tombstones that were lost together with an index.
- * A block's age is derived from its ID. See docs/internals/compaction.md.
+ * object still exists. Watermarks, which say up to what time blocks have been removed, don't cover
+ * the tombstones that were lost together with an index. A block's age is derived from its ID. See
+ * docs/internals/compaction.md.
  */
 const TRUSTED_AGE_MS = 60 * 60 * 1_000;
 /** How often we look up an object before we leave it to the caller to try again. */
@@ -50,8 +51,9 @@ export interface Registration {
   /** The blocks, as packed metadata. */
   readonly packedBlocks: readonly Uint8Array[];
   /**
-   * Whether a rebuild has chosen the blocks. It has just read their objects, so we do not look one
-   * up just because it is old. If it was removed since, it has a tombstone or is below a watermark.
+   * Whether an index rebuild has chosen the blocks. It has just read their objects, so we do not
+   * look one up just because it is old. If it was removed since, it has a tombstone or is below a
+   * watermark.
    */
   readonly isRestored?: boolean;
 }
@@ -121,7 +123,8 @@ export class BlockRegistry {
       signal,
     );
     invariant(result.type === "blocks-added", `unexpected result of registering: type=${result.type}`);
-    // If a deletion was split for these blocks, its old record would swallow them in a rebuild.
+    // These blocks may have corrected a deletion's range (see `splitAtRequest`). Save that to the
+    // bucket, or an index rebuild would restore the old range and delete them.
     if (state.deletions.table.version !== version) await this.#deps.recordDeletions?.(signal);
     return [...rejections, ...result.rejections];
   }

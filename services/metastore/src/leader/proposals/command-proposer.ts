@@ -49,7 +49,7 @@ export class CommandProposer {
   /** Returns the time that a command would get now. It has no meaning on a follower. */
   now(): Now {
     const { log, stateMachine } = this.#deps;
-    return this.#leaderClock.now(log.status().term, stateMachine.state.lastStampMs);
+    return this.#leaderClock.now(log.status().term, stateMachine.state.lastLogTimeMs);
   }
 
   /** Writes decisions to the log, and waits until they are applied. Throws like {@link propose}. */

@@ -5,7 +5,7 @@ import {
   invariant,
   ResourceExhaustedError,
 } from "@hearth/errors";
-import { createMatchers, MatchingLimit } from "@hearth/labels";
+import { createMatchers, MAX_MATCHING_STEPS } from "@hearth/labels";
 import { deletionRecordKey, type DeletionRecordName, type ObjectStore } from "@hearth/object-store";
 import { mapAhead } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
@@ -174,7 +174,7 @@ export class DeletionRegistry {
     checkRequest(request);
     return this.#deps.reader.read(signal, ({ index }) => {
       const endMs = endOfRequest(request, index, this.#deps.groupClock.nowMs());
-      const matchers = createMatchers(request.matchers, MatchingLimit.mainThread);
+      const matchers = createMatchers(request.matchers, MAX_MATCHING_STEPS.mainThread);
       return reachOf(index, { ...request, matchers, endMs, number: Infinity });
     });
   }

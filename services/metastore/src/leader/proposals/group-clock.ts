@@ -39,8 +39,8 @@ export class GroupClock {
    * Checks that a second clock confirms the time, if there is one.
    *
    * @param callerMs - the time in the process that has sent the request, or 0 if it is not known.
-   * @param endMs - the end of the requested range, or 0 for now. Nothing has to be confirmed if it
-   *   has passed on all clocks.
+   * @param endMs - the end of the range to delete, or 0 for now. Nothing has to be confirmed if
+   *   that end has passed on all clocks.
    * @throws {FailedPreconditionError} if the clocks disagree.
    */
   async confirm(
@@ -49,7 +49,7 @@ export class GroupClock {
   ): Promise<void> {
     await this.#compare(signal);
     const times = this.#times();
-    // In a group, the caller may share the clock of this node, so it is no second opinion.
+    // With peers, the caller may share the clock of this node, so it is no second opinion.
     if (times.length === 1 && callerMs > 0) times.push(callerMs);
     if (countNear(times, this.nowMs()) > times.length / 2 || (endMs > 0 && endMs <= Math.min(...times)))
       return;

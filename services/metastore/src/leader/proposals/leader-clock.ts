@@ -3,9 +3,10 @@ import type { CommandEnvelope } from "../../state/command-codec.ts";
 import type { Now } from "../../block-index/now.ts";
 
 /**
- * Tells the leader the log time. It continues from the last command at the pace of the monotonic
- * clock, so a wrong wall clock can neither cut a wait short nor prolong it. Time without a leader
- * does not count. A new log starts at 0.
+ * Tells the leader the log time, the clock on which leases and other waits are measured. It
+ * continues from the last command at the pace of the monotonic clock, so a wrong wall clock can
+ * neither cut a wait short nor prolong it. Time without a leader does not count. A new log starts
+ * at 0.
  */
 export class LeaderClock {
   readonly #clock: Pick<Clock, "monotonicMs" | "nowMs">;

@@ -1,7 +1,8 @@
 /**
- * Everything that the metastore removes or coarsens because of its age or size gets its cutoff
- * here, and so waits a day after a setting was lowered or the clock has jumped. The cutoffs are
- * saved in the bucket, because such changes usually come with a restart, or even with a new index.
+ * Everything that the metastore removes or coarsens because of its age or size gets its cutoff (the
+ * time before which data is affected) here. A cutoff is held back for a day after a setting was
+ * lowered or the clock has jumped. The cutoffs are saved in the bucket, because such changes
+ * usually come with a restart, or even with a new index.
  */
 import type { Logger } from "@hearth/telemetry";
 import * as z from "zod";
@@ -21,8 +22,8 @@ const TENANT_RULES = [
   "compaction_downsample_1h_after",
 ] as const;
 /**
- * These are waits in log time, which goes back with an empty or older index. So their cutoffs are
- * relative to the present: that of a wait of one second is -1,000.
+ * These are waits in log time (see `Now`), which goes back with an empty or older index. So their
+ * cutoffs are relative to the present: that of a wait of one second is -1,000.
  */
 const WAIT_RULES = ["orphan_grace_period", "deletion_keep_period"] as const;
 /** The cutoff of `clock` is the present time, for ages that no setting can change. */
@@ -99,12 +100,12 @@ export class Cutoffs {
     return Math.max(size?.trimmedMs ?? 0, this.expiryMs(tenant));
   }
 
-  /** Returns the length of a wait. It is practically endless until the first {@link update}. */
+  /** Returns a grace or keep period. It is practically endless until the first {@link update}. */
   waitMs(rule: (typeof WAIT_RULES)[number]): number {
     return Math.abs(cutoffIn(this.#saved.record, rule, "").cutoffMs);
   }
 
-  /** Whether the saved cutoffs are in the future, so that they would let the clock jump there. */
+  /** Whether the clock is behind the saved time, so that a jump up to it would go unnoticed. */
   get isClockSetBack(): boolean {
     return this.#deps.proposer.now().wallMs < cutoffIn(this.#saved.record, "clock", "").cutoffMs;
   }

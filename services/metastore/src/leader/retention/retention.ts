@@ -20,7 +20,7 @@ const BATCH = 500;
 /** A search may visit the whole index, so it finds the blocks for many commands. */
 const MAX_FOUND = 20 * BATCH;
 
-/** Measures the tenants that have a `retention_size`, and advances all cutoffs. */
+/** Measures the tenants with a `retention_size`, and advances the times of expiry (cutoffs). */
 export async function updateCutoffs(deps: RetentionDeps, signal: AbortSignal): Promise<void> {
   const { index } = deps.state();
   const slicer = new TimeSlicer(deps.clock);
@@ -51,7 +51,7 @@ export async function expireBlocks(deps: RetentionDeps, signal: AbortSignal): Pr
     const found = await new TimeSlicer(deps.clock).finish(search, signal);
     if (found.length === 0) return total;
     while (found.length > 0) {
-      // A rebuild may have begun since the round started.
+      // An index rebuild, which pauses cleanup, may have begun since the round started.
       if (!(await deps.mayCleanUp(signal))) return total;
       const blocks = found.splice(0, BATCH);
       await proposer.record(
@@ -65,7 +65,7 @@ export async function expireBlocks(deps: RetentionDeps, signal: AbortSignal): Pr
   }
 }
 
-/** @param tenant - empty for segments, which expire when they have for all of their tenants. */
+/** @param tenant - empty for segments, which expire once all their tenants' data has. */
 function logExpiry({ cutoffs, logger }: RetentionDeps, tenant: string, blockCount: number): void {
   const isBySize = cutoffs.expiryMs(tenant) > cutoffs.beforeMs("retention_period", tenant);
   const cause = tenant === "" ? {} : { tenant, limit: isBySize ? "retention_size" : "retention_period" };

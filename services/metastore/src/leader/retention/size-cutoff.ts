@@ -1,22 +1,23 @@
 /**
- * The cutoff of `retention_size` does not advance in step with the time: it stands still while a
- * tenant is idle, and jumps over gaps and day-long blocks. So the length of a jump says nothing
- * about a mistake. We look for the two causes instead: a lower limit, and a flood.
+ * The cutoff of `retention_size` (the time before which blocks expire) does not advance in step
+ * with the time: it stands still while a tenant is idle, and jumps over gaps and day-long blocks.
+ * So the length of a jump says nothing about a mistake. We look for the two causes instead: a
+ * lowered limit, and a flood of new data.
  */
 import { DAY_MS } from "@hearth/runtime/time-units";
 import * as z from "zod";
 import type { StoredData } from "../../block-index/stored-data.ts";
 import { HELD_MS, MAX_LEAP_MS, NEVER, type SteadyCutoff } from "./steady-cutoffs.ts";
 
-/** A flood is more than twice the usual day, plus a tenth of the limit. */
+/** A flood is more than twice the usual daily volume, plus a tenth of the limit. */
 const FLOOD = { usualDays: 2, limitShare: 0.1 };
-/** The time constant of the usual day's moving average. It outlasts a quiet weekend. */
+/** The time constant of the daily volume's moving average. It outlasts a quiet weekend. */
 const AVERAGE_MS = 2 * DAY_MS;
 
 export const sizeHistorySchema = z.object({
   /** The limit at the last update. */
   limitBytes: z.number(),
-  /** The limit at the last update that was not held. */
+  /** The limit at the last update at which the cutoff was not held back. */
   acceptedBytes: z.number(),
   usualDayBytes: z.number(),
   /** Whether the cutoff is held because of a flood. */
@@ -31,9 +32,10 @@ export interface SizeCutoff extends SteadyCutoff {
 
 /**
  * Moves a tenant's cutoff to where the rest of its data fits the limit, but not into the last day.
- * After a lower limit or a flood, it stands still for a day. A further one restarts that day.
+ * After a lower limit or a flood, the cutoff is held back for a day. Each new cause restarts that
+ * day.
  *
- * @param times - `nowMs` is the cutoff of `clock`, and `elapsedMs` has passed since `before`.
+ * @param times - `nowMs` lags large clock jumps, and `elapsedMs` has passed since `before`.
  */
 export function advanceSizeCutoff(
   before: SizeCutoff,
@@ -57,10 +59,10 @@ export function advanceSizeCutoff(
   };
   if (excessBeforeMs === 0) return { cutoffMs: NEVER, size };
 
-  // Even the cutoff of `clock` follows a small jump at once.
+  // `nowMs` follows clock jumps of up to `MAX_LEAP_MS` at once, so we leave that margin.
   const cutoffMs = Math.max(0, Math.min(excessBeforeMs, nowMs - DAY_MS - MAX_LEAP_MS));
   const { acceptedBytes } = last;
-  // Blocks that a rebuild has found were not pushed in the last day, but are just as sudden.
+  // Blocks found by an index rebuild were not pushed in the last day, but are just as sudden.
   const suddenBytes = Math.max(lastDayBytes, sizeBytes - acceptedBytes);
   const isFlood =
     last.isFlood || suddenBytes > FLOOD.usualDays * last.usualDayBytes + FLOOD.limitShare * limitBytes;

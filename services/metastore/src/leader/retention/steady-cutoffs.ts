@@ -1,7 +1,7 @@
 /**
- * How long to wait before accepting a large jump in a cutoff. What is removed or summed cannot be
- * restored, so the delay gives operators time to notice a mistyped period, missing overrides or a
- * wrong clock.
+ * How long to wait before accepting a large jump in a cutoff, the time before which data is removed
+ * or downsampled. Such data cannot be restored, so the delay gives operators time to notice a
+ * mistyped period, missing overrides or a wrong clock.
  */
 export const HELD_MS = 24 * 60 * 60_000;
 /**

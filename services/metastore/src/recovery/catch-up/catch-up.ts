@@ -1,7 +1,8 @@
 /**
  * The bucket can be ahead of the metastore's state in three ways. It can hold records of deletions
- * and blocks that the state has lost, because the state came from an older copy of a
- * disk. And it can hold dead letters, which were written while there was no leader.
+ * and blocks that the state has lost, because the state came from an older copy of a disk. And it
+ * can hold dead letters, the metadata of segments that could not be registered while there was no
+ * leader.
  *
  * A node cannot tell an older copy from its own files, so after every start it assumes that it is
  * behind. The leader then restores deletions, blocks and dead letters, in this order, and followers
@@ -54,7 +55,7 @@ const RETRY_MS = 1_000;
 const BACKOFF = { minBackoffMs: RETRY_MS, maxBackoffMs: 15_000 };
 /** How long a read waits for the catch-up. Clients try another node after two seconds. */
 const READ_WAIT_MS = 1_500;
-/** How often the mark is saved. A follower asks the leader for the time to save just as often. */
+/** How often `completeUntilMs` is saved to its file (the mark), and followers ask for it. */
 const MARK_INTERVAL_MS = 60_000;
 
 export class CatchUp {
@@ -105,7 +106,7 @@ export class CatchUp {
     // A mark from a clock that was ahead proves nothing, so we look at the last day.
     const nowMs = this.#deps.clock.nowMs();
     if (this.#completeUntilMs > nowMs + MARK_INTERVAL_MS) this.#completeUntilMs = Math.max(1, nowMs - DAY_MS);
-    // The state's time moves on with the next command, so a crash must not make us depend on it.
+    // Save it now: the next command advances `stateMs`, so a restart could not use it again.
     if (markMs === undefined && stateMs > 0) await this.#saveMark();
     this.#stop = stop;
   }

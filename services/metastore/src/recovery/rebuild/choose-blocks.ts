@@ -2,10 +2,10 @@
  * Decides which of a tenant's blocks belong in the index.
  *
  * Besides those, a bucket has the sources of recent merges, and the outputs of jobs that were never
- * completed. Each block lists the segments that it stems from, so the task is to choose blocks that
- * have every segment exactly once. We take the output of the latest job first, and skip whatever
- * overlaps an earlier choice. That is right because a job only reads registered blocks: an older
- * block that overlaps its output is either part of it, or was never registered.
+ * completed. Each block lists the segments that it stems from (its lineage), so the task is to
+ * choose blocks that have every segment exactly once. We take the output of the latest job first,
+ * and skip whatever overlaps an earlier choice. That is right because a job only reads registered
+ * blocks: an older block that overlaps its output is either part of it, or was never registered.
  *
  * Say that a worker stored {a, b} and died, and the next job merged {b, c}. We choose {b, c}, skip
  * {a, b}, and choose the segment a.
@@ -88,8 +88,8 @@ function* takeDisjoint(blocks: readonly Traced[]): Stepwise<{ taken: Traced[]; c
 }
 
 /**
- * Finds the segments of each block. One from before 0.1.0 names only its direct sources, and counts
- * as a segment in later lineages. We follow such links as far as the blocks still exist.
+ * Finds the segments of each block. A block from before 0.1.0 names only its direct sources, and
+ * counts as a segment in later lineages. We follow such links as far as the blocks still exist.
  *
  * @param candidates - each must come before its sources.
  */
@@ -114,7 +114,7 @@ function* trace(candidates: readonly Candidate[]): Stepwise<Traced[]> {
   return traced;
 }
 
-/** Without tokens, a merge has a higher level than its sources, and a rewrite a later deletion. */
+/** Sorts by the job's fencing token. On a tie, outputs have a higher level or later deletion. */
 function latestFirst(a: Candidate, b: Candidate): number {
   return (
     (b.origin?.lineage?.token ?? 0) - (a.origin?.lineage?.token ?? 0) ||

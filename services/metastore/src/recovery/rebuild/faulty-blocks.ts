@@ -1,10 +1,11 @@
 /**
- * If we cannot read a registered block, we don't know its lineage. It can still leave the index
- * without an operator's consent, provided that the index shows in another way that nothing is lost.
+ * If an index rebuild cannot read a registered block, we don't know its lineage (the segments that
+ * it stems from). It can still leave the index without an operator's consent, provided that the
+ * index shows in another way that nothing is lost.
  */
-import { isDerived, maySucceed, tierOfLevel } from "@hearth/block";
+import { isDerived, mayBeSuccessorOf, tierOfLevel } from "@hearth/block";
 import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
-import type { BlockPlace, BlockSummary } from "../../block-index/block-place.ts";
+import type { BlockRef, BlockSummary } from "../../block-index/block-ref.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import { MAX_LEVEL } from "../../compaction/compaction-settings.ts";
 import { chooseBlocks } from "./choose-blocks.ts";
@@ -12,10 +13,10 @@ import type { FoundBlock } from "./read-shard.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
 
 /** Returns the objects that a block has replaced, as far as the index remembers them. */
-export type SourcesOf = (id: string) => readonly BlockPlace[];
+export type SourcesOf = (id: string) => readonly BlockRef[];
 
 export function* indexSources(run: RebuildRun): Stepwise<SourcesOf> {
-  const bySuccessor = new Map<string, BlockPlace[]>();
+  const bySuccessor = new Map<string, BlockRef[]>();
   for (const tombstone of run.deps.state().compaction.tombstones.all()) {
     yield;
     if (tombstone.cause === "corrupt") continue;
@@ -28,25 +29,26 @@ export function* indexSources(run: RebuildRun): Stepwise<SourcesOf> {
 }
 
 /**
- * An older index may not know yet that a block was merged or deleted. Returns the block that has
- * its profiles now, an empty list if they are not needed, or undefined if they may be lost.
+ * An index from a backup may not know yet that a block was merged or deleted. Returns the block
+ * that has its profiles now, an empty list if they are not needed, or undefined if they may be
+ * lost.
  *
  * @param unknown - the merged blocks of its tenant and shard that the index doesn't know.
  */
 export async function unknownSuccessors(
   run: RebuildRun,
-  block: BlockPlace,
+  block: BlockRef,
   unknown: readonly FoundBlock[],
 ): Promise<FoundBlock[] | undefined> {
   const { deletions, index } = run.deps.state();
   if (isDerived(block) || deletions.touched.get(block.id)?.isCovered) return [];
   const timeMs = ulidTimeMs(block.id);
-  for (const other of unknown.filter((one) => one.oldestMs <= timeMs && maySucceed(one, block))) {
-    // After several steps, we can only go by the times.
+  for (const other of unknown.filter((one) => one.oldestMs <= timeMs && mayBeSuccessorOf(one, block))) {
+    // A block names only its direct sources, so across several merges we must go by the times.
     if (other.level > block.level + 1) return [other];
     const { meta } = await run.readAgain(other);
-    // Its source may be a rewrite of the block, which has the same time. One of the same level may
-    // be what the block was rewritten from, but also a merge of fewer sources.
+    // A source of `other` may be a rewrite of `block`, with a new ID but the same time. At the same
+    // level, `other` may be the original of `block`, or a merge of fewer sources: compare the rows.
     const hasAll =
       other.level > block.level
         ? meta.origin?.sources.some((id) => ulidTimeMs(id) === timeMs)
@@ -57,12 +59,12 @@ export async function unknownSuccessors(
 }
 
 /**
- * An older index may have a corrupt block whose sources have since been merged again.
+ * An index from a backup may have a corrupt block whose sources have since been merged again.
  * Returns the blocks that have all of their profiles now, or undefined if some may be lost.
  */
 export async function repeatedMerges(
   run: RebuildRun,
-  sources: readonly BlockPlace[],
+  sources: readonly BlockRef[],
   { found, unknown }: Record<"found" | "unknown", readonly FoundBlock[]>,
 ): Promise<FoundBlock[] | undefined> {
   const ids = new Set(sources.map(({ id }) => id));
@@ -82,7 +84,7 @@ export async function repeatedMerges(
  */
 export async function intactSources(
   run: RebuildRun,
-  block: BlockPlace,
+  block: BlockRef,
   sourcesOf: SourcesOf,
 ): Promise<string[] | undefined> {
   const { index } = run.deps.state();
@@ -93,9 +95,9 @@ export async function intactSources(
   const faulty = new Map([[block.id, block.level]]);
   for (const [id, level] of faulty) {
     const direct = sourcesOf(id);
-    // A sum has fewer rows than its sources, so counting them would not show that one is lost.
+    // A downsampled block has fewer rows than its sources, so counting cannot reveal a lost one.
     if (direct.length === 0 && isSum && level >= MAX_LEVEL) return undefined;
-    const read = async (source: BlockPlace) => ({ source, outcome: await run.read(source) });
+    const read = async (source: BlockRef) => ({ source, outcome: await run.read(source) });
     for await (const { source, outcome } of mapAhead(direct, CONCURRENT_META_READS, read)) {
       if (outcome.type !== "read") faulty.set(source.id, source.level);
       else if (rowsOf(outcome.meta, block.tenant) > 0)
@@ -112,9 +114,10 @@ export async function intactSources(
 }
 
 /** Returns whether `block` may duplicate profiles of a block whose lineage we cannot read. */
-export function mayOverlap(block: FoundBlock, faulty: BlockPlace): boolean {
+export function mayOverlap(block: FoundBlock, faulty: BlockRef): boolean {
   return (
-    block.oldestMs <= ulidTimeMs(faulty.id) && (block.level <= faulty.level || maySucceed(block, faulty))
+    block.oldestMs <= ulidTimeMs(faulty.id) &&
+    (block.level <= faulty.level || mayBeSuccessorOf(block, faulty))
   );
 }
 

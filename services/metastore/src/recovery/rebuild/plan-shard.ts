@@ -1,7 +1,7 @@
 import { tierOfLevel } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
 import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
-import { type BlockPlace, placeOf } from "../../block-index/block-place.ts";
+import { type BlockRef, refOf } from "../../block-index/block-ref.ts";
 import type { TombstoneCause } from "../../block-index/tombstone-records.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import type { Decision } from "../../compaction/decision.ts";
@@ -28,7 +28,7 @@ export interface ShardPlan {
 }
 
 export interface Addition {
-  readonly block: BlockPlace;
+  readonly block: BlockRef;
   /** A segment is registered only for those of its tenants that have no merged block of it. */
   readonly tenants?: readonly string[];
 }
@@ -44,19 +44,19 @@ interface Rejection {
 /** The blocks that have the profiles of a faulty one. */
 interface Replacement {
   readonly blocks: readonly FoundBlock[];
-  /** Their IDs, if they are its sources. */
+  /** The IDs of `blocks`, if the faulty block was merged from them. */
   readonly sources?: string[];
 }
 
 const CONCURRENT_GROUPS = 8;
 
-/** Plans the rebuild of one shard. It reads from the bucket, but changes nothing. */
+/** Plans the rebuild of one shard's index. It reads from the bucket, but changes nothing. */
 export function planShard(
   run: RebuildRun,
   content: ShardContent,
   options: { readonly dropsMissing: boolean },
 ): Promise<ShardPlan> {
-  // An object that we cannot read for now may be a source of a missing block.
+  // Drop no missing block while any object is unreadable, since that may be one of its sources.
   return new ShardPlanner(run, content, options.dropsMissing && !run.hasUnreadable).plan();
 }
 
@@ -67,7 +67,7 @@ class ShardPlanner {
   readonly #dropsMissing: boolean;
   readonly #segments: ReadonlyMap<string, FoundBlock>;
   /** The merged blocks that stay registered although we cannot read them, by tenant. */
-  readonly #unread = new Map<string, BlockPlace[]>();
+  readonly #unread = new Map<string, BlockRef[]>();
   /** A block that has no entry here belongs in the index as a whole. */
   readonly #rejections = new Map<string, Rejection>();
   readonly #forgotten = new Set<string>();
@@ -115,10 +115,8 @@ class ShardPlanner {
   /**
    * Decides on the faulty merged blocks. Returns the corrupt ones that give way to their sources.
    */
-  async #planFaulty(
-    byTenant: ReadonlyMap<string, readonly FoundBlock[]>,
-  ): Promise<Map<BlockPlace, string[]>> {
-    const corrupt = new Map<BlockPlace, string[]>();
+  async #planFaulty(byTenant: ReadonlyMap<string, readonly FoundBlock[]>): Promise<Map<BlockRef, string[]>> {
+    const corrupt = new Map<BlockRef, string[]>();
     const merged = this.#content.faulty.filter(({ level }) => level > 0);
     if (merged.length === 0) return corrupt;
     const sourcesOf = await this.#run.compute(indexSources(this.#run));
@@ -163,8 +161,9 @@ class ShardPlanner {
   }
 
   /**
-   * A faulty block that stays can bar the replacement of another. That one must then stay too, or
-   * queries would lack its profiles without a warning.
+   * A faulty block that stays registered bars all blocks that may duplicate its profiles. If one of
+   * those was to replace a second faulty block, the second must stay too, or queries would lack its
+   * profiles without a warning.
    */
   *#dropBarred(
     tenant: string,
@@ -263,7 +262,7 @@ class ShardPlanner {
     const { id, level } = block;
     const { index, compaction } = this.#state;
     const origin = level > 0 ? (await this.#run.readAgain(block)).meta.origin : undefined;
-    // A sum may have missed a deletion, which can no longer be applied to its parts.
+    // Prefer the sources to a downsampled block: a deletion that it missed cannot be applied now.
     const isSum = (tierOfLevel(level)?.resolutionMs ?? 0) > 0 && !origin?.isRewrite;
     const isSuspect = index.has(id)
       ? compaction.notes.isQuarantined(id)
@@ -337,11 +336,11 @@ class ShardPlanner {
     }
   }
 
-  #discard(block: BlockPlace, cause: TombstoneCause, successors: Iterable<string>): void {
+  #discard(block: BlockRef, cause: TombstoneCause, successors: Iterable<string>): void {
     if (cause !== "partial") this.#run.report.discarded++;
     this.#discards.set(block.id, {
       type: "discard-object",
-      place: placeOf(block),
+      ref: refOf(block),
       cause,
       successors: [...successors],
     });
@@ -357,7 +356,7 @@ class ShardPlanner {
     return tenantsOf(this.#state.index.summary(id) ?? { datasets: [] });
   }
 
-  #noteRestored(block: BlockPlace): void {
+  #noteRestored(block: BlockRef): void {
     const key = blockObjectKey(block);
     this.#run.deps.logger.warn(
       "a block is corrupt or missing, and is replaced with other copies of its profiles",

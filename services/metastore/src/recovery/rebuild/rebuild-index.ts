@@ -1,13 +1,13 @@
 /**
- * Makes the index match the bucket, whether it is empty, older, newer or intact. The same steps run
- * after every start, on an operator's request, and when a merged block turns out to be corrupt. See
- * docs/internals/metastore.md.
+ * Makes the index match the bucket, whether the index is empty, older, newer or intact. The same
+ * steps run after every start, on an operator's request, and when a merged block turns out to be
+ * corrupt. See docs/internals/metastore.md.
  */
 import { packBlockMeta } from "@hearth/block";
 import { commandForThisServer } from "@hearth/config";
 import { UnavailableError } from "@hearth/errors";
 import { mapAhead } from "@hearth/runtime";
-import type { BlockPlace } from "../../block-index/block-place.ts";
+import type { BlockRef } from "../../block-index/block-ref.ts";
 import { parseBlockKey } from "../../bucket/classify-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
 import { missingOf } from "../../bucket/look-up.ts";
@@ -27,9 +27,9 @@ export interface RebuildOptions {
   readonly dropsMissing: boolean;
 }
 
-/** The metadata in one command. The limit keeps it quick to apply. */
+/** The size of the block metadata in one command. The limit keeps it quick to apply. */
 const BATCH_BYTES = 128 << 10;
-/** A lost index may have handed out tokens whose outputs are still being uploaded. */
+/** We skip this many fencing tokens, since a lost index may have issued some to running jobs. */
 const TOKEN_GAP = 1_000_000;
 
 /**
@@ -49,7 +49,7 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
   // The request in the log makes the next leader go on if we stop halfway.
   if (requests === 0) await run.record([{ type: "request-rebuild" }]);
   // Lists are emptied as we go, so that their memory is free by the time that the index needs it.
-  const planFor = async (blocks: BlockPlace[]) =>
+  const planFor = async (blocks: BlockRef[]) =>
     planShard(run, await readShard(run, blocks.splice(0)), options);
   for (const blocks of differences.values()) {
     const plan = await planFor(blocks);
@@ -78,13 +78,13 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
  * Returns the objects that the index doesn't know, and the registered blocks that are missing or
  * quarantined. A key doesn't show a level, so unknown merged blocks are returned with level 1.
  */
-async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Promise<BlockPlace[]> {
+async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Promise<BlockRef[]> {
   const { index, compaction } = run.deps.state();
   const { notes, tombstones } = compaction;
   const found = new Set<string>();
-  const unknown: BlockPlace[] = [];
-  const oldSegments: BlockPlace[] = [];
-  const buried: BlockPlace[] = [];
+  const unknown: BlockRef[] = [];
+  const oldSegments: BlockRef[] = [];
+  const buried: BlockRef[] = [];
   let lastTenant = "";
   for await (const { key, sizeBytes, modifiedUnixMs } of listBlockObjects(run.deps, run.signal)) {
     run.report.listed++;
@@ -96,31 +96,31 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
     const id = Buffer.from(parts.id).toString();
     if (lastTenant !== parts.tenant) lastTenant = Buffer.from(parts.tenant ?? "").toString();
     const block = { id, tenant: lastTenant, shard: parts.shard, level: lastTenant === "" ? 0 : 1, sizeBytes };
-    const registered = index.place(id);
+    const registered = index.blockRef(id);
     if (registered?.shard === block.shard && registered.tenant === block.tenant) found.add(id);
     else if (tombstones.isPresent(id)) buried.push(tombstones.get(id)!);
     else (block.level === 0 && modifiedUnixMs < sinceMs ? oldSegments : unknown).push(block);
   }
   // A block may have been registered after the listing had passed its key.
-  const unlisted = await run.compute(index.findPlaces(0, ({ id }) => !found.has(id)));
+  const unlisted = await run.compute(index.findRefs(0, ({ id }) => !found.has(id)));
   const missing = await missingOf(run.deps.objectStore, unlisted, run.signal);
   const quarantined = notes
     .all()
-    .flatMap(([id]) => (notes.isQuarantined(id) && found.has(id) && index.place(id)) || []);
+    .flatMap(([id]) => (notes.isQuarantined(id) && found.has(id) && index.blockRef(id)) || []);
   const differences = unknown
     .filter(({ id }) => !index.has(id))
     .concat(missing, quarantined, missing.length > 0 ? oldSegments : []);
-  // An unknown segment cannot bring others back, so an ordinary start need not read them.
+  // Only a merged block can make us restore its sources, so an ordinary start can stop here.
   if (sinceMs > 0 && differences.every(({ level }) => level === 0)) return differences;
   // A segment may be registered for only some tenants. Its tombstone says so, unless a rebuild was
   // interrupted before it could record that.
-  const mayBePartial = ({ id, level }: BlockPlace): boolean =>
+  const mayBePartial = ({ id, level }: BlockRef): boolean =>
     level === 0 &&
     found.has(id) &&
     !notes.isQuarantined(id) &&
     (sinceMs === 0 || tombstones.getPartial(id) !== undefined);
   return differences.concat(
-    await run.compute(index.findPlaces(0, mayBePartial)),
+    await run.compute(index.findRefs(0, mayBePartial)),
     buried.filter(
       ({ id }) => tombstones.get(id)?.cause === "replaced" && !isUnwanted({ index, compaction }, id),
     ),

@@ -7,7 +7,7 @@ import {
 } from "@hearth/proto/hearth/metastore/v1";
 import { type Clock, type Random, Semaphore, type Stepwise, TimeSlicer } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { BlockPlace } from "../../block-index/block-place.ts";
+import type { BlockRef } from "../../block-index/block-ref.ts";
 import { expectSupported } from "../../bucket/check-formats.ts";
 import type { ObjectRejectionKind } from "../../bucket/classify-object.ts";
 import {
@@ -37,10 +37,10 @@ export interface RebuildDeps {
 export type ProblemKind = ObjectRejectionKind | "missing" | "overlapping" | "doubtful";
 
 const MAX_NAMED_PROBLEMS = 100;
-/** This keeps a command quick to apply, and small even if each object has many successors. */
+/** This keeps a command quick to apply, and small even if each decision lists many blocks. */
 const DECISIONS_PER_COMMAND = 100;
 
-/** The steps of one rebuild reach the bucket and the log through this class, and report to it. */
+/** Gives the steps of one index rebuild the bucket and the log, and collects their report. */
 export class RebuildRun {
   readonly deps: RebuildDeps;
   readonly report: RebuildIndexResponse;
@@ -76,7 +76,7 @@ export class RebuildRun {
   }
 
   /** @throws {FailedPreconditionError} if the block has a format that this build cannot read. */
-  async read(block: BlockPlace): Promise<ReadOutcome> {
+  async read(block: BlockRef): Promise<ReadOutcome> {
     const object = { key: blockObjectKey(block), sizeBytes: block.sizeBytes };
     const outcome = await this.#reads.run(() => readBlock(this.deps, object, this.signal), this.signal);
     expectSupported(outcome);
@@ -89,7 +89,7 @@ export class RebuildRun {
   /**
    * Reads metadata a second time, because holding that of all blocks would take too much memory.
    */
-  async readAgain(block: BlockPlace): Promise<ReadBlock> {
+  async readAgain(block: BlockRef): Promise<ReadBlock> {
     const outcome = await this.read(block);
     if (outcome.type === "read") return outcome;
     throw new UnavailableError(`a block can no longer be read: key=${blockObjectKey(block)}`);

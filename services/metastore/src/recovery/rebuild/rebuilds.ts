@@ -33,7 +33,7 @@ const MARGIN_MS = 5 * 60_000;
 /** A request reports the progress after this long. Clients try another node after two seconds. */
 const POLL_MS = 1_000;
 
-/** Runs the leader's rebuilds one after another: those that it needs, and those of an operator. */
+/** Runs rebuilds of the index from the bucket one at a time, automatic and requested ones. */
 export class Rebuilds {
   readonly #deps: RebuildsDeps;
   readonly #lock = new Semaphore(1);

@@ -55,8 +55,8 @@ const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set([
 
 /**
  * Provides access to one dataset in a block. Its items are decoded on demand and then cached. An
- * item is a section, or a value that is derived from sections. A log looks like any other dataset:
- * its rows are sorted, and each occurs only once.
+ * item is a section, or a value that is derived from sections. A log (pushed batches, stored as
+ * they arrived) looks like any other dataset: its rows are sorted, and each occurs only once.
  */
 export class DatasetSource {
   readonly meta: DatasetMeta;
@@ -65,8 +65,8 @@ export class DatasetSource {
   /** The dataset's index within its block. */
   readonly position: number;
   /**
-   * For an estimate, set this before reading any symbols or samples. They are then those of its
-   * subsample.
+   * For an estimate, set this before reading any symbols or samples. They then come from the chosen
+   * subsample, a stored subset of the dataset's samples.
    */
   draw: Draw | undefined;
   readonly #block: BlockMeta;
@@ -190,7 +190,7 @@ export class DatasetSource {
     return this.#item(kind, [kind], (sections) => decodeSummedRows(sections.get(kind)!, place), signal);
   }
 
-  /** See `profileMarks`. */
+  /** Returns a short hash of each profile, which reveals duplicates in other datasets. */
   async marks(signal: AbortSignal): Promise<Float64Array> {
     if (hasSection(this.meta, "minutes")) return (await this.sums("minutes", signal)).marks;
     return this.remember("marks", async (stop) => profileMarks(await this.rows(stop)), signal);
@@ -213,8 +213,8 @@ export class DatasetSource {
     memory: Memory,
     signal: AbortSignal,
   ): Promise<SamplePage> {
-    // Overlaps may have reduced the totals of a rollup's rows, but its retained samples fit the
-    // stored ones.
+    // Hiding duplicate eBPF profiles may have reduced the totals of a rollup's rows, but the
+    // subsample was drawn from the stored totals.
     const stored = this.isRollup ? (await this.sums("hours", signal)).rows : rows;
     const read = (reader: RangeReader) =>
       fetchRetainedSamples(subsample, { rows: stored, reader, block: this.blockId, memory }, signal);

@@ -6,8 +6,8 @@ import { stringAt, unsymbolizedMappings, type Symbols } from "@hearth/symbols";
 export interface FrameNamer {
   isEnabled(tenant: string): boolean;
   /**
-   * Returns undefined if none of the binaries has an index. An index that cannot be read does not
-   * make it fail.
+   * Returns undefined if none of the binaries has an index of its debug file. An index that cannot
+   * be read does not make it fail.
    */
   namingFor(
     tenant: string,

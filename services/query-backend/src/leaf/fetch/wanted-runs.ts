@@ -53,11 +53,12 @@ function wantedKinds(
   dataset: DatasetMeta,
   { needs, downsampling, weighting }: RunRequest,
 ): ReadonlySet<SectionKind> {
-  // Outside the weighted range, the rows usually show that no samples are needed.
+  // A dataset outside the range is read in case a profile lasts into the range. Its rows usually
+  // show that none does, and then no samples are needed.
   const isOutside =
     weighting && (dataset.maxTimeMs < weighting.startMs - MINUTE_MS || dataset.minTimeMs > weighting.endMs);
   const readsStacks = readsSamples(needs) && !isOutside;
-  // A log is small, so one request for all of it is better than looking at its series first.
+  // A log (unmerged pushes) is small, so we fetch it at once instead of its series first.
   if (isLog(dataset)) return new Set(readsStacks ? ["rows", "batches"] : ["rows"]);
   const kinds = new Set<SectionKind>(["series"]);
   if (downsampling?.minutes && hasSection(dataset, "minutes")) return new Set(["minutes"]);

@@ -1,12 +1,12 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import { compileSearch, MatcherBudget, MatchingLimit } from "@hearth/labels";
+import { compileSearch, MatcherBudget, MAX_MATCHING_STEPS } from "@hearth/labels";
 import type { StackFrameFilter } from "@hearth/proto/types/v1";
 import type { CallTree } from "../call-table.ts";
 import { FunctionMarks, MAX_MARKED_GROUPS } from "./function-marks.ts";
 import type { Numbered } from "../selection.ts";
 import type { SharedTables } from "../stacks/shared-tables.ts";
 
-/** Keeps the stack traces that get the mark `wanted`. */
+/** Keeps the stack traces whose mark, a number derived from their frames, equals `wanted`. */
 export interface StackTest {
   readonly marks: Pick<FunctionMarks, "of">;
   readonly wanted: number;
@@ -38,7 +38,7 @@ export function frameTests(filter: StackFrameFilter, tables: SharedTables): Stac
   const isExcluded: NameTest = (name) => names.has(name) || patterns.some((finds) => finds(name));
 
   const tests: StackTest[] = [];
-  // Each mark has a bit for each of some conditions. The first mark also has one for exclusions.
+  // A mark has a bit per condition, so we may need several. The first also has the exclusion bit.
   for (let start = 0; start < required.length; start += MAX_MARKED_GROUPS - 1) {
     const some = required.slice(start, start + MAX_MARKED_GROUPS - 1);
     const marks = FunctionMarks.matching(start === 0 ? [...some, isExcluded] : some, tables);
@@ -57,10 +57,10 @@ class SearchWork {
 
   spend(steps: number): void {
     this.steps += steps;
-    if (this.steps <= MatchingLimit.workerThread) return;
+    if (this.steps <= MAX_MATCHING_STEPS.workerThread) return;
     throw new InvalidArgumentError(
       "matching the regular expressions of frame_filter against the function names takes too long: " +
-        `limit=${MatchingLimit.workerThread} steps (not configurable); use fewer or simpler expressions`,
+        `limit=${MAX_MATCHING_STEPS.workerThread} steps (not configurable); use fewer or simpler expressions`,
     );
   }
 }

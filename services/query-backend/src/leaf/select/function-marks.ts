@@ -9,7 +9,7 @@ export const MAX_MARKED_GROUPS = 30;
 /** Distinguishes an entry without marks from one that has not been looked at yet. */
 const IS_KNOWN = 1 << MAX_MARKED_GROUPS;
 
-/** Derives the mark of a stack from its frames. The root has the mark 0. All are below 2^30. */
+/** A mark is a number below 2^30 that a rule derives from a stack's frames. The root's is 0. */
 interface MarkRule {
   readonly ofFrame: (frame: IdentifiedFrame) => number;
   readonly ofNode: (ofParent: number, ofFrame: number) => number;
@@ -24,7 +24,7 @@ export class FunctionMarks {
 
   /**
    * Sets bit `i` for the stack traces that contain any function of `groups[i]`. A name matches a
-   * frame, inlined or not, if it equals the frame's stored name or its identity.
+   * frame, inlined or not, if it equals the frame's stored name or its normalized name (identity).
    */
   static containing(groups: readonly (readonly string[])[], tables: SharedTables): FunctionMarks {
     const bits = new Map<string, number>();

@@ -52,7 +52,7 @@ export class SampleFilter {
     for (let i = 0; i < low.length; i++) this.#passedTotal += low[i]! + WORD * (high?.[i] ?? 0);
   }
 
-  /** See `Accumulator.shown`. */
+  /** Returns the total that passed the filter, on which an estimate's margin of error depends. */
   shown(): ShownSum[] {
     return this.dropsSamples ? [create(ShownSumSchema, { total: this.#passedTotal })] : [];
   }

@@ -59,8 +59,11 @@ export function sameBytes(
   return true;
 }
 
-/** Keeps a rollup's rows within the rolled-up times, or a block's outside them, in place. */
-export function ownRows(
+/**
+ * A rollup is a downsampled copy of other blocks. So that no profile counts twice, this keeps a
+ * rollup's rows within the times that rollups serve, or a block's outside them, in place.
+ */
+export function rowsServedBy(
   { timeMs }: RowColumns,
   selected: Uint32Array,
   { meta, isRollup }: Pick<DatasetSource, "meta" | "isRollup">,

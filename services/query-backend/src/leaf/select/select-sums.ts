@@ -10,18 +10,18 @@ import { meanDurationMs } from "@hearth/profile";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { LeafQuery, LeafRequest } from "../leaf-request.ts";
-import { selectRows, ownRows } from "./select-rows.ts";
+import { selectRows, rowsServedBy } from "./select-rows.ts";
 import type { Selection } from "../selection.ts";
 import { deletionsTouching } from "./deleted-series.ts";
 import { isFault } from "../fetch/known-faults.ts";
 import { visibleSums } from "./visible-sums.ts";
 
-/** A rollup lacks a detail that the query needs, so the frontend must read its blocks instead. */
+/** A rollup (a downsampled copy of blocks) lacks a needed detail, so the blocks must be read. */
 export class UnsuitableRollup extends Error {}
 
 export interface WholeMinutes {
   readonly sums: Selection;
-  /** See {@link minuteOf}. */
+  /** The minutes that lie only partly in the range, numbered by {@link minuteOf}. */
   readonly cut: ReadonlySet<number>;
 }
 
@@ -42,13 +42,13 @@ export class SumSelector {
       matchers.some((matcher) => matcher.name === name) || queries.some((query) => reportsLabel(query, name));
   }
 
-  /** @throws {UnsuitableRollup} if neither its minutes nor its hours will do. */
+  /** @throws {UnsuitableRollup} if neither its sums by minute nor those by hour fit the query. */
   async ofRollup(source: DatasetSource, signal: AbortSignal): Promise<Selection> {
     const selection =
       (await this.#select(source, "minutes", this.#request, signal)) ??
       (await this.#select(source, "hours", this.#request, signal));
     if (!selection) throw new UnsuitableRollup();
-    // A list of series must not have those of the period's other hours.
+    // A rollup can reach beyond the range, so we drop the series that have no row within it.
     const { rows, selected, series } = selection;
     const isPresent = new Uint8Array(selection.index.count);
     for (let i = 0; i < selected.length; i++) isPresent[rows!.series[selected[i]!]!] = 1;
@@ -92,7 +92,7 @@ export class SumSelector {
     if (droppedLabels.some(this.#needsLabel)) return undefined;
     const index = namedAsAsked(stored, matchers);
     const series = selectSeries(index, matchers);
-    const selected = ownRows(rows, selectRows(rows, series, index.count, range), source, this.#request);
+    const selected = rowsServedBy(rows, selectRows(rows, series, index.count, range), source, this.#request);
     const visible = await visibleSums({ ...sums, selected }, touching, source, signal);
     if (!visible) return undefined;
     return {

@@ -39,7 +39,7 @@ export async function visibleSums(
     detailed === sums
       ? (row) => visibleShare(rows, row, spans)
       : sharesFrom(detailed, spans, { sums, intervalMs: source.isRollup ? HOUR_MS : MINUTE_MS });
-  // The stored totals belong to the cache. The CPU time of one pod fits the lower word.
+  // We copy the cached totals. The CPU time of one pod is below 2^52, so only `low` changes.
   const low = rows.total.low.slice();
   let count = 0;
   for (let i = 0; i < selected.length; i++) {
@@ -72,7 +72,7 @@ function visibleShare(rows: RowColumns, row: number, spans: DeletedSpans): numbe
   return visibleCount / (stepCount + 1);
 }
 
-/** Sums of minutes know no pods, so each gets the share that its pods have left in the interval. */
+/** Sums by minute lack pod labels, so their visible share is taken from the `detailed` rows. */
 function sharesFrom(
   detailed: Rows,
   spans: DeletedSpans,

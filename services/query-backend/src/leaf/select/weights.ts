@@ -1,4 +1,8 @@
-/* Counts profiles by the part of their interval that a range has. See docs/concepts/charts.md. */
+/*
+ * A weighting counts a profile by the share of its time interval that lies in the query's range. A
+ * gauge, such as the live heap, is also multiplied by its hold: the time until its next profile is
+ * due. See docs/concepts/charts.md.
+ */
 import { seedOf, type TimeSpan } from "@hearth/block";
 import { LARGEST_HIGH, WORD } from "@hearth/columns";
 import type { Intervals } from "@hearth/profile";

@@ -36,8 +36,8 @@ export class DatasetStacks {
   ): Promise<Pick<Selection, "calls" | "stacks">> {
     const { calls, symbols } = this.#tables;
     const own = (): Promise<readonly Symbols[]> => source.symbols(signal);
-    // A long history reads finer subsamples than other queries do, so merging them would help
-    // nobody.
+    // A chart of functions over a long range reads finer subsamples (subsets of the samples) than
+    // other queries do, so no other query would gain from their stacks in the shared table.
     if (this.#needs.onlyMarks && source.draw?.subsample)
       return { calls: this.#unmerged((await source.symbols(signal, memory))[0]!, memory) };
     const large = async (): Promise<Pick<Selection, "calls" | "stacks">> =>
@@ -88,7 +88,7 @@ function asItIs<View>(view: View, count: number): Numbered<View> {
   return { table: { count, view: () => view }, isShared: false, numberOf, isAsStored: true };
 }
 
-/** A log has one set of symbols for each batch. Their stack traces are numbered consecutively. */
+/** An unmerged dataset has symbols for each batch. Their stacks are numbered consecutively. */
 function mergeAll(table: Table, all: readonly Symbols[]): Uint32Array {
   if (all.length === 1) return table.merge(all[0]!);
   const whole = new Uint32Array(all.reduce((sum, { stacktraces }) => sum + stacktraces.parent.length, 0));

@@ -2,7 +2,7 @@ import { type FunctionTree, type IdentifiedFrame, identifyFrame, identifyNodes }
 import { PairInterner, stringAt, StringInterner } from "@hearth/symbols";
 import type { CallTree, Frames } from "../call-table.ts";
 
-/** Remembers the identities of frames, which are costly to work out. */
+/** Remembers the identities of frames (normalized function names), which are costly to work out. */
 export class FrameIdentities {
   readonly #strings = new StringInterner();
   readonly #frames = new PairInterner();

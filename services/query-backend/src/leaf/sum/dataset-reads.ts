@@ -9,7 +9,7 @@ import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { DatasetStacks } from "../stacks/dataset-stacks.ts";
 import { deletedSpansOf, visibleRows, visibleSeries } from "../select/deleted-series.ts";
 import type { LeafRequest } from "../leaf-request.ts";
-import { selectRows, ownRows } from "../select/select-rows.ts";
+import { selectRows, rowsServedBy } from "../select/select-rows.ts";
 import { type Needs, readsSamples, type Selection } from "../selection.ts";
 import { SubsampleChoice, type Draw } from "../subsample-choice.ts";
 import { minuteOf, type SumSelector, UnsuitableRollup } from "../select/select-sums.ts";
@@ -34,7 +34,7 @@ export interface SelectedRows {
   readonly slot?: ResultSlot | undefined;
   /** Present for a small dataset whose result is not cached. */
   readonly pages?: Pages<Selection>;
-  /** The rows whose holds must be inferred. If there are any, `selection` is not weighted yet. */
+  /** The rows whose duration must be inferred. If there are any, `selection` has no weights yet. */
   readonly unstated?: Uint32Array;
 }
 
@@ -42,7 +42,7 @@ export interface SelectedRows {
 export interface Postponed {
   /** The selected rows, without duplicate profiles. */
   readonly selected: Uint32Array;
-  /** See `Holds.add`. */
+  /** Returns the inferred durations, once all datasets have been seen. See `Holds.add`. */
   readonly inferredMs: () => Uint32Array;
 }
 
@@ -51,10 +51,10 @@ const NO_ROWS = new Uint32Array(0);
 const SUBSAMPLE_BYTES = 16 << 20;
 
 /**
- * Selects the series, rows and subsample of a dataset. Returns undefined if no series or ID
- * matches.
+ * Selects the series, rows and subsample (a stored subset of the samples) of a dataset. Returns
+ * undefined if no series or ID matches.
  *
- * @throws {UnsuitableRollup} if the dataset is in a rollup that cannot serve the query.
+ * @throws {UnsuitableRollup} if the dataset is in a downsampled block that cannot serve the query.
  */
 export async function readRows(
   source: DatasetSource,
@@ -141,7 +141,7 @@ async function selectSingleRows(
     return { ...head, selected: NO_ROWS };
 
   const rows = await loadRows();
-  const inRange = ownRows(rows, selectRows(rows, series, index.count, request), source, request);
+  const inRange = rowsServedBy(rows, selectRows(rows, series, index.count, request), source, request);
   return { ...head, rows, selected: spans ? visibleRows(rows, inRange, spans) : inRange };
 }
 

@@ -86,7 +86,7 @@ export class DatasetResults {
       meta,
       `result/${this.#queryKey}/${crc32(series)}/${cuts}/${namingKey}/${draw?.samplingInterval}/${draw?.subsample?.types[0]?.retained.offset}`,
     );
-    // Overlaps can also change the totals of a rollup's rows.
+    // Hiding duplicate eBPF profiles can also change the totals of a rollup's summed rows.
     const checksum = crc32(selected, isRollup ? crc32(rows!.total.low) : 0);
     const known = this.#cache.find(key) as Result | undefined;
     return {

@@ -28,7 +28,7 @@ export class LeafSums {
   constructor(accumulators: readonly Accumulator[], sources: readonly DatasetSource[], plan: ReadPlan) {
     this.#accumulators = accumulators;
     this.#plan = plan;
-    // Nothing else is read for the time of a rollup, so it has no time in common with any dataset.
+    // A rollup (a downsampled copy) replaces all blocks of its time, so it can have no duplicates.
     const metas = sources.map(({ meta, isRollup }) =>
       isRollup ? { ...meta, minTimeMs: Infinity, maxTimeMs: -Infinity } : meta,
     );
@@ -36,8 +36,9 @@ export class LeafSums {
   }
 
   /**
-   * Adds the dataset at `position` among the leaf's sources. If it has unstated rows, it is
-   * postponed, and must be read and added again after all others.
+   * Adds the dataset at `position` among the leaf's sources. If some rows state no duration, it is
+   * postponed until their holds (the times that they cover) can be inferred, and must be read and
+   * added again after all others.
    *
    * @throws the error of a page that cannot be read. The pages before it have then been added.
    */
@@ -97,7 +98,7 @@ export class LeafSums {
     if (isDryRun && !subsamples) return;
     for (let i = 0; i < selected.length; i++) {
       const row = selected[i]!;
-      // A dry run's total is compared with the sampling intervals of the stored values.
+      // A dry run only predicts costs. Its total is compared with unweighted sampling intervals.
       const weight = isDryRun ? 1 : (weights?.[row] ?? 1);
       usage.total += weight * (rows!.total.low[row]! + WORD * (rows!.total.high?.[row] ?? 0));
       usage.samplingInterval = Math.max(usage.samplingInterval, weight * (draw?.samplingInterval ?? 0));

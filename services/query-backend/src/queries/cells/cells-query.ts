@@ -20,7 +20,10 @@ import type { SharedSymbols } from "../../leaf/stacks/shared-symbols.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
-/** Sums samples by cell and stack trace. See `CellsQuery` in `query.proto`. */
+/**
+ * Sums samples by cell and stack trace. A cell holds the profiles with the same grouping labels,
+ * slot (group of instances) and time bucket. See `CellsQuery` in `query.proto`.
+ */
 export function cellsAccumulator(
   query: CellsQuery,
   { tables, symbols }: LeafTables,
@@ -78,7 +81,7 @@ class CellSums {
   readonly #cells: Cell[] = [];
   readonly #services = new Map<string, number>();
   readonly #profiles = new ProfileCounter();
-  /** The number of the cell that each set of `#profiles` belongs to. */
+  /** The number of the cell that each set (rows with one profile ID) belongs to. */
   readonly #cellOfSet: number[] = [];
   /** The sums by the stack traces of `#symbols`. Each cell is a group. */
   readonly #sums = new GroupSums();
@@ -151,6 +154,7 @@ class CellSums {
     return sampleCount;
   }
 
+  /** Adds rows to an extra cell, in which each profile counts by its share within the range. */
   #addWeighted(page: StackPage, selected: Uint32Array): void {
     if (selected.length === 0 || this.#isOverLimit()) return;
     const { number } = this.#cellOf(this.#groupWith([{ name: SLOT_LABEL, value: String(WEIGHTED_SLOT) }]), 0);
@@ -174,7 +178,7 @@ class CellSums {
 
   /**
    * Returns undefined once a limit is exceeded. The values of optional labels are still noted then,
-   * so that the caller learns of all crowded labels at once.
+   * so that the caller learns of all labels with too many values at once.
    */
   #groupOf(index: SeriesIndex, series: number): Group | undefined {
     const own = labelsOf(index, series, this.#query.optionalGroupBy);

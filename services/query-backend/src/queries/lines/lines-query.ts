@@ -9,7 +9,7 @@ import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
-/** Sums the samples of a leaf by the lines of a function. See `LinesQuery` in `query.proto`. */
+/** Sums the samples by the lines of a function. See `LinesQuery` in `query.proto`. */
 export function linesAccumulator(query: LinesQuery, { tables, symbols }: LeafTables): Accumulator {
   const filter = new SampleFilter(query.selector, tables);
   const groups = new LabelSetTable();

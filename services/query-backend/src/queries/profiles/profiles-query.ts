@@ -24,7 +24,7 @@ export function profilesAccumulator(
 }
 
 interface Profile {
-  /** The profile's set in the `ProfileCounter`. */
+  /** The number that `ProfileCounter` gave to the set of this profile's rows. */
   readonly set: number;
   /** The ID column of a dataset, and the row that has this profile's ID. */
   readonly ids: Uint8Array;

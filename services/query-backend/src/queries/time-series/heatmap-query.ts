@@ -23,7 +23,7 @@ const MAX_CELLS = 250_000;
 
 interface Cell {
   count: number;
-  /** The observation that serves as the cell's exemplar. */
+  /** The observation (the total of one profile or span) that serves as the cell's exemplar. */
   best: number;
 }
 

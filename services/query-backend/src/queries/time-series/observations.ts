@@ -33,7 +33,7 @@ export interface ObservedDataset {
   /** The interval that the rows were summed over, if they were. */
   readonly resolutionMs?: number | undefined;
   readonly isRollup?: boolean | undefined;
-  /** Present if the request has a weighting. */
+  /** The time that each row covers. Present if rows count by their share within the range. */
   readonly intervals?: Intervals | undefined;
   /** The samples, which are required when observing spans or when `includes` is set. */
   readonly samples: SampleColumns | undefined;
@@ -138,8 +138,8 @@ export class Observations {
   }
 
   /**
-   * Returns a function that finds the label sets of a series. It returns undefined if sampling has
-   * stripped the series' stack traces, because such profiles are useless as exemplars.
+   * Returns a function that finds the label sets of a series. It returns undefined if sampling at
+   * ingestion has removed the series' stack traces, because such profiles are useless as exemplars.
    */
   #originsIn(index: SeriesIndex): (series: number) => Origin | undefined {
     const sampled = index.columns.find(({ name }) => name === "__sampled__");

@@ -7,8 +7,9 @@ const JITTER_SHARE = 0.01;
 type Span = [startMs: number, endMs: number];
 
 /**
- * Finds the times in which each group of a gauge had an instance. A group that only has a sample
- * label of some profiles is present for as long as their sender is, so that the groups add up.
+ * Finds the times in which each group of a gauge, such as the live heap, had a running instance. A
+ * group's label may occur in only some profiles of an instance. The group then still counts as
+ * present for as long as that instance is, so that the groups add up to the total.
  */
 export class Presence {
   readonly #series = new Map<

@@ -12,7 +12,7 @@ import { type ObservedDataset, rowValue, valueAt } from "./observations.ts";
 import { type RowSums, ShownSeries } from "./shown-series.ts";
 import type { TimeSeriesSum } from "./time-series-query.ts";
 
-/** One number for each stack trace. As bytes, they stay in the processor's cache. */
+/** Tells for each stack trace which functions it counts toward. Bytes fit the CPU cache better. */
 type Marks = Int32Array | Uint8Array;
 type Marker = (calls: Numbered<CallTree>) => Marks;
 

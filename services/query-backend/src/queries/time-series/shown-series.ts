@@ -20,13 +20,14 @@ interface Group {
   firstMs: number;
   lastMs: number;
   rowCount: number;
-  /** The sum of each followed function, and then that of all samples that pass the filter. */
+  /** The sum of each requested function, and then that of all samples that pass the filter. */
   readonly totals: number[];
 }
 
 /**
- * Measures how much an estimate has found for each series of a chart. Its points cannot tell that:
- * they may be weighted by time, and a series without retained samples has none.
+ * Measures how much an estimate (a result from a subset of the samples) has found for each series
+ * of a chart, which determines its margin of error. The chart's points cannot tell that: they may
+ * be weighted by time, and a series without retained samples has none.
  */
 export class ShownSeries {
   readonly #query: TimeSeriesQuery;

@@ -16,7 +16,7 @@ import { Presence } from "./presence.ts";
 /** With a tiny step, a few profiles could make any number of points. Each takes about 50 bytes. */
 const MAX_POINTS = scaledLimit(2 ** 23);
 
-/** Divides rows among the points of their interval. A gauge is multiplied by its hold. */
+/** Divides rows among the points of their interval. A gauge is multiplied by the time it covers. */
 export class Spreader {
   readonly presence: Presence = new Presence();
   readonly #query: TimeSeriesQuery;

@@ -25,7 +25,7 @@ export class TimeSeriesSum {
   /** Profiles are counted separately for each pair of a point and a service. */
   readonly #scopes = new PairInterner();
   readonly #profiles = new ProfileCounter();
-  /** The point that each set of `#profiles` belongs to. */
+  /** The point that each set (rows with one profile ID) in `#profiles` belongs to. */
   readonly #pointOfSet: number[] = [];
 
   constructor(query: TimeSeriesQuery, weighting?: Weighting) {
@@ -107,7 +107,7 @@ export class TimeSeriesSum {
     );
   }
 
-  /** Returns the best observation of each point. */
+  /** Returns the largest observation (the total of a profile or span) of each point. */
   #chooseExemplars(): Map<number, number> {
     const best = new Map<number, number>();
     const candidates = this.#candidates;

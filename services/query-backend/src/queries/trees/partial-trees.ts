@@ -30,9 +30,10 @@ export interface PartialTreesOptions {
 }
 
 /**
- * Turns the datasets of a leaf into partial trees, so that the tree of the whole leaf never has to
- * be in memory. Small datasets are first added up by their node numbers in the thread's shared
- * table, which costs far less than matching their names. A large one gets a tree of its own.
+ * Turns the datasets of a leaf (one backend's share of a query) into partial trees, so that the
+ * tree of the whole leaf never has to be in memory. Small datasets are first added up by their node
+ * numbers in the thread's shared table, which costs far less than matching their names. A large one
+ * gets a tree of its own.
  */
 export class PartialTrees implements Reducer<TakenSums | PartialTree> {
   readonly identity: unknown;

@@ -20,7 +20,10 @@ import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 /** A larger tree is left to the frontend, which reserves the memory for drawing it. */
 const MAX_DRAWN_NODES = 2 ** 18;
 
-/** Reduces the partial trees of a leaf to a sketch. See `TreeQuery` in `query.proto`. */
+/**
+ * Reduces the call trees of a backend's datasets to a sketch: the heaviest nodes, with bounds on
+ * what was left out. See `TreeQuery` in `query.proto`.
+ */
 export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables): Accumulator {
   const { view, reportNodes, pins, byService } = query;
   const maxNodes = Math.max(0, Number(query.maxNodes));

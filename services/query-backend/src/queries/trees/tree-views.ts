@@ -5,7 +5,7 @@ import { PrefixTree, type StringColumn } from "@hearth/symbols";
 import { frameKeys, GrowableSums, type SketchInput, treeTotals } from "@hearth/tree";
 import { sumsByNode, type PartialTree } from "./partial-trees.ts";
 
-/** A partial tree whose nodes are named by the identities of their functions. */
+/** The call tree of some datasets, with normalized function names (see `functionIdentity`). */
 export interface PartialFunctionTree extends FunctionTree {
   readonly self: ExactColumn;
 }
@@ -16,7 +16,7 @@ export function nameView({ frames, frame, ...rest }: PartialTree): SketchInput {
   return { ...rest, names: frames.strings, name };
 }
 
-/** The values and the callees of an address go to its caller. */
+/** Removes the frames that have only an address. Their values and callees go to their caller. */
 export function namedView(partial: PartialTree): SketchInput {
   const { frames, frame, self } = partial;
   const parent = new Uint32Array(frame.length);

@@ -19,11 +19,11 @@ interface Group extends Tally {
   readonly counts: number[];
   endMs: number;
   wholeCount: number;
-  /** The sum of the holds of all profiles. */
+  /** The sum of the times that the profiles cover (their holds). */
   heldMs: number;
 }
 
-/** Measures sums of minutes. They already know their profiles and holds, so none has to be kept. */
+/** Measures totals over time from rows summed by minute, without having to keep the rows. */
 export class MinuteUsage {
   readonly #query: UsageQuery;
   readonly #labelSets = new LabelSetTable();

@@ -8,13 +8,13 @@ import { encodeUsage } from "./encode-usage.ts";
 
 interface Group {
   total: number;
-  /** The runs of the profiles that state a duration, and of the sums in rollups. */
+  /** The recorded time spans of profiles that state a duration, and of summed rows in rollups. */
   readonly runs: { startMs: number; endMs: number; share: number }[];
   /** The longest duration of a profile in `runs`. */
   intervalMs: number;
   /** The times of the single profiles that state no duration. */
   readonly unstatedMs: Set<number>;
-  /** For each tier's resolution, this maps the start of a bucket to the time recorded in it. */
+  /** For each resolution of downsampled blocks, maps a bucket's start to its recorded time. */
   readonly buckets: Map<number, Map<number, number>>;
 }
 

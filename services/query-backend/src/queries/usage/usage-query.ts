@@ -48,7 +48,7 @@ interface Rows {
   readonly endsMs: number[];
   readonly sumIntervalsMs: number[];
   readonly weights: number[];
-  /** Each row's set in the `ProfileCounter`, and its `profilesInRow`. */
+  /** Each row's set (the rows with its profile ID), and the number of profiles in the row. */
   readonly sets: number[];
   readonly inRows: number[];
 }
@@ -57,10 +57,11 @@ interface Series {
   readonly number: number;
   /** The labels to group by. The series of a group share this array. */
   readonly labels: Labels;
+  /** The longest time that one of its profiles covers. */
   longestHoldMs: number;
   /** Stands for the series' service and profile type. */
   readonly scope: number;
-  /** The number of its public labels in the `LabelSetTable`, if the series is tallied. */
+  /** Its public labels in the `LabelSetTable`, if its type is tallied (totaled by label value). */
   readonly tallied: number | undefined;
   /** The positions of its first and last row among all rows. */
   readonly firstRow: number;
@@ -126,7 +127,7 @@ export class UsageSum {
       this.#rows.firstsMs.push(firstMs);
       this.#rows.startsMs.push(startMs);
       this.#rows.endsMs.push(endMs);
-      // Behind a rollup are single profiles, but a tier has nothing finer than its sums.
+      // A rollup only repeats single profiles, but in a tier (old data), sums have replaced them.
       this.#rows.sumIntervalsMs.push(isRollup ? intervals.holdMs || DEFAULT_INTERVAL_MS : resolutionMs);
       this.#rows.weights.push(weight);
       this.#rows.sets.push(set);
@@ -156,7 +157,7 @@ export class UsageSum {
 
   /** Returns a function that finds or creates the series of a row. */
   #seriesIn({ index: stored, rows }: ObservedDataset): (row: number) => Series {
-    // The tallied type is not among the query's matchers, but it may be a former name too.
+    // Like a matcher, the tallied type may use the former name of a renamed profile type.
     const isTallied = (type: string | undefined): boolean => type === this.#query.talliedType;
     const index = namedAsAsked(stored, [{ name: PROFILE_TYPE_LABEL, operator: "=", matches: isTallied }]);
     const types = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL);

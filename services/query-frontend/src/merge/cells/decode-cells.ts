@@ -3,12 +3,17 @@ import { finalSlots, SLOT_LABEL, WEIGHTED_SLOT } from "@hearth/analysis/cell-lay
 import { WORD } from "@hearth/columns";
 import { decodeProfileColumns, type ProfileColumns, profilesInRow } from "@hearth/profile";
 
+/*
+ * Statistics work on cells. A cell has the sums by stack trace of the profiles with the same
+ * labels, time bucket and slot. A slot is one of up to eight groups of instances.
+ */
+
 /** The `columns` of the backends' `CellsReport` messages for one selection. */
 export type EncodedCells = readonly Uint8Array[];
 
 /** One backend's share of a cell. */
 interface PartialCell extends Cell {
-  /** Stands for the labels. */
+  /** The labels as JSON, for sorting and grouping. */
   readonly group: string;
   readonly nodes: Uint32Array;
   readonly values: Float64Array;
@@ -21,8 +26,9 @@ export function decodeCells(reports: EncodedCells): CellProfile {
 }
 
 /**
- * Like {@link decodeCells}, for several selections that share one tree. `weighted` has the cells of
- * each side with the {@link WEIGHTED_SLOT}.
+ * Like {@link decodeCells}, for the sides of a comparison, which share one tree. Normal cells hold
+ * whole profiles. `weighted` has each side's extra cells, marked by {@link WEIGHTED_SLOT}, which
+ * sum all profiles again, each by the share of its duration that lies in the range.
  */
 export function decodeCellsOfSides(encoded: readonly EncodedCells[]): {
   tree: LineTree;
@@ -72,6 +78,7 @@ function partialCellsOf(
 }
 
 function joinPartialCells(partials: readonly PartialCell[]): Cell[] {
+  // A backend sees only some of the instances, so its slot numbers are provisional.
   const slots = finalSlots(partials.map(({ slot }) => slot));
   const sorted = partials
     .map((partial) => ({ ...partial, slot: slots.get(partial.slot)! }))

@@ -7,6 +7,7 @@ import type { ReducedFunctions } from "../functions/function-data.ts";
 import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
 import { decodeCellsOfSides, type EncodedCells } from "./decode-cells.ts";
 
+/** One compared selection: its cells (stacks summed by labels and time) and totals over time. */
 interface CellsAndUsage {
   readonly cells: EncodedCells;
   readonly usage: UsageReports;
@@ -14,7 +15,7 @@ interface CellsAndUsage {
   readonly builds: UsageReports;
   /** If the cells are only a sample, the total of all selected samples. */
   readonly sampledTotal: number | undefined;
-  /** If the cells are an estimate, its sampling interval. */
+  /** If the cells are an estimate, the most that one retained sample stands for. */
   readonly samplingInterval?: number;
 }
 

@@ -10,7 +10,7 @@ export function encodeRecord({ serviceName, profileTypeId }: Subject, record: Ch
     serviceName,
     profileTypeId,
     id,
-    // A lineage cannot be computed again either, so it is kept as a regression is.
+    // Like a regression, a lineage (a list of past releases) cannot be recomputed, so it is kept.
     isRegression: isRegression || record.type === "lineage",
     symbols,
     ...extentOf(record),

@@ -31,6 +31,7 @@ import { reportedLabelSets } from "../labels/label-sets.ts";
 /** Limits the message to the main thread. No call has the time to run more checks than this. */
 const MAX_DUE_CHECKS = 1000;
 
+/** Reports on services from their totals and known results, and lists the checks that are due. */
 export function review(task: ReviewTask, limit: ResponseLimit): Review {
   const { usage, options, known, ownCode, format } = task;
   const byService = Map.groupBy(known, ({ serviceName }) => serviceName);
@@ -84,7 +85,7 @@ function shownLevels({ shown, options }: ReviewTask): ((subject: Subject) => num
   };
 }
 
-/** Acceptances change the order of the services, so the list is cut only after they are applied. */
+/** Releases that users have accepted change the services' order, so the list is cut afterwards. */
 function responseOf(report: ChangeReport, { options, known, acceptances }: ReviewTask): ChangeReport {
   const services = markAccepted(report.services, acceptances).slice(0, options.maxServices || Infinity);
   if (options.serviceName === "") return { ...report, services };

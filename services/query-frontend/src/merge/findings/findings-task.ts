@@ -15,7 +15,7 @@ export interface KnownRecord {
   readonly json: string;
 }
 
-/** A stored regression, with the acceptances of its service. */
+/** A stored regression, with the releases of its service whose cost users have accepted. */
 export interface KnownRegression extends KnownRecord {
   readonly acceptances: readonly Acceptance[];
 }
@@ -23,10 +23,10 @@ export interface KnownRegression extends KnownRecord {
 /** The part of a stored entry that the analysis thread writes and reads. */
 export type EncodedRecord = Omit<FindingEntry, "lastDeletion" | "createdMs" | "ownCode">;
 
-/** Plans the checks of all services, and reports on them as far as the results are known. */
+/** Plans the regression checks of all services, and reports the results that are known. */
 export interface ReviewTask {
   readonly usage: UsageReports;
-  /** The weighted usage of the requested range, by service and profile type. */
+  /** The totals over time of exactly the requested range, by service and profile type. */
   readonly shown?: UsageReports & { readonly divisorMs: number };
   /** See `SourcePreference.replaced`. */
   readonly replaced?: ReadonlyMap<string, string>;
@@ -34,7 +34,7 @@ export interface ReviewTask {
   /** An outdated record is a regression whose frames would now have other names. */
   readonly known: readonly (KnownRecord & { readonly isOutdated: boolean })[];
   readonly acceptances: readonly Acceptance[];
-  /** Identifies the current setting for own code. */
+  /** Identifies the current setting that tells the application's own code from libraries. */
   readonly ownCode: string;
   /** The encoding of the `ListChanges` response. Without it, the regressions are returned. */
   readonly format: Encoding | undefined;

@@ -24,6 +24,7 @@ export function reportOutliers({ reports, grid, fromMs, picked }: OutliersTask):
   };
 }
 
+/** Returns each step's value per second, or its mean for a heap. An empty step is NaN. */
 function levelsOf({ buckets, sums, counts }: ReportedPoints, grid: TimeGrid, isHeap: boolean): number[] {
   const totals = Array<number>(grid.stepCount).fill(0);
   const divisors = new Float64Array(grid.stepCount);

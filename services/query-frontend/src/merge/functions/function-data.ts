@@ -30,7 +30,7 @@ import {
 import { stringAt, StringInterner } from "@hearth/symbols";
 import { decodeTree, FOLDED, roughValues, splitFrameKeys, TreeBuilder, type TreeNodes } from "@hearth/tree";
 
-/** For each side, one encoded item from each backend. */
+/** For each side (a selection; a comparison has two), one encoded item from each backend. */
 type Reports = readonly (readonly Uint8Array[])[];
 
 /** Either the whole tree of one selection, in `TREE_VIEW_FRAMES`, or what backends made of it. */
@@ -54,7 +54,7 @@ export interface Overview {
 /** A service with fewer nodes in the overview is small, so a backend can make a better guess. */
 const MIN_SERVICE_NODES = 200;
 
-/** Guesses the own code from the heavy nodes. */
+/** Guesses from the heavy nodes which code is the application's own, rather than a library's. */
 export function overviewOf(input: {
   frames: Reports;
   prefixes: readonly string[];
@@ -212,7 +212,7 @@ function alignTrees(
 
 interface FrameTree {
   readonly tree: LineTree;
-  /** Each side has one cell for each service. */
+  /** Each side has one cell (a list of sums by node) for each service. */
   readonly sides: readonly Cell[][];
 }
 

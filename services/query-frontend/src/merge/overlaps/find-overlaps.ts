@@ -2,7 +2,7 @@ import { joinRuns, limitGaps, recordedMs, type Recording, type Run } from "@hear
 
 import { matchRecorders, type Recorder, recordersOf, WHERE_LABELS } from "./match-recorders.ts";
 
-/** eBPF profiles of one service that duplicate those of another source. */
+/** eBPF profiles of one service that duplicate those from an SDK or the scraper. */
 export interface Overlap {
   readonly serviceName: string;
   /** The service under which the other source stores the same program. */
@@ -21,9 +21,9 @@ type Condition = Pick<Overlap, "preferredService" | "labels" | "except"> & { rea
 
 /** An SDK starts a little after its process, and its last profile is often late or lost. */
 const MARGIN_MS = 30_000;
-/** Each gap is one more condition for the backends to evaluate. */
+/** Each gap between duplicated times is one more condition for the backends to evaluate. */
 const MAX_GAPS = 2000;
-/** Health checks and lost uploads leave some CPU time of almost every service to the profiler. */
+/** The share for `isWhole`. Health checks and lost uploads leave some time that only eBPF sees. */
 const WHOLE_SHARE = 0.8;
 
 /**
@@ -66,7 +66,7 @@ function coverOf(recorder: Recorder, sources: readonly Recorder[]) {
   const [firstMs, lastMs] = [runs[0]!.startMs, runs.at(-1)!.endMs];
   const parts = sources.flatMap((source) => {
     const marginMs = Math.max(MARGIN_MS, source.intervalMs);
-    // A sum is hidden as a whole or not at all, so we choose the smaller error.
+    // A summed row is hidden whole or not at all, so we hide it if at least half is duplicated.
     const fillsHalf = (run: Run): boolean =>
       run.share === 1 || 2 * recordedMs([run], runs) >= recordedMs([{ ...run, share: 1 }], runs);
     return source.runs

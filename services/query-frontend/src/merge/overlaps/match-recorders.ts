@@ -14,6 +14,7 @@ import {
   POD_LABELS,
 } from "@hearth/labels/identity";
 
+/** A group of series from one source, with its CPU time and its recorded time spans (`runs`). */
 export interface Recorder extends Recording {
   readonly serviceName: string;
   readonly namespace: string;
@@ -43,12 +44,12 @@ const RUNTIMES = [
 ];
 /** If the profiler saw over this many times a source's CPU time, most of it has no other source. */
 const MAX_EXCESS = 3;
-/** A source is in a further program of its pod only if less than this share of it is explained. */
+/** A source matches a further program in its pod only if less of its CPU time is explained. */
 const EXPLAINED_SHARE = 0.75;
 const IDLE_MS = 60_000;
 /** Every gap of a source is worked out for each of its candidates, so we limit their product. */
 const MAX_POD_GAPS = 200_000;
-/** These factors count against a program as much as an equal factor in CPU time does. */
+/** Penalties for a candidate program. They multiply the ratio by which its CPU time is off. */
 const DOUBTS = { otherRuntime: 8, otherName: 2, taken: 1.25 };
 
 /**
@@ -97,7 +98,7 @@ export function recordersOf(recordings: readonly Recording[]): Recorder[] {
   const groups = [...Map.groupBy(recordings, keyOf)].sort(([a], [b]) => (a < b ? -1 : 1));
   return groups.map(([, parts]) => {
     const { labels } = parts[0]!;
-    // The Collector's labels come first, because a program can put the others on its own samples.
+    // The OpenTelemetry Collector's labels come first, because a program can set the others.
     return {
       ...joinRecordings(parts),
       serviceName: labels["service_name"] ?? "",
@@ -113,7 +114,7 @@ function fitting(source: Recorder, candidates: readonly Recorder[]): Recorder[] 
   const possible = candidates.filter(
     (each) =>
       mayEqual(each.namespace, source.namespace) &&
-      (source.container === "" ? !assists(each) : mayEqual(each.container, source.container)) &&
+      (source.container === "" ? !isHelperContainer(each) : mayEqual(each.container, source.container)) &&
       recordedMs(each.runs, source.runs) > 0,
   );
   const named = possible.filter(({ serviceName }) => serviceName === source.serviceName);
@@ -187,7 +188,7 @@ function joinRecordings<Part extends Recording>(parts: readonly Part[]): Part {
   };
 }
 
-function assists({ serviceName, container }: Recorder): boolean {
+function isHelperContainer({ serviceName, container }: Recorder): boolean {
   return serviceName.endsWith(`/${container}`) || isSidecar({ name: container, workload: serviceName });
 }
 

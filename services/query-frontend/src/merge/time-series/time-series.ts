@@ -8,8 +8,8 @@ import { labelKey } from "../labels/label-sets.ts";
 import { type ReportedPoints, ReportedSeries } from "./reported-series.ts";
 
 /**
- * How the values of several profiles are combined into one point. The last two are for spread
- * gauges: the mean of one instance, and the mean of all instances added up.
+ * How the values of several profiles are combined into one point. The last two are for gauges, such
+ * as the live heap: the mean of one instance, and the mean of all instances added up.
  */
 export type Aggregation = "sum" | "average" | "perInstance" | "allInstances";
 

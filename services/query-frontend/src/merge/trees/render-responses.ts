@@ -32,6 +32,7 @@ export interface RenderDiffInput {
   readonly profileType: ProfileType;
   readonly left: EncodedTrees;
   readonly right: EncodedTrees;
+  /** A node is drawn only if its total reaches this minimum on the left or on the right. */
   readonly minTotals?: MinTotals;
   /** The maximum number of nodes in the combined graph, or 0 for no limit. */
   readonly maxNodes: number;

@@ -2,11 +2,11 @@ import { fromBinary } from "@bufbuild/protobuf";
 import type { LabeledUsage, LabelTally, Recording, TimeGrid } from "@hearth/analysis/usage";
 import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 
-/** Encoded `UsageReport` messages from the backends, and the grid that they share. */
+/** Encoded `UsageReport` messages (totals of profiles over time), and their shared time steps. */
 export interface UsageReports {
   readonly reports: readonly Uint8Array[];
   readonly grid: TimeGrid;
-  /** That of the query's weighting, if it had one. */
+  /** If set, a gauge's values were multiplied by the time that they cover, in this unit. */
   readonly gaugeUnitMs?: number | undefined;
 }
 

@@ -4,7 +4,7 @@ import type { PeakPeriods } from "@hearth/findings/periods";
 
 import { decodeUsage, type UsageReports } from "./decode-usage.ts";
 
-/** The usage of a period with its tallies, and the time that its rates are divided by. */
+/** A period's totals by time and by label value (tallies), and the duration for its rates. */
 type TalliedReports = UsageReports & { readonly divisorMs: number };
 
 export interface PeakTask extends Readonly<Record<"a" | "b", TalliedReports>> {

@@ -9,12 +9,13 @@ import type { EncodedCells } from "../../merge/cells/decode-cells.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { profilesOf } from "../../request/sample-filter.ts";
-import { NOT_STRIPPED } from "../../request/selectors.ts";
+import { HAS_STACK_TRACES } from "../../request/selectors.ts";
 import type { SampleSelection } from "../analysis-request.ts";
 import { decodeUsage, type UsageReports } from "../../merge/usage/decode-usage.ts";
 import { fetchUsage, type UsageQuery } from "../usage/usage-query.ts";
 import type { QueryScope } from "../../plan/query-scope.ts";
 
+/** Selects profiles to sum into cells: one per endpoint, slot (group of instances) and time. */
 export interface CellSelection extends SampleSelection {
   /** Undefined if all profiles are read. */
   readonly sample: ProfileSample | undefined;
@@ -43,21 +44,26 @@ const MAX_OPTIONAL_VALUES = 100;
  */
 const MAX_CELLS = 100_000;
 const MAX_SUMS = 8_000_000;
-/** With less memory, the limit on sums is lower, but it always leaves room for a sample. */
+/** With less memory, the limit on sums is lower, but it always leaves room for sampled profiles. */
 const MIN_SUMS = 1_000_000;
 /** A sum takes 12 bytes in a report. A comparison has two sides, and must leave room for others. */
 const PARTIAL_BYTES_PER_SUM = 32;
-/** A sample is little work, and each report of it repeats the symbols. */
+/** Reading only some profiles is little work, and each further report repeats the symbols. */
 const MAX_SAMPLE_LEAVES = 3;
 
-/** Fetches the usage of the profiles that the cells of a selection stand for. */
+/** Fetches the totals over time of the profiles that the cells of a selection stand for. */
 export function fetchCellUsage(
   frontend: QueryFrontend,
   { range, matchers, selector, weighting }: SampleSelection,
   call: MergeCall,
   layout: Pick<UsageQuery, "grid" | "groupBy" | "countsValues" | "byInstance"> = {},
 ): Promise<UsageReports> {
-  const query = { range, weighting, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
+  const query = {
+    range,
+    weighting,
+    matchers: [...matchers, HAS_STACK_TRACES],
+    selector: profilesOf(selector),
+  };
   return fetchUsage(frontend, { ...query, ...layout }, call);
 }
 
@@ -146,7 +152,13 @@ export function cellScopeOf(
   { tenants }: MergeCall,
 ): QueryScope | undefined {
   return (
-    range && { tenants, range, weighting, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS }
+    range && {
+      tenants,
+      range,
+      weighting,
+      matchers: [...matchers, HAS_STACK_TRACES],
+      sections: SAMPLE_SECTIONS,
+    }
   );
 }
 

@@ -32,7 +32,7 @@ export interface ComparisonQuery {
   /** The matchers of each side must select the profile type. */
   readonly a: SampleSelection;
   readonly b: SampleSelection;
-  /** Asks for lists and graphs. A caller that needs only the finding leaves it out. */
+  /** Asks for lists and graphs. A caller that needs only the verdict leaves it out. */
   readonly options?: AnalysisOptions;
 }
 
@@ -92,8 +92,9 @@ export async function fetchComparison(
 }
 
 /**
- * If a side exceeds the budget, both are read from subsamples. These are small enough for the cells
- * to give the lists and graphs too. Returns undefined if both sides can be exact.
+ * If a side exceeds the time budget, both are read from stored subsets of their samples. These are
+ * small enough for the cells (stacks summed by labels and time bucket) to give the lists and graphs
+ * too. Returns undefined if both sides can be exact.
  */
 function fetchEstimates(
   frontend: QueryFrontend,

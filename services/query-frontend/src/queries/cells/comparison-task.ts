@@ -12,7 +12,7 @@ import { selectsIds } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { optionsOf, type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
-import { fetchDivisor } from "../usage/weighting.ts";
+import { fetchRateDuration } from "../usage/weighting.ts";
 import { fetchComparison } from "./comparison-query.ts";
 
 /** Fetches the inputs of `CompareProfiles`. The query limits apply to each side separately. */
@@ -31,11 +31,11 @@ export async function fetchComparisonTask(
   const a = selectionOf(frontend, { ...request.a, profileTypeId, filter }, call);
   const b = selectionOf(frontend, { ...request.b, profileTypeId, filter }, call);
   const options = { ...asked, prefixes: await fetchOwnCodePrefixes(frontend, call) };
-  // A version is compared over the time in which it ran.
+  // The rates of a version are based on the time in which it ran, not on the whole range.
   const divisorOf = async ({ range, matchers, selector }: SampleSelection) =>
     matchers.some(({ name = "" }) => VERSION_LABELS.includes(name)) || selectsIds(selector)
       ? undefined
-      : (await fetchDivisor(frontend, range, call)).divisorMs;
+      : (await fetchRateDuration(frontend, range, call)).divisorMs;
   const [inputs, ...divisorsMs] = await Promise.all([
     fetchComparison(frontend, { profileTypeId, a, b, options }, call),
     divisorOf(a),

@@ -1,5 +1,6 @@
 /*
- * Call pairs depend on which code is the application's own, and that is guessed from the profile as
+ * A call pair is the application's last function on a stack, and the function that it called. Call
+ * pairs thus depend on which code is the application's own, and that is guessed from the profile as
  * a whole. So an analysis first fetches an overview: the heavy nodes with their files. If that is
  * the whole tree, nothing else is needed. Otherwise, the guess is made from the overview, and the
  * backends apply it to every partial tree.

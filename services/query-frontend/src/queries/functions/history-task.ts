@@ -14,9 +14,9 @@ import {
   functionNames,
   profilesOf,
 } from "../../request/sample-filter.ts";
-import { NOT_STRIPPED, profileSelection } from "../../request/selectors.ts";
+import { HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
-import { fetchDivisor, fetchTotalUsage, weighted, weightingOf } from "../usage/weighting.ts";
+import { fetchRateDuration, fetchTotalUsage, withTimeWeights, weightingOf } from "../usage/weighting.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";
@@ -33,7 +33,7 @@ interface Selection extends FilteredSelection {
   readonly range: QueryRange | undefined;
 }
 
-/** See `TimeSeriesQuery` in `query.proto`. */
+/** The functions to chart. With `pairRules`, each stack counts toward at most one of them. */
 interface Followed {
   readonly names: string[];
   readonly pairRules?: string;
@@ -77,7 +77,7 @@ async function fetchLargest(
   const data = await fetchFunctions(
     frontend,
     {
-      sides: [weighted(frontend, selection)],
+      sides: [withTimeWeights(frontend, selection)],
       prefixes,
       measure: "own",
       omitGraph: true,
@@ -97,10 +97,15 @@ async function fetchTimes(
 ): Promise<HistoryTimes> {
   const [startMs, endMs] = range ? [range.startMs, range.endMs + 1] : [0, 0];
   const weighting = range && weightingOf(range);
-  const query = { range, weighting, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
+  const query = {
+    range,
+    weighting,
+    matchers: [...matchers, HAS_STACK_TRACES],
+    selector: profilesOf(selector),
+  };
   const [usage, { ratesFromMs }] = await Promise.all([
     fetchTotalUsage(frontend, query, call),
-    fetchDivisor(frontend, range, call),
+    fetchRateDuration(frontend, range, call),
   ]);
   const stepMs = wantedStepMs || stepFor(endMs - startMs, usage.intervalMs);
   if (range) checkPointCount(range, stepMs, frontend.settings.maxPointsPerSeries);
@@ -129,11 +134,11 @@ async function fetchFunctionSums(
     tenants: call.tenants,
     range,
     weighting: { startMs, endMs, gaugeUnitMs },
-    matchers: [...matchers, NOT_STRIPPED],
+    matchers: [...matchers, HAS_STACK_TRACES],
     sections: SAMPLE_SECTIONS,
     tolerance: sampleTolerance(selector, { hours: grid.stepMs % HOUR_MS === 0, steps }),
   };
-  // An earlier read has only chosen the functions, so its error does not apply to the result.
+  // An earlier read has only chosen the functions, so we discard its margin of error.
   call.reading?.takeEstimate();
   return frontend.executor.withPlans([scope], call, async ([plan]) => {
     const all = await plan!.read({ case: "timeSeries", value: query });

@@ -16,7 +16,7 @@ import {
 } from "../../request/selectors.ts";
 import { fetchLabelValues } from "../labels/label-queries.ts";
 import type { FunctionData } from "../../merge/functions/function-data.ts";
-import { fetchDivisor, weighted } from "../usage/weighting.ts";
+import { fetchRateDuration, withTimeWeights } from "../usage/weighting.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { checkSearch } from "../analysis-request.ts";
@@ -24,7 +24,7 @@ import { halfOpenRange } from "../usage/usage-query.ts";
 
 /** The types of CPU time differ only in their period, which is wall time for Node.js. */
 const CPU_TIME = "process_cpu:cpu:nanoseconds:";
-/** Every service has its own call pairs, which take four times as long as a flame graph. */
+/** Analyzing each service takes four times as long as a flame graph, so we lower the budget. */
 const TOLERANCE = { exactShare: 1 / 4, share: 1 / 16 };
 const MEASURES = ["own", "self", "total", "library"] as const;
 const DEFAULT_MAX_FUNCTIONS = 100;
@@ -43,14 +43,14 @@ export async function fetchTopFunctionsTask(
     request.profileTypeId || !range
       ? [profileTypeId]
       : fetchTypes(frontend, { range: withMargins(range), matchers }, call),
-    fetchDivisor(frontend, range, call),
+    fetchRateDuration(frontend, range, call),
     fetchOwnCodePrefixes(frontend, call),
   ]);
   const byType = new Map<string, FunctionData>();
   const estimates: Estimate[] = [];
   for (const value of new Set(types.toSorted())) {
     const sides = [
-      weighted(frontend, {
+      withTimeWeights(frontend, {
         range,
         matchers: [...matchers, { name: PROFILE_TYPE_LABEL, value, type: MatchType.EQUAL }],
       }),
@@ -66,7 +66,7 @@ export async function fetchTopFunctionsTask(
     const estimate = call.reading?.takeEstimate();
     if (estimate) estimates.push(estimate);
   }
-  // The list adds up the types, so a tiny one must not decide its error.
+  // The list adds up the types, so a tiny one must not decide its margin of error.
   call.reading?.noteEstimate(joinEstimates(estimates));
   const {
     pricePerCoreHour: perCoreHour,

@@ -5,7 +5,7 @@ import type { GetLineCostsRequest } from "@hearth/proto/hearth/v1";
 import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { NOT_STRIPPED } from "../../request/selectors.ts";
+import { HAS_STACK_TRACES } from "../../request/selectors.ts";
 import { type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
 import { sampleTolerance } from "../../plan/query-scope.ts";
@@ -14,7 +14,7 @@ import { fetchWeighted } from "../usage/weighting.ts";
 /** A function has few lines. With this many samples, one with a tenth of its cost is within 7%. */
 const TOLERANCE = { retainedCount: 8_500 };
 
-/** Fetches the inputs of `GetLineCosts`. The usage tells which version is the newest. */
+/** Fetches the inputs of `GetLineCosts`. The totals by version tell which is the newest. */
 export async function fetchLineCostsTask(
   frontend: QueryFrontend,
   request: GetLineCostsRequest,
@@ -48,7 +48,7 @@ async function fetchLines(
       tenants: call.tenants,
       range,
       weighting,
-      matchers: [...matchers, NOT_STRIPPED],
+      matchers: [...matchers, HAS_STACK_TRACES],
       sections: SAMPLE_SECTIONS,
       tolerance: sampleTolerance(selector, TOLERANCE),
     },

@@ -15,7 +15,7 @@ import { type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchComparison } from "../cells/comparison-query.ts";
 import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
-import { fetchDivisor, fetchTotalUsage, weighted } from "../usage/weighting.ts";
+import { fetchRateDuration, fetchTotalUsage, withTimeWeights } from "../usage/weighting.ts";
 
 const NO_ENDPOINT = ENDPOINT_LABELS.map((name) => ({ name, type: MatchType.EQUAL, value: "" }));
 
@@ -38,10 +38,14 @@ export async function fetchPeakTask(
 
   const fetchSide = async (period: Period) => {
     const side = during(period, selection);
-    const query = { ...weighted(frontend, side), grid: oneStep(side.range), talliedType: profileTypeId };
+    const query = {
+      ...withTimeWeights(frontend, side),
+      grid: oneStep(side.range),
+      talliedType: profileTypeId,
+    };
     const [usage, { divisorMs }] = await Promise.all([
       fetchUsage(frontend, query, call),
-      fetchDivisor(frontend, side.range, call),
+      fetchRateDuration(frontend, side.range, call),
     ]);
     return { ...usage, divisorMs };
   };
@@ -112,8 +116,8 @@ function during({ startMs, endMs }: Period, selection: SampleSelection): SampleS
 }
 
 function matcherOf({ name, values, isSampleLabel }: LabelChange): Matcher {
-  // Idle threads go, but the other endpoints stay, since they show which callers all requests
-  // share.
+  // This drops the samples without the label, such as those of idle threads. The other endpoints
+  // stay, since they show which callers all requests share.
   if (isSampleLabel) return { name, type: MatchType.NOT_EQUAL, value: "" };
   return values.length > 1
     ? { name, type: MatchType.REGEX, value: literalPattern(values) }

@@ -28,7 +28,7 @@ export interface PprofQuery {
 
 /**
  * Fetches all matching profiles and merges them into one encoded pprof profile. Profiles whose
- * stack traces were stripped by the tenant's sampling rules are excluded.
+ * stack traces were removed at ingestion by the tenant's sampling rules are excluded.
  */
 export async function fetchPprof(
   frontend: QueryFrontend,

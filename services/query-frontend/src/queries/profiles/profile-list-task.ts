@@ -5,7 +5,7 @@ import { sectionsFor } from "../../plan/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { type FilteredSelection, filteredSelection } from "../../request/sample-filter.ts";
-import { labelMatchers, NOT_STRIPPED, profileSelection } from "../../request/selectors.ts";
+import { labelMatchers, HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";
 
 const DEFAULT_MAX_PROFILES = 50;
@@ -24,7 +24,12 @@ export async function fetchProfileListTask(
   const range = halfOpenRange(frontend, request, call);
   if (!range) return { type: "profile-list", reports: [], maxProfiles };
   const results = await frontend.executor.run(
-    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: sectionsFor(selector) },
+    {
+      tenants: call.tenants,
+      range,
+      matchers: [...matchers, HAS_STACK_TRACES],
+      sections: sectionsFor(selector),
+    },
     { case: "profiles", value: { selector, maxProfiles } },
     call,
   );

@@ -5,21 +5,22 @@ import { type Round, SKETCH_MARGIN } from "@hearth/tree";
 import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
-import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
+import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
 import type { PlanReader } from "../../execute/query-attempt.ts";
 import { sampleTolerance, type Tolerance, type Weighting } from "../../plan/query-scope.ts";
 
-/** Selects samples. Profiles whose stacks were stripped by sampling are always left out. */
+/** Selects samples. Profiles whose stacks were removed at ingestion are always left out. */
 export interface TreeSelection {
   /** Undefined if there is nothing to read. */
   readonly range: QueryRange | undefined;
   readonly matchers: readonly Matcher[];
   readonly selector?: MessageInitShape<typeof SampleSelectorSchema> | undefined;
+  /** If set, each profile counts by the share of its duration that lies in the range. */
   readonly weighting?: Weighting | undefined;
 }
 
-/** The question that every side is asked. See `TreeQuery` in `query.proto`. */
+/** The question that every side (compared selection) is asked. See `TreeQuery` in `query.proto`. */
 export type TreeQuestion = Pick<
   MessageInitShape<typeof TreeQuerySchema>,
   "view" | "path" | "byService" | "totals" | "flameGraph"
@@ -38,7 +39,7 @@ const MIN_LEAVES = 3;
 /**
  * Lets `work` ask any number of questions about the same blocks. It may be started again.
  *
- * @param query.tolerance - how it differs from that of a flame graph.
+ * @param query.tolerance - overrides a flame graph's rules for reading downsampled data.
  */
 export function readTrees<T>(
   frontend: QueryFrontend,
@@ -59,7 +60,7 @@ export function readTrees<T>(
         tenants: call.tenants,
         range,
         weighting,
-        matchers: [...matchers, NOT_STRIPPED],
+        matchers: [...matchers, HAS_STACK_TRACES],
         sections: SAMPLE_SECTIONS,
         tolerance: sampleTolerance(selector, tolerance),
         maxLeaves,

@@ -11,7 +11,7 @@ import { weightingOf } from "../usage/weighting.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { filteredSelection } from "../../request/sample-filter.ts";
-import { labelMatchers, NOT_STRIPPED, profileSelection } from "../../request/selectors.ts";
+import { labelMatchers, HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
 
 /** Returns what the chart of each group would show if the range were a single step. */
 export async function getGroupTotals(
@@ -29,7 +29,9 @@ export async function getGroupTotals(
   const groupBy = distinctGroupLabels(request.groupBy);
   const range = halfOpenRange(frontend, request, call);
   if (!range) return {};
+  // Sampling at ingestion strips some profiles of their stack traces, and keeps their totals.
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
+  // Except in a lookup by ID, a profile counts by the share of its duration within the range.
   const weighting = selectsIds(selector) ? undefined : weightingOf(range);
   const aggregation = weighting && isGauge(request.profileTypeId) ? "allInstances" : "sum";
   const step = { originMs: range.endMs, stepMs: range.endMs + 1 - range.startMs, aggregation } as const;
@@ -38,7 +40,7 @@ export async function getGroupTotals(
       tenants: call.tenants,
       range,
       weighting,
-      matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
+      matchers: includeStrippedProfiles ? matchers : [...matchers, HAS_STACK_TRACES],
       sections: selector ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
     },
     {

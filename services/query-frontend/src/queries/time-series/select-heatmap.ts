@@ -14,7 +14,7 @@ import { rowBounds } from "../../merge/time-series/heatmap-response.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount, queriedStepMs } from "../../request/query-step.ts";
-import { NOT_STRIPPED, profileSelection } from "../../request/selectors.ts";
+import { HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
 import { queriedRange } from "../../request/time-range.ts";
 
 /**
@@ -44,7 +44,7 @@ export async function selectHeatmap(
   const scope = {
     tenants: call.tenants,
     range: { startMs: range.startMs - stepMs, endMs: range.endMs },
-    matchers: [...matchers, NOT_STRIPPED],
+    matchers: [...matchers, HAS_STACK_TRACES],
     sections: spans ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
   };
   const query = { originMs: BigInt(range.startMs), stepMs: BigInt(stepMs), groupBy, spans, exemplars };

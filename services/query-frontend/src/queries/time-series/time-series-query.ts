@@ -9,7 +9,7 @@ import type { TimeSeriesInput } from "../../merge/time-series/series-response.ts
 import type { Aggregation } from "../../merge/time-series/time-series.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
-import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
+import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
 import { sampleTolerance, type Tolerance, type Weighting } from "../../plan/query-scope.ts";
 
@@ -62,6 +62,7 @@ export async function fetchTimeSeries(
     query;
   const groupBy = distinctGroupLabels(query.groupBy);
   checkPointCount(range, stepMs, frontend.settings.maxPointsPerSeries);
+  // Sampling at ingestion strips some profiles of their stack traces, and keeps their totals.
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
   const readsSamples = callSite.length > 0 || frameFilter !== undefined || exemplars === "span";
   const weighting = query.spreads ? stepsOf(query) : undefined;
@@ -72,7 +73,7 @@ export async function fetchTimeSeries(
       weighting,
       marginMs: query.marginMs,
       keepsRows: aggregation === "perInstance" || aggregation === "allInstances",
-      matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
+      matchers: includeStrippedProfiles ? matchers : [...matchers, HAS_STACK_TRACES],
       tolerance: toleranceOf(query),
       sections: readsSamples ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
     },
@@ -129,6 +130,7 @@ function stepsOf({ range, stepMs, aggregation }: TimeSeriesQuery): Weighting {
   };
 }
 
+/** Says which downsampled data can answer the query, or returns undefined if none can. */
 function toleranceOf(query: TimeSeriesQuery): Tolerance | undefined {
   const { range, stepMs, exemplars, callSite, frameFilter, aggregation, spreads } = query;
   if (exemplars) return undefined;

@@ -10,7 +10,7 @@ import type { QueryFrontend } from "../../query-frontend.ts";
 import { readTrees, type TreeSelection } from "../rounds/tree-reader.ts";
 
 /**
- * Two equal values with this many retained samples each differ by over 20% in about 5% of cases.
+ * Two equal values, each estimated from this many samples, differ by over 20% in about 5% of cases.
  */
 const MIN_FRAME_SAMPLES = 200;
 /**
@@ -42,8 +42,8 @@ export async function fetchTrees(
 }
 
 /**
- * Returns an encoded `querier.v1.FlameGraph`. Most queries have a single leaf. The thread that has
- * read it then draws it too, so that the tree never has to be encoded and sent.
+ * Returns an encoded `querier.v1.FlameGraph`. Most queries take one backend call. The thread that
+ * has read the tree then draws it too, so that the tree never has to be encoded and sent.
  */
 export async function fetchFlameGraph(
   frontend: QueryFrontend,
@@ -77,8 +77,9 @@ export async function fetchDiffTrees(
 }
 
 /**
- * Grafana cannot show an error, and would color the noise of small frames as a change. It compares
- * shares of the totals, so the coarser side decides for both which share is too small.
+ * Returns for each side the total below which a frame is too small to draw. Grafana cannot show a
+ * margin of error, and would color the noise of small frames as a change. It compares shares of the
+ * totals, so the coarser side decides for both which share is too small.
  */
 function minTotalsOf(sides: readonly Estimate[]): MinTotals {
   const sampleShare = Math.max(

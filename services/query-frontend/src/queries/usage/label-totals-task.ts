@@ -8,13 +8,16 @@ import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { filteredSelection } from "../../request/sample-filter.ts";
 import { labelMatchers, parseProfileType, PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
-import { fetchDivisor, weighted } from "./weighting.ts";
+import { fetchRateDuration, withTimeWeights } from "./weighting.ts";
 import { fetchUsage, halfOpenRange } from "./usage-query.ts";
 
 const DEFAULT_MAX_VALUES = 100;
 const MAX_VALUES = 10_000;
 
-/** Fetches the inputs of `GetLabelTotals`. */
+/**
+ * Fetches the inputs of `GetLabelTotals`: the totals over time (usage) of each profile type, and
+ * the totals by label value (tallies) of the requested type.
+ */
 export async function fetchLabelTotalsTask(
   frontend: QueryFrontend,
   request: GetLabelTotalsRequest,
@@ -31,25 +34,29 @@ export async function fetchLabelTotalsTask(
     talliedType: profileTypeId,
   };
   const ofType = { name: PROFILE_TYPE_LABEL, type: MatchType.EQUAL, value: profileTypeId };
-  const [usage, course, divisor] = await Promise.all([
-    fetchUsage(frontend, weighted(frontend, query), call),
-    // Only sums by hour have all labels, but the mean of a gauge's chart needs those by minute.
+  const [usage, timeSeries, rateDuration] = await Promise.all([
+    // Each profile counts by the share of its duration that lies in the range.
+    fetchUsage(frontend, withTimeWeights(frontend, query), call),
+    // Over long ranges, tallies come from sums by hour, because sums by minute lack some labels.
+    // The mean of a gauge, such as the live heap, needs finer steps to agree with its chart, so we
+    // fetch that type again without tallies.
     isGauge(profileTypeId)
       ? fetchUsage(
           frontend,
-          weighted(frontend, { ...query, matchers: [...query.matchers, ofType], talliedType: "" }),
+          withTimeWeights(frontend, { ...query, matchers: [...query.matchers, ofType], talliedType: "" }),
           call,
         )
       : undefined,
-    fetchDivisor(frontend, query.range, call),
+    fetchRateDuration(frontend, query.range, call),
   ]);
   return {
     type: "label-totals",
     profileTypeId,
     usage,
-    course,
-    ...divisor,
+    timeSeries,
+    ...rateDuration,
     maxValues: request.maxValues || DEFAULT_MAX_VALUES,
+    // eBPF profiles are left out where an SDK or the scraper has recorded the same program.
     omitsEbpf: Boolean(call.sources?.replaced.size),
   };
 }

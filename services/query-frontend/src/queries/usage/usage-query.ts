@@ -5,7 +5,7 @@ import { sectionsFor, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import type { SampleSelector } from "../../request/sample-filter.ts";
-import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
+import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
 import { queriedRange, type RequestedTimes, type QueryRange } from "../../request/time-range.ts";
 import type { UsageReports } from "../../merge/usage/decode-usage.ts";
 import { type QueryScope, selectsIds, type Tolerance } from "../../plan/query-scope.ts";
@@ -17,10 +17,11 @@ export interface UsageQuery extends Pick<QueryScope, "weighting" | "wholeSums"> 
   /** The time steps. The default steps are short enough to reveal periods without profiles. */
   readonly grid?: TimeGrid;
   readonly groupBy?: readonly string[];
+  /** The profile type whose totals are also reported for each label value. */
   readonly talliedType?: string;
-  /** See `UsageQuery` in `query.proto`. */
+  /** Whether to group by instance. See `UsageQuery` in `query.proto`. */
   readonly byInstance?: boolean;
-  /** Only single rows tell how many values there are. */
+  /** Whether to count the stored sample values, which rules out reading summed rows. */
   readonly countsValues?: boolean;
   /** If set, only the selected samples are measured, in the profiles that have any. */
   readonly selector?: Partial<SampleSelector> | undefined;
@@ -61,8 +62,9 @@ export async function fetchUsage(
     byInstance = false,
   } = query;
   if (!range) return { reports: [], grid };
+  // Sampling at ingestion strips some profiles of their stack traces, and keeps their totals.
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
-  const matchers = includeStrippedProfiles ? query.matchers : [...query.matchers, NOT_STRIPPED];
+  const matchers = includeStrippedProfiles ? query.matchers : [...query.matchers, HAS_STACK_TRACES];
   const reports = await frontend.executor.run(
     {
       tenants: call.tenants,
@@ -96,6 +98,7 @@ export function gridOver(
   return { startMs, stepMs: (endMs + 1 - startMs) / stepCount, stepCount };
 }
 
+/** Says which downsampled data can answer the query, or returns undefined if none can. */
 function toleranceOf(
   { selector, byInstance, countsValues, talliedType, weighting, grid: given }: UsageQuery,
   { stepMs, stepCount }: TimeGrid,

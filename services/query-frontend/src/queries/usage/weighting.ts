@@ -24,7 +24,7 @@ import { fetchUsage, gridOver, oneStep, type UsageQuery } from "./usage-query.ts
 const PRESENT_MS = 60_000;
 
 /** The start and the length of the time that rates are divided by. */
-type Divisor = Record<"ratesFromMs" | "divisorMs", number>;
+type RateDuration = Record<"ratesFromMs" | "divisorMs", number>;
 
 /** Counts the part of each profile that lies in the range. */
 export function weightingOf({ startMs, endMs }: QueryRange): Weighting {
@@ -32,10 +32,11 @@ export function weightingOf({ startMs, endMs }: QueryRange): Weighting {
 }
 
 /**
- * Adds the weighting of our own views to a selection, unless it is a lookup by ID. A file without a
- * time is stored as if it began at its upload, so a range that ends now also gets the rest of it.
+ * Adds the weighting of our own views to a selection, unless it is a lookup by ID. An uploaded
+ * profile without a time is stored as if it began at its upload, so a range that ends now also
+ * counts the part of it that lies in the future.
  */
-export function weighted<Selection extends UsageQuery>(
+export function withTimeWeights<Selection extends UsageQuery>(
   { clock }: QueryFrontend,
   selection: Selection,
 ): Selection {
@@ -45,17 +46,17 @@ export function weighted<Selection extends UsageQuery>(
   return { ...selection, weighting: { ...weightingOf(range), ...(endsNow(range, nowMs) && { nowMs }) } };
 }
 
-/** Like {@link weighted}, for a result with totals. For a gauge, it finds `gaugeUnitOf` first. */
+/** Like {@link withTimeWeights}, but scales a gauge so that its profiles weigh 1 on average. */
 export async function fetchWeighted<Selection extends UsageQuery>(
   frontend: QueryFrontend,
   plain: Selection,
   profileTypeId: string,
   call: MergeCall,
 ): Promise<Selection> {
-  const selection = weighted(frontend, plain);
+  const selection = withTimeWeights(frontend, plain);
   const { range, matchers, weighting } = selection;
   if (!weighting || !isGauge(profileTypeId)) return selection;
-  // With the steps of a chart, it reads the same rows or sums as the headline does.
+  // With a chart's steps, we read the same rows or sums as the UI's headline number does.
   const grid = gridOver(range, MAX_CHART_STEPS);
   const usage = await fetchTotalUsage(frontend, { range, matchers, weighting, grid }, call);
   return { ...selection, weighting: { ...weighting, gaugeUnitMs: gaugeUnitOf(usage) } };
@@ -65,11 +66,11 @@ export async function fetchWeighted<Selection extends UsageQuery>(
  * Returns the time that the rates of a range are divided by: its part between the first profile of
  * the tenants and now. It doesn't depend on what is selected, so parts add up to their total.
  */
-export async function fetchDivisor(
+export async function fetchRateDuration(
   frontend: QueryFrontend,
   range: QueryRange | undefined,
   call: MergeCall,
-): Promise<Divisor> {
+): Promise<RateDuration> {
   if (!range) return { ratesFromMs: 0, divisorMs: Infinity };
   const nowMs = frontend.clock.nowMs();
   let [startMs, endMs] = [range.startMs, Math.min(range.endMs + 1, nowMs)];
@@ -119,7 +120,7 @@ async function fetchFirstProfiles(
   call: MergeCall,
 ): Promise<Usage | undefined> {
   const query = { range: { startMs: oldestMs, endMs: oldestMs }, matchers: [], wholeSums: true };
-  // These rows may be those of any service, so what happens to them is no news for the caller.
+  // These rows may be those of any service, so warnings about them don't concern the caller.
   const quiet = { ...call, sources: undefined, warnings: new QueryWarnings() };
   if (oldestMs < frontend.clock.nowMs() - MAX_HOLD_MS) {
     const { leaves } = await frontend.executor.plan(

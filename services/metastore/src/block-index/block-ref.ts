@@ -4,7 +4,7 @@ import type { ServiceCounts } from "@hearth/block";
  * The ID, tenant, shard, level and size of a block. This is all that the compaction planner needs
  * to know about the block.
  */
-export interface BlockPlace {
+export interface BlockRef {
   readonly id: string;
   /** The tenant that owns the block, or an empty string if the block is a segment. */
   readonly tenant: string;
@@ -13,8 +13,8 @@ export interface BlockPlace {
   readonly sizeBytes: number;
 }
 
-/** Copies the fields of a {@link BlockPlace} out of a larger object. */
-export function placeOf({ id, tenant, shard, level, sizeBytes }: BlockPlace): BlockPlace {
+/** Copies the fields of a {@link BlockRef} out of a larger object. */
+export function refOf({ id, tenant, shard, level, sizeBytes }: BlockRef): BlockRef {
   return { id, tenant, shard, level, sizeBytes };
 }
 
@@ -22,7 +22,7 @@ export function placeOf({ id, tenant, shard, level, sizeBytes }: BlockPlace): Bl
  * What the state machine needs to know about a job's source in order to size the job, and to
  * check its outputs.
  */
-export interface BlockSummary extends BlockPlace {
+export interface BlockSummary extends BlockRef {
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
   readonly datasets: readonly ServiceCounts[];

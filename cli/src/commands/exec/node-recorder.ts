@@ -115,7 +115,7 @@ function attempt(action) {
 // A session with the own thread responds at once.
 function post(method, params) {
   let result;
-  session.post(method, params, (_, result) => (result = result));
+  session.post(method, params, (_, value) => (result = value));
   return result;
 }
 

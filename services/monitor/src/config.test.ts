@@ -16,6 +16,7 @@ describe("the settings for alerts", () => {
     { change: { externalUrl: "" }, flag: "external-url" },
     { change: { labels: ["cluster"] }, flag: "labels" },
     { change: { labels: ["tenant=other"] }, flag: "labels" },
+    { change: { labels: ["library=other"] }, flag: "labels" },
     { change: { labels: ["service.name=other"] }, flag: "labels" },
     { change: { labels: ["k8s.cluster=a", "k8s_cluster=b"] }, flag: "labels" },
     { change: { bearerToken: "hunter2", basicAuthUsername: "user" }, flag: "bearer-token" },

@@ -28,7 +28,7 @@ export const monitorSettings = defineSettings("Change monitor", {
 });
 
 /** The labels that Hearth itself gives to an alert. */
-const OWN_LABELS = ["alertname", "tenant", "service_name", "profile_type", "version"];
+const OWN_LABELS = ["alertname", "tenant", "service_name", "profile_type", "version", "library"];
 const LABEL = /^([a-zA-Z_][\w.]*)=(.+)$/u;
 
 export const alertSettings = defineSettings(

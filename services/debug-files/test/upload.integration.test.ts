@@ -97,6 +97,13 @@ async function start(settings: Partial<DebugInfoSettings> = {}) {
 }
 
 describe("debuginfo.v1alpha1", () => {
+  it("lets nobody take over a long upload if there is no timeout", async () => {
+    await using api = await start({ uploadTimeoutMs: 0 });
+    await api.offer();
+    await api.clock.advance(3_600_000);
+    expect(await api.offer()).toEqual({ reason: expect.stringContaining("not stale yet") });
+  });
+
   it("takes a file through all states, with the reason that Alloy recognizes", async () => {
     await using api = await start();
     expect(await api.upload(ELF)).toMatch(/^412 .*call ShouldInitiateUpload/u);

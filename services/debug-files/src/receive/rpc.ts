@@ -21,7 +21,7 @@ import {
 } from "@hearth/rpc";
 import { tenantOfPush } from "@hearth/tenancy";
 import { OFFER_REASONS } from "@hearth/wording/offer-reasons";
-import { buildOf, REQUEST_COST_BYTES, type Uploads } from "./uploads.ts";
+import { buildOf, REQUEST_COST_BYTES, uploadTimeoutMs, type Uploads } from "./uploads.ts";
 
 type OfferOutcome = keyof typeof OFFER_REASONS;
 
@@ -82,7 +82,7 @@ async function handleOffer(
   // Report an exceeded limit as an error. If we declined the upload instead, Alloy would never
   // offer the file again.
   limits.check(tenant);
-  const staleMs = settings.uploadStaleMs + settings.uploadTimeoutMs;
+  const staleMs = settings.uploadStaleMs + uploadTimeoutMs(settings);
   const claim = await store.claim(
     build,
     { file, staleMs, quotaBytes: limits.quotaBytes(tenant) },

@@ -1,5 +1,6 @@
 import { crc32 } from "node:zlib";
 import { exactColumnFromBigInts, exactToBigInt } from "@hearth/columns";
+import { storedLabels } from "@hearth/labels";
 import type { ProfileColumns } from "@hearth/profile";
 import { PairInterner, stringAt, StringInterner, type Symbols } from "@hearth/symbols";
 
@@ -33,10 +34,12 @@ export function buildProfileColumns(rows: readonly RowSketch[]): ProfileColumns 
   const { symbols, stacktraces } = buildSymbols(samples.map(([stack]) => stack));
   return {
     series: distinct.map((key) => ({
-      labels: Object.entries(JSON.parse(key) as Record<string, string>).map(([name, value]) => ({
-        name,
-        value,
-      })),
+      labels: storedLabels(
+        Object.entries(JSON.parse(key) as Record<string, string>).map(([name, value]) => ({
+          name,
+          value,
+        })),
+      ),
       fingerprint: fingerprintOf(key),
     })),
     rows: {

@@ -130,5 +130,6 @@ export async function rowsOf(blocks: readonly StoredBlock[]): Promise<string[]> 
  */
 export function rowText({ tenant, service, row }: PlacedRow): string {
   const samples = row.samples.map(([stack, value, span]) => `${stack}=${value}@${span ?? 0}`).sort();
-  return JSON.stringify([tenant, service, row.labels, row.timeMs, row.timeRestNanos ?? 0, row.id, samples]);
+  const labels = Object.entries(row.labels).map(String).sort();
+  return JSON.stringify([tenant, service, labels, row.timeMs, row.timeRestNanos ?? 0, row.id, samples]);
 }

@@ -1,4 +1,5 @@
 import type { Label, Labels } from "../label.ts";
+import { storedLabels } from "../label-set.ts";
 import type { LabelColumn, SeriesIndex } from "./series-index.ts";
 
 /**
@@ -54,8 +55,10 @@ export function labelValues(index: SeriesIndex, name: string, series: Uint32Arra
  * in the order of `names`.
  */
 export function labelsOf(index: SeriesIndex, series: number, names?: readonly string[]): Labels {
-  const columns = names?.flatMap((name) => index.columns.find((column) => column.name === name) ?? []);
-  return (columns ?? index.columns).flatMap((column) => labelOf(column, series));
+  // The order of the columns depends on the other series, and so differs between blocks.
+  if (!names) return storedLabels(index.columns.flatMap((column) => labelOf(column, series)));
+  const columns = names.flatMap((name) => index.columns.find((column) => column.name === name) ?? []);
+  return columns.flatMap((column) => labelOf(column, series));
 }
 
 function labelOf({ name, values, valueOf }: LabelColumn, series: number): Label[] {

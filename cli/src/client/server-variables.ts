@@ -1,7 +1,7 @@
 /*
  * Environment variables outlive the task that they were set for. A token from the environment is
  * therefore sent only to the server in the matching URL variable (HEARTH_URL, or PROFILECLI_URL for
- * Pyroscope's profilecli), even if `--url` selects another server.
+ * Pyroscope's profilecli). It is withheld if, say, `--url` selects a different server.
  */
 import { CLIENT_VARIABLES } from "@hearth/config/command-line";
 

@@ -79,7 +79,7 @@ export class Auth {
     this.audit.recordRejection(caller, { ...event, outcome: reason });
   }
 
-  /** Tracks a stream until `over` aborts. {@link applyChanges} ends it if its role is revoked. */
+  /** Until `over` aborts, {@link applyChanges} ends the stream if its caller loses the role. */
   watchStream(stream: OpenStream, over: AbortSignal): void {
     if (over.aborted) return;
     this.#streams.add(stream);

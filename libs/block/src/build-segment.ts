@@ -15,7 +15,7 @@ import { splitAtGaps } from "./split-at-gaps.ts";
 /**
  * With more batches of one service than this, merging them at once takes less CPU time in all than
  * storing them unmerged, as a "log", and merging them later. The result is also less than half as
- * large and as slow to read. See `npm run bench -- segments`.
+ * large, and over twice as fast to read. See `npm run bench -- segments`.
  */
 const MAX_LOG_BATCHES = 15;
 

@@ -8,7 +8,7 @@ import { Table } from "./table.ts";
 /** Calls that are inlined more deeply than this are left out. */
 export const MAX_FRAMES = 128;
 
-/** Receives what is known about the code from `offset` on. An argument is 0 if unknown. */
+/** Receives what is known about the code from `offset` on. Other arguments are 0 if unknown. */
 export type SpanVisitor = (offset: number, symbol: number, call: number, file: number, line: number) => void;
 
 /**

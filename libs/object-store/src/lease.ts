@@ -32,7 +32,7 @@ export class Lease {
     return (this.holders.at(-1)?.modifiedUnixMs ?? -Infinity) > unixMs;
   }
 
-  /** Returns whether the lease still runs. A time far in the future counts as expired. */
+  /** Returns whether the lease still runs. One dated far ahead (by a wrong clock) does not. */
   isHeld(nowMs: number, durationMs: number): boolean {
     return this.isRenewedAfter(nowMs - durationMs) && !this.isRenewedAfter(nowMs + MAX_AHEAD_MS);
   }

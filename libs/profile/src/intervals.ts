@@ -18,7 +18,7 @@ export interface TypedRows {
   readonly resolutionMs?: number | undefined;
 }
 
-/** If a gauge, such as a heap profile, states more, that is probably the age of its process. */
+/** If a gauge, such as a heap, states a longer duration, that is probably its process's age. */
 const MAX_GAUGE_DURATION_MS = 10 * 60_000;
 
 /** Returns the mean duration of the profiles in a row, in whole milliseconds up to the cap. */

@@ -129,7 +129,7 @@ export class TimeSums {
 }
 
 /**
- * Returns the holds of the rows as durations. We must infer them now: without the single
+ * Returns the holds of the rows as durations. We must infer them now: without the individual
  * timestamps, four workers look like one that uploads four times as often.
  */
 function withHolds({ series, rows }: ProfileRows, memory: Memory): Float64Array {

@@ -60,8 +60,8 @@ export async function reportServerComparison(
   const changes = { totalChange, loadChange, sameWorkChange };
   return {
     blocks: [
-      // `describe` omits the mean over the whole range. That would contradict the amounts below,
-      // which cover only the time in which a version ran.
+      // `describe` omits the mean over the whole range, since that mean would contradict the
+      // amounts below, which cover only the time in which a version ran.
       paragraph(text`A: ${a.describe()}`),
       paragraph(text`B: ${b.describe()}`),
       { ...paragraph(sentence(detail)), headline: sentence(headline) },

@@ -6,7 +6,7 @@ import { scaledLimit, type Stepwise } from "@hearth/runtime";
 import { binaryOptions } from "./codec-options.ts";
 
 const MAX_BYTES = 16 * 2 ** 20;
-/** The limit shrinks with memory, but must fit a tenant's stored findings (analysis results). */
+/** However little memory there is, all of a tenant's findings (analysis results) fit in this. */
 const MIN_LIMIT_BYTES = 4 * 2 ** 20;
 const PART_BYTES = 32 * 2 ** 10;
 /** The limit for a single field or element of a list, which is decoded without a pause. */

@@ -19,7 +19,7 @@ export class OwnerSemaphore {
     this.#shared = new Semaphore(total);
   }
 
-  /** Runs `work` once both limits allow it. Rejects with the abort reason if `signal` is first. */
+  /** Runs `work` once both limits allow it. Rejects if `signal` aborts before then. */
   async run<T>(owner: string, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const queue = this.#queues.get(owner) ?? { slots: new Semaphore(this.#perOwner), callCount: 0 };
     this.#queues.set(owner, queue);

@@ -65,7 +65,7 @@ export interface ListenerSettings {
    * client-facing listeners. If it is 0 or omitted, there is no limit.
    */
   readonly maxRequestMemoryBytes?: number;
-  /** The maximum total size of the responses that their clients have not read yet. */
+  /** Like `maxRequestMemoryBytes`, for the responses that clients have not read yet. */
   readonly maxResponseMemoryBytes?: number;
   /** The maximum size of the response to a client's unary call. By default, there is no limit. */
   readonly maxResponseBytes?: number;

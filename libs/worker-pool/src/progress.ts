@@ -101,7 +101,7 @@ export function shareProgress(buffer: SharedArrayBuffer): void {
   own.endLoad();
 }
 
-/** Runs `load`, during which the thread is not terminated. Hangs if termination has begun. */
+/** Runs `load`, which delays termination. If that has begun, hangs without calling `load`. */
 export async function whileLoading<T>(load: () => Promise<T>): Promise<T> {
   if (own?.beginLoad() === false) return await new Promise(() => {});
   try {

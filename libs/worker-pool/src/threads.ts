@@ -54,7 +54,7 @@ export interface TaskThreads {
   call(call: ThreadCall): Promise<unknown>;
 }
 
-/** Idle threads are checked this often. If memory is scarce, it also caps a spare's idle time. */
+/** How often idle threads are checked, and how long the spare one may idle if memory is scarce. */
 const SWEEP_MS = 3_000;
 
 /**

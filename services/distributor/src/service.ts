@@ -31,7 +31,7 @@ import { push } from "./receive/push-rpc.ts";
 export interface DistributorServiceDeps {
   readonly memory?: MemoryPool | undefined;
   readonly router: Router;
-  /** Returns the time until the next segment flush. Absent if the writers are other processes. */
+  /** How long a push can wait and still make the next segment flush. Absent for remote writers. */
   readonly untilFlushMs?: (() => number) | undefined;
   /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
   readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;

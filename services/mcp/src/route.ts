@@ -16,7 +16,7 @@ export interface McpSettings {
 
 /** A call of a tool has a few short arguments. */
 const MAX_REQUEST_BYTES = 64 * 1024;
-/** An API response counts toward memory only on arrival, so we limit calls per tenant (owner). */
+/** A response counts toward memory only on arrival, so few may be pending. Owners are tenants. */
 const CONCURRENT_CALLS = { perOwner: 4, total: 16 };
 /** A decoded response and what a tool makes of it take about this many times its size. */
 const DECODED_GROWTH = 8;

@@ -44,7 +44,7 @@ const TRAILING_BYTES = 2 * SNAPSHOT_BYTES;
  */
 const MAX_LAG_ENTRIES = 10_240;
 
-/** Advice: nodes with empty disks can neither join a minority, nor form a group without it. */
+/** Nodes with empty disks can neither join a minority, nor form a group without it. */
 const LOST_MAJORITY = `If most nodes have lost their disks, restart the rest with an empty -metastore.raft.dir too, and run '${commandLine("rebuild-index")}'`;
 
 /** Client settings for calls to the services of another metastore node. */

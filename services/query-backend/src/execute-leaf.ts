@@ -24,7 +24,7 @@ import { SumSelector, UnsuitableRollup } from "./leaf/select/select-sums.ts";
 /** The number of segments that a leaf fetches ahead of the one that it is reading. */
 const SEGMENTS_AHEAD = 24;
 
-/** Queries of downsampled data that need no samples read this many times further ahead. */
+/** Cost predictions and stored sums need little of each dataset, so we read further ahead. */
 const SUMS_AHEAD = 4;
 
 export interface LeafDeps {
@@ -210,7 +210,7 @@ function segmentPrefetcher(
     ) {
       const block = blocks[next]!;
       const [first] = block.datasets;
-      // If the rows of this unmerged dataset are cached, the rest of it probably is too.
+      // If the rows of this unmerged dataset are cached, all that we need of it probably is too.
       if (first && isLog(first) && !cache.has(itemKey(block, first, "rows"))) readers[next]!.prefetch(signal);
     }
   };

@@ -60,7 +60,7 @@ export interface QueryContext {
   readonly usedIndexes?: Map<string, string> | undefined;
   /** If present, eBPF profiles are left out where another source has recorded the same program. */
   readonly sources?: SourcePreference | undefined;
-  /** A client's options for accuracy and explanations. Without it, every row and sample is read. */
+  /** Options such as accuracy, which only clients' calls have. Without them, all data is read. */
   readonly reading?: CallReading | undefined;
   /** Work without a `reading` adds its plans here, to be explained to the call that started it. */
   readonly plans?: CallReading["plans"];

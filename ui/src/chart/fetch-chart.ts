@@ -28,7 +28,7 @@ export interface ChartRequest {
   /** The label that splits the chart, or "" for a single series. */
   readonly splitBy: string;
   readonly intervalMs: number;
-  /** Rates leave out the time before this: the later of the range's start and the first profile. */
+  /** Rates count from here: the range's start, or the tenant's first profile if that is later. */
   readonly ratesFromMs: number;
   readonly nowMs: number;
 }

@@ -27,8 +27,8 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
   const { get } = useAddress();
   const sort = get("sort", "delta");
   const busy = useMemo(() => {
-    // An event loop's total includes the work that it runs. Its entry in `calls` without a caller
-    // covers only stacks without the user's code, which is the idle time.
+    // The total of a loop that waits for work includes the work that it runs. Its entry in `calls`
+    // without a caller has only the idle time.
     const outside = new Map(
       listed.calls.filter(({ caller }) => !caller).map(({ callee, a, b }) => [callee, a + b * scale]),
     );

@@ -28,7 +28,7 @@ export function Findings({ children, ...props }: FindingsProps): VNode {
     <section class="findings" aria-label="Verdict">
       <h2>{headline}</h2>
       <p>
-        {/* If the code changed, `Evaluation` links to the cause, which allows for moved lines. */}
+        {/* For changed code, `Evaluation` has a better link, which allows for moved lines. */}
         <Sentence text={detail} /> {hotspot && !isCodeChange(finding) && <SourceLink place={hotspot} />}
       </p>
       {evaluationOf(finding) && <Evaluation {...props} />}

@@ -12,7 +12,7 @@ export interface Values {
  * Every walk is therefore a plain loop, and even very deep stacks need no recursion.
  */
 export interface FrameTree extends Values, Pick<Graph, "names" | "owners"> {
-  /** Indexes `names`, and `owners`, which says whose code each function is, such as a library's. */
+  /** Each frame's index into `names` and `owners` (whose code it is, such as a library's). */
   readonly name: Uint32Array;
   readonly parent: Uint32Array;
   readonly end: Uint32Array;

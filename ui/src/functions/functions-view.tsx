@@ -103,7 +103,7 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
     value: amount,
   }));
   const shown = useShowsIdle() || search ? functions : [...busy.rows];
-  // Totals overlap, and an event loop's includes the work it runs, so they don't sum to idle time.
+  // Totals overlap, and a worker loop's includes the work it runs, so they don't sum to idle time.
   const note = measure === "total" ? "Idle frames are set aside, but included in totals." : busy.note;
   const priceFlag = top.totalMonthlyCost === undefined && PRICE_FLAGS[unit];
   if (functions.length === 0)

@@ -12,7 +12,7 @@ import type { Analysis } from "./use-analysis.ts";
 
 const OwnCodeDialog = onDemand(async () => (await import("../own-code/own-code-dialog.tsx")).OwnCodeDialog);
 
-/** Explains the colors of the origins (own code, libraries and so on), with their self shares. */
+/** Shows the color and share of the self values for own code, libraries and the other origins. */
 export function OriginLegend({ result, tree }: Analysis<ProfileAnalysis>): VNode {
   const [isEditing, setEditing] = useState(false);
   const origins = (Object.keys(ORIGIN_NAMES) as Origin[]).filter(

@@ -92,7 +92,7 @@ export function useService(): Service {
   const charted = withoutIds({ ...whole, filter }, [PROFILE_ID]);
   const chart = useHistory(useChart(rangeTotals, get("by")), charted);
   const changes = useChanges(name, whole.typeId, range, matchers);
-  // To save a query on the busy CPU page, ask only about a peak that no detected change explains.
+  // The CPU page is the most visited, so it asks only about a peak that no known change explains.
   const wantsPeak =
     window ||
     profileType(whole.typeId).name !== "CPU" ||

@@ -16,7 +16,7 @@ import { buildOverview, describeServices, type Overview, type ServiceInfo } from
 
 export interface LoadedOverview extends Overview {
   readonly type: ProfileType;
-  /** The types to offer, with only one of those that measure the same thing, such as CPU time. */
+  /** The types to offer. Of several that measure the same thing, only one is listed. */
   readonly typeIds: readonly string[];
   /** Every type that has profiles. */
   readonly allTypeIds: readonly string[];

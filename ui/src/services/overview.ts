@@ -28,7 +28,7 @@ export interface Overview {
   readonly others: readonly ServiceInfo[];
   /** The median change of all services since the previous period, as a fraction. */
   readonly fleetChange: number;
-  /** The services with eBPF profiles that are left out because another profiler covers them. */
+  /** The services with some or all eBPF profiles left out, since another profiler covers them. */
   readonly replacedEbpf: NonNullable<ChangeReport["replacedEbpf"]>;
 }
 

@@ -41,8 +41,8 @@ export function withFindings(
   });
   const completed = rows.map((row) => {
     const findings = byService.get(row.serviceName) ?? [];
-    // A finding of the row's own type stays among its events (changes in usage), which rank the
-    // row.
+    // A finding of the row's own type stays among its events (changes in usage), which decide the
+    // row's numbers and rank.
     const own = findings.filter(({ typeId }) => typeId === row.typeId);
     return {
       ...row,

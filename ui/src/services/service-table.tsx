@@ -242,7 +242,7 @@ function EventSummary({
   );
 }
 
-/** Shows the verdict on a release that did not change usage, so that users see it was checked. */
+/** Shows the verdict on a release with no detected change, so that users see it was checked. */
 function ReleaseSummary({
   service,
   typeId,

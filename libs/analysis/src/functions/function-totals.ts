@@ -36,7 +36,7 @@ export interface CallPairTotal extends CallPair {
  */
 export interface PairRules {
   readonly guess: OwnCodeGuess;
-  /** Whether stacks without own code count toward their leaf function, instead of their root. */
+  /** Whether stacks without own code count toward their leaf, instead of their entry function. */
   readonly usesLeaves: boolean;
 }
 

@@ -7,7 +7,7 @@ import { type FunctionIndex, indexFunctions } from "./function-index.ts";
 
 const MAX_REMEMBERED_NAMES = 100_000;
 
-/** Splits cells (sums of profiles) by `service_name`, and finds each service's own code. */
+/** Indexes the cells (sums of profiles) of each `service_name`. Own code is decided per service. */
 export function* indexServices(
   { tree, cells }: CellProfile,
   prefixes: readonly string[],

@@ -36,7 +36,7 @@ export interface OwnCodeGuess {
   readonly prefixes: readonly string[];
   readonly program: Program;
   readonly rule: OwnCode["rule"];
-  /** For the rule "position", the application's, as `com.acme.`. For "files", framework folders. */
+  /** Own organizations such as `com.acme.` (rule "position"), or framework folders ("files"). */
   readonly organizations: readonly string[];
 }
 

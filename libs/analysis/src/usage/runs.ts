@@ -2,7 +2,7 @@
 export interface Run {
   readonly startMs: number;
   readonly endMs: number;
-  /** The recorded fraction of the time. It is below 1 if summed profiles fill a bucket in part. */
+  /** The fraction recorded. It is below 1 if summed profiles fill an unknown part of a bucket. */
   readonly share: number;
 }
 

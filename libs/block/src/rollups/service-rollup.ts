@@ -44,7 +44,7 @@ const MAX_LABEL_VALUES = 10_000;
 /** The job memory to budget per retained sample and stack trace: about twice their real size. */
 const JOB_BYTES = { perRetainedSample: 256, perStack: 160 };
 const ROWS_SHARE = 1 / 4;
-/** The memory for a row whose profile states no duration, until that has been inferred. */
+/** The memory needed to infer the duration of a row whose profile states none. */
 const UNSTATED_ROW_BYTES = 64;
 const MAX_ATTEMPTS = 8;
 

@@ -9,7 +9,7 @@ import { PageLines } from "./page-lines.ts";
 import type { PagePlace, StoredRows } from "./profiles-section.ts";
 import { pageColumns } from "./samples-section.ts";
 
-/** A page (Parquet row group) ends with the profile that reaches this many values (1.5 MB). */
+/** A page (row group) ends with the profile that brings it to this many values, 1.5 MB decoded. */
 export const PAGE_VALUES = 1 << 17;
 /** A page that has grown to this many times its size ends even within a profile. */
 const MAX_OVERSIZE = 4;

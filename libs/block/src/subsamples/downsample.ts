@@ -39,7 +39,7 @@ export interface DownsampledRows {
  * Returns an unbiased sample of `retained`.
  *
  * @param samplingIntervals - for each profile type, the value that one sample should stand for. A
- *   row whose samples already stand for more keeps their number.
+ *   row whose samples already stand for more keeps as many as it has.
  */
 export function downsample(
   retained: RetainedSamples,

@@ -75,7 +75,7 @@ export class PageSampler {
     this.#updateSamplingIntervals();
     return (row, key, order) => {
       const type = typeOf(row);
-      // Ever-growing values would all be picked, so past this limit a row gets only one sample.
+      // Growing values stay above their mean and are all picked. Past this limit, a row gets one.
       const isCoarsest = this.retained.count > 2 * MAX_RETAINED_SAMPLES || rows.total.high?.[row];
       const samplingInterval = isCoarsest ? Infinity : type.samplingInterval;
       const seed = seedOf(rows, row, type.rowCount++);

@@ -39,7 +39,7 @@ export interface MeasuredRows {
 /** Sums that are sorted by series and time. They have no samples, periods or profile IDs. */
 export interface BuiltSums extends ProfileRows {
   readonly droppedLabels: readonly string[];
-  /** A series number per sum. Sums of one interval get the same if they share profiles. */
+  /** A series number per sum. It is equal for sums of one interval that share profiles. */
   readonly linkedSeries: Uint32Array;
   /** The number that {@link RowSummer.add} has returned for each sum. */
   readonly keys: Uint32Array;

@@ -1,4 +1,4 @@
-/** The sections `minutes` and `hours` hold a dataset's totals, summed per series and interval. */
+/** The sections `minutes` and `hours` hold totals per series and interval, in one encoding. */
 import { DataLossError } from "@hearth/errors";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
 import { Intervals, meanDurationMs, type ProfileRows, type RowColumns } from "@hearth/profile";

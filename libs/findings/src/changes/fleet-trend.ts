@@ -9,8 +9,8 @@ export const MIN_FLEET_SIZE = 5;
 /**
  * Measures how all services move together, for example with the time of day. Each service's usage
  * levels (such as its CPU time per second in each time step) are divided by that service's mean
- * level, and the trend in a step is the median of these ratios. With fewer than {@link
- * MIN_FLEET_SIZE} services, the trend is always 1.
+ * level, and the trend in a step is the median of these ratios. With fewer than
+ * {@link MIN_FLEET_SIZE} services, the trend is always 1.
  */
 export function fleetTrend(services: readonly (readonly number[])[], stepCount: number): number[] {
   const means = services.map(mean);

@@ -83,7 +83,7 @@ export function reviewDrift(
   };
 }
 
-/** Widens a side to all instances, since releases may have been checked in different regions. */
+/** Widens a side to all instances, since releases may have been checked on different subsets. */
 function inAllPools(check: FinishedComparison, side: "a" | "b"): Side {
   return { ...check[side], labelSelector: plannedSides(check)[side].labelSelector };
 }

@@ -30,7 +30,7 @@ export interface SidesQuestion extends Sides<ComparedSelection>, Pick<Bounds, "b
   /** The times are chosen only for a release. Other comparisons keep those of their plan. */
   readonly type: string;
   readonly profileTypeId: string;
-  /** Whether one version ran alone around the change. New instances can then count as a release. */
+  /** For a step in cost, whether one version ran alone. New instances can then be a release. */
   readonly isSoleVersion?: boolean | undefined;
   /** The pool of an earlier regression stays apart, or the healthy ones would dilute it. */
   readonly earlier?: { readonly pool?: Pool | undefined; readonly finding: Finding };

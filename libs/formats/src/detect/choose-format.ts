@@ -18,7 +18,7 @@ export interface FormatHints {
   readonly stated?: FileFormat | undefined;
   /** The file's extension is used if the content is not conclusive. */
   readonly fileName?: string | undefined;
-  /** The format to assume if the content is not conclusive, as a multipart form may imply it. */
+  /** The format to assume if the content is not conclusive. A multipart form may imply one. */
   readonly fallback?: FileFormat | undefined;
 }
 

@@ -68,7 +68,7 @@ interface TreeInProgress extends Pick<TypedCallTree, "kind" | "type" | "unit"> {
   readonly sink: CallTreeSink;
 }
 
-/** Returns one sample's value. We prefer total / count, as a profiler may miss its period. */
+/** Returns one sample's value. We prefer total / count, as profilers may stray from the period. */
 function sampleValueOf({ kind, period, sink }: TreeInProgress, all: readonly TreeInProgress[]): number {
   const counts = all.find((each) => each.kind === kind && each.type === "samples" && each.unit === "count");
   return counts?.sink.total ? sink.total / counts.sink.total : period;

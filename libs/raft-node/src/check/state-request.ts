@@ -6,7 +6,7 @@ export interface CheckedLog extends Pick<RaftReplicatedLog<unknown>, "identity" 
   readonly node: Pick<RaftNode<unknown>, "membership" | "checkpoints"> | undefined;
 }
 
-/** A request for the digest (hash) of the state at a checkpoint, a log index that nodes compare. */
+/** A request for the digest (hash) of the state at a checkpoint (an agreed log index). */
 export interface StateRequest {
   /** The sender's state machine version. Digests from different versions cannot be compared. */
   readonly stateVersion: number;

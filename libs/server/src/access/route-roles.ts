@@ -14,7 +14,7 @@ declare module "fastify" {
   interface FastifyInstance {
     /** Everything that a client-facing listener serves. The list is complete once it listens. */
     readonly declaredRoutes: readonly DeclaredRoute[];
-    /** Throws unless the caller has `role`. A route calls this if a request needs another role. */
+    /** Throws unless the caller has `role`. Routes call this if a request needs an extra role. */
     readonly requireRole: (reply: FastifyReply, role: RequiredRole) => void;
   }
 }

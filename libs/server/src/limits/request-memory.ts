@@ -230,7 +230,7 @@ export function countBody(request: IncomingMessage, bytes: number): void {
   counters.get(request)?.(bytes, false);
 }
 
-/** Like {@link countBody}, for the estimated memory of processing the body. It is capped. */
+/** Like {@link countBody}, for an estimate (which we cap) of the memory to process the body. */
 export function countWork(request: IncomingMessage, bytes: number): void {
   counters.get(request)?.(bytes, true);
 }

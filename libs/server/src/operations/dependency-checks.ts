@@ -15,7 +15,7 @@ import type { ReadinessCheck } from "./readiness.ts";
 
 const STORAGE = "object storage";
 const TIMEOUT_MS = 2_000;
-/** The timeout for asking another process. It exceeds that process's own (see `ProcessHealth`). */
+/** We wait longer for another process than it waits for its own checks (see `ProcessHealth`). */
 const COMPONENT_TIMEOUT_MS = 2_700;
 
 /**

@@ -50,7 +50,7 @@ const indexedSchema = z.object({
   /** A `full` index maps addresses to functions and lines, and a `names` index has no lines. */
   state: z.enum(["full", "names", "failed"]),
   problem: z.string().optional(),
-  /** The build ID of a file with part of the DWARF. Its upload has this one indexed again. */
+  /** The build ID of a file with part of the DWARF. Once that is uploaded, we index again. */
   missingSupplement: z.string().optional(),
   /** The file is indexed again by a worker that has more memory than this. */
   exceededBytes: z.int().optional(),

@@ -196,7 +196,7 @@ export class DebugInfoStore {
       : found;
   }
 
-  /** Discards an unreadable index and requests a new one, unless it is no longer in use. */
+  /** Discards an unreadable index and requests a new one, unless it was replaced or deleted. */
   async giveUpIndex(build: BuildLocation, indexId: string, signal: AbortSignal): Promise<void> {
     const folder = await this.#folder(build, signal);
     const upload = await folder.read(FINISHED);

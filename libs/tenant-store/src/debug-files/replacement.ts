@@ -60,7 +60,7 @@ export function isBetter(candidate: Result, stored: Result): boolean {
   return kinds.every((kind) => after[kind] === before[kind]) && mayImprove(candidate) && !mayImprove(stored);
 }
 
-/** Remembers an agent's file that was not better, because all other agents will offer it too. */
+/** Remembers an agent's file that was not better, because other agents will offer it too. */
 export async function decline(folder: BuildFolder, offer: Offer): Promise<void> {
   if (offer.otelFileId === "") return;
   const known = (await folder.entries()).filter(({ name }) => name.startsWith(DECLINED));

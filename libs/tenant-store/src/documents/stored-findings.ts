@@ -192,7 +192,7 @@ function isTooOld({ isRegression, createdMs }: FindingEntry, nowMs: number): boo
 
 function isDeletedBy(entry: FindingEntry, deletion: DeletionInForce): boolean {
   if (deletion.number <= entry.lastDeletion) return false;
-  // The profile type rules nothing out, because a deletion may use an alias of the type.
+  // The profile type rules nothing out, because a deletion may use a type's former name.
   const valuesOf = (name: string): string[] | undefined =>
     name === "service_name" ? [entry.serviceName] : undefined;
   return mayCover(deletion, { startMs: entry.startMs, endMs: entry.endMs, valuesOf });

@@ -32,7 +32,7 @@ export type Settlement = { readonly pins: Pins } | { readonly trees: readonly Ui
 
 /** Totals are compared as doubles. Those that are this close count as a tie. */
 const TOLERANCE = 2 ** -40;
-/** A round examines a slice of a node's children, by hash. This width is a single hash. */
+/** A round examines a slice of a node's children, by hash. The narrowest has a single hash. */
 const MIN_WIDTH = 2 ** -32;
 
 /**

@@ -213,7 +213,7 @@ export class SketchBuilder {
     return this.#sum.pick(this.#withAllChildren(isKept, upper, maxExtra) ?? isKept, measures);
   }
 
-  /** Also keeps all children of the heaviest nodes, or returns undefined beyond `maxExtra` more. */
+  /** Adds all children of the heaviest nodes. Returns undefined if that adds over `maxExtra`. */
   #withAllChildren(isKept: Uint8Array, upper: Float64Array, maxExtra: number): Uint8Array | undefined {
     const { parent } = this.#sum.nodes;
     const heavy = kthLargestOf(upper, Math.ceil(PARENT_MARGIN * this.#options.maxNodes));

@@ -17,7 +17,7 @@ export class SketchNodes {
   /** The self value of each node, plus what is folded into it. */
   readonly held = new GrowableSums();
   /**
-   * How much each node's total may be too low, and the largest total of a child that was left out.
+   * How much each node's total may be too low, and the most that an omitted child can have.
    * These columns lack the nodes that were added since the last call of `bound`.
    */
   missing = new Float64Array(1);

@@ -51,7 +51,7 @@ export class JobRunner {
         : this.#removeObjects(job, signal));
     } catch (error) {
       if (signal.aborted) return RETURNED;
-      // A slow bucket throws `UnavailableError`, so this error means the job's own time limit.
+      // A slow bucket throws `UnavailableError`, so this error is from the job's own time limit.
       const isTooSlow = error instanceof DeadlineExceededError;
       return failure(isTooSlow ? "too_large" : failureClassOf(error), reasonOf(error));
     }

@@ -148,7 +148,7 @@ function configFor(request: FastifyRequest, { limits, multitenancyEnabled }: UiO
 
 const checkedMs = new WeakMap<BundleLoader, number>();
 
-/** Throttles the check for changed UI sources: it takes milliseconds, and anyone can trigger it. */
+/** Throttles a clone's check for changed UI sources: it takes milliseconds, and needs no token. */
 function recentBundle(loader: BundleLoader): Promise<Bundle> {
   const nowMs = systemClock.monotonicMs();
   if (nowMs - (checkedMs.get(loader) ?? -Infinity) < SOURCE_CHECK_MS) return loader.current();

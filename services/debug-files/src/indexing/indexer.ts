@@ -38,7 +38,7 @@ export interface IndexerDeps {
   readonly logger: Logger;
 }
 
-/** An upload leaves an index request in the bucket. Scans find files whose request was lost. */
+/** How often we look for files whose index request (left in the bucket on upload) was lost. */
 const SCAN_INTERVAL_MS = 3_600_000;
 /**
  * After this time (its turn), a file is interrupted if a waiting tenant has had less indexing time.

@@ -5,7 +5,7 @@
  * ask it about names that are new to us. To the bytes that it reports, we add what we have admitted
  * since.
  *
- * It calls a service "overgrown" if the tenant is far beyond its quota, and the service keeps
+ * A service is called "overgrown" if the tenant is far beyond its quota, and the service keeps
  * combining its profile types in new ways. The names of such a service count as new.
  */
 import { hash } from "node:crypto";

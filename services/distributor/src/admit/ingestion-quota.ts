@@ -13,8 +13,8 @@ interface Period {
 const MAX_PERIODS = 10_000;
 
 /**
- * Enforces the ingestion quotas of tenants and their usage groups (sets of series with their own
- * quota). An external system measures usage, and sets a flag in the tenant's limits when a quota
+ * Enforces the ingestion quotas of tenants and their usage groups (configured sets of
+ * series). An external system measures usage, and sets a flag in the tenant's limits when a quota
  * has been reached. From then until the quota resets, we admit only a fixed number of pushes per
  * sampling period and reject the rest.
  */

@@ -31,7 +31,7 @@ import { workBytesOf } from "./split-tasks.ts";
 
 export interface DistributorDeps extends DeliveryDeps {
   readonly preparer: Preparer;
-  /** Returns the time until the next segment flush. Only a writer in this process can tell it. */
+  /** How long a push can wait and still make the next flush. Only an in-process writer knows. */
   readonly untilFlushMs?: (() => number) | undefined;
   readonly limits: LimitsSource;
   readonly random: Random;

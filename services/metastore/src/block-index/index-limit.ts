@@ -16,7 +16,7 @@ import type { BlockIndex } from "./block-index.ts";
 const MEMORY_SHARE = 1 / 3;
 /** The node stops when the index reaches this multiple of its limit. */
 const STOP_FACTOR = 1.25;
-/** Measuring visits all partitions, so we do it only after this many bytes of input. */
+/** Measuring visits all partitions, so it waits for this many bytes of commands or snapshots. */
 const MEASURE_BYTES = 128 * 1024;
 const VACUUM_INTERVAL_MS = 30_000;
 

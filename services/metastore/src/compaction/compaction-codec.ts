@@ -86,7 +86,7 @@ export function decodeNote(bytes: ByteReader): [id: string, note: BlockNote] {
   return [id, { type: "quarantined", reason: bytes.string(), sinceMs: bytes.integer() }];
 }
 
-/** Returns an encoder that omits `successors` (the replacing blocks) if they repeat. */
+/** Returns an encoder that omits `successors` if the previous tombstone has the same ones. */
 export function tombstoneEncoder(): (tombstone: Tombstone, out: ByteWriter) => void {
   let previous: readonly string[] = [];
   return ({ id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, cause, successors }, out) => {

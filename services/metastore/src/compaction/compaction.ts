@@ -112,7 +112,7 @@ export class Compaction {
     if (isRestored && this.#deletions.resumeFor(block.id)) this.notes.set(block.id, { type: "solo" });
     for (const { tenant, minTimeMs, maxTimeMs } of block.datasets)
       this.#dropRollups(tenant, { startMs: minTimeMs, endMs: maxTimeMs + 1 }, now);
-    // Only a new segment can reveal that a wrong clock dated a deletion, so skip that check.
+    // A block that had a tombstone is not new, so it cannot show that a deletion was misdated.
     if (tombstone) return undefined;
     // If a deletion's range is corrected, restart all merges, which may be applying the old one.
     if (this.#deletions.spareLaterProfiles(block, now))

@@ -5,7 +5,7 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import { notLeader } from "@hearth/raft-node";
 
-/** Estimates the samples' size for a dataset stored as it arrived, without a `samples` section. */
+/** The typical size of a sample in a `samples` section, which datasets stored as pushed lack. */
 const BYTES_PER_SAMPLE = 2;
 
 /**

@@ -75,7 +75,7 @@ export function encodeRegistration(
   return encodeCommand({ case: "addBlocks", value }, envelope);
 }
 
-/** Encodes a command that changes jobs or blocks. An empty one only advances the time. */
+/** Encodes a command with the leader's decisions. An empty one only advances the time. */
 export function encodeDecisions(decisions: readonly Decision[], envelope: CommandEnvelope): Uint8Array {
   const wire = decisions.map((decision) => ({ kind: decisionToWire(decision) }));
   const value = create(RecordDecisionsCommandSchema, { decisions: wire });

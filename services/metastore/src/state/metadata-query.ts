@@ -17,7 +17,7 @@ const DATASET_BYTES = 1200;
 /** The limit for a list of label sets, in which each set counts with its text and `SET_BYTES`. */
 const MAX_LIST_BYTES = 128 * 2 ** 20;
 const SET_BYTES = 256;
-/** No deletions apply to a rollup (a downsampled copy of a period): they drop it instead. */
+/** A rollup (a downsampled copy) has no deleted rows: a deletion drops the whole rollup. */
 const ROLLUP_SCOPES = new KindScopes([]);
 
 /** A condition on one label. */

@@ -151,7 +151,7 @@ function responseKeyOf(request: InvokeRequest, blockNumbers: Uint32Array): strin
     query.case === "usage" ? query.value.asRecordings : query.case === "tree" && query.value.byService,
   );
   if (!isRepeated) return undefined;
-  // The key omits the current time, which differs each time but only affects unfinished profiles.
+  // The key omits `nowMs`: it only affects unfinished profiles, and sorting must not change a list.
   const weighting = request.weighting && { ...request.weighting, nowMs: 0 };
   const rest = toBinary(InvokeRequestSchema, { ...request, blocks: [], ...(weighting && { weighting }) });
   return `response/${hash("sha256", rest)}/${hash("sha256", blockNumbers)}`;

@@ -86,7 +86,7 @@ export class CorruptBlocks {
         this.#blocks.delete(id);
   }
 
-  /** Keeps dropping the blocks that have left the metastore's index, as when it is rebuilt. */
+  /** Keeps dropping blocks that have left the metastore's index, as in a repair or a rebuild. */
   async recheckUntil(stop: AbortSignal): Promise<void> {
     const { clock, metadata } = this.#deps;
     for (;;) {

@@ -182,7 +182,7 @@ export class QueryExecutor {
     });
   }
 
-  /** Each attempt but the last rules out some downsampled blocks, or uses up the one retry. */
+  /** Each attempt but the last rules out some rollups (downsampled copies), or uses the retry. */
   async #attempts<T>(context: TenantContext, work: (attempt: QueryAttempt) => Promise<T>): Promise<T> {
     const unusableRollups: string[] = [];
     for (let isRetry = false; ;) {

@@ -36,7 +36,7 @@ interface Opening {
   readonly acceptances: readonly Acceptance[];
 }
 
-/** Holds the results that one call knows, and adds to them by running due regression checks. */
+/** Holds the results that one call knows, and adds to them by running the checks that are due. */
 export class CheckSession {
   completedCount = 0;
   readonly #frontend: CheckingFrontend;

@@ -1,7 +1,7 @@
 /*
  * The names of native frames change when debug information is uploaded, replaced or deleted. A
- * result therefore lists the indexes of debug files that it was computed with, as `tenant/build
- * ID=index ID` separated by spaces, and is computed again once one of them has changed.
+ * result therefore lists the indexes of debug files that it was computed with, and is computed
+ * again once one has changed. The entries are `tenant/build ID=index ID`, separated by spaces.
  */
 import type { BucketReader } from "@hearth/object-store";
 import { mapAhead } from "@hearth/runtime";

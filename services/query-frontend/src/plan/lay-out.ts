@@ -129,7 +129,7 @@ function downsampledBytes(dataset: Dataset, { tolerance, sections }: QueryScope)
   return retainedBytes > 0 ? rowBytes + retainedBytes : sectionBytes(dataset, sections);
 }
 
-/** A block outside the range is read in case a profile lasts into it, which few do. */
+/** Few profiles of a block outside the range last into it, so we rarely need its samples. */
 function withLikelyBytes(block: PlannedBlock, { weighting }: QueryScope): PlannedBlock {
   if (!weighting || (block.maxTimeMs >= weighting.startMs && block.minTimeMs < weighting.endMs)) return block;
   const rowBytes = sum(block.meta.datasets.map((dataset) => sectionBytes(dataset, TIME_SERIES_SECTIONS)));

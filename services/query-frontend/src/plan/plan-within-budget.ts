@@ -46,7 +46,7 @@ export interface PlannerDeps {
   readonly inTimeSlices: <Result>(steps: Stepwise<Result>) => Promise<Result>;
 }
 
-/** A dry run, which predicts costs, only decodes rows. That takes this share of summing them. */
+/** A dry run (a cost prediction) only decodes rows, at this share of the cost of summing them. */
 const DRY_RUN_SHARE = 1 / 2;
 
 export async function planWithinBudget(scope: QueryScope, deps: PlannerDeps): Promise<ReadPlan> {

@@ -78,7 +78,7 @@ export async function discoverScrapers(
   const hasOwn = runsComponent(context, "scraper");
   if (!hasOwn && addresses.scraper === "") return undefined;
   const pool = addresses.scraper === "" ? undefined : await context.openPool(addresses.scraper);
-  // Connect lazily: a transport knows only the services started so far, and the scraper is later.
+  // Connect lazily: the scraper starts after the console, and transports miss later services.
   let own: Member | undefined;
   return () => [
     ...(hasOwn ? [(own ??= { address: "in process", transport: context.inProcess() })] : []),

@@ -34,7 +34,7 @@ interface Request extends Omit<DeleteProfilesRequest, "$typeName" | "$unknown" |
 /** The maximum request size. It is kept small because selectors are parsed on the main thread. */
 const MAX_REQUEST_BYTES = 2 ** 20;
 
-/** Selectors must be short: the metastore holds and lists up to 1,000 deletions per tenant. */
+/** The metastore keeps up to 1,000 deletions per tenant in memory, and lists them all at once. */
 const MAX_MATCHERS_LENGTH = 8192;
 
 const STATE_NAMES: Readonly<Record<DeletionState, string>> = {

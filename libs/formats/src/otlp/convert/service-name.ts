@@ -19,7 +19,7 @@ const WORKLOAD_KEYS = [
   "k8s.job.name",
 ];
 const CONTAINER_KEY = "k8s.container.name";
-/** Our Helm chart copies the annotation `kubectl.kubernetes.io/default-container` here. */
+/** Our chart's Collector copies the annotation `kubectl.kubernetes.io/default-container` here. */
 export const MAIN_CONTAINER_KEY = "k8s.pod.default_container";
 
 /**

@@ -20,7 +20,7 @@ const RECEIVER_SCOPE = "pprofreceiver";
 const SCRAPER_SCOPE = "pprofreceiver/httpclientscraper";
 /** Go's mutex and block profiles both have this period type, and the same sample types. */
 const CONTENTIONS = "contentions";
-/** These identify Go's cumulative profiles. Other senders use the same sample types. */
+/** Only the period type identifies Go's totals, since other senders use the same sample types. */
 const GO_PERIOD_TYPES = new Set(["space", CONTENTIONS]);
 /** Go's mutex profile blames the code that releases a lock, and its block profile the waiter. */
 const RELEASES = /^(?:(?:internal\/)?sync\.\(\*\w{1,20}\)\.R?Unlock|runtime\.(?:unlock|_LostContended))/u;

@@ -80,7 +80,7 @@ export interface EncodedExport {
   readonly evaluated: readonly EvaluatedProfile[];
   /** Whether every profile has a `profile_id`, in which case retries are recognized by that ID. */
   readonly hasUploadIds: boolean;
-  /** Whether the times are so precise that an identical export must be a retry, not a replica's. */
+  /** Whether an identical export must be a retry, as no replica has the same precise times. */
   readonly isUnique: boolean;
   /** A summary of the profiles for the list of arrivals, which shows users their latest pushes. */
   readonly reported: readonly ReportedProfile[];

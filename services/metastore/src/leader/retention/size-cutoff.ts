@@ -35,7 +35,7 @@ export interface SizeCutoff extends SteadyCutoff {
  * After a lower limit or a flood, the cutoff is held back for a day. Each new cause restarts that
  * day.
  *
- * @param times - `nowMs` lags large clock jumps, and `elapsedMs` has passed since `before`.
+ * @param times - `nowMs` is the `clock` rule's cutoff, and `elapsedMs` has passed since `before`.
  */
 export function advanceSizeCutoff(
   before: SizeCutoff,

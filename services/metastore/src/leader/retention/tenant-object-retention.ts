@@ -12,7 +12,7 @@ export interface TenantObjectRetentionDeps extends Omit<DebugInfoRetentionDeps, 
 
 /**
  * Removes expired ad hoc profiles, everything that a deleted tenant has below `tenants/`, and the
- * regression findings and asynchronous query results that may stem from deleted profiles. The
+ * stored findings and asynchronous query results that may stem from deleted profiles. The
  * leader sweeps only once a day and after each new deletion, so that an idle server sends few
  * requests to the bucket.
  */

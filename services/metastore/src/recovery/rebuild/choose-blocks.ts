@@ -114,7 +114,7 @@ function* trace(candidates: readonly Candidate[]): Stepwise<Traced[]> {
   return traced;
 }
 
-/** Sorts by the job's fencing token. On a tie, outputs have a higher level or later deletion. */
+/** Sorts by fencing token. Without one, a merge has a higher level, a rewrite a later deletion. */
 function latestFirst(a: Candidate, b: Candidate): number {
   return (
     (b.origin?.lineage?.token ?? 0) - (a.origin?.lineage?.token ?? 0) ||

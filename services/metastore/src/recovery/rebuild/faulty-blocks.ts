@@ -44,7 +44,7 @@ export async function unknownSuccessors(
   if (isDerived(block) || deletions.touched.get(block.id)?.isCovered) return [];
   const timeMs = ulidTimeMs(block.id);
   for (const other of unknown.filter((one) => one.oldestMs <= timeMs && mayBeSuccessorOf(one, block))) {
-    // A block names only its direct sources, so across several merges we must go by the times.
+    // `origin.sources` names only direct sources, so across several merges we go by the times.
     if (other.level > block.level + 1) return [other];
     const { meta } = await run.readAgain(other);
     // A source of `other` may be a rewrite of `block`, with a new ID but the same time. At the same

@@ -110,7 +110,7 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
   const differences = unknown
     .filter(({ id }) => !index.has(id))
     .concat(missing, quarantined, missing.length > 0 ? oldSegments : []);
-  // Only a merged block can make us restore its sources, so an ordinary start can stop here.
+  // A segment cannot make us restore other segments, so an ordinary start need not read those.
   if (sinceMs > 0 && differences.every(({ level }) => level === 0)) return differences;
   // A segment may be registered for only some tenants. Its tombstone says so, unless a rebuild was
   // interrupted before it could record that.

@@ -38,7 +38,7 @@ export function frameTests(filter: StackFrameFilter, tables: SharedTables): Stac
   const isExcluded: NameTest = (name) => names.has(name) || patterns.some((finds) => finds(name));
 
   const tests: StackTest[] = [];
-  // A mark has a bit per condition, so we may need several. The first also has the exclusion bit.
+  // Each condition takes a bit, so we may need several marks. The first also has an exclusion bit.
   for (let start = 0; start < required.length; start += MAX_MARKED_GROUPS - 1) {
     const some = required.slice(start, start + MAX_MARKED_GROUPS - 1);
     const marks = FunctionMarks.matching(start === 0 ? [...some, isExcluded] : some, tables);

@@ -28,6 +28,6 @@ export interface Accumulator {
    * @throws {InvalidArgumentError} if the report exceeds `limit`.
    */
   report(limit: ResponseLimit): LeafReport;
-  /** Called after `report` for an estimate. Returns the sums that passed the query's filters. */
+  /** Called after `report` for an estimate. Returns what passed the filters (`Usage.shown`). */
   shown?(): ShownSum[];
 }

@@ -54,7 +54,7 @@ const SUBSAMPLE_BYTES = 16 << 20;
  * Selects the series, rows and subsample (a stored subset of the samples) of a dataset. Returns
  * undefined if no series or ID matches.
  *
- * @throws {UnsuitableRollup} if the dataset is in a downsampled block that cannot serve the query.
+ * @throws {UnsuitableRollup} if the dataset is in a rollup (a downsampled copy) that is too coarse.
  */
 export async function readRows(
   source: DatasetSource,

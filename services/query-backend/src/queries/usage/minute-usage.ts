@@ -23,7 +23,7 @@ interface Group extends Tally {
   heldMs: number;
 }
 
-/** Measures totals over time from rows summed by minute, without having to keep the rows. */
+/** Measures totals from sums by minute. These store their counts and durations, so we keep none. */
 export class MinuteUsage {
   readonly #query: UsageQuery;
   readonly #labelSets = new LabelSetTable();

@@ -61,7 +61,7 @@ interface Series {
   longestHoldMs: number;
   /** Stands for the series' service and profile type. */
   readonly scope: number;
-  /** Its public labels in the `LabelSetTable`, if its type is tallied (totaled by label value). */
+  /** The `LabelSetTable` number of its public labels, if its type is totaled by label value. */
   readonly tallied: number | undefined;
   /** The positions of its first and last row among all rows. */
   readonly firstRow: number;
@@ -127,7 +127,7 @@ export class UsageSum {
       this.#rows.firstsMs.push(firstMs);
       this.#rows.startsMs.push(startMs);
       this.#rows.endsMs.push(endMs);
-      // A rollup only repeats single profiles, but in a tier (old data), sums have replaced them.
+      // A rollup's profiles still exist in other blocks, but a tier (old data) has only its sums.
       this.#rows.sumIntervalsMs.push(isRollup ? intervals.holdMs || DEFAULT_INTERVAL_MS : resolutionMs);
       this.#rows.weights.push(weight);
       this.#rows.sets.push(set);

@@ -85,7 +85,7 @@ function shownLevels({ shown, options }: ReviewTask): ((subject: Subject) => num
   };
 }
 
-/** Releases that users have accepted change the services' order, so the list is cut afterwards. */
+/** Marking the releases that users accepted reorders the services, so we cut the list after it. */
 function responseOf(report: ChangeReport, { options, known, acceptances }: ReviewTask): ChangeReport {
   const services = markAccepted(report.services, acceptances).slice(0, options.maxServices || Infinity);
   if (options.serviceName === "") return { ...report, services };

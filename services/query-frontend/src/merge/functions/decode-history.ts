@@ -2,7 +2,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import type { StepSums } from "@hearth/analysis";
 import { TimeSeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 
-/** Adds up the backends' `TimeSeriesReport` messages for a query for the functions `names`. */
+/** Adds up the backends' `TimeSeriesReport` messages for a chart of the functions `names`. */
 export function decodeHistory(
   reports: readonly Uint8Array[],
   names: readonly string[],

@@ -44,7 +44,7 @@ const RUNTIMES = [
 ];
 /** If the profiler saw over this many times a source's CPU time, most of it has no other source. */
 const MAX_EXCESS = 3;
-/** A source matches a further program in its pod only if less of its CPU time is explained. */
+/** A source matches another program in its pod only if less than this share of it is explained. */
 const EXPLAINED_SHARE = 0.75;
 const IDLE_MS = 60_000;
 /** Every gap of a source is worked out for each of its candidates, so we limit their product. */

@@ -32,7 +32,7 @@ export interface ComparisonQuery {
   /** The matchers of each side must select the profile type. */
   readonly a: SampleSelection;
   readonly b: SampleSelection;
-  /** Asks for lists and graphs. A caller that needs only the verdict leaves it out. */
+  /** Asks for lists and graphs. A caller that needs only the `Finding` leaves it out. */
   readonly options?: AnalysisOptions;
 }
 

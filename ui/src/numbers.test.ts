@@ -14,15 +14,9 @@ import {
 import { CPU_TYPE_ID, fallbackType, profileType } from "@hearth/wording/profile-types";
 import { scalingOf } from "@hearth/wording/scaling";
 
-import { linePath } from "../src/chart/paths.ts";
-import {
-  blankPartialEnds,
-  dropIncompleteSteps,
-  limitSeries,
-  limitVersions,
-  stack,
-} from "../src/chart/series.ts";
-import { blend } from "../src/flame/colors.ts";
+import { linePath } from "./chart/paths.ts";
+import { blankPartialEnds, dropIncompleteSteps, limitSeries, limitVersions, stack } from "./chart/series.ts";
+import { blend } from "./flame/colors.ts";
 
 const CPU = profileType(CPU_TYPE_ID);
 const NODE_CPU_ID = "process_cpu:cpu:nanoseconds:wall:nanoseconds";

@@ -9,15 +9,15 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { CallTreeBuilder } from "@hearth/analysis/testing";
 
-import { releasePair, timePairs } from "../src/compare/pairs.ts";
-import { profilecliCommand } from "../src/export/commands.ts";
-import { toCsv } from "../src/export/csv.ts";
-import { withChains } from "../src/flame/chains.ts";
-import { findFocus, focusId } from "../src/flame/focus-id.ts";
-import { frameTree, nameOf, pathOf, ROOT, truncatedWeight, type FrameTree } from "../src/flame/frame-tree.ts";
-import { barAt, layOut } from "../src/flame/layout.ts";
-import { heatOf } from "../src/flame/scene.ts";
-import { loadFocus } from "../src/profile/load-focus.ts";
+import { releasePair, timePairs } from "./compare/pairs.ts";
+import { profilecliCommand } from "./export/commands.ts";
+import { toCsv } from "./export/csv.ts";
+import { withChains } from "./flame/chains.ts";
+import { findFocus, focusId } from "./flame/focus-id.ts";
+import { frameTree, nameOf, pathOf, ROOT, truncatedWeight, type FrameTree } from "./flame/frame-tree.ts";
+import { barAt, layOut } from "./flame/layout.ts";
+import { heatOf } from "./flame/scene.ts";
+import { loadFocus } from "./profile/load-focus.ts";
 
 const anyStack = fc.array(fc.constantFrom("a", "b", "other", "ü x"), { minLength: 1, maxLength: 6 });
 const anyTree = fc

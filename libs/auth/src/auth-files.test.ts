@@ -9,7 +9,7 @@ import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 
-import { AuthFiles, authSettings, hashToken, shortHash } from "../src/index.ts";
+import { AuthFiles, authSettings, hashToken, shortHash } from "./index.ts";
 import { authFileText, testToken } from "../test/support/index.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "hearth-auth-"));

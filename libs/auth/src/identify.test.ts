@@ -2,8 +2,8 @@ import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 
-import { encodeSession, hashToken, Secrets, type Session, SESSION_COOKIE } from "../src/index.ts";
-import { decodeSession } from "../src/sessions/session.ts";
+import { encodeSession, hashToken, Secrets, type Session, SESSION_COOKIE } from "./index.ts";
+import { decodeSession } from "./sessions/session.ts";
 import { testAuth, type TestAuthFile, testToken } from "../test/support/index.ts";
 
 const FILE: TestAuthFile = {

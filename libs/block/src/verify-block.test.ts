@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 import { DataLossError, UnavailableError } from "@hearth/errors";
-import { verifyBlock } from "../src/index.ts";
+import { verifyBlock } from "./index.ts";
 import { blockId, never, readerOf } from "../test/support/merge-fixture.ts";
 import { readBlockMeta } from "../test/support/read-block-meta.ts";
 

@@ -3,8 +3,8 @@ import { DataLossError, ResourceExhaustedError, UnavailableError } from "@hearth
 import type { Symbols } from "@hearth/symbols";
 import { buildElf, buildSymbols } from "@hearth/testing";
 
-import { readElf, symbolize } from "../src/index.ts";
-import { sourceOf } from "../src/range-source.ts";
+import { readElf, symbolize } from "./index.ts";
+import { sourceOf } from "./range-source.ts";
 import { fixtureFile, FIXTURES, indexOf, openBytes, type Fixture, type Frame } from "../test/fixtures.ts";
 import { framesIn, profileAt } from "../test/profiles.ts";
 

@@ -1,9 +1,9 @@
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
-import { withAcceptance } from "../src/acceptances.ts";
-import { type CheckRecord, NO_SAMPLES, recentReleases, type ServiceChanges } from "../src/index.ts";
-import type { Verdict } from "../src/verdicts.ts";
+import { withAcceptance } from "./acceptances.ts";
+import { type CheckRecord, NO_SAMPLES, recentReleases, type ServiceChanges } from "./index.ts";
+import type { Verdict } from "./verdicts.ts";
 
 const findingWith = (verdict: Verdict, version?: string) => ({
   ...NO_SAMPLES,

@@ -1,8 +1,8 @@
 import type { Cell } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
 
-import { compareProfiles } from "../src/index.ts";
-import { findLastingChange } from "../src/regressions/lasting-change.ts";
+import { compareProfiles } from "./index.ts";
+import { findLastingChange } from "./regressions/lasting-change.ts";
 import { CellBuilder, type Frame } from "../test/cell-builder.ts";
 
 type Samples = readonly (readonly [stack: readonly Frame[], value: number])[];

@@ -1,9 +1,9 @@
 import { isWaiting } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
 
-import { blamesCollector, withAllocator } from "../src/allocator.ts";
-import { mergeByCause, type ShownRegression } from "../src/checks/same-cause.ts";
-import { type Finding, type FindingCause, NO_SAMPLES } from "../src/index.ts";
+import { blamesCollector, withAllocator } from "./allocator.ts";
+import { mergeByCause, type ShownRegression } from "./checks/same-cause.ts";
+import { type Finding, type FindingCause, NO_SAMPLES } from "./index.ts";
 import {
   CPU,
   during,

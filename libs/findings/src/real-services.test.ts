@@ -9,7 +9,7 @@ import {
   identifyWeightedTree,
   type ProfileAnalysis,
 } from "@hearth/analysis";
-import { compareProfiles, type Comparison } from "../src/index.ts";
+import { compareProfiles, type Comparison } from "./index.ts";
 
 interface StoredTree {
   readonly names: string[];

@@ -2,7 +2,7 @@ import { coverageOf, measureUsage } from "@hearth/analysis";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
-import type { ChangeReview } from "../src/index.ts";
+import type { ChangeReview } from "./index.ts";
 import { CheckedService, scriptedFleet } from "../test/checked-service.ts";
 
 const USUAL = { parse: 3e9, price: 1e9, rank: 2e9, render: 4e9 };

@@ -5,7 +5,7 @@
  */
 import { describe, expect, it } from "@jest/globals";
 
-import { isRegression } from "../src/verdicts.ts";
+import { isRegression } from "./verdicts.ts";
 import { CPU, recordedBuilds } from "../test/recorded-builds.ts";
 
 const compare = recordedBuilds("upstream-releases.json.gz");

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 
 import { expect, it } from "@jest/globals";
 
-import { isCodeChange, isRegression, isUndecided, meaningOf, VERDICTS } from "../src/verdicts.ts";
+import { isCodeChange, isRegression, isUndecided, meaningOf, VERDICTS } from "./verdicts.ts";
 
 const verdicts = Object.keys(VERDICTS);
 

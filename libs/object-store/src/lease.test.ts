@@ -1,7 +1,7 @@
 import { ManualClock } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import { Lease, listObjects } from "../src/index.ts";
+import { Lease, listObjects } from "./index.ts";
 import { MemoryObjectStore } from "../test/support/index.ts";
 
 const { signal } = new AbortController();

@@ -1,12 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import {
-  defaultRaftSettings,
-  encodeMembership,
-  RaftCore,
-  type LogEntry,
-  type Membership,
-} from "../src/index.ts";
+import { defaultRaftSettings, encodeMembership, RaftCore, type LogEntry, type Membership } from "./index.ts";
 import { bootstrap, chainOf } from "../test/scenario/chain-of.ts";
 
 const voters = ["a", "b", "c"];

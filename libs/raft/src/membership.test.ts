@@ -11,9 +11,9 @@ import {
   type Membership,
   type MembershipTarget,
   type NodeId,
-} from "../src/index.ts";
-import { finalStep, firstStep } from "../src/membership.ts";
-import { MembershipLog } from "../src/membership-log.ts";
+} from "./index.ts";
+import { finalStep, firstStep } from "./membership.ts";
+import { MembershipLog } from "./membership-log.ts";
 import { wrongSeeds, type Chance } from "../test/model/seeded.ts";
 import { alwaysShareANode } from "../test/model/slow-quorum.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { Progress } from "../src/progress.ts";
+import { Progress } from "./progress.ts";
 
 function replicating(matchIndex: number): Progress {
   const progress = new Progress(matchIndex + 1);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Membership, NodeId } from "../src/index.ts";
-import { isQuorum, quorumIndex, voteOutcome } from "../src/quorum.ts";
+import type { Membership, NodeId } from "./index.ts";
+import { isQuorum, quorumIndex, voteOutcome } from "./quorum.ts";
 import { wrongSeeds, type Chance } from "../test/model/seeded.ts";
 import { setOf, slowIsQuorum, slowQuorumIndex, slowVoteOutcome } from "../test/model/slow-quorum.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { LogEntry, LogPosition } from "../src/index.ts";
-import { RaftLog } from "../src/raft-log.ts";
+import type { LogEntry, LogPosition } from "./index.ts";
+import { RaftLog } from "./raft-log.ts";
 import { NaiveLog } from "../test/model/naive-log.ts";
 import { wrongSeeds, type Chance } from "../test/model/seeded.ts";
 import { chainOf } from "../test/scenario/chain-of.ts";

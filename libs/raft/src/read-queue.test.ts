@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { ReadQueue } from "../src/read-queue.ts";
+import { ReadQueue } from "./read-queue.ts";
 
 const read = (readId: number): { node: string; bootId: number; readId: number } => ({
   node: "a",

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { TermTable } from "../src/term-table.ts";
+import { TermTable } from "./term-table.ts";
 import { wrongSeeds, type Chance } from "../test/model/seeded.ts";
 
 /**

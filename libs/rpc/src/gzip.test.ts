@@ -4,7 +4,7 @@ import { Code } from "@connectrpc/connect";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { acceptsOption, gzipCompression } from "../src/index.ts";
+import { acceptsOption, gzipCompression } from "./index.ts";
 
 describe("gzip", () => {
   it("round-trips", async () => {

@@ -10,7 +10,7 @@ import { systemClock, throwIfAborted } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 
-import { implement, inProcessTransport, requestMetrics, serverInterceptors } from "../src/index.ts";
+import { implement, inProcessTransport, requestMetrics, serverInterceptors } from "./index.ts";
 
 function setUp(maxDurationMs = 5_000) {
   const { logger, events } = memoryLogger();

@@ -10,7 +10,7 @@ import { describe, expect, it } from "@jest/globals";
 import { Code } from "@hearth/errors";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
 
-import { type ClientTls, undiciTransport } from "../src/index.ts";
+import { type ClientTls, undiciTransport } from "./index.ts";
 
 const pem = (name: string): Buffer =>
   readFileSync(join(import.meta.dirname, "..", "test", "certificates", name));

@@ -9,7 +9,7 @@ import { Code } from "@hearth/errors";
 import { PushResponseSchema, SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
 import { deadline, systemClock } from "@hearth/runtime";
 
-import { undiciTransport } from "../src/index.ts";
+import { undiciTransport } from "./index.ts";
 
 /** Starts a server with the given handler, and creates a client that connects to it. */
 async function against(handler: RequestListener) {

@@ -1,8 +1,8 @@
 import { getPriority, platform } from "node:os";
 
 import { describe, expect, it } from "@jest/globals";
-import { Threads, WorkerPool } from "../src/index.ts";
-import { lowerThreadPriority } from "../src/low-priority.ts";
+import { Threads, WorkerPool } from "./index.ts";
+import { lowerThreadPriority } from "./low-priority.ts";
 import type * as tasks from "../test/priority-worker.ts";
 
 const { signal } = new AbortController();

@@ -4,7 +4,7 @@ import { CanceledError, Code, MemoryLimitError, NotFoundError, StalledError } fr
 import { nextRound } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 
-import { MemoryPool, RunningThreads, StatefulThreads } from "../src/index.ts";
+import { MemoryPool, RunningThreads, StatefulThreads } from "./index.ts";
 
 import type { Command } from "../test/stateful-worker.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { Thread, ThreadLostError } from "../src/thread.ts";
+import { Thread, ThreadLostError } from "./thread.ts";
 
 it("lets a thread finish loading its code before it is terminated", async () => {
   const flags = new Int32Array(new SharedArrayBuffer(12));

@@ -14,13 +14,13 @@ import { ResponseLimit, systemClock, TimeSlicer } from "@hearth/runtime";
 import type { LabelMatcher } from "@hearth/labels";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import fc from "fast-check";
-import { contentOf, selfByPath, valueOf } from "../test/support/read-reports.ts";
+import { contentOf, selfByPath, valueOf } from "./support/read-reports.ts";
 import { executeLeaf, type LeafDeps } from "../src/execute-leaf.ts";
 import type { LeafQuery, LeafRequest } from "../src/leaf/leaf-request.ts";
 import { KnownFaults } from "../src/leaf/fetch/known-faults.ts";
 import { SectionCache } from "../src/leaf/fetch/section-cache.ts";
 import { SharedTables } from "../src/leaf/stacks/shared-tables.ts";
-import { queryOf, requestOf } from "../test/support/leaf-requests.ts";
+import { queryOf, requestOf } from "./support/leaf-requests.ts";
 
 const never = new AbortController().signal;
 const START = 1_700_000_000_000;

@@ -3,8 +3,8 @@ import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { expect, it } from "@jest/globals";
 
-import { rulerMetrics } from "../src/metrics.ts";
-import { Receiver } from "../src/remote-write.ts";
+import { rulerMetrics } from "./metrics.ts";
+import { Receiver } from "./remote-write.ts";
 
 it("gives the receiver's status to the tenant, and its text only to the log", async () => {
   const { logger, events } = memoryLogger();

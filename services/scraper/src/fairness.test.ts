@@ -1,10 +1,10 @@
 import { PassThrough } from "node:stream";
 import { describe, expect, it } from "@jest/globals";
 
-import type { ScrapeSettings } from "../src/config.ts";
-import { JsonItems } from "../src/discovery/json-items.ts";
-import type { Get } from "../src/http/http-get.ts";
-import { BaselineMemory, Buffers } from "../src/scraping/memory.ts";
+import type { ScrapeSettings } from "./config.ts";
+import { JsonItems } from "./discovery/json-items.ts";
+import type { Get } from "./http/http-get.ts";
+import { BaselineMemory, Buffers } from "./scraping/memory.ts";
 import { INTERVAL_MS, jobsOf, ONLY_MEMORY, respond, World } from "../test/world.ts";
 
 function podOf(namespace: string, name: string, container: object = {}) {

@@ -11,9 +11,9 @@ import { decodePprof } from "@hearth/formats/pprof";
 import { buildPprof, type PprofSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import { prepareScrape } from "../src/delta/prepare-scrape.ts";
-import type { Get } from "../src/http/http-get.ts";
-import { targetsOf } from "../src/targets/target.ts";
+import { prepareScrape } from "./delta/prepare-scrape.ts";
+import type { Get } from "./http/http-get.ts";
+import { targetsOf } from "./targets/target.ts";
 import { INTERVAL_MS, jobsOf, ONLY_MEMORY, respond, World } from "../test/world.ts";
 
 const CPU = ["cpu", "nanoseconds"] as const;

@@ -5,11 +5,11 @@ import { buildPprof, type PprofSketch, type SampleSketch } from "@hearth/testing
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { scrapeSettings } from "../src/config.ts";
-import { prepareScrape, type TimedBaseline } from "../src/delta/prepare-scrape.ts";
-import { annotatedCandidates, type Pod } from "../src/discovery/pod-candidates.ts";
-import { parseJobs } from "../src/jobs/job-config.ts";
-import { targetsOf, type Target } from "../src/targets/target.ts";
+import { scrapeSettings } from "./config.ts";
+import { prepareScrape, type TimedBaseline } from "./delta/prepare-scrape.ts";
+import { annotatedCandidates, type Pod } from "./discovery/pod-candidates.ts";
+import { parseJobs } from "./jobs/job-config.ts";
+import { targetsOf, type Target } from "./targets/target.ts";
 import { DEFAULTS, jobsOf } from "../test/world.ts";
 
 const MEMORY = [

@@ -9,11 +9,11 @@ import type { Transport } from "@connectrpc/connect";
 import { ManualClock } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import type { Sink } from "../src/discovery/discovery.ts";
-import { fileDiscovery } from "../src/discovery/files.ts";
-import { download } from "../src/http/download.ts";
-import { httpGet, type Get } from "../src/http/http-get.ts";
-import { Buffers } from "../src/scraping/memory.ts";
+import type { Sink } from "./discovery/discovery.ts";
+import { fileDiscovery } from "./discovery/files.ts";
+import { download } from "./http/download.ts";
+import { httpGet, type Get } from "./http/http-get.ts";
+import { Buffers } from "./scraping/memory.ts";
 import { INTERVAL_MS, jobsOf, ONLY_MEMORY, respond, World, type StoredDelta } from "../test/world.ts";
 
 const ADDRESSES = Array.from({ length: 6 }, (_, index) => `host-${index}:6060`);

@@ -16,10 +16,10 @@ import {
   pageValues,
   sourceOf,
   type StoredBlock,
-} from "../../test/support/merge-fixture.ts";
-import { readDataset } from "../../test/support/read-dataset.ts";
+} from "../support/merge-fixture.ts";
+import { readDataset } from "../support/read-dataset.ts";
 import { buildSegment, MemoryPartSink, mergeBlocks } from "../../src/index.ts";
-import { readBlockMeta } from "../../test/support/read-block-meta.ts";
+import { readBlockMeta } from "../support/read-block-meta.ts";
 
 const anyRow: fc.Arbitrary<RowSketch> = fc.record({
   labels: fc

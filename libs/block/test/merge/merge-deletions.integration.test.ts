@@ -2,9 +2,9 @@ import { describe, expect, it } from "@jest/globals";
 import type { DataDeletion } from "../../src/deletions/data-deletion.ts";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
-import { merge, type PlacedRow, rowsOf, rowText, segmentOf } from "../../test/support/merge-fixture.ts";
-import { readDataset } from "../../test/support/read-dataset.ts";
-import { readBlockMeta } from "../../test/support/read-block-meta.ts";
+import { merge, type PlacedRow, rowsOf, rowText, segmentOf } from "../support/merge-fixture.ts";
+import { readDataset } from "../support/read-dataset.ts";
+import { readBlockMeta } from "../support/read-block-meta.ts";
 
 const START_MS = 1_700_000_000_000;
 

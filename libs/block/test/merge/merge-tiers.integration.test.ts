@@ -9,10 +9,10 @@ import {
   rowsOf,
   segmentOf,
   type StoredBlock,
-} from "../../test/support/merge-fixture.ts";
-import { readDataset } from "../../test/support/read-dataset.ts";
+} from "../support/merge-fixture.ts";
+import { readDataset } from "../support/read-dataset.ts";
 import { tierOfLevel, TIERS } from "../../src/index.ts";
-import { readBlockMeta } from "../../test/support/read-block-meta.ts";
+import { readBlockMeta } from "../support/read-block-meta.ts";
 
 const HOUR = 3_600_000;
 /** A timestamp that falls exactly on the hour. */

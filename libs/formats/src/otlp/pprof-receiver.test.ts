@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { JsonObject } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
-import { convertOtlpExport, decodeOtlpExport, DEFAULT_CONVERT_LIMITS } from "../../src/otlp/index.ts";
+import { convertOtlpExport, decodeOtlpExport, DEFAULT_CONVERT_LIMITS } from "./index.ts";
 import { samplesOf, typeOf } from "../../test/otlp/readable.ts";
 import {
   DICTIONARY,

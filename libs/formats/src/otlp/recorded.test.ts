@@ -6,7 +6,7 @@ import {
   decodeOtlpExportJson,
   DEFAULT_CONVERT_LIMITS,
   type ConvertedExport,
-} from "../../src/otlp/index.ts";
+} from "./index.ts";
 import { linesOf, typeOf } from "../../test/otlp/readable.ts";
 
 function convertFixture(name: string): ConvertedExport {

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import { decodePprof } from "../../src/pprof/decode-pprof.ts";
+import { decodePprof } from "./decode-pprof.ts";
 import { int64ToBigInt, toPlainProfile, type PlainProfile } from "../../test/pprof/plain-profile.ts";
-import { UNKNOWN } from "../../src/pprof/pprof-profile.ts";
+import { UNKNOWN } from "./pprof-profile.ts";
 import { ProtoWriter } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 

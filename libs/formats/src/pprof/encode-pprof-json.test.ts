@@ -1,8 +1,8 @@
 import { fromBinary, fromJsonString, toJsonString } from "@bufbuild/protobuf";
 import { exactColumnFromBigInts } from "@hearth/columns";
-import { encodePprof } from "../../src/pprof/encode-pprof.ts";
-import { encodePprofJson } from "../../src/pprof/encode-pprof-json.ts";
-import type { EncodePprofInput } from "../../src/pprof/pprof-tables.ts";
+import { encodePprof } from "./encode-pprof.ts";
+import { encodePprofJson } from "./encode-pprof-json.ts";
+import type { EncodePprofInput } from "./pprof-tables.ts";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import type { Symbols } from "@hearth/symbols";
 import { describe, expect, it } from "@jest/globals";

@@ -1,7 +1,7 @@
 import { exactColumnFromBigInts } from "@hearth/columns";
-import { decodePprof } from "../../src/pprof/decode-pprof.ts";
-import { encodePprof } from "../../src/pprof/encode-pprof.ts";
-import type { EncodePprofInput } from "../../src/pprof/pprof-tables.ts";
+import { decodePprof } from "./decode-pprof.ts";
+import { encodePprof } from "./encode-pprof.ts";
+import type { EncodePprofInput } from "./pprof-tables.ts";
 import type { Symbols } from "@hearth/symbols";
 import { describe, expect, it } from "@jest/globals";
 

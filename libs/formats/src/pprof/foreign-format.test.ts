@@ -1,6 +1,6 @@
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { describe, expect, it } from "@jest/globals";
-import { recognizeForeignFormat } from "../../src/pprof/foreign-format.ts";
+import { recognizeForeignFormat } from "./foreign-format.ts";
 import { buildPprof } from "@hearth/testing";
 
 const pprof = Buffer.from(

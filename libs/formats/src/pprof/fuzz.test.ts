@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { gunzipBounded } from "../../src/pprof/gunzip.ts";
+import { gunzipBounded } from "./gunzip.ts";
 import { seededRandom } from "@hearth/runtime";
 
 import { fixtures } from "../../test/pprof/fixtures.ts";

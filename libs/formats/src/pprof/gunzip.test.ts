@@ -1,7 +1,7 @@
 import { gzipSync } from "node:zlib";
 
 import { InvalidArgumentError } from "@hearth/errors";
-import { gunzipBounded } from "../../src/pprof/gunzip.ts";
+import { gunzipBounded } from "./gunzip.ts";
 import { describe, expect, it } from "@jest/globals";
 
 const limit = { maxSizeBytes: 1000 };

@@ -1,7 +1,7 @@
 import { create, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
-import { decodePprof } from "../../src/pprof/decode-pprof.ts";
-import { gunzipBounded } from "../../src/pprof/gunzip.ts";
-import { UNKNOWN } from "../../src/pprof/pprof-profile.ts";
+import { decodePprof } from "./decode-pprof.ts";
+import { gunzipBounded } from "./gunzip.ts";
+import { UNKNOWN } from "./pprof-profile.ts";
 import { ProfileSchema, type Profile } from "@hearth/proto/google/v1";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";

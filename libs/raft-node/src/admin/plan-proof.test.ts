@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { planAddition, planRemoval } from "../../src/admin/plan-change.ts";
-import { planProof, provenBy } from "../../src/admin/plan-proof.ts";
+import { planAddition, planRemoval } from "./plan-change.ts";
+import { planProof, provenBy } from "./plan-proof.ts";
 import { leaderFacts } from "../../test/admin/support/leader-facts.ts";
 
 describe("proof that voters are alive", () => {

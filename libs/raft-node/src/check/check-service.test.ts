@@ -4,10 +4,10 @@ import { Code } from "@hearth/errors";
 import { RaftCheckService } from "@hearth/proto/hearth/raft/v1";
 import { inProcessTransport } from "@hearth/rpc";
 
-import { checkService } from "../../src/check/check-service.ts";
-import type { CheckedLog } from "../../src/check/state-request.ts";
-import { envelopeTo } from "../../src/transport/index.ts";
-import type { Identity } from "../../src/replicated-log/identity.ts";
+import { checkService } from "./check-service.ts";
+import type { CheckedLog } from "./state-request.ts";
+import { envelopeTo } from "../transport/index.ts";
+import type { Identity } from "../replicated-log/identity.ts";
 import { CheckedNode } from "../../test/check/support/checked-group.ts";
 
 const membership = { voters: ["a/0", "b/0"], outgoing: [], learners: [] };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { commandVersion } from "../../src/check/command-version.ts";
+import { commandVersion } from "./command-version.ts";
 
 describe("the version in which a leader writes commands", () => {
   it.each<{ name: string; own?: [number, number]; others: (number | undefined)[]; want: number }>([

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import type { Membership } from "@hearth/raft";
 
-import { evaluateStates, type StateVerdict } from "../../src/check/evaluate-states.ts";
+import { evaluateStates, type StateVerdict } from "./evaluate-states.ts";
 
 interface Case {
   readonly name: string;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { spaceProblem, StuckWrites } from "../../src/disk/disk-watch.ts";
+import { spaceProblem, StuckWrites } from "./disk-watch.ts";
 
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;

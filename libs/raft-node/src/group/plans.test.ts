@@ -1,9 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 import type { PeerStatus } from "@hearth/raft";
 
-import { mayTakePart, planFirstBoot, type PeerState } from "../../src/group/plan-first-boot.ts";
-import { hasPeers, parseBindAddress } from "../../src/group/group-settings.ts";
-import { planJoin, planPromotion, type MembershipFacts } from "../../src/group/plan-membership.ts";
+import { mayTakePart, planFirstBoot, type PeerState } from "./plan-first-boot.ts";
+import { hasPeers, parseBindAddress } from "./group-settings.ts";
+import { planJoin, planPromotion, type MembershipFacts } from "./plan-membership.ts";
 
 const silent: PeerState = { type: "silent" };
 const empty: PeerState = { type: "empty" };

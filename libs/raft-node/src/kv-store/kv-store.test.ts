@@ -10,11 +10,11 @@ import {
   type KvEntry,
   type KvRange,
   type KvStore,
-} from "../../src/kv-store/kv-store.ts";
-import { openLevelStore } from "../../src/kv-store/level-store.ts";
+} from "./kv-store.ts";
+import { openLevelStore } from "./level-store.ts";
 import { FaultyKvDisk } from "../../test/support/faulty-kv-disk.ts";
-import { tableProblem } from "../../src/kv-store/check-level-tables.ts";
-import { crc32c } from "../../src/kv-store/crc32c.ts";
+import { tableProblem } from "./check-level-tables.ts";
+import { crc32c } from "./crc32c.ts";
 
 const everything: KvRange = { from: Uint8Array.of(), to: Uint8Array.of(255) };
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);

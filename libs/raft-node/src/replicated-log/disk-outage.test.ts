@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { DiskError, diskErrorOf } from "@hearth/errors";
 import { seededRandom } from "@hearth/runtime";
-import { diskProblem } from "../../src/disk/disk-watch.ts";
+import { diskProblem } from "../disk/disk-watch.ts";
 import { FaultyDirectory } from "../../test/support/faulty-directory.ts";
 import { SimulatedNode } from "../../test/support/simulated-node.ts";
 

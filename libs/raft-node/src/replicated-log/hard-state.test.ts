@@ -1,12 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
-import {
-  HARD_STATE_FILE,
-  HardStateFile,
-  PAGE_BYTES,
-  type HardState,
-} from "../../src/replicated-log/hard-state.ts";
-import { firstIdentity } from "../../src/replicated-log/identity.ts";
+import { HARD_STATE_FILE, HardStateFile, PAGE_BYTES, type HardState } from "./hard-state.ts";
+import { firstIdentity } from "./identity.ts";
 import { FaultyDirectory } from "../../test/support/faulty-directory.ts";
 
 const identity = firstIdentity({ name: "test", peers: ["a", "b"], nodeName: "a" });

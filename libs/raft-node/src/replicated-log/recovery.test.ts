@@ -1,10 +1,10 @@
 import { describe, expect, it } from "@jest/globals";
-import type { HardState } from "../../src/replicated-log/hard-state.ts";
-import { bootstrapPosition, firstIdentity, type Identity } from "../../src/replicated-log/identity.ts";
-import { entryAfter } from "../../src/replicated-log/log-entry.ts";
+import type { HardState } from "./hard-state.ts";
+import { bootstrapPosition, firstIdentity, type Identity } from "./identity.ts";
+import { entryAfter } from "./log-entry.ts";
 import type { LogEntry, LogPosition } from "@hearth/raft";
-import type { Stored } from "../../src/replicated-log/log-store.ts";
-import { ChainFollower, planRecovery, type RecoveryPlan } from "../../src/replicated-log/recovery.ts";
+import type { Stored } from "./log-store.ts";
+import { ChainFollower, planRecovery, type RecoveryPlan } from "./recovery.ts";
 
 const identity = firstIdentity({ name: "test", peers: ["node"], nodeName: "node" });
 const foreign: Identity = { ...identity, clusterId: "f".repeat(32) };

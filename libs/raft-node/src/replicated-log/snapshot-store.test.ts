@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
-import { bootstrapMembership, firstIdentity } from "../../src/replicated-log/identity.ts";
-import type { SnapshotHeader } from "../../src/replicated-log/snapshot-file.ts";
-import { SnapshotStore } from "../../src/replicated-log/snapshot-store.ts";
+import { bootstrapMembership, firstIdentity } from "./identity.ts";
+import type { SnapshotHeader } from "./snapshot-file.ts";
+import { SnapshotStore } from "./snapshot-store.ts";
 import { FaultyDirectory } from "../../test/support/faulty-directory.ts";
 import { stillClock } from "../../test/support/simulated-node.ts";
 

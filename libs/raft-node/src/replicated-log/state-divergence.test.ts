@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 
-import { KEPT_CHECKPOINTS } from "../../src/node/applier.ts";
+import { KEPT_CHECKPOINTS } from "../node/applier.ts";
 import { CHECKPOINT_ENTRIES, SimulatedNode } from "../../test/support/simulated-node.ts";
 
 async function startedNode(): Promise<SimulatedNode> {

@@ -2,10 +2,10 @@ import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { entrySizeBytes, type LogEntry } from "@hearth/raft";
 import { ManualClock } from "@hearth/testing";
-import type { FrameMessage } from "../../src/transport/frame-message.ts";
-import { ForeignEnvelopeError } from "../../src/transport/envelope.ts";
-import { Lane, type LaneDeps, type LaneSettings } from "../../src/transport/lane.ts";
-import { decodeFrame } from "../../src/transport/wire-messages.ts";
+import type { FrameMessage } from "./frame-message.ts";
+import { ForeignEnvelopeError } from "./envelope.ts";
+import { Lane, type LaneDeps, type LaneSettings } from "./lane.ts";
+import { decodeFrame } from "./wire-messages.ts";
 import { Recorded, RecordingObserver } from "../../test/transport/support/recorded.ts";
 import {
   append,

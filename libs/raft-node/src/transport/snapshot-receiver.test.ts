@@ -1,10 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
-import type { OutgoingSnapshot } from "../../src/transport/snapshot-sending.ts";
-import {
-  SnapshotReceiver,
-  type SnapshotResponse,
-  type SnapshotReceiverDeps,
-} from "../../src/transport/snapshot-receiver.ts";
+import type { OutgoingSnapshot } from "./snapshot-sending.ts";
+import { SnapshotReceiver, type SnapshotResponse, type SnapshotReceiverDeps } from "./snapshot-receiver.ts";
 import { hash, hashOf, newDisk, snapshotOf, storeOn } from "../../test/transport/support/snapshot-files.ts";
 
 const leader = "self:9099/0";

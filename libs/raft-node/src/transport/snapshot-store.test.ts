@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { Directory } from "../../src/disk/directory.ts";
+import type { Directory } from "../disk/directory.ts";
 import { hash, headerOf, newDisk, snapshotOf, storeOn } from "../../test/transport/support/snapshot-files.ts";
 
 const NAME = "incoming-0000000000000040.tmp";

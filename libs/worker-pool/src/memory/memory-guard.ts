@@ -99,9 +99,5 @@ export function splitUsage(
     taskBytes += Math.min(memory.growthBytes, memory.reservedBytes);
     cacheBytes += memory.cacheBytes;
   }
-  return {
-    baseBytes: usedBytes - taskBytes - cacheBytes,
-    cacheBytes,
-    taskBytes,
-  };
+  return { baseBytes: usedBytes - taskBytes - cacheBytes, cacheBytes, taskBytes };
 }

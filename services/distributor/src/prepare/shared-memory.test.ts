@@ -2,7 +2,7 @@ import { Arena } from "@hearth/columns";
 import { goCpuProfile, buildPprof } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import { prepareProfiles } from "../../src/prepare/prepare-profiles.ts";
+import { prepareProfiles } from "./prepare-profiles.ts";
 import { inputOf, nowNanos } from "../../test/prepare/prepared-view.ts";
 
 const relabel = { series: [], defaultRules: "first", sampleTypes: [] } as const;

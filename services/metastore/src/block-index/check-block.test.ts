@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta, DatasetMeta } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
-import { blockRejection, isTenant } from "../../src/block-index/check-block.ts";
+import { blockRejection, isTenant } from "./check-block.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
 
 const id = ulidAt(START_MS, seededRandom(1));

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from "@jest/globals";
 import type { DatasetMeta } from "@hearth/block";
 import { atOnce, scaleLimits, seededRandom } from "@hearth/runtime";
-import { BlockIndex, PARTITION_MS } from "../../src/block-index/block-index.ts";
-import { indexUsage } from "../../src/block-index/index-usage.ts";
-import { queryLabels, queryMetadata } from "../../src/state/metadata-query.ts";
+import { BlockIndex, PARTITION_MS } from "./block-index.ts";
+import { indexUsage } from "./index-usage.ts";
+import { queryLabels, queryMetadata } from "../state/metadata-query.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { noDeletions } from "../../test/support/deletions.ts";
 

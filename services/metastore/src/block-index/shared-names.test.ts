@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { atOnce } from "@hearth/runtime";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
-import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
+import { MetastoreState } from "../state/metastore-state.ts";
+import { encodeState, StateDecoder } from "../state/snapshot-codec.ts";
 import { fleetBlocks } from "../../test/support/fleet.ts";
 import { hashOfState } from "../../test/support/hash-of-state.ts";
 

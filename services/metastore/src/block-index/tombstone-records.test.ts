@@ -1,12 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
-import { hashOf } from "../../src/block-index/id-table.ts";
-import {
-  type Tombstone,
-  TombstoneRecords,
-  tombstonesIn,
-  waitingIn,
-} from "../../src/block-index/tombstone-records.ts";
+import { hashOf } from "./id-table.ts";
+import { type Tombstone, TombstoneRecords, tombstonesIn, waitingIn } from "./tombstone-records.ts";
 import { START_MS, ulidAt } from "../../test/support/blocks.ts";
 
 const random = seededRandom(1);

@@ -2,12 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { DataLossError, UnavailableError } from "@hearth/errors";
 import { ObjectUnreadableError } from "@hearth/object-store";
-import {
-  parseBlockKey,
-  metaRejection,
-  readRejection,
-  type BlockKeyParts,
-} from "../../src/bucket/classify-object.ts";
+import { parseBlockKey, metaRejection, readRejection, type BlockKeyParts } from "./classify-object.ts";
 import { block, dataset } from "../../test/support/blocks.ts";
 
 const id = "01J2VJQPYDC160REPAD2VN88XN";

@@ -3,20 +3,17 @@ import { blockMetaToWire, type BlockMeta } from "@hearth/block";
 import { FailureClass, SourceFaultKind, type PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
-import {
-  defaultCompactionSettings,
-  type CompactionSettings,
-} from "../../src/compaction/compaction-settings.ts";
+import { defaultCompactionSettings, type CompactionSettings } from "./compaction-settings.ts";
 import { checkCompaction } from "../../test/support/compaction-invariants.ts";
-import { STATE_VERSION } from "../../src/state/command-codec.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
-import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
+import { STATE_VERSION } from "../state/command-codec.ts";
+import { MetastoreState } from "../state/metastore-state.ts";
+import { encodeState, StateDecoder } from "../state/snapshot-codec.ts";
 import { block, START_MS, ulidAt, encodeAddBlocks } from "../../test/support/blocks.ts";
 import { mergedBlocks } from "../../test/support/merged-blocks.ts";
 import { slowDigest } from "../../test/support/slow-digest.ts";
-import type { PollResult } from "../../src/planning/poll.ts";
+import type { PollResult } from "../planning/poll.ts";
 import { applyDecisions, applyPoll, dropsOf, nowAt, pollOf } from "../../test/support/planned-commands.ts";
-import { planReleases } from "../../src/planning/failed-jobs.ts";
+import { planReleases } from "../planning/failed-jobs.ts";
 
 const settings: CompactionSettings = {
   ...defaultCompactionSettings,

@@ -1,9 +1,9 @@
 import { expect, it } from "@jest/globals";
 import { DecisionSchema } from "@hearth/proto/hearth/metastore/v1";
 import { type Random, seededRandom } from "@hearth/runtime";
-import type { Decision } from "../../src/compaction/decision.ts";
-import type { CommandResult } from "../../src/state/command-result.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
+import type { Decision } from "./decision.ts";
+import type { CommandResult } from "../state/command-result.ts";
+import { MetastoreState } from "../state/metastore-state.ts";
 import { checkCompaction } from "../../test/support/compaction-invariants.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
 import { arbitraryDecision, pick, pooledBlock } from "../../test/support/fuzz-decisions.ts";

@@ -5,15 +5,15 @@ import { JobReportSchema, SourceFaultKind, type JobReport } from "@hearth/proto/
 import { seededRandom, type Random } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import { checkCompaction } from "../../test/support/compaction-invariants.ts";
-import type { JobClaim } from "../../src/compaction/job-table.ts";
-import { STATE_VERSION, encodeNoteOrphans } from "../../src/state/command-codec.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
-import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
+import type { JobClaim } from "./job-table.ts";
+import { STATE_VERSION, encodeNoteOrphans } from "../state/command-codec.ts";
+import { MetastoreState } from "../state/metastore-state.ts";
+import { encodeState, StateDecoder } from "../state/snapshot-codec.ts";
 import { block, dataset, START_MS, ulidAt, encodeAddBlocks } from "../../test/support/blocks.ts";
 import { mergedBlocks, rowsOf } from "../../test/support/merged-blocks.ts";
 import { slowDigest } from "../../test/support/slow-digest.ts";
 import { applyPoll, nowAt, pollOf } from "../../test/support/planned-commands.ts";
-import type { CommandResult } from "../../src/state/command-result.ts";
+import type { CommandResult } from "../state/command-result.ts";
 
 const SEEDS = 12;
 const STEPS = 120;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
-import { LOOK_AGAIN } from "../../src/compaction/compaction.ts";
+import { LOOK_AGAIN } from "./compaction.ts";
 import { block, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { SortedList } from "../../src/compaction/sorted-list.ts";
+import { SortedList } from "./sorted-list.ts";
 
 const ascending = (a: number, b: number): number => a - b;
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
-import { WaitingBlocks, type ReadyJob } from "../../src/compaction/waiting-blocks.ts";
-import type { BlockRef } from "../../src/block-index/block-ref.ts";
+import { WaitingBlocks, type ReadyJob } from "./waiting-blocks.ts";
+import type { BlockRef } from "../block-index/block-ref.ts";
 import { START_MS, ulidAt } from "../../test/support/blocks.ts";
 
 const random = seededRandom(1);

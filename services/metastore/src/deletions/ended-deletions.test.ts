@@ -1,6 +1,6 @@
 import { describe, expect, it, jest } from "@jest/globals";
-import { listDeletionRecords } from "../../src/bucket/deletion-records.ts";
-import { DELETION_LIMITS } from "../../src/deletions/deletion.ts";
+import { listDeletionRecords } from "../bucket/deletion-records.ts";
+import { DELETION_LIMITS } from "./deletion.ts";
 import { StoredState } from "../../test/support/stored-state.ts";
 
 const { signal } = new AbortController();

@@ -2,10 +2,10 @@ import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 
-import { STATE_VERSION } from "../../src/state/command-codec.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
-import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
-import { DigestSum, ElementHash } from "../../src/encoding/state-digest.ts";
+import { STATE_VERSION } from "../state/command-codec.ts";
+import { MetastoreState } from "../state/metastore-state.ts";
+import { encodeState, StateDecoder } from "../state/snapshot-codec.ts";
+import { DigestSum, ElementHash } from "./state-digest.ts";
 import {
   dataset,
   MEMORY,

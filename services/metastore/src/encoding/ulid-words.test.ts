@@ -1,11 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import {
-  compareUlidWords,
-  readUlidWords,
-  ULID_WORDS,
-  writeUlidWords,
-} from "../../src/encoding/ulid-words.ts";
+import { compareUlidWords, readUlidWords, ULID_WORDS, writeUlidWords } from "./ulid-words.ts";
 
 const ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const ulid = fc

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { writableBlockFormat, type BlockReader } from "../../src/leader/block-format.ts";
+import { writableBlockFormat, type BlockReader } from "./block-format.ts";
 
 /** The formats of a made-up next version of Hearth. */
 const FORMATS = { oldest: 3, newest: 4 };

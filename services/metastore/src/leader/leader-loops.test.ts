@@ -10,11 +10,11 @@ import { ManualClock } from "@hearth/testing";
 
 import { block, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
-import type { Decision } from "../../src/compaction/decision.ts";
-import { metastoreSettings } from "../../src/config.ts";
-import { type LeaderLoopDeps, startLeaderLoops } from "../../src/leader/leader-loops.ts";
-import { Cutoffs } from "../../src/leader/retention/cutoffs.ts";
-import { metastoreMetrics } from "../../src/metrics/metrics.ts";
+import type { Decision } from "../compaction/decision.ts";
+import { metastoreSettings } from "../config.ts";
+import { type LeaderLoopDeps, startLeaderLoops } from "./leader-loops.ts";
+import { Cutoffs } from "./retention/cutoffs.ts";
+import { metastoreMetrics } from "../metrics/metrics.ts";
 
 const INTERVAL_MS = 60_000;
 

@@ -1,19 +1,13 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { DAY_MS } from "@hearth/runtime/time-units";
-import { STATE_VERSION } from "../../src/state/command-codec.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
-import {
-  type TierDeps,
-  gatherRuleOf,
-  planTiers,
-  tierCutoffsOf,
-  TIER_SETTLE_MS,
-} from "../../src/leader/tier-planner.ts";
+import { STATE_VERSION } from "../state/command-codec.ts";
+import { MetastoreState } from "../state/metastore-state.ts";
+import { type TierDeps, gatherRuleOf, planTiers, tierCutoffsOf, TIER_SETTLE_MS } from "./tier-planner.ts";
 import { block, START_MS, ulidAt, encodeAddBlocks } from "../../test/support/blocks.ts";
 import { applyDecisions } from "../../test/support/planned-commands.ts";
-import type { Decision } from "../../src/compaction/decision.ts";
-import type { TierAges } from "../../src/compaction/tier-plan.ts";
+import type { Decision } from "../compaction/decision.ts";
+import type { TierAges } from "../compaction/tier-plan.ts";
 
 const LIMITS = { maxDatasetBytes: 1_000, maxBlockBytes: 2_000, minBlocks: 4 };
 const { signal } = new AbortController();

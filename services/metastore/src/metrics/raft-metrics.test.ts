@@ -2,8 +2,8 @@ import { describe, expect, it } from "@jest/globals";
 import { Code, DomainError } from "@hearth/errors";
 import { MetricRegistry } from "@hearth/telemetry";
 
-import { metastoreMetrics } from "../../src/metrics/metrics.ts";
-import { LATE_WRITE_MS, RaftMetrics } from "../../src/metrics/raft-metrics.ts";
+import { metastoreMetrics } from "./metrics.ts";
+import { LATE_WRITE_MS, RaftMetrics } from "./raft-metrics.ts";
 import { leaderFacts } from "@hearth/raft-node/testing";
 
 function start() {

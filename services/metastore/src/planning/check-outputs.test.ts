@@ -5,7 +5,7 @@ import { JobCompactedSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { mergedBlocks } from "../../test/support/merged-blocks.ts";
-import { outputsRejection } from "../../src/planning/check-outputs.ts";
+import { outputsRejection } from "./check-outputs.ts";
 
 const random = seededRandom(1);
 const idAt = (second: number): string => ulidAt(START_MS + second * 1_000, random);

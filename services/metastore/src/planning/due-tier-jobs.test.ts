@@ -1,12 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
-import { BlockNotes } from "../../src/compaction/block-notes.ts";
-import { JobTable } from "../../src/compaction/job-table.ts";
-import { BlockIndex } from "../../src/block-index/block-index.ts";
+import { BlockNotes } from "../compaction/block-notes.ts";
+import { JobTable } from "../compaction/job-table.ts";
+import { BlockIndex } from "../block-index/block-index.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
-import { dueTierJobs } from "../../src/planning/due-tier-jobs.ts";
-import type { TierCutoff, TierPlan } from "../../src/compaction/tier-plan.ts";
+import { dueTierJobs } from "./due-tier-jobs.ts";
+import type { TierCutoff, TierPlan } from "../compaction/tier-plan.ts";
 
 const random = seededRandom(2);
 const LIMITS = { maxJobs: 10, maxBlocks: 3, maxBytes: 100 };

@@ -1,13 +1,13 @@
 import { describe, expect, it } from "@jest/globals";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
-import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
+import { defaultCompactionSettings } from "../compaction/compaction-settings.ts";
 import { checkCompaction } from "../../test/support/compaction-invariants.ts";
-import { BlockIndex } from "../../src/block-index/block-index.ts";
+import { BlockIndex } from "../block-index/block-index.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
-import { expiredBlocks } from "../../src/planning/expiry.ts";
+import { expiredBlocks } from "./expiry.ts";
 import { applyDecisions, applyPoll, dropsOf, nowAt } from "../../test/support/planned-commands.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
+import { MetastoreState } from "../state/metastore-state.ts";
 
 const random = seededRandom(3);
 

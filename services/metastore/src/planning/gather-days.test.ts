@@ -2,13 +2,13 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { seededRandom } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
-import { BlockNotes } from "../../src/compaction/block-notes.ts";
-import { JobTable } from "../../src/compaction/job-table.ts";
-import { BlockIndex } from "../../src/block-index/block-index.ts";
+import { BlockNotes } from "../compaction/block-notes.ts";
+import { JobTable } from "../compaction/job-table.ts";
+import { BlockIndex } from "../block-index/block-index.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
-import { GATHERED_LEVEL } from "../../src/planning/gather-days.ts";
-import { dueTierJobs } from "../../src/planning/due-tier-jobs.ts";
-import type { TierPlan } from "../../src/compaction/tier-plan.ts";
+import { GATHERED_LEVEL } from "./gather-days.ts";
+import { dueTierJobs } from "./due-tier-jobs.ts";
+import type { TierPlan } from "../compaction/tier-plan.ts";
 
 const random = seededRandom(5);
 const RULE = {

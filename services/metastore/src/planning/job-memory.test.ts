@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import type { DatasetMeta } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
-import type { CompactionJob } from "../../src/compaction/job-table.ts";
+import type { CompactionJob } from "../compaction/job-table.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
 

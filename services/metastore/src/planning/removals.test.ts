@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
-import { dueRemovals, successorsOf } from "../../src/planning/removals.ts";
+import { dueRemovals, successorsOf } from "./removals.ts";
 import { block, ulidAt } from "../../test/support/blocks.ts";
 import { dropsOf } from "../../test/support/planned-commands.ts";
 import { idsOf, StoredState } from "../../test/support/stored-state.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
-import { compactionReport, type CompactionReport } from "../../src/state/compaction-report.ts";
-import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
+import { compactionReport, type CompactionReport } from "./compaction-report.ts";
+import { defaultCompactionSettings } from "../compaction/compaction-settings.ts";
+import { MetastoreState } from "./metastore-state.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { nowAt } from "../../test/support/planned-commands.ts";
 

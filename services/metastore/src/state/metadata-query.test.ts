@@ -3,9 +3,9 @@ import fc from "fast-check";
 import type { BlockMeta, DatasetMeta } from "@hearth/block";
 import { compareLabels, type Labels, parseSelector } from "@hearth/labels";
 import { atOnce, seededRandom } from "@hearth/runtime";
-import { BlockIndex, PARTITION_MS } from "../../src/block-index/block-index.ts";
-import { withoutLabels } from "../../src/block-index/without-labels.ts";
-import { queryLabels, queryMetadata, type MetadataQuery } from "../../src/state/metadata-query.ts";
+import { BlockIndex, PARTITION_MS } from "../block-index/block-index.ts";
+import { withoutLabels } from "../block-index/without-labels.ts";
+import { queryLabels, queryMetadata, type MetadataQuery } from "./metadata-query.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { noDeletions } from "../../test/support/deletions.ts";
 

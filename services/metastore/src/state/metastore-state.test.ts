@@ -8,14 +8,14 @@ import {
   encodeDecisions,
   MAX_COMMAND_BYTES,
   STATE_VERSIONS,
-} from "../../src/state/command-codec.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
-import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
+} from "./command-codec.ts";
+import { MetastoreState } from "./metastore-state.ts";
+import { encodeState, StateDecoder } from "./snapshot-codec.ts";
 import { hashOfState } from "../../test/support/hash-of-state.ts";
 import { block, dataset, START_MS, ulidAt, wireBlock, encodeAddBlocks } from "../../test/support/blocks.ts";
 import { fuzzCommands, randomCommand } from "../../test/support/fuzz-commands.ts";
 import { applyDecisions, dropsOf, pollOf } from "../../test/support/planned-commands.ts";
-import type { Decision } from "../../src/compaction/decision.ts";
+import type { Decision } from "../compaction/decision.ts";
 
 const random = seededRandom(1);
 const ids = Array.from({ length: 8 }, (_, i) => ulidAt(START_MS + i * 3_600_000, random));

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
-import { encodeClaimBucket, STATE_VERSION } from "../../src/state/command-codec.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
-import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
-import { NO_CLAIM, type BucketOwnerClaim } from "../../src/state/owner-claim.ts";
+import { encodeClaimBucket, STATE_VERSION } from "./command-codec.ts";
+import { MetastoreState } from "./metastore-state.ts";
+import { encodeState, StateDecoder } from "./snapshot-codec.ts";
+import { NO_CLAIM, type BucketOwnerClaim } from "./owner-claim.ts";
 import { slowDigest } from "../../test/support/slow-digest.ts";
 
 const first: BucketOwnerClaim = { ownerId: "1".repeat(32), takesOver: false };

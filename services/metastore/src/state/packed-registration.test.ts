@@ -1,9 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 import { type BlockMeta, openBlockMeta, packBlockMeta } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
-import { checkBlocks } from "../../src/leader/proposals/block-registry.ts";
-import { encodeRegistration, STATE_VERSION } from "../../src/state/command-codec.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
+import { checkBlocks } from "../leader/proposals/block-registry.ts";
+import { encodeRegistration, STATE_VERSION } from "./command-codec.ts";
+import { MetastoreState } from "./metastore-state.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { applyDecisions, dropsOf } from "../../test/support/planned-commands.ts";
 

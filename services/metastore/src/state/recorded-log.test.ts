@@ -6,10 +6,10 @@ import { readFileSync } from "node:fs";
 import { type DescMessage, fromBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { CommandSchema, DecisionSchema } from "@hearth/proto/hearth/metastore/v1";
-import { TOMBSTONE_CAUSES } from "../../src/block-index/tombstone-records.ts";
-import { decisionToWire } from "../../src/compaction/decision-codec.ts";
-import { DROP_CAUSES, NOTES, WORKS } from "../../src/compaction/decision.ts";
-import { decodeCommand, STATE_VERSION, STATE_VERSIONS } from "../../src/state/command-codec.ts";
+import { TOMBSTONE_CAUSES } from "../block-index/tombstone-records.ts";
+import { decisionToWire } from "../compaction/decision-codec.ts";
+import { DROP_CAUSES, NOTES, WORKS } from "../compaction/decision.ts";
+import { decodeCommand, STATE_VERSION, STATE_VERSIONS } from "./command-codec.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
 
 const { oldest, newest } = STATE_VERSIONS;

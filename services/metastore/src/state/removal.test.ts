@@ -3,8 +3,8 @@ import type { BlockMeta } from "@hearth/block";
 import { compareLabels } from "@hearth/labels";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
-import { BlockIndex } from "../../src/block-index/block-index.ts";
-import { queryLabels, queryMetadata, type MetadataQuery } from "../../src/state/metadata-query.ts";
+import { BlockIndex } from "../block-index/block-index.ts";
+import { queryLabels, queryMetadata, type MetadataQuery } from "./metadata-query.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { noDeletions } from "../../test/support/deletions.ts";
 

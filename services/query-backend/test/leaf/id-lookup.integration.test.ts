@@ -9,10 +9,10 @@ import {
 } from "@hearth/proto/hearth/query/v1";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
-import { corrupt, mergedOnce, runQueries, type StoredBlock } from "../../test/support/query-blocks.ts";
-import { contentOf, valueOf } from "../../test/support/read-reports.ts";
+import { corrupt, mergedOnce, runQueries, type StoredBlock } from "../support/query-blocks.ts";
+import { contentOf, valueOf } from "../support/read-reports.ts";
 import type { LeafQuery } from "../../src/leaf/leaf-request.ts";
-import { queryOf } from "../../test/support/leaf-requests.ts";
+import { queryOf } from "../support/leaf-requests.ts";
 
 const STEPS = { stepMs: 1000n };
 const SPAN_SERIES = { ...STEPS, exemplars: true, spanExemplars: true };

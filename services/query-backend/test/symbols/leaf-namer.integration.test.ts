@@ -16,14 +16,14 @@ import {
   segment,
   type StoredBlock,
   TREE,
-} from "../../test/support/query-blocks.ts";
-import { selfByPath, sumsByStack } from "../../test/support/read-reports.ts";
+} from "../support/query-blocks.ts";
+import { selfByPath, sumsByStack } from "../support/read-reports.ts";
 import type { LeafQuery } from "../../src/leaf/leaf-request.ts";
 import { SectionCache } from "../../src/leaf/fetch/section-cache.ts";
 import { SharedTables } from "../../src/leaf/stacks/shared-tables.ts";
 import { FRESH_MS, IndexCatalog } from "../../src/symbols/index-catalog.ts";
 import { LeafNamer } from "../../src/symbols/leaf-namer.ts";
-import { queryOf } from "../../test/support/leaf-requests.ts";
+import { queryOf } from "../support/leaf-requests.ts";
 
 const { signal } = new AbortController();
 /** The test profiles have this build ID. */

@@ -15,9 +15,9 @@ import {
 import { systemClock } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
 import { WorkerPool } from "@hearth/worker-pool";
-import type * as tasks from "../../test/support/guest-worker.ts";
-import { corrupt, segment, type StoredBlock } from "../../test/support/query-blocks.ts";
-import { selfByPath } from "../../test/support/read-reports.ts";
+import type * as tasks from "../support/guest-worker.ts";
+import { corrupt, segment, type StoredBlock } from "../support/query-blocks.ts";
+import { selfByPath } from "../support/read-reports.ts";
 import { QueryWorkers } from "../../src/worker/query-workers.ts";
 
 const never = new AbortController().signal;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { blockMeta, callOf, END_MS, START_MS, testFrontend, type TestFrontend } from "../../test/fakes.ts";
+import { blockMeta, callOf, END_MS, START_MS, testFrontend, type TestFrontend } from "../fakes.ts";
 import type { LabelQuery } from "../../src/execute/label-cache.ts";
 import { LABEL_SECTIONS } from "../../src/plan/planned-blocks.ts";
 

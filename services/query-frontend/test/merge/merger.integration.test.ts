@@ -4,7 +4,7 @@ import { MetricRegistry } from "@hearth/telemetry";
 import { encodedTree } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import { encodedColumns } from "../../test/responses.ts";
+import { encodedColumns } from "../responses.ts";
 import { QueryWarnings } from "../../src/query-warnings.ts";
 import { PartialResults } from "../../src/partial-results.ts";
 import { queryFrontendMetrics } from "../../src/metrics.ts";

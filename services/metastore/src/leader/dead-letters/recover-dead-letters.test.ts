@@ -10,11 +10,11 @@ import {
 import { seededRandom, systemClock } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
-import { OBJECT_GONE } from "../../../src/leader/proposals/block-registry.ts";
-import { GIVEN_UP } from "../../../src/compaction/compaction.ts";
-import { recoverDeadLetters } from "../../../src/leader/dead-letters/recover-dead-letters.ts";
-import type { BlockRejection } from "../../../src/state/command-result.ts";
-import { metastoreMetrics } from "../../../src/metrics/metrics.ts";
+import { OBJECT_GONE } from "../proposals/block-registry.ts";
+import { GIVEN_UP } from "../../compaction/compaction.ts";
+import { recoverDeadLetters } from "./recover-dead-letters.ts";
+import type { BlockRejection } from "../../state/command-result.ts";
+import { metastoreMetrics } from "../../metrics/metrics.ts";
 import { blockObject, putObjects } from "../../../test/support/block-objects.ts";
 import { START_MS, ulidAt } from "../../../test/support/blocks.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { systemClock, systemRandom } from "@hearth/runtime";
-import { respondToLivenessProbe, LivenessProbe } from "../../../src/leader/ownership/liveness-probe.ts";
+import { respondToLivenessProbe, LivenessProbe } from "./liveness-probe.ts";
 
 const { signal } = new AbortController();
 

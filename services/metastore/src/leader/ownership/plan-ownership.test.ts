@@ -1,11 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
-import { NO_CLAIM, type BucketOwnerClaim } from "../../../src/state/owner-claim.ts";
-import {
-  decodeBucketOwner,
-  encodeBucketOwner,
-  type FoundBucketOwner,
-} from "../../../src/leader/ownership/owner-record.ts";
-import { planOwnership, type BucketContent } from "../../../src/leader/ownership/plan-ownership.ts";
+import { NO_CLAIM, type BucketOwnerClaim } from "../../state/owner-claim.ts";
+import { decodeBucketOwner, encodeBucketOwner, type FoundBucketOwner } from "./owner-record.ts";
+import { planOwnership, type BucketContent } from "./plan-ownership.ts";
 
 const OURS = "0".repeat(32);
 const THEIRS = "f".repeat(32);

@@ -5,10 +5,10 @@ import { ObjectNotFoundError } from "@hearth/object-store";
 import { seededRandom, systemClock } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import { MetricRegistry } from "@hearth/telemetry";
-import { BlockRegistry, mustBeLookedUp, OBJECT_GONE } from "../../../src/leader/proposals/block-registry.ts";
-import { metastoreMetrics } from "../../../src/metrics/metrics.ts";
-import { STATE_VERSION } from "../../../src/state/command-codec.ts";
-import { MetastoreState } from "../../../src/state/metastore-state.ts";
+import { BlockRegistry, mustBeLookedUp, OBJECT_GONE } from "./block-registry.ts";
+import { metastoreMetrics } from "../../metrics/metrics.ts";
+import { STATE_VERSION } from "../../state/command-codec.ts";
+import { MetastoreState } from "../../state/metastore-state.ts";
 import { block, START_MS, ulidAt, encodeAddBlocks } from "../../../test/support/blocks.ts";
 
 const random = seededRandom(1);

@@ -3,7 +3,7 @@ import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
-import { GroupClock } from "../../../src/leader/proposals/group-clock.ts";
+import { GroupClock } from "./group-clock.ts";
 
 const DOWN = undefined;
 const { signal } = new AbortController();

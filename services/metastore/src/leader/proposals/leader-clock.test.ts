@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { LeaderClock } from "../../../src/leader/proposals/leader-clock.ts";
+import { LeaderClock } from "./leader-clock.ts";
 import { START_MS } from "../../../test/support/blocks.ts";
 
 describe("the log time, 100 ms after it was 5,000,", () => {

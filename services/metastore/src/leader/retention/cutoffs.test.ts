@@ -5,7 +5,7 @@ import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 
-import { Cutoffs, type Rule } from "../../../src/leader/retention/cutoffs.ts";
+import { Cutoffs, type Rule } from "./cutoffs.ts";
 import { START_MS } from "../../../test/support/blocks.ts";
 
 const SETTINGS = [

@@ -2,7 +2,7 @@ import { expect, it } from "@jest/globals";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 
-import { forecastStorage } from "../../../src/leader/retention/storage-forecast.ts";
+import { forecastStorage } from "./storage-forecast.ts";
 import { block, dataset, START_MS, ulidAt } from "../../../test/support/blocks.ts";
 import { DeletingState } from "../../../test/support/deleting-state.ts";
 

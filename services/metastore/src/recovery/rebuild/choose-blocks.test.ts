@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { SegmentSet } from "@hearth/block";
 import { atOnce, seededRandom } from "@hearth/runtime";
-import { type Candidate, chooseBlocks } from "../../../src/recovery/rebuild/choose-blocks.ts";
+import { type Candidate, chooseBlocks } from "./choose-blocks.ts";
 import { START_MS, ulidAt } from "../../../test/support/blocks.ts";
 
 /** Each block is named by a letter. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { HOUR_MS } from "@hearth/runtime/time-units";
-import { planGivingUp } from "../../../src/planning/removals.ts";
+import { planGivingUp } from "../../planning/removals.ts";
 import { dataset, ulidAt } from "../../../test/support/blocks.ts";
 import { dropsOf } from "../../../test/support/planned-commands.ts";
 import { idsOf, StoredState } from "../../../test/support/stored-state.ts";

@@ -1,13 +1,13 @@
 import { describe, expect, it } from "@jest/globals";
 import { blockMetaFromWire, PackedBlockList, readPackedBlocks } from "@hearth/block";
 import { atOnce, seededRandom } from "@hearth/runtime";
-import { blocksResponse } from "../../../src/rpc/metadata-queries/blocks-response.ts";
-import { WireBlocks } from "../../../src/rpc/metadata-queries/wire-blocks.ts";
-import { queryMetadata } from "../../../src/state/metadata-query.ts";
-import { MetastoreState } from "../../../src/state/metastore-state.ts";
+import { blocksResponse } from "./blocks-response.ts";
+import { WireBlocks } from "./wire-blocks.ts";
+import { queryMetadata } from "../../state/metadata-query.ts";
+import { MetastoreState } from "../../state/metastore-state.ts";
 import { block, START_MS, ulidAt } from "../../../test/support/blocks.ts";
 import { deletionRequest } from "../../../test/support/deletions.ts";
-import { withoutLabels } from "../../../src/block-index/without-labels.ts";
+import { withoutLabels } from "../../block-index/without-labels.ts";
 import { applyDecisions, dropsOf, nowAt } from "../../../test/support/planned-commands.ts";
 
 const random = seededRandom(1);

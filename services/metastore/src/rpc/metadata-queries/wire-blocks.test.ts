@@ -1,9 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
 import { atOnce, seededRandom } from "@hearth/runtime";
-import { BlockIndex } from "../../../src/block-index/block-index.ts";
-import { queryMetadata, type LabelPredicate } from "../../../src/state/metadata-query.ts";
-import { WireBlocks } from "../../../src/rpc/metadata-queries/wire-blocks.ts";
+import { BlockIndex } from "../../block-index/block-index.ts";
+import { queryMetadata, type LabelPredicate } from "../../state/metadata-query.ts";
+import { WireBlocks } from "./wire-blocks.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../../test/support/blocks.ts";
 import { noDeletions } from "../../../test/support/deletions.ts";
 

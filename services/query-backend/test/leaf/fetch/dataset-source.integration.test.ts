@@ -12,7 +12,7 @@ import {
   anyRange,
   labelIs,
   START,
-} from "../../../test/support/histories.ts";
+} from "../../support/histories.ts";
 import {
   corrupt,
   logSegment,
@@ -22,10 +22,10 @@ import {
   segment,
   type StoredBlock,
   TREE,
-} from "../../../test/support/query-blocks.ts";
-import { contentOf } from "../../../test/support/read-reports.ts";
+} from "../../support/query-blocks.ts";
+import { contentOf } from "../../support/read-reports.ts";
 import type { LeafRequest } from "../../../src/leaf/leaf-request.ts";
-import { queryOf } from "../../../test/support/leaf-requests.ts";
+import { queryOf } from "../../support/leaf-requests.ts";
 
 const rowOf = (service: string, id: number): RowSketch => ({
   labels: { service_name: service, __profile_type__: "cpu", pod: "a" },

@@ -3,9 +3,9 @@ import { create } from "@bufbuild/protobuf";
 import { parseSelector } from "@hearth/labels";
 import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import type { RowSketch } from "@hearth/testing";
-import { mergedTo, runQueries, segment } from "../../../test/support/query-blocks.ts";
-import { contentOf } from "../../../test/support/read-reports.ts";
-import { queryOf } from "../../../test/support/leaf-requests.ts";
+import { mergedTo, runQueries, segment } from "../../support/query-blocks.ts";
+import { contentOf } from "../../support/read-reports.ts";
+import { queryOf } from "../../support/leaf-requests.ts";
 
 const OLD = "wall:cpu:nanoseconds:wall:nanoseconds";
 const NEW = "process_cpu:cpu:nanoseconds:wall:nanoseconds";

@@ -2,20 +2,13 @@ import { describe, expect, it } from "@jest/globals";
 import { compileDeletion } from "@hearth/block/deletions";
 import type { RowSketch } from "@hearth/testing";
 import fc from "fast-check";
-import {
-  anyDeletions,
-  anyHistory,
-  anyMatchers,
-  anyRange,
-  labelIs,
-  START,
-} from "../../../test/support/histories.ts";
-import { logSegment, PPROF, runQueries, segment, TREE } from "../../../test/support/query-blocks.ts";
-import { contentOf } from "../../../test/support/read-reports.ts";
+import { anyDeletions, anyHistory, anyMatchers, anyRange, labelIs, START } from "../../support/histories.ts";
+import { logSegment, PPROF, runQueries, segment, TREE } from "../../support/query-blocks.ts";
+import { contentOf } from "../../support/read-reports.ts";
 import type { LeafQuery } from "../../../src/leaf/leaf-request.ts";
 import { type Cacheable, SectionCache } from "../../../src/leaf/fetch/section-cache.ts";
 import { SharedTables } from "../../../src/leaf/stacks/shared-tables.ts";
-import { queryOf } from "../../../test/support/leaf-requests.ts";
+import { queryOf } from "../../support/leaf-requests.ts";
 
 const SERIES = { originMs: BigInt(START), stepMs: 10n, groupBy: ["pod"] };
 const QUERIES: Record<string, LeafQuery> = {

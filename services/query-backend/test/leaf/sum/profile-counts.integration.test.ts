@@ -4,16 +4,10 @@ import type { RowSketch } from "@hearth/testing";
 import { mergeUsage } from "@hearth/analysis/usage";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import fc from "fast-check";
-import {
-  mergedOnce,
-  mergedTo,
-  runQueries,
-  segment,
-  type StoredBlock,
-} from "../../../test/support/query-blocks.ts";
+import { mergedOnce, mergedTo, runQueries, segment, type StoredBlock } from "../../support/query-blocks.ts";
 import type { LeafRequest } from "../../../src/leaf/leaf-request.ts";
-import { queryOf } from "../../../test/support/leaf-requests.ts";
-import { valueOf } from "../../../test/support/read-reports.ts";
+import { queryOf } from "../../support/leaf-requests.ts";
+import { valueOf } from "../../support/read-reports.ts";
 
 const START = 19_676 * 86_400_000;
 const GRID = { startMs: START, stepMs: HOUR_MS, stepCount: 3 };

@@ -11,10 +11,10 @@ import {
   segment,
   type StoredBlock,
   TREE,
-} from "../../../test/support/query-blocks.ts";
-import { contentOf } from "../../../test/support/read-reports.ts";
+} from "../../support/query-blocks.ts";
+import { contentOf } from "../../support/read-reports.ts";
 import type { LeafQuery } from "../../../src/leaf/leaf-request.ts";
-import { queryOf } from "../../../test/support/leaf-requests.ts";
+import { queryOf } from "../../support/leaf-requests.ts";
 
 /** Midnight UTC at the start of the day that the test data covers. */
 const START = 19_676 * DAY_MS;

@@ -1,9 +1,9 @@
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
-import { mergedOnce, mergedTo, runQueries, segment } from "../../../test/support/query-blocks.ts";
-import { queryOf } from "../../../test/support/leaf-requests.ts";
-import { contentOf } from "../../../test/support/read-reports.ts";
+import { mergedOnce, mergedTo, runQueries, segment } from "../../support/query-blocks.ts";
+import { queryOf } from "../../support/leaf-requests.ts";
+import { contentOf } from "../../support/read-reports.ts";
 
 const START_MS = 19_676 * 1440 * MINUTE_MS;
 const GRID = { startMs: 0, stepMs: 1, stepCount: 0 };

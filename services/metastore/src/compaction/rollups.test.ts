@@ -6,11 +6,13 @@ import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import { claimOf, isRollupJob, type JobClaim } from "./job-table.ts";
+import { reachOf } from "../deletions/deletion-reach.ts";
 import { pollResponse } from "../leader/job-broker.ts";
 import { planRollups, ROLLUP_LIMITS, type RollupPlan } from "../planning/due-rollups.ts";
 import { type MetadataQuery, queryLabels, queryMetadata } from "../state/metadata-query.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
+import { deletionRequest } from "../../test/support/deletions.ts";
 import { slowDigest } from "../../test/support/slow-digest.ts";
 
 const random = seededRandom(9);
@@ -319,4 +321,12 @@ describe("a query", () => {
       idsOf(ROLLUP),
     );
   });
+});
+
+it("the preview of a deletion doesn't count profiles again for their rollup", () => {
+  const deletion = { ...deletionRequest({}), matchers: [], startMs: at(0), endMs: at(48), number: Infinity };
+  const ofBlocks = reachOf(new Run().state.index, deletion);
+
+  expect(ofBlocks.profiles).toBeGreaterThan(0);
+  expect(reachOf(new Run().build(ROLLUP).state.index, deletion)).toEqual(ofBlocks);
 });

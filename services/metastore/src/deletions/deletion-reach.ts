@@ -52,6 +52,7 @@ function addRow(
   deletion: CompiledDeletion,
   scopes: Map<DatasetKind, KindScope<CompiledDeletion> | undefined>,
 ): void {
+  if (partition.isDerived(row)) return;
   let isTouched = false;
   let isCovered = true;
   partition.forEachDataset(row, (number, numbers) => {
@@ -71,7 +72,7 @@ function addRow(
     sum.profiles += dataset.profileCount;
     sum.sizeBytes += dataset.sizeBytes;
   });
-  if (!isTouched || partition.isDerived(row)) return;
+  if (!isTouched) return;
   if (isCovered) sum.wholeBlocks++;
   else sum.partialBlocks++;
 }

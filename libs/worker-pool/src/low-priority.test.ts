@@ -19,8 +19,8 @@ describe("lowerThreadPriority", () => {
     expect(getPriority()).toBe(before);
   });
 
-  it("is applied to every worker thread", async () => {
-    await using threads = new Threads({ role: "query", maxThreads: 1, idleTimeoutMs: 1000 });
+  it("is applied to every thread of a pool", async () => {
+    await using threads = new Threads({ role: "ingest", maxThreads: 1, idleTimeoutMs: 1000 });
     const entry = new URL("../test/priority-worker.ts", import.meta.url);
     await using pool = new WorkerPool<typeof tasks>({ entry, maxQueued: 1 }, threads);
     const want = platform() === "linux" ? Math.max(5, getPriority()) : getPriority();

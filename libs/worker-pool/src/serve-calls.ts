@@ -2,7 +2,6 @@ import { parentPort } from "node:worker_threads";
 import { invariant } from "@hearth/errors";
 
 import { decodeFailure, encodeFailure, type Failure } from "./failure.ts";
-import { lowerThreadPriority } from "./low-priority.ts";
 import { SMALL_TASK_BYTES } from "./memory/memory-need.ts";
 import { noteGarbage, tendWorkerMemory } from "./memory/thread-garbage.ts";
 import { readMeter, shareMeter } from "./memory/thread-memory.ts";
@@ -22,12 +21,6 @@ export type FromThread<Output> =
   | { readonly type: "failure"; readonly id: number; readonly failure: Failure };
 
 /**
- * The main thread responds to every caller and guards the memory, so it must not have to share a
- * processor equally with each busy worker. This nice value gives it three times a worker's time.
- */
-const WORKER_NICENESS = 5;
-
-/**
  * Serves the calls that the main thread sends to this thread. Call it once, from the thread's
  * entry file.
  *
@@ -37,7 +30,6 @@ const WORKER_NICENESS = 5;
  */
 export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): void {
   invariant(parentPort, "serveCalls must run in a worker thread");
-  lowerThreadPriority(WORKER_NICENESS);
   tendWorkerMemory();
   protectZlib();
   // V8 discards all optimized code that uses typed arrays when a thread first transfers a buffer.

@@ -1,3 +1,4 @@
+import { getPriority } from "node:os";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { CanceledError, Code, MemoryLimitError, NotFoundError, StalledError } from "@hearth/errors";
@@ -113,9 +114,12 @@ describe("StatefulThreads", () => {
     expect(senders).toHaveLength(4);
   });
 
-  it("runs the calls of a full thread again one at a time, and rejects one that fails alone", async () => {
+  it("runs the large calls of a full thread again one at a time, and rejects one that fails alone", async () => {
     using running = new RunningThreads();
-    const outcomes = Promise.allSettled([call("receive", { owner: "red" }), call("receive")]);
+    const outcomes = Promise.allSettled([
+      call("receive", { owner: "red", mib: 20 }),
+      call("receive", { mib: 20 }),
+    ]);
     await call("threadId");
     senders = [];
     await running.all[0]!.end(FULL);
@@ -128,9 +132,26 @@ describe("StatefulThreads", () => {
     expect(threads.slots).toEqual([]);
   });
 
+  it("runs small calls again together, and one at a time only if that thread fills up too", async () => {
+    using running = new RunningThreads();
+    void Promise.allSettled([call("receive", { owner: "red" }), call("receive")]);
+    await call("threadId");
+    senders = [];
+    await running.all[0]!.end(FULL);
+    await whenStarted(2);
+    expect([senders, threads.slots]).toEqual([["red", "blue"], [0]]);
+    await running.all[0]!.end(FULL);
+    await whenStarted(3);
+    expect(threads.slots).toEqual([RETRY]);
+  });
+
+  it("keeps the priority of the main thread", async () => {
+    expect(await call("niceness")).toBe(getPriority());
+  });
+
   it("doesn't reject a call for what an earlier suspect has left in the thread", async () => {
     using running = new RunningThreads();
-    const [first, second] = [call("receive", { owner: "red" }), call("receive")];
+    const [first, second] = [call("receive", { owner: "red", mib: 20 }), call("receive", { mib: 20 })];
     await call("threadId");
     await running.all[0]!.end(FULL);
     await whenStarted(2);

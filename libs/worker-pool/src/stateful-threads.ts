@@ -129,6 +129,8 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
         const lackedMemory = isForMemory(loss);
         // Wait until the lost thread has freed its memory, or the retry would run short too.
         if (lackedMemory) await untilAborted(loss.exited, signal);
+        // A small call is hardly the cause, and would wait for seconds behind all other suspects.
+        if (lackedMemory && attempt === 1 && need && need.bytes <= SMALL_TASK_BYTES) continue;
         if (lackedMemory || (loss.wasRunning && loss.wasShared)) return await this.#retryAlone(request, call);
         if (loss.wasRunning) throw loss.forCaller(messages.died);
       }

@@ -1,5 +1,6 @@
 /** The worker entry file used by the `StatefulThreads` tests. */
 import { once } from "node:events";
+import { getPriority } from "node:os";
 import { type MessagePort, threadId, workerData } from "node:worker_threads";
 import { NotFoundError } from "@hearth/errors";
 
@@ -12,6 +13,7 @@ const hoard: Uint8Array[] = [];
 
 const commands = {
   threadId: () => threadId,
+  niceness: () => getPriority(),
   receive: async (signal: AbortSignal): Promise<unknown> => {
     signal.addEventListener("abort", () => abortReasons.push((signal.reason as Error).message));
     return (await once(port, "message", { signal }))[0];

@@ -63,7 +63,7 @@ export const compactionWorkerSettings = defineSettings("Compaction worker", {
     default: 10,
     min: 0,
     max: 19,
-    doc: "Niceness of the merge threads, as with nice(1); higher values give them a lower priority. All worker threads have at least 5. Linux only.",
+    doc: "Niceness of the merge threads, as with nice(1); higher values give them a lower priority. Values below 5 count as 5. Linux only.",
   }),
   drainTimeoutMs: setting.durationMs({
     flag: "compaction-worker.drain-timeout",

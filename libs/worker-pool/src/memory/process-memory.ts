@@ -51,6 +51,8 @@ export function sizeThreadHeaps({ isTight, maxOldBytes }: ThreadHeap): void {
   // Buffers count as growth of a heap. By default, a steady load of pushes would make V8 mark the
   // main thread's whole heap every few seconds.
   setFlagsFromString(`--heap-growing-percent=${isTight ? 25 : 200}`);
+  // V8's helper threads have the normal priority, even while they collect for background work.
+  if (isTight) setFlagsFromString("--no-parallel-scavenge");
   if (maxOldBytes < getHeapStatistics().heap_size_limit)
     setFlagsFromString(`--max-old-space-size=${Math.ceil(maxOldBytes / MIB)}`);
 }

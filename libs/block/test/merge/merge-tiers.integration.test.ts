@@ -25,7 +25,7 @@ const ONE_HOUR = 6;
 const anyRow: fc.Arbitrary<RowSketch> = fc.record({
   labels: fc
     .record({ pod: fc.constantFrom("a", "b"), __profile_type__: fc.constantFrom("cpu", "wall") })
-    .map((labels) => ({ ...labels, service_name: "shop" })),
+    .map(({ pod, ...type }) => ({ ...type, pod, service_name: "shop" })),
   timeMs: fc.integer({ min: START, max: START + 2 * HOUR }),
   timeRestNanos: fc.nat(2),
   id: fc.nat(255),
@@ -132,7 +132,7 @@ const rowOf = (id: number, fields: Partial<RowSketch> = {}): PlacedRow => ({
   tenant: "acme",
   service: "shop",
   row: {
-    labels: { service_name: "shop", pod: "a" },
+    labels: { pod: "a", service_name: "shop" },
     timeMs: START + id,
     id,
     samples: [["main;work", BigInt(id)]],
@@ -229,7 +229,7 @@ describe("a merge into a tier", () => {
   });
 
   it("leaves out deleted rows before summing", async () => {
-    const rows = [rowOf(1), rowOf(2), rowOf(3), rowOf(4, { labels: { service_name: "shop", pod: "b" } })];
+    const rows = [rowOf(1), rowOf(2), rowOf(3), rowOf(4, { labels: { pod: "b", service_name: "shop" } })];
     const list = [
       { number: 7, tenant: "acme", matchers: [], startMs: START + 2, endMs: START + 3 },
       {

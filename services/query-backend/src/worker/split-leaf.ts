@@ -126,7 +126,7 @@ export function readsStacks({ query }: Query): boolean {
 
 /** Only plain sums are split. Limits, lists and guessing a service's own code need a whole leaf. */
 function maySplit({ query }: Query): boolean {
-  if (query.case === "tree") return query.value.byService || !query.value.totals?.measure;
+  if (query.case === "tree") return query.value.byService || !query.value.totals?.forRanking;
   return query.case === "pprof" || (query.case === "timeSeries" && query.value.maxSeries === 0);
 }
 

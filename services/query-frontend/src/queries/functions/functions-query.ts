@@ -26,7 +26,7 @@ export interface FunctionsQuery extends AnalysisOptions {
   readonly sides: readonly TreeSelection[];
   readonly byService?: boolean;
   /** A query for a ranking without graphs sets this. See `TotalsQuery` in `query.proto`. */
-  readonly measure?: string;
+  readonly forRanking?: boolean;
   readonly tolerance?: Partial<Tolerance>;
 }
 
@@ -49,9 +49,9 @@ export function fetchFunctions(
   return readTrees(frontend, { tolerance: TOLERANCE, ...query }, call, async (reader) => {
     // A backend that has all of a service can guess its own code without an overview.
     const { isEstimate, leafCount } = reader.plans[0]!;
-    const { measure, byService = false, prefixes = [] } = query;
-    if (measure && isEstimate && leafCount === 1) {
-      const totals = { measure, prefixes: [...prefixes] };
+    const { forRanking, byService = false, prefixes = [] } = query;
+    if (forRanking && isEstimate && leafCount === 1) {
+      const totals = { forRanking, prefixes: [...prefixes] };
       const all = (await reader.round({ view: TreeView.NONE, maxNodes: 0, byService, totals })).flat();
       const overview = { rules: { "": all[0]?.pairRules ?? "" }, totals: [] };
       // Backends of earlier builds don't report their guess.
@@ -112,7 +112,12 @@ async function reduce(
     weights: overview.totals.map((total) => 1 / (total || 1)),
   };
   const [first, ...others] = views.map(([, view, path]): TreeQuestion => ({ ...common, view, path }));
-  const wanted = { pairRules: overview.rules, prefixes: [...prefixes], search, measure: query.measure ?? "" };
+  const wanted = {
+    pairRules: overview.rules,
+    prefixes: [...prefixes],
+    search,
+    forRanking: query.forRanking ?? false,
+  };
   const { trees, totals } = await reader.top({
     ...(first ?? { ...common, view: TreeView.NONE }),
     totals: wanted,

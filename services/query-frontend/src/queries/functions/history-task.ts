@@ -79,7 +79,7 @@ async function fetchLargest(
     {
       sides: [withTimeWeights(frontend, selection)],
       prefixes,
-      measure: "own",
+      forRanking: true,
       omitGraph: true,
       tolerance: FOR_RANKING,
     },

@@ -59,7 +59,7 @@ export async function fetchTopFunctionsTask(
       value,
       await fetchFunctions(
         frontend,
-        { sides, prefixes, byService: true, measure: listed.measure, tolerance: TOLERANCE, omitGraph: true },
+        { sides, prefixes, byService: true, forRanking: true, tolerance: TOLERANCE, omitGraph: true },
         call,
       ),
     );

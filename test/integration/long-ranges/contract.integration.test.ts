@@ -145,6 +145,15 @@ describe("an estimate", () => {
     });
   });
 
+  it("sends the backends the same queries for every order of a list, so that they can cache", async () => {
+    const queriesFor = async (measure: string) => {
+      const { analysis, test } = open();
+      await analysis.listTopFunctions({ ...requestOf(ALL), measure });
+      return test.backend.requests.map(({ queries }) => queries);
+    };
+    expect(await queriesFor("total")).toEqual(await queriesFor("self"));
+  });
+
   it("reports no change between two halves of a steady service", async () => {
     const [a, b] = [0, 4].map((hour) => {
       const range = { startMs: FIRST_MS + hour * HOUR_MS, endMs: FIRST_MS + (hour + 4) * HOUR_MS };

@@ -16,9 +16,7 @@ const THREAD_STARTS: ReadonlySet<string> = new Set([
   "start_thread",
 ]);
 
-/**
- * What `numberPairs` needs to know to charge a stack to a caller. Lists are indexed by function.
- */
+/** `numberPairs` charges a stack to a caller by these roles. Lists are indexed by function. */
 export class FunctionRoles {
   readonly parsedNames: FunctionName[] = [];
   readonly isOwn: boolean[] = [];

@@ -5,7 +5,7 @@ import { compareText } from "../compare-text.ts";
 import { functionIdentity, sourceFileOf } from "../names/function-identity.ts";
 import { childLinks, outermostCalls } from "../weighted-call-tree.ts";
 
-/** What one function costs in the profiles with some labels. `addLineSums` adds up several. */
+/** Holds a function's costs in the profiles with some labels. `addLineSums` adds up several. */
 export interface LineSums {
   readonly labels: Cell["labels"];
   readonly functionTotal: number;

@@ -67,7 +67,7 @@ interface Source {
 interface Described extends Pick<Source, "name" | "file" | "isUsed"> {
   /** The origin, if the function's name or file tells it. */
   readonly known: Origin | undefined;
-  /** What the tenant's prefixes say about the function, if one matches. */
+  /** A matching prefix of the tenant marks the function as own or foreign code. */
   readonly mark: Mark | undefined;
 }
 

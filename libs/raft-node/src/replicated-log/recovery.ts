@@ -10,7 +10,7 @@ import type { Stored } from "./log-store.ts";
  * entry may be missing, the node refuses to start rather than risk giving wrong results.
  */
 
-/** What the node found on its disk. */
+/** Describes the state that the node found on its disk. */
 export interface RecoveryFindings {
   /** The node's current name. */
   readonly nodeName: string;

@@ -56,7 +56,7 @@ const indexedSchema = z.object({
   exceededBytes: z.int().optional(),
   /** Present if the result is provisional: the failures so far, and when to try again. */
   retry: z.object({ count: z.int(), atMs: z.int() }).optional(),
-  /** Of two files for one binary, we keep the one whose index has more of these. */
+  /** If a binary has two files, we keep the one whose index has more functions and lines. */
   coverage: z.object({ functionCount: z.int(), lineCount: z.int() }).optional(),
   index: z.object({ id: z.ulid(), sizeBytes: z.int() }).optional(),
 });

@@ -17,7 +17,7 @@ export interface ProfilePart {
   readonly sampleCount: number;
 }
 
-/** What happens to a part: it is converted, left out, or reduced to one total with these labels. */
+/** A part is converted, left out, or reduced to one total with these labels. */
 export type PartFate = "keep" | "skip" | { readonly totalLabels: Labels };
 
 export type EvaluatePart = (part: ProfilePart) => PartFate;

@@ -1,6 +1,6 @@
 import type { TimeSpan } from "@hearth/block";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
-import { LANGUAGE_LABELS } from "@hearth/wording/names";
+import { LANGUAGE_LABELS } from "@hearth/reports/text/names";
 
 import { ANALYSIS, CPU, QUERIER } from "../system/aging/ask.ts";
 import type { Question, Send } from "../system/aging/measure.ts";

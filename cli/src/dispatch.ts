@@ -1,6 +1,6 @@
 import { commandLine, programName } from "@hearth/config/command-line";
 import { closest, failureText } from "@hearth/errors";
-import { printable, printableJson } from "@hearth/wording/printable";
+import { printable, printableJson } from "@hearth/reports/text/printable";
 import { COMMANDS, SERVER, type CommandRow, type CommandTable } from "./command-table.ts";
 import { EXIT, UsageError } from "./command.ts";
 import { ignoreOutputErrors } from "./ignore-output-errors.ts";

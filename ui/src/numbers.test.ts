@@ -1,7 +1,7 @@
 import { stepFor } from "@hearth/analysis";
 import type { Comparison } from "@hearth/findings";
 import { describe, expect, it } from "@jest/globals";
-import { compareNames, languageOf, summarizePrefixes } from "@hearth/wording/names";
+import { compareNames, languageOf, summarizePrefixes } from "@hearth/reports/text/names";
 import {
   formatBytes,
   formatChange,
@@ -10,9 +10,9 @@ import {
   formatNumber,
   formatSigned,
   plural,
-} from "@hearth/wording/numbers";
-import { CPU_TYPE_ID, fallbackType, profileType } from "@hearth/wording/profile-types";
-import { scalingOf } from "@hearth/wording/scaling";
+} from "@hearth/reports/text/numbers";
+import { CPU_TYPE_ID, fallbackType, profileType } from "@hearth/reports/text/profile-types";
+import { scalingOf } from "@hearth/reports/text/scaling";
 
 import { linePath } from "./chart/paths.ts";
 import { blankPartialEnds, dropIncompleteSteps, limitSeries, limitVersions, stack } from "./chart/series.ts";

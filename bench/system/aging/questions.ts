@@ -1,5 +1,5 @@
 import type { TimeSpan } from "@hearth/block";
-import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
+import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
 import { stepFor } from "@hearth/analysis";
 
 import type { AgedBucket } from "./aged-bucket.ts";

@@ -1,5 +1,5 @@
 import { systemRandom, type Clock } from "@hearth/runtime";
-import { describeProgress } from "@hearth/wording/explanations";
+import { describeProgress } from "@hearth/reports/text/explanations";
 import { ServerApi, type Fetch, type ServerAddress } from "./server-api.ts";
 
 const POLL_MS = 1000;

@@ -12,9 +12,9 @@ import { FailedPreconditionError, isRetryable, shorten, UnavailableError } from 
 import type { ApiClient } from "@hearth/reports";
 import type { RetryPolicy } from "@hearth/runtime";
 import { TENANT_HEADER } from "@hearth/tenancy";
-import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
-import { splitWarning, type StatedEstimate } from "@hearth/wording/estimates";
-import { parseExplanation, type ExplainedCall } from "@hearth/wording/explanations";
+import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
+import { splitWarning, type StatedEstimate } from "@hearth/reports/text/estimates";
+import { parseExplanation, type ExplainedCall } from "@hearth/reports/text/explanations";
 import { UsageError } from "../command.ts";
 import { accessAdvice, hasInvalidSelector, readRejection, RequestRejectedError } from "./rejection.ts";
 

@@ -8,7 +8,7 @@ import {
   type Maintenance,
   OUTAGE_RETRIES,
 } from "@hearth/standalone/commands/maintenance";
-import { plural } from "@hearth/wording/numbers";
+import { plural } from "@hearth/reports/text/numbers";
 import { EXIT } from "../command.ts";
 import type { Terminal } from "../output/terminal.ts";
 import { maintenanceFields, maintenanceSchemas, targetOf } from "../settings/maintenance-settings.ts";

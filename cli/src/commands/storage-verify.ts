@@ -7,7 +7,7 @@ import {
   verifyBucket,
   type VerifyCounts,
 } from "@hearth/standalone/commands/maintenance";
-import { formatBytes, plural } from "@hearth/wording/numbers";
+import { formatBytes, plural } from "@hearth/reports/text/numbers";
 import { EXIT } from "../command.ts";
 import type { Terminal } from "../output/terminal.ts";
 import { maintenanceFields, maintenanceSchemas, targetOf } from "../settings/maintenance-settings.ts";

@@ -2,7 +2,7 @@ import { basename } from "node:path";
 import { styleText } from "node:util";
 import { parseFunctionName } from "@hearth/analysis";
 import { omittedRows, spell, type Paragraph, type Report, type Style, type Table } from "@hearth/reports";
-import type { Tone } from "@hearth/wording/verdicts";
+import type { Tone } from "@hearth/reports/text/verdicts";
 import stringWidth from "string-width";
 import wrapAnsi from "wrap-ansi";
 

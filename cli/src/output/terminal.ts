@@ -1,7 +1,7 @@
 import { FailedPreconditionError } from "@hearth/errors";
 import type { Report } from "@hearth/reports";
 import type { Clock } from "@hearth/runtime";
-import { printable, printableJson } from "@hearth/wording/printable";
+import { printable, printableJson } from "@hearth/reports/text/printable";
 
 /** The output of a command. Results go to standard output, and all else to standard error. */
 export class Terminal {

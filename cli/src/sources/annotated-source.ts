@@ -1,12 +1,12 @@
 import { resolve } from "node:path";
 import type { VersionLines } from "@hearth/analysis";
 import { FailedPreconditionError, shorten } from "@hearth/errors";
-import { formatShare } from "@hearth/wording/numbers";
-import { printable } from "@hearth/wording/printable";
-import { groupByFile, listRows, MAX_FILES_WITH_SOURCE, type Row } from "@hearth/wording/source-listing";
-import { describeMismatch } from "@hearth/wording/source-mismatch";
-import { segmentsOf } from "@hearth/wording/source-paths";
-import { hasOnlyFirstLine, shortVersion } from "@hearth/wording/verdicts";
+import { formatShare } from "@hearth/reports/text/numbers";
+import { printable } from "@hearth/reports/text/printable";
+import { groupByFile, listRows, MAX_FILES_WITH_SOURCE, type Row } from "@hearth/reports/text/source-listing";
+import { describeMismatch } from "@hearth/reports/text/source-mismatch";
+import { segmentsOf } from "@hearth/reports/text/source-paths";
+import { hasOnlyFirstLine, shortVersion } from "@hearth/reports/text/verdicts";
 import type { Context } from "../define-command.ts";
 import { readTrackedFile } from "./checkout.ts";
 

@@ -8,8 +8,8 @@ import { constants, open, realpath } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { promisify } from "node:util";
 import { FailedPreconditionError } from "@hearth/errors";
-import { MAX_SOURCE_BYTES, splitLines } from "@hearth/wording/source-listing";
-import { matchPaths } from "@hearth/wording/source-paths";
+import { MAX_SOURCE_BYTES, splitLines } from "@hearth/reports/text/source-listing";
+import { matchPaths } from "@hearth/reports/text/source-paths";
 
 export interface WantedFile {
   /** The path in the profile. */

@@ -7,7 +7,7 @@ import { DEMANGLER_FILE, ProfileNames } from "@hearth/elf/names";
 import { DomainError, FailedPreconditionError, NotFoundError } from "@hearth/errors";
 import type { FileFormat } from "@hearth/formats/table";
 import { NoDataError, parseCoverage, type LocalFile } from "@hearth/reports";
-import { compareNames } from "@hearth/wording/names";
+import { compareNames } from "@hearth/reports/text/names";
 import { UsageError } from "../command.ts";
 
 const profileNames = new ProfileNames(() =>

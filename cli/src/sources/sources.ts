@@ -12,7 +12,7 @@ import {
   type Source,
 } from "@hearth/reports";
 import { systemClock } from "@hearth/runtime";
-import type { TimeRange } from "@hearth/wording/time-range";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 import { Argument, Option } from "commander";
 import { connect, queryOptions, type ServerFlags } from "../client/connection.ts";
 import { UNTIL_KILLED, UsageError } from "../command.ts";

@@ -1,12 +1,12 @@
 import type { Finding, Release } from "@hearth/findings";
 import { evaluationOf } from "@hearth/findings/verdicts";
-import type { TimeRange } from "@hearth/wording/time-range";
-import { describeAcceptance } from "@hearth/wording/verdicts";
 
 import { fetchFleet, isLastingRegression } from "./fleet.ts";
 import { message, paragraph, sentence, text, value, type Report, type Text } from "./report.ts";
 import type { Server } from "./server.ts";
 import { NoDataError, QuestionError, quote } from "./sources/no-data.ts";
+import type { TimeRange } from "./text/time-range.ts";
+import { describeAcceptance } from "./text/verdicts.ts";
 
 export interface ReleaseChoice {
   readonly serviceName: string;

@@ -5,14 +5,14 @@ import {
   type ListArrivalsRequestSchema,
 } from "@hearth/proto/hearth/v1";
 import { HOUR_MS } from "@hearth/runtime/time-units";
-import { arrivalsProblem, isAccepted, type Arrival, type Arrivals } from "@hearth/wording/arrivals";
-import { plural } from "@hearth/wording/numbers";
-import { formatAgo, formatClock } from "@hearth/wording/times";
 
 import { describePeriod } from "./period.ts";
 import { message, paragraph, table, text, value, type Block, type Paragraph, type Report } from "./report.ts";
 import type { Server } from "./server.ts";
 import { NoDataError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
+import { arrivalsProblem, isAccepted, type Arrival, type Arrivals } from "./text/arrivals.ts";
+import { plural } from "./text/numbers.ts";
+import { formatAgo, formatClock } from "./text/times.ts";
 
 const MAX_PROBLEMS = 5;
 

@@ -1,13 +1,6 @@
 import type { Finding } from "@hearth/findings";
 import { blindSpotOf } from "@hearth/findings/blind-spot";
 import { isCodeChange, evaluationOf } from "@hearth/findings/verdicts";
-import { describeCoincidence, describeEvent, sidesOfEvent, unmentionedRelease } from "@hearth/wording/events";
-import { formatFilters, ID_LABELS, parseFilters, splitSelector } from "@hearth/wording/filters";
-import { formatEstimate } from "@hearth/wording/numbers";
-import { typeParam } from "@hearth/wording/profile-types";
-import type { TimeRange } from "@hearth/wording/time-range";
-import { formatTime } from "@hearth/wording/times";
-import { describeAcceptance, shortVersion, toneOf } from "@hearth/wording/verdicts";
 
 import { causeTable, commitsNote } from "./comparison.ts";
 import {
@@ -39,6 +32,13 @@ import { times, type Server } from "./server.ts";
 import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import { nameTypes } from "./sources/type-names.ts";
 import { callTable, readLists, withPositions } from "./top.ts";
+import { describeCoincidence, describeEvent, sidesOfEvent, unmentionedRelease } from "./text/events.ts";
+import { formatFilters, ID_LABELS, parseFilters, splitSelector } from "./text/filters.ts";
+import { formatEstimate } from "./text/numbers.ts";
+import { typeParam } from "./text/profile-types.ts";
+import type { TimeRange } from "./text/time-range.ts";
+import { formatTime } from "./text/times.ts";
+import { describeAcceptance, shortVersion, toneOf } from "./text/verdicts.ts";
 
 /** The report on one service describes this many events: lasting changes, leaks or spikes. */
 const MAX_EVENTS = 3;

@@ -2,8 +2,6 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { evaluateFixedWork, type Comparison, type FixedWorkVerdict } from "@hearth/findings";
 import { blindSpotOf } from "@hearth/findings/blind-spot";
 import { isRegression } from "@hearth/findings/verdicts";
-import { formatEstimate, formatShare } from "@hearth/wording/numbers";
-import { typeNoun } from "@hearth/wording/profile-types";
 
 import { reportServerComparison } from "./comparison.ts";
 import {
@@ -26,6 +24,8 @@ import { withPositions } from "./top.ts";
 import { commonType, compareRuns, meanCosts } from "./runs/compare-runs.ts";
 import { coverageProblem, hiddenIncrease } from "./sources/coverage.ts";
 import { findWorkloads, isTimed, type CheckedSide, type Workload } from "./runs/workloads.ts";
+import { formatEstimate, formatShare } from "./text/numbers.ts";
+import { typeNoun } from "./text/profile-types.ts";
 
 export interface CheckOptions {
   /** The largest increase that passes, as a fraction. */

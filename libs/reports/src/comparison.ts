@@ -1,11 +1,5 @@
 import type { Comparison, Difference, Finding, Release } from "@hearth/findings";
 import { isCodeChange } from "@hearth/findings/verdicts";
-import { changedCalls } from "@hearth/wording/changed-calls";
-import { sidesOfRelease } from "@hearth/wording/events";
-import { splitSelector } from "@hearth/wording/filters";
-import { formatEstimate, formatSigned } from "@hearth/wording/numbers";
-import { type ProfileType, typeParam } from "@hearth/wording/profile-types";
-import { splitStatement, statementOf, toneOf } from "@hearth/wording/verdicts";
 
 import { reportFileComparison } from "./file-comparison.ts";
 import { fetchFleet } from "./fleet.ts";
@@ -27,6 +21,12 @@ import { times, type Server } from "./server.ts";
 import { NoDataError, QuestionError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
 import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import type { Sides, Source } from "./sources/source.ts";
+import { changedCalls } from "./text/changed-calls.ts";
+import { sidesOfRelease } from "./text/events.ts";
+import { splitSelector } from "./text/filters.ts";
+import { formatEstimate, formatSigned } from "./text/numbers.ts";
+import { type ProfileType, typeParam } from "./text/profile-types.ts";
+import { splitStatement, statementOf, toneOf } from "./text/verdicts.ts";
 
 const MAX_COMPARED_ROWS = 200;
 

@@ -1,7 +1,3 @@
-import { changedCalls } from "@hearth/wording/changed-calls";
-import { formatEstimate } from "@hearth/wording/numbers";
-import { typeNoun } from "@hearth/wording/profile-types";
-
 import { commonType, compareRuns, meanCosts } from "./runs/compare-runs.ts";
 import { isBenchmarkRun } from "./runs/go-benchmarks.ts";
 import { findWorkloads } from "./runs/workloads.ts";
@@ -18,6 +14,9 @@ import {
 } from "./report.ts";
 import type { Sides, Source } from "./sources/source.ts";
 import { withPositions } from "./top.ts";
+import { changedCalls } from "./text/changed-calls.ts";
+import { formatEstimate } from "./text/numbers.ts";
+import { typeNoun } from "./text/profile-types.ts";
 
 /**
  * Compares the mean runs of two programs, or the iterations of the Go benchmark that changed most.

@@ -1,15 +1,15 @@
 import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
 import { isOpen, isRegression } from "@hearth/findings/verdicts";
-import { fetchFilteredChanges, scopeSelector } from "@hearth/wording/filtered-changes";
-import { isEquivalentType, profileType, type ProfileType } from "@hearth/wording/profile-types";
-import { OMITTED_EBPF } from "@hearth/wording/sources";
-import type { TimeRange } from "@hearth/wording/time-range";
 
 import { paragraph, type Block } from "./report.ts";
 import { times, type Server } from "./server.ts";
 import { quote } from "./sources/no-data.ts";
 import { noProfiles } from "./sources/server-source.ts";
 import { chooseType, reportedType } from "./sources/type-names.ts";
+import { fetchFilteredChanges, scopeSelector } from "./text/filtered-changes.ts";
+import { isEquivalentType, profileType, type ProfileType } from "./text/profile-types.ts";
+import { OMITTED_EBPF } from "./text/sources.ts";
+import type { TimeRange } from "./text/time-range.ts";
 
 export interface FleetQuery {
   readonly range: TimeRange;

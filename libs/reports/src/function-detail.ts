@@ -7,9 +7,6 @@ import {
   type Graph,
   type VersionLines,
 } from "@hearth/analysis";
-import { formatShare, plural } from "@hearth/wording/numbers";
-import { formatTime } from "@hearth/wording/times";
-import { hasOnlyFirstLine, shortVersion } from "@hearth/wording/verdicts";
 
 import {
   code,
@@ -25,6 +22,9 @@ import {
 import { NoDataError, QuestionError, quote, suggest, unlessMissed } from "./sources/no-data.ts";
 import { ServerSource } from "./sources/server-source.ts";
 import type { Source } from "./sources/source.ts";
+import { formatShare, plural } from "./text/numbers.ts";
+import { formatTime } from "./text/times.ts";
+import { hasOnlyFirstLine, shortVersion } from "./text/verdicts.ts";
 
 export interface DetailOptions {
   /** The full name, the short one that lists show, or a part that only one function has. */

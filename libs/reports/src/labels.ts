@@ -1,10 +1,9 @@
-import { NO_VALUE } from "@hearth/wording/names";
-import { formatShare } from "@hearth/wording/numbers";
-import { distinctSplits } from "@hearth/wording/splits";
-
 import { paragraph, table, value, type Block, type Report, type Text } from "./report.ts";
 import { NoDataError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
 import type { LabelAmount, LabelBreakdown, Source } from "./sources/source.ts";
+import { NO_VALUE } from "./text/names.ts";
+import { formatShare } from "./text/numbers.ts";
+import { distinctSplits } from "./text/splits.ts";
 
 /** The number of values that the overview shows for each label. */
 const PREVIEW_VALUES = 3;

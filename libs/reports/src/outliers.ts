@@ -1,11 +1,11 @@
 import type { Outlier, OutlierReport } from "@hearth/findings";
-import { describeComparedTime, describeOutlier } from "@hearth/wording/outliers";
-import { isEquivalentType } from "@hearth/wording/profile-types";
-import type { TimeRange } from "@hearth/wording/time-range";
 
 import type { Fleet, FleetQuery } from "./fleet.ts";
 import { paragraph, sentence, text, value, type Block } from "./report.ts";
 import { times, type Server } from "./server.ts";
+import { describeComparedTime, describeOutlier } from "./text/outliers.ts";
+import { isEquivalentType } from "./text/profile-types.ts";
+import type { TimeRange } from "./text/time-range.ts";
 
 /** Fetches the instances that use far more than their peers, in the query's type if it has one. */
 export async function fetchOutliers(

@@ -1,12 +1,12 @@
 import { blindSpotOf } from "@hearth/findings/blind-spot";
-import { anyOf, formatFilters } from "@hearth/wording/filters";
-import { formatWindow, type TimeRange } from "@hearth/wording/time-range";
-import { splitStatement } from "@hearth/wording/verdicts";
 
 import { differenceBlocks } from "./comparison.ts";
 import { describePeriod } from "./period.ts";
 import { paragraph, type Report, sentence, text, value } from "./report.ts";
 import { type ServerSource, withMatchers } from "./sources/server-source.ts";
+import { anyOf, formatFilters } from "./text/filters.ts";
+import { formatWindow, type TimeRange } from "./text/time-range.ts";
+import { splitStatement } from "./text/verdicts.ts";
 
 /**
  * Explains a peak or a growing heap: how much it adds, on which instance or endpoint, and where in

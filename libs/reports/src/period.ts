@@ -1,6 +1,7 @@
 import { InvalidArgumentError, shorten } from "@hearth/errors";
-import { parseTime, type TimeRange } from "@hearth/wording/time-range";
-import { formatClock, formatDate, formatZone } from "@hearth/wording/times";
+
+import { parseTime, type TimeRange } from "./text/time-range.ts";
+import { formatClock, formatDate, formatZone } from "./text/times.ts";
 
 export const DEFAULT_LENGTH = "3h";
 

@@ -5,9 +5,10 @@
  * `spell`, which removes control characters.
  */
 import type { CallPair } from "@hearth/analysis";
-import { plural } from "@hearth/wording/numbers";
-import { printable } from "@hearth/wording/printable";
-import { shortVersion, type Tone } from "@hearth/wording/verdicts";
+
+import { plural } from "./text/numbers.ts";
+import { printable } from "./text/printable.ts";
+import { shortVersion, type Tone } from "./text/verdicts.ts";
 
 export interface Report<Data = object> {
   readonly blocks: readonly Block[];

@@ -3,7 +3,13 @@ import { parseFunctionName } from "@hearth/analysis";
 import { AlreadyExistsError } from "@hearth/errors";
 import { RulerService } from "@hearth/proto/hearth/v1";
 import { RecordingRuleSchema, RecordingRulesService, type RecordingRule } from "@hearth/proto/settings/v1";
-import type { Json } from "@hearth/wording/json";
+
+import { findFunction } from "./function-detail.ts";
+import { paragraph, table, text, value, type Report } from "./report.ts";
+import type { Server } from "./server.ts";
+import { NoDataError, quote } from "./sources/no-data.ts";
+import { selectorFor, ServerSource, type Selection } from "./sources/server-source.ts";
+import type { Json } from "./text/json.ts";
 import {
   describeDelivery,
   describeRule,
@@ -14,13 +20,7 @@ import {
   rulesProblem,
   suggestMetricName,
   type RuleStatuses,
-} from "@hearth/wording/rules";
-
-import { findFunction } from "./function-detail.ts";
-import { paragraph, table, text, value, type Report } from "./report.ts";
-import type { Server } from "./server.ts";
-import { NoDataError, quote } from "./sources/no-data.ts";
-import { selectorFor, ServerSource, type Selection } from "./sources/server-source.ts";
+} from "./text/rules.ts";
 
 export interface NewRule extends Selection {
   /** The function's full name, or a short form of it unless `isExact` is set. */

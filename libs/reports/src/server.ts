@@ -10,10 +10,11 @@ import type {
 } from "@hearth/findings";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
-import { formatAddress, type Params, type View } from "@hearth/wording/address";
-import type { StatedEstimate } from "@hearth/wording/estimates";
-import { sortTypeIds } from "@hearth/wording/profile-types";
-import type { TimeRange } from "@hearth/wording/time-range";
+
+import { formatAddress, type Params, type View } from "./text/address.ts";
+import type { StatedEstimate } from "./text/estimates.ts";
+import { sortTypeIds } from "./text/profile-types.ts";
+import type { TimeRange } from "./text/time-range.ts";
 
 /** Calls the public API on behalf of one user. Failed calls reject with a `DomainError`. */
 export interface ApiClient {

@@ -1,10 +1,5 @@
 import { spanOf } from "@hearth/findings/ranking";
 import { isCodeChange } from "@hearth/findings/verdicts";
-import { describeEvent } from "@hearth/wording/events";
-import { formatChange, plural } from "@hearth/wording/numbers";
-import { typeParam } from "@hearth/wording/profile-types";
-import { describeActivity, formatDuration } from "@hearth/wording/times";
-import { shortVersion, toneOf, verdictLabel } from "@hearth/wording/verdicts";
 
 import {
   fetchFleet,
@@ -21,6 +16,11 @@ import { paragraph, table, text, value, type Report, type Row, type Text } from 
 import type { Server } from "./server.ts";
 import { NoDataError, quote, suggest } from "./sources/no-data.ts";
 import { nameTypes } from "./sources/type-names.ts";
+import { describeEvent } from "./text/events.ts";
+import { formatChange, plural } from "./text/numbers.ts";
+import { typeParam } from "./text/profile-types.ts";
+import { describeActivity, formatDuration } from "./text/times.ts";
+import { shortVersion, toneOf, verdictLabel } from "./text/verdicts.ts";
 
 export interface ServicesOptions extends FleetQuery {
   /** Lists only the services whose names contain this text, ignoring case. */

@@ -1,7 +1,7 @@
-import type { Cluster } from "@hearth/wording/health";
 import { describe, expect, it } from "@jest/globals";
 
 import { describeCluster } from "./status.ts";
+import type { Cluster } from "./text/health.ts";
 
 const textOf = (cluster: Cluster): string => JSON.stringify(describeCluster(cluster));
 

@@ -1,15 +1,15 @@
 import { toJson } from "@bufbuild/protobuf";
 import { DomainError, isRetryable } from "@hearth/errors";
 import { ClusterService } from "@hearth/proto/hearth/v1";
-import { arrivalsProblem } from "@hearth/wording/arrivals";
-import { clusterProblem, describeStorage, isReady, stateOf, type Cluster } from "@hearth/wording/health";
-import { formatBytes, formatCount, formatNumber } from "@hearth/wording/numbers";
-import { describeRejectedSender } from "@hearth/wording/rejected-pushes";
-import { formatAgo, formatDuration } from "@hearth/wording/times";
 
 import { fetchArrivals, summarizeArrivals } from "./arrivals.ts";
 import { paragraph, table, value, type Block, type Report } from "./report.ts";
 import type { Server } from "./server.ts";
+import { arrivalsProblem } from "./text/arrivals.ts";
+import { clusterProblem, describeStorage, isReady, stateOf, type Cluster } from "./text/health.ts";
+import { formatBytes, formatCount, formatNumber } from "./text/numbers.ts";
+import { describeRejectedSender } from "./text/rejected-pushes.ts";
+import { formatAgo, formatDuration } from "./text/times.ts";
 
 const MAX_SENDERS = 10;
 

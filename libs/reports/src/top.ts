@@ -1,6 +1,4 @@
 import type { CallPair, CallPairTotal, LineCost, ProfileAnalysis } from "@hearth/analysis";
-import { withoutIdleRows } from "@hearth/wording/idle";
-import { formatShare } from "@hearth/wording/numbers";
 
 import {
   callPair,
@@ -16,6 +14,8 @@ import {
 } from "./report.ts";
 import { NoDataError, quote, unlessMissed } from "./sources/no-data.ts";
 import type { Source } from "./sources/source.ts";
+import { withoutIdleRows } from "./text/idle.ts";
+import { formatShare } from "./text/numbers.ts";
 
 /** The idle time is summed from the listed calls, so even a short list reads this many rows. */
 const MIN_READ_ROWS = 500;

@@ -4,8 +4,8 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { Server, type ApiClient, type Site } from "@hearth/reports";
 import { createMcpServer } from "@hearth/reports/mcp";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
-import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
-import { splitWarning } from "@hearth/wording/estimates";
+import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
+import { splitWarning } from "@hearth/reports/text/estimates";
 import { createMcpHandler } from "@modelcontextprotocol/server";
 
 /** This replaces the default of 30 seconds, so that -query-frontend.exact-timeout decides. */

@@ -2,7 +2,7 @@
 import { rollupPeriodOf, type TimeSpan } from "@hearth/block";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
-import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
+import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
 
 import { START_MS } from "../../../services/query-frontend/test/fakes.ts";
 import { storeBlocks } from "../long-ranges/bucket.ts";

@@ -3,7 +3,7 @@ import { rollupPeriodOf } from "@hearth/block";
 import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
-import { splitWarning } from "@hearth/wording/estimates";
+import { splitWarning } from "@hearth/reports/text/estimates";
 import { beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { StoredBlock } from "../../../services/query-backend/test/support/query-blocks.ts";

@@ -18,7 +18,6 @@ export const LAYERS = {
     "reports",
     "symbols",
     "tree",
-    "wording",
   ],
   process: ["auth", "config", "object-store", "raft", "rpc", "server", "telemetry", "tenancy", "worker-pool"],
   shared: ["limits", "raft-node", "tenant-store"],

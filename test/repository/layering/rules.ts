@@ -143,7 +143,10 @@ function packagesAreImportedByName(packages: readonly Package[]): string[] {
     const name = packageOf(imported);
     if (name === undefined) return undefined;
     const entries = packages.find((other) => other.name === name)?.entries ?? ["."];
-    const isExported = entries.includes("./*") || entries.includes(imported.replace(SCOPE + name, "."));
+    const subpath = imported.replace(SCOPE + name, ".");
+    const isExported = entries.some((entry) =>
+      entry.endsWith("*") ? subpath.startsWith(entry.slice(0, -1)) : entry === subpath,
+    );
     return isExported ? undefined : `${file.path} imports an internal file of a package: ${imported}`;
   });
 }

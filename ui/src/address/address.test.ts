@@ -1,8 +1,8 @@
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
-import { formatAddress, parseAddress } from "@hearth/wording/address";
-import { addFilter, equals, formatFilters, parseFilters } from "@hearth/wording/filters";
+import { formatAddress, parseAddress } from "@hearth/reports/text/address";
+import { addFilter, equals, formatFilters, parseFilters } from "@hearth/reports/text/filters";
 import {
   defaultFrom,
   parseTime,
@@ -10,7 +10,7 @@ import {
   presetRanges,
   rangeProblem,
   shiftRange,
-} from "@hearth/wording/time-range";
+} from "@hearth/reports/text/time-range";
 import fc from "fast-check";
 
 import { translatePyroscopeLink } from "./pyroscope-links.ts";

@@ -1,5 +1,5 @@
-import { formatAddress, type Address } from "@hearth/wording/address";
-import { parseFilters, splitSelector } from "@hearth/wording/filters";
+import { formatAddress, type Address } from "@hearth/reports/text/address";
+import { parseFilters, splitSelector } from "@hearth/reports/text/filters";
 
 import { findId, SPAN_LABELS } from "../selection/sample-ids.ts";
 

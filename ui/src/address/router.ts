@@ -5,7 +5,7 @@ import {
   type Address,
   type Params,
   type View,
-} from "@hearth/wording/address";
+} from "@hearth/reports/text/address";
 
 import { Store, useStore } from "../browser/store.ts";
 import { translatePyroscopeLink } from "./pyroscope-links.ts";

@@ -1,5 +1,5 @@
-import { formatAddress, type Address } from "@hearth/wording/address";
-import { addFilter, equals, formatFilters, parseFilters } from "@hearth/wording/filters";
+import { formatAddress, type Address } from "@hearth/reports/text/address";
+import { addFilter, equals, formatFilters, parseFilters } from "@hearth/reports/text/filters";
 
 import { findId, parseSpanId, SPAN_LABELS } from "../selection/sample-ids.ts";
 

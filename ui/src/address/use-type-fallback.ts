@@ -1,4 +1,4 @@
-import { fallbackType } from "@hearth/wording/profile-types";
+import { fallbackType } from "@hearth/reports/text/profile-types";
 import { useLayoutEffect } from "preact/hooks";
 
 import { setParams } from "./router.ts";

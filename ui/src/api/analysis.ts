@@ -2,7 +2,7 @@ import type { MessageShape } from "@bufbuild/protobuf";
 import type { LabelTotalsReport, ProfileAnalysis } from "@hearth/analysis";
 import type { ChangeReport, Comparison, OutlierReport, PeakExplanation } from "@hearth/findings";
 import type { AnalysisService } from "@hearth/proto/hearth/v1";
-import type { RequestJson } from "@hearth/wording/json";
+import type { RequestJson } from "@hearth/reports/text/json";
 
 import { createClient, type Client } from "./client.ts";
 

@@ -1,7 +1,7 @@
 import type { MessageShape, DescService } from "@bufbuild/protobuf";
 import type { QuerierService } from "@hearth/proto/querier/v1";
-import type { Json, RequestJson } from "@hearth/wording/json";
-import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
+import type { Json, RequestJson } from "@hearth/reports/text/json";
+import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
 
 import { request } from "./http.ts";
 

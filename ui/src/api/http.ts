@@ -1,4 +1,4 @@
-import { splitWarning, type StatedEstimate } from "@hearth/wording/estimates";
+import { splitWarning, type StatedEstimate } from "@hearth/reports/text/estimates";
 
 import { wantsExact } from "../address/router.ts";
 import { randomToken } from "../browser/random.ts";

@@ -1,4 +1,4 @@
-import { rangeProblem } from "@hearth/wording/time-range";
+import { rangeProblem } from "@hearth/reports/text/time-range";
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 

@@ -1,4 +1,4 @@
-import { parseTime, rangeProblem, resolveRange, shiftRange } from "@hearth/wording/time-range";
+import { parseTime, rangeProblem, resolveRange, shiftRange } from "@hearth/reports/text/time-range";
 import type { VNode } from "preact";
 
 import { Account } from "../account/on-demand-account.ts";

@@ -1,4 +1,4 @@
-import type { View } from "@hearth/wording/address";
+import type { View } from "@hearth/reports/text/address";
 import type { ComponentType } from "preact";
 
 import { onDemand } from "../controls/on-demand.tsx";

@@ -1,6 +1,6 @@
-import { arrivalsProblem, isRejected } from "@hearth/wording/arrivals";
-import { plural } from "@hearth/wording/numbers";
-import { formatClock } from "@hearth/wording/times";
+import { arrivalsProblem, isRejected } from "@hearth/reports/text/arrivals";
+import { plural } from "@hearth/reports/text/numbers";
+import { formatClock } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

@@ -1,5 +1,5 @@
 import type { ArrivalsService } from "@hearth/proto/hearth/v1";
-import { withUpdate, type Arrivals } from "@hearth/wording/arrivals";
+import { withUpdate, type Arrivals } from "@hearth/reports/text/arrivals";
 
 import { createClient } from "../api/client.ts";
 import { callStream } from "../api/stream.ts";

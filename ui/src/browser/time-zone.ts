@@ -1,4 +1,4 @@
-import { setUtc } from "@hearth/wording/times";
+import { setUtc } from "@hearth/reports/text/times";
 
 import { readPreference, writePreference } from "./preferences.ts";
 import { Store } from "./store.ts";

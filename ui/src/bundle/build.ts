@@ -2,7 +2,7 @@ import { stat } from "node:fs/promises";
 import { basename, join, relative } from "node:path";
 import { promisify } from "node:util";
 import { brotliCompress, gzip } from "node:zlib";
-import type { View } from "@hearth/wording/address";
+import type { View } from "@hearth/reports/text/address";
 
 import { build, stop, type BuildOptions, type Metafile, type OutputFile, type Plugin } from "esbuild";
 

@@ -1,4 +1,4 @@
-import type { View } from "@hearth/wording/address";
+import type { View } from "@hearth/reports/text/address";
 
 /** The URL of the assets, relative to the base path. */
 export const ASSET_PATH = "ui/assets";

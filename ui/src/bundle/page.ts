@@ -1,4 +1,4 @@
-import type { View } from "@hearth/wording/address";
+import type { View } from "@hearth/reports/text/address";
 
 import { ASSET_PATH, type Manifest } from "./bundle.ts";
 

@@ -1,9 +1,9 @@
 import type { ChangeEvent, ChangeReport, Finding, ServiceChanges } from "@hearth/findings";
 import { describe, expect, it } from "@jest/globals";
-import { changedCalls } from "@hearth/wording/changed-calls";
-import { describeEvent, sidesOfEvent, sidesOfRelease, unmentionedRelease } from "@hearth/wording/events";
-import { CPU_TYPE_ID, isEquivalentType, profileType } from "@hearth/wording/profile-types";
-import { locationOf, shortVersion, statementOf, verdictLabel } from "@hearth/wording/verdicts";
+import { changedCalls } from "@hearth/reports/text/changed-calls";
+import { describeEvent, sidesOfEvent, sidesOfRelease, unmentionedRelease } from "@hearth/reports/text/events";
+import { CPU_TYPE_ID, isEquivalentType, profileType } from "@hearth/reports/text/profile-types";
+import { locationOf, shortVersion, statementOf, verdictLabel } from "@hearth/reports/text/verdicts";
 
 import { buildOverview, describeServices, type Overview } from "../services/overview.ts";
 import { sortRows, withFindings } from "../services/service-rows.ts";

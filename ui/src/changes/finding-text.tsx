@@ -1,8 +1,8 @@
 import { parseFunctionName } from "@hearth/analysis";
 import type { Finding, FindingCause } from "@hearth/findings";
-import type { Params } from "@hearth/wording/address";
-import { typeParam } from "@hearth/wording/profile-types";
-import { hasOnlyFirstLine, locationOf, shortVersion } from "@hearth/wording/verdicts";
+import type { Params } from "@hearth/reports/text/address";
+import { typeParam } from "@hearth/reports/text/profile-types";
+import { hasOnlyFirstLine, locationOf, shortVersion } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { linkTo, linkWith } from "../address/router.ts";

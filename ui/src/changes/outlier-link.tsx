@@ -1,5 +1,5 @@
 import type { Outlier } from "@hearth/findings";
-import { describeOutlier, outlierParams } from "@hearth/wording/outliers";
+import { describeOutlier, outlierParams } from "@hearth/reports/text/outliers";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

@@ -1,8 +1,8 @@
 import type { ServiceChanges } from "@hearth/findings";
 import { kindOf } from "@hearth/findings/checked-types";
-import { fetchFilteredChanges } from "@hearth/wording/filtered-changes";
-import { profileType, type ProfileType } from "@hearth/wording/profile-types";
-import type { TimeRange } from "@hearth/wording/time-range";
+import { fetchFilteredChanges } from "@hearth/reports/text/filtered-changes";
+import { profileType, type ProfileType } from "@hearth/reports/text/profile-types";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 
 import { analysis } from "../api/analysis.ts";
 import type { OtherFinding } from "./other-findings.ts";

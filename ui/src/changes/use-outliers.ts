@@ -1,6 +1,6 @@
 import type { OutlierReport } from "@hearth/findings";
-import { scopeSelector } from "@hearth/wording/filtered-changes";
-import { isEquivalentType } from "@hearth/wording/profile-types";
+import { scopeSelector } from "@hearth/reports/text/filtered-changes";
+import { isEquivalentType } from "@hearth/reports/text/profile-types";
 
 import { analysis } from "../api/analysis.ts";
 import { useQuery, type Query } from "../api/use-query.ts";

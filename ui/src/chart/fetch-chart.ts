@@ -1,7 +1,7 @@
 import type { TimeGrid } from "@hearth/analysis";
 import { INSTANCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
-import { NO_VALUE } from "@hearth/wording/names";
-import { profileType } from "@hearth/wording/profile-types";
+import { NO_VALUE } from "@hearth/reports/text/names";
+import { profileType } from "@hearth/reports/text/profile-types";
 
 import { querier } from "../api/client.ts";
 import { selectionFields, type Selection } from "../selection/selection.ts";

@@ -1,5 +1,5 @@
 import { stepFor, type TimeGrid } from "@hearth/analysis";
-import type { TimeRange } from "@hearth/wording/time-range";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 
 /** Returns the steps that begin within a range. Each step begins at a multiple of its length. */
 export function gridFor({ fromMs, toMs }: TimeRange, intervalMs: number): TimeGrid {

@@ -1,5 +1,5 @@
 import type { TimeGrid } from "@hearth/analysis";
-import { compareNames } from "@hearth/wording/names";
+import { compareNames } from "@hearth/reports/text/names";
 
 import { maxOf, type Run, runsOf } from "./paths.ts";
 

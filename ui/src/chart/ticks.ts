@@ -1,6 +1,6 @@
 import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
-import type { TimeRange } from "@hearth/wording/time-range";
-import { formatClock, formatDay, zoneOffsetMs } from "@hearth/wording/times";
+import type { TimeRange } from "@hearth/reports/text/time-range";
+import { formatClock, formatDay, zoneOffsetMs } from "@hearth/reports/text/times";
 
 const DISTANCES_MS = [0.25, 1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((minutes) => minutes * 60_000);
 

@@ -1,7 +1,7 @@
-import { formatShare } from "@hearth/wording/numbers";
-import type { ProfileType } from "@hearth/wording/profile-types";
-import type { TimeRange } from "@hearth/wording/time-range";
-import { formatRange } from "@hearth/wording/times";
+import { formatShare } from "@hearth/reports/text/numbers";
+import type { ProfileType } from "@hearth/reports/text/profile-types";
+import type { TimeRange } from "@hearth/reports/text/time-range";
+import { formatRange } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 

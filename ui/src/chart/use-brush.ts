@@ -1,5 +1,5 @@
 import type { TimeGrid } from "@hearth/analysis";
-import type { TimeRange } from "@hearth/wording/time-range";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 import type { DOMAttributes } from "preact";
 import { useState } from "preact/hooks";
 

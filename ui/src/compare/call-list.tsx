@@ -1,7 +1,7 @@
 import type { Difference } from "@hearth/findings";
-import { changedCalls } from "@hearth/wording/changed-calls";
-import { formatSigned } from "@hearth/wording/numbers";
-import type { ProfileType } from "@hearth/wording/profile-types";
+import { changedCalls } from "@hearth/reports/text/changed-calls";
+import { formatSigned } from "@hearth/reports/text/numbers";
+import type { ProfileType } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 
 import { setParams } from "../address/router.ts";

@@ -1,5 +1,5 @@
 import type { Comparison } from "@hearth/findings";
-import { profileType } from "@hearth/wording/profile-types";
+import { profileType } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 
 import type { Table } from "../export/csv.ts";

@@ -1,6 +1,6 @@
-import { hasFilter, selectorOf } from "@hearth/wording/filters";
-import { sortTypeIds, typeParam } from "@hearth/wording/profile-types";
-import { formatTime } from "@hearth/wording/times";
+import { hasFilter, selectorOf } from "@hearth/reports/text/filters";
+import { sortTypeIds, typeParam } from "@hearth/reports/text/profile-types";
+import { formatTime } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 

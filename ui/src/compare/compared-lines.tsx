@@ -1,5 +1,5 @@
 import type { Finding } from "@hearth/findings";
-import { formatFilters } from "@hearth/wording/filters";
+import { formatFilters } from "@hearth/reports/text/filters";
 import type { VNode } from "preact";
 
 import { useAddress } from "../address/router.ts";

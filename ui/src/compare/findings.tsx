@@ -1,8 +1,8 @@
 import type { Comparison, Finding } from "@hearth/findings";
 import { isCodeChange, evaluationOf } from "@hearth/findings/verdicts";
-import { formatChange } from "@hearth/wording/numbers";
-import type { ProfileType } from "@hearth/wording/profile-types";
-import { splitStatement, statementOf, toneOf } from "@hearth/wording/verdicts";
+import { formatChange } from "@hearth/reports/text/numbers";
+import type { ProfileType } from "@hearth/reports/text/profile-types";
+import { splitStatement, statementOf, toneOf } from "@hearth/reports/text/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { CommitsLink, Sentence, SourceLink } from "../changes/finding-text.tsx";

@@ -1,9 +1,9 @@
 import { VERSION_LABELS } from "@hearth/labels/identity";
-import { compareNames } from "@hearth/wording/names";
-import { plural } from "@hearth/wording/numbers";
-import { sortTypeIds, typeParam } from "@hearth/wording/profile-types";
-import type { TimeRange } from "@hearth/wording/time-range";
-import { shortVersion } from "@hearth/wording/verdicts";
+import { compareNames } from "@hearth/reports/text/names";
+import { plural } from "@hearth/reports/text/numbers";
+import { sortTypeIds, typeParam } from "@hearth/reports/text/profile-types";
+import type { TimeRange } from "@hearth/reports/text/time-range";
+import { shortVersion } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { linkWith, useAddress } from "../address/router.ts";

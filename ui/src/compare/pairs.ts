@@ -2,13 +2,13 @@ import type { LabelTotals } from "@hearth/analysis";
 import { VERSION_LABELS } from "@hearth/labels/identity";
 import type { Release } from "@hearth/findings";
 import { DAY_MS } from "@hearth/runtime/time-units";
-import type { Params } from "@hearth/wording/address";
-import { sidesOfRelease } from "@hearth/wording/events";
-import { addFilter, equals, formatFilters, type Filter } from "@hearth/wording/filters";
-import { compareNames } from "@hearth/wording/names";
-import type { TimeRange } from "@hearth/wording/time-range";
-import { formatDuration } from "@hearth/wording/times";
-import { shortVersion } from "@hearth/wording/verdicts";
+import type { Params } from "@hearth/reports/text/address";
+import { sidesOfRelease } from "@hearth/reports/text/events";
+import { addFilter, equals, formatFilters, type Filter } from "@hearth/reports/text/filters";
+import { compareNames } from "@hearth/reports/text/names";
+import type { TimeRange } from "@hearth/reports/text/time-range";
+import { formatDuration } from "@hearth/reports/text/times";
+import { shortVersion } from "@hearth/reports/text/verdicts";
 
 /** A ready-made choice of the two selections to compare, which are called sides A and B. */
 export interface Pair {

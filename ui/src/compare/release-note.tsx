@@ -1,8 +1,8 @@
 import type { Release } from "@hearth/findings";
-import { sidesOfRelease } from "@hearth/wording/events";
-import { addFilter, equals, formatFilters, hasFilter } from "@hearth/wording/filters";
-import { formatTime } from "@hearth/wording/times";
-import { shortVersion, verdictLabel } from "@hearth/wording/verdicts";
+import { sidesOfRelease } from "@hearth/reports/text/events";
+import { addFilter, equals, formatFilters, hasFilter } from "@hearth/reports/text/filters";
+import { formatTime } from "@hearth/reports/text/times";
+import { shortVersion, verdictLabel } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { linkWith, useAddress } from "../address/router.ts";

@@ -1,5 +1,5 @@
-import { profileType } from "@hearth/wording/profile-types";
-import type { TimeRange } from "@hearth/wording/time-range";
+import { profileType } from "@hearth/reports/text/profile-types";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 import type { VNode } from "preact";
 
 import { setParams } from "../address/router.ts";

@@ -1,6 +1,6 @@
-import { parseFilters, type Filter, selectorOf } from "@hearth/wording/filters";
-import { CPU_TYPE_ID } from "@hearth/wording/profile-types";
-import { rangeProblem, resolveRange, type RangeText } from "@hearth/wording/time-range";
+import { parseFilters, type Filter, selectorOf } from "@hearth/reports/text/filters";
+import { CPU_TYPE_ID } from "@hearth/reports/text/profile-types";
+import { rangeProblem, resolveRange, type RangeText } from "@hearth/reports/text/time-range";
 
 import { useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";

@@ -1,5 +1,5 @@
-import { parseTime } from "@hearth/wording/time-range";
-import { formatClock, formatDate, formatOffset } from "@hearth/wording/times";
+import { parseTime } from "@hearth/reports/text/time-range";
+import { formatClock, formatDate, formatOffset } from "@hearth/reports/text/times";
 
 /** Turns a Unix time into a local date and time that is easy to edit. Other text is unchanged. */
 export function editableTime(text: string): string {

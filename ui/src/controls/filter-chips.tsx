@@ -1,4 +1,4 @@
-import { formatFilters, parseFilters, removeFilter, type Filter } from "@hearth/wording/filters";
+import { formatFilters, parseFilters, removeFilter, type Filter } from "@hearth/reports/text/filters";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 

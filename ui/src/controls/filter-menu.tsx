@@ -1,6 +1,12 @@
-import { addFilter, formatFilters, isUserLabel, parseFilters, selectorOf } from "@hearth/wording/filters";
-import { compareNames } from "@hearth/wording/names";
-import type { TimeRange } from "@hearth/wording/time-range";
+import {
+  addFilter,
+  formatFilters,
+  isUserLabel,
+  parseFilters,
+  selectorOf,
+} from "@hearth/reports/text/filters";
+import { compareNames } from "@hearth/reports/text/names";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 

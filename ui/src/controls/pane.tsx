@@ -1,6 +1,6 @@
 import type { Estimate } from "@hearth/analysis/estimate";
-import { describeMissed } from "@hearth/wording/estimates";
-import type { Json } from "@hearth/wording/json";
+import { describeMissed } from "@hearth/reports/text/estimates";
+import type { Json } from "@hearth/reports/text/json";
 import type { ComponentChildren, VNode } from "preact";
 
 import { ApiError } from "../api/http.ts";

@@ -1,4 +1,4 @@
-import { rangeProblem, type RangeProblem, type RangeText } from "@hearth/wording/time-range";
+import { rangeProblem, type RangeProblem, type RangeText } from "@hearth/reports/text/time-range";
 import type { VNode } from "preact";
 import { useId, useState } from "preact/hooks";
 

@@ -1,5 +1,5 @@
-import { fixedRange, rangeProblem } from "@hearth/wording/time-range";
-import { formatTime } from "@hearth/wording/times";
+import { fixedRange, rangeProblem } from "@hearth/reports/text/time-range";
+import { formatTime } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { useConfig } from "../api/config.ts";

@@ -1,5 +1,5 @@
-import { describeRange, parseTime, presetRanges } from "@hearth/wording/time-range";
-import { formatZone } from "@hearth/wording/times";
+import { describeRange, parseTime, presetRanges } from "@hearth/reports/text/time-range";
+import { formatZone } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { useConfig } from "../api/config.ts";

@@ -1,4 +1,4 @@
-import { profileType, sortTypeIds } from "@hearth/wording/profile-types";
+import { profileType, sortTypeIds } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 
 import { Icon } from "./icon.tsx";

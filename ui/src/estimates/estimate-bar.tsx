@@ -1,5 +1,10 @@
-import { describeEstimate, roughest } from "@hearth/wording/estimates";
-import { describeCall, describePlan, describeProgress, parseExplanation } from "@hearth/wording/explanations";
+import { describeEstimate, roughest } from "@hearth/reports/text/estimates";
+import {
+  describeCall,
+  describePlan,
+  describeProgress,
+  parseExplanation,
+} from "@hearth/reports/text/explanations";
 import type { VNode } from "preact";
 
 import { setParams, useAddress, wantsExact } from "../address/router.ts";

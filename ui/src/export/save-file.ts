@@ -1,4 +1,4 @@
-import { describeEstimate } from "@hearth/wording/estimates";
+import { describeEstimate } from "@hearth/reports/text/estimates";
 
 import { type Call, callsBySignal } from "../api/http.ts";
 import { after } from "../browser/clock.ts";

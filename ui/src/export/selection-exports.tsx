@@ -1,4 +1,4 @@
-import { CPU_TYPE_ID } from "@hearth/wording/profile-types";
+import { CPU_TYPE_ID } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 
 import { wantsExact } from "../address/router.ts";

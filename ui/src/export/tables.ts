@@ -1,6 +1,6 @@
 import type { ProfileAnalysis } from "@hearth/analysis";
 import type { ServiceChanges } from "@hearth/findings";
-import type { ProfileType } from "@hearth/wording/profile-types";
+import type { ProfileType } from "@hearth/reports/text/profile-types";
 
 import type { Table } from "./csv.ts";
 

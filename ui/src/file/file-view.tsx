@@ -1,7 +1,7 @@
 import type { FileFormat } from "@hearth/formats/table";
-import { typesOfFile } from "@hearth/wording/file-types";
-import { formatBytes } from "@hearth/wording/numbers";
-import { formatterFor } from "@hearth/wording/profile-types";
+import { typesOfFile } from "@hearth/reports/text/file-types";
+import { formatBytes } from "@hearth/reports/text/numbers";
+import { formatterFor } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
 

@@ -1,4 +1,4 @@
-import type { Format } from "@hearth/wording/numbers";
+import type { Format } from "@hearth/reports/text/numbers";
 import type { ComponentType, VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 

@@ -1,5 +1,5 @@
 import { errorOf, isSamplingNoise } from "@hearth/analysis/estimate";
-import { type Format, formatChange, formatShare } from "@hearth/wording/numbers";
+import { type Format, formatChange, formatShare } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 
 import { nameOf, ROOT } from "./frame-tree.ts";

@@ -1,5 +1,5 @@
 import { idleFrames } from "@hearth/analysis";
-import { describeIdle } from "@hearth/wording/idle";
+import { describeIdle } from "@hearth/reports/text/idle";
 
 import { type FrameTree, nameOf, ROOT, type Values, valuesOf, weightOf } from "./frame-tree.ts";
 

@@ -1,4 +1,4 @@
-import { describeEstimate, roughest } from "@hearth/wording/estimates";
+import { describeEstimate, roughest } from "@hearth/reports/text/estimates";
 
 import { shownCalls } from "../api/use-query.ts";
 import { layOutCaption } from "./caption.ts";

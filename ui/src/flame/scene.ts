@@ -1,6 +1,6 @@
 import { OTHER_NAME } from "@hearth/analysis";
 import { isSamplingNoise } from "@hearth/analysis/estimate";
-import { formatShare } from "@hearth/wording/numbers";
+import { formatShare } from "@hearth/reports/text/numbers";
 
 import { chainForms, fitText, type Measure } from "./bar-text.ts";
 import { diffFill, LIGHT, type Palette, type Rgb } from "./colors.ts";

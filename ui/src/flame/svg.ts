@@ -1,4 +1,4 @@
-import { formatShare } from "@hearth/wording/numbers";
+import { formatShare } from "@hearth/reports/text/numbers";
 
 import type { Measure } from "./bar-text.ts";
 import { layOutCaption } from "./caption.ts";

@@ -1,5 +1,5 @@
-import { formatBytes, formatNumber, type Format } from "@hearth/wording/numbers";
-import type { ProfileType } from "@hearth/wording/profile-types";
+import { formatBytes, formatNumber, type Format } from "@hearth/reports/text/numbers";
+import type { ProfileType } from "@hearth/reports/text/profile-types";
 
 /** Returns the format for the amounts of `ListTopFunctions`, with their unit. */
 export function amountFormat(unit: string, type: ProfileType): Format {

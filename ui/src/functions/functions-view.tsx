@@ -1,5 +1,5 @@
-import { setIdleAside } from "@hearth/wording/idle";
-import { LIBRARIES_EXPLANATION } from "@hearth/wording/names";
+import { setIdleAside } from "@hearth/reports/text/idle";
+import { LIBRARIES_EXPLANATION } from "@hearth/reports/text/names";
 import {
   CPU_TYPE_ID,
   isEquivalentType,
@@ -7,8 +7,8 @@ import {
   sortTypeIds,
   typeNoun,
   typeParam,
-} from "@hearth/wording/profile-types";
-import { OMITTED_EBPF } from "@hearth/wording/sources";
+} from "@hearth/reports/text/profile-types";
+import { OMITTED_EBPF } from "@hearth/reports/text/sources";
 import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";

@@ -1,7 +1,7 @@
-import { groupByFile, listRows } from "@hearth/wording/source-listing";
+import { groupByFile, listRows } from "@hearth/reports/text/source-listing";
 import { describe, expect, it } from "@jest/globals";
-import { formatAddress, parseAddress, type Address, type Params } from "@hearth/wording/address";
-import { hasOnlyFirstLine } from "@hearth/wording/verdicts";
+import { formatAddress, parseAddress, type Address, type Params } from "@hearth/reports/text/address";
+import { hasOnlyFirstLine } from "@hearth/reports/text/verdicts";
 import fc from "fast-check";
 
 import { translatePyroscopeLink } from "../address/pyroscope-links.ts";

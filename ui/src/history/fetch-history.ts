@@ -1,7 +1,7 @@
 import { errorOf } from "@hearth/analysis/estimate";
-import { equals, formatFilters } from "@hearth/wording/filters";
-import { NO_VALUE } from "@hearth/wording/names";
-import { profileType } from "@hearth/wording/profile-types";
+import { equals, formatFilters } from "@hearth/reports/text/filters";
+import { NO_VALUE } from "@hearth/reports/text/names";
+import { profileType } from "@hearth/reports/text/profile-types";
 
 import { analysisService } from "../api/analysis.ts";
 import type { ChartData, Series } from "../chart/series.ts";

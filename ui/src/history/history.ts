@@ -1,7 +1,7 @@
 import { NO_PROFILES, parseFunctionName, type TimeGrid } from "@hearth/analysis";
 import type { GetFunctionHistoryResponse } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/wording/json";
-import type { TimeRange } from "@hearth/wording/time-range";
+import type { Json } from "@hearth/reports/text/json";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 
 import { meanOf, OTHERS_COLOR, type Series } from "../chart/series.ts";
 

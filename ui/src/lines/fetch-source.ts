@@ -1,5 +1,5 @@
 import type { VersionLines } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/wording/json";
+import type { Json } from "@hearth/reports/text/json";
 
 import { vcs, withSession } from "./github-session.ts";
 

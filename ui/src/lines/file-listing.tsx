@@ -1,8 +1,8 @@
 import { parseFunctionName } from "@hearth/analysis";
-import { formatShare, plural, type Format } from "@hearth/wording/numbers";
-import { listRows, type FileLines, type LineCost } from "@hearth/wording/source-listing";
-import { describeMismatch } from "@hearth/wording/source-mismatch";
-import { hasOnlyFirstLine } from "@hearth/wording/verdicts";
+import { formatShare, plural, type Format } from "@hearth/reports/text/numbers";
+import { listRows, type FileLines, type LineCost } from "@hearth/reports/text/source-listing";
+import { describeMismatch } from "@hearth/reports/text/source-mismatch";
+import { hasOnlyFirstLine } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
 

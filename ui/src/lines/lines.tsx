@@ -1,8 +1,8 @@
-import { NO_VALUE } from "@hearth/wording/names";
-import { formatShare } from "@hearth/wording/numbers";
-import { profileType, typeNoun } from "@hearth/wording/profile-types";
-import { groupByFile, MAX_FILES_WITH_SOURCE } from "@hearth/wording/source-listing";
-import { hasOnlyFirstLine, shortVersion } from "@hearth/wording/verdicts";
+import { NO_VALUE } from "@hearth/reports/text/names";
+import { formatShare } from "@hearth/reports/text/numbers";
+import { profileType, typeNoun } from "@hearth/reports/text/profile-types";
+import { groupByFile, MAX_FILES_WITH_SOURCE } from "@hearth/reports/text/source-listing";
+import { hasOnlyFirstLine, shortVersion } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { setParams } from "../address/router.ts";

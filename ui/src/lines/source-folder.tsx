@@ -3,8 +3,8 @@
  * source files, and reads a file when it is shown. No name or content goes into a request. We use a
  * file input, because `showDirectoryPicker` needs both Chromium and HTTPS.
  */
-import { MAX_SOURCE_BYTES } from "@hearth/wording/source-listing";
-import { isSourceFile, matchPaths, segmentsOf, type ProfiledFile } from "@hearth/wording/source-paths";
+import { MAX_SOURCE_BYTES } from "@hearth/reports/text/source-listing";
+import { isSourceFile, matchPaths, segmentsOf, type ProfiledFile } from "@hearth/reports/text/source-paths";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 

@@ -1,4 +1,4 @@
-import { candidatePaths, isAbsolute, segmentsOf, type ProfiledFile } from "@hearth/wording/source-paths";
+import { candidatePaths, isAbsolute, segmentsOf, type ProfiledFile } from "@hearth/reports/text/source-paths";
 
 /** A tenant's settings for links to its Git host. */
 export interface LinkSettings {

@@ -1,8 +1,8 @@
 import type { ProfileDeletionService, Reach } from "@hearth/proto/hearth/deletion/v1";
-import type { Json } from "@hearth/wording/json";
-import { formatBytes, plural } from "@hearth/wording/numbers";
-import { parseTime } from "@hearth/wording/time-range";
-import { formatTime } from "@hearth/wording/times";
+import type { Json } from "@hearth/reports/text/json";
+import { formatBytes, plural } from "@hearth/reports/text/numbers";
+import { parseTime } from "@hearth/reports/text/time-range";
+import { formatTime } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

@@ -1,7 +1,7 @@
 import type { LibraryTotal, Origin, ProfileAnalysis } from "@hearth/analysis";
-import { withoutIdleRows } from "@hearth/wording/idle";
-import { LIBRARIES_EXPLANATION } from "@hearth/wording/names";
-import { type Format, formatShare } from "@hearth/wording/numbers";
+import { withoutIdleRows } from "@hearth/reports/text/idle";
+import { LIBRARIES_EXPLANATION } from "@hearth/reports/text/names";
+import { type Format, formatShare } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 

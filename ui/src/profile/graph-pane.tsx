@@ -1,5 +1,5 @@
 import { parseFunctionName } from "@hearth/analysis";
-import { type Format, formatShare, plural } from "@hearth/wording/numbers";
+import { type Format, formatShare, plural } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 

@@ -1,6 +1,6 @@
 import type { Origin, ProfileAnalysis } from "@hearth/analysis";
-import { summarizePrefixes } from "@hearth/wording/names";
-import { formatShare } from "@hearth/wording/numbers";
+import { summarizePrefixes } from "@hearth/reports/text/names";
+import { formatShare } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

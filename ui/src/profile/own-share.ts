@@ -1,5 +1,5 @@
 import type { ProfileAnalysis } from "@hearth/analysis";
-import { formatShare } from "@hearth/wording/numbers";
+import { formatShare } from "@hearth/reports/text/numbers";
 
 /**
  * Returns the share of the stacks that contain the user's own code. A large program has more

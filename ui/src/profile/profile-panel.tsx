@@ -1,5 +1,5 @@
 import type { ProfileAnalysis } from "@hearth/analysis";
-import { type Format, formatShare } from "@hearth/wording/numbers";
+import { type Format, formatShare } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";

@@ -1,4 +1,4 @@
-import { plural } from "@hearth/wording/numbers";
+import { plural } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 

@@ -1,5 +1,5 @@
-import { parseFilters, selectorOf } from "@hearth/wording/filters";
-import { CPU_TYPE_ID } from "@hearth/wording/profile-types";
+import { parseFilters, selectorOf } from "@hearth/reports/text/filters";
+import { CPU_TYPE_ID } from "@hearth/reports/text/profile-types";
 import {
   describeDelivery,
   describeRule,
@@ -7,7 +7,7 @@ import {
   RULER_IS_OFF,
   suggestMetricName,
   type RuleStatuses,
-} from "@hearth/wording/rules";
+} from "@hearth/reports/text/rules";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

@@ -1,8 +1,8 @@
 import type { ListedProfile as ListedProfileMessage } from "@hearth/proto/hearth/v1";
-import { isUserLabel } from "@hearth/wording/filters";
-import type { Json } from "@hearth/wording/json";
-import { compareNames } from "@hearth/wording/names";
-import { sortTypeIds } from "@hearth/wording/profile-types";
+import { isUserLabel } from "@hearth/reports/text/filters";
+import type { Json } from "@hearth/reports/text/json";
+import { compareNames } from "@hearth/reports/text/names";
+import { sortTypeIds } from "@hearth/reports/text/profile-types";
 
 export type ListedProfile = Json<ListedProfileMessage>;
 

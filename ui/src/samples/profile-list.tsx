@@ -1,7 +1,7 @@
-import { addFilter, equals, formatFilters, parseFilters } from "@hearth/wording/filters";
-import { plural } from "@hearth/wording/numbers";
-import { profileType } from "@hearth/wording/profile-types";
-import { formatTime } from "@hearth/wording/times";
+import { addFilter, equals, formatFilters, parseFilters } from "@hearth/reports/text/filters";
+import { plural } from "@hearth/reports/text/numbers";
+import { profileType } from "@hearth/reports/text/profile-types";
+import { formatTime } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";

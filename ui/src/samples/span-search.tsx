@@ -1,8 +1,8 @@
 import { DAY_MS } from "@hearth/runtime/time-units";
-import { formatFilters, type Filter } from "@hearth/wording/filters";
-import { profileType, typeParam } from "@hearth/wording/profile-types";
-import { fixedRange, type TimeRange } from "@hearth/wording/time-range";
-import { formatRange, formatTime } from "@hearth/wording/times";
+import { formatFilters, type Filter } from "@hearth/reports/text/filters";
+import { profileType, typeParam } from "@hearth/reports/text/profile-types";
+import { fixedRange, type TimeRange } from "@hearth/reports/text/time-range";
+import { formatRange, formatTime } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

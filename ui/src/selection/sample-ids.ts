@@ -3,7 +3,7 @@
  * label filters, but the IDs are stored with the samples. `AnalysisService` understands them in a
  * selector, whereas Pyroscope's APIs would find no series with such a label.
  */
-import { equals, type Filter, formatFilters, ID_LABELS, parseFilters } from "@hearth/wording/filters";
+import { equals, type Filter, formatFilters, ID_LABELS, parseFilters } from "@hearth/reports/text/filters";
 
 interface Selected {
   readonly selector: string;

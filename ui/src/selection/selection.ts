@@ -1,4 +1,4 @@
-import { profileType } from "@hearth/wording/profile-types";
+import { profileType } from "@hearth/reports/text/profile-types";
 
 import { filtersOf, findId, PROFILE_ID, withoutIds } from "./sample-ids.ts";
 import { describeStackFilter, type StackFilter } from "./stack-filters.ts";

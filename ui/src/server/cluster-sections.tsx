@@ -1,7 +1,7 @@
 import type { ClusterService } from "@hearth/proto/hearth/v1";
-import { describeStorage, isReady, stateOf, type Cluster } from "@hearth/wording/health";
-import { formatBytes } from "@hearth/wording/numbers";
-import { formatDuration } from "@hearth/wording/times";
+import { describeStorage, isReady, stateOf, type Cluster } from "@hearth/reports/text/health";
+import { formatBytes } from "@hearth/reports/text/numbers";
+import { formatDuration } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { createClient } from "../api/client.ts";

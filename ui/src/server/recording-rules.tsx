@@ -4,7 +4,7 @@ import {
   lastSuccessOf,
   ruleProblem,
   type RuleStatuses,
-} from "@hearth/wording/rules";
+} from "@hearth/reports/text/rules";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

@@ -1,7 +1,7 @@
-import type { Cluster } from "@hearth/wording/health";
-import { plural } from "@hearth/wording/numbers";
-import { describeRejectedSender } from "@hearth/wording/rejected-pushes";
-import { formatAgo } from "@hearth/wording/times";
+import type { Cluster } from "@hearth/reports/text/health";
+import { plural } from "@hearth/reports/text/numbers";
+import { describeRejectedSender } from "@hearth/reports/text/rejected-pushes";
+import { formatAgo } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { Row, Rows, Section } from "./section.tsx";

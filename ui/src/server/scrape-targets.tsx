@@ -4,9 +4,9 @@ import type {
   ScrapeService,
   ScrapeTarget,
 } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/wording/json";
-import { plural } from "@hearth/wording/numbers";
-import { formatAgo } from "@hearth/wording/times";
+import type { Json } from "@hearth/reports/text/json";
+import { plural } from "@hearth/reports/text/numbers";
+import { formatAgo } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

@@ -1,6 +1,6 @@
-import { arrivalsProblem } from "@hearth/wording/arrivals";
-import { clusterProblem } from "@hearth/wording/health";
-import { rulesProblem } from "@hearth/wording/rules";
+import { arrivalsProblem } from "@hearth/reports/text/arrivals";
+import { clusterProblem } from "@hearth/reports/text/health";
+import { rulesProblem } from "@hearth/reports/text/rules";
 import type { VNode } from "preact";
 
 import { may } from "../api/config.ts";

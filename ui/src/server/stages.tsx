@@ -1,5 +1,5 @@
-import { isReady, type Cluster } from "@hearth/wording/health";
-import { formatBytes, formatCount, formatNanos, formatNumber } from "@hearth/wording/numbers";
+import { isReady, type Cluster } from "@hearth/reports/text/health";
+import { formatBytes, formatCount, formatNanos, formatNumber } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 
 import { Sparkline } from "../chart/sparkline.tsx";

@@ -1,8 +1,8 @@
 import type { LimitsService } from "@hearth/proto/hearth/v1";
-import { isAccepted, isRejected, type Arrival, type Arrivals } from "@hearth/wording/arrivals";
-import { compareNames } from "@hearth/wording/names";
-import { plural } from "@hearth/wording/numbers";
-import { formatAgo } from "@hearth/wording/times";
+import { isAccepted, isRejected, type Arrival, type Arrivals } from "@hearth/reports/text/arrivals";
+import { compareNames } from "@hearth/reports/text/names";
+import { plural } from "@hearth/reports/text/numbers";
+import { formatAgo } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

@@ -1,5 +1,5 @@
 import type { Acceptance } from "@hearth/findings";
-import { shortVersion } from "@hearth/wording/verdicts";
+import { shortVersion } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

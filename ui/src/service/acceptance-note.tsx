@@ -1,4 +1,4 @@
-import { describeAcceptance } from "@hearth/wording/verdicts";
+import { describeAcceptance } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { may } from "../api/config.ts";

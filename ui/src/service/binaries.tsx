@@ -1,4 +1,4 @@
-import { formatShare } from "@hearth/wording/numbers";
+import { formatShare } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 

@@ -1,6 +1,6 @@
 import type { ChangeEvent, Release } from "@hearth/findings";
 import { isCodeChange, isRegression, evaluationOf } from "@hearth/findings/verdicts";
-import type { Params } from "@hearth/wording/address";
+import type { Params } from "@hearth/reports/text/address";
 import {
   describeCoincidence,
   describeEvent,
@@ -8,10 +8,10 @@ import {
   sidesOfRelease,
   unmentionedRelease,
   windowOfSpike,
-} from "@hearth/wording/events";
-import { profileType, typeParam } from "@hearth/wording/profile-types";
-import { formatTime } from "@hearth/wording/times";
-import { shortVersion, toneOf, type Tone } from "@hearth/wording/verdicts";
+} from "@hearth/reports/text/events";
+import { profileType, typeParam } from "@hearth/reports/text/profile-types";
+import { formatTime } from "@hearth/reports/text/times";
+import { shortVersion, toneOf, type Tone } from "@hearth/reports/text/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { linkTo, linkWith } from "../address/router.ts";

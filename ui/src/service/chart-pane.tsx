@@ -1,11 +1,11 @@
 import { parseFunctionName } from "@hearth/analysis";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { isPartialHeap } from "@hearth/labels/known-types";
-import { formatFilters, parseFilters, removeFilter } from "@hearth/wording/filters";
-import { formatShare } from "@hearth/wording/numbers";
-import { fixedRange, formatWindow, type TimeRange } from "@hearth/wording/time-range";
-import { formatRange } from "@hearth/wording/times";
-import { shortVersion, verdictLabel } from "@hearth/wording/verdicts";
+import { formatFilters, parseFilters, removeFilter } from "@hearth/reports/text/filters";
+import { formatShare } from "@hearth/reports/text/numbers";
+import { fixedRange, formatWindow, type TimeRange } from "@hearth/reports/text/time-range";
+import { formatRange } from "@hearth/reports/text/times";
+import { shortVersion, verdictLabel } from "@hearth/reports/text/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { currentAddress, setParams, useAddress } from "../address/router.ts";

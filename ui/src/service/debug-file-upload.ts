@@ -1,7 +1,7 @@
 import type { DebuginfoService } from "@hearth/proto/debuginfo/v1alpha1";
 import type { ListUnsymbolizedBinariesResponse } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/wording/json";
-import { formatBytes } from "@hearth/wording/numbers";
+import type { Json } from "@hearth/reports/text/json";
+import { formatBytes } from "@hearth/reports/text/numbers";
 
 import { createClient } from "../api/client.ts";
 import { request, serverWarning } from "../api/http.ts";

@@ -1,4 +1,4 @@
-import { profileType, typeParam } from "@hearth/wording/profile-types";
+import { profileType, typeParam } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 
 import { linkWith, setParams, useAddress } from "../address/router.ts";

@@ -6,11 +6,11 @@ import {
   hasFilter,
   removeFilter,
   type Filter,
-} from "@hearth/wording/filters";
-import { NO_VALUE } from "@hearth/wording/names";
-import { formatShare } from "@hearth/wording/numbers";
-import { typeParam } from "@hearth/wording/profile-types";
-import { fixedRange } from "@hearth/wording/time-range";
+} from "@hearth/reports/text/filters";
+import { NO_VALUE } from "@hearth/reports/text/names";
+import { formatShare } from "@hearth/reports/text/numbers";
+import { typeParam } from "@hearth/reports/text/profile-types";
+import { fixedRange } from "@hearth/reports/text/time-range";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

@@ -1,8 +1,8 @@
 import type { LabelTotals } from "@hearth/analysis";
 import { VERSION_LABELS } from "@hearth/labels/identity";
-import { isUserLabel, type Filter } from "@hearth/wording/filters";
-import { compareNames } from "@hearth/wording/names";
-import { distinctSplits } from "@hearth/wording/splits";
+import { isUserLabel, type Filter } from "@hearth/reports/text/filters";
+import { compareNames } from "@hearth/reports/text/names";
+import { distinctSplits } from "@hearth/reports/text/splits";
 
 export interface LabelGroups {
   /** The labels that have several values, have a filter, or split the chart. */

@@ -1,5 +1,5 @@
 import type { BinariesService } from "@hearth/proto/hearth/v1";
-import { plural } from "@hearth/wording/numbers";
+import { plural } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 

@@ -1,8 +1,8 @@
 import type { PeakExplanation } from "@hearth/findings";
-import { addFilter, anyOf, formatFilters } from "@hearth/wording/filters";
-import { formatWindow } from "@hearth/wording/time-range";
-import { formatRange } from "@hearth/wording/times";
-import { splitStatement } from "@hearth/wording/verdicts";
+import { addFilter, anyOf, formatFilters } from "@hearth/reports/text/filters";
+import { formatWindow } from "@hearth/reports/text/time-range";
+import { formatRange } from "@hearth/reports/text/times";
+import { splitStatement } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { linkWith } from "../address/router.ts";

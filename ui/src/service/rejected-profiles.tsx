@@ -1,5 +1,5 @@
-import { recentRejections } from "@hearth/wording/arrivals";
-import { plural } from "@hearth/wording/numbers";
+import { recentRejections } from "@hearth/reports/text/arrivals";
+import { plural } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

@@ -1,9 +1,9 @@
 import type { RecentRelease } from "@hearth/findings";
 import { isRegression } from "@hearth/findings/verdicts";
-import { sidesOfRelease } from "@hearth/wording/events";
-import { typeParam } from "@hearth/wording/profile-types";
-import { formatTime } from "@hearth/wording/times";
-import { shortVersion, toneOf, verdictLabel } from "@hearth/wording/verdicts";
+import { sidesOfRelease } from "@hearth/reports/text/events";
+import { typeParam } from "@hearth/reports/text/profile-types";
+import { formatTime } from "@hearth/reports/text/times";
+import { shortVersion, toneOf, verdictLabel } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

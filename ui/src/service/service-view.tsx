@@ -1,8 +1,8 @@
-import type { Params } from "@hearth/wording/address";
-import { sidesOfEvent } from "@hearth/wording/events";
-import { formatFilters } from "@hearth/wording/filters";
-import { shortServiceName } from "@hearth/wording/names";
-import { CPU_TYPE_ID, profileType, typeParam } from "@hearth/wording/profile-types";
+import type { Params } from "@hearth/reports/text/address";
+import { sidesOfEvent } from "@hearth/reports/text/events";
+import { formatFilters } from "@hearth/reports/text/filters";
+import { shortServiceName } from "@hearth/reports/text/names";
+import { CPU_TYPE_ID, profileType, typeParam } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 

@@ -1,6 +1,6 @@
 import { DAY_MS } from "@hearth/runtime/time-units";
-import { selectorOf } from "@hearth/wording/filters";
-import { formatDuration } from "@hearth/wording/times";
+import { selectorOf } from "@hearth/reports/text/filters";
+import { formatDuration } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

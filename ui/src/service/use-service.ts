@@ -1,9 +1,9 @@
 import type { LabelTotalsReport, ProfileTypeUsage } from "@hearth/analysis";
 import type { PeakExplanation } from "@hearth/findings";
-import { type Filter, formatFilters, parseFilters, selectorOf } from "@hearth/wording/filters";
-import { languageOf } from "@hearth/wording/names";
-import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "@hearth/wording/profile-types";
-import { parseWindow, type TimeRange } from "@hearth/wording/time-range";
+import { type Filter, formatFilters, parseFilters, selectorOf } from "@hearth/reports/text/filters";
+import { languageOf } from "@hearth/reports/text/names";
+import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "@hearth/reports/text/profile-types";
+import { parseWindow, type TimeRange } from "@hearth/reports/text/time-range";
 import { useRef } from "preact/hooks";
 
 import { useAddress } from "../address/router.ts";

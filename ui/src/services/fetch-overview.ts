@@ -1,14 +1,14 @@
 import type { ChangeReport } from "@hearth/findings";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
-import { LANGUAGE_LABELS } from "@hearth/wording/names";
+import { LANGUAGE_LABELS } from "@hearth/reports/text/names";
 import {
   CPU_TYPE_ID,
   isEquivalentType,
   profileType,
   sortTypeIds,
   type ProfileType,
-} from "@hearth/wording/profile-types";
-import type { TimeRange } from "@hearth/wording/time-range";
+} from "@hearth/reports/text/profile-types";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 
 import { analysis } from "../api/analysis.ts";
 import { fetchLabelSets } from "../api/label-sets.ts";

@@ -1,7 +1,7 @@
 import type { ChangeReport, Outlier, ServiceChanges } from "@hearth/findings";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
-import { languageOf, shortServiceName } from "@hearth/wording/names";
-import { sortTypeIds } from "@hearth/wording/profile-types";
+import { languageOf, shortServiceName } from "@hearth/reports/text/names";
+import { sortTypeIds } from "@hearth/reports/text/profile-types";
 
 import type { OtherFinding } from "../changes/other-findings.ts";
 

@@ -1,4 +1,4 @@
-import { typeParam } from "@hearth/wording/profile-types";
+import { typeParam } from "@hearth/reports/text/profile-types";
 
 import { linkTo } from "../address/router.ts";
 import type { ServiceInfo, ServiceRow } from "./overview.ts";

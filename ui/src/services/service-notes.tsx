@@ -1,7 +1,7 @@
 import type { OutlierReport } from "@hearth/findings";
-import { shortServiceName } from "@hearth/wording/names";
-import { plural } from "@hearth/wording/numbers";
-import { describeComparedTime } from "@hearth/wording/outliers";
+import { shortServiceName } from "@hearth/reports/text/names";
+import { plural } from "@hearth/reports/text/numbers";
+import { describeComparedTime } from "@hearth/reports/text/outliers";
 import type { VNode } from "preact";
 
 import type { Query } from "../api/use-query.ts";

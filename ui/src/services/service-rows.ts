@@ -1,7 +1,7 @@
 import type { Finding, Outlier, ServiceChanges } from "@hearth/findings";
 import { notability } from "@hearth/findings/ranking";
 import { isOpen } from "@hearth/findings/verdicts";
-import { compareNames, shortServiceName } from "@hearth/wording/names";
+import { compareNames, shortServiceName } from "@hearth/reports/text/names";
 
 import { withoutReportedEvents, type OtherFinding } from "../changes/other-findings.ts";
 import { MIN_CHANGE, type Overview, type ServiceInfo, type ServiceRow } from "./overview.ts";

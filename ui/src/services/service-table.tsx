@@ -10,13 +10,19 @@ import {
   sidesOfRelease,
   unmentionedRelease,
   windowOfSpike,
-} from "@hearth/wording/events";
-import { shortServiceName } from "@hearth/wording/names";
-import { formatChange, formatSigned } from "@hearth/wording/numbers";
-import { isEquivalentType, profileType, typeParam } from "@hearth/wording/profile-types";
-import type { TimeRange } from "@hearth/wording/time-range";
-import { describeActivity, formatDuration, formatTime } from "@hearth/wording/times";
-import { describeAcceptance, shortVersion, statementOf, toneOf, upgradeOf } from "@hearth/wording/verdicts";
+} from "@hearth/reports/text/events";
+import { shortServiceName } from "@hearth/reports/text/names";
+import { formatChange, formatSigned } from "@hearth/reports/text/numbers";
+import { isEquivalentType, profileType, typeParam } from "@hearth/reports/text/profile-types";
+import type { TimeRange } from "@hearth/reports/text/time-range";
+import { describeActivity, formatDuration, formatTime } from "@hearth/reports/text/times";
+import {
+  describeAcceptance,
+  shortVersion,
+  statementOf,
+  toneOf,
+  upgradeOf,
+} from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

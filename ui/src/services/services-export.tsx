@@ -1,4 +1,4 @@
-import { isEquivalentType } from "@hearth/wording/profile-types";
+import { isEquivalentType } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 
 import { ExportMenu } from "../export/export-menu.tsx";

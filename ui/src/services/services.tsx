@@ -1,6 +1,6 @@
 import type { OutlierReport } from "@hearth/findings";
-import { typeParam } from "@hearth/wording/profile-types";
-import { formatDuration } from "@hearth/wording/times";
+import { typeParam } from "@hearth/reports/text/profile-types";
+import { formatDuration } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";

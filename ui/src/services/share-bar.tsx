@@ -1,5 +1,5 @@
-import { shortServiceName } from "@hearth/wording/names";
-import { formatChange, plural } from "@hearth/wording/numbers";
+import { shortServiceName } from "@hearth/reports/text/names";
+import { formatChange, plural } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 
 import { navigate } from "../address/router.ts";

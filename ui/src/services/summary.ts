@@ -1,5 +1,5 @@
-import { plural } from "@hearth/wording/numbers";
-import type { ProfileType } from "@hearth/wording/profile-types";
+import { plural } from "@hearth/reports/text/numbers";
+import type { ProfileType } from "@hearth/reports/text/profile-types";
 import { MIN_CHANGE, type Overview, type ServiceRow } from "./overview.ts";
 import { regressionsOf } from "./service-rows.ts";
 

@@ -1,4 +1,4 @@
-import { defaultFrom, resolveRange, type RangeText, type TimeRange } from "@hearth/wording/time-range";
+import { defaultFrom, resolveRange, type RangeText, type TimeRange } from "@hearth/reports/text/time-range";
 
 import { currentAddress, setParams, useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";

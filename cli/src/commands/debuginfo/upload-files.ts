@@ -4,7 +4,7 @@ import { Detail } from "@hearth/elf";
 import { failureText } from "@hearth/errors";
 import { DebuginfoService, FileMetadata_Type } from "@hearth/proto/debuginfo/v1alpha1";
 import { retry, throwIfAborted, type Clock, type Random } from "@hearth/runtime";
-import { OFFER_REASONS } from "@hearth/wording/offer-reasons";
+import { OFFER_REASONS } from "@hearth/reports/text/offer-reasons";
 import { RETRIES, type ServerApi } from "../../client/server-api.ts";
 import type { DebugFile } from "./find-files.ts";
 

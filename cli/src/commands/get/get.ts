@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { parseMoment } from "@hearth/reports";
-import { formatBytes } from "@hearth/wording/numbers";
+import { formatBytes } from "@hearth/reports/text/numbers";
 import { InvalidArgumentError, Option } from "commander";
 import { defineCommand, usageError } from "../../define-command.ts";
 import { saveFile } from "../../output/save-file.ts";

@@ -4,8 +4,8 @@
  */
 import { identifyFunctions, joinRuns, sourceFileOf, type LineTree, type Run } from "@hearth/analysis";
 import { selectorFor, ServerSource, withMatchers, type FileSource, type Source } from "@hearth/reports";
-import { equals, formatFilters } from "@hearth/wording/filters";
-import type { TimeRange } from "@hearth/wording/time-range";
+import { equals, formatFilters } from "@hearth/reports/text/filters";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 import { parquetWriteBuffer, type ColumnSource } from "hyparquet-writer";
 import { usageError } from "../../define-command.ts";
 import type { Terminal } from "../../output/terminal.ts";

@@ -1,5 +1,5 @@
 import { createRule, Server } from "@hearth/reports";
-import { METRIC_PREFIX } from "@hearth/wording/rules";
+import { METRIC_PREFIX } from "@hearth/reports/text/rules";
 import { Argument, Option } from "commander";
 import { connect, serverOptions } from "../../client/connection.ts";
 import { UNTIL_KILLED } from "../../command.ts";

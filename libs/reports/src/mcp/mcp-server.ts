@@ -1,11 +1,11 @@
 import { DomainError } from "@hearth/errors";
-import { describeEstimate, roughest } from "@hearth/wording/estimates";
 import { McpServer, type CallToolResult } from "@modelcontextprotocol/server";
 
 import { message, paragraph, text, type Text } from "../report.ts";
 import { NoDataError, QuestionError } from "../sources/no-data.ts";
 import { plainText } from "./plain-text.ts";
 import { TOOLS, type Tool, type ToolContext } from "./tools.ts";
+import { describeEstimate, roughest } from "../text/estimates.ts";
 
 export interface McpDeps {
   readonly version: string;

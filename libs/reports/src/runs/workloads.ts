@@ -1,5 +1,4 @@
 import type { Run } from "@hearth/analysis";
-import { plural } from "@hearth/wording/numbers";
 
 import { FileSource, totalOf } from "../sources/file-source.ts";
 import { quote } from "../sources/no-data.ts";
@@ -13,6 +12,7 @@ import {
   stacksOfBenchmark,
 } from "./go-benchmarks.ts";
 import { keepStacks } from "./keep-stacks.ts";
+import { plural } from "../text/numbers.ts";
 
 /** One of the two programs that a performance check compares. Side A is the older one. */
 export interface CheckedSide {

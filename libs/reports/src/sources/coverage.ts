@@ -1,8 +1,9 @@
+import { plural } from "../text/numbers.ts";
+
 /*
  * A profiler sees only the processes and threads that it runs in. `hearth exec` therefore also
  * measures the CPU time of the whole run, and saves both numbers in a text file beside the profile.
  */
-import { plural } from "@hearth/wording/numbers";
 
 export interface Coverage {
   readonly profiledNanos: number;

@@ -13,15 +13,15 @@ import {
 } from "@hearth/analysis";
 import type { TypedCallTree } from "@hearth/formats";
 import type { FileContent } from "@hearth/formats/local-file";
-import { typesOfFile } from "@hearth/wording/file-types";
-import { plural, type Format } from "@hearth/wording/numbers";
-import type { ProfileType } from "@hearth/wording/profile-types";
 
 import { text, value, type Text } from "../report.ts";
 import type { Coverage } from "./coverage.ts";
 import { quote } from "./no-data.ts";
 import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
 import { chooseType, reportedType } from "./type-names.ts";
+import { typesOfFile } from "../text/file-types.ts";
+import { plural, type Format } from "../text/numbers.ts";
+import type { ProfileType } from "../text/profile-types.ts";
 
 export interface LocalFile {
   readonly path: string;

@@ -1,6 +1,7 @@
 import type { Estimate } from "@hearth/analysis/estimate";
 import { closest, InvalidArgumentError, NotFoundError, shorten } from "@hearth/errors";
-import { describeMissed } from "@hearth/wording/estimates";
+
+import { describeMissed } from "../text/estimates.ts";
 
 /*
  * Assistants read the messages of these errors as our own words. Every name in one must therefore

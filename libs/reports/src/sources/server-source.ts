@@ -2,12 +2,6 @@ import type { LineCosts, ProfileAnalysis, ProfileTypeUsage, Run } from "@hearth/
 import { VERSION_LABELS } from "@hearth/labels/identity";
 import { NotFoundError } from "@hearth/errors";
 import { QuerierService } from "@hearth/proto/querier/v1";
-import type { Params } from "@hearth/wording/address";
-import { equals, formatFilters, splitSelector } from "@hearth/wording/filters";
-import type { Format } from "@hearth/wording/numbers";
-import { isEquivalentType, sortTypeIds, typeParam, type ProfileType } from "@hearth/wording/profile-types";
-import { EBPF_FILTER, OMITTED_EBPF } from "@hearth/wording/sources";
-import type { TimeRange } from "@hearth/wording/time-range";
 
 import { describePeriod } from "../period.ts";
 import { text, value, type Text } from "../report.ts";
@@ -15,6 +9,12 @@ import { closedTimes, times, type Server } from "../server.ts";
 import { NoDataError, quote, suggest } from "./no-data.ts";
 import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
 import { chooseType, reportedType } from "./type-names.ts";
+import type { Params } from "../text/address.ts";
+import { equals, formatFilters, splitSelector } from "../text/filters.ts";
+import type { Format } from "../text/numbers.ts";
+import { isEquivalentType, sortTypeIds, typeParam, type ProfileType } from "../text/profile-types.ts";
+import { EBPF_FILTER, OMITTED_EBPF } from "../text/sources.ts";
+import type { TimeRange } from "../text/time-range.ts";
 
 export interface Selection {
   /** A service, a selector, or a service with matchers: `checkout{region="eu"}`. */

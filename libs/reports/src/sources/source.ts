@@ -1,9 +1,9 @@
 import type { LineCosts, ProfileAnalysis, Run } from "@hearth/analysis";
-import type { Params } from "@hearth/wording/address";
-import type { Format } from "@hearth/wording/numbers";
-import type { ProfileType } from "@hearth/wording/profile-types";
 
 import type { Text } from "../report.ts";
+import type { Params } from "../text/address.ts";
+import type { Format } from "../text/numbers.ts";
+import type { ProfileType } from "../text/profile-types.ts";
 
 /** Profiles of one type, from a server or from files. A source is never empty. */
 export interface Source {

@@ -16,7 +16,7 @@ import {
   type Bundle,
   type UiConfig,
 } from "@hearth/ui";
-import { VIEW_PATHS, viewAt } from "@hearth/wording/address";
+import { VIEW_PATHS, viewAt } from "@hearth/reports/text/address";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { escapeHtml } from "../html/escape-html.ts";

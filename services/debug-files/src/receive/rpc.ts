@@ -20,7 +20,7 @@ import {
   type ServiceRegistration,
 } from "@hearth/rpc";
 import { tenantOfPush } from "@hearth/tenancy";
-import { OFFER_REASONS } from "@hearth/wording/offer-reasons";
+import { OFFER_REASONS } from "@hearth/reports/text/offer-reasons";
 import { buildOf, REQUEST_COST_BYTES, uploadTimeoutMs, type Uploads } from "./uploads.ts";
 
 type OfferOutcome = keyof typeof OFFER_REASONS;

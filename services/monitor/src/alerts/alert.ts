@@ -2,8 +2,8 @@ import { GOROUTINES, HEAP, isWaiting, kindOf } from "@hearth/findings/checked-ty
 import { evaluationOf, meaningOf, VERDICTS } from "@hearth/findings/verdicts";
 import type { ComparedSelection, Finding, ServiceFinding } from "@hearth/proto/hearth/v1";
 import { DEFAULT_TENANT } from "@hearth/tenancy";
-import { splitSelector } from "@hearth/wording/filters";
-import { describeAcceptance } from "@hearth/wording/verdicts";
+import { splitSelector } from "@hearth/reports/text/filters";
+import { describeAcceptance } from "@hearth/reports/text/verdicts";
 
 import { extraLabels, urlBelow, type AlertSettings } from "../config.ts";
 

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
-import { candidatePaths, type ProfiledFile } from "@hearth/wording/source-paths";
+import { candidatePaths, type ProfiledFile } from "@hearth/reports/text/source-paths";
 
 const MAX_PATH_LENGTH = 1024;
 const REPOSITORY =

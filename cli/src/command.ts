@@ -44,4 +44,4 @@ export function stopSignal(host: NodeJS.Process, reason?: Error): AbortSignal {
 }
 
 /** The signal of a command that has nothing to clean up, so that Ctrl-C may simply kill it. */
-export const UNTIL_KILLED: AbortSignal = new AbortController().signal;
+export const NEVER_ABORTED: AbortSignal = new AbortController().signal;

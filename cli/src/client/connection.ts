@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 import { fileProblem } from "@hearth/config";
 import { systemClock } from "@hearth/runtime";
-import { describeEstimate, roughest } from "@hearth/reports/text/estimates";
+import { describeEstimate, leastPrecise } from "@hearth/reports/text/estimates";
 import { describeCall, describePlan } from "@hearth/reports/text/explanations";
 import { Option } from "commander";
 import { UsageError } from "../command.ts";
@@ -66,18 +66,18 @@ export interface Connection {
 export function openConnection(flags: ServerFlags, context: Context, ownCertPath?: string): Connection {
   const { host, resources } = context;
   const variables = serverVariables(flags.url, host.env);
-  const { url, withheld } = variables;
+  const { url, skippedTokenVariable } = variables;
   const parsed = URL.parse(url);
   if (!parsed || !/^https?:$/u.test(parsed.protocol))
     throw new UsageError(`the server's URL must start with http:// or https://: ${url}`);
   if (parsed.password !== "" || parsed.username !== "")
     throw new UsageError("the server's URL must not have credentials; set HEARTH_TOKEN instead");
   const tenant = flags.tenant ?? flags.tenantId ?? variables.tenant;
-  const address = { url, tenant, token: readToken(flags, variables.token, context), withheld };
-  const trust = tlsOptions(flags, context, ownCertPath);
+  const address = { url, tenant, token: readToken(flags, variables.token, context), skippedTokenVariable };
+  const tls = tlsOptions(flags, context, ownCertPath);
   // Loading the HTTP client takes as long as analyzing a small file, which needs none.
   let opening: Promise<Fetch> | undefined;
-  const open = async (): Promise<Fetch> => (await import("./open-agent.ts")).openAgent(trust, resources);
+  const open = async (): Promise<Fetch> => (await import("./open-agent.ts")).openAgent(tls, resources);
   return { address, fetch: async (target, request) => await (await (opening ??= open()))(target, request) };
 }
 
@@ -93,21 +93,21 @@ export function connect(flags: ServerFlags, role: string, context: Context): Ser
   const api = new ServerApi(connection.address, role, fetch);
   api.isExact = flags.exact ?? false;
   if (flags.explain) api.explanations = [];
-  terminal.moreJson = () => ({ estimate: roughest(api.estimates), explanations: api.explanations });
-  return resources.adopt(api, () => printRemarks(api, context));
+  terminal.moreJson = () => ({ estimate: leastPrecise(api.estimates), explanations: api.explanations });
+  return resources.adopt(api, () => printNotes(api, context));
 }
 
-function printRemarks({ explanations = [], estimates, warnings }: ServerApi, { terminal }: Context): void {
+function printNotes({ explanations = [], estimates, warnings }: ServerApi, { terminal }: Context): void {
   for (const call of explanations) {
     terminal.note(describeCall(call));
     for (const line of (call.plans ?? []).flatMap(describePlan)) terminal.note(`  ${line}`);
   }
-  const estimate = roughest(estimates);
+  const estimate = leastPrecise(estimates);
   if (estimate) terminal.note(`${describeEstimate(estimate)} For exact numbers, add --exact.`);
   for (const warning of warnings) terminal.warn(warning);
 }
 
-type Trust = Pick<
+type TlsOptions = Pick<
   ConnectionOptions,
   "ca" | "cert" | "key" | "allowPartialTrustChain" | "checkServerIdentity"
 >;
@@ -124,7 +124,7 @@ function tlsOptions(
   { caFile, certFile, keyFile }: ServerFlags,
   { pathOf }: Context,
   ownCertPath?: string,
-): Trust {
+): TlsOptions {
   if ((certFile === undefined) !== (keyFile === undefined))
     throw new UsageError("--cert-file and --key-file must be given together");
   return {
@@ -136,7 +136,7 @@ function tlsOptions(
   };
 }
 
-function trustingOnly(certPath: string): Trust {
+function trustingOnly(certPath: string): TlsOptions {
   const ca = read("the server's -server.http-tls-cert-path", certPath);
   return {
     ca,

@@ -1,6 +1,6 @@
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
-import { UNTIL_KILLED } from "../command.ts";
+import { NEVER_ABORTED } from "../command.ts";
 import { withProgress } from "./query-progress.ts";
 import type { Fetch } from "./server-api.ts";
 
@@ -17,7 +17,7 @@ it.each([
     return method === "GET" ? new Response(body) : await response.promise;
   };
   const address = { url: "http://hearth", tenant: "", token: "" };
-  const request = { method: "POST", headers: { "x-hearth-exact": "true" }, signal: UNTIL_KILLED };
+  const request = { method: "POST", headers: { "x-hearth-exact": "true" }, signal: NEVER_ABORTED };
   const running = withProgress({ address, fetch }, clock, shown.resolve)(address.url, request);
   await clock.advance(1000);
   expect(await shown.promise).toBe(`Reading all samples… ${want}`);

@@ -52,11 +52,15 @@ export function readRejection(status: number, text: string): ServerRejection {
 /** Returns what to append to a rejection for the caller's token or tenant, or an empty string. */
 export function accessAdvice(
   { code, reason }: ServerRejection,
-  { role, token, withheld }: { role: string; token: string; withheld?: string | undefined },
+  {
+    role,
+    token,
+    skippedTokenVariable,
+  }: { role: string; token: string; skippedTokenVariable?: string | undefined },
 ): string {
   if (reason === "NO_TENANT") return "; give --tenant, or set HEARTH_TENANT";
-  if (code === "unauthenticated" && token === "" && withheld !== undefined)
-    return `; ${withheld} was not sent, because it is for another server: set HEARTH_URL and HEARTH_TOKEN together, or give --token-file`;
+  if (code === "unauthenticated" && token === "" && skippedTokenVariable !== undefined)
+    return `; ${skippedTokenVariable} was not sent, because it is for another server: set HEARTH_URL and HEARTH_TOKEN together, or give --token-file`;
   if (code === "unauthenticated") return "; give a valid token in HEARTH_TOKEN, --token-file or --token";
   // A server without authentication denies some requests too, and no token would cure that.
   if (code !== "permission_denied" || token === "") return "";

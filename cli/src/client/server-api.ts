@@ -13,7 +13,7 @@ import type { ApiClient } from "@hearth/reports";
 import type { RetryPolicy } from "@hearth/runtime";
 import { TENANT_HEADER } from "@hearth/tenancy";
 import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
-import { splitWarning, type StatedEstimate } from "@hearth/reports/text/estimates";
+import { splitWarning, type EstimateWarning } from "@hearth/reports/text/estimates";
 import { parseExplanation, type ExplainedCall } from "@hearth/reports/text/explanations";
 import { UsageError } from "../command.ts";
 import { accessAdvice, hasInvalidSelector, readRejection, RequestRejectedError } from "./rejection.ts";
@@ -25,7 +25,7 @@ export interface ServerAddress {
   /** The token, or an empty string for a server without authentication. */
   readonly token: string;
   /** The environment variable whose token is not sent, because it was set for another server. */
-  readonly withheld?: string | undefined;
+  readonly skippedTokenVariable?: string | undefined;
 }
 
 /** How uploads wait for a server that is busy or restarting. */
@@ -47,7 +47,7 @@ export type Fetch = (
 export class ServerApi implements ApiClient {
   readonly address: ServerAddress;
   readonly warnings = new Set<string>();
-  readonly estimates: StatedEstimate[] = [];
+  readonly estimates: EstimateWarning[] = [];
   isExact = false;
   /** If this is set, queries are asked to explain themselves, and it collects what they say. */
   explanations: ExplainedCall[] | undefined;
@@ -70,7 +70,7 @@ export class ServerApi implements ApiClient {
       `${parent.typeName}/${name}`,
       toJsonString(input, create(input, request)),
       signal,
-    ).catch(blameSelector(request));
+    ).catch(explainInvalidSelector(request));
     try {
       return fromJson(output, JSON.parse(text), { ignoreUnknownFields: true });
     } catch (cause) {
@@ -88,13 +88,13 @@ export class ServerApi implements ApiClient {
   ): Promise<Uint8Array> {
     const body = new Blob([toBinary(input, create(input, request))]);
     return this.#send(`${parent.typeName}/${name}`, { body, type: "application/proto" }, signal).catch(
-      blameSelector(request),
+      explainInvalidSelector(request),
     );
   }
 
   get(path: string, signal: AbortSignal): Promise<Uint8Array> {
     const labelSelector = new URLSearchParams(path.split("?")[1]).get("selector");
-    return this.#send(path, undefined, signal).catch(blameSelector({ labelSelector }));
+    return this.#send(path, undefined, signal).catch(explainInvalidSelector({ labelSelector }));
   }
 
   /** Sends JSON or a file, and returns the text of the response. */
@@ -108,7 +108,7 @@ export class ServerApi implements ApiClient {
     content: { body: string | Blob; type: string } | undefined,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    const { url, tenant, token, withheld } = this.address;
+    const { url, tenant, token, skippedTokenVariable } = this.address;
     const headers = {
       accept: CLIENT_ACCEPT,
       ...(this.isExact && { "x-hearth-exact": "true" }),
@@ -145,7 +145,10 @@ export class ServerApi implements ApiClient {
       const rejection = readRejection(response.status, new TextDecoder().decode(bytes));
       throw hasTemporaryStatus(response)
         ? new UnavailableError(rejection.message)
-        : new RequestRejectedError(rejection, accessAdvice(rejection, { role: this.#role, token, withheld }));
+        : new RequestRejectedError(
+            rejection,
+            accessAdvice(rejection, { role: this.#role, token, skippedTokenVariable }),
+          );
     }
     const { warning, estimate } = splitWarning(response.headers.get("x-hearth-warning"));
     if (warning) this.warnings.add(warning);
@@ -157,7 +160,7 @@ export class ServerApi implements ApiClient {
 }
 
 /** Returns an error handler that reports an invalid selector in `request` as a usage error. */
-function blameSelector(request: object): (error: unknown) => Promise<never> {
+function explainInvalidSelector(request: object): (error: unknown) => Promise<never> {
   return async (error) => {
     const isInvalid = error instanceof RequestRejectedError && error.response.code === "invalid_argument";
     if (!isInvalid || !(await hasInvalidSelector(request))) throw error;

@@ -19,6 +19,6 @@ it.each([
   { env: { HEARTH_TOKEN: "new" }, url: B, want: "new" },
   { env: { HEARTH_TOKEN: "new" }, want: "new" },
 ])("with $env and --url $url, the token is $want", ({ env, url, want }) => {
-  const { token, withheld } = serverVariables(url, env);
-  expect([token, withheld !== undefined]).toEqual([want, want === ""]);
+  const { token, skippedTokenVariable } = serverVariables(url, env);
+  expect([token, skippedTokenVariable !== undefined]).toEqual([want, want === ""]);
 });

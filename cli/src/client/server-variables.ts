@@ -12,7 +12,7 @@ export interface ServerVariables {
   readonly tenant: string;
   readonly token: string;
   /** If `token` is empty, the variable whose token was skipped as meant for another server. */
-  readonly withheld?: string | undefined;
+  readonly skippedTokenVariable?: string | undefined;
 }
 
 export function urlVariable(env: NodeJS.ProcessEnv): string | undefined {
@@ -36,7 +36,7 @@ export function serverVariables(givenUrl: string | undefined, env: NodeJS.Proces
     url,
     tenant: env[tenant ?? ""] ?? "",
     token: env[token ?? ""] ?? "",
-    withheld: token === undefined ? tokens[0] : undefined,
+    skippedTokenVariable: token === undefined ? tokens[0] : undefined,
   };
 }
 

@@ -1,7 +1,7 @@
 import { acceptRelease, Server, undoAcceptance } from "@hearth/reports";
 import { Argument, Option } from "commander";
 import { connect, serverOptions } from "../client/connection.ts";
-import { UNTIL_KILLED } from "../command.ts";
+import { NEVER_ABORTED } from "../command.ts";
 import { defineCommand, usageError } from "../define-command.ts";
 import { periodOptions, rethrowAsUsage, Sources, type SourceFlags } from "../sources/sources.ts";
 
@@ -26,7 +26,7 @@ export const run = defineCommand<SourceFlags & { note?: string; undo?: boolean }
     const { note = "", undo } = flags;
     if (!undo && note.trim() === "") throw usageError("say with --note why the cost is acceptable");
     const api = connect(flags, "read,edit", context);
-    const server = new Server(api, api.address, UNTIL_KILLED);
+    const server = new Server(api, api.address, NEVER_ABORTED);
     const report = undo
       ? undoAcceptance(server, { serviceName, version })
       : acceptRelease(server, { serviceName, version, note, range: new Sources(flags, context).range() });

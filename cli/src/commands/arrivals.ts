@@ -3,7 +3,7 @@ import { describeArrival, fetchArrivals, reportArrivals, Server } from "@hearth/
 import { systemClock } from "@hearth/runtime";
 import { Argument, Option } from "commander";
 import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
-import { stopSignal, UNTIL_KILLED } from "../command.ts";
+import { stopSignal, NEVER_ABORTED } from "../command.ts";
 import { defineCommand, limitOption } from "../define-command.ts";
 import type { Terminal } from "../output/terminal.ts";
 
@@ -25,7 +25,7 @@ export const run = defineCommand<ServerFlags & { follow?: boolean; limit: number
   async run([serviceName = ""], flags, context) {
     const { host, terminal } = context;
     const api = connect(flags, "read", context);
-    const signal = flags.follow ? AbortSignal.any([stopSignal(host), terminal.closed]) : UNTIL_KILLED;
+    const signal = flags.follow ? AbortSignal.any([stopSignal(host), terminal.closed]) : NEVER_ABORTED;
     const server = new Server(api, api.address, signal);
     const query = { serviceName, limit: flags.limit };
     if (!flags.follow) return await terminal.show(await reportArrivals(server, query));

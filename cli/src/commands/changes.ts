@@ -23,7 +23,8 @@ export const run = defineCommand<SourceFlags & { limit: number }>({
         ? await reportChanges(sources.server, query)
         : await explainService(sources.server, { ...query, name });
     await context.terminal.show(report);
-    // `lead` is the function that deserves a closer look.
-    if (name !== undefined && report.lead) sources.suggestLines(report.leadSource ?? name, report.lead);
+    // `suggestedFunction` is the function that deserves a closer look.
+    if (name !== undefined && report.suggestedFunction)
+      sources.suggestLines(report.suggestedSource ?? name, report.suggestedFunction);
   },
 });

@@ -24,13 +24,13 @@ import { noProfile, recordRun, type RunOptions } from "./exec/record-run.ts";
 
 interface Flags extends VerdictFlags {
   readonly runs?: number;
-  readonly inTurns?: boolean;
+  readonly sequential?: boolean;
   readonly output?: string;
 }
 
-type Words = readonly string[];
+type Argv = readonly string[];
 
-const RUNS = { together: 1, inTurns: 5 };
+const RUNS = { together: 1, sequential: 5 };
 /** Each Go benchmark gets as many iterations as build A does in this much CPU time. */
 const BENCHMARK_NANOS = 1e9;
 
@@ -43,46 +43,48 @@ export const run = defineCommand<Flags>({
     new Argument("<command...>", "after --: java, go test, or any command that runs Node.js"),
   ],
   options: [
-    new Option("--in-turns", "run one build after the other, on all cores"),
+    new Option("--sequential", "run one build after the other, on all cores"),
     new Option(
       "--runs <count>",
-      `how often each runs (default: ${RUNS.together}, or ${RUNS.inTurns} in turns)`,
+      `how often each runs (default: ${RUNS.together}, or ${RUNS.sequential} with --sequential)`,
     ).argParser(positiveInteger),
     new Option("-o, --output <folder>", "save the profiles in its folders a/ and b/"),
-    ...verdictOptions("2%, or as for check in turns"),
+    ...verdictOptions("2%, or that of check with --sequential"),
   ],
   examples: [
     "gate base/ new/ -- go test -bench . ./parser",
     "gate base/ new/ --markdown summary.md -- node bench.js",
-    "gate base/ new/ --in-turns -- node load-test.js",
+    "gate base/ new/ --sequential -- node load-test.js",
   ],
   notes: [
-    "The command must do a fixed amount of work, or be a Go benchmark, and must not read standard input. Use --in-turns for work that needs several cores, and for builds that need the same port or files. Without Linux's taskset, the builds always take turns.",
+    "The command must do a fixed amount of work, or be a Go benchmark, and must not read standard input. Use --sequential for work that needs several cores, and for builds that need the same port or files. Without Linux's taskset, the builds always run sequentially.",
     EXIT_NOTE,
   ],
   run: ([a = "", b = "", ...command], flags, context) =>
     showVerdict(compare([a, b], command, flags, context), { ...flags, names: [a, b] }, context),
 });
 
-async function compare(folders: Words, command: Words, flags: Flags, context: Context): Promise<CheckReport> {
-  const { inTurns, output, maxIncrease, minShare, noise } = flags;
+async function compare(folders: Argv, command: Argv, flags: Flags, context: Context): Promise<CheckReport> {
+  const { sequential, output, maxIncrease, minShare, noise } = flags;
   for (const folder of folders) {
     const found = await stat(context.pathOf(folder)).catch(() => undefined);
     if (!found?.isDirectory()) throw usageError(`${folder} is not a folder`);
   }
-  const core = inTurns ? undefined : await findCore(context);
+  const core = sequential ? undefined : await findCore(context);
   const isPaired = core !== undefined;
-  const runs = flags.runs ?? (isPaired ? RUNS.together : RUNS.inTurns);
+  const runs = flags.runs ?? (isPaired ? RUNS.together : RUNS.sequential);
   const commands = isPaired ? await withFixedWork(command, folders[0]!, context) : [command];
   const sides = ["a/", "b/"].map(
     (name) => new Recordings({ limit: 0, ...(output && { output: join(output, name) }) }, context),
   );
   for (let number = 1; number <= runs; number++) {
-    context.terminal.note(`Run ${number} of ${runs}, ${isPaired ? `together on core ${core}` : "in turns"}:`);
+    context.terminal.note(
+      `Run ${number} of ${runs}, ${isPaired ? `together on core ${core}` : "sequentially"}:`,
+    );
     for (const each of commands) {
       const recordings = await (isPaired
-        ? recordTogether(folders, each, core, context)
-        : recordInTurns(folders, each, context));
+        ? recordConcurrently(folders, each, core, context)
+        : recordSequentially(folders, each, context));
       for (const [i, recording] of recordings.entries()) await sides[i]!.add(recording);
     }
   }
@@ -98,7 +100,7 @@ async function findCore({ host, terminal }: Context): Promise<number | undefined
     return Number(core);
   } catch {
     terminal.warn(
-      "cannot pin processes to a core with taskset, so the builds take turns, which is less precise",
+      "cannot pin processes to a core with taskset, so the builds run sequentially, which is less precise",
     );
     return undefined;
   }
@@ -108,11 +110,11 @@ async function findCore({ host, terminal }: Context): Promise<number | undefined
  * Go runs a benchmark for a fixed time, and the kernel tells only the CPU time of a whole process.
  * So each benchmark gets a command of its own, with a number of iterations from a short trial.
  */
-async function withFixedWork(command: Words, cwd: string, context: Context): Promise<Words[]> {
+async function withFixedWork(command: Argv, cwd: string, context: Context): Promise<Argv[]> {
   if (basename(command[0]!) !== "go" || !command.some((word) => /^--?(?:test\.)?bench(?:=|$)/u.test(word)))
     return [command];
   const end = command.includes("-args") ? command.indexOf("-args") : command.length;
-  const withFlags = (...flags: Words): Words =>
+  const withFlags = (...flags: Argv): Argv =>
     command.toSpliced(end, 0, "-run=^$", "-count=1", "-cpu=1", ...flags);
   context.terminal.note("A short trial, to choose the iterations:");
   const { benchmarkOutput = "" } = await record(withFlags("-benchtime=200ms"), { cwd }, context);
@@ -125,45 +127,45 @@ async function withFixedWork(command: Words, cwd: string, context: Context): Pro
   });
 }
 
-async function recordTogether(
-  folders: Words,
-  command: Words,
+async function recordConcurrently(
+  folders: Argv,
+  command: Argv,
   core: number,
   context: Context,
 ): Promise<Recording[]> {
-  await using meeting = await mkdtempDisposable(join(tmpdir(), "hearth-gate-"));
+  await using syncFolder = await mkdtempDisposable(join(tmpdir(), "hearth-gate-"));
   const runs = folders.map(async (cwd, i) => {
-    const pairing = {
+    const sharedCore = {
       core,
-      readyPath: join(meeting.path, `${i}`),
-      otherReadyPath: join(meeting.path, `${1 - i}`),
+      readyPath: join(syncFolder.path, `${i}`),
+      otherReadyPath: join(syncFolder.path, `${1 - i}`),
     };
     try {
-      return await record(command, { cwd, pairing }, context);
+      return await record(command, { cwd, sharedCore }, context);
     } finally {
       // If this build did not even compile, the other must not wait for it.
-      await writeFile(pairing.readyPath, "ended");
+      await writeFile(sharedCore.readyPath, "ended");
     }
   });
   await Promise.allSettled(runs);
   return await Promise.all(runs);
 }
 
-async function recordInTurns(folders: Words, command: Words, context: Context): Promise<Recording[]> {
+async function recordSequentially(folders: Argv, command: Argv, context: Context): Promise<Recording[]> {
   const recordings = [];
   for (const cwd of folders) recordings.push(await record(command, { cwd }, context));
   return recordings;
 }
 
 /** @throws {NoDataError} if the run fails, because it would look fast. */
-async function record(command: Words, options: RunOptions, context: Context): Promise<Recording> {
+async function record(command: Argv, options: RunOptions, context: Context): Promise<Recording> {
   const { recording, exitCode, isInterrupted } = await recordRun(command, context, {
     ...options,
     printsToStderr: true,
   });
   if (isInterrupted) throw new NoDataError("the run was interrupted");
   if (exitCode !== 0) {
-    const advice = options.pairing ? "; if the builds need the same port or files, use --in-turns" : "";
+    const advice = options.sharedCore ? "; if the builds need the same port or files, use --sequential" : "";
     throw new NoDataError(`in ${options.cwd}, ${command[0]} ended with exit code ${exitCode}${advice}`);
   }
   if (!recording.file) throw noProfile(command);

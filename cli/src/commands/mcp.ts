@@ -8,7 +8,7 @@ import { serveStdio } from "@modelcontextprotocol/server/stdio";
 import { openConnection, serverOptions, type ServerFlags } from "../client/connection.ts";
 import { ServerApi } from "../client/server-api.ts";
 import { defineCommand } from "../define-command.ts";
-import { readForAssistant } from "../sources/assistant-files.ts";
+import { readUntrustedPath } from "../sources/assistant-files.ts";
 
 export const run = defineCommand<ServerFlags>({
   description:
@@ -32,7 +32,7 @@ export const run = defineCommand<ServerFlags>({
             server: new Server(api, address, signal),
             nowMs: systemClock.nowMs(),
             async openFile(name, type) {
-              const files = await readForAssistant(name, pathOf(name));
+              const files = await readUntrustedPath(name, pathOf(name));
               if (!files) return undefined;
               for (const warning of files.flatMap(({ content }) => content.warnings))
                 api.warnings.add(warning);

@@ -1,13 +1,13 @@
 import { gzipSync } from "node:zlib";
 import { FailedPreconditionError } from "@hearth/errors";
-import { parseMoment, selectorFor, Server, ServerSource } from "@hearth/reports";
+import { parseTimeArgument, selectorFor, Server, ServerSource } from "@hearth/reports";
 import { systemClock } from "@hearth/runtime";
 import { formatBytes } from "@hearth/reports/text/numbers";
 import { CPU_TYPE_ID } from "@hearth/reports/text/profile-types";
 import { Argument, Option } from "commander";
 import { connect, queryOptions } from "../client/connection.ts";
 import { RequestRejectedError } from "../client/rejection.ts";
-import { UNTIL_KILLED } from "../command.ts";
+import { NEVER_ABORTED } from "../command.ts";
 import { defineCommand } from "../define-command.ts";
 import { saveFile } from "../output/save-file.ts";
 import { asUsage, periodOptions, Sources, type SourceFlags } from "../sources/sources.ts";
@@ -29,15 +29,15 @@ export const run = defineCommand<SourceFlags & { output: string }>({
     const query = new URLSearchParams({ selector: selectorFor(name) });
     for (const [parameter, time] of Object.entries({ from: flags.from, until: flags.to }))
       if (time !== undefined)
-        query.set(parameter, String(asUsage(() => parseMoment(time, systemClock.nowMs()))));
+        query.set(parameter, String(asUsage(() => parseTimeArgument(time, systemClock.nowMs()))));
     terminal.progress(`Asking ${api.address.url}…`);
     const profile = await api
-      .get(`api/v1/pgo?${query.toString()}`, UNTIL_KILLED)
+      .get(`api/v1/pgo?${query.toString()}`, NEVER_ABORTED)
       .catch(async (error: unknown) => {
         if (!(error instanceof RequestRejectedError) || error.response.code !== "not_found") throw error;
         // This fails too, but with the names of the services and types that do exist.
         const range = new Sources(flags, context).range({ from: flags.from ?? "24h", to: flags.to });
-        await ServerSource.open(new Server(api, api.address, UNTIL_KILLED), {
+        await ServerSource.open(new Server(api, api.address, NEVER_ABORTED), {
           name,
           type: CPU_TYPE_ID,
           range,

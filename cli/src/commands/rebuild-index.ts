@@ -11,7 +11,11 @@ import {
 import { plural } from "@hearth/reports/text/numbers";
 import { EXIT } from "../command.ts";
 import type { Terminal } from "../output/terminal.ts";
-import { maintenanceFields, maintenanceSchemas, targetOf } from "../settings/maintenance-settings.ts";
+import {
+  maintenanceFields,
+  maintenanceSchemas,
+  maintenanceTarget,
+} from "../settings/maintenance-settings.ts";
 import { settingsCommand } from "../settings/settings-command.ts";
 
 export const rebuildSchemas = {
@@ -29,7 +33,7 @@ export const rebuildSchemas = {
  * These kinds of problem mean that blocks share some profiles. Running the command again cannot
  * resolve them, so they don't make it fail.
  */
-const TOLERATED_PROBLEMS = new Set(["doubtful", "overlapping"]);
+const NON_FATAL_PROBLEMS = new Set(["doubtful", "overlapping"]);
 
 export const run = settingsCommand({
   description:
@@ -51,11 +55,11 @@ export const run = settingsCommand({
   async run(settings, context) {
     const { host, terminal, stop } = context;
     const work = (maintenance: Maintenance) => rebuild(maintenance, settings.rebuild.afterRestore, terminal);
-    const report = await maintain(targetOf(settings, context), host.stderr, work, stop);
+    const report = await maintain(maintenanceTarget(settings, context), host.stderr, work, stop);
     const { listed, added, discarded, dropped, blockCount, problemCounts } = report;
     const problems = report.problems.map(({ key, kind, reason }) => ({ key, kind, reason }));
     for (const { key, kind, reason } of problems) terminal.note(`${kind}: ${key}: ${reason}`);
-    const isComplete = Object.keys(problemCounts).every((kind) => TOLERATED_PROBLEMS.has(kind));
+    const isComplete = Object.keys(problemCounts).every((kind) => NON_FATAL_PROBLEMS.has(kind));
     const counts = { listed, added, discarded, dropped, blockCount, problems: problemCounts };
     terminal.result({ isComplete, counts, problems }, summaryOf(report, isComplete));
     return isComplete ? EXIT.success : EXIT.failure;

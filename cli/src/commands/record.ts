@@ -66,15 +66,15 @@ async function fetchProfile(url: URL, seconds: number): Promise<Uint8Array<Array
   const dispatcher = new Agent({ headersTimeout: 0, maxResponseSize: MAX_BYTES });
   await using _ = { [Symbol.asyncDispose]: () => dispatcher.destroy() };
   using limit = deadline(1000 * (seconds || DEFAULT_SECONDS) + GRACE_MS, systemClock);
-  const shown = url.origin + url.pathname;
+  const printedUrl = url.origin + url.pathname;
   const { statusCode, body } = await request(url, { dispatcher, signal: limit.signal })
     .then(async (response) => ({ statusCode: response.statusCode, body: await response.body.bytes() }))
     .catch((cause: NodeJS.ErrnoException) => {
-      throw new UnavailableError(`cannot fetch ${shown}: ${cause.message || cause.code}`, { cause });
+      throw new UnavailableError(`cannot fetch ${printedUrl}: ${cause.message || cause.code}`, { cause });
     });
   if (statusCode === 200) return [body as Uint8Array<ArrayBuffer>];
   const hint = statusCode === 404 ? '; does the program import _ "net/http/pprof"?' : "";
   throw new FailedPreconditionError(
-    `${shown} responded with ${statusCode}: ${shorten(Buffer.from(body).toString().trim())}${hint}`,
+    `${printedUrl} responded with ${statusCode}: ${shorten(Buffer.from(body).toString().trim())}${hint}`,
   );
 }

@@ -10,7 +10,11 @@ import {
 import { formatBytes, plural } from "@hearth/reports/text/numbers";
 import { EXIT } from "../command.ts";
 import type { Terminal } from "../output/terminal.ts";
-import { maintenanceFields, maintenanceSchemas, targetOf } from "../settings/maintenance-settings.ts";
+import {
+  maintenanceFields,
+  maintenanceSchemas,
+  maintenanceTarget,
+} from "../settings/maintenance-settings.ts";
 import { settingsCommand } from "../settings/settings-command.ts";
 
 const schemas = {
@@ -41,7 +45,7 @@ export const run = settingsCommand({
   run(settings, context) {
     const work = (maintenance: Maintenance) =>
       verify(maintenance, settings.verify.bytesPerSecond, context.terminal);
-    return maintain(targetOf(settings, context), context.host.stderr, work, context.stop);
+    return maintain(maintenanceTarget(settings, context), context.host.stderr, work, context.stop);
   },
 });
 

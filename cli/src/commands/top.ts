@@ -73,7 +73,7 @@ export const run = defineCommand<Flags>({
       showsLines: source instanceof FileSource,
     });
     await context.terminal.show(report);
-    // `lead` is the function that deserves a closer look.
-    if (report.lead && name !== "-") sources.suggestLines(name, report.lead);
+    // `suggestedFunction` is the function that deserves a closer look.
+    if (report.suggestedFunction && name !== "-") sources.suggestLines(name, report.suggestedFunction);
   },
 });

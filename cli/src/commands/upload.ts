@@ -1,13 +1,13 @@
 import { DomainError, failureText, isRetryable } from "@hearth/errors";
 import { splitKindSuffix } from "@hearth/formats";
 import type { FileFormat } from "@hearth/formats/table";
-import { parseMoment, Server } from "@hearth/reports";
+import { parseTimeArgument, Server } from "@hearth/reports";
 import { systemClock } from "@hearth/runtime";
 import { Argument, Option } from "commander";
 import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
 import { RequestRejectedError } from "../client/rejection.ts";
 import { labelOption, uploadProfile, uploadTarget } from "../client/upload-profile.ts";
-import { EXIT, UNTIL_KILLED, UsageError } from "../command.ts";
+import { EXIT, NEVER_ABORTED, UsageError } from "../command.ts";
 import { defineCommand, positiveInteger } from "../define-command.ts";
 import { findFiles, openFile } from "../sources/local-files.ts";
 import { asUsage, inputFormatOption } from "../sources/sources.ts";
@@ -41,7 +41,8 @@ export const run = defineCommand<Flags>({
   async run(names, flags, context) {
     const { host, pathOf, terminal } = context;
     const { service, time } = flags;
-    const timeMs = time === undefined ? undefined : asUsage(() => parseMoment(time, systemClock.nowMs()));
+    const timeMs =
+      time === undefined ? undefined : asUsage(() => parseTimeArgument(time, systemClock.nowMs()));
     const target = {
       ...uploadTarget(service, flags.label),
       format: flags.inputFormat,
@@ -56,7 +57,7 @@ export const run = defineCommand<Flags>({
     for (const path of found.flatMap((paths) => paths!)) {
       terminal.progress(`Uploading ${path}…`);
       try {
-        const warnings = await uploadProfile(api, await openFile(path, host.stdin), target, UNTIL_KILLED);
+        const warnings = await uploadProfile(api, await openFile(path, host.stdin), target, NEVER_ABORTED);
         for (const warning of warnings) terminal.warn(`${path}: ${warning}`);
         files.push({ path, isUploaded: true, warnings });
         if (!terminal.isJson) terminal.lines.write(`Uploaded ${path}.\n`);
@@ -70,7 +71,7 @@ export const run = defineCommand<Flags>({
         terminal.note(`upload: ${path}: ${problem}`);
       }
     }
-    const link = new Server(api, api.address, UNTIL_KILLED).link("service", {
+    const link = new Server(api, api.address, NEVER_ABORTED).link("service", {
       service: splitKindSuffix(service).service,
     });
     terminal.result({ service, files, link }, files.some(({ isUploaded }) => isUploaded) ? link : "");

@@ -1,7 +1,14 @@
 import { basename } from "node:path";
 import { styleText } from "node:util";
 import { parseFunctionName } from "@hearth/analysis";
-import { omittedRows, spell, type Paragraph, type Report, type Style, type Table } from "@hearth/reports";
+import {
+  omittedRows,
+  renderText,
+  type Paragraph,
+  type Report,
+  type Style,
+  type Table,
+} from "@hearth/reports";
 import type { Tone } from "@hearth/reports/text/verdicts";
 import stringWidth from "string-width";
 import wrapAnsi from "wrap-ansi";
@@ -38,15 +45,15 @@ export function layOut({ blocks, link }: Pick<Report, "blocks" | "link">, screen
     );
   });
   // A link stays in one line, so that it can be clicked.
-  if (link !== undefined) parts.push(`\n${toned(spell(link, SHORT_NAMES), "quiet", screen)}`);
+  if (link !== undefined) parts.push(`\n${colored(renderText(link, SHORT_NAMES), "quiet", screen)}`);
   return `${parts.join("\n")}\n`;
 }
 
 function paragraphText({ headline, text, tone }: Paragraph, screen: Screen): string {
-  const [first, rest] = [spell(headline ?? "", SHORT_NAMES), spell(text, SHORT_NAMES)];
+  const [first, rest] = [renderText(headline ?? "", SHORT_NAMES), renderText(text, SHORT_NAMES)];
   const parts = headline
-    ? [toned(bold(first, screen), tone === "quiet" ? undefined : tone, screen), rest]
-    : [toned(rest, tone, screen)];
+    ? [colored(bold(first, screen), tone === "quiet" ? undefined : tone, screen), rest]
+    : [colored(rest, tone, screen)];
   const line = parts
     .filter(Boolean)
     .join(first.length + rest.length < 70 && /[.:]$/u.test(first) ? " " : "\n");
@@ -55,7 +62,7 @@ function paragraphText({ headline, text, tone }: Paragraph, screen: Screen): str
 
 function tableText(table: Table, screen: Screen): string {
   const { columns, rows } = table;
-  const titles = columns.map(({ title }) => spell(title, SHORT_NAMES).toUpperCase());
+  const titles = columns.map(({ title }) => renderText(title, SHORT_NAMES).toUpperCase());
   const availableWidth = (screen.width ?? Infinity) - GAP.length * (columns.length - 1);
   const widthsOf = (texts: readonly string[][]): number[] =>
     titles.map((title, at) =>
@@ -94,8 +101,8 @@ function tableText(table: Table, screen: Screen): string {
   const omitted = omittedRows(table);
   return [
     bold(lineOf(titles, 0), screen),
-    ...rows.map(({ share = 0, tone }, index) => toned(lineOf(cells[index]!, share), tone, screen)),
-    ...(omitted === "" ? [] : [toned(`… and ${omitted}`, "quiet", screen)]),
+    ...rows.map(({ share = 0, tone }, index) => colored(lineOf(cells[index]!, share), tone, screen)),
+    ...(omitted === "" ? [] : [colored(`… and ${omitted}`, "quiet", screen)]),
   ].join("\n");
 }
 
@@ -107,27 +114,27 @@ function cellsOf({ rows }: Table, style: Style): string[][] {
     fullNames.set(short, (fullNames.get(short) ?? new Set<string>()).add(name));
     return short;
   };
-  for (const { cells } of rows) spell(cells, { ...SHORT_NAMES, function: note });
+  for (const { cells } of rows) renderText(cells, { ...SHORT_NAMES, function: note });
   const distinct = (name: string): string => {
     const short = SHORT_NAMES.function(name);
     return fullNames.get(short)!.size > 1 ? name : short;
   };
-  return rows.map(({ cells }) => cells.map((cell) => spell(cell, { ...style, function: distinct })));
+  return rows.map(({ cells }) => cells.map((cell) => renderText(cell, { ...style, function: distinct })));
 }
 
 /** Pads or cuts text to a width. A name loses its middle, a list or "caller → callee" its end. */
 function fitted(text: string, width: number, isRightAligned = false): string {
-  let shown = text;
+  let result = text;
   if (stringWidth(text) > width) {
     const characters = Array.from(text);
-    for (let kept = Math.min(width - 1, characters.length - 1); stringWidth(shown) > width; kept--) {
+    for (let kept = Math.min(width - 1, characters.length - 1); stringWidth(result) > width; kept--) {
       const start = / → |, /u.test(text) ? kept : Math.ceil(kept / 2);
       const end = characters.length - (kept - start);
-      shown = `${characters.slice(0, start).join("")}…${characters.slice(end).join("")}`;
+      result = `${characters.slice(0, start).join("")}…${characters.slice(end).join("")}`;
     }
   }
-  const padding = " ".repeat(width - stringWidth(shown));
-  return isRightAligned ? padding + shown : shown + padding;
+  const padding = " ".repeat(width - stringWidth(result));
+  return isRightAligned ? padding + result : result + padding;
 }
 
 function sumOf(widths: readonly number[]): number {
@@ -143,6 +150,6 @@ function bold(text: string, { hasColor }: Screen): string {
   return hasColor ? styleText("bold", text, { validateStream: false }) : text;
 }
 
-function toned(text: string, tone: Tone | undefined, { hasColor }: Screen): string {
+function colored(text: string, tone: Tone | undefined, { hasColor }: Screen): string {
   return hasColor && tone ? styleText(COLORS[tone], text, { validateStream: false }) : text;
 }

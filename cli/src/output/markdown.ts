@@ -1,4 +1,4 @@
-import { omittedRows, spell, type Block, type Report, type Style } from "@hearth/reports";
+import { omittedRows, renderText, type Block, type Report, type Style } from "@hearth/reports";
 import { SHORT_NAMES } from "./layout.ts";
 
 const MAX_NAME_LENGTH = 200;
@@ -13,17 +13,17 @@ const STYLE: Style = {
 
 /** Writes a report as GitHub's Markdown. It ends in an empty line, so that more text can follow. */
 export function markdown(title: string, { blocks, link }: Report): string {
-  const end = link === undefined ? [] : [`[Open in Hearth](<${spell(link, SHORT_NAMES)}>)`];
-  return `${[`### ${spell(title, STYLE)}`, ...blocks.map(blockText), ...end].join("\n\n")}\n\n`;
+  const end = link === undefined ? [] : [`[Open in Hearth](<${renderText(link, SHORT_NAMES)}>)`];
+  return `${[`### ${renderText(title, STYLE)}`, ...blocks.map(blockText), ...end].join("\n\n")}\n\n`;
 }
 
 function blockText(block: Block): string {
   if (block.type === "paragraph")
-    return `${block.headline ? `**${spell(block.headline, STYLE)}** ` : ""}${spell(block.text, STYLE)}`.trim();
+    return `${block.headline ? `**${renderText(block.headline, STYLE)}** ` : ""}${renderText(block.text, STYLE)}`.trim();
   const lines = [
-    block.columns.map(({ title }) => spell(title, STYLE)),
+    block.columns.map(({ title }) => renderText(title, STYLE)),
     block.columns.map(({ isNumber }) => (isNumber ? "--:" : "---")),
-    ...block.rows.map(({ cells }) => cells.map((cell) => spell(cell, STYLE))),
+    ...block.rows.map(({ cells }) => cells.map((cell) => renderText(cell, STYLE))),
   ];
   const omitted = omittedRows(block);
   return lines.map((cells) => `| ${cells.join(" | ")} |`).join("\n") + (omitted && `\n\n… and ${omitted}`);

@@ -84,10 +84,10 @@ export class Terminal {
   /** Returns a variant of {@link progress} for work of minutes, which also reports to a log. */
   longProgress(clock: Pick<Clock, "monotonicMs">): (text: string) => void {
     const { isTTY } = this.#host.stderr;
-    let shownMs = clock.monotonicMs();
+    let printedMs = clock.monotonicMs();
     return (text) => {
-      if (clock.monotonicMs() - shownMs < (isTTY ? 200 : 2_000)) return;
-      shownMs = clock.monotonicMs();
+      if (clock.monotonicMs() - printedMs < (isTTY ? 200 : 2_000)) return;
+      printedMs = clock.monotonicMs();
       if (isTTY) this.progress(text);
       else this.note(text);
     };

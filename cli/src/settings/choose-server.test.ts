@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { chooseServer, type ServerFacts, type ServerCriteria } from "./choose-server.ts";
+import { chooseServer, type ServerIdentity, type ServerCriteria } from "./choose-server.ts";
 
 const pod = { pid: 1, workingDirectory: "/", configFile: "/etc/c.yaml", bucket: "s3://a/", raftDir: "/r1" };
 const peer = { ...pod, pid: 2, raftDir: "/r2" };
@@ -18,7 +18,7 @@ const bucket = (name: string) => ({ ...nowhere, bucket: name });
 describe("chooseServer", () => {
   it.each<{
     name: string;
-    servers?: ServerFacts[];
+    servers?: ServerIdentity[];
     criteria: Partial<ServerCriteria>;
     want: number | string;
   }>([

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import type { StorageSettings } from "@hearth/config";
 import { bucketLocation } from "@hearth/object-store";
 
-export interface ServerFacts {
+export interface ServerIdentity {
   readonly pid: number;
   readonly workingDirectory: string;
   /** The absolute path of the configuration file, or an empty string. */
@@ -40,7 +40,7 @@ export type Choice<S> =
  * Picks the running server that a command is meant for. A server is never picked if the command was
  * given another bucket or another metastore directory.
  */
-export function chooseServer<S extends ServerFacts>(
+export function chooseServer<S extends ServerIdentity>(
   servers: readonly S[],
   criteria: ServerCriteria,
 ): Choice<S> {
@@ -52,7 +52,7 @@ export function chooseServer<S extends ServerFacts>(
   return isOneInstallation ? { type: "one", server: first } : { type: "several", servers: fitting };
 }
 
-function candidates<S extends ServerFacts>(servers: readonly S[], criteria: ServerCriteria): readonly S[] {
+function candidates<S extends ServerIdentity>(servers: readonly S[], criteria: ServerCriteria): readonly S[] {
   const { pid, configFile, withoutFile, withFile } = criteria;
   if (pid !== undefined) return servers.filter((server) => server.pid === pid && fits(server, withoutFile));
   if (configFile !== undefined) {
@@ -68,7 +68,7 @@ function candidates<S extends ServerFacts>(servers: readonly S[], criteria: Serv
 }
 
 function fits(
-  server: ServerFacts,
+  server: ServerIdentity,
   { bucket = server.bucket, raftDir = server.raftDir }: DataLocations,
 ): boolean {
   return bucket === server.bucket && raftDir === server.raftDir;

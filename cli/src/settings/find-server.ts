@@ -7,7 +7,7 @@ import { bucketIdentity, chooseServer, type DataLocations, type ServerCriteria }
 import { commandSchemas, type CommandSchemas } from "./command-settings.ts";
 import { readSettings } from "./read-settings.ts";
 
-export interface Search<S extends CommandSchemas> {
+export interface ServerLookup<S extends CommandSchemas> {
   /** The command's own settings, from its flags and environment but without a file. */
   readonly given: AllSettings<S>;
   readonly server: RunningServer | undefined;
@@ -25,7 +25,7 @@ export async function findServer<S extends CommandSchemas>(
   { schemas, argv }: { readonly schemas: S; readonly argv: readonly string[] },
   host: NodeJS.Process,
   prefers: (server: RunningServer) => boolean = () => true,
-): Promise<Search<S>> {
+): Promise<ServerLookup<S>> {
   const { given, criteria } = readCriteria(schemas, argv, host);
   const sockets = await liveSockets(host.getuid?.());
   const responses = await Promise.all(sockets.map(serverBehind));
@@ -68,7 +68,7 @@ export async function findServer<S extends CommandSchemas>(
  */
 export function commandSettings<S extends CommandSchemas>(
   { schemas, argv }: { readonly schemas: S; readonly argv: readonly string[] },
-  { given, server }: Search<S>,
+  { given, server }: ServerLookup<S>,
   host: NodeJS.Process,
 ): AllSettings<S> {
   if (!server) return settingsOf(schemas, { argv, env: host.env });

@@ -47,7 +47,7 @@ export const maintenanceFields = [
 ];
 
 /** @throws {FailedPreconditionError} if the flags contradict the running server. */
-export function targetOf(
+export function maintenanceTarget(
   settings: HearthSettings,
   { given, server }: { readonly given: HearthSettings; readonly server: RunningServer | undefined },
 ): MaintenanceTarget {

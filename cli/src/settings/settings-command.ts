@@ -5,7 +5,7 @@ import { EXIT, stopSignal, type Command, type Invocation } from "../command.ts";
 import { parserOf, type Syntax } from "../define-command.ts";
 import { Terminal } from "../output/terminal.ts";
 import type { CommandSchemas } from "./command-settings.ts";
-import { commandSettings, findServer, type Search } from "./find-server.ts";
+import { commandSettings, findServer, type ServerLookup } from "./find-server.ts";
 import { asUsageError, readSettings } from "./read-settings.ts";
 
 export interface SettingsCommand<S extends CommandSchemas> extends Pick<
@@ -21,7 +21,7 @@ export interface SettingsCommand<S extends CommandSchemas> extends Pick<
   readonly run: (settings: AllSettings<S>, context: SettingsContext<S>) => Promise<number>;
 }
 
-export interface SettingsContext<S extends CommandSchemas> extends Search<S> {
+export interface SettingsContext<S extends CommandSchemas> extends ServerLookup<S> {
   readonly host: NodeJS.Process;
   readonly terminal: Terminal;
   readonly stop: AbortSignal;

@@ -6,7 +6,7 @@ import { printable } from "@hearth/reports/text/printable";
 import { groupByFile, listRows, MAX_FILES_WITH_SOURCE, type Row } from "@hearth/reports/text/source-listing";
 import { describeMismatch } from "@hearth/reports/text/source-mismatch";
 import { segmentsOf } from "@hearth/reports/text/source-paths";
-import { hasOnlyFirstLine, shortVersion } from "@hearth/reports/text/verdicts";
+import { reportsOnlyFirstLine, shortVersion } from "@hearth/reports/text/verdicts";
 import type { Context } from "../define-command.ts";
 import { readTrackedFile } from "./checkout.ts";
 
@@ -29,7 +29,7 @@ export async function printSource(
         describeMismatch(text, costs, functionName) ??
         (hasChanged &&
           `This file may not match the profile: it is different in ${shortVersion(version.gitRef)}.`);
-      const rows = listRows(costs, text, hasOnlyFirstLine(functionName));
+      const rows = listRows(costs, text, reportsOnlyFirstLine(functionName));
       const output = [
         "",
         printable(path),

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "@jest/globals";
 
-import { readForAssistant } from "./assistant-files.ts";
+import { readUntrustedPath } from "./assistant-files.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "assistant-files-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -14,7 +14,7 @@ function write(name: string, content: string): string {
 }
 
 async function expectRejection(path: string): Promise<void> {
-  const error = await readForAssistant(path, path).catch((thrown: unknown) => thrown);
+  const error = await readUntrustedPath(path, path).catch((thrown: unknown) => thrown);
   expect(String(error)).toContain("is not a profile");
   expect(String(error)).not.toContain("canary");
 }
@@ -35,6 +35,6 @@ it.each(["folded", "lines"])("is not fooled by a link that ends in .%s", async (
 
 it("reads folded stacks by their extension, and quotes no defective line", async () => {
   const path = write("cpu.folded", "main;work 7\nmain;rest 2\ncanary\n");
-  const [file] = (await readForAssistant(path, path))!;
+  const [file] = (await readUntrustedPath(path, path))!;
   expect(file?.content.warnings).toEqual([`${path} has defects, so some samples may be missing`]);
 });

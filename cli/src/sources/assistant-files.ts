@@ -4,12 +4,12 @@
  */
 import { realpath } from "node:fs/promises";
 import { FORMATS, formatNamed } from "@hearth/formats/table";
-import { NoDataError, QuestionError, quote, type LocalFile } from "@hearth/reports";
+import { NoDataError, InvalidQueryError, quote, type LocalFile } from "@hearth/reports";
 import { UsageError } from "../command.ts";
 import { findFiles, readLocalFile } from "./local-files.ts";
 
 /** Reads the files that `findFiles` finds. Its errors and warnings quote none of their content. */
-export async function readForAssistant(name: string, path: string): Promise<LocalFile[] | undefined> {
+export async function readUntrustedPath(name: string, path: string): Promise<LocalFile[] | undefined> {
   const paths = await findFiles(name, path).catch((error: unknown) => {
     throw error instanceof NoDataError ? new NoDataError(`the folder ${quote(name)} has no profiles`) : error;
   });
@@ -25,8 +25,8 @@ async function readProfile(path: string): Promise<LocalFile> {
     // Parsers quote their input, in too many ways to filter.
     return undefined;
   });
-  if (!file || !isMeantAsProfile(file)) {
-    throw new QuestionError(
+  if (!file || !hasProfileSignatureOrExtension(file)) {
+    throw new InvalidQueryError(
       `the file ${quote(path)} is not a profile with samples; folded stacks count only if the name ends in .folded or .collapsed`,
     );
   }
@@ -37,7 +37,7 @@ async function readProfile(path: string): Promise<LocalFile> {
 }
 
 /** Formats without a signature match other files by accident, as in the line `password 1234`. */
-function isMeantAsProfile({ path, content: { format } }: LocalFile): boolean {
+function hasProfileSignatureOrExtension({ path, content: { format } }: LocalFile): boolean {
   const extension = path.replace(/\.gz$/u, "").split(".").at(-1)!;
   return FORMATS[format].isDetected === "always" || formatNamed(extension) === format;
 }

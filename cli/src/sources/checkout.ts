@@ -48,11 +48,11 @@ export async function readTrackedFile(wanted: WantedFile, { cwd, env }: GitOptio
   const inRoot = { cwd: root, env };
   const list = await git(["ls-files", "-z", "--recurse-submodules"], inRoot, MAX_LIST_BYTES);
   const rootPath = wanted.rootPath || relative(root, await realpath(cwd));
-  const [path, rival] = matchPaths({ ...wanted, rootPath }, list?.split("\0") ?? []);
+  const [path, otherMatch] = matchPaths({ ...wanted, rootPath }, list?.split("\0") ?? []);
   if (path === undefined) throw new FailedPreconditionError("Git tracks no such source file here");
-  if (rival !== undefined)
+  if (otherMatch !== undefined)
     throw new FailedPreconditionError(
-      `it may be ${path} or ${rival}; run this command in the service's folder`,
+      `it may be ${path} or ${otherMatch}; run this command in the service's folder`,
     );
 
   const text = await readPlainFile(join(root, path)).catch((cause: NodeJS.ErrnoException) => {

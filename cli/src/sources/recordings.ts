@@ -15,7 +15,7 @@ import {
 import { Option } from "commander";
 import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
 import { labelOption, uploadProfile, uploadTarget, type UploadTarget } from "../client/upload-profile.ts";
-import { UNTIL_KILLED } from "../command.ts";
+import { NEVER_ABORTED } from "../command.ts";
 import { limitOption, usageError, type Context } from "../define-command.ts";
 import { saveFile } from "../output/save-file.ts";
 import { parseFile } from "./local-files.ts";
@@ -95,7 +95,7 @@ export class Recordings {
     if (this.#flags.output !== undefined) await this.#save(this.#flags.output, source, { file, notes });
     if (!this.#upload) return;
     const { api, target } = this.#upload;
-    for (const warning of await uploadProfile(api, file, target, UNTIL_KILLED))
+    for (const warning of await uploadProfile(api, file, target, NEVER_ABORTED))
       this.#context.terminal.warn(warning);
     this.#context.terminal.note(`Uploaded as ${this.#flags.service}.`);
   }

@@ -15,7 +15,7 @@ import { systemClock } from "@hearth/runtime";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 import { Argument, Option } from "commander";
 import { connect, queryOptions, type ServerFlags } from "../client/connection.ts";
-import { UNTIL_KILLED, UsageError } from "../command.ts";
+import { NEVER_ABORTED, UsageError } from "../command.ts";
 import type { Context } from "../define-command.ts";
 import { findFiles, readLocalFile } from "./local-files.ts";
 
@@ -73,7 +73,7 @@ export class Sources {
     if (this.#server) return this.#server;
     const api = connect(this.#flags, "read", this.#context);
     this.#context.terminal.progress(`Asking ${api.address.url}…`);
-    return (this.#server = new Server(api, api.address, UNTIL_KILLED));
+    return (this.#server = new Server(api, api.address, NEVER_ABORTED));
   }
 
   /** @param own - replaces the command's times. */

@@ -4,7 +4,7 @@ import { evaluationOf } from "@hearth/findings/verdicts";
 import { fetchFleet, isLastingRegression } from "./fleet.ts";
 import { message, paragraph, sentence, text, value, type Report, type Text } from "./report.ts";
 import type { Server } from "./server.ts";
-import { NoDataError, QuestionError, quote } from "./sources/no-data.ts";
+import { NoDataError, InvalidQueryError, quote } from "./sources/no-data.ts";
 import type { TimeRange } from "./text/time-range.ts";
 import { describeAcceptance } from "./text/verdicts.ts";
 
@@ -18,14 +18,14 @@ export interface ReleaseChoice {
  * Accepts what a release costs, and shows the findings that this covers.
  *
  * @throws {NoDataError} if the service has no profiles, or if there is nothing to accept.
- * @throws {QuestionError} if several versions could be meant.
+ * @throws {InvalidQueryError} if several versions could be meant.
  */
 export async function acceptRelease(
   server: Server,
   { note, range, ...choice }: ReleaseChoice & { readonly note: string; readonly range: TimeRange },
 ): Promise<Report> {
   const { serviceName } = choice;
-  const lasting = await fetchLasting(server, serviceName, range);
+  const lasting = await fetchLastingRegressions(server, serviceName, range);
   const open = lasting.filter(({ finding }) => !finding?.acceptance);
   const version = choice.version ?? onlyVersion(open.map(versionOf), serviceName, "open finding");
   const { acceptance } = await server.analysis("acceptRelease", { serviceName, version, note });
@@ -46,7 +46,7 @@ export async function acceptRelease(
  * Takes back the acceptance of a release.
  *
  * @throws {NoDataError} if it has none.
- * @throws {QuestionError} if several versions could be meant.
+ * @throws {InvalidQueryError} if several versions could be meant.
  */
 export async function undoAcceptance(server: Server, choice: ReleaseChoice): Promise<Report> {
   const { serviceName } = choice;
@@ -62,24 +62,29 @@ export async function undoAcceptance(server: Server, choice: ReleaseChoice): Pro
   };
 }
 
-interface Found {
+interface ReleaseFinding {
   readonly release?: Release;
   readonly finding?: Finding;
 }
 
 /** The stored findings reach further back, but lack those that no background check has seen. */
-async function fetchLasting(server: Server, serviceName: string, range: TimeRange): Promise<Found[]> {
+async function fetchLastingRegressions(
+  server: Server,
+  serviceName: string,
+  range: TimeRange,
+): Promise<ReleaseFinding[]> {
   const [fleet, { findings }] = await Promise.all([
     fetchFleet(server, { range, serviceName }),
     server.analysis("listFindings", {}),
   ]);
   const events = fleet.services.flatMap((each) => each.events.filter(isLastingRegression));
   const stored = findings.filter((each) => each.serviceName === serviceName && each.endMs === 0);
-  const hasEvent = (found: Found): boolean => events.some((event) => versionOf(event) === versionOf(found));
+  const hasEvent = (found: ReleaseFinding): boolean =>
+    events.some((event) => versionOf(event) === versionOf(found));
   return [...events, ...stored.filter((each) => !hasEvent(each))];
 }
 
-function versionOf({ release, finding }: Found): string {
+function versionOf({ release, finding }: ReleaseFinding): string {
   return release?.version ?? finding?.version ?? "";
 }
 
@@ -88,7 +93,7 @@ function onlyVersion(versions: readonly string[], serviceName: string, noun: str
   if (distinct.length === 1) return distinct[0]!;
   if (distinct.length === 0) throw new NoDataError(`${quote(serviceName)} has no ${noun}`);
   const choices = distinct.map((each) => quote(each)).join(", ");
-  throw new QuestionError(
+  throw new InvalidQueryError(
     `${quote(serviceName)} has more than one ${noun}; name one of the versions ${choices}`,
   );
 }

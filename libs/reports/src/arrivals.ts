@@ -9,7 +9,7 @@ import { HOUR_MS } from "@hearth/runtime/time-units";
 import { describePeriod } from "./period.ts";
 import { message, paragraph, table, text, value, type Block, type Paragraph, type Report } from "./report.ts";
 import type { Server } from "./server.ts";
-import { NoDataError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
+import { NoDataError, quote, quoteIfNeeded, suggest } from "./sources/no-data.ts";
 import { arrivalsProblem, isAccepted, type Arrival, type Arrivals } from "./text/arrivals.ts";
 import { plural } from "./text/numbers.ts";
 import { formatAgo, formatClock } from "./text/times.ts";
@@ -77,7 +77,7 @@ export function summarizeArrivals(arrivals: Arrivals): Block {
       )} ${outcome}`,
   );
   const period = describePeriod({ fromMs: Number(nowMs) - HOUR_MS, toMs: Number(nowMs) });
-  const problem = arrivalsProblem(arrivals, quoteIfOdd);
+  const problem = arrivalsProblem(arrivals, quoteIfNeeded);
   return {
     ...paragraph(
       `From ${period}: ${outcomes.join(", ") || "nothing arrived"}.`,
@@ -90,7 +90,7 @@ export function summarizeArrivals(arrivals: Arrivals): Block {
 /** Describes one push, with the remedy if something was wrong with it. */
 export function describeArrival(arrival: Arrival): Paragraph {
   const { timeMs, serviceName, profileCount, format, problem, remedy, warnings = [] } = arrival;
-  const what = `${plural(Number(profileCount), "profile")} ${outcomeOf(arrival)}${format ? ` (${quoteIfOdd(format)})` : ""}`;
+  const what = `${plural(Number(profileCount), "profile")} ${outcomeOf(arrival)}${format ? ` (${quoteIfNeeded(format)})` : ""}`;
   const sentences = [problem, remedy, ...warnings].flatMap((each) =>
     each ? each.replace(/^./u, (first) => first.toUpperCase()).replace(/\.?$/u, ".") : [],
   );

@@ -28,10 +28,10 @@ import {
   type Paragraph,
   type Report,
 } from "./report.ts";
-import { times, type Server } from "./server.ts";
+import { rangeFields, type Server } from "./server.ts";
 import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import { nameTypes } from "./sources/type-names.ts";
-import { callTable, readLists, withPositions } from "./top.ts";
+import { callTable, analyzeForLists, withPositions } from "./top.ts";
 import { describeCoincidence, describeEvent, sidesOfEvent, unmentionedRelease } from "./text/events.ts";
 import { formatFilters, ID_LABELS, parseFilters, splitSelector } from "./text/filters.ts";
 import { formatEstimate } from "./text/numbers.ts";
@@ -117,7 +117,7 @@ export async function explainService(server: Server, selection: Selection): Prom
   if (release?.finding?.verdict !== "unclear") blocks.push(...blindSpotNotes([source.type.id]));
   blocks.push(...pendingNote(fleet));
   const data = {
-    ...source.facts,
+    ...source.jsonFields,
     serviceName,
     events,
     releases,
@@ -129,10 +129,10 @@ export async function explainService(server: Server, selection: Selection): Prom
     const sides = sidesOfEvent(regression, range);
     const params = { service: serviceName, type: typeParam(regression.profileTypeId), ...sides };
     const isOfThisType = regression.profileTypeId === source.type.id;
-    const lead = isOfThisType ? regression.finding?.causes[0]?.functionName : undefined;
+    const suggestedFunction = isOfThisType ? regression.finding?.causes[0]?.functionName : undefined;
     // The newest version may have other lines than the one that regressed.
-    const leadSource = withMatchers(serviceName, String(sides["b"] ?? ""));
-    return { blocks, link: server.link("compare", params), lead, leadSource, data };
+    const suggestedSource = withMatchers(serviceName, String(sides["b"] ?? ""));
+    return { blocks, link: server.link("compare", params), suggestedFunction, suggestedSource, data };
   }
   const incident = [
     ...peers.outliers,
@@ -150,7 +150,7 @@ export async function explainService(server: Server, selection: Selection): Prom
     // Both reports open with the same caption.
     return { ...peak, blocks: [...blocks, ...peak.blocks.slice(1)], data: { ...data, peak: peak.data } };
   }
-  const { analysis, notes } = await readLists(source, { limit: TOP_CALLS });
+  const { analysis, notes } = await analyzeForLists(source, { limit: TOP_CALLS });
   const { total, callCount } = analysis;
   const calls = await withPositions(source, analysis.calls.slice(0, TOP_CALLS));
   blocks.push(
@@ -163,7 +163,7 @@ export async function explainService(server: Server, selection: Selection): Prom
   return {
     blocks,
     link: source.link(),
-    lead: calls[0]?.caller || calls[0]?.callee,
+    suggestedFunction: calls[0]?.caller || calls[0]?.callee,
     data: { ...data, calls },
   };
 }
@@ -199,7 +199,7 @@ async function causesOf(source: ServerSource, event: TypedEvent): Promise<Block[
   if (!finding?.b || !isCurrentRegression(event) || finding.causes.length === 0) return [];
   const { labelSelector, start: fromMs, end: toMs } = finding.b;
   const { functionName } = finding.causes[0]!;
-  const request = { profileTypeId, labelSelector, ...times({ fromMs, toMs }), functionName };
+  const request = { profileTypeId, labelSelector, ...rangeFields({ fromMs, toMs }), functionName };
   const [version] = (await source.server.analysis("getLineCosts", request)).versions;
   const build = version && describeBuild(version);
   return [
@@ -222,9 +222,9 @@ function loadNote(
 ): Block {
   // Without profiles from before the release, the change in total is unknown.
   if (isSideBySide && before.level === 0) return paragraph("The versions ran side by side.", "quiet");
-  const owner = finding?.program ? "That program" : "The service";
+  const subject = finding?.program ? "That program" : "The service";
   const rest = isSideBySide
     ? ". The versions ran side by side"
     : `, and its load by ${formatEstimate(loadChange)}`;
-  return paragraph(`${owner}’s total changed by ${formatEstimate(totalChange)}${rest}.`, "quiet");
+  return paragraph(`${subject}’s total changed by ${formatEstimate(totalChange)}${rest}.`, "quiet");
 }

@@ -22,7 +22,7 @@ import { ServerSource } from "./sources/server-source.ts";
 import type { Sides, Source } from "./sources/source.ts";
 import { withPositions } from "./top.ts";
 import { commonType, compareRuns, meanCosts } from "./runs/compare-runs.ts";
-import { coverageProblem, hiddenIncrease } from "./sources/coverage.ts";
+import { coverageProblem, describeUnprofiledIncrease } from "./sources/coverage.ts";
 import { findWorkloads, isTimed, type CheckedSide, type Workload } from "./runs/workloads.ts";
 import { formatEstimate, formatShare } from "./text/numbers.ts";
 import { typeNoun } from "./text/profile-types.ts";
@@ -46,7 +46,7 @@ const PAIRED_NOISE = 0.02;
 /** Allocations hardly depend on the machine. */
 const COUNT_NOISE = 0.02;
 /** A check that would not notice twice the cost cannot vouch for anything. */
-const MAX_INVISIBLE_CHANGE = 1;
+const MAX_UNDETECTABLE_CHANGE = 1;
 /** Below this share of unchanged code, the load of production traffic is a guess. */
 const MIN_UNCHANGED_SHARE = 0.5;
 /** If production traffic costs this much more per instance, we cannot rule out slower code. */
@@ -103,10 +103,10 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
     )
     .sort((x, y) => Number(y.verdict === "slower") - Number(x.verdict === "slower") || y.change - x.change);
   const gaps = [...new Set([...found.gaps, ...a.gaps, ...b.gaps, ...coverageGaps(sides, options)])];
-  const invisible = Math.max(MAX_INVISIBLE_CHANGE, options.maxIncrease);
-  if (evaluated.some((each) => each.workload.costs && each.smallestVisibleChange > invisible))
+  const maxUndetectable = Math.max(MAX_UNDETECTABLE_CHANGE, options.maxIncrease);
+  if (evaluated.some((each) => each.workload.costs && each.smallestVisibleChange > maxUndetectable))
     gaps.push("The runs differ so much that even twice the cost might not show. Record more of them.");
-  gaps.push(...evaluated.filter((each) => each.verdict === "unclear").map(describeDoubt));
+  gaps.push(...evaluated.filter((each) => each.verdict === "unclear").map(describeUnclearResult));
   const [worst] = evaluated;
   const verdict =
     worst?.verdict === "slower" ? "regression" : gaps.length > 0 || !worst ? "inconclusive" : "passed";
@@ -119,9 +119,9 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
     verdict,
     ...options,
     noise,
-    a: a.facts,
-    b: b.facts,
-    results: evaluated.map(factsOf),
+    a: a.jsonFields,
+    b: b.jsonFields,
+    results: evaluated.map(jsonOf),
     calls,
     gaps,
   } as const;
@@ -149,7 +149,7 @@ function coverageGaps(sides: Sides<CheckedSide>, { maxIncrease }: CheckOptions):
   });
   // The results of a benchmark already include the time that it waits for other processes.
   const isBenchmark = (sides.a.benchmarkOutputs ?? sides.a.source.benchmarkOutputs).length > 0;
-  const gap = b!.gap ?? a!.gap ?? (isBenchmark ? undefined : hiddenIncrease(a!, b!, maxIncrease));
+  const gap = b!.gap ?? a!.gap ?? (isBenchmark ? undefined : describeUnprofiledIncrease(a!, b!, maxIncrease));
   return gap === undefined ? [] : [gap];
 }
 
@@ -197,17 +197,17 @@ function explain(worst: EvaluatedWorkload, { source, isPaired }: CheckedSide, ma
     const even = finding?.verdict === "uniform" ? ` It is spread evenly across the code.${busy}` : "";
     return text`${subject} needs ${amount}; ${limit}.${cause ? text` The clearest part is in ${code(cause.functionName)}.` : even}`;
   }
-  const blind =
+  const detectionLimit =
     smallestVisibleChange > maxIncrease
       ? ` A uniform slowdown of less than ${percent(smallestVisibleChange)} would not show; more runs lower that.`
       : "";
   if (verdict === "faster") return text`${subject} needs ${amount}.`;
   if (verdict === "noise")
-    return text`${subject} took ${amount}, but identical runs can differ that much.${blind}`;
-  return `Nothing clearly needs more ${resource}; ${limit}.${blind}`;
+    return text`${subject} took ${amount}, but identical runs can differ that much.${detectionLimit}`;
+  return `Nothing clearly needs more ${resource}; ${limit}.${detectionLimit}`;
 }
 
-function describeDoubt({ workload, comparison, change }: EvaluatedWorkload): string {
+function describeUnclearResult({ workload, comparison, change }: EvaluatedWorkload): string {
   const cause = comparison?.finding?.causes[0];
   const name = cause ? quote(cause.functionName) : "A part of the code";
   const where = workload.name === "" ? "" : ` in ${quote(workload.name)}`;
@@ -238,7 +238,7 @@ function resultTable(evaluated: readonly EvaluatedWorkload[], { type }: Source):
   return table("benchmark", ["Benchmark", `>A${per}`, `>B${per}`, ">Change", ">Runs", ""], rows);
 }
 
-function factsOf({ workload: { name, costs }, ...evaluated }: EvaluatedWorkload): object {
+function jsonOf({ workload: { name, costs }, ...evaluated }: EvaluatedWorkload): object {
   const { verdict, basis, change, changeLow, changeHigh, smallestVisibleChange } = evaluated;
   return { name, costs, verdict, basis, change, changeLow, changeHigh, smallestVisibleChange };
 }
@@ -272,8 +272,8 @@ async function checkTraffic(
     inconclusive: gaps.join(" "),
     passed: `No increase in ${typeNoun(sources.a.type)} above the limit of ${percent(maxIncrease)} was found.`,
   };
-  const facts = { verdict, maxIncrease, ...data, gaps } as const;
-  return { blocks: [verdictBlock(verdict, reasons[verdict]), ...blocks], link, data: facts };
+  const json = { verdict, maxIncrease, ...data, gaps } as const;
+  return { blocks: [verdictBlock(verdict, reasons[verdict]), ...blocks], link, data: json };
 }
 
 function verdictBlock(verdict: CheckVerdict, reason: Text): Block {

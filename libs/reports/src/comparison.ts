@@ -17,8 +17,8 @@ import {
   text,
   value,
 } from "./report.ts";
-import { times, type Server } from "./server.ts";
-import { NoDataError, QuestionError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
+import { rangeFields, type Server } from "./server.ts";
+import { NoDataError, InvalidQueryError, quote, quoteIfNeeded, suggest } from "./sources/no-data.ts";
 import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import type { Sides, Source } from "./sources/source.ts";
 import { changedCalls } from "./text/changed-calls.ts";
@@ -33,7 +33,7 @@ const MAX_COMPARED_ROWS = 200;
 /**
  * Compares two sources of profiles, each on a server or in files. Side A is the older one.
  *
- * @throws {QuestionError} if the sides measure different things.
+ * @throws {InvalidQueryError} if the sides measure different things.
  */
 export function reportComparison({ a, b }: Sides<Source>, limit: number): Promise<Report> {
   if (a instanceof ServerSource && b instanceof ServerSource) return reportServerComparison({ a, b }, limit);
@@ -71,8 +71,8 @@ export async function reportServerComparison(
     link: compareLink({ a, b }),
     comparison,
     data: {
-      a: a.facts,
-      b: b.facts,
+      a: a.jsonFields,
+      b: b.jsonFields,
       ...changes,
       finding,
       difference,
@@ -135,7 +135,7 @@ export async function sidesOfVersion(
   const { range } = selection;
   const { selector, type } = await ServerSource.open(server, selection);
   const { service: serviceName, filters } = splitSelector(selector);
-  if (serviceName === "") throw new QuestionError("releases belong to a service, so name one");
+  if (serviceName === "") throw new InvalidQueryError("releases belong to a service, so name one");
   const { releases } = (await fetchFleet(server, { range, type: type.id, serviceName })).services[0]!;
   const release = findRelease(releases, version);
   if (!release) {
@@ -162,7 +162,7 @@ export async function sidesOfVersion(
 /**
  * Returns the latest release with the given version, or with the only version that starts so.
  *
- * @throws {QuestionError} if several versions start so.
+ * @throws {InvalidQueryError} if several versions start so.
  */
 export function findRelease(releases: readonly Release[], version: string | undefined): Release | undefined {
   const exact = releases.findLast((each) => version === undefined || each.version === version);
@@ -170,7 +170,7 @@ export function findRelease(releases: readonly Release[], version: string | unde
   const matches = releases.filter((each) => each.version.startsWith(version));
   const versions = new Set(matches.map((each) => quote(each.version)));
   if (versions.size > 1)
-    throw new QuestionError(`several releases start with ${quote(version)}: ${[...versions].join(", ")}`);
+    throw new InvalidQueryError(`several releases start with ${quote(version)}: ${[...versions].join(", ")}`);
   return matches.at(-1);
 }
 
@@ -183,13 +183,13 @@ function describeTotals({ finding, totalChange, loadChange, sameWorkChange }: Co
 
 async function compareOnServer({ a, b }: Sides<ServerSource>, isOtherCode: boolean): Promise<Comparison> {
   if (a.type.id !== b.type.id)
-    throw new QuestionError(
-      `the sides have different profile types: a=${quoteIfOdd(a.type.id)} b=${quoteIfOdd(b.type.id)}`,
+    throw new InvalidQueryError(
+      `the sides have different profile types: a=${quoteIfNeeded(a.type.id)} b=${quoteIfNeeded(b.type.id)}`,
     );
   return await a.server.analysis("compareProfiles", {
     profileTypeId: a.type.id,
-    a: { labelSelector: a.selector, ...times(a.range) },
-    b: { labelSelector: b.selector, ...times(b.range) },
+    a: { labelSelector: a.selector, ...rangeFields(a.range) },
+    b: { labelSelector: b.selector, ...rangeFields(b.range) },
     isOtherCode,
     options: { omitGraph: true, maxRows: MAX_COMPARED_ROWS },
   });

@@ -64,8 +64,8 @@ export async function reportFileComparison(sides: Sides<Source>, limit: number):
       : []),
   ];
   const data = {
-    a: a.facts,
-    b: b.facts,
+    a: a.jsonFields,
+    b: b.jsonFields,
     benchmark: chosen?.name,
     totalChange,
     calls,

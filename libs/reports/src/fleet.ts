@@ -2,7 +2,7 @@ import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
 import { isOpen, isRegression } from "@hearth/findings/verdicts";
 
 import { paragraph, type Block } from "./report.ts";
-import { times, type Server } from "./server.ts";
+import { rangeFields, type Server } from "./server.ts";
 import { quote } from "./sources/no-data.ts";
 import { noProfiles } from "./sources/server-source.ts";
 import { chooseType, reportedType } from "./sources/type-names.ts";
@@ -61,7 +61,12 @@ export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fle
   const ids = [...new Set(known.flatMap(([, own]) => own))];
   const list = (profileTypeId: string) =>
     fetchFilteredChanges(scope, (within) =>
-      server.analysis("listChanges", { profileTypeId, labelSelector: within, serviceName, ...times(range) }),
+      server.analysis("listChanges", {
+        profileTypeId,
+        labelSelector: within,
+        serviceName,
+        ...rangeFields(range),
+      }),
     );
   const chosen = query.type && chooseType(query.type, ids, serviceName ? quote(serviceName) : "the server");
   const reports = await Promise.all(

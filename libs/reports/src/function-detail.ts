@@ -19,12 +19,12 @@ import {
   type Report,
   type Text,
 } from "./report.ts";
-import { NoDataError, QuestionError, quote, suggest, unlessMissed } from "./sources/no-data.ts";
+import { NoDataError, InvalidQueryError, quote, suggest, estimateCaveat } from "./sources/no-data.ts";
 import { ServerSource } from "./sources/server-source.ts";
 import type { Source } from "./sources/source.ts";
 import { formatShare, plural } from "./text/numbers.ts";
 import { formatTime } from "./text/times.ts";
-import { hasOnlyFirstLine, shortVersion } from "./text/verdicts.ts";
+import { reportsOnlyFirstLine, shortVersion } from "./text/verdicts.ts";
 
 export interface DetailOptions {
   /** The full name, the short one that lists show, or a part that only one function has. */
@@ -49,7 +49,7 @@ const HISTORY_STEPS = 6;
  * Describes one function.
  *
  * @throws {NoDataError} if no function has the name.
- * @throws {QuestionError} if several have it.
+ * @throws {InvalidQueryError} if several have it.
  */
 export async function reportFunction(source: Source, options: DetailOptions): Promise<Report<DetailData>> {
   const { found, total } = await findFunction(source, options.functionName);
@@ -67,7 +67,7 @@ export async function reportFunction(source: Source, options: DetailOptions): Pr
     ],
     link: source.link({ fn: name, tab: options.sections.includes("lines") ? "lines" : "" }),
     data: Object.assign(
-      { ...source.facts, function: found },
+      { ...source.jsonFields, function: found },
       ...sections.map(({ data }) => data),
     ) as DetailData,
   };
@@ -103,14 +103,14 @@ export async function findFunction(
   const largest = (fitting.length > 0 ? fitting : functions).toSorted((a, b) => b.total - a.total);
   if (fitting.length > 1) {
     const names = largest.slice(0, 5).map(({ name }) => quote(name));
-    throw new QuestionError(
+    throw new InvalidQueryError(
       `${fitting.length} functions match ${quote(wanted)}; choose one, such as ${names.join(" or ")}`,
     );
   }
   const forms = largest.map(({ name }) => parseFunctionName(name));
   const names = forms.map((each) => (/[.:]/u.test(wanted) ? each.short : each.forms.at(-1)!));
   throw new NoDataError(
-    `${quote(source.name)} has no function ${quote(wanted)}${unlessMissed(estimate)}${suggest(wanted, [...new Set(names)])}`,
+    `${quote(source.name)} has no function ${quote(wanted)}${estimateCaveat(estimate)}${suggest(wanted, [...new Set(names)])}`,
   );
 }
 
@@ -137,7 +137,7 @@ async function linesOf(source: Source, name: string, limit: number): Promise<Sec
     blocks: [
       ...(versionCount > 1 ? [paragraph(scope)] : []),
       table("line", [">Share", `>${source.type.name}`, "Line", "Mostly"], rows, lines.length),
-      ...(hasOnlyFirstLine(name)
+      ...(reportsOnlyFirstLine(name)
         ? [paragraph("Node.js usually reports only a function’s first line.", "quiet")]
         : []),
       ...(build ? [build] : []),

@@ -7,11 +7,11 @@ export { reportComparison, sidesOfVersion } from "./comparison.ts";
 export { reportFunction } from "./function-detail.ts";
 export { reportLabels } from "./labels.ts";
 export { reportPeak } from "./peak.ts";
-export { DEFAULT_LENGTH, parseMoment, parsePeriod } from "./period.ts";
+export { DEFAULT_LENGTH, parseTimeArgument, parsePeriod } from "./period.ts";
 export {
   omittedRows,
   paragraph,
-  spell,
+  renderText,
   table,
   type Block,
   type Paragraph,
@@ -20,11 +20,11 @@ export {
   type Table,
 } from "./report.ts";
 export { createRule, reportRules } from "./rules.ts";
-export { Server, type ApiClient, type Site } from "./server.ts";
+export { Server, type ApiClient, type UiLocation } from "./server.ts";
 export { reportServices } from "./services.ts";
 export { coverageProblem, describeCoverage, parseCoverage, type Coverage } from "./sources/coverage.ts";
 export { FileSource, totalOf, type LocalFile } from "./sources/file-source.ts";
-export { NoDataError, QuestionError, quote } from "./sources/no-data.ts";
+export { NoDataError, InvalidQueryError, quote } from "./sources/no-data.ts";
 export { selectorFor, ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 export type { Sides, Source } from "./sources/source.ts";
 export { TYPE_NAMES } from "./sources/type-names.ts";

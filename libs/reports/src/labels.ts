@@ -1,9 +1,9 @@
 import { paragraph, table, value, type Block, type Report, type Text } from "./report.ts";
-import { NoDataError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
+import { NoDataError, quote, quoteIfNeeded, suggest } from "./sources/no-data.ts";
 import type { LabelAmount, LabelBreakdown, Source } from "./sources/source.ts";
 import { NO_VALUE } from "./text/names.ts";
 import { formatShare } from "./text/numbers.ts";
-import { distinctSplits } from "./text/splits.ts";
+import { withoutRedundantLabels } from "./text/splits.ts";
 
 /** The number of values that the overview shows for each label. */
 const PREVIEW_VALUES = 3;
@@ -24,14 +24,14 @@ export async function reportLabels(
     const names = all.map(({ name }) => name);
     throw new NoDataError(`${quote(source.name)} has no label ${quote(label)}${suggest(label, names)}`);
   }
-  const labels = (chosen ? [chosen] : distinctSplits(all)).map((each) => ({
+  const labels = (chosen ? [chosen] : withoutRedundantLabels(all)).map((each) => ({
     ...each,
     values: each.values.slice(0, limit),
   }));
   return {
     blocks: [paragraph(source.caption), chosen ? valueTable(source, labels[0]!) : overview(labels, limit)],
     link: source.link({ by: label }),
-    data: { ...source.facts, labels },
+    data: { ...source.jsonFields, labels },
   };
 }
 
@@ -42,7 +42,7 @@ function valueTable({ type }: Source, { name, values, valueCount }: LabelBreakdo
     const amount = level === undefined ? type.formatTotal(total) : type.formatLevel(level);
     return { cells: [formatShare(share), amount, nameOf(each)], share };
   });
-  return table("value", [">Share", `>${type.name}`, quoteIfOdd(name)], rows, valueCount);
+  return table("value", [">Share", `>${type.name}`, quoteIfNeeded(name)], rows, valueCount);
 }
 
 function overview(labels: readonly LabelBreakdown[], limit: number): Block {

@@ -2,7 +2,7 @@ import type { Outlier, OutlierReport } from "@hearth/findings";
 
 import type { Fleet, FleetQuery } from "./fleet.ts";
 import { paragraph, sentence, text, value, type Block } from "./report.ts";
-import { times, type Server } from "./server.ts";
+import { rangeFields, type Server } from "./server.ts";
 import { describeComparedTime, describeOutlier } from "./text/outliers.ts";
 import { isEquivalentType } from "./text/profile-types.ts";
 import type { TimeRange } from "./text/time-range.ts";
@@ -13,7 +13,7 @@ export async function fetchOutliers(
   { range, type, selector: labelSelector = "{}" }: FleetQuery,
   services: Fleet["services"],
 ): Promise<OutlierReport> {
-  const report = await server.analysis("listOutliers", { labelSelector, ...times(range) });
+  const report = await server.analysis("listOutliers", { labelSelector, ...rangeFields(range) });
   const typeIds = new Map(
     services.map(({ serviceName, profileTypeId = "" }) => [serviceName, profileTypeId]),
   );

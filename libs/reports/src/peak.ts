@@ -44,8 +44,8 @@ export async function reportPeak(
       ...(blindSpot ? [paragraph(blindSpot, "quiet")] : []),
     ],
     link: source.link({ window: formatWindow(b) }),
-    lead: difference?.hotspot?.functionName,
-    leadSource: narrowed,
-    data: { ...source.facts, ...explanation },
+    suggestedFunction: difference?.hotspot?.functionName,
+    suggestedSource: narrowed,
+    data: { ...source.jsonFields, ...explanation },
   };
 }

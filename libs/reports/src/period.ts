@@ -15,14 +15,15 @@ export function parsePeriod(
   { from, to = "now" }: { readonly from?: string | undefined; readonly to?: string | undefined },
   nowMs: number,
 ): TimeRange {
-  const toMs = parseMoment(to, nowMs);
-  const fromMs = from === undefined ? parseMoment(DEFAULT_LENGTH, toMs) : parseMoment(from, nowMs);
+  const toMs = parseTimeArgument(to, nowMs);
+  const fromMs =
+    from === undefined ? parseTimeArgument(DEFAULT_LENGTH, toMs) : parseTimeArgument(from, nowMs);
   if (fromMs >= toMs) throw new InvalidArgumentError("the end of the time range must be after its start");
   return { fromMs, toMs };
 }
 
 /** Returns a time in Unix milliseconds. See {@link parsePeriod}. */
-export function parseMoment(text: string, nowMs: number): number {
+export function parseTimeArgument(text: string, nowMs: number): number {
   const timeMs = parseTime(/^(?:\d+[a-z]+)+$/u.test(text) ? `now-${text}` : text, nowMs);
   if (timeMs > 0) return timeMs;
   throw new InvalidArgumentError(

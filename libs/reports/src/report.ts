@@ -2,7 +2,7 @@
  * A report is a result in two forms: blocks of text for people and assistants, and data for
  * programs. The blocks don't say how they look, so that a terminal, a Markdown summary and an MCP
  * result can each lay them out. Text from profiles is untrusted, and reaches a reader only through
- * `spell`, which removes control characters.
+ * `renderText`, which removes control characters.
  */
 import type { CallPair } from "@hearth/analysis";
 
@@ -15,9 +15,9 @@ export interface Report<Data = object> {
   /** The page of the UI that shows the same. Local files have none. */
   readonly link?: string | undefined;
   /** The function that deserves a closer look, if there is one. */
-  readonly lead?: string | undefined;
-  /** The profiles in which to look at `lead`, if they are only a part of those that were named. */
-  readonly leadSource?: string;
+  readonly suggestedFunction?: string | undefined;
+  /** The profiles in which to look at `suggestedFunction`, if they are only a part of those that were named. */
+  readonly suggestedSource?: string;
   /** The result as JSON, with full names and exact values. */
   readonly data: Data;
 }
@@ -67,10 +67,10 @@ type Write = (text: string) => string;
 /** Says how to write each kind of text, which is printable. By default, a message is words. */
 export type Style = Readonly<Record<Exclude<Name["kind"], "message"> | "words", Write> & { message?: Write }>;
 
-export function spell(content: Text, style: Style): string {
-  if (typeof content === "string") return style.words(typeable(printable(content)));
+export function renderText(content: Text, style: Style): string {
+  if (typeof content === "string") return style.words(withAsciiPunctuation(printable(content)));
   if ("kind" in content) return (style[content.kind] ?? style.words)(printable(content.text));
-  return content.map((part) => spell(part, style)).join("");
+  return content.map((part) => renderText(part, style)).join("");
 }
 
 /** Joins words and names, as in text`in ${code(name)}`. */
@@ -138,6 +138,6 @@ export function omittedRows({ rows, rowCount, noun }: Table): string {
 }
 
 /** Replaces the UI's thin space and minus sign, so that the output can be searched and parsed. */
-function typeable(words: string): string {
+function withAsciiPunctuation(words: string): string {
   return words.replaceAll("\u2009", " ").replaceAll("\u2212", "-");
 }

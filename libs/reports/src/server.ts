@@ -12,7 +12,7 @@ import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 
 import { formatAddress, type Params, type View } from "./text/address.ts";
-import type { StatedEstimate } from "./text/estimates.ts";
+import type { EstimateWarning } from "./text/estimates.ts";
 import { sortTypeIds } from "./text/profile-types.ts";
 import type { TimeRange } from "./text/time-range.ts";
 
@@ -32,13 +32,13 @@ export interface ApiClient {
   /** The warnings of all responses so far. They usually mean that a result is incomplete. */
   readonly warnings: Set<string>;
   /** Has an entry for each response so far that was an estimate. */
-  readonly estimates: StatedEstimate[];
+  readonly estimates: EstimateWarning[];
   /** Whether further calls ask for exact results. */
   isExact: boolean;
 }
 
 /** Where people find the UI. */
-export interface Site {
+export interface UiLocation {
   readonly url: string;
   /** The tenant that links name, or an empty string. */
   readonly tenant: string;
@@ -67,9 +67,9 @@ type AnalysisRequest<Method extends keyof Analyses> = MessageInitShape<
 export class Server {
   readonly api: ApiClient;
   readonly signal: AbortSignal;
-  readonly #site: Site;
+  readonly #site: UiLocation;
 
-  constructor(api: ApiClient, site: Site, signal: AbortSignal) {
+  constructor(api: ApiClient, site: UiLocation, signal: AbortSignal) {
     this.api = api;
     this.signal = signal;
     this.#site = site;
@@ -90,7 +90,7 @@ export class Server {
     labelNames: string[],
     range: TimeRange,
   ): Promise<Record<string, string>[]> {
-    const request = { matchers: [selector], labelNames, ...closedTimes(range) };
+    const request = { matchers: [selector], labelNames, ...inclusiveRangeFields(range) };
     const { labelsSet } = await this.api.call(QuerierService.method.series, request, this.signal);
     return labelsSet.map(({ labels }) => Object.fromEntries(labels.map(({ name, value }) => [name, value])));
   }
@@ -109,7 +109,7 @@ export class Server {
 
   /** Returns only the names of the services, which are far smaller than {@link services}. */
   async serviceNames(range: TimeRange): Promise<string[]> {
-    const request = { name: "service_name", ...closedTimes(range) };
+    const request = { name: "service_name", ...inclusiveRangeFields(range) };
     return (await this.api.call(QuerierService.method.labelValues, request, this.signal)).names;
   }
 
@@ -121,13 +121,13 @@ export class Server {
 }
 
 /** Converts a range to the fields of a hearth.v1 request. */
-export function times({ fromMs, toMs }: TimeRange): { start: bigint; end: bigint } {
+export function rangeFields({ fromMs, toMs }: TimeRange): { start: bigint; end: bigint } {
   return { start: BigInt(fromMs), end: BigInt(toMs) };
 }
 
 /** Converts a range to the fields of a querier.v1 request, whose range includes its end. */
-export function closedTimes({ fromMs, toMs }: TimeRange): { start: bigint; end: bigint } {
-  return times({ fromMs, toMs: toMs - 1 });
+export function inclusiveRangeFields({ fromMs, toMs }: TimeRange): { start: bigint; end: bigint } {
+  return rangeFields({ fromMs, toMs: toMs - 1 });
 }
 
 /** Turns a message into plain data. Its 64-bit integers are times, which fit into a number. */

@@ -12,7 +12,7 @@ import {
   type Report,
   type Text,
 } from "./report.ts";
-import { NoDataError, quote, unlessMissed } from "./sources/no-data.ts";
+import { NoDataError, quote, estimateCaveat } from "./sources/no-data.ts";
 import type { Source } from "./sources/source.ts";
 import { withoutIdleRows } from "./text/idle.ts";
 import { formatShare } from "./text/numbers.ts";
@@ -40,19 +40,19 @@ export type Position = Pick<LineCost, "file" | "line">;
  */
 export async function reportTop(source: Source, options: TopOptions): Promise<Report> {
   const { list, search = "", limit, showsLines } = options;
-  const { analysis, notes } = await readLists(source, options);
+  const { analysis, notes } = await analyzeForLists(source, options);
   const { total, matched, functionCount, callCount } = analysis;
   const [noun, count] =
     list === "libraries" ? ["library", analysis.libraryCount] : ["function", functionCount];
   if (count === 0)
     throw new NoDataError(
-      `no ${noun} of ${quote(source.name)} contains ${quote(search)}${unlessMissed(analysis.estimate)}`,
+      `no ${noun} of ${quote(source.name)} contains ${quote(search)}${estimateCaveat(analysis.estimate)}`,
     );
   const blocks: Block[] = [paragraph(source.caption), ...notes];
   if (list === "libraries") {
     const libraries = analysis.libraries.slice(0, limit);
     blocks.push(libraryTable(source, { ...analysis, libraries }));
-    const data = { ...source.facts, libraries, libraryCount: count };
+    const data = { ...source.jsonFields, libraries, libraryCount: count };
     return { blocks, link: source.link({ find: search, list }), data };
   }
   if (search !== "")
@@ -70,8 +70,8 @@ export async function reportTop(source: Source, options: TopOptions): Promise<Re
     return {
       blocks,
       link,
-      lead: calls[0]!.caller || calls[0]!.callee,
-      data: { ...source.facts, calls, callCount },
+      suggestedFunction: calls[0]!.caller || calls[0]!.callee,
+      data: { ...source.jsonFields, calls, callCount },
     };
   }
   const key = list === "total" ? "total" : "self";
@@ -84,11 +84,16 @@ export async function reportTop(source: Source, options: TopOptions): Promise<Re
     share: each[key] / total,
   }));
   blocks.push(table("function", [">Self", ">", ">Total", ">", "Function"], rows, functionCount));
-  return { blocks, link, lead: functions[0]!.name, data: { ...source.facts, functions, functionCount } };
+  return {
+    blocks,
+    link,
+    suggestedFunction: functions[0]!.name,
+    data: { ...source.jsonFields, functions, functionCount },
+  };
 }
 
 /** Reads at least `limit` rows of each list, with a note if idle frames were set aside. */
-export async function readLists(
+export async function analyzeForLists(
   source: Source,
   { search = "", limit, idle }: Pick<TopOptions, "search" | "limit" | "idle">,
 ): Promise<{ analysis: ProfileAnalysis; notes: Block[] }> {

@@ -1,7 +1,7 @@
 import { toBinary } from "@bufbuild/protobuf";
 import type { Transport } from "@connectrpc/connect";
 import { InvalidArgumentError } from "@hearth/errors";
-import { Server, type ApiClient, type Site } from "@hearth/reports";
+import { Server, type ApiClient, type UiLocation } from "@hearth/reports";
 import { createMcpServer } from "@hearth/reports/mcp";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
 import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
@@ -19,11 +19,11 @@ export interface McpRequest {
   readonly headers: Headers;
   readonly body: Uint8Array;
   readonly caller: Parameters<SmallServiceDeps["publicApi"]>[0];
-  readonly site: Site;
+  readonly site: UiLocation;
   /** Counts a response toward the memory of the request, and throws if it does not fit. */
   readonly onResponse: (sizeBytes: number) => void;
   /** Runs a call of the API when it is the tenant's turn. */
-  readonly inTurn: <T>(call: () => Promise<T>, signal: AbortSignal) => Promise<T>;
+  readonly limitConcurrency: <T>(call: () => Promise<T>, signal: AbortSignal) => Promise<T>;
 }
 
 /**
@@ -60,14 +60,14 @@ export async function respond(
   return await handler.fetch(new Request("http://localhost/mcp", { method: "POST", headers, body, signal }));
 }
 
-function clientOf(transport: Transport, { inTurn }: McpRequest): ApiClient {
+function clientOf(transport: Transport, { limitConcurrency }: McpRequest): ApiClient {
   const client: ApiClient = {
     warnings: new Set(),
     estimates: [],
     isExact: false,
     async call(method, request, signal) {
       const headers = { accept: CLIENT_ACCEPT, ...(client.isExact && { "x-hearth-exact": "true" }) };
-      const { message, header } = await inTurn(
+      const { message, header } = await limitConcurrency(
         () => transport.unary(method, signal, QUERY_TIMEOUT_MS, headers, request),
         signal,
       );

@@ -19,7 +19,7 @@ const MAX_REQUEST_BYTES = 64 * 1024;
 /** A response counts toward memory only on arrival, so few may be pending. Owners are tenants. */
 const CONCURRENT_CALLS = { perOwner: 4, total: 16 };
 /** A decoded response and what a tool makes of it take about this many times its size. */
-const DECODED_GROWTH = 8;
+const DECODED_SIZE_FACTOR = 8;
 
 /** Serves `POST /mcp`. Every request stands alone, so any query frontend can serve it. */
 export function mcpRoutes(settings: McpSettings, deps: RespondDeps): Routes {
@@ -36,9 +36,9 @@ export function mcpRoutes(settings: McpSettings, deps: RespondDeps): Routes {
       const site = { url, tenant: settings.multitenancyEnabled ? tenants.join("|") : "" };
       // Most servers never get such a request, so they need not load the SDK.
       const { respond } = await import("./respond.ts");
-      const limits: Pick<McpRequest, "onResponse" | "inTurn"> = {
-        onResponse: (sizeBytes) => countWork(request.raw, DECODED_GROWTH * sizeBytes),
-        inTurn: (call, signal) => calls.run(shareOf(tenants), call, signal),
+      const limits: Pick<McpRequest, "onResponse" | "limitConcurrency"> = {
+        onResponse: (sizeBytes) => countWork(request.raw, DECODED_SIZE_FACTOR * sizeBytes),
+        limitConcurrency: (call, signal) => calls.run(shareOf(tenants), call, signal),
       };
       const response = await respond(
         { headers: headersOf(request), body, caller, site, ...limits },

@@ -64,7 +64,7 @@ it(
 
 it.each([
   { name: "fails three times the work", sizes: [500, 1500], flags: [], status: 1 },
-  { name: "passes less work, in turns", sizes: [600, 400], flags: ["--in-turns"], status: 0 },
+  { name: "passes less work, sequentially", sizes: [600, 400], flags: ["--sequential"], status: 0 },
   { name: "cannot tell if a build fails", sizes: [100, undefined], flags: [], status: 4 },
 ])(
   "gate $name",

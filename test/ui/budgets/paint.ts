@@ -16,7 +16,12 @@ export async function timePaints(frameCount: number): Promise<number[]> {
   await document.fonts.load(FONT);
   const tree = generateTree(frameCount);
   const look = { styles: new FunctionStyles(tree, LIGHT), palette: LIGHT, rowHeightPx: 20, growsUp: false };
-  const content = { rootLabel: "All", whole: tree.total[ROOT]!, isMatch: undefined, isMarked: undefined };
+  const content = {
+    rootLabel: "All",
+    rootTotal: tree.total[ROOT]!,
+    isMatch: undefined,
+    isHovered: undefined,
+  };
   const canvas = document.createElement("canvas");
   const times: number[] = [];
   for (let run = 0; run < RUNS; run++) {

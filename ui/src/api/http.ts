@@ -1,4 +1,4 @@
-import { splitWarning, type StatedEstimate } from "@hearth/reports/text/estimates";
+import { splitWarning, type EstimateWarning } from "@hearth/reports/text/estimates";
 
 import { wantsExact } from "../address/router.ts";
 import { randomToken } from "../browser/random.ts";
@@ -16,7 +16,7 @@ export interface Call {
   readonly path: string;
   /** While the request is running, the server reports its progress under this ID. */
   runningId?: string;
-  estimate?: StatedEstimate | undefined;
+  estimate?: EstimateWarning | undefined;
   /** The JSON form of `hearth.v1.Explanation`. */
   explanation?: string | null;
 }

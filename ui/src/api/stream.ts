@@ -10,19 +10,19 @@ export async function* callStream<Message>(path: string, signal: AbortSignal): A
   const response = await request(path, { method: "POST", headers, body: "\0\0\0\0\u0002{}", signal });
   const reader = response.body!.getReader();
   let buffered = new Uint8Array(0);
-  const take = async (length: number): Promise<Uint8Array<ArrayBuffer>> => {
+  const read = async (length: number): Promise<Uint8Array<ArrayBuffer>> => {
     while (buffered.length < length) {
       const { value } = await reader.read();
       if (!value) throw new ApiError("The connection was lost.", { code: "unavailable" });
       buffered = Uint8Array.from([...buffered, ...value]);
     }
-    const taken = buffered.slice(0, length);
+    const bytes = buffered.slice(0, length);
     buffered = buffered.subarray(length);
-    return taken;
+    return bytes;
   };
   for (;;) {
-    const header = new DataView((await take(HEADER_BYTES)).buffer);
-    const message = JSON.parse(new TextDecoder().decode(await take(header.getUint32(1))));
+    const header = new DataView((await read(HEADER_BYTES)).buffer);
+    const message = JSON.parse(new TextDecoder().decode(await read(header.getUint32(1))));
     if (header.getUint8(0) !== END_OF_STREAM) yield message;
     else if (message.error) throw new ApiError(message.error.message, message.error);
     else return;

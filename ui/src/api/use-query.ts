@@ -38,7 +38,7 @@ interface PendingLoad {
 export const pendingLoads = new Store<readonly PendingLoad[]>([]);
 
 /** The calls behind each result that is on the screen. */
-export const shownCalls = new Store<readonly (readonly Call[])[]>([]);
+export const visibleCalls = new Store<readonly (readonly Call[])[]>([]);
 
 const cache = new QueryCache();
 const generation = new Store(0);
@@ -80,7 +80,7 @@ export function useQuery<T>(
     [id, isLoading],
   );
   // The list is copied, because two components may share one cached result.
-  useLayoutEffect(() => addTo(shownCalls, [...(outcome.calls ?? [])]), [outcome]);
+  useLayoutEffect(() => addTo(visibleCalls, [...(outcome.calls ?? [])]), [outcome]);
 
   return {
     data: key && outcome.data,

@@ -7,7 +7,7 @@ import { linkTo } from "../address/router.ts";
 import { useArrivals } from "./use-arrivals.ts";
 import "./arrivals.css";
 
-const SHOWN_COUNT = 7;
+const MAX_SERVICES = 7;
 
 /** Summarizes the latest arrivals: records of whether pushed profiles were accepted. */
 export function ArrivalsStrip(): VNode {
@@ -21,7 +21,7 @@ export function ArrivalsStrip(): VNode {
       <b class={warning && "hide-phone"}>Just arrived</b>
       {problem ?? (data && `${plural(rate, "profile")} in the last minute`)}
       {[...byService.values()]
-        .slice(0, SHOWN_COUNT)
+        .slice(0, MAX_SERVICES)
         .map((own) => own.find(isRejected) ?? own[0]!)
         .map((arrival) => (
           <span key={arrival.id} class="hide-phone">

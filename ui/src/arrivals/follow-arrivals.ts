@@ -1,12 +1,12 @@
 import type { ArrivalsService } from "@hearth/proto/hearth/v1";
-import { withUpdate, type Arrivals } from "@hearth/reports/text/arrivals";
+import { mergeArrivals, type Arrivals } from "@hearth/reports/text/arrivals";
 
 import { createClient } from "../api/client.ts";
 import { callStream } from "../api/stream.ts";
 import { after } from "../browser/clock.ts";
 
 /** The latest arrivals (push outcomes), or why they are unavailable. Empty while connecting. */
-export interface Feed {
+export interface ArrivalsFeed {
   readonly arrivals?: Arrivals;
   readonly problem?: string;
 }
@@ -27,7 +27,10 @@ export const arrivalsClient = createClient<typeof ArrivalsService>(SERVICE);
  * open a new stream. Polling is the fallback for when streaming does not work, for example because
  * a proxy buffers responses or the server has too many open streams.
  */
-export async function followArrivals(report: (feed: Feed) => void, signal: AbortSignal): Promise<void> {
+export async function followArrivals(
+  report: (feed: ArrivalsFeed) => void,
+  signal: AbortSignal,
+): Promise<void> {
   for (let polls = 0; !signal.aborted; polls++) {
     if (polls % POLLS_BETWEEN_STREAMS === 0) await stream(report, signal).catch(() => undefined);
     const feed = await arrivalsClient("listArrivals", {}, signal).then(
@@ -40,7 +43,7 @@ export async function followArrivals(report: (feed: Feed) => void, signal: Abort
   }
 }
 
-async function stream(report: (feed: Feed) => void, signal: AbortSignal): Promise<void> {
+async function stream(report: (feed: ArrivalsFeed) => void, signal: AbortSignal): Promise<void> {
   const silence = new AbortController();
   const startWatchdog = () => after(MAX_SILENCE_MS, () => silence.abort());
   let stopWatchdog = startWatchdog();
@@ -52,7 +55,7 @@ async function stream(report: (feed: Feed) => void, signal: AbortSignal): Promis
     signal.throwIfAborted();
     stopWatchdog();
     stopWatchdog = startWatchdog();
-    arrivals = withUpdate(arrivals, update);
+    arrivals = mergeArrivals(arrivals, update);
     report({ arrivals });
   }
 }

@@ -10,17 +10,17 @@ import { useLayoutEffect, useState } from "preact/hooks";
 
 import { may, useConfig } from "../api/config.ts";
 import { after, openedAtMs } from "../browser/clock.ts";
-import { followArrivals, MAX_SILENCE_MS, type Feed } from "./follow-arrivals.ts";
+import { followArrivals, MAX_SILENCE_MS, type ArrivalsFeed } from "./follow-arrivals.ts";
 
 interface Broadcast {
   readonly openedAtMs: number;
-  readonly feed: Feed;
+  readonly feed: ArrivalsFeed;
 }
 
 /** Follows the outcomes of the tenant's pushes while the page is visible. Call it once per view. */
-export function useArrivals(): Feed {
+export function useArrivals(): ArrivalsFeed {
   const { tenant } = useConfig();
-  const [feed, setFeed] = useState<Feed>({});
+  const [feed, setFeed] = useState<ArrivalsFeed>({});
   useLayoutEffect(() => {
     let leave: (() => void) | undefined;
     const update = (): void => {
@@ -37,11 +37,11 @@ export function useArrivals(): Feed {
   return feed;
 }
 
-function joinFeed(tenant: string, report: (feed: Feed) => void): () => void {
+function joinFeed(tenant: string, report: (feed: ArrivalsFeed) => void): () => void {
   const channel = new BroadcastChannel(`arrivals ${document.baseURI} ${tenant}`);
   /** Closes this tab's connection, or cancels the timer that would open one. */
   let cancel: () => void;
-  const publish = (feed: Feed): void => {
+  const publish = (feed: ArrivalsFeed): void => {
     report(feed);
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- channels have none
     channel.postMessage({ openedAtMs, feed } satisfies Broadcast);

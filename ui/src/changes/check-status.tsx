@@ -1,9 +1,9 @@
 import type { VNode } from "preact";
 
-import type { CheckedQuery } from "./use-checked.ts";
+import type { FindingsQuery } from "./use-checked.ts";
 
 /** Says that the checks for regressions are still running, or why they have failed. */
-export function CheckStatus({ queries }: { readonly queries: readonly CheckedQuery<unknown>[] }): VNode {
+export function CheckStatus({ queries }: { readonly queries: readonly FindingsQuery<unknown>[] }): VNode {
   const failed = queries.find(({ error, checkError }) => error ?? checkError);
   const isChecking = queries.some((query) => query.isChecking);
   return (

@@ -2,7 +2,7 @@ import { parseFunctionName } from "@hearth/analysis";
 import type { Finding, FindingCause } from "@hearth/findings";
 import type { Params } from "@hearth/reports/text/address";
 import { typeParam } from "@hearth/reports/text/profile-types";
-import { hasOnlyFirstLine, locationOf, shortVersion } from "@hearth/reports/text/verdicts";
+import { reportsOnlyFirstLine, locationOf, shortVersion } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { linkTo, linkWith } from "../address/router.ts";
@@ -62,7 +62,7 @@ export function SourceLink({ place, linkOf = linkWith }: SourceLinkProps): VNode
       <a class="link" href={link} title={file}>
         {locationOf(place) || "Show the function"}
       </a>
-      {line > 0 && hasOnlyFirstLine(functionName) && " (usually the function’s first line)"}
+      {line > 0 && reportsOnlyFirstLine(functionName) && " (usually the function’s first line)"}
     </>
   );
 }

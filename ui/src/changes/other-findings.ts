@@ -11,14 +11,14 @@ export interface OtherFinding {
   readonly event: ChangeEvent;
 }
 
-/** Drops the regressions of the profile type `shownId` that `findings` already report. */
+/** Drops the regressions of the profile type `viewTypeId` that `findings` already report. */
 export function withoutReportedEvents(
   events: readonly ChangeEvent[],
-  shownId: string,
+  viewTypeId: string,
   findings: readonly OtherFinding[],
 ): ChangeEvent[] {
   const reported = findings.filter(({ typeId, event }) =>
-    [typeId, ...(event.finding?.otherProfileTypeIds ?? [])].includes(shownId),
+    [typeId, ...(event.finding?.otherProfileTypeIds ?? [])].includes(viewTypeId),
   );
   return events.filter(
     ({ finding, release }) =>

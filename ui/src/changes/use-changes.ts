@@ -6,7 +6,7 @@ import type { TimeRange } from "@hearth/reports/text/time-range";
 
 import { analysis } from "../api/analysis.ts";
 import type { OtherFinding } from "./other-findings.ts";
-import { useChecked, type CheckedQuery } from "./use-checked.ts";
+import { useFindingsQuery, type FindingsQuery } from "./use-checked.ts";
 
 export interface Changes extends Partial<ServiceChanges> {
   readonly type: ProfileType;
@@ -24,9 +24,9 @@ export function useChanges(
   typeId: string,
   { fromMs, toMs }: TimeRange,
   filters = "",
-): CheckedQuery<Changes> {
+): FindingsQuery<Changes> {
   const request = { serviceName, profileTypeId: typeId, start: fromMs, end: toMs };
-  return useChecked(["service changes", request, filters], async (skipChecks, signal) => {
+  return useFindingsQuery(["service changes", request, filters], async (skipChecks, signal) => {
     const { services, pendingChecks } = await fetchFilteredChanges(
       { serviceName, filters },
       (labelSelector) => analysis("listChanges", { ...request, labelSelector, skipChecks }, signal),
@@ -51,12 +51,12 @@ export interface FindingScope {
  * Loads the regressions in other profile types than CPU time, such as leaks and more waiting. Views
  * open on CPU time, so they show these regressions there. For other types, nothing is loaded.
  */
-export function useOtherFindings(scope: FindingScope | undefined): CheckedQuery<OtherFindings> {
+export function useOtherFindings(scope: FindingScope | undefined): FindingsQuery<OtherFindings> {
   const isCpu = (id: string): boolean => profileType(id).name === "CPU";
   const isNeeded = scope?.type.name === "CPU" && scope.typeIds.some((id) => kindOf(id) && !isCpu(id));
   const { serviceName = "", filters = "" } = scope ?? {};
   const request = { serviceName, start: scope?.range.fromMs, end: scope?.range.toMs, skipLevels: true };
-  return useChecked(
+  return useFindingsQuery(
     isNeeded ? ["other findings", request, filters] : undefined,
     async (skipChecks, signal) => {
       const { services, pendingChecks } = await fetchFilteredChanges(

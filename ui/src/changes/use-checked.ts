@@ -3,7 +3,7 @@ import { useRef } from "preact/hooks";
 import { pendingLoads, useQuery, type Query } from "../api/use-query.ts";
 import { useStore } from "../browser/store.ts";
 
-export interface CheckedQuery<T> extends Query<T> {
+export interface FindingsQuery<T> extends Query<T> {
   /** Whether `data` still lacks the verdicts (findings) of running checks for regressions. */
   readonly isChecking: boolean;
   /** Why the missing checks could not be run. `data` is still valid. */
@@ -14,10 +14,10 @@ export interface CheckedQuery<T> extends Query<T> {
  * Loads the stored findings, which is fast. If checks are missing, it has the server run them once
  * the page has loaded, and replaces the result. The key is that of `useQuery`.
  */
-export function useChecked<T extends { readonly pendingChecks: number }>(
+export function useFindingsQuery<T extends { readonly pendingChecks: number }>(
   key: readonly [name: string, ...inputs: unknown[]] | undefined,
   load: (skipChecks: boolean, signal: AbortSignal) => Promise<T>,
-): CheckedQuery<T> {
+): FindingsQuery<T> {
   const stored = useQuery(key, (signal) => load(true, signal));
   const isIncomplete = !stored.isLoading && (stored.data?.pendingChecks ?? 0) > 0;
   // The checks of a week's releases would compete with the queries that the user is waiting for.

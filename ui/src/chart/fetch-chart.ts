@@ -37,11 +37,11 @@ export async function fetchChart(request: ChartRequest, signal: AbortSignal): Pr
   const { selection, splitBy, intervalMs, nowMs } = request;
   const { name, isGauge } = profileType(selection.typeId);
   const grid = gridFor(selection, intervalMs);
-  const [[whole], parts] = await Promise.all([
+  const [[unsplit], parts] = await Promise.all([
     fetchLevels(request, grid, [], signal),
     splitBy ? fetchLevels(request, grid, [splitBy], signal) : [],
   ]);
-  const overall = whole?.levels ?? emptyLevels(grid);
+  const overall = unsplit?.levels ?? emptyLevels(grid);
   const limit = isVersion(splitBy) ? limitVersions : limitSeries;
   const asLines = isDrawnAsLines(request);
   const series = limit(splitBy ? parts : [{ name, levels: overall }], overall, asLines);

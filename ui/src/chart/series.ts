@@ -27,7 +27,7 @@ export interface ChartData {
   /** The level of all series together. For a gauge, this is the mean per instance. */
   readonly overall: readonly number[];
   /** The level of all stacks, if the chart shows only some of them. */
-  readonly whole?: readonly number[];
+  readonly allStacks?: readonly number[];
   /** If true, the series are functions, which add up even for a gauge. */
   readonly addsUp?: boolean;
   /** If true, each series is a line of its own, so that they can be compared with each other. */
@@ -52,8 +52,8 @@ export function limitSeries(
 ): Series[] {
   const ranked = asLines ? parts.toSorted((a, b) => maxOf(b.levels) - maxOf(a.levels)) : parts;
   // Colors follow the names, so that a series keeps its color when its size changes.
-  const shown = ranked.slice(0, MAX_SERIES).sort((a, b) => compareNames(a.name, b.name));
-  return withOthers({ shown, rest: ranked.slice(MAX_SERIES) }, overall, asLines);
+  const visible = ranked.slice(0, MAX_SERIES).sort((a, b) => compareNames(a.name, b.name));
+  return withOthers({ visible, rest: ranked.slice(MAX_SERIES) }, overall, asLines);
 }
 
 /**
@@ -68,21 +68,21 @@ export function limitVersions(
 ): Series[] {
   const arrivalOf = ({ levels }: NamedLevels): number => levels.findIndex(Number.isFinite);
   const ordered = parts.toSorted((a, b) => arrivalOf(a) - arrivalOf(b) || compareNames(a.name, b.name));
-  const split = { shown: ordered.slice(-MAX_VERSIONS), rest: ordered.slice(0, -MAX_VERSIONS) };
+  const split = { visible: ordered.slice(-MAX_VERSIONS), rest: ordered.slice(0, -MAX_VERSIONS) };
   return withOthers(split, overall, asLines);
 }
 
 function withOthers(
-  { shown, rest }: Record<"shown" | "rest", readonly NamedLevels[]>,
+  { visible, rest }: Record<"visible" | "rest", readonly NamedLevels[]>,
   overall: readonly number[],
   asLines: boolean,
 ): Series[] {
-  const colored = shown.map((each, index) => ({ ...each, color: `var(--series-${index % MAX_SERIES})` }));
+  const colored = visible.map((each, index) => ({ ...each, color: `var(--series-${index % MAX_SERIES})` }));
   if (rest.length === 0) return colored;
   const levels = overall.map((total, step) =>
     asLines
       ? meanOf(rest.map((each) => each.levels[step] ?? NaN))
-      : Math.max(0, total - shown.reduce((sum, each) => sum + (each.levels[step] || 0), 0)),
+      : Math.max(0, total - visible.reduce((sum, each) => sum + (each.levels[step] || 0), 0)),
   );
   return [...colored, { name: asLines ? "Mean of the others" : "Others", color: OTHERS_COLOR, levels }];
 }

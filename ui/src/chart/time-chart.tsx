@@ -26,7 +26,7 @@ export interface TimeChartProps {
 }
 
 /** The name of the series whose legend entry is under the pointer. */
-export const pointedSeries = new Store("");
+export const hoveredSeries = new Store("");
 
 /** Draws levels (values per second, or a gauge's means) over time, as lines or stacked areas. */
 export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartProps): VNode {
@@ -42,10 +42,10 @@ export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartP
     label: trimZeros(type.formatShortLevel(value)),
   }));
   const step = cursor?.step ?? grid.stepCount - 1;
-  const pointed = rangeOfSteps(grid, cursor?.anchor ?? step, step);
-  const pointedText = formatRange(pointed, useNow());
+  const hovered = rangeOfSteps(grid, cursor?.anchor ?? step, step);
+  const hoveredText = formatRange(hovered, useNow());
   const isSelecting = cursor?.anchor !== undefined;
-  const selected = isSelecting ? pointed : window;
+  const selected = isSelecting ? hovered : window;
   return (
     <div
       ref={ref}
@@ -56,7 +56,7 @@ export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartP
       aria-label={`${type.name} over time. To select a window, use Shift with the arrow keys, then press Enter.`}
       aria-valuemax={grid.stepCount - 1}
       aria-valuenow={step}
-      aria-valuetext={`${pointedText}: ${isSelecting ? "selected" : type.formatLevel(chart.overall[step] ?? NaN)}`}
+      aria-valuetext={`${hoveredText}: ${isSelecting ? "selected" : type.formatLevel(chart.overall[step] ?? NaN)}`}
       {...handlers}
     >
       {ticks.map(({ value, label }) => (
@@ -73,10 +73,10 @@ export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartP
       <Gaps chart={chart} width={width} />
       <TimeAxis chart={chart} width={width} />
       <Markers chart={chart} width={width} markers={markers} />
-      {cursor && !isSelecting && <Band class="chart-cursor" grid={grid} range={pointed} />}
+      {cursor && !isSelecting && <Band class="chart-cursor" grid={grid} range={hovered} />}
       {cursor && (
         <Tooltip at={cursor.at}>
-          <b>{pointedText}</b>
+          <b>{hoveredText}</b>
           {!isSelecting && <StepValues chart={chart} type={type} step={step} />}
         </Tooltip>
       )}
@@ -91,13 +91,13 @@ interface LayersProps {
 }
 
 function Layers({ layers, top, stepCount }: LayersProps): VNode {
-  const pointed = useStore(pointedSeries);
-  const hasPointed = layers.some(({ name }) => name === pointed);
+  const hovered = useStore(hoveredSeries);
+  const hasHovered = layers.some(({ name }) => name === hovered);
   // Lower layers are drawn last, so that an empty layer does not cover the line below it.
   return (
     <svg viewBox={`0 0 ${stepCount} 100`} preserveAspectRatio="none" aria-hidden="true">
       {layers.toReversed().map((layer) => (
-        <g style={{ color: layer.color }} opacity={hasPointed && layer.name !== pointed ? 0.25 : 1}>
+        <g style={{ color: layer.color }} opacity={hasHovered && layer.name !== hovered ? 0.25 : 1}>
           {"base" in layer && <path class="chart-area" d={areaPath(layer.levels, top, layer.base)} />}
           {layer.errors && (
             <path class="chart-error" d={areaPath(bandEdge(layer, 1), top, bandEdge(layer, -1))} />
@@ -122,7 +122,7 @@ function StepValues({
   if (rows.length === 0) return <p>No profiles</p>;
   if (rows.length > 1)
     rows.push({ name: type.isGauge ? "Mean per instance" : "Total", color: "none", levels: chart.overall });
-  const whole = chart.whole?.[step];
+  const allStacks = chart.allStacks?.[step];
   return (
     <div class="chart-values">
       {rows.map(({ name, color, levels, errors }) => (
@@ -135,9 +135,9 @@ function StepValues({
           </b>
         </>
       ))}
-      {whole !== undefined && (
+      {allStacks !== undefined && (
         <p class="quiet">
-          {formatShare(chart.overall[step]! / whole)} of {type.formatLevel(whole)} in all stacks
+          {formatShare(chart.overall[step]! / allStacks)} of {type.formatLevel(allStacks)} in all stacks
         </p>
       )}
     </div>

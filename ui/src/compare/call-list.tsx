@@ -5,7 +5,7 @@ import type { ProfileType } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 
 import { setParams } from "../address/router.ts";
-import { CallName, subjectOf } from "../profile/function-names.tsx";
+import { CallName, listedFunctionOf } from "../profile/function-names.tsx";
 import { useShowsIdle } from "../profile/idle-note.tsx";
 import { rowHandlers } from "../profile/virtual-list.tsx";
 
@@ -26,7 +26,7 @@ export function CallList({ difference, type }: CallListProps): VNode {
           key={`${row.caller} ${row.callee}`}
           class="cause"
           {...rowHandlers(row.callee || row.caller, () =>
-            setParams({ fn: subjectOf(row), focus: "", line: "", tab: "lines" }),
+            setParams({ fn: listedFunctionOf(row), focus: "", line: "", tab: "lines" }),
           )}
         >
           <Amounts {...row} type={type} />

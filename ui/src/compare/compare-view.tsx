@@ -21,7 +21,7 @@ import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { CompareExport } from "./compare-export.tsx";
 import { ComparisonPane } from "./comparison-pane.tsx";
 import { PairList } from "./pair-list.tsx";
-import { checkedPair, releasePair, timePairs, type Pair } from "./pairs.ts";
+import { pairOfRelease, releasePair, timePairs, type Pair } from "./pairs.ts";
 import { SideChart } from "./side-chart.tsx";
 import { useEarliestMs, useSides, type Side, type Sides } from "./use-sides.ts";
 import "./compare.css";
@@ -188,7 +188,7 @@ function useChoices(service: string, { a, b }: Sides): Choices {
   // other views. Those sides lack the user's filters, so they fit only if there are none.
   const newest = changes.data?.releases?.findLast(({ timeMs }) => timeMs >= page.fromMs);
   const releases =
-    newest && filters.length === 0 ? checkedPair(newest, page) : releasePair(data?.labels ?? [], filters);
+    newest && filters.length === 0 ? pairOfRelease(newest, page) : releasePair(data?.labels ?? [], filters);
   const periods = timePairs({ filters, range: b.problem ? page : b.selection }, useEarliestMs());
   return {
     pairs: releases ? [releases, ...periods] : periods,

@@ -1,6 +1,6 @@
 import { isSamplingNoise } from "@hearth/analysis/estimate";
 import type { Comparison } from "@hearth/findings";
-import { setIdleAside } from "@hearth/reports/text/idle";
+import { hideIdleRows } from "@hearth/reports/text/idle";
 import { formatSigned } from "@hearth/reports/text/numbers";
 import type { Scaling } from "@hearth/reports/text/scaling";
 import type { VNode } from "preact";
@@ -32,7 +32,7 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
     const outside = new Map(
       listed.calls.filter(({ caller }) => !caller).map(({ callee, a, b }) => [callee, a + b * scale]),
     );
-    return setIdleAside(listed.functions, listed.a.total + listed.b.total * scale, ({ name }) => ({
+    return hideIdleRows(listed.functions, listed.a.total + listed.b.total * scale, ({ name }) => ({
       name,
       value: outside.get(name) ?? 0,
     }));

@@ -38,19 +38,21 @@ export function ComparisonPane({
   const query = useAnalysis(comparisonSource(sides.a.selection, sides.b.selection));
   // The previous result stays on screen while a new one loads. Remember the sides that it was
   // loaded for, so that it is not shown with the filters and units of the new sides.
-  const shown = useRef(sides);
-  if (!query.isLoading) shown.current = sides;
+  const visible = useRef(sides);
+  if (!query.isLoading) visible.current = sides;
   return (
     <Pane class="fill" query={query}>
       {(analysis) => {
-        const empty = [shown.current.a, shown.current.b].find(({ key }) => analysis.result[key].total === 0);
+        const empty = [visible.current.a, visible.current.b].find(
+          ({ key }) => analysis.result[key].total === 0,
+        );
         return empty ? (
           <EmptySide side={empty} result={analysis.result} />
         ) : (
           <Result
             analysis={analysis}
-            sides={shown.current}
-            note={changes && <ReleaseNote sides={shown.current} changes={changes} />}
+            sides={visible.current}
+            note={changes && <ReleaseNote sides={visible.current} changes={changes} />}
           />
         );
       }}

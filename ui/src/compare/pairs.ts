@@ -29,7 +29,7 @@ export interface PairContext {
 const INITIAL_PERIOD_MS = 5 * 60_000;
 
 /** Pairs a release with its predecessor, as the server did when it checked the release. */
-export function checkedPair(release: Release, range: TimeRange): Pair {
+export function pairOfRelease(release: Release, range: TimeRange): Pair {
   return {
     label: `${shortVersion(release.previousVersion)} with ${shortVersion(release.version)}`,
     params: sidesOfRelease(release, range),

@@ -63,7 +63,9 @@ function MixedReleases({ sides: { a, b }, changes }: NoteProps): VNode | null {
     return release ? { side, release } : [];
   });
   const { data: mixed, isLoading } = useQuery(["mixed sides", suspects], async (signal) => {
-    const results = await Promise.all(suspects.map(({ side, release }) => runsBoth(side, release, signal)));
+    const results = await Promise.all(
+      suspects.map(({ side, release }) => hasBothVersions(side, release, signal)),
+    );
     return suspects.filter((_, index) => results[index]);
   });
   if (isLoading) return <div aria-busy="true" />;
@@ -87,7 +89,7 @@ function MixedReleases({ sides: { a, b }, changes }: NoteProps): VNode | null {
 }
 
 /** Tells whether a side has a release and its predecessor. A single pod usually has only one. */
-async function runsBoth(
+async function hasBothVersions(
   { filters, selection }: Side,
   release: Release,
   signal: AbortSignal,

@@ -36,7 +36,7 @@ export function onDemand<Props extends object>(load: () => Promise<ComponentType
 }
 
 /** Gives the `import()` of code that is not a component an error message that says what to do. */
-export function orReload<Module>(loading: Promise<Module>): Promise<Module> {
+export function withReloadHint<Module>(loading: Promise<Module>): Promise<Module> {
   return loading.catch((cause: unknown) => {
     throw new Error(`${FAILURE_REASON} Reload the page.`, { cause });
   });

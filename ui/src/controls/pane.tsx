@@ -1,5 +1,5 @@
 import type { Estimate } from "@hearth/analysis/estimate";
-import { describeMissed } from "@hearth/reports/text/estimates";
+import { describeDetectionLimit } from "@hearth/reports/text/estimates";
 import type { Json } from "@hearth/reports/text/json";
 import type { ComponentChildren, VNode } from "preact";
 
@@ -47,7 +47,7 @@ export function EstimateCaveat({
 }: {
   readonly estimate: Json<Estimate> | undefined;
 }): VNode | undefined {
-  return estimate && <p class="quiet grow">This {describeMissed(estimate as Estimate)}.</p>;
+  return estimate && <p class="quiet grow">This {describeDetectionLimit(estimate as Estimate)}.</p>;
 }
 
 export function ErrorState({

@@ -1,4 +1,4 @@
-import { describeEstimate, roughest } from "@hearth/reports/text/estimates";
+import { describeEstimate, leastPrecise } from "@hearth/reports/text/estimates";
 import {
   describeCall,
   describePlan,
@@ -15,17 +15,17 @@ import { Dialog } from "../controls/dialog.tsx";
 
 const POLLING = { refreshMs: 1000, isBackground: true };
 
-interface Shown {
+interface CallsProps {
   readonly calls: readonly Call[];
 }
 
 /** States the page's margin of error, and switches between estimates and exact numbers. */
-export function EstimateBar({ calls, onExplain }: Shown & { readonly onExplain: () => void }): VNode {
+export function EstimateBar({ calls, onExplain }: CallsProps & { readonly onExplain: () => void }): VNode {
   const isExact = wantsExact(useAddress());
   const isReading = useStore(pendingLoads).length > 0 && isExact;
   const progress = useQuery(isReading ? ["progress"] : undefined, fetchProgress, POLLING);
   // An estimate stays on the screen while the exact numbers are loading, and so does its note.
-  const estimate = roughest(calls.flatMap((call) => call.estimate ?? []));
+  const estimate = leastPrecise(calls.flatMap((call) => call.estimate ?? []));
   return (
     <section class="estimate-bar" aria-label="Accuracy">
       <p>{estimate ? describeEstimate(estimate) : "This page shows only exact numbers."}</p>
@@ -41,7 +41,7 @@ export function EstimateBar({ calls, onExplain }: Shown & { readonly onExplain: 
 }
 
 /** Lists the queries behind the page, the slowest first. */
-export function Explanation({ calls, onClose }: Shown & { readonly onClose: () => void }): VNode {
+export function Explanation({ calls, onClose }: CallsProps & { readonly onClose: () => void }): VNode {
   const explained = calls
     .flatMap(({ path, explanation }) => (explanation ? parseExplanation(path, explanation) : []))
     .sort((a, b) => (b.elapsedMs ?? 0) - (a.elapsedMs ?? 0));

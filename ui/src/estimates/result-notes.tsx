@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { useAddress, wantsExact } from "../address/router.ts";
-import { shownCalls } from "../api/use-query.ts";
+import { visibleCalls } from "../api/use-query.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
 import { useStore } from "../browser/store.ts";
 import { onDemand } from "../controls/on-demand.tsx";
@@ -12,7 +12,7 @@ const Explanation = onDemand(async () => (await import("./estimate-bar.tsx")).Ex
 
 /** Tells the user how the server has arrived at the results on the screen, in any view. */
 export function ResultNotes(): VNode {
-  const calls = useStore(shownCalls).flat();
+  const calls = useStore(visibleCalls).flat();
   const hasBar = wantsExact(useAddress()) || calls.some(({ estimate }) => estimate);
   const [isExplaining, setExplaining] = useState(false);
   useShortcut("e", () => setExplaining(true));

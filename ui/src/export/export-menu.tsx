@@ -3,7 +3,7 @@ import type { ComponentChildren, VNode } from "preact";
 
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
-import { orReload } from "../controls/on-demand.tsx";
+import { withReloadHint } from "../controls/on-demand.tsx";
 import { toCsv, type Table } from "./csv.ts";
 import { saveFile } from "./save-file.ts";
 
@@ -22,7 +22,7 @@ export interface ExportMenuProps extends Named {
 
 export function ExportMenu({ name, loadTable, graphTitle, children }: ExportMenuProps): VNode {
   const draw = async (format: "png" | "svg", title: string): Promise<Blob> =>
-    (await orReload(import("../flame/image.ts"))).flameGraphImage(format, title);
+    (await withReloadHint(import("../flame/image.ts"))).flameGraphImage(format, title);
   return (
     <MenuButton
       label="Export"

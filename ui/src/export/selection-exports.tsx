@@ -4,7 +4,7 @@ import type { VNode } from "preact";
 import { wantsExact } from "../address/router.ts";
 import { chosenTenant, serverUrl } from "../api/http.ts";
 import { MenuItem } from "../controls/menu.tsx";
-import { orReload } from "../controls/on-demand.tsx";
+import { withReloadHint } from "../controls/on-demand.tsx";
 import { copyText } from "../controls/toast.tsx";
 import { filtersOf, findId, idNoun, PROFILE_ID, SPAN_LABELS, withoutIds } from "../selection/sample-ids.ts";
 import type { Selection } from "../selection/selection.ts";
@@ -15,7 +15,7 @@ import type { SelectionFormat } from "./fetch-profile.ts";
 /** Menu items that export stored profiles. */
 export function SelectionExports({ name, selection }: Named & { readonly selection: Selection }): VNode {
   const write = async (format: SelectionFormat, signal: AbortSignal): Promise<Blob> =>
-    (await orReload(import("./fetch-profile.ts"))).fetchProfile(selection, format, signal);
+    (await withReloadHint(import("./fetch-profile.ts"))).fetchProfile(selection, format, signal);
   const target = { url: serverUrl(), tenant: chosenTenant.value, isExact: wantsExact() };
   const filters = filtersOf(selection);
   const span = findId(filters, SPAN_LABELS);

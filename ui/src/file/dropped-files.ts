@@ -1,5 +1,5 @@
 import { Store } from "../browser/store.ts";
-import { orReload } from "../controls/on-demand.tsx";
+import { withReloadHint } from "../controls/on-demand.tsx";
 import { showToast } from "../controls/toast.tsx";
 
 export const isDraggingFile = new Store(false);
@@ -33,5 +33,5 @@ async function takeDropped(files: readonly File[]): Promise<void> {
       .text()
       .catch(() => ""));
   if (start === "\u007FELF") upload!(files);
-  else await (await orReload(import("./open-file.ts"))).openFile(files[0]!);
+  else await (await withReloadHint(import("./open-file.ts"))).openFile(files[0]!);
 }

@@ -44,9 +44,9 @@ async function openServedFile(): Promise<void> {
 
 function FileProfile({ id, file, worker, content, prefixes }: FileProfileProps): VNode {
   const { sampleTypes, format, warnings } = content;
-  const { typeIds, usual } = typesOfFile(format, sampleTypes);
+  const { typeIds, defaultIndex } = typesOfFile(format, sampleTypes);
   const sample = useAddress().get("sample");
-  const index = sample && typeIds[Number(sample)] ? Number(sample) : usual;
+  const index = sample && typeIds[Number(sample)] ? Number(sample) : defaultIndex;
   const { type, unit } = sampleTypes[index]!;
   const load = (options: SourceOptions): Promise<TaskResult<"analyze">> =>
     worker.run("analyze", index, { ...options, prefixes });

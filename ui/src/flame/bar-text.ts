@@ -8,8 +8,8 @@ const MIN_PREFIX_LENGTH = 3;
  * nothing when that beginning would be too short to read.
  */
 export function fitText(forms: readonly string[], availablePx: number, measure: Measure): string {
-  const whole = forms.find((form) => measure(form) <= availablePx);
-  if (whole !== undefined) return whole;
+  const fitting = forms.find((form) => measure(form) <= availablePx);
+  if (fitting !== undefined) return fitting;
   let prefix = "";
   let usedPx = measure("…");
   for (const character of forms.at(-1) ?? "") {
@@ -21,7 +21,7 @@ export function fitText(forms: readonly string[], availablePx: number, measure: 
 }
 
 /** Returns the possible labels of a folded chain (see `Layout.first`), from longest to shortest. */
-export function chainForms(
+export function chainLabels(
   ends: { first: readonly string[]; last: readonly string[] },
   length: number,
 ): string[] {

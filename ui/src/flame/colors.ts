@@ -15,9 +15,9 @@ const DIFF_STEPS = 32;
 
 export interface Palette {
   readonly isDark: boolean;
-  readonly paper: Rgb;
-  readonly ink: Rgb;
-  readonly quietInk: Rgb;
+  readonly background: Rgb;
+  readonly foreground: Rgb;
+  readonly mutedText: Rgb;
   /** The fill of the root, and of frames that did not change. */
   readonly neutral: Rgb;
   readonly match: Rgb;
@@ -29,9 +29,9 @@ export interface Palette {
 
 export const LIGHT: Palette = {
   isDark: false,
-  paper: 0xffffff,
-  ink: 0x171c1d,
-  quietInk: 0x4a5456,
+  background: 0xffffff,
+  foreground: 0x171c1d,
+  mutedText: 0x4a5456,
   neutral: oklch(0.925, 0.004, 220),
   match: oklch(0.89, 0.17, 97),
   other: 0xf3f4f4,
@@ -41,9 +41,9 @@ export const LIGHT: Palette = {
 
 export const DARK: Palette = {
   isDark: true,
-  paper: 0x14181a,
-  ink: 0xe8ecec,
-  quietInk: 0xc9cfcf,
+  background: 0x14181a,
+  foreground: 0xe8ecec,
+  mutedText: 0xc9cfcf,
   neutral: oklch(0.32, 0.006, 220),
   match: oklch(0.8, 0.14, 92),
   other: 0x202526,

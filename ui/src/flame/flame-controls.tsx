@@ -7,10 +7,10 @@ import type { Point } from "../controls/placement.ts";
 import { copyText } from "../controls/toast.tsx";
 import { Tooltip } from "../controls/tooltip.tsx";
 import { OwnCodeItems } from "../own-code/own-code-items.tsx";
-import { FrameDetails, spokenDetails } from "./frame-details.tsx";
+import { FrameDetails, screenReaderText } from "./frame-details.tsx";
 import { type FrameTree, nameOf, ROOT } from "./frame-tree.ts";
 import { barAt, barHasName, barOf, type Direction, neighborOf, paintedWidth } from "./layout.ts";
-import { pointedInGraph } from "./pointed-function.ts";
+import { hoveredInGraph } from "./pointed-function.ts";
 import { barTopPx, isOtherBar, lineOf, type Scene } from "./scene.ts";
 import { useLongPress } from "./use-long-press.ts";
 
@@ -43,15 +43,15 @@ interface BarAtPoint extends Point {
 export function FlameControls(props: FlameControlsProps): VNode {
   const { scene, format } = props;
   const ref = useRef<HTMLDivElement>(null);
-  const [pointed, setPointed] = useBarState(scene);
+  const [hovered, setHovered] = useBarState(scene);
   const [menu, setMenu] = useBarState(scene);
   const { cursor, onKeyDown } = useCursor(props);
-  const outlines = useMemo(() => pointed && outlinesFor(scene, pointed.bar), [scene, pointed?.bar]);
-  const pointedName = pointed && functionOf(scene, pointed.bar);
+  const outlines = useMemo(() => hovered && outlinesFor(scene, hovered.bar), [scene, hovered?.bar]);
+  const hoveredName = hovered && functionOf(scene, hovered.bar);
   useLayoutEffect(() => {
-    pointedInGraph.set(pointedName);
-    return () => pointedInGraph.set(undefined);
-  }, [pointedName]);
+    hoveredInGraph.set(hoveredName);
+    return () => hoveredInGraph.set(undefined);
+  }, [hoveredName]);
 
   const locate = ({ clientX: x, clientY: y }: MouseEvent): BarAtPoint | undefined => {
     const { left, top } = ref.current!.getBoundingClientRect();
@@ -78,13 +78,13 @@ export function FlameControls(props: FlameControlsProps): VNode {
     <>
       <div
         ref={ref}
-        class={pointed ? "flame-controls pointing" : "flame-controls"}
+        class={hovered ? "flame-controls pointing" : "flame-controls"}
         role="application"
         aria-label={props.title}
         aria-description="Arrow keys move between frames, and Enter zooms in. The function list has the same numbers."
         tabIndex={0}
-        onPointerMove={(event) => setPointed(event.pointerType === "touch" ? undefined : locate(event))}
-        onPointerLeave={() => setPointed(undefined)}
+        onPointerMove={(event) => setHovered(event.pointerType === "touch" ? undefined : locate(event))}
+        onPointerLeave={() => setHovered(undefined)}
         onClick={onClick}
         onContextMenu={openMenu}
         onKeyDown={onKeyDown}
@@ -93,13 +93,13 @@ export function FlameControls(props: FlameControlsProps): VNode {
         <Cursor scene={scene} bar={cursor} />
         {outlines}
         <p class="sr" aria-live="polite">
-          {spokenDetails({ scene, bar: cursor, format })}
+          {screenReaderText({ scene, bar: cursor, format })}
         </p>
       </div>
       {menu && <FrameMenu {...props} target={menu} onClose={() => setMenu(undefined)} />}
-      {!menu && pointed && pointed.bar !== ROOT && (
-        <Tooltip at={pointed}>
-          <FrameDetails scene={scene} bar={pointed.bar} format={format} />
+      {!menu && hovered && hovered.bar !== ROOT && (
+        <Tooltip at={hovered}>
+          <FrameDetails scene={scene} bar={hovered.bar} format={format} />
         </Tooltip>
       )}
     </>
@@ -164,7 +164,7 @@ function FrameMenu(props: FlameControlsProps & { target: BarAtPoint; onClose: ()
   // Touch screens have no tooltip, so the menu repeats the name and the numbers.
   return (
     <Menu anchor={target} label="Frame" onClose={props.onClose}>
-      <p class="frame-summary quiet">{spokenDetails({ ...props, bar: target.bar })}</p>
+      <p class="frame-summary quiet">{screenReaderText({ ...props, bar: target.bar })}</p>
       <MenuItem hint={<kbd>Enter</kbd>} onSelect={() => props.onFocus(frame)}>
         Zoom in
       </MenuItem>
@@ -182,11 +182,11 @@ function FrameMenu(props: FlameControlsProps & { target: BarAtPoint; onClose: ()
 }
 
 /** Outlines a bar, and the other bars of the same function that are wide enough to see. */
-function outlinesFor(scene: Scene, pointed: number): VNode[] {
+function outlinesFor(scene: Scene, hovered: number): VNode[] {
   const { layout } = scene;
-  const bars = [pointed];
+  const bars = [hovered];
   const name =
-    functionOf(scene, pointed) === undefined ? undefined : layout.tree.name[layout.first[pointed]!];
+    functionOf(scene, hovered) === undefined ? undefined : layout.tree.name[layout.first[hovered]!];
   for (let bar = 1; bar < layout.barCount && bars.length < MAX_OUTLINES; bar++) {
     if (layout.width[bar]! > 3 && barHasName(layout, bar, (other) => other === name)) bars.push(bar);
   }

@@ -46,7 +46,7 @@ export function FrameDetails(props: FrameDetailsProps): VNode {
 }
 
 /** Describes a bar for screen readers. */
-export function spokenDetails({ scene, bar, format }: FrameDetailsProps): string {
+export function screenReaderText({ scene, bar, format }: FrameDetailsProps): string {
   if (bar === ROOT) return scene.rootLabel;
   const { tree, first, last } = scene.layout;
   const frame = first[bar]!;
@@ -85,7 +85,7 @@ function Numbers(props: FrameDetailsProps): VNode {
 }
 
 function cellsOf(
-  { scene: { layout, whole }, bar, format }: FrameDetailsProps,
+  { scene: { layout, rootTotal }, bar, format }: FrameDetailsProps,
   column: "total" | "self",
 ): string[] {
   const { tree, first, last } = layout;
@@ -95,14 +95,14 @@ function cellsOf(
   if (!tree.baseline)
     return [
       format(value) + (tree.samplingInterval ? ` ±${format(errorOf(value, tree.samplingInterval))}` : ""),
-      formatShare(value / whole),
+      formatShare(value / rootTotal),
     ];
   const baseline = sum(tree.baseline[column]);
   return [
-    formatShare(baseline / whole),
-    formatShare(value / whole),
+    formatShare(baseline / rootTotal),
+    formatShare(value / rootTotal),
     isSamplingNoise(baseline, value, tree.samplingInterval)
       ? "within the error"
-      : formatChange((value - baseline) / whole),
+      : formatChange((value - baseline) / rootTotal),
   ];
 }

@@ -9,21 +9,21 @@ import { framesAlong, frameTree, type FrameTree, isOther, ROOT } from "./frame-t
  *
  * @returns `tree` unchanged if `detail` lacks the path, or `tree` lacks the path's parent frame.
  */
-export function graft(tree: FrameTree, path: readonly string[], detail: FrameTree): FrameTree {
-  const [host, replaced] = framesAlong(tree, path).slice(path.length - 1);
+export function replaceSubtree(tree: FrameTree, path: readonly string[], detail: FrameTree): FrameTree {
+  const [pathParent, replaced] = framesAlong(tree, path).slice(path.length - 1);
   const top = framesAlong(detail, path)[path.length];
-  if (host === undefined || top === undefined) return tree;
+  if (pathParent === undefined || top === undefined) return tree;
   // The frames in [start, end) are replaced. A new frame goes before `other`, the last child.
-  const lastFrame = tree.end[host]! - 1;
-  const hasOther = isOther(tree, lastFrame) && tree.parent[lastFrame] === host;
+  const lastFrame = tree.end[pathParent]! - 1;
+  const hasOther = isOther(tree, lastFrame) && tree.parent[lastFrame] === pathParent;
   const start = replaced ?? (hasOther ? lastFrame : lastFrame + 1);
   const end = replaced === undefined ? start : tree.end[replaced]!;
   const growth = detail.end[top]! - top - (end - start);
 
-  const graph = new GrowingGraph(tree);
+  const graph = new GraphBuilder(tree);
   for (let frame = ROOT; frame < start; frame++) graph.copy(tree, frame, tree.parent[frame]!);
   for (let frame = top; frame < detail.end[top]!; frame++) {
-    graph.copy(detail, frame, frame === top ? host : detail.parent[frame]! - top + start);
+    graph.copy(detail, frame, frame === top ? pathParent : detail.parent[frame]! - top + start);
   }
   for (let frame = end; frame < tree.end[ROOT]!; frame++) {
     const parent = tree.parent[frame]!;
@@ -33,7 +33,7 @@ export function graft(tree: FrameTree, path: readonly string[], detail: FrameTre
   return frameTree(graph);
 }
 
-class GrowingGraph implements Graph {
+class GraphBuilder implements Graph {
   readonly names: string[];
   readonly owners: Origin[];
   readonly name: number[] = [];

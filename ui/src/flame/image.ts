@@ -1,6 +1,6 @@
-import { describeEstimate, roughest } from "@hearth/reports/text/estimates";
+import { describeEstimate, leastPrecise } from "@hearth/reports/text/estimates";
 
-import { shownCalls } from "../api/use-query.ts";
+import { visibleCalls } from "../api/use-query.ts";
 import { layOutCaption } from "./caption.ts";
 import { hexColor } from "./colors.ts";
 import { paint, scratchContext, selectFont } from "./paint.ts";
@@ -19,7 +19,7 @@ const MAX_PNG_HEIGHT_PX = 16_000;
 export async function flameGraphImage(format: "png" | "svg", title: string): Promise<Blob> {
   const [top, ...rest] = [...visibleScenes].sort((a, b) => Number(b.growsUp) - Number(a.growsUp));
   if (!top) throw new Error("There is no flame graph on this page to export.");
-  const estimate = roughest(shownCalls.value.flat().flatMap((call) => call.estimate ?? []));
+  const estimate = leastPrecise(visibleCalls.value.flat().flatMap((call) => call.estimate ?? []));
   const caption = estimate ? `${title}\n${describeEstimate(estimate)}` : title;
   if (format === "png") return png([top, ...rest], caption);
   const measure = selectFont(scratchContext({ width: 1, height: 1 }));
@@ -34,12 +34,12 @@ async function png(scenes: readonly [Scene, ...Scene[]], title: string): Promise
     width: scenes[0].layout.widthPx * pixelRatio,
     height: heightPx * pixelRatio,
   });
-  image.fillStyle = hexColor(scenes[0].palette.paper);
+  image.fillStyle = hexColor(scenes[0].palette.background);
   image.fillRect(0, 0, image.canvas.width, image.canvas.height);
   image.save();
   image.scale(pixelRatio, pixelRatio);
   selectFont(image);
-  image.fillStyle = hexColor(scenes[0].palette.ink);
+  image.fillStyle = hexColor(scenes[0].palette.foreground);
   for (const { text, xPx, yPx } of caption.lines) image.fillText(text, xPx, yPx, scenes[0].layout.widthPx);
   image.restore();
   image.translate(0, Math.round(caption.heightPx * pixelRatio));

@@ -133,12 +133,12 @@ function paintBars(
 function writePixels(image: ImageData, scene: Scene, bars: Uint32Array, viewport: Viewport): void {
   const { x, width, row } = scene.layout;
   const { firstLine, pixelRatio } = viewport;
-  const { paper } = scene.palette;
-  const pixels = new Int32Array(image.data.buffer).fill(opaquePixel(paper));
+  const { background } = scene.palette;
+  const pixels = new Int32Array(image.data.buffer).fill(opaquePixel(background));
   const lineLength = image.width;
   for (let i = 0, count = bars.length; i < count; i++) {
     const bar = bars[i]!;
-    const pixel = opaquePixel(blend(barFill(scene, bar), paper, barOpacity(scene, bar)));
+    const pixel = opaquePixel(blend(barFill(scene, bar), background, barOpacity(scene, bar)));
     const lineStart = (lineOf(scene, row[bar]!) - firstLine) * lineLength;
     const end = Math.min(lineLength, Math.round((x[bar]! + paintedWidth(width[bar]!)) * pixelRatio));
     for (let at = Math.round(x[bar]! * pixelRatio); at < end; at++) pixels[lineStart + at] = pixel;

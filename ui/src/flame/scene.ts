@@ -2,7 +2,7 @@ import { OTHER_NAME } from "@hearth/analysis";
 import { isSamplingNoise } from "@hearth/analysis/estimate";
 import { formatShare } from "@hearth/reports/text/numbers";
 
-import { chainForms, fitText, type Measure } from "./bar-text.ts";
+import { chainLabels, fitText, type Measure } from "./bar-text.ts";
 import { diffFill, LIGHT, type Palette, type Rgb } from "./colors.ts";
 import { type FrameTree, isOther, ROOT } from "./frame-tree.ts";
 import type { FunctionStyles } from "./function-styles.ts";
@@ -30,11 +30,11 @@ export interface Scene {
   readonly growsUp: boolean;
   readonly rootLabel: string;
   /** The value that counts as 100%. */
-  readonly whole: number;
+  readonly rootTotal: number;
   /** Tests whether the function with this name index matches the search. Other functions fade. */
   readonly isMatch: ((nameIndex: number) => boolean) | undefined;
   /** Tests whether the function with this name index is hovered in a list. Other functions fade. */
-  readonly isMarked: ((nameIndex: number) => boolean) | undefined;
+  readonly isHovered: ((nameIndex: number) => boolean) | undefined;
 }
 
 export interface Label {
@@ -88,7 +88,7 @@ export function hasLabel({ layout }: Scene, bar: number): boolean {
 export function barLabels(scene: Scene, bar: number, measure: Measure): Label[] {
   const xPx = scene.layout.x[bar]! + PADDING_PX;
   const availablePx = scene.layout.width[bar]! - 2 * PADDING_PX;
-  const text = fitText(formsOf(scene, bar), availablePx, measure);
+  const text = fitText(labelsOf(scene, bar), availablePx, measure);
   if (text === "") return [];
   const name = { text, xPx, color: textColor(scene, bar), opacity: isFaded(scene, bar) ? 0.55 : 1 };
   const share = bar !== ROOT && availablePx - measure(text) > SHARE_WIDTH_PX ? shareText(scene, bar) : "";
@@ -115,17 +115,19 @@ function matchesSearch({ layout, isMatch }: Scene, bar: number): boolean {
   return isMatch !== undefined && bar !== ROOT && barHasName(layout, bar, isMatch);
 }
 
-function isFaded({ layout, isMarked, isMatch }: Scene, bar: number): boolean {
-  const standsOut = isMarked ?? isMatch;
+function isFaded({ layout, isHovered, isMatch }: Scene, bar: number): boolean {
+  const standsOut = isHovered ?? isMatch;
   return standsOut !== undefined && bar !== ROOT && !barHasName(layout, bar, standsOut);
 }
 
 function textColor(scene: Scene, bar: number): Rgb {
-  if (matchesSearch(scene, bar) && !isFaded(scene, bar)) return LIGHT.ink;
-  return bar < scene.layout.focusBar || isOtherBar(scene, bar) ? scene.palette.quietInk : scene.palette.ink;
+  if (matchesSearch(scene, bar) && !isFaded(scene, bar)) return LIGHT.foreground;
+  return bar < scene.layout.focusBar || isOtherBar(scene, bar)
+    ? scene.palette.mutedText
+    : scene.palette.foreground;
 }
 
-function formsOf(scene: Scene, bar: number): readonly string[] {
+function labelsOf(scene: Scene, bar: number): readonly string[] {
   if (bar === ROOT) return [scene.rootLabel];
   if (isOtherBar(scene, bar)) return ["other"];
   const { layout, styles } = scene;
@@ -133,13 +135,13 @@ function formsOf(scene: Scene, bar: number): readonly string[] {
   const forms = (frame: number): readonly string[] => styles.describe(layout.tree.name[frame]!).forms;
   return first === last
     ? forms(first)
-    : chainForms({ first: forms(first), last: forms(last) }, last - first + 1);
+    : chainLabels({ first: forms(first), last: forms(last) }, last - first + 1);
 }
 
-function shareText({ layout, whole }: Scene, bar: number): string {
+function shareText({ layout, rootTotal }: Scene, bar: number): string {
   const { tree } = layout;
   const frame = layout.first[bar]!;
-  const share = tree.total[frame]! / whole;
+  const share = tree.total[frame]! / rootTotal;
   if (!tree.baseline) return share > MIN_LABELED_SHARE ? formatShare(share) : "";
   // A factor shows where the change is strongest. A percentage could be confused with the overall
   // change that the page states.

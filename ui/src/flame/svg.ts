@@ -24,7 +24,7 @@ export function svgDocument(scenes: readonly [Scene, ...Scene[]], title: string,
   const caption = layOutCaption(title);
   const texts = caption.lines.map(
     ({ text, xPx, yPx }) =>
-      `<text x="${xPx}" y="${yPx}" fill="${hexColor(palette.ink)}">${escapeXml(text)}</text>`,
+      `<text x="${xPx}" y="${yPx}" fill="${hexColor(palette.foreground)}">${escapeXml(text)}</text>`,
   );
   let { heightPx } = caption;
   for (const scene of scenes) {
@@ -38,7 +38,7 @@ export function svgDocument(scenes: readonly [Scene, ...Scene[]], title: string,
  width="${layout.widthPx}" height="${heightPx}" font-family="${FONT_FAMILY}" font-size="12">
 <pattern id="other" width="${period}" height="${period}" patternUnits="userSpaceOnUse">
 <path d="M0 ${period}L${period} 0" stroke="${hexColor(palette.hatching)}"/></pattern>
-<rect width="100%" height="100%" fill="${hexColor(palette.paper)}"/>
+<rect width="100%" height="100%" fill="${hexColor(palette.background)}"/>
 ${[...texts, ...bars].join("\n")}
 </svg>
 `;
@@ -47,7 +47,7 @@ ${[...texts, ...bars].join("\n")}
 function barElement(scene: Scene, bar: number, topPx: number, measure: Measure): string {
   const { layout, rowHeightPx } = scene;
   const frame = layout.first[bar]!;
-  const share = formatShare(layout.tree.total[frame]! / scene.whole);
+  const share = formatShare(layout.tree.total[frame]! / scene.rootTotal);
   const title = bar === ROOT ? scene.rootLabel : `${nameOf(layout.tree, frame)} (${share})`;
   const fill = isOtherBar(scene, bar) ? "url(#other)" : hexColor(barFill(scene, bar));
   const rect =

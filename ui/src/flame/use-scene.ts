@@ -6,14 +6,14 @@ import { type FrameTree, nameOf, searchTest } from "./frame-tree.ts";
 import { FunctionStyles } from "./function-styles.ts";
 import { layOut } from "./layout.ts";
 import { usePalette } from "./origin-swatch.tsx";
-import { pointedInList } from "./pointed-function.ts";
+import { hoveredInList } from "./pointed-function.ts";
 import type { Scene } from "./scene.ts";
 import { visibleScenes } from "./visible-scenes.ts";
 
 /** The layout width of a hidden graph, which measures 0 pixels but can still be exported. */
 const HIDDEN_WIDTH_PX = 1200;
 
-export interface SceneInputs extends Pick<Scene, "rootLabel" | "whole"> {
+export interface SceneInputs extends Pick<Scene, "rootLabel" | "rootTotal"> {
   readonly tree: FrameTree;
   readonly kind: "profile" | "callers" | "callees";
   readonly focus: number;
@@ -24,10 +24,10 @@ export interface SceneInputs extends Pick<Scene, "rootLabel" | "whole"> {
 
 /** @param unfolded - the functions whose chains the user has unfolded. */
 export function useScene(inputs: SceneInputs, widthPx: number, unfolded: ReadonlySet<string>): Scene {
-  const { tree, kind, focus, search, causes, rootLabel, whole } = inputs;
+  const { tree, kind, focus, search, causes, rootLabel, rootTotal } = inputs;
   const palette = usePalette();
   const rowHeightPx = useMediaQuery("(pointer: coarse)") ? 26 : 20;
-  const marked = useStore(pointedInList);
+  const hoveredName = useStore(hoveredInList);
   const styles = useMemo(() => new FunctionStyles(tree, palette), [tree.names, palette]);
   const isMatch = useMemo(() => searchTest(tree, search), [tree.names, search]);
   const layout = useMemo(() => {
@@ -37,7 +37,8 @@ export function useScene(inputs: SceneInputs, widthPx: number, unfolded: Readonl
     return layOut(tree, { widthPx: widthPx || HIDDEN_WIDTH_PX, focus, canFold });
   }, [tree, focus, widthPx, unfolded, causes, isMatch]);
   const scene = useMemo((): Scene => {
-    const isMarked = marked === undefined ? undefined : (name: number) => tree.names[name] === marked;
+    const isHovered =
+      hoveredName === undefined ? undefined : (name: number) => tree.names[name] === hoveredName;
     return {
       layout,
       styles,
@@ -45,11 +46,11 @@ export function useScene(inputs: SceneInputs, widthPx: number, unfolded: Readonl
       rowHeightPx,
       growsUp: kind === "callers",
       rootLabel,
-      whole,
+      rootTotal,
       isMatch,
-      isMarked,
+      isHovered,
     };
-  }, [layout, styles, rowHeightPx, rootLabel, whole, isMatch, marked]);
+  }, [layout, styles, rowHeightPx, rootLabel, rootTotal, isMatch, hoveredName]);
   useLayoutEffect(() => {
     visibleScenes.add(scene);
     return () => void visibleScenes.delete(scene);

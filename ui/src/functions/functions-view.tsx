@@ -1,4 +1,4 @@
-import { setIdleAside } from "@hearth/reports/text/idle";
+import { hideIdleRows } from "@hearth/reports/text/idle";
 import { LIBRARIES_EXPLANATION } from "@hearth/reports/text/names";
 import {
   CPU_TYPE_ID,
@@ -21,7 +21,7 @@ import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { IdleNote, useShowsIdle } from "../profile/idle-note.tsx";
-import { useSettledSearch } from "../profile/use-settled-search.ts";
+import { useDebouncedSearch } from "../profile/use-settled-search.ts";
 import { useTimeRange } from "../time/use-time-range.ts";
 import { amountFormat, formatMoney } from "./amounts.ts";
 import { combineRankings } from "./combine-rankings.ts";
@@ -51,7 +51,7 @@ export function FunctionsView(): VNode {
   const range = useTimeRange();
   const list = get("list");
   const measure = list === "self" || list === "total" || list === "library" ? list : "own";
-  const { search, isTyping } = useSettledSearch();
+  const { search, isTyping } = useDebouncedSearch();
   const typeId = get("type", CPU_TYPE_ID);
   const types = useQuery(["all types", range], async (signal) => {
     const sets = await fetchLabelSets(["service_name", "__profile_type__"], range, signal);
@@ -98,11 +98,11 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
   // Stacks without own code are ranked too. They are shown only if there is nothing else.
   const own = all.filter(({ owner }) => owner === "own");
   const functions = measure === "own" && own.length > 0 ? own : all;
-  const busy = setIdleAside(functions, top.totalAmount ?? 0, ({ name = "", amount = 0 }) => ({
+  const busy = hideIdleRows(functions, top.totalAmount ?? 0, ({ name = "", amount = 0 }) => ({
     name,
     value: amount,
   }));
-  const shown = useShowsIdle() || search ? functions : [...busy.rows];
+  const visible = useShowsIdle() || search ? functions : [...busy.rows];
   // Totals overlap, and a worker loop's includes the work it runs, so they don't sum to idle time.
   const note = measure === "total" ? "Idle frames are set aside, but included in totals." : busy.note;
   const priceFlag = top.totalMonthlyCost === undefined && PRICE_FLAGS[unit];
@@ -129,7 +129,7 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
         )}
       </p>
       {busy.note && !search && <IdleNote note={note} />}
-      <FunctionTable top={{ ...top, functions: shown }} />
+      <FunctionTable top={{ ...top, functions: visible }} />
       <p class="services-note">
         {functionCount > all.length && "Search to see smaller functions. "}
         {functions.length < all.length &&

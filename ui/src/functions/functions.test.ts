@@ -1,7 +1,7 @@
 import { groupByFile, listRows } from "@hearth/reports/text/source-listing";
 import { describe, expect, it } from "@jest/globals";
 import { formatAddress, parseAddress, type Address, type Params } from "@hearth/reports/text/address";
-import { hasOnlyFirstLine } from "@hearth/reports/text/verdicts";
+import { reportsOnlyFirstLine } from "@hearth/reports/text/verdicts";
 import fc from "fast-check";
 
 import { translatePyroscopeLink } from "../address/pyroscope-links.ts";
@@ -221,7 +221,7 @@ describe("the listing of lines", () => {
     ["./lib/orders.js:price", true],
     ["node:internal/timers:listOnTimeout", true],
   ])("of %s has only its first line: %s", (name, want) => {
-    expect(hasOnlyFirstLine(name)).toBe(want);
+    expect(reportsOnlyFirstLine(name)).toBe(want);
   });
 });
 

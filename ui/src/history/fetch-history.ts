@@ -26,17 +26,22 @@ export interface SplitChart extends ChartData {
  * @param functionName - empty if only the filters narrow the chart.
  */
 export async function fetchNarrowedChart(
-  whole: SplitChart,
+  allStacks: SplitChart,
   { selection, functionName }: { readonly selection: Selection; readonly functionName: string },
   signal: AbortSignal,
 ): Promise<SplitChart> {
-  const { grid } = whole;
+  const { grid } = allStacks;
   const type = profileType(selection.typeId);
   const fetchLevels = async (
     selector: string,
     unfiltered: readonly number[],
   ): Promise<Pick<Series, "levels" | "errors">> => {
-    const history = await fetchHistory(whole, { ...selection, selector }, [functionName || ANY_NAME], signal);
+    const history = await fetchHistory(
+      allStacks,
+      { ...selection, selector },
+      [functionName || ANY_NAME],
+      signal,
+    );
     const { estimate, functions: [named] = [] } = history;
     const levels = levelsOn(grid, history, functionName ? named?.points : history.totalPoints);
     if (!estimate) return { levels };
@@ -50,48 +55,48 @@ export async function fetchNarrowedChart(
     };
   };
   const fetchPart = async (part: Series): Promise<Series> => {
-    const filter = equals(whole.splitBy, part.name === NO_VALUE ? "" : part.name);
+    const filter = equals(allStacks.splitBy, part.name === NO_VALUE ? "" : part.name);
     const selector = `{${formatFilters([...filtersOf(selection), filter])}}`;
     return { ...part, ...(await fetchLevels(selector, part.levels)) };
   };
-  const splitBy = whole.series.length <= MAX_SPLIT_SERIES ? whole.splitBy : "";
+  const splitBy = allStacks.series.length <= MAX_SPLIT_SERIES ? allStacks.splitBy : "";
   const [overall, parts] = await Promise.all([
-    fetchLevels(selection.selector, whole.overall),
-    Promise.all(splitBy ? whole.series.map(fetchPart) : []),
+    fetchLevels(selection.selector, allStacks.overall),
+    Promise.all(splitBy ? allStacks.series.map(fetchPart) : []),
   ]);
   const series = splitBy ? parts : [{ name: type.name, color: "var(--series-0)", ...overall }];
-  const asLines = splitBy ? whole.asLines : type.isGauge;
+  const asLines = splitBy ? allStacks.asLines : type.isGauge;
   return {
     grid,
     series,
     asLines,
-    overall: blankedLike(whole, overall.levels),
+    overall: withGapsOf(allStacks, overall.levels),
     splitBy,
-    whole: whole.overall,
+    allStacks: allStacks.overall,
   };
 }
 
 /** Splits a chart by the functions that cost the most. */
 export async function fetchTopChart(
-  whole: ChartData,
+  allStacks: ChartData,
   selection: Selection,
   signal: AbortSignal,
 ): Promise<SplitChart> {
-  const { grid } = whole;
+  const { grid } = allStacks;
 
-  const history = await fetchHistory(whole, selection, [], signal);
+  const history = await fetchHistory(allStacks, selection, [], signal);
   return {
     grid,
     series: topSeries(grid, history),
-    overall: blankedLike(whole, levelsOn(grid, history, history.totalPoints)),
+    overall: withGapsOf(allStacks, levelsOn(grid, history, history.totalPoints)),
     splitBy: "",
     addsUp: true,
-    ...(selection.filter && { whole: whole.overall }),
+    ...(selection.filter && { allStacks: allStacks.overall }),
   };
 }
 
 /** Leaves out the steps in which the service starts or stops, as the chart of all stacks does. */
-function blankedLike({ overall }: ChartData, levels: readonly number[]): number[] {
+function withGapsOf({ overall }: ChartData, levels: readonly number[]): number[] {
   return levels.map((level, step) => (Number.isNaN(overall[step]) ? NaN : level));
 }
 

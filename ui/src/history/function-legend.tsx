@@ -1,18 +1,18 @@
 import type { VNode } from "preact";
 
 import { linkWith } from "../address/router.ts";
-import { pointedSeries } from "../chart/time-chart.tsx";
+import { hoveredSeries } from "../chart/time-chart.tsx";
 import type { FunctionSeries } from "./history.ts";
 
 /** Names the top functions on the chart. Each name selects its function. */
 export function FunctionLegend({ series }: { readonly series: readonly FunctionSeries[] }): VNode {
   return (
-    <ul class="function-legend" aria-label="Top functions" onClick={() => pointedSeries.set("")}>
+    <ul class="function-legend" aria-label="Top functions" onClick={() => hoveredSeries.set("")}>
       {series.map(({ name, functionName, color }) => (
         <li
           key={color}
-          onPointerEnter={() => pointedSeries.set(name)}
-          onPointerLeave={() => pointedSeries.set("")}
+          onPointerEnter={() => hoveredSeries.set(name)}
+          onPointerLeave={() => hoveredSeries.set("")}
         >
           <i class="swatch" style={{ background: color }} />
           {functionName ? (

@@ -35,8 +35,8 @@ const MIN_NEW_SHARE = 0.01;
  * Profilers attribute a few samples to a neighboring line. We leave out a call that is below both
  * of these shares, of the profile and of its line, because the line's numbers don't show it either.
  */
-const STRAY_SHARE_OF_PROFILE = 0.0005;
-const STRAY_SHARE_OF_LINE = 0.05;
+const MIN_SHARE_OF_PROFILE = 0.0005;
+const MIN_SHARE_OF_LINE = 0.05;
 
 /** Returns the causes of regressions that lie in one version of a function. */
 export function causesIn(
@@ -57,7 +57,7 @@ export function listCallees(
 ): ListedCallee[] {
   const { file = "", line = 0, total: lineTotal = 0, callees = [] } = cost;
   const { profileTotal = 0 } = version;
-  const minTotal = Math.min(STRAY_SHARE_OF_PROFILE * profileTotal, STRAY_SHARE_OF_LINE * lineTotal);
+  const minTotal = Math.min(MIN_SHARE_OF_PROFILE * profileTotal, MIN_SHARE_OF_LINE * lineTotal);
   const couldBeMissed = (total: number): boolean =>
     isSamplingNoise(0, total * Math.min(1, (previous?.profileTotal ?? 0) / profileTotal), samplingInterval);
   return callees

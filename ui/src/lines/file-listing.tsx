@@ -2,7 +2,7 @@ import { parseFunctionName } from "@hearth/analysis";
 import { formatShare, plural, type Format } from "@hearth/reports/text/numbers";
 import { listRows, type FileLines, type LineCost } from "@hearth/reports/text/source-listing";
 import { describeMismatch } from "@hearth/reports/text/source-mismatch";
-import { hasOnlyFirstLine } from "@hearth/reports/text/verdicts";
+import { reportsOnlyFirstLine } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
 
@@ -27,12 +27,12 @@ export interface FileListingProps extends FileLines, CallContext {
   readonly links: LinkSettings | undefined;
   /** The first listing scrolls to its marked line, or else to its most costly one. */
   readonly isFirst: boolean;
-  readonly markedLine: number | undefined;
+  readonly highlightedLine: number | undefined;
 }
 
 /** Lists the costly lines of one file. The table stays while the source loads, and if it fails. */
 export function FileListing(props: FileListingProps): VNode {
-  const { file, costs, functionName, version, format, markedLine } = props;
+  const { file, costs, functionName, version, format, highlightedLine } = props;
   const { repository, gitRef, rootPath = "", profileTotal = 0 } = version;
   const folder = useStore(sourceFolder);
   const wantsSource = props.wantsSource && (folder || isOnGitHub(version)) && costs.some(({ line }) => line);
@@ -46,15 +46,15 @@ export function FileListing(props: FileListingProps): VNode {
   // Both split the whole file, which is too slow for every render.
   const { rows, mismatch } = useMemo(
     () => ({
-      rows: listRows(costs, source.data?.text, hasOnlyFirstLine(functionName)),
+      rows: listRows(costs, source.data?.text, reportsOnlyFirstLine(functionName)),
       mismatch: source.data && describeMismatch(source.data.text, costs, functionName),
     }),
     [source.data, version],
   );
   const largest = maxOf(costs.map(({ total = 0 }) => total));
   const name = file.replace(/^.*[/\\]/u, "");
-  const marked = markedLine ? costs.find(({ line }) => line === markedLine) : undefined;
-  const target = marked ?? costs.find(({ total }) => total === largest);
+  const highlighted = highlightedLine ? costs.find(({ line }) => line === highlightedLine) : undefined;
+  const target = highlighted ?? costs.find(({ total }) => total === largest);
   const targetRow = useRef<HTMLTableRowElement>(null);
   const isPhone = useIsPhone();
   useEffect(() => {
@@ -62,7 +62,7 @@ export function FileListing(props: FileListingProps): VNode {
     const row = props.isFirst ? targetRow.current : null;
     if (row && isPhone) return keepInView(row);
     return row?.scrollIntoView({ block: "nearest" });
-  }, [source.data, markedLine]);
+  }, [source.data, highlightedLine]);
   const amount = (value = 0, className = "num"): VNode => (
     <td class={className}>
       {value > 0 && (
@@ -104,7 +104,7 @@ export function FileListing(props: FileListingProps): VNode {
               key={line}
               ref={cost && cost === target ? targetRow : null}
               class={followsGap ? "follows-gap" : undefined}
-              aria-current={cost && cost === marked ? "location" : undefined}
+              aria-current={cost && cost === highlighted ? "location" : undefined}
             >
               {amount(cost?.total)}
               {amount(cost?.self, "num hide-phone")}

@@ -3,9 +3,9 @@
  * The tab's session storage carries the state across that trip. This module is in the main script,
  * so it holds only what must happen before the router starts.
  */
-export const TRIP_KEY = "hearth.github-trip";
+export const PENDING_SIGN_IN_KEY = "hearth.github-trip";
 
-export interface Trip {
+export interface PendingSignIn {
   /** A random value that GitHub must repeat, so that nobody else can plant a code in this tab. */
   readonly state: string;
   readonly returnUrl: string;
@@ -15,18 +15,18 @@ let code: string | undefined;
 
 /** Returns the code from GitHub, but only once, because it cannot be used again. */
 export function takeAuthorizationCode(): string | undefined {
-  const taken = code;
+  const result = code;
   code = undefined;
-  return taken;
+  return result;
 }
 
 /** If GitHub has just sent the user back, keeps the code and restores the URL that they left. */
 export function returnFromGitHub(): void {
   const params = new URLSearchParams(location.search);
   if (!params.has("state")) return;
-  const trip = JSON.parse(sessionStorage.getItem(TRIP_KEY) ?? "null") as Trip | null;
-  if (trip?.state !== params.get("state")) return;
-  sessionStorage.removeItem(TRIP_KEY);
+  const pending = JSON.parse(sessionStorage.getItem(PENDING_SIGN_IN_KEY) ?? "null") as PendingSignIn | null;
+  if (pending?.state !== params.get("state")) return;
+  sessionStorage.removeItem(PENDING_SIGN_IN_KEY);
   code = params.get("code") ?? undefined;
-  history.replaceState(null, "", trip.returnUrl);
+  history.replaceState(null, "", pending.returnUrl);
 }

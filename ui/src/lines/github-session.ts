@@ -3,7 +3,7 @@ import type { VCSService } from "@hearth/proto/vcs/v1";
 import { createClient } from "../api/client.ts";
 import { ApiError } from "../api/http.ts";
 import { randomToken } from "../browser/random.ts";
-import { takeAuthorizationCode, TRIP_KEY, type Trip } from "./github-return.ts";
+import { takeAuthorizationCode, PENDING_SIGN_IN_KEY, type PendingSignIn } from "./github-return.ts";
 
 export const vcs = createClient<typeof VCSService>("vcs.v1.VCSService");
 
@@ -14,12 +14,12 @@ let renewal: Promise<void> | undefined;
 
 /** Leaves for GitHub, where the user authorizes the operator's app. */
 export function signIn(clientId: string): void {
-  const trip: Trip = { state: randomToken(), returnUrl: location.href };
-  sessionStorage.setItem(TRIP_KEY, JSON.stringify(trip));
+  const pending: PendingSignIn = { state: randomToken(), returnUrl: location.href };
+  sessionStorage.setItem(PENDING_SIGN_IN_KEY, JSON.stringify(pending));
   const query = new URLSearchParams({
     client_id: clientId,
     redirect_uri: document.baseURI,
-    state: trip.state,
+    state: pending.state,
   });
   location.assign(`https://github.com/login/oauth/authorize?${query.toString()}`);
 }

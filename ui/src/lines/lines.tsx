@@ -2,7 +2,7 @@ import { NO_VALUE } from "@hearth/reports/text/names";
 import { formatShare } from "@hearth/reports/text/numbers";
 import { profileType, typeNoun } from "@hearth/reports/text/profile-types";
 import { groupByFile, MAX_FILES_WITH_SOURCE } from "@hearth/reports/text/source-listing";
-import { hasOnlyFirstLine, shortVersion } from "@hearth/reports/text/verdicts";
+import { reportsOnlyFirstLine, shortVersion } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { setParams } from "../address/router.ts";
@@ -60,22 +60,22 @@ export function Lines({
     <Pane class="lines fill" query={query}>
       {({ versions, versionCount, estimate, functionName: name, type }) => {
         const wanted = versions.find((each) => (each.version || NO_VALUE) === version);
-        const shown = wanted ?? versions[0];
-        if (!shown)
+        const selected = wanted ?? versions[0];
+        if (!selected)
           return (
             <EmptyState title="This function has no samples here">
               <EstimateCaveat estimate={estimate} />
             </EmptyState>
           );
-        const files = groupByFile(shown.lines ?? []);
+        const files = groupByFile(selected.lines ?? []);
         return (
           <>
             <div class="lines-head">
-              {versions.length > 1 && <VersionPicker versions={versions} shown={shown} />}
+              {versions.length > 1 && <VersionPicker versions={versions} selected={selected} />}
               <p class="quiet">
-                {versions.length === 1 && `${shareOf(shown)} in this function. `}
+                {versions.length === 1 && `${shareOf(selected)} in this function. `}
                 Percentages are shares of all {typeNoun(type)}
-                {shown.version && ` in version ${shortVersion(shown.version)} alone`}
+                {selected.version && ` in version ${shortVersion(selected.version)} alone`}
                 {selection.filter && ", after the filters"}.
               </p>
               {!isSecondary && <FolderButton />}
@@ -88,21 +88,21 @@ export function Lines({
             <div class="lines-body" tabIndex={0} role="group" aria-label="Lines">
               {files.map((file, index) => (
                 <FileListing
-                  key={JSON.stringify([name, shown.version, file.file])}
+                  key={JSON.stringify([name, selected.version, file.file])}
                   {...file}
                   functionName={name}
-                  version={shown}
-                  previous={versions[versions.indexOf(shown) + 1]}
+                  version={selected}
+                  previous={versions[versions.indexOf(selected) + 1]}
                   samplingInterval={estimate?.samplingInterval}
-                  causes={causesIn(events, name, shown)}
+                  causes={causesIn(events, name, selected)}
                   format={type.isGauge ? undefined : type.formatTotal}
                   wantsSource={index < MAX_FILES_WITH_SOURCE}
                   links={links}
                   isFirst={index === 0 && !isSecondary}
-                  markedLine={wanted || !version ? line : undefined}
+                  highlightedLine={wanted || !version ? line : undefined}
                 />
               ))}
-              <Notes functionName={name} version={shown} />
+              <Notes functionName={name} version={selected} />
               {versionCount > versions.length && (
                 <p class="lines-note">To see older versions, choose an earlier time range.</p>
               )}
@@ -116,10 +116,10 @@ export function Lines({
 
 function VersionPicker({
   versions,
-  shown,
+  selected,
 }: {
   readonly versions: readonly Version[];
-  readonly shown: Version;
+  readonly selected: Version;
 }): VNode {
   const nameOf = ({ version }: Version): string => (version ? shortVersion(version) : "No version");
   // A line number means something only within its version.
@@ -131,7 +131,7 @@ function VersionPicker({
         label="Version"
         button={
           <>
-            <span class="cut">{nameOf(shown)}</span> · {shareOf(shown)}
+            <span class="cut">{nameOf(selected)}</span> · {shareOf(selected)}
             <Icon name="chevron" />
           </>
         }
@@ -139,7 +139,7 @@ function VersionPicker({
         {versions.map((each) => (
           <MenuItem
             key={each.version}
-            isCurrent={each === shown}
+            isCurrent={each === selected}
             hint={shareOf(each)}
             onSelect={() => choose(each)}
           >
@@ -151,7 +151,7 @@ function VersionPicker({
   return (
     <div class="seg" role="group" aria-label="Version">
       {versions.toReversed().map((each) => (
-        <button key={each.version} aria-pressed={each === shown} onClick={() => choose(each)}>
+        <button key={each.version} aria-pressed={each === selected} onClick={() => choose(each)}>
           <span class="cut">{nameOf(each)}</span> <small>· {shareOf(each)}</small>
         </button>
       ))}
@@ -171,7 +171,7 @@ function Notes({
   return (
     <>
       {!hasLines && <p class="lines-note">These profiles have no line numbers for this function.</p>}
-      {hasLines && hasOnlyFirstLine(functionName) && (
+      {hasLines && reportsOnlyFirstLine(functionName) && (
         <p class="lines-note">
           By default, Node.js reports only the line on which a function starts, so that line has the cost of
           the whole function. Its calls show where the cost goes.

@@ -45,14 +45,14 @@ export function FolderButton(): VNode {
 
 /** @throws {Error} with the reason, unless exactly one file fits and can be read. */
 export async function readFromFolder(folder: SourceFolder, wanted: ProfiledFile): Promise<SourceFile> {
-  const namesakes = (await folder.filesByName).get(segmentsOf(wanted.localPath).at(-1) ?? "") ?? [];
+  const sameNameFiles = (await folder.filesByName).get(segmentsOf(wanted.localPath).at(-1) ?? "") ?? [];
   const files = new Map(
-    namesakes.map((file) => [file.webkitRelativePath.slice(folder.name.length + 1), file]),
+    sameNameFiles.map((file) => [file.webkitRelativePath.slice(folder.name.length + 1), file]),
   );
-  const [path = "", rival] = matchPaths(wanted, [...files.keys()]);
+  const [path = "", otherMatch] = matchPaths(wanted, [...files.keys()]);
   const file = files.get(path);
   if (!file) throw new Error(`the folder ${folder.name} has no such source file`);
-  if (rival) throw new Error(`it may be ${path} or ${rival}; open the service’s own folder`);
+  if (otherMatch) throw new Error(`it may be ${path} or ${otherMatch}; open the service’s own folder`);
   if (file.size > MAX_SOURCE_BYTES) throw new Error(`${path} is too large`);
   const text = await file.text().catch((cause: unknown) => {
     // Browsers reject a read if the file has changed since it was picked.

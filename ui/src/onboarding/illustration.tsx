@@ -41,10 +41,10 @@ function withDescendants(bar: Bar): Bar[] {
   const bars = [bar];
   let offset = width * 0.02 * noise(seed + 0.3);
   for (let index = 0; offset < width * 0.97; index++) {
-    const slot = Math.min(width - offset, width * (0.12 + 0.75 * noise(seed * 3.1 + index)));
-    const child = { x: x + offset, width: slot * 0.97, row: row + 1, seed: seed * 1.7 + index + 1.11 };
+    const span = Math.min(width - offset, width * (0.12 + 0.75 * noise(seed * 3.1 + index)));
+    const child = { x: x + offset, width: span * 0.97, row: row + 1, seed: seed * 1.7 + index + 1.11 };
     if (noise(seed * 7.7 + index * 1.3) > 0.16 + row * 0.022) bars.push(...withDescendants(child));
-    offset += slot;
+    offset += span;
   }
   return bars;
 }

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { Dialog } from "../controls/dialog.tsx";
-import { markCode, saveOwnCodePrefixes } from "./own-code-prefixes.ts";
+import { setOwnCode, saveOwnCodePrefixes } from "./own-code-prefixes.ts";
 
 const MAX_LIBRARIES = 6;
 
@@ -41,10 +41,10 @@ export function OwnCodeDialog({ result, onClose }: OwnCodeDialogProps): VNode {
             <button
               type="button"
               class="button"
-              aria-label={`${markLabel(!isOwn)}: ${prefix}`}
-              onClick={() => follow(markCode(prefix, !isOwn))}
+              aria-label={`${ownCodeLabel(!isOwn)}: ${prefix}`}
+              onClick={() => follow(setOwnCode(prefix, !isOwn))}
             >
-              {markLabel(!isOwn)}
+              {ownCodeLabel(!isOwn)}
             </button>
           </p>
         ))}
@@ -83,7 +83,7 @@ export function OwnCodeDialog({ result, onClose }: OwnCodeDialogProps): VNode {
   );
 }
 
-function markLabel(isOwn: boolean): string {
+function ownCodeLabel(isOwn: boolean): string {
   return isOwn ? "This is my code" : "This is not my code";
 }
 

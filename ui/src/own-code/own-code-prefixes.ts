@@ -18,7 +18,7 @@ export function useOwnCodePrefixes(): readonly string[] | undefined {
 }
 
 /** Adds a prefix to the tenant's own code, or takes it out, and leaves all other code as it is. */
-export async function markCode(prefix: string, isOwn: boolean): Promise<void> {
+export async function setOwnCode(prefix: string, isOwn: boolean): Promise<void> {
   // The longest prefix wins, so earlier corrections of a part of this code have to go.
   const kept = (await fetchPrefixes()).filter(
     (entry) => entry.startsWith("-") !== isOwn || !entry.replace(/^[+-]/u, "").startsWith(prefix),

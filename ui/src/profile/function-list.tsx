@@ -11,7 +11,7 @@ import { MenuItem } from "../controls/menu.tsx";
 import { copyText } from "../controls/toast.tsx";
 import { OriginSwatch } from "../flame/origin-swatch.tsx";
 import { ChoiceButtons } from "./choice-buttons.tsx";
-import { CallName, FunctionName, subjectOf } from "./function-names.tsx";
+import { CallName, FunctionName, listedFunctionOf } from "./function-names.tsx";
 import { IdleNote, useShowsIdle } from "./idle-note.tsx";
 import { OwnCodeItems } from "../own-code/own-code-items.tsx";
 import { FunctionMenuItems } from "./stack-filter-controls.tsx";
@@ -87,7 +87,7 @@ function Calls({ analysis, listed, format }: FunctionListProps): VNode {
       omittedCount={callCount - listed.calls.length}
       rowHeightPx={42}
       functionOf={(call) => call.callee || call.caller}
-      onSelect={(call) => selectFunction(subjectOf(call))}
+      onSelect={(call) => selectFunction(listedFunctionOf(call))}
       menuOf={(call) => <RowItems analysis={analysis} name={call.caller} origin={call.owner} />}
     >
       {(call) => (

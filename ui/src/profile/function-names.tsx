@@ -24,7 +24,7 @@ export function CallName({ note, ...pair }: CallPair & { readonly note?: string 
   const call = callee ? `calls ${parseFunctionName(callee).short}` : "in the function itself";
   return (
     <span class="call-name">
-      <FunctionName name={subjectOf(pair)} origin={owner} />
+      <FunctionName name={listedFunctionOf(pair)} origin={owner} />
       <small class="quiet cut" title={callee}>
         {caller ? call : "runs outside your code"}
         {note && ` · ${note}`}{" "}
@@ -34,6 +34,6 @@ export function CallName({ note, ...pair }: CallPair & { readonly note?: string 
 }
 
 /** Returns the function that a call pair is listed under. */
-export function subjectOf({ caller, callee }: CallPair): string {
+export function listedFunctionOf({ caller, callee }: CallPair): string {
   return caller || callee;
 }

@@ -79,17 +79,17 @@ export function GraphPane(props: GraphPaneProps): VNode {
 }
 
 function WholeGraph(props: GraphPaneProps): VNode {
-  const { serial, source, maxNodes, tree: initial } = props.analysis;
+  const { resultId, source, maxNodes, tree: initial } = props.analysis;
   const id = useAddress().get("focus");
   const mayNeedMore = id !== "" && truncatedWeight(initial, ROOT) > 0;
-  const detail: Query<{ serial: number; tree: FrameTree }> = useQuery(
-    mayNeedMore ? ["focus", serial, id] : undefined,
+  const detail: Query<{ resultId: number; tree: FrameTree }> = useQuery(
+    mayNeedMore ? ["focus", resultId, id] : undefined,
     async (signal) => ({
-      serial,
+      resultId,
       tree: await loadFocus(tree, { id, maxNodes, load: (options) => source.load(options, signal) }),
     }),
   );
-  const tree = detail.data?.serial === serial ? detail.data.tree : initial;
+  const tree = detail.data?.resultId === resultId ? detail.data.tree : initial;
   const search = useSearchText();
   const busy = useMemo(() => {
     const isMatch = searchTest(tree, search);
@@ -98,14 +98,14 @@ function WholeGraph(props: GraphPaneProps): VNode {
   }, [tree, search, props.causes?.join("\n")]);
   // A link can zoom in on an idle frame.
   const isFocusIdle = useMemo(() => weightOf(busy.tree, findFocus(tree, id) ?? ROOT) === 0, [busy, id]);
-  const shown = useShowsIdle() || isFocusIdle ? tree : busy.tree;
+  const visible = useShowsIdle() || isFocusIdle ? tree : busy.tree;
   // An exported picture has no note, so its root says that something is missing.
-  const rootLabel = shown === tree ? props.rootLabel : `${props.rootLabel} · idle frames not drawn`;
+  const rootLabel = visible === tree ? props.rootLabel : `${props.rootLabel} · idle frames not drawn`;
   return (
     <div class="fill" aria-busy={detail.isLoading}>
       {detail.error && <ErrorState error={detail.error} onRetry={detail.retry} />}
       {busy.note && !isFocusIdle && <IdleNote note={busy.note} />}
-      <LinkedGraph {...props} tree={shown} rootLabel={rootLabel} kind="profile" />
+      <LinkedGraph {...props} tree={visible} rootLabel={rootLabel} kind="profile" />
       <div class="zoom-actions">
         <FoldToggle />
         {id !== "" && (
@@ -172,24 +172,25 @@ function FunctionDetails(props: FunctionProps): VNode {
 }
 
 function CallersAndCallees({ functionName, ...props }: FunctionProps): VNode {
-  const { serial, source, maxNodes } = props.analysis;
-  const query = useQuery(["callers", serial, functionName], async (signal) => {
+  const { resultId, source, maxNodes } = props.analysis;
+  const query = useQuery(["callers", resultId, functionName], async (signal) => {
     const result = await source.load({ functionName, maxNodes, omitGraph: true, maxRows: 1 }, signal);
     return { callers: functionTree(result.callers), callees: functionTree(result.callees) };
   });
-  const shown = query.data?.callers;
+  const callersTree = query.data?.callers;
   const head = useRef<HTMLParagraphElement>(null);
   const isPhone = useIsPhone();
   useEffect(() => {
     // On a phone, the graph is below the list in which the user has just chosen the function. The
     // page is tall enough to scroll there only after the graph has been laid out.
-    if (isPhone && shown) head.current?.closest(".graph-pane")?.scrollIntoView();
-  }, [shown]);
-  const name = parseFunctionName(shown ? nameOf(shown, ROOT) : functionName).short;
+    if (isPhone && callersTree) head.current?.closest(".graph-pane")?.scrollIntoView();
+  }, [callersTree]);
+  const name = parseFunctionName(callersTree ? nameOf(callersTree, ROOT) : functionName).short;
   return (
     <>
       <p ref={head} class="function-note quiet">
-        {shown && `${summaryOf(shown, props)} · `}Callers are above the outlined row, callees below
+        {callersTree && `${summaryOf(callersTree, props)} · `}Callers are above the outlined row, callees
+        below
       </p>
       <Pane class="fill" query={query}>
         {({ callers, callees }) =>
@@ -241,7 +242,7 @@ function LinkedGraph(
       causes={causes}
       isFolded={isFolded}
       search={useSearchText()}
-      whole={wholeOf(analysis)}
+      rootTotal={rootTotalOf(analysis)}
       onFocus={onFocus}
       onLoadMore={onLoadMore}
       onShowCallers={showCallers}
@@ -256,12 +257,12 @@ function summaryOf(callers: FrameTree, { analysis, format, scale = 1 }: GraphPan
   const before = callers.baseline?.total[ROOT];
   const amount =
     before === undefined
-      ? `${format(total)}, ${formatShare(total / wholeOf(analysis))}`
+      ? `${format(total)}, ${formatShare(total / rootTotalOf(analysis))}`
       : `${format(before)} to ${format(total)}`;
   return `${amount}, ${plural(childrenOf(callers, ROOT).length, "caller")}`;
 }
 
-function wholeOf({ tree }: Analysis<Graphs>): number {
+function rootTotalOf({ tree }: Analysis<Graphs>): number {
   return (tree.baseline ?? tree).total[ROOT]!;
 }
 

@@ -7,7 +7,7 @@ import {
   pathOf,
   truncatedWeight,
 } from "../flame/frame-tree.ts";
-import { graft } from "../flame/graft.ts";
+import { replaceSubtree } from "../flame/graft.ts";
 import type { Graphs, SourceOptions } from "./source.ts";
 
 export interface FocusRequest {
@@ -37,7 +37,7 @@ export async function loadFocus(truncated: FrameTree, request: FocusRequest): Pr
       maxNodes: Math.max(request.maxNodes, 2 * path.length),
       maxRows: 1,
     });
-    const grown = graph ? graft(tree, part, frameTree(graph)) : tree;
+    const grown = graph ? replaceSubtree(tree, part, frameTree(graph)) : tree;
     if (grown === tree || part.length === path.length) return grown;
     tree = grown;
   }

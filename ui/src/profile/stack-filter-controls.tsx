@@ -5,7 +5,7 @@ import { currentAddress, setParams, useAddress } from "../address/router.ts";
 import { may } from "../api/config.ts";
 import { IconButton } from "../controls/icon.tsx";
 import { MenuItem } from "../controls/menu.tsx";
-import { orReload } from "../controls/on-demand.tsx";
+import { withReloadHint } from "../controls/on-demand.tsx";
 import { showToast } from "../controls/toast.tsx";
 import {
   filteredFunctions,
@@ -18,7 +18,7 @@ import {
 export function FunctionMenuItems({ name }: { readonly name: string }): VNode {
   const showsGraph = currentAddress.value.get("panes") === "table" && { panes: "" };
   const record = (): void =>
-    void orReload(import("../rules/rule-dialog.tsx")).then(
+    void withReloadHint(import("../rules/rule-dialog.tsx")).then(
       ({ openRuleDialog }) => openRuleDialog(name),
       (error: Error) => showToast(error.message),
     );

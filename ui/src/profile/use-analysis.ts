@@ -3,7 +3,7 @@ import { type Query, useQuery } from "../api/use-query.ts";
 import { frameTree, type FrameTree } from "../flame/frame-tree.ts";
 import { warmUpFont } from "../flame/paint.ts";
 import type { Graphs, Source } from "./source.ts";
-import { useSettledSearch } from "./use-settled-search.ts";
+import { useDebouncedSearch } from "./use-settled-search.ts";
 
 const DEFAULT_MAX_NODES = 8192;
 
@@ -13,7 +13,7 @@ const DEFAULT_MAX_NODES = 8192;
  */
 export interface Analysis<Result extends Graphs> {
   /** Distinguishes this result from all others in the keys of follow-up queries. */
-  readonly serial: number;
+  readonly resultId: number;
   readonly source: Source<Result>;
   readonly maxNodes: number;
   readonly result: Result;
@@ -34,7 +34,7 @@ export function useAnalysis<Result extends Graphs>(source: Source<Result>): Quer
     warmUpFont().catch(() => undefined);
     const result = await loading;
     if (!result.graph) throw new Error("The response contains no flame graph.");
-    return { serial: analysisCount++, source, maxNodes, result, tree: frameTree(result.graph) };
+    return { resultId: analysisCount++, source, maxNodes, result, tree: frameTree(result.graph) };
   });
 }
 
@@ -42,9 +42,9 @@ export function useAnalysis<Result extends Graphs>(source: Source<Result>): Quer
  * Searches the whole profile, including frames beyond the node limit. The query's `data` is
  * undefined while the search text is empty.
  */
-export function useSearch<Result extends Graphs>({ serial, source }: Analysis<Result>): Query<Result> {
-  const { search, isTyping } = useSettledSearch();
-  const query = useQuery(search ? ["search", serial, search] : undefined, (signal) =>
+export function useSearch<Result extends Graphs>({ resultId, source }: Analysis<Result>): Query<Result> {
+  const { search, isTyping } = useDebouncedSearch();
+  const query = useQuery(search ? ["search", resultId, search] : undefined, (signal) =>
     source.load({ search, omitGraph: true }, signal),
   );
   return { ...query, isLoading: query.isLoading || isTyping };

@@ -11,7 +11,7 @@ export function useSearchText(): string {
 }
 
 /** Returns the search text as it was at the last pause in typing. */
-export function useSettledSearch(): { readonly search: string; readonly isTyping: boolean } {
+export function useDebouncedSearch(): { readonly search: string; readonly isTyping: boolean } {
   const typed = useSearchText();
   const [search, setSearch] = useState(typed);
   useLayoutEffect(() => (typed ? after(SEARCH_DELAY_MS, () => setSearch(typed)) : setSearch("")), [typed]);

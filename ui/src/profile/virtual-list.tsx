@@ -7,7 +7,7 @@ import { useSize } from "../browser/layout.ts";
 import { useStore } from "../browser/store.ts";
 import { Menu } from "../controls/menu.tsx";
 import { EmptyState } from "../controls/pane.tsx";
-import { pointedInGraph, pointedInList } from "../flame/pointed-function.ts";
+import { hoveredInGraph, hoveredInList } from "../flame/pointed-function.ts";
 import { useSearchText } from "./use-settled-search.ts";
 
 /** This many rows are rendered beyond each edge, so that arrow keys always find a next row. */
@@ -39,13 +39,13 @@ export function VirtualList<Row>(props: VirtualListProps<Row>): VNode {
     event.preventDefault();
     setMenu({ x: event.clientX, y: event.clientY, row });
   };
-  const pointed = useStore(pointedInGraph);
+  const hovered = useStore(hoveredInGraph);
   const start = Math.max(0, topRow - OVERSCAN);
   const end = Math.min(rows.length, topRow + Math.ceil(useSize(ref).height / rowHeightPx) + OVERSCAN);
   const tabStop = focusedRow >= start && focusedRow < end ? focusedRow : topRow;
   useLayoutEffect(() => {
     if (topRow > 0) ref.current?.scrollTo({ top: 0 });
-    return () => pointedInList.set(undefined);
+    return () => hoveredInList.set(undefined);
   }, [rows]);
   return (
     <div
@@ -60,7 +60,7 @@ export function VirtualList<Row>(props: VirtualListProps<Row>): VNode {
         {rows.slice(start, end).map((row, i) => (
           <li key={start + i} aria-posinset={start + i + 1} aria-setsize={rows.length}>
             <button
-              class={functionOf && functionOf(row) === pointed ? "function-row pointed" : "function-row"}
+              class={functionOf && functionOf(row) === hovered ? "function-row hovered" : "function-row"}
               style={{ height: `${rowHeightPx}px` }}
               tabIndex={start + i === tabStop ? 0 : -1}
               onFocus={() => setFocusedRow(start + i)}
@@ -94,10 +94,10 @@ export function rowHandlers(
   select: () => void,
 ): { onPointerEnter: (event: PointerEvent) => void; onPointerLeave: () => void; onClick: () => void } {
   return {
-    onPointerEnter: ({ pointerType }) => pointedInList.set(pointerType === "touch" ? undefined : name),
-    onPointerLeave: () => pointedInList.set(undefined),
+    onPointerEnter: ({ pointerType }) => hoveredInList.set(pointerType === "touch" ? undefined : name),
+    onPointerLeave: () => hoveredInList.set(undefined),
     onClick() {
-      pointedInList.set(undefined);
+      hoveredInList.set(undefined);
       select();
     },
   };

@@ -2,7 +2,7 @@ import { describeAcceptance } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { may } from "../api/config.ts";
-import { orReload } from "../controls/on-demand.tsx";
+import { withReloadHint } from "../controls/on-demand.tsx";
 import { showToast } from "../controls/toast.tsx";
 import type { AcceptableRelease } from "./accept-dialog.tsx";
 
@@ -11,7 +11,7 @@ export function AcceptanceNote(props: AcceptableRelease): VNode | null {
   const { acceptance } = props;
   if (!acceptance && !may("edit")) return null;
   const open = (): void =>
-    void orReload(import("./accept-dialog.tsx")).then(
+    void withReloadHint(import("./accept-dialog.tsx")).then(
       ({ openAcceptDialog }) => openAcceptDialog(props),
       (error: Error) => showToast(error.message),
     );

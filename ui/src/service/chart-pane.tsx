@@ -100,12 +100,13 @@ function headlineOf({
   const scope = instances[0]?.valueCount === 1 ? "on average" : several;
   // Time without profiles can pull the mean below every point of the chart, so the text says why.
   const hasPaused = !type.isGauge && (usage.level * usage.coveredMs) / 1000 < 0.85 * usage.total;
-  if (!chart?.whole)
+  if (!chart?.allStacks)
     return [
       type.formatLevel(usage.level),
       hasPaused && !window ? `${scope}, including time without profiles` : scope,
     ];
-  const part = meanWithin(chart.grid, chart.overall, window) / meanWithin(chart.grid, chart.whole, window);
+  const part =
+    meanWithin(chart.grid, chart.overall, window) / meanWithin(chart.grid, chart.allStacks, window);
   const share = formatShare(part);
   const { functionName } = chart;
   return [

@@ -16,7 +16,7 @@ import { useState } from "preact/hooks";
 
 import { currentAddress, linkTo, navigate, setParams } from "../address/router.ts";
 import { maxOf } from "../chart/paths.ts";
-import { pointedSeries } from "../chart/time-chart.tsx";
+import { hoveredSeries } from "../chart/time-chart.tsx";
 import { OTHERS_COLOR } from "../chart/series.ts";
 import { Icon } from "../controls/icon.tsx";
 import { Pane } from "../controls/pane.tsx";
@@ -90,11 +90,11 @@ function LabelSection(props: LabelProps): VNode {
     isSplit ? chart.series.find((series) => series.name === (value || NO_VALUE))?.color : undefined;
   const canFold = values.length > MAX_UNFOLDED_VALUES;
   // The section is also the chart's legend, so values with a color are never hidden.
-  const shown = values.filter(
+  const visible = values.filter(
     (value, index) => !canFold || isExpanded || index < FOLDED_VALUES || colorOf(value),
   );
-  const hiddenCount = valueCount - shown.length;
-  const sideA = shown.find(({ value }) => value === picked)?.value;
+  const hiddenCount = valueCount - visible.length;
+  const sideA = visible.find(({ value }) => value === picked)?.value;
   const pick = (value: string): void => {
     if (sideA === undefined || sideA === value) setPicked(sideA === value ? undefined : value);
     else navigate(compareLink(props.service, { a: equals(name, sideA), b: equals(name, value) }));
@@ -117,7 +117,7 @@ function LabelSection(props: LabelProps): VNode {
           Split
         </button>
       </div>
-      {shown.map((value) => (
+      {visible.map((value) => (
         <div key={value.value} class="label-row">
           <ValueButton
             {...props}
@@ -145,9 +145,9 @@ function LabelSection(props: LabelProps): VNode {
       {isExpanded && hiddenCount > 0 && (
         <p class="label-note quiet">Use Filter to find the other {hiddenCount}.</p>
       )}
-      {(isExpanded || shown.length < values.length) && (
+      {(isExpanded || visible.length < values.length) && (
         <button class="label-value quiet" aria-expanded={isExpanded} onClick={() => setExpanded(!isExpanded)}>
-          {isExpanded ? "Show fewer" : `Show ${values.length - shown.length} more`}
+          {isExpanded ? "Show fewer" : `Show ${values.length - visible.length} more`}
         </button>
       )}
     </section>
@@ -214,7 +214,7 @@ function ValueButton({
       isActive && !shiftKey
         ? removeFilter(filters, filter)
         : addFilter(filters, { ...filter, operator: shiftKey ? "!=" : "=" });
-    pointedSeries.set("");
+    hoveredSeries.set("");
     setParams({ q: formatFilters(next) });
   };
   const amount = type.isGauge ? type.formatShortLevel(entry.level) : formatShare(share);
@@ -225,8 +225,8 @@ function ValueButton({
       aria-pressed={isActive}
       title={`${text}: ${type.formatLevel(entry.level)}\nClick to filter. Shift-click to exclude.`}
       onClick={onClick}
-      onPointerEnter={() => pointedSeries.set(color ? text : "")}
-      onPointerLeave={() => pointedSeries.set("")}
+      onPointerEnter={() => hoveredSeries.set(color ? text : "")}
+      onPointerLeave={() => hoveredSeries.set("")}
     >
       {color && <i class="swatch" style={{ background: color }} />}
       <span class="sr">{text}</span>

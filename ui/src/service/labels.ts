@@ -2,7 +2,7 @@ import type { LabelTotals } from "@hearth/analysis";
 import { VERSION_LABELS } from "@hearth/labels/identity";
 import { isUserLabel, type Filter } from "@hearth/reports/text/filters";
 import { compareNames } from "@hearth/reports/text/names";
-import { distinctSplits } from "@hearth/reports/text/splits";
+import { withoutRedundantLabels } from "@hearth/reports/text/splits";
 
 export interface LabelGroups {
   /** The labels that have several values, have a filter, or split the chart. */
@@ -19,7 +19,7 @@ export function groupLabels(
   const rankOf = (label: LabelTotals): number => (VERSION_LABELS.includes(label.name) ? 0 : label.valueCount);
   const isChosen = (name: string): boolean =>
     name === splitBy || filters.some((filter) => filter.name === name);
-  const distinct = distinctSplits(labels);
+  const distinct = withoutRedundantLabels(labels);
   const sorted = labels
     .filter((label) => isUserLabel(label.name) && (distinct.includes(label) || isChosen(label.name)))
     .sort((a, b) => rankOf(a) - rankOf(b) || compareNames(a.name, b.name));

@@ -10,7 +10,7 @@ import { useAddress } from "../address/router.ts";
 import { analysis } from "../api/analysis.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import { useChanges, type Changes } from "../changes/use-changes.ts";
-import type { CheckedQuery } from "../changes/use-checked.ts";
+import type { FindingsQuery } from "../changes/use-checked.ts";
 import { fetchChart } from "../chart/fetch-chart.ts";
 import { fetchNarrowedChart, fetchTopChart, type SplitChart } from "../history/fetch-history.ts";
 import {
@@ -65,7 +65,7 @@ export interface Service {
   readonly chart: Query<ServiceChart>;
   /** Explains the window, or else the highest peak. */
   readonly peak: Query<PeakExplanation>;
-  readonly changes: CheckedQuery<Changes>;
+  readonly changes: FindingsQuery<Changes>;
 }
 
 export interface ServiceProps {
@@ -183,11 +183,11 @@ function useHistory(base: Query<ServiceChart>, selection: Selection): Query<Serv
     }),
   );
   // Keep the last chart on screen until the next one has loaded.
-  const shown = useRef(base.data);
+  const visible = useRef(base.data);
   if (!isWanted || base.error) {
-    shown.current = base.data;
+    visible.current = base.data;
     return base;
   }
-  shown.current = query.data ?? shown.current;
-  return { ...query, data: shown.current, isLoading: base.isLoading || query.isLoading };
+  visible.current = query.data ?? visible.current;
+  return { ...query, data: visible.current, isLoading: base.isLoading || query.isLoading };
 }

@@ -36,7 +36,7 @@ import type { LoadedOverview } from "./fetch-overview.ts";
 import { MIN_CHANGE, type ServiceRow } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
 import { canCompare, heatOf } from "./service-rows.ts";
-import { pointedService } from "./share-bar.tsx";
+import { hoveredService } from "./share-bar.tsx";
 import { groupTypes } from "./summary.ts";
 
 const OutlierLink = onDemand(async () => (await import("../changes/outlier-link.tsx")).OutlierLink);
@@ -77,7 +77,7 @@ export function ServiceTable({
             <th class="column-types hide-medium">Profiles</th>
           </tr>
         </thead>
-        <tbody onPointerLeave={() => pointedService.set("")}>
+        <tbody onPointerLeave={() => hoveredService.set("")}>
           {rows.slice(0, maxRows).map((row) => (
             <Row key={row.serviceName} overview={overview} row={row} spanMs={spanMs} />
           ))}
@@ -123,11 +123,11 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
   );
   const hasTrend = [...row.points, ...row.previousPoints].some((level) => level !== NO_PROFILES);
   const open = ({ target }: Event): void => {
-    pointedService.set("");
+    hoveredService.set("");
     if (!(target as Element).closest("a")) navigate(link);
   };
   return (
-    <tr onClick={open} onPointerEnter={() => pointedService.set(row.serviceName)}>
+    <tr onClick={open} onPointerEnter={() => hoveredService.set(row.serviceName)}>
       <td class="column-name">
         <a class="cut" href={link} title={row.serviceName}>
           {shortServiceName(serviceName)}

@@ -8,7 +8,7 @@ import { useOutliers } from "../changes/use-outliers.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { CheckStatus } from "../changes/check-status.tsx";
 import { useOtherFindings } from "../changes/use-changes.ts";
-import { useChecked } from "../changes/use-checked.ts";
+import { useFindingsQuery } from "../changes/use-checked.ts";
 import { Pane } from "../controls/pane.tsx";
 import { advanceNow, useRangeText, useTimeRange } from "../time/use-time-range.ts";
 import { fetchOverview } from "./fetch-overview.ts";
@@ -34,7 +34,7 @@ function ServiceList(): VNode {
   useLayoutEffect(Services.preload, []);
   const typeId = useAddress().get("type");
   const range = useTimeRange();
-  const query = useChecked(["services", typeId, range], (skipChecks, signal) =>
+  const query = useFindingsQuery(["services", typeId, range], (skipChecks, signal) =>
     fetchOverview(typeId, { range, skipChecks }, signal),
   );
   // Regressions in other profile types are loaded after the list, so that they don't delay it.

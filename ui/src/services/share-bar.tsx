@@ -12,7 +12,7 @@ import { canCompare, heatOf, matchesSearch, sortRows } from "./service-rows.ts";
 const MIN_SHARE = 0.004;
 
 /** The service whose table row is under the pointer. */
-export const pointedService = new Store("");
+export const hoveredService = new Store("");
 
 /**
  * Draws one bar in which each service's width is its share of the total. The bar is hidden from
@@ -25,7 +25,7 @@ export function ShareBar({
   readonly overview: LoadedOverview;
   readonly search: string;
 }): VNode {
-  const pointed = useStore(pointedService);
+  const hovered = useStore(hoveredService);
   const total = rows.reduce((sum, row) => sum + row.level, 0);
   const { wide = [], narrow = [] } = Object.groupBy(
     sortRows(rows, "level").filter(({ level }) => level > 0),
@@ -37,7 +37,7 @@ export function ShareBar({
         {wide.map((row) => (
           <div
             key={row.serviceName}
-            class={row.serviceName === pointed ? "pointed" : undefined}
+            class={row.serviceName === hovered ? "hovered" : undefined}
             title={`${row.serviceName}: ${type.formatLevel(row.level)}`}
             style={{ width: `${(row.level / total) * 100}%`, background: heatColor(heatOf(row)) }}
             data-dimmed={!matchesSearch(row, search) || undefined}

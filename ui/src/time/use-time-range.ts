@@ -6,27 +6,27 @@ import { useProfileStats } from "../api/profile-stats.ts";
 import { nowMs } from "../browser/clock.ts";
 import { Store, useStore } from "../browser/store.ts";
 
-/** When the user switches views, `pinnedNowMs` is reset to the present if it is older than this. */
+/** When the user switches views, `frozenNowMs` is reset to the present if it is older than this. */
 const MAX_NOW_AGE_MS = 60_000;
 
 /**
  * The time that `now` stands for in time ranges. It does not advance while the user explores a
  * view, so that all panes show the same profiles and numbers do not change with every click.
  */
-const pinnedNowMs = new Store(nowMs());
+const frozenNowMs = new Store(nowMs());
 
 export function useNow(): number {
-  return useStore(pinnedNowMs);
+  return useStore(frozenNowMs);
 }
 
 export function advanceNow(): void {
-  pinnedNowMs.set(nowMs());
+  frozenNowMs.set(nowMs());
 }
 
 export function advanceNowBetweenViews(): void {
   let { view } = currentAddress.value;
   currentAddress.subscribe(() => {
-    if (view !== currentAddress.value.view && nowMs() - pinnedNowMs.value > MAX_NOW_AGE_MS) advanceNow();
+    if (view !== currentAddress.value.view && nowMs() - frozenNowMs.value > MAX_NOW_AGE_MS) advanceNow();
     view = currentAddress.value.view;
   });
 }

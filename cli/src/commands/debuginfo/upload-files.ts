@@ -4,7 +4,7 @@ import { Detail } from "@hearth/elf";
 import { failureText } from "@hearth/errors";
 import { DebuginfoService, FileMetadata_Type } from "@hearth/proto/debuginfo/v1alpha1";
 import { retry, throwIfAborted, type Clock, type Random } from "@hearth/runtime";
-import { OFFER_REASONS } from "@hearth/reports/text/offer-reasons";
+import { DEBUG_UPLOAD_REASONS } from "@hearth/reports/text/offer-reasons";
 import { RETRIES, type ServerApi } from "../../client/server-api.ts";
 import type { DebugFile } from "./find-files.ts";
 
@@ -37,7 +37,8 @@ export async function uploadFiles(
     out.write(`[${index + 1}/${files.length}] ${path} (${gnuBuildId}, ${(sizeBytes / 1e6).toFixed(1)} MB): `);
     if (!offer.shouldInitiateUpload) {
       const exists =
-        offer.reason === OFFER_REASONS.exists || offer.reason === OFFER_REASONS.exists_without_lines;
+        offer.reason === DEBUG_UPLOAD_REASONS.exists ||
+        offer.reason === DEBUG_UPLOAD_REASONS.exists_without_lines;
       counts[exists ? "skipped" : "failed"]++;
       out.write(exists ? "the server has it\n" : `declined: ${offer.reason}\n`);
       continue;

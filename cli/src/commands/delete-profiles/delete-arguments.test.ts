@@ -1,11 +1,11 @@
 import { describe, expect, it } from "@jest/globals";
-import { taskOf } from "./delete-arguments.ts";
+import { parseDeleteTask } from "./delete-arguments.ts";
 
 const FLAGS = { selector: "{}", reason: "why" };
 
 describe("the flags of delete-profiles", () => {
   it("default to all times and the current user", () => {
-    expect(taskOf(FLAGS, "me")).toEqual({
+    expect(parseDeleteTask(FLAGS, "me")).toEqual({
       ...FLAGS,
       type: "delete",
       startMs: 0,
@@ -24,11 +24,11 @@ describe("the flags of delete-profiles", () => {
     { flags: { wait: true }, want: { waits: true } },
     { flags: { dryRun: true, reason: "" }, want: { isDryRun: true } },
   ])("$flags", ({ flags, want }) => {
-    expect(taskOf({ ...FLAGS, ...flags }, "me")).toMatchObject(want);
+    expect(parseDeleteTask({ ...FLAGS, ...flags }, "me")).toMatchObject(want);
   });
 
   it("need no selector for a list", () => {
-    expect(taskOf({ list: true }, "me")).toEqual({ type: "list" });
+    expect(parseDeleteTask({ list: true }, "me")).toEqual({ type: "list" });
   });
 
   it.each([
@@ -37,6 +37,6 @@ describe("the flags of delete-profiles", () => {
     { flags: { ...FLAGS, from: "2h" }, want: "--from is neither RFC 3339 nor Unix milliseconds: 2h" },
     { flags: { ...FLAGS, to: "2026-13-01T00:00:00Z" }, want: "--to is neither" },
   ])("are rejected with a reason: $flags", ({ flags, want }) => {
-    expect(() => taskOf(flags, "me")).toThrow(want);
+    expect(() => parseDeleteTask(flags, "me")).toThrow(want);
   });
 });

@@ -36,7 +36,7 @@ export interface DeleteFlags {
  * @param user - the name to record as the requester if `--by` is not given.
  * @throws {UsageError} if a flag is missing or invalid.
  */
-export function taskOf(flags: DeleteFlags, user: string): DeleteTask {
+export function parseDeleteTask(flags: DeleteFlags, user: string): DeleteTask {
   const {
     selector,
     reason = "",

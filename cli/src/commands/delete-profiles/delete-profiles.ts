@@ -7,7 +7,7 @@ import { openConnection, serverOptions, type ServerFlags } from "../../client/co
 import { DEFAULT_URL, urlVariable } from "../../client/server-variables.ts";
 import { EXIT, stopSignal } from "../../command.ts";
 import { defineCommand } from "../../define-command.ts";
-import { taskOf, type DeleteFlags } from "./delete-arguments.ts";
+import { parseDeleteTask, type DeleteFlags } from "./delete-arguments.ts";
 import { DeletionApi } from "./deletion-api.ts";
 import { runDelete } from "./run-delete.ts";
 
@@ -41,7 +41,7 @@ export const run = defineCommand<DeleteFlags & ServerFlags & { serverPid?: strin
   notes: ["Without --url and HEARTH_URL, the command looks for a server that runs on this machine."],
   async run(_, flags, context) {
     const { host, terminal } = context;
-    const task = taskOf(flags, userInfo().username);
+    const task = parseDeleteTask(flags, userInfo().username);
     const url = flags.url ?? (flags.serverPid === undefined ? urlVariable(host.env) : undefined);
     const found = url === undefined ? await findAddress(flags.serverPid, host) : { url };
     // A URL from a variable must not count as one that the command line has chosen.

@@ -60,12 +60,12 @@ export async function runDelete(
   const json = toJson(DeleteProfilesResponseSchema, response) as JsonObject;
   if (!deletion) return { ...json, isDone: dryRun };
   out.write(`${deletionLine(deletion)}\n`);
-  const last = task.waits ? await waitUntilGone(deletion.number, deps, signal) : deletion;
+  const last = task.waits ? await waitForDeletion(deletion.number, deps, signal) : deletion;
   return { ...json, deletion: toJson(DeletionSchema, last ?? deletion), isDone: last !== undefined };
 }
 
 /** Returns the finished deletion, or undefined if we did not see it finish. */
-async function waitUntilGone(
+async function waitForDeletion(
   number: bigint,
   deps: RunDeleteDeps,
   signal: AbortSignal,

@@ -7,7 +7,7 @@ interface JoinedNode extends Pick<CpuNode, "id" | "callFrame"> {
 }
 
 /** A function in which a thread waits, or does what is not the program's work. */
-interface Wait {
+interface ExcludedFrame {
   readonly name: string;
   readonly file: string;
   /** The process may use this many cores meanwhile, which don't count as the program's work. */
@@ -15,7 +15,7 @@ interface Wait {
 }
 
 /** Sampling has a cost even while a thread waits. The last three entries belong to compilers. */
-const WAITS: readonly Wait[] = [
+const EXCLUDED_FRAMES: readonly ExcludedFrame[] = [
   { name: "(idle)", file: "", cores: 0.1 },
   { name: "spawnSync", file: "node:internal/child_process", cores: 0.1 },
   { name: "makeSyncRequest", file: "node:internal/modules/esm/hooks", cores: 1 },
@@ -27,7 +27,7 @@ const WAITS: readonly Wait[] = [
 const MAX_SAMPLE_FACTOR = 2;
 
 const ROOT_ID = 1;
-const COMPILING: Wait = { name: "", file: "", cores: 1 };
+const COMPILING: ExcludedFrame = { name: "", file: "", cores: 1 };
 
 /**
  * Joins the profiles of several threads into one, in which they follow each other. V8 samples a
@@ -57,13 +57,13 @@ export class JoinedProfile {
     cpuMicros = Infinity,
   ): { busyMicros: number; overheadMicros: number } {
     this.#startTime ??= startTime;
-    const parents = new Map<number, JoinedNode | Wait>();
-    const places = new Map<number, JoinedNode | Wait>();
+    const parents = new Map<number, JoinedNode | ExcludedFrame>();
+    const resolvedById = new Map<number, JoinedNode | ExcludedFrame>();
     if (nodes.some(isInCompilerThread)) parents.set(nodes[0]!.id, COMPILING);
     for (const node of nodes) {
-      const place = this.#place(node, parents.get(node.id));
-      places.set(node.id, place);
-      for (const child of node.children ?? []) parents.set(child, place);
+      const resolved = this.#resolve(node, parents.get(node.id));
+      resolvedById.set(node.id, resolved);
+      for (const child of node.children ?? []) parents.set(child, resolved);
     }
     const times = { busyMicros: 0, overheadMicros: 0 };
     const lengths: number[] = [];
@@ -71,10 +71,10 @@ export class JoinedProfile {
     for (const [index, sample] of samples.entries()) {
       // A sample lasts until the next one. A negative length is subtracted from later samples.
       balanceMicros = Math.min(balanceMicros, 0) + (timeDeltas[index + 1] ?? 0);
-      const [place, micros] = [places.get(sample), Math.max(balanceMicros, 0)];
-      if (place && !("id" in place)) times.overheadMicros += place.cores * micros;
-      else if (place && place.id !== ROOT_ID) {
-        this.#samples.push(place.id);
+      const [resolved, micros] = [resolvedById.get(sample), Math.max(balanceMicros, 0)];
+      if (resolved && !("id" in resolved)) times.overheadMicros += resolved.cores * micros;
+      else if (resolved && resolved.id !== ROOT_ID) {
+        this.#samples.push(resolved.id);
         lengths.push(micros);
       }
     }
@@ -97,10 +97,10 @@ export class JoinedProfile {
     };
   }
 
-  #place(node: CpuNode, parent: JoinedNode | Wait | undefined): JoinedNode | Wait {
+  #resolve(node: CpuNode, parent: JoinedNode | ExcludedFrame | undefined): JoinedNode | ExcludedFrame {
     const { functionName, url } = node.callFrame;
-    const wait = WAITS.find(({ name, file }) => name === functionName && url.endsWith(file));
-    if (wait) return wait;
+    const excluded = EXCLUDED_FRAMES.find(({ name, file }) => name === functionName && url.endsWith(file));
+    if (excluded) return excluded;
     return parent && (!("id" in parent) || url.endsWith(RECORDER_FILE)) ? parent : this.#join(node, parent);
   }
 

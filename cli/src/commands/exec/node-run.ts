@@ -8,7 +8,7 @@ import type { ThreadRecord } from "./node-recorder.ts";
 import { SourceMaps } from "./source-maps.ts";
 
 /** A shell or npm may end while its child is still shutting down. */
-const STRAGGLER_TIMEOUT_MS = 5000;
+const CHILD_EXIT_TIMEOUT_MS = 5000;
 const POLL_MS = 50;
 
 export interface EndedRun {
@@ -23,7 +23,7 @@ export interface EndedRun {
 /** Returns one profile for all processes and threads, with source maps applied. */
 export async function collectNodeRun(run: EndedRun): Promise<Partial<Recording>> {
   const { folder, cpuNanos } = run;
-  const runningCount = await waitForStragglers(run);
+  const runningCount = await waitForRunningChildren(run);
   const names = (await readdir(folder)).sort();
   const [joined, maps] = [new JoinedProfile(), new SourceMaps()];
   const processes = new Map<number, Record<"total" | "recorded" | "busy" | "overhead", number>>();
@@ -62,7 +62,7 @@ export async function collectNodeRun(run: EndedRun): Promise<Partial<Recording>>
 }
 
 /** Returns the number of processes that are still running in the end. */
-async function waitForStragglers({ folder, host, signal }: EndedRun): Promise<number> {
+async function waitForRunningChildren({ folder, host, signal }: EndedRun): Promise<number> {
   for (let waitedMs = 0; ; waitedMs += POLL_MS) {
     const pids = new Set([...(await startingPids(folder)), ...unsavedPids(await readdir(folder))]);
     // The signal 0 only tests whether a process exists.
@@ -73,7 +73,7 @@ async function waitForStragglers({ folder, host, signal }: EndedRun): Promise<nu
         return false;
       }
     });
-    if (running.length === 0 || waitedMs >= STRAGGLER_TIMEOUT_MS) return running.length;
+    if (running.length === 0 || waitedMs >= CHILD_EXIT_TIMEOUT_MS) return running.length;
     await systemClock.sleep(POLL_MS);
   }
 }

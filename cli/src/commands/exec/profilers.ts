@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { usageError } from "../../define-command.ts";
 import type { Recording } from "../../sources/recordings.ts";
-import { timedCommand, type Pairing } from "./timer.ts";
+import { timedCommand, type SharedCore } from "./timer.ts";
 import { RECORDER, RECORDER_FILE } from "./node-recorder.ts";
 import { collectNodeRun, type EndedRun } from "./node-run.ts";
 
@@ -36,7 +36,7 @@ export function withProfiler(
   [program = "", ...args]: readonly string[],
   folder: string,
   { env, platform }: Pick<NodeJS.Process, "env" | "platform">,
-  pairing?: Pairing,
+  sharedCore?: SharedCore,
 ): ProfiledCommand {
   const name = basename(program).replace(/\.exe$/iu, "");
   if (name === "java") {
@@ -57,7 +57,7 @@ export function withProfiler(
     const start = args[1] === "-C" ? 3 : args[1]?.startsWith("-C=") ? 2 : 1;
     const flags = [`-cpuprofile=${path}`, `-o=${join(folder, "test")}`];
     // Only the test is timed, because `go test` also runs the compiler.
-    const timer = timedCommand(folder, pairing).map((word) => `"${word}"`);
+    const timer = timedCommand(folder, sharedCore).map((word) => `"${word}"`);
     if (platform !== "win32") flags.push(`-exec=${timer.join(" ")}`);
     return {
       program,

@@ -9,7 +9,7 @@ import type { Context } from "../../define-command.ts";
 import { saveFile } from "../../output/save-file.ts";
 import type { Recording } from "../../sources/recordings.ts";
 import { withProfiler, type ProfiledCommand } from "./profilers.ts";
-import { type Pairing, readTimer, timedCommand, TIMER, TIMER_FILE } from "./timer.ts";
+import { type SharedCore, readTimer, timedCommand, TIMER, TIMER_FILE } from "./timer.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /** Linux reports CPU time in hundredths of a second on all architectures that Node.js supports. */
@@ -23,7 +23,7 @@ export interface Outcome {
 export interface RunOptions {
   /** The working directory, as the user has typed it. */
   readonly cwd?: string;
-  readonly pairing?: Pairing | undefined;
+  readonly sharedCore?: SharedCore | undefined;
   /** Whether the program's output goes to standard error, to keep it apart from a report. */
   readonly printsToStderr?: boolean;
 }
@@ -45,13 +45,13 @@ export async function recordRun(
   options: RunOptions = {},
 ): Promise<Outcome & { recording: Partial<Recording> }> {
   await using folder = await mkdtempDisposable(join(tmpdir(), "hearth-exec-"));
-  const { pairing } = options;
-  const profiled = withProfiler(command, folder.path, context.host, pairing);
+  const { sharedCore } = options;
+  const profiled = withProfiler(command, folder.path, context.host, sharedCore);
   for (const [name, content] of Object.entries({ ...profiled.helpers, [TIMER_FILE]: TIMER }))
     await saveFile(join(folder.path, name), Buffer.from(content), context.host.pid);
   // The system reports one CPU time for all our children, so two runs that share a core (a pairing)
   // each need a timer script.
-  const timer = pairing && !profiled.isTimed ? timedCommand(folder.path, pairing) : [];
+  const timer = sharedCore && !profiled.isTimed ? timedCommand(folder.path, sharedCore) : [];
   const [program = "", ...args] = [...timer, profiled.program, ...profiled.args];
   const beforeNanos = await descendantsCpuNanos();
   const { output, passedSignal, ...outcome } = await runToEnd(
@@ -64,7 +64,7 @@ export async function recordRun(
   const recording = await profiled.collect({
     folder: folder.path,
     host: context.host,
-    cpuNanos: pairing || profiled.isTimed ? times?.cpuNanos : allNanos,
+    cpuNanos: sharedCore || profiled.isTimed ? times?.cpuNanos : allNanos,
     signal: passedSignal,
   });
   const benchmarkOutput = /^Benchmark/mu.test(output) ? withCpuTime(output, times) : undefined;

@@ -5,7 +5,7 @@ import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 
 /** Ties a run to another one, with which it shares a core. */
-export interface Pairing {
+export interface SharedCore {
   readonly core: number;
   /** The run creates this file when it is ready, and writes to it when it has ended. */
   readonly readyPath: string;
@@ -40,8 +40,10 @@ exit $code
 `;
 
 /** Returns the words that go before a command. The script must be in `folder`. */
-export function timedCommand(folder: string, pairing: Pairing | undefined): string[] {
-  const flags = pairing ? ["--pair", pairing.readyPath, pairing.otherReadyPath, String(pairing.core)] : [];
+export function timedCommand(folder: string, sharedCore: SharedCore | undefined): string[] {
+  const flags = sharedCore
+    ? ["--pair", sharedCore.readyPath, sharedCore.otherReadyPath, String(sharedCore.core)]
+    : [];
   return ["/bin/sh", join(folder, TIMER_FILE), ...flags];
 }
 

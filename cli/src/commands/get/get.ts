@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { parseMoment } from "@hearth/reports";
+import { parseTimeArgument } from "@hearth/reports";
 import { formatBytes } from "@hearth/reports/text/numbers";
 import { InvalidArgumentError, Option } from "commander";
 import { defineCommand, usageError } from "../../define-command.ts";
@@ -71,7 +71,7 @@ export const run = defineCommand<Flags>({
       await saveFile(pathOf(path), content, host.pid);
       terminal.note(`Saved ${path} (${formatBytes(content.length)}).`);
     }
-    return terminal.result({ ...source.facts, format, files: files.map(({ path }) => path) });
+    return terminal.result({ ...source.jsonFields, format, files: files.map(({ path }) => path) });
   },
 });
 
@@ -79,5 +79,5 @@ function durationMs(text: string): number {
   if (!/^[1-9]\d{0,3}[smhd]$/u.test(text))
     throw new InvalidArgumentError("Use a duration such as 30s, 5m or 1h.");
   const anyTimeMs = 2 ** 42;
-  return anyTimeMs - parseMoment(text, anyTimeMs);
+  return anyTimeMs - parseTimeArgument(text, anyTimeMs);
 }

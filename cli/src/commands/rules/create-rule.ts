@@ -2,7 +2,7 @@ import { createRule, Server } from "@hearth/reports";
 import { METRIC_PREFIX } from "@hearth/reports/text/rules";
 import { Argument, Option } from "commander";
 import { connect, serverOptions } from "../../client/connection.ts";
-import { UNTIL_KILLED } from "../../command.ts";
+import { NEVER_ABORTED } from "../../command.ts";
 import { defineCommand, usageError } from "../../define-command.ts";
 import {
   periodOptions,
@@ -62,7 +62,7 @@ export const run = defineCommand<Flags>({
       throw usageError("--exact needs a --type such as process_cpu:cpu:nanoseconds:cpu:nanoseconds");
     const externalLabels = (flags.label ?? []).map(parseLabel);
     const api = connect({ ...flags, exact: true }, ROLES, context);
-    const report = await createRule(new Server(api, api.address, UNTIL_KILLED), {
+    const report = await createRule(new Server(api, api.address, NEVER_ABORTED), {
       name,
       range: new Sources(flags, context).range(),
       type: flags.type,

@@ -1,7 +1,7 @@
 import { RecordingRulesService } from "@hearth/proto/settings/v1";
 import { Argument } from "commander";
 import { connect, serverOptions, type ServerFlags } from "../../client/connection.ts";
-import { UNTIL_KILLED } from "../../command.ts";
+import { NEVER_ABORTED } from "../../command.ts";
 import { defineCommand } from "../../define-command.ts";
 
 export const run = defineCommand<ServerFlags>({
@@ -11,7 +11,7 @@ export const run = defineCommand<ServerFlags>({
   examples: ["rules delete checkoutCpu"],
   async run([id = ""], flags, context) {
     const api = connect(flags, "edit", context);
-    await api.call(RecordingRulesService.method.deleteRecordingRule, { id }, UNTIL_KILLED);
+    await api.call(RecordingRulesService.method.deleteRecordingRule, { id }, NEVER_ABORTED);
     context.terminal.result({ deleted: id }, `Deleted the rule ${id}.`);
   },
 });

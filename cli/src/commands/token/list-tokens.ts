@@ -6,7 +6,7 @@ import { paragraph, table } from "@hearth/reports";
 import { systemClock } from "@hearth/runtime";
 import { defineCommand } from "../../define-command.ts";
 import { authFilePath, fileOptions, type FileFlags } from "./token-arguments.ts";
-import { tokenFacts } from "./token-text.ts";
+import { describeToken } from "./token-text.ts";
 
 const COLUMNS = ["name", "tenants", "roles", "hashes", "expires"] as const;
 
@@ -20,7 +20,7 @@ export const run = defineCommand<FileFlags>({
     const text = await readFile(path, "utf8").catch((error: unknown) => {
       throw new FailedPreconditionError(fileProblem("--file", path, error));
     });
-    const tokens = parseAuthFile(path, text).tokens.map((entry) => tokenFacts(entry, systemClock.nowMs()));
+    const tokens = parseAuthFile(path, text).tokens.map((entry) => describeToken(entry, systemClock.nowMs()));
     const rows = tokens.map((each) => ({ cells: COLUMNS.map((column) => each[column]) }));
     const block = rows.length > 0 ? table("token", COLUMNS, rows) : paragraph(`${path} has no tokens.`);
     await terminal.show({ blocks: [block], data: { file: path, tokens } });

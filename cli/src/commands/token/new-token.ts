@@ -15,7 +15,7 @@ import { Argument, Option } from "commander";
 import { defineCommand, usageError, type Context } from "../../define-command.ts";
 import { clientSettings } from "./client-settings.ts";
 import { authFilePath, fileOptions, type FileFlags } from "./token-arguments.ts";
-import { RELOAD_NOTE, tokenFacts } from "./token-text.ts";
+import { RELOAD_NOTE, describeToken } from "./token-text.ts";
 
 const DEFAULT_URL = "http://localhost:4040";
 const MAX_LIFETIME_MS = 100 * 365 * 86_400_000;
@@ -107,7 +107,7 @@ async function createToken(
     throw usageError(`${name} has expired; revoke it, and create it again`);
   });
   const created = { entry: tokensByHash.get(sha256)!, token, url, path, isNewFile };
-  const facts = { ...tokenFacts(created.entry, nowMs), token, file: path };
+  const facts = { ...describeToken(created.entry, nowMs), token, file: path };
   terminal.result(facts, values.quiet ? token : report(created, nowMs));
 }
 
@@ -140,7 +140,7 @@ interface Created {
 }
 
 function report({ entry, token, url, path, isNewFile }: Created, nowMs: number): string {
-  const { name, tenants, roles, expires } = tokenFacts(entry, nowMs);
+  const { name, tenants, roles, expires } = describeToken(entry, nowMs);
   const { grant } = entry;
   const [first, second] = grant.tenants === "all" ? ["my-tenant", "another"] : grant.tenants;
   const settings = clientSettings({ token, url, roles: grant.roles, tenant: second && first });

@@ -1,7 +1,7 @@
 import { shortHash, type TokenEntry } from "@hearth/auth";
 
 /** Describes a token's entry, for lists and confirmations. */
-export function tokenFacts({ name, grant, sha256, expiresUnixMs }: TokenEntry, nowMs: number) {
+export function describeToken({ name, grant, sha256, expiresUnixMs }: TokenEntry, nowMs: number) {
   const expiry =
     expiresUnixMs === Infinity ? "never" : new Date(expiresUnixMs).toISOString().replace(".000Z", "Z");
   return {

@@ -2,10 +2,10 @@ import { DomainError } from "@hearth/errors";
 import { McpServer, type CallToolResult } from "@modelcontextprotocol/server";
 
 import { message, paragraph, text, type Text } from "../report.ts";
-import { NoDataError, QuestionError } from "../sources/no-data.ts";
+import { NoDataError, InvalidQueryError } from "../sources/no-data.ts";
 import { plainText } from "./plain-text.ts";
 import { TOOLS, type Tool, type ToolContext } from "./tools.ts";
-import { describeEstimate, roughest } from "../text/estimates.ts";
+import { describeEstimate, leastPrecise } from "../text/estimates.ts";
 
 export interface McpDeps {
   readonly version: string;
@@ -59,7 +59,7 @@ async function call(
     warnings = api.warnings;
     api.isExact = input["exact"] === true;
     const { blocks, link } = await tool.run(input, context);
-    const estimate = roughest(api.estimates);
+    const estimate = leastPrecise(api.estimates);
     // The note comes first, because a long result loses its end.
     const note = estimate ? [paragraph(`${describeEstimate(estimate)} To avoid that, set exact.`)] : [];
     const result = plainText({ blocks: [...note, ...blocks], link }, warnings);
@@ -75,6 +75,6 @@ async function call(
  * Names are untrusted. Only these two errors quote theirs, so any other message is quoted whole.
  */
 function errorText(error: unknown): Text {
-  if (error instanceof NoDataError || error instanceof QuestionError) return error.message;
+  if (error instanceof NoDataError || error instanceof InvalidQueryError) return error.message;
   return error instanceof DomainError ? text`The call failed: ${message(error.message)}` : "internal error";
 }

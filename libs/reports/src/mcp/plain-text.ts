@@ -1,4 +1,4 @@
-import { message, omittedRows, spell, type Block, type Report, type Style } from "../report.ts";
+import { message, omittedRows, renderText, type Block, type Report, type Style } from "../report.ts";
 
 /** A result becomes part of an assistant's context, where every byte has a price. */
 export const MAX_RESULT_BYTES = 4000;
@@ -28,7 +28,7 @@ export function plainText(
     ...[...warnings]
       .slice(0, MAX_WARNINGS)
       .map((warning) =>
-        cut(`Warning: ${spell(message(elided(warning, MAX_WARNING_LENGTH)), STYLE)}`, MAX_WORDS_BYTES),
+        cut(`Warning: ${renderText(message(elided(warning, MAX_WARNING_LENGTH)), STYLE)}`, MAX_WORDS_BYTES),
       ),
     // A link with a huge name in it still leads to the right page without its parameters.
     ...(link === undefined
@@ -45,7 +45,7 @@ export function plainText(
 function blockText(block: Block, maxRows: number): string {
   if (block.type === "paragraph")
     return [block.headline ?? "", block.text]
-      .map((part) => spell(part, STYLE))
+      .map((part) => renderText(part, STYLE))
       .join(" ")
       .trim();
   const rows = block.rows.slice(0, maxRows);
@@ -54,7 +54,7 @@ function blockText(block: Block, maxRows: number): string {
   return [
     ...lines.map((cells) =>
       cells
-        .map((cell) => spell(cell, STYLE))
+        .map((cell) => renderText(cell, STYLE))
         .join(" | ")
         .replace(/(?<![ |])[ |]+$/u, ""),
     ),
@@ -70,9 +70,9 @@ function elided(name: string, maxLength: number): string {
 
 function cut(text: string, maxBytes: number): string {
   if (sizeOf(text) <= maxBytes) return text;
-  const mark = "… (cut)";
-  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(maxBytes - sizeOf(mark)));
-  return withoutOpenQuote(text.slice(0, read)) + mark;
+  const suffix = "… (cut)";
+  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(maxBytes - sizeOf(suffix)));
+  return withoutOpenQuote(text.slice(0, read)) + suffix;
 }
 
 /** A quote that stayed open would pair with the next one, and leave that one's name outside. */

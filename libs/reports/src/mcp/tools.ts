@@ -2,7 +2,7 @@ import {
   DEFAULT_LENGTH,
   explainService,
   parsePeriod,
-  QuestionError,
+  InvalidQueryError,
   reportArrivals,
   reportComparison,
   reportFunction,
@@ -100,7 +100,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     },
     async run(input, context) {
       const { peak_from: from, peak_to: to } = input;
-      if (to && !from) throw new QuestionError("with peak_to, give peak_from too");
+      if (to && !from) throw new InvalidQueryError("with peak_to, give peak_from too");
       const window = from ? parsePeriod({ from, to: to ?? input.to }, context.nowMs) : undefined;
       const source = await ServerSource.open(context.server, selectionOf(input.service, input, context));
       return await reportPeak(source, { window, limit: DETAIL_ROWS });

@@ -2,7 +2,7 @@ import { joinRuns, withPathsOf, type Run } from "@hearth/analysis";
 import { compareProfiles, type Comparison } from "@hearth/findings";
 
 import { totalOf } from "../sources/file-source.ts";
-import { QuestionError, quote, quoteIfOdd } from "../sources/no-data.ts";
+import { InvalidQueryError, quote, quoteIfNeeded } from "../sources/no-data.ts";
 import type { Sides, Source } from "../sources/source.ts";
 
 /**
@@ -32,11 +32,11 @@ export function compareRuns(
   );
 }
 
-/** @throws {QuestionError} if the values of the sides have different units. */
+/** @throws {InvalidQueryError} if the values of the sides have different units. */
 export function commonType({ a, b }: Sides<Source>): string {
   if (a.type.unit === b.type.unit) return a.type.id;
-  throw new QuestionError(
-    `cannot compare ${quoteIfOdd(a.type.unit)} in ${quote(a.name)} with ${quoteIfOdd(b.type.unit)} in ${quote(b.name)}`,
+  throw new InvalidQueryError(
+    `cannot compare ${quoteIfNeeded(a.type.unit)} in ${quote(a.name)} with ${quoteIfNeeded(b.type.unit)} in ${quote(b.name)}`,
   );
 }
 

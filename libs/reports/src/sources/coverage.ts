@@ -49,17 +49,21 @@ export function coverageProblem(coverage: Coverage | undefined): string | undefi
 }
 
 /** The measured runs of one side, and the operations in each of them. */
-export interface CoveredRuns {
+export interface RunCoverages {
   readonly coverages: readonly Coverage[];
   readonly operations: number;
 }
 
 /** Says so if B needs clearly more CPU time than A where the profiles cannot show it. */
-export function hiddenIncrease(a: CoveredRuns, b: CoveredRuns, maxIncrease: number): string | undefined {
+export function describeUnprofiledIncrease(
+  a: RunCoverages,
+  b: RunCoverages,
+  maxIncrease: number,
+): string | undefined {
   if (a.coverages.length === 0 || b.coverages.length === 0) return undefined;
-  const mean = ({ coverages }: CoveredRuns, field: keyof Coverage): number =>
+  const mean = ({ coverages }: RunCoverages, field: keyof Coverage): number =>
     coverages.reduce((sum, each) => sum + each[field], 0) / coverages.length;
-  const missing = (side: CoveredRuns): number => mean(side, "runNanos") - mean(side, "profiledNanos");
+  const missing = (side: RunCoverages): number => mean(side, "runNanos") - mean(side, "profiledNanos");
   const scale = b.operations / a.operations;
   const [before, after] = [scale * missing(a), missing(b)];
   const allowed = Math.max(MAX_MISSING_RISE, maxIncrease) * scale * mean(a, "runNanos");

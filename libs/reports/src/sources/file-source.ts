@@ -52,10 +52,10 @@ export class FileSource implements Source {
   constructor(name: string, files: readonly LocalFile[], wantedType?: string) {
     this.name = name;
     this.files = files;
-    this.type = reportedType(pick(files[0]!, wantedType).id);
+    this.type = reportedType(selectProfile(files[0]!, wantedType).id);
     this.format = this.type.formatTotal;
     this.gaps = files.flatMap(({ path, content }) => content.losses.map((warning) => `${path}: ${warning}`));
-    this.#runs = files.map((file) => pick(file, this.type.id).run);
+    this.#runs = files.map((file) => selectProfile(file, this.type.id).run);
     this.#profile = joinRuns(this.#runs);
     this.#total = this.#runs.reduce((sum, run) => sum + totalOf(run), 0);
   }
@@ -70,7 +70,7 @@ export class FileSource implements Source {
     return this.files.flatMap(({ benchmarkOutput }) => benchmarkOutput ?? []);
   }
 
-  get facts(): object {
+  get jsonFields(): object {
     const { id: profileTypeId, unit } = this.type;
     return { files: this.files.map(({ path }) => path), profileTypeId, unit, total: this.#total };
   }
@@ -122,8 +122,11 @@ export function totalOf({ tree: { self } }: Run): number {
   return total;
 }
 
-function pick({ path, content }: LocalFile, wanted: string | undefined): { id: string; run: TypedCallTree } {
-  const { typeIds, usual } = typesOfFile(content.format, content.profiles);
-  const id = wanted === undefined ? typeIds[usual]! : chooseType(wanted, typeIds, quote(path));
+function selectProfile(
+  { path, content }: LocalFile,
+  wanted: string | undefined,
+): { id: string; run: TypedCallTree } {
+  const { typeIds, defaultIndex } = typesOfFile(content.format, content.profiles);
+  const id = wanted === undefined ? typeIds[defaultIndex]! : chooseType(wanted, typeIds, quote(path));
   return { id, run: content.profiles[typeIds.indexOf(id)]! };
 }

@@ -1,7 +1,7 @@
 import type { Estimate } from "@hearth/analysis/estimate";
 import { closest, InvalidArgumentError, NotFoundError, shorten } from "@hearth/errors";
 
-import { describeMissed } from "../text/estimates.ts";
+import { describeDetectionLimit } from "../text/estimates.ts";
 
 /*
  * Assistants read the messages of these errors as our own words. Every name in one must therefore
@@ -12,7 +12,7 @@ import { describeMissed } from "../text/estimates.ts";
 export class NoDataError extends NotFoundError {}
 
 /** The question has to be put in another way. */
-export class QuestionError extends InvalidArgumentError {}
+export class InvalidQueryError extends InvalidArgumentError {}
 
 const MAX_SUGGESTIONS = 5;
 /** Long names are not compared, because the time grows with the square of the length. */
@@ -36,8 +36,8 @@ export function suggest(wanted: string, names: readonly string[]): string {
 }
 
 /** Returns the part of a message about a missing function that says how sure that is. */
-export function unlessMissed(estimate: Estimate | undefined): string {
-  return estimate ? `, but this ${describeMissed(estimate)}` : "";
+export function estimateCaveat(estimate: Estimate | undefined): string {
+  return estimate ? `, but this ${describeDetectionLimit(estimate)}` : "";
 }
 
 /** Puts a name between quotes that it cannot end. It cannot open a pair of backticks either. */
@@ -46,7 +46,7 @@ export function quote(name: string): string {
 }
 
 /** Quotes a name unless it is a single plain word, as the names of types and labels usually are. */
-export function quoteIfOdd(name: string): string {
+export function quoteIfNeeded(name: string): string {
   return /^[\w.:/-]{1,100}$/u.test(name) ? name : quote(name);
 }
 

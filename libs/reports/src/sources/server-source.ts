@@ -5,7 +5,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 
 import { describePeriod } from "../period.ts";
 import { text, value, type Text } from "../report.ts";
-import { closedTimes, times, type Server } from "../server.ts";
+import { inclusiveRangeFields, rangeFields, type Server } from "../server.ts";
 import { NoDataError, quote, suggest } from "./no-data.ts";
 import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
 import { chooseType, reportedType } from "./type-names.ts";
@@ -39,7 +39,7 @@ export class ServerSource implements Source {
   /** @throws {NoDataError} with the nearest names, if there are no such profiles. */
   static async open(server: Server, selection: Selection): Promise<ServerSource> {
     const { name, type, range } = selection;
-    const request = { labelSelector: selectorFor(name), ...times(range) };
+    const request = { labelSelector: selectorFor(name), ...rangeFields(range) };
     const { profileTypes, omitsEbpf = false } = await server.analysis("getLabelTotals", request);
     const usages = profileTypes.filter(({ total }) => total > 0);
     const ids = sortTypeIds(usages.map(({ profileTypeId }) => profileTypeId));
@@ -81,7 +81,7 @@ export class ServerSource implements Source {
     return text`${this.type.name} of ${value(this.name)}${amount}, ${describePeriod(this.range)}${note}`;
   }
 
-  get facts(): object {
+  get jsonFields(): object {
     const { profileTypeId, total, level, profileCount } = this.usage;
     const { selector, range, type } = this;
     return { selector, ...range, profileTypeId, unit: type.unit, total, level, profileCount };
@@ -93,7 +93,7 @@ export class ServerSource implements Source {
 
   /** The fields that select these profiles in a request to `AnalysisService`. */
   get fields(): { profileTypeId: string; labelSelector: string; start: bigint; end: bigint } {
-    return { profileTypeId: this.type.id, labelSelector: this.selector, ...times(this.range) };
+    return { profileTypeId: this.type.id, labelSelector: this.selector, ...rangeFields(this.range) };
   }
 
   analyze(options: ListOptions): Promise<ProfileAnalysis> {
@@ -134,7 +134,7 @@ export class ServerSource implements Source {
   /** Returns the sum of the profiles, or of a part of them, as an uncompressed pprof file. */
   download(selector = this.selector, range = this.range): Promise<Uint8Array> {
     const { api, signal } = this.server;
-    const request = { profileTypeID: this.type.id, labelSelector: selector, ...closedTimes(range) };
+    const request = { profileTypeID: this.type.id, labelSelector: selector, ...inclusiveRangeFields(range) };
     return api.download(QuerierService.method.selectMergeProfile, request, signal);
   }
 

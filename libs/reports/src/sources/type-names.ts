@@ -1,6 +1,6 @@
 import { KNOWN_TYPES, knownType, withEquivalents, type KnownType } from "@hearth/labels/known-types";
 
-import { NoDataError, quote, quoteIfOdd } from "./no-data.ts";
+import { NoDataError, quote, quoteIfNeeded } from "./no-data.ts";
 import { isEquivalentType, profileType, sortTypeIds, type ProfileType } from "../text/profile-types.ts";
 
 /** Short names for the profile types that every SDK calls something else. */
@@ -29,11 +29,11 @@ export const TYPE_NAMES: readonly string[] = Object.keys(SHORT_NAMES);
  * @param owner - names what has the types, for the error.
  * @throws {NoDataError} if none of the types fits.
  */
-export function chooseType(wanted: string, typeIds: readonly string[], owner: string): string {
+export function chooseType(wanted: string, typeIds: readonly string[], sourceName: string): string {
   const id = findType(wanted, sortTypeIds(typeIds));
   if (id !== undefined) return id;
   throw new NoDataError(
-    `${owner} has no profiles of the type ${quote(wanted)}; it has ${nameTypes(typeIds).join(", ")}`,
+    `${sourceName} has no profiles of the type ${quote(wanted)}; it has ${nameTypes(typeIds).join(", ")}`,
   );
 }
 
@@ -52,7 +52,7 @@ export function nameTypes(typeIds: readonly string[]): string[] {
   const short = TYPE_NAMES.map((name) => ({ name, id: findType(name, sorted) }));
   const names = sorted.slice(0, MAX_NAMED_TYPES).map((id) => {
     const [kind = "", sampleType = ""] = id.split(":");
-    return quoteIfOdd(
+    return quoteIfNeeded(
       short.find((each) => each.id === id)?.name ??
         [sampleType, `${kind}:${sampleType}`].find((name) => findType(name, sorted) === id) ??
         id,

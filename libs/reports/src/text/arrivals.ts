@@ -41,7 +41,7 @@ export function arrivalsProblem(
 }
 
 /** Applies an update from the stream, which lists only new and changed arrivals and services. */
-export function withUpdate(known: Arrivals, update: Arrivals): Arrivals {
+export function mergeArrivals(known: Arrivals, update: Arrivals): Arrivals {
   const arrivals = merged(known.arrivals, update.arrivals, ({ id }) => id).sort(
     (a, b) => Number(b.timeMs) - Number(a.timeMs),
   );

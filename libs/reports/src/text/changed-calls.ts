@@ -1,6 +1,6 @@
 import type { Difference } from "@hearth/findings";
 
-import { setIdleAside } from "./idle.ts";
+import { hideIdleRows } from "./idle.ts";
 
 export interface ChangedCalls {
   /** The largest difference comes first. */
@@ -20,7 +20,7 @@ const MIN_LISTED_SHARE = 0.03;
  * that explains the difference).
  */
 export function changedCalls(difference: Difference, limit: number, showsIdle = false): ChangedCalls {
-  const { rows: calls, note } = setIdleAside(
+  const { rows: calls, note } = hideIdleRows(
     difference.calls,
     difference.a + difference.b,
     ({ caller, callee, a, b }) => ({

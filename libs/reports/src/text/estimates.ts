@@ -1,7 +1,7 @@
 import { errorOf, ESTIMATE_WARNING_START, type Estimate } from "@hearth/analysis/estimate";
 
 /** The precision of a result from only some samples, as the warning header of any API states it. */
-export interface StatedEstimate extends Pick<Estimate, "samplingInterval"> {
+export interface EstimateWarning extends Pick<Estimate, "samplingInterval"> {
   /** Says which value the error is about, in words that the percentage completes. */
   readonly claim: string;
   /** How far that value may be off, in percent of it. */
@@ -9,7 +9,7 @@ export interface StatedEstimate extends Pick<Estimate, "samplingInterval"> {
 }
 
 /** Separates the estimate in `X-Hearth-Warning` from the warnings about an incomplete result. */
-export function splitWarning(header: string | null): { warning: string; estimate?: StatedEstimate } {
+export function splitWarning(header: string | null): { warning: string; estimate?: EstimateWarning } {
   const sentences = (header ?? "").split("; ");
   const last = sentences.pop()!;
   const found =
@@ -21,16 +21,16 @@ export function splitWarning(header: string | null): { warning: string; estimate
 }
 
 /** Returns the estimate with the largest error, which therefore holds for all of them. */
-export function roughest(estimates: readonly StatedEstimate[]): StatedEstimate | undefined {
+export function leastPrecise(estimates: readonly EstimateWarning[]): EstimateWarning | undefined {
   return estimates.toSorted((a, b) => b.errorPercent - a.errorPercent)[0];
 }
 
-export function describeEstimate({ claim, errorPercent }: StatedEstimate): string {
+export function describeEstimate({ claim, errorPercent }: EstimateWarning): string {
   return `Estimated from a part of the samples. ${claim[0]!.toUpperCase()}${claim.slice(1)} ±${errorPercent}%.`;
 }
 
 /** Says how large something may be although an estimate does not have it. */
-export function describeMissed({ samplingInterval, total }: Estimate): string {
+export function describeDetectionLimit({ samplingInterval, total }: Estimate): string {
   const percent = Math.min(100, (100 * errorOf(0, samplingInterval)) / total);
   return `estimate could have missed up to ${Number(percent.toPrecision(2))}% of the total of all stacks`;
 }

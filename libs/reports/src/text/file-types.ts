@@ -4,13 +4,13 @@ import { sortTypeIds } from "./profile-types.ts";
 export function typesOfFile(
   format: string,
   sampleTypes: readonly { kind: string; type: string; unit: string; sampleValue: number }[],
-): { typeIds: string[]; usual: number } {
+): { typeIds: string[]; defaultIndex: number } {
   const typeIds = sampleTypes.map(({ kind, type, unit }) => `${kind || type}:${type}:${unit}`);
   // By convention, a pprof file lists its main type last.
-  if (format === "pprof") return { typeIds, usual: typeIds.length - 1 };
+  if (format === "pprof") return { typeIds, defaultIndex: typeIds.length - 1 };
   const common = typeIds.indexOf(sortTypeIds(typeIds)[0]!);
   // If the CPU time is derived from wall-clock samples, the user has asked for those.
   const isDerived =
     sampleTypes[0]!.type === "wall" && sampleTypes[0]!.sampleValue === sampleTypes[common]!.sampleValue;
-  return { typeIds, usual: isDerived ? 0 : common };
+  return { typeIds, defaultIndex: isDerived ? 0 : common };
 }

@@ -35,7 +35,7 @@ export async function fetchFilteredChanges(
   const byName = Map.groupBy(selected.services, ({ serviceName }) => serviceName);
   return {
     ...selected,
-    services: [...byName].flatMap(([name, own]) => withReleases(own, allByName.get(name) ?? [])),
+    services: [...byName].flatMap(([name, filtered]) => withReleases(filtered, allByName.get(name) ?? [])),
     pendingChecks: selected.pendingChecks + all.pendingChecks,
   };
 }
@@ -50,17 +50,19 @@ export function scopeSelector({ serviceName, filters }: ChangeScope): string {
 function withReleases(selected: readonly ServiceChanges[], all: readonly ServiceChanges[]): ServiceChanges[] {
   const versions = new Set(selected.flatMap(({ selectedVersions = [] }) => selectedVersions));
   const isSelected = (release: Release | undefined): boolean => !!release && versions.has(release.version);
-  const byType = new Map(selected.map((own) => [own.profileTypeId, own]));
-  for (const whole of all) {
-    const own = byType.get(whole.profileTypeId);
-    const blamed = whole.events.filter(({ release }) => isSelected(release));
-    if (!own && blamed.length === 0) continue;
-    const further = (own?.events ?? []).filter((event) => !blamed.some((each) => haveSameCause(each, event)));
-    byType.set(whole.profileTypeId, {
-      ...(own ?? whole),
-      events: [...blamed, ...further],
-      releases: whole.releases.filter(isSelected),
-      recentReleases: whole.recentReleases ?? [],
+  const byType = new Map(selected.map((filtered) => [filtered.profileTypeId, filtered]));
+  for (const unfiltered of all) {
+    const filtered = byType.get(unfiltered.profileTypeId);
+    const blamed = unfiltered.events.filter(({ release }) => isSelected(release));
+    if (!filtered && blamed.length === 0) continue;
+    const others = (filtered?.events ?? []).filter(
+      (event) => !blamed.some((each) => haveSameCause(each, event)),
+    );
+    byType.set(unfiltered.profileTypeId, {
+      ...(filtered ?? unfiltered),
+      events: [...blamed, ...others],
+      releases: unfiltered.releases.filter(isSelected),
+      recentReleases: unfiltered.recentReleases ?? [],
     });
   }
   return [...byType.values()];

@@ -31,7 +31,7 @@ export function describeIdle(
  * Removes the rows of idle frames from one list, unless it has no others, and returns the note of
  * {@link describeIdle}.
  */
-export function setIdleAside<Row>(
+export function hideIdleRows<Row>(
   rows: readonly Row[],
   total: number,
   frameOf: (row: Row) => { readonly name: string; readonly value: number },

@@ -4,7 +4,7 @@
  * `in_progress`, profilecli fails only after `disabled`, and our CLI skips a file only after
  * `exists` or `exists_without_lines`.
  */
-export const OFFER_REASONS = {
+export const DEBUG_UPLOAD_REASONS = {
   in_progress:
     "A previous upload is still in-progress and not stale yet (only stale uploads can be retried).",
   disabled: "DebugInfo upload disabled",

@@ -25,7 +25,7 @@ export interface ProfileType {
   readonly levelUnit: string;
 }
 
-const MENU = [...new Set(Object.values(KNOWN_TYPES).flatMap(({ title }) => title ?? []))];
+const TITLES_IN_MENU_ORDER = [...new Set(Object.values(KNOWN_TYPES).flatMap(({ title }) => title ?? []))];
 
 const NANOS_PER_UNIT = new Map([
   ["nanoseconds", 1],
@@ -91,5 +91,5 @@ export function typeParam(id: string): string {
 function rankOf(id: string): number {
   if (id.startsWith("process_cpu:cpu:")) return -1;
   const title = knownType(id)?.title;
-  return title === undefined ? MENU.length : MENU.indexOf(title);
+  return title === undefined ? TITLES_IN_MENU_ORDER.length : TITLES_IN_MENU_ORDER.indexOf(title);
 }

@@ -47,18 +47,19 @@ export function groupByFile(costs: readonly LineCost[]): FileLines[] {
 export function listRows(costs: readonly LineCost[], source: string | undefined, showsBody: boolean): Row[] {
   const texts = source === undefined ? [] : splitLines(source);
   const byLine = new Map(costs.map((cost) => [cost.line ?? 0, cost]));
-  const shown = new Set(byLine.keys());
+  const listedLines = new Set(byLine.keys());
   for (const line of byLine.keys()) {
     const last = Math.min(texts.length, line + (showsBody ? BODY_LINES : CONTEXT_LINES));
-    if (line > 0) for (let near = Math.max(1, line - CONTEXT_LINES); near <= last; near++) shown.add(near);
+    if (line > 0)
+      for (let near = Math.max(1, line - CONTEXT_LINES); near <= last; near++) listedLines.add(near);
   }
-  return [...shown]
+  return [...listedLines]
     .sort((a, b) => a - b)
     .map((line, index) => ({
       line,
       cost: byLine.get(line),
       text: texts[line - 1],
-      followsGap: source !== undefined && index > 0 && !shown.has(line - 1),
+      followsGap: source !== undefined && index > 0 && !listedLines.has(line - 1),
     }));
 }
 

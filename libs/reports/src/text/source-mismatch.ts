@@ -5,7 +5,7 @@
 import { parseFunctionName } from "@hearth/analysis";
 
 import { splitLines, type LineCost } from "./source-listing.ts";
-import { hasOnlyFirstLine } from "./verdicts.ts";
+import { reportsOnlyFirstLine } from "./verdicts.ts";
 
 /** Profilers book a few samples on the wrong line, so lines with a smaller share prove nothing. */
 const MIN_LINE_SHARE = 0.05;
@@ -46,7 +46,8 @@ function findReason(
     if (line > 1 && NO_CODE.test(texts[line - 1]!.trim())) return `line ${line} has no code`;
     if (name && !mayBeIn(texts, line, name)) return `line ${line} is not in ${name}`;
   }
-  if (!hasOnlyFirstLine(functionName) && haveCallsMoved(texts, costly)) return "its calls are on other lines";
+  if (!reportsOnlyFirstLine(functionName) && haveCallsMoved(texts, costly))
+    return "its calls are on other lines";
   return undefined;
 }
 

@@ -62,8 +62,8 @@ export function matchPaths(file: Omit<ProfiledFile, "functionName">, paths: read
     const isInRoot = root.every((folder, index) => segments[index] === folder);
     const isWhole = isInRoot && shared >= segments.length - root.length;
     // An image may have any folder as `/app`, but `net/http/server.go` is not `api/server.go`.
-    const isOnlyNamesake = shared === 1 && wanted.length > 1 && !isAbsolute(file.localPath) && !isWhole;
-    if (shared === 0 || shared < minShared || isOnlyNamesake) return 0;
+    const matchesNameOnly = shared === 1 && wanted.length > 1 && !isAbsolute(file.localPath) && !isWhole;
+    if (shared === 0 || shared < minShared || matchesNameOnly) return 0;
     // A folder on a disk also holds the installed packages, which have many common names.
     if (shared < dependencyDepth(path)) return 0;
     // The other two criteria only break ties.

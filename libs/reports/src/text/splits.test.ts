@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { distinctSplits } from "./splits.ts";
+import { withoutRedundantLabels } from "./splits.ts";
 
 it.each<{ name: string; labels: Record<string, number[]>; want: string[] }>([
   {
@@ -29,5 +29,5 @@ it.each<{ name: string; labels: Record<string, number[]>; want: string[] }>([
     valueCount: totals.length,
     values: totals.map((total) => ({ total })),
   }));
-  expect(distinctSplits(splits).map(({ name }) => name)).toEqual(want);
+  expect(withoutRedundantLabels(splits).map(({ name }) => name)).toEqual(want);
 });

@@ -1,6 +1,6 @@
 import { INSTANCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 
-interface Split {
+interface LabelTotals {
   readonly name: string;
   readonly valueCount: number;
   readonly values: readonly { readonly total: number }[];
@@ -24,13 +24,13 @@ const ALIASES: readonly (readonly string[])[] = [
  * Leaves out the labels that divide the profiles exactly as a better one does. For example, a pod's
  * name, its UID and the ID of its only container are one split.
  */
-export function distinctSplits<Label extends Split>(labels: readonly Label[]): Label[] {
+export function withoutRedundantLabels<Label extends LabelTotals>(labels: readonly Label[]): Label[] {
   const totalsOf = ({ valueCount, values }: Label): string =>
     `${valueCount} ${values
       .map(({ total }) => total.toPrecision(9))
       .sort()
       .join()}`;
-  const repeats = new Set(
+  const redundant = new Set(
     ALIASES.flatMap((names) => {
       const present = names.flatMap((name) =>
         labels.filter((each) => each.name === name && each.valueCount > 1),
@@ -38,5 +38,5 @@ export function distinctSplits<Label extends Split>(labels: readonly Label[]): L
       return [...Map.groupBy(present, totalsOf).values()].flatMap((same) => same.slice(1));
     }),
   );
-  return labels.filter((label) => !repeats.has(label));
+  return labels.filter((label) => !redundant.has(label));
 }

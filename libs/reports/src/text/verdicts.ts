@@ -58,7 +58,7 @@ export function locationOf({ file, line }: Pick<FindingCause, "file" | "line">):
 }
 
 /** Returns whether a name is from the Node.js SDK, which reports only a function's first line. */
-export function hasOnlyFirstLine(functionName: string): boolean {
+export function reportsOnlyFirstLine(functionName: string): boolean {
   return /^node:|\.[cm]?[jt]sx?:/u.test(functionName);
 }
 

@@ -20,10 +20,10 @@ import {
   type ServiceRegistration,
 } from "@hearth/rpc";
 import { tenantOfPush } from "@hearth/tenancy";
-import { OFFER_REASONS } from "@hearth/reports/text/offer-reasons";
+import { DEBUG_UPLOAD_REASONS } from "@hearth/reports/text/offer-reasons";
 import { buildOf, REQUEST_COST_BYTES, uploadTimeoutMs, type Uploads } from "./uploads.ts";
 
-type OfferOutcome = keyof typeof OFFER_REASONS;
+type OfferOutcome = keyof typeof DEBUG_UPLOAD_REASONS;
 
 const FILE_TYPES = [FileMetadata_Type.EXECUTABLE_FULL, FileMetadata_Type.EXECUTABLE_NO_TEXT];
 const READ_MAX_BYTES = 64 << 10;
@@ -41,7 +41,7 @@ export function debuginfoRpc(uploads: Uploads): ServiceRegistration {
           throw error;
         });
         metrics.offers.inc({ outcome });
-        return { shouldInitiateUpload: outcome === "granted", reason: OFFER_REASONS[outcome] };
+        return { shouldInitiateUpload: outcome === "granted", reason: DEBUG_UPLOAD_REASONS[outcome] };
       },
       async uploadFinished(request, context) {
         await store.finish(buildOf(tenantOf(context), request), context.signal);

@@ -29,7 +29,7 @@ const [look, gate, record, move, metrics, operate, setUp] = [
 /** The row of `serve`, which also runs if a command line names no command. */
 export const SERVER: CommandRow = operate("run the server", () => import("./commands/serve.ts"));
 
-/** All commands, in the order of the help. Those that messages name must be here. */
+/** All commands, in the order of the help. The type requires those that messages recommend. */
 export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
   services: look("list the services, those that got slower first", () => import("./commands/services.ts")),
   changes: look("name the release, function and line that got slower", () => import("./commands/changes.ts")),

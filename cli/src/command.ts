@@ -43,5 +43,5 @@ export function stopSignal(host: NodeJS.Process, reason?: Error): AbortSignal {
   return stop.signal;
 }
 
-/** The signal of a command that has nothing to clean up, so that Ctrl-C may simply kill it. */
+/** For commands that have nothing to clean up, so that Ctrl-C may simply kill the process. */
 export const NEVER_ABORTED: AbortSignal = new AbortController().signal;

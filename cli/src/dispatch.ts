@@ -39,7 +39,7 @@ export async function dispatch(
     host.stderr.write(`${call.name}: ${message}\n`);
     if (asksForJson(call.argv)) host.stdout.write(`${printableJson({ error: { message } }, 0)}\n`);
     if (error instanceof UsageError) return EXIT.usage;
-    // Comparing the name spares us from loading the reports.
+    // `instanceof` would require importing the reports, which slows down the server's start.
     if (error instanceof Error && error.name === "NoDataError") return EXIT.tooLittleData;
     return call.row === SERVER ? 1 : EXIT.failure;
   }
@@ -68,7 +68,7 @@ function handleUnknown(words: readonly string[], table: CommandTable, host: Node
   return EXIT.usage;
 }
 
-/** The arguments may be invalid, so no parser can tell. Those after `--` are not ours. */
+/** Looks for `--json` before any `--`. The parser cannot be used, because it may have failed. */
 function asksForJson(argv: readonly string[]): boolean {
   const first = argv.find((argument) => ["--", "--json", "-json"].includes(argument));
   return first !== undefined && first !== "--";

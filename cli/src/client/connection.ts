@@ -81,9 +81,7 @@ export function openConnection(flags: ServerFlags, context: Context, ownCertPath
   return { address, fetch: async (target, request) => await (await (opening ??= open()))(target, request) };
 }
 
-/**
- * Returns a client for a command. Remarks about its responses are printed when the command ends.
- */
+/** Returns a client for a command. Its warnings and notes are printed when the command ends. */
 export function connect(flags: ServerFlags, role: string, context: Context): ServerApi {
   const { host, resources, terminal } = context;
   const connection = openConnection(flags, context);

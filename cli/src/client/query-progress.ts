@@ -4,9 +4,7 @@ import { ServerApi, type Fetch, type ServerAddress } from "./server-api.ts";
 
 const POLL_MS = 1000;
 
-/**
- * Returns a `fetch` that shows the progress of each exact query while it waits for the response.
- */
+/** Returns a `fetch` that shows the progress of each exact query until its response arrives. */
 export function withProgress(
   { address, fetch }: { readonly address: ServerAddress; readonly fetch: Fetch },
   clock: Clock,

@@ -49,7 +49,7 @@ export class ServerApi implements ApiClient {
   readonly warnings = new Set<string>();
   readonly estimates: EstimateWarning[] = [];
   isExact = false;
-  /** If this is set, queries are asked to explain themselves, and it collects what they say. */
+  /** If this is set, the server is asked for its query plans, which are collected here. */
   explanations: ExplainedCall[] | undefined;
   readonly #role: string;
   readonly #fetch: Fetch;

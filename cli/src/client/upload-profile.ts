@@ -66,7 +66,7 @@ export async function uploadProfile(
  */
 function uploadNanos(timeMs: number, format = ""): bigint {
   const hasClock = ["jfr", "perf", "cpuprofile"].includes(format);
-  // The server takes a fraction of a microsecond or less for a rounding error.
+  // The server ignores fractions of up to a microsecond, as rounding errors.
   const fractionNanos = hasClock ? 0 : 2000 + Math.floor(systemRandom.next() * 996_000);
   return BigInt(timeMs) * 1_000_000n + BigInt(fractionNanos);
 }

@@ -23,7 +23,6 @@ export const run = defineCommand<SourceFlags & { limit: number }>({
         ? await reportChanges(sources.server, query)
         : await explainService(sources.server, { ...query, name });
     await context.terminal.show(report);
-    // `suggestedFunction` is the function that deserves a closer look.
     if (name !== undefined && report.suggestedFunction)
       sources.suggestLines(report.suggestedSource ?? name, report.suggestedFunction);
   },

@@ -26,7 +26,6 @@ export const run = defineCommand<SourceFlags & { limit: number; peakFrom?: strin
     const source = await ServerSource.open(sources.server, { name, type, range });
     const report = await reportPeak(source, { window, limit });
     await context.terminal.show(report);
-    // `suggestedFunction` is the function that deserves a closer look.
     if (report.suggestedFunction)
       sources.suggestLines(report.suggestedSource ?? name, report.suggestedFunction);
   },

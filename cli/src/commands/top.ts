@@ -73,7 +73,6 @@ export const run = defineCommand<Flags>({
       showsLines: source instanceof FileSource,
     });
     await context.terminal.show(report);
-    // `suggestedFunction` is the function that deserves a closer look.
     if (report.suggestedFunction && name !== "-") sources.suggestLines(name, report.suggestedFunction);
   },
 });

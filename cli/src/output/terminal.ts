@@ -21,7 +21,7 @@ export class Terminal {
     this.closed = this.#closed.signal;
   }
 
-  /** Takes the lines of a command that reports as it goes. With `--json`, they go to stderr. */
+  /** The stream for commands that print as they go. With `--json`, it writes to stderr. */
   readonly lines = {
     write: (text: string): void => {
       const safe = text.split("\n").map(printable).join("\n");
@@ -58,7 +58,7 @@ export class Terminal {
     });
   }
 
-  /** Prints a remark that is not part of the result. */
+  /** Prints a message that is not part of the result. */
   note(text: string): void {
     this.progress("");
     this.#host.stderr.write(`${printable(text)}\n`);
@@ -81,7 +81,7 @@ export class Terminal {
     this.#hasProgress = text !== "";
   }
 
-  /** Returns a variant of {@link progress} for work of minutes, which also reports to a log. */
+  /** Returns a throttled {@link progress} for long work. Without a terminal, it prints lines. */
   longProgress(clock: Pick<Clock, "monotonicMs">): (text: string) => void {
     const { isTTY } = this.#host.stderr;
     let printedMs = clock.monotonicMs();

@@ -56,7 +56,7 @@ function candidates<S extends ServerIdentity>(servers: readonly S[], criteria: S
   const { pid, configFile, withoutFile, withFile } = criteria;
   if (pid !== undefined) return servers.filter((server) => server.pid === pid && fits(server, withoutFile));
   if (configFile !== undefined) {
-    // Only the server knows what its file means, since its flags expand and override the file.
+    // Match by path, because the server's flags may expand and override the file's content.
     const sharing = servers.filter((server) => server.configFile === configFile);
     if (sharing.length > 0) return sharing.filter((server) => fits(server, withoutFile));
     return servers.filter((server) => withFile !== undefined && fits(server, withFile));

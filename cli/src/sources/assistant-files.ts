@@ -1,6 +1,6 @@
 /*
- * An assistant can name any path, and names in profiles can talk it into doing so. It must learn
- * nothing about the content of a file that is not a profile.
+ * An AI assistant can pass any path to `hearth mcp`, and a prompt injection in a profile can make
+ * it do so. It must learn nothing about the content of a file that is not a profile.
  */
 import { realpath } from "node:fs/promises";
 import { FORMATS, formatNamed } from "@hearth/formats/table";

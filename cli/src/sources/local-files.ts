@@ -93,7 +93,7 @@ export async function readLocalFile(
   return { ...file, coverage };
 }
 
-/** A long selector is not even a valid path. */
+/** Returns undefined for any error, because the name may be a selector that is no valid path. */
 function statOf(path: string): Stats | undefined {
   try {
     return statSync(path);

@@ -120,7 +120,7 @@ export class Sources {
   }
 }
 
-/** Turns a library's complaint about its input into a mistake in the command line. */
+/** Runs `action`, and converts an `InvalidArgumentError` into a `UsageError`. */
 export function asUsage<Result>(action: () => Result): Result {
   try {
     return action();

@@ -10,12 +10,12 @@ import { describeAcceptance } from "./text/verdicts.ts";
 
 export interface ReleaseChoice {
   readonly serviceName: string;
-  /** It may be left out if only one version is in question. */
+  /** May be omitted if only one version has an open finding or, for an undo, an acceptance. */
   readonly version: string | undefined;
 }
 
 /**
- * Accepts what a release costs, and shows the findings that this covers.
+ * Accepts the higher cost of a release, which resolves its alerts, and lists its findings.
  *
  * @throws {NoDataError} if the service has no profiles, or if there is nothing to accept.
  * @throws {InvalidQueryError} if several versions could be meant.
@@ -67,7 +67,7 @@ interface ReleaseFinding {
   readonly finding?: Finding;
 }
 
-/** The stored findings reach further back, but lack those that no background check has seen. */
+/** Combines live results with the findings that background checks have stored, which are older. */
 async function fetchLastingRegressions(
   server: Server,
   serviceName: string,

@@ -88,9 +88,8 @@ export async function reportChanges(
 }
 
 /**
- * Answers "why is this service slow?": with the release, function and line that are responsible, or
- * with the cause of a spike, or else with the code that uses the most.
- * Changes are those of the selected profiles.
+ * Explains why a service is slow: with the release, function and line that are responsible, or with
+ * the cause of a spike, or else with the code that uses the most.
  *
  * @throws {NoDataError} if there are no profiles.
  */
@@ -184,7 +183,7 @@ function eventParagraph(event: TypedEvent, { toMs }: TimeRange): Paragraph {
   };
 }
 
-/** Keeps a report without findings from being read as proof that nothing leaks. */
+/** Warns about heap profile types that miss some memory, and so cannot rule out a leak. */
 function blindSpotNotes(profileTypeIds: readonly string[]): Block[] {
   const reasons = new Set(profileTypeIds.flatMap((id) => blindSpotOf(id) ?? []));
   return Array.from(reasons, (reason) => paragraph(`Cannot tell whether memory leaks. ${reason}`));

@@ -41,13 +41,13 @@ export type CheckReport = Report<{ readonly verdict: CheckVerdict }>;
 
 /** The standard deviation of the time that identical runs take on a shared machine. */
 export const TIME_NOISE = 0.12;
-/** Two runs that share a core meet the same disturbances. In tests, they differed by about 1%. */
+/** Two runs that share a core are disturbed equally. In tests, they differed by about 1%. */
 const PAIRED_NOISE = 0.02;
 /** Allocations hardly depend on the machine. */
 const COUNT_NOISE = 0.02;
-/** A check that would not notice twice the cost cannot vouch for anything. */
+/** A check is inconclusive if it could not even detect this increase (1 is +100%). */
 const MAX_UNDETECTABLE_CHANGE = 1;
-/** Below this share of unchanged code, the load of production traffic is a guess. */
+/** The load is estimated from unchanged code, which is unreliable below this share of the total. */
 const MIN_UNCHANGED_SHARE = 0.5;
 /** If production traffic costs this much more per instance, we cannot rule out slower code. */
 const MAX_UNEXPLAINED_RISE = 0.3;
@@ -243,7 +243,7 @@ function jsonOf({ workload: { name, costs }, ...evaluated }: EvaluatedWorkload):
   return { name, costs, verdict, basis, change, changeLow, changeHigh, smallestVisibleChange };
 }
 
-/** The work of production traffic is unknown, so only the server's comparison of shares applies. */
+/** Compares production profiles. Their amount of work is unknown, so only shares are compared. */
 async function checkTraffic(
   sources: Sides<ServerSource>,
   { maxIncrease }: CheckOptions,

@@ -22,7 +22,11 @@ export function parsePeriod(
   return { fromMs, toMs };
 }
 
-/** Returns a time in Unix milliseconds. See {@link parsePeriod}. */
+/**
+ * Parses one time of {@link parsePeriod}, and returns Unix milliseconds.
+ *
+ * @throws {InvalidArgumentError} if it is invalid.
+ */
 export function parseTimeArgument(text: string, nowMs: number): number {
   const timeMs = parseTime(/^(?:\d+[a-z]+)+$/u.test(text) ? `now-${text}` : text, nowMs);
   if (timeMs > 0) return timeMs;

@@ -14,9 +14,9 @@ export interface Report<Data = object> {
   readonly blocks: readonly Block[];
   /** The page of the UI that shows the same. Local files have none. */
   readonly link?: string | undefined;
-  /** The function that deserves a closer look, if there is one. */
+  /** The function that the command suggests inspecting next, if any. */
   readonly suggestedFunction?: string | undefined;
-  /** The profiles in which to look at `suggestedFunction`, if they are only a part of those that were named. */
+  /** The selection in which to inspect it, if that is narrower than the one the user named. */
   readonly suggestedSource?: string;
   /** The result as JSON, with full names and exact values. */
   readonly data: Data;
@@ -64,9 +64,10 @@ export type Text = string | Name | readonly Text[];
 
 type Write = (text: string) => string;
 
-/** Says how to write each kind of text, which is printable. By default, a message is words. */
+/** How an output format writes each kind of text. Without `message`, `words` is used for it. */
 export type Style = Readonly<Record<Exclude<Name["kind"], "message"> | "words", Write> & { message?: Write }>;
 
+/** Converts text to a string in an output format, and removes control characters. */
 export function renderText(content: Text, style: Style): string {
   if (typeof content === "string") return style.words(withAsciiPunctuation(printable(content)));
   if ("kind" in content) return (style[content.kind] ?? style.words)(printable(content.text));
@@ -86,7 +87,7 @@ export function value(name: string): Name {
   return { kind: "value", text: name };
 }
 
-/** Marks a sentence from elsewhere, such as the server, which may have names anywhere in it. */
+/** Wraps a sentence from elsewhere, such as the server, which may contain untrusted names. */
 export function message(words: string): Name {
   return { kind: "message", text: words };
 }
@@ -110,7 +111,13 @@ export function paragraph(content: Text, tone?: Tone): Paragraph {
   return { type: "paragraph", text: content, ...(tone && { tone }) };
 }
 
-/** @param titles - the columns. A title that starts with `>` is that of a column of numbers. */
+/**
+ * Creates a table, without the columns that are empty in every row.
+ *
+ * @param noun - names one row, such as "function".
+ * @param titles - the column headers. A leading `>` means that the column has numbers.
+ * @param rowCount - the number of rows, including those that were left out of `rows`.
+ */
 export function table(
   noun: string,
   titles: readonly string[],
@@ -121,7 +128,6 @@ export function table(
     title: title.replace(/^>/u, ""),
     isNumber: title.startsWith(">"),
   }));
-  // A column that is empty in every row, such as that of lines, would only raise questions.
   const isUsed = (_: unknown, index: number): boolean => rows.some(({ cells }) => cells[index] !== "");
   return {
     type: "table",

@@ -74,6 +74,7 @@ export async function reportRules(
  * Stores a new recording rule.
  *
  * @throws {NoDataError} with the nearest names, if no profile has the type or the function.
+ * @throws {AlreadyExistsError} if a rule has the same ID.
  */
 export async function createRule(server: Server, wanted: NewRule): Promise<Report> {
   const { typeId, functionName } = await resolveNames(server, wanted);
@@ -118,7 +119,7 @@ async function resolveNames(
   const { functionName } = wanted;
   if (functionName === undefined) return { typeId: source.type.id, functionName };
   const { name } = (await findFunction(source, functionName)).found;
-  // A rule lasts, so a name that merely occurs within another one is not good enough.
+  // A rule is permanent, so a match of only a substring is not accepted.
   if (name !== functionName && !parseFunctionName(name).forms.includes(functionName))
     throw new NoDataError(
       `${quote(source.name)} has no function ${quote(functionName)}; did you mean ${quote(name)}?`,

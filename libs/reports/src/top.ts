@@ -27,7 +27,7 @@ export interface TopOptions {
   readonly limit: number;
   /** Whether idle frames, where threads wait for work, are listed. A search always lists them. */
   readonly idle?: boolean | undefined;
-  /** Whether call pairs get their lines. On a server, that takes a query for each. */
+  /** Whether to look up the source line of each call. On a server, that takes a query for each. */
   readonly showsLines?: boolean;
 }
 

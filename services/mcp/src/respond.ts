@@ -22,7 +22,7 @@ export interface McpRequest {
   readonly site: UiLocation;
   /** Counts a response toward the memory of the request, and throws if it does not fit. */
   readonly onResponse: (sizeBytes: number) => void;
-  /** Runs a call of the API when it is the tenant's turn. */
+  /** Runs an API call once the tenant is below its limit on concurrent calls. */
   readonly limitConcurrency: <T>(call: () => Promise<T>, signal: AbortSignal) => Promise<T>;
 }
 

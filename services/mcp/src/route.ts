@@ -18,7 +18,7 @@ export interface McpSettings {
 const MAX_REQUEST_BYTES = 64 * 1024;
 /** A response counts toward memory only on arrival, so few may be pending. Owners are tenants. */
 const CONCURRENT_CALLS = { perOwner: 4, total: 16 };
-/** A decoded response and what a tool makes of it take about this many times its size. */
+/** A decoded response and the report built from it take about this many times its size. */
 const DECODED_SIZE_FACTOR = 8;
 
 /** Serves `POST /mcp`. Every request stands alone, so any query frontend can serve it. */
@@ -53,7 +53,7 @@ export function mcpRoutes(settings: McpSettings, deps: RespondDeps): Routes {
   };
 }
 
-/** A client that forges these headers only spoils the links in its own results. */
+/** These headers can be forged, but they affect only the links in the sender's own results. */
 function originOf({ headers, protocol, host }: FastifyRequest): string {
   const forwarded = (name: string): string | undefined => headers[name]?.toString().split(",")[0]?.trim();
   const origin = `${forwarded("x-forwarded-proto") ?? protocol}://${forwarded("x-forwarded-host") ?? host}`;

@@ -73,7 +73,7 @@ function takeLinkedTenant(): string | undefined {
 /** @param named - the tenant to ask for, or "" to let the server or a proxy decide. */
 async function fetchConfig(named: string): Promise<UiConfig> {
   const tenant = named || (session.value?.tenant ?? "");
-  // Only readers may ask for the limits, and only readers need them.
+  // The limits need the role `read`, and only matter for queries.
   if (!hasRole("read", tenant)) return { ...config.value, tenant };
   return (await request("ui/config", { headers: named ? { "X-Scope-OrgID": named } : {} })).json();
 }

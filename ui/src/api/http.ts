@@ -11,7 +11,7 @@ export const chosenTenant = new Store("");
 /** The latest warning that came with a response, for example about a corrupt block. */
 export const serverWarning = new Store("");
 
-/** Describes a request, and how the server has arrived at its result. */
+/** An API request, with what the response headers say about its accuracy and query plan. */
 export interface Call {
   readonly path: string;
   /** While the request is running, the server reports its progress under this ID. */
@@ -21,7 +21,7 @@ export interface Call {
   explanation?: string | null;
 }
 
-/** Put a list here to collect the calls that are made with a signal. */
+/** If a signal has a list here, `request` appends every call that is made with that signal. */
 export const callsBySignal = new WeakMap<AbortSignal, Call[]>();
 
 export class ApiError extends Error {

@@ -9,7 +9,7 @@ const TICK_MS = 250;
 
 /**
  * Shows how long the oldest query has been loading, from its first second on. There is no
- * percentage, because not even the server knows how often a query must ask the backends.
+ * percentage, because the server cannot predict how many rounds of backend requests it needs.
  */
 export function WaitTimer(): VNode | null {
   const [oldest] = useStore(pendingLoads);

@@ -11,8 +11,8 @@ export interface FindingsQuery<T> extends Query<T> {
 }
 
 /**
- * Loads the stored findings, which is fast. If checks are missing, it has the server run them once
- * the page has loaded, and replaces the result. The key is that of `useQuery`.
+ * Like `useQuery`, for findings. It first loads the stored ones, which is fast. If some regression
+ * checks have not run yet, it has the server run them once the page has loaded.
  */
 export function useFindingsQuery<T extends { readonly pendingChecks: number }>(
   key: readonly [name: string, ...inputs: unknown[]] | undefined,
@@ -20,7 +20,7 @@ export function useFindingsQuery<T extends { readonly pendingChecks: number }>(
 ): FindingsQuery<T> {
   const stored = useQuery(key, (signal) => load(true, signal));
   const isIncomplete = !stored.isLoading && (stored.data?.pendingChecks ?? 0) > 0;
-  // The checks of a week's releases would compete with the queries that the user is waiting for.
+  // Wait for the page's other queries, because the checks are expensive and would delay them.
   const checkedFor = useRef<T | undefined>(undefined);
   if (useStore(pendingLoads).length === 0) checkedFor.current = stored.data;
   const isWaiting = isIncomplete && checkedFor.current !== stored.data;

@@ -50,7 +50,7 @@ function CheckedRelease({ sides: { a, b }, changes }: NoteProps): VNode | null {
   );
 }
 
-/** A side in which a release arrives shows only part of that release's effect. */
+/** Warns if a release was rolled out during A or B, which then mixes the old and new versions. */
 function MixedReleases({ sides: { a, b }, changes }: NoteProps): VNode | null {
   const nowMs = useNow();
   const range = useTimeRange();

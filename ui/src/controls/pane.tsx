@@ -25,7 +25,7 @@ export function Pane<T>({ query, class: className, children }: PaneProps<T>): VN
   );
 }
 
-/** Explains why there is nothing to show. The children should offer a way out. */
+/** Explains why there is nothing to show. The children should offer an action that helps. */
 export function EmptyState({
   title,
   children,

@@ -10,7 +10,7 @@ import { onDemand } from "../controls/on-demand.tsx";
 const EstimateBar = onDemand(async () => (await import("./estimate-bar.tsx")).EstimateBar);
 const Explanation = onDemand(async () => (await import("./estimate-bar.tsx")).Explanation);
 
-/** Tells the user how the server has arrived at the results on the screen, in any view. */
+/** Shows the margin of error of the results on the screen, and their query plans on request. */
 export function ResultNotes(): VNode {
   const calls = useStore(visibleCalls).flat();
   const hasBar = wantsExact(useAddress()) || calls.some(({ estimate }) => estimate);

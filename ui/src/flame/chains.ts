@@ -1,6 +1,6 @@
 /*
- * Most rows of a real flame graph only pass their width on to one callee. The layout draws a chain
- * of such frames as one bar, which leaves the frames in which the cost divides or is spent.
+ * Most frames of a real flame graph have nearly the same width as one callee. The layout draws a
+ * chain of such frames as one bar, so that the frames that branch or have self time stand out.
  */
 import { childrenOf, frameTree, type FrameTree, isOther, ROOT, weightOf } from "./frame-tree.ts";
 

@@ -20,7 +20,7 @@ export interface FrameTree extends Values, Pick<Graph, "names" | "owners"> {
   readonly baseline: Values | undefined;
   /** If the values are estimates, this is the most that one sample stands for. */
   readonly samplingInterval?: number | undefined;
-  /** Flags the frames that may be folded. Each passes nearly all its weight to the next frame. */
+  /** Flags the frames that may be folded, because one callee has nearly all of their weight. */
   readonly isFoldable?: readonly boolean[];
 }
 
@@ -127,7 +127,7 @@ export function framesAlong(tree: FrameTree, path: readonly string[]): number[] 
   return frames;
 }
 
-/** Returns the weight of everything that the server left out below `frame`. */
+/** Returns the weight of the frames below `frame` that the server's node limit has cut off. */
 export function truncatedWeight(tree: FrameTree, frame: number): number {
   let sum = 0;
   for (let at = frame; at < tree.end[frame]!; at++) if (isOther(tree, at)) sum += weightOf(tree, at);

@@ -12,7 +12,7 @@ import { levelsOn, topSeries, type History } from "./history.ts";
 /** Each series of a split chart costs a request, so a chart with more is not split. */
 const MAX_SPLIT_SERIES = 6;
 
-/** Stands in when only totals are needed. Without a name, the server would also rank functions. */
+/** A dummy name for when only totals are needed. Without one, the server would rank functions. */
 const ANY_NAME = "main";
 
 export interface SplitChart extends ChartData {
@@ -95,7 +95,7 @@ export async function fetchTopChart(
   };
 }
 
-/** Leaves out the steps in which the service starts or stops, as the chart of all stacks does. */
+/** Sets a step to NaN if it is NaN in the given chart, as when the service starts or stops. */
 function withGapsOf({ overall }: ChartData, levels: readonly number[]): number[] {
   return levels.map((level, step) => (Number.isNaN(overall[step]) ? NaN : level));
 }

@@ -9,7 +9,7 @@ export type Version = Json<VersionLines>;
 
 export type EvaluatedEvent = Pick<ChangeEvent, "finding" | "release">;
 
-/** The facts by which the calls of one version of a function are evaluated. */
+/** What is needed to tell whether the calls in one version of a function are new or regressed. */
 export interface CallContext {
   readonly version: Version;
   /** The version before it, if the selection has one with this function. */

@@ -25,7 +25,7 @@ export interface FileListingProps extends FileLines, CallContext {
   readonly format: Format | undefined;
   readonly wantsSource: boolean;
   readonly links: LinkSettings | undefined;
-  /** The first listing scrolls to its marked line, or else to its most costly one. */
+  /** The first listing scrolls to its highlighted line, or else to its most costly one. */
   readonly isFirst: boolean;
   readonly highlightedLine: number | undefined;
 }

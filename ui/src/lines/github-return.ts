@@ -1,12 +1,12 @@
 /**
- * Signing in leaves the page for GitHub, which sends the user back to the start page with a code.
- * The tab's session storage carries the state across that trip. This module is in the main script,
- * so it holds only what must happen before the router starts.
+ * Handles the OAuth callback from GitHub, which redirects to the start page with a code. The tab's
+ * session storage keeps the state meanwhile. This module is in the main script, so it has only what
+ * must happen before the router starts.
  */
 export const PENDING_SIGN_IN_KEY = "hearth.github-trip";
 
 export interface PendingSignIn {
-  /** A random value that GitHub must repeat, so that nobody else can plant a code in this tab. */
+  /** The OAuth `state`: a random value that GitHub must repeat, which prevents CSRF. */
   readonly state: string;
   readonly returnUrl: string;
 }

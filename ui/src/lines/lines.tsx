@@ -33,7 +33,7 @@ export interface LinesProps {
   readonly version?: string | undefined;
   /** Detected changes in usage. The calls that they name as causes of a regression are marked. */
   readonly events?: readonly EvaluatedEvent[] | undefined;
-  /** Leaves the scrolling and the buttons for source to another listing on the same page. */
+  /** Set for the second listing on a page, which neither scrolls nor has the source buttons. */
   readonly isSecondary?: boolean;
 }
 

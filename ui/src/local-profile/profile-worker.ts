@@ -5,7 +5,7 @@ declare const WORKER_SCRIPT: string;
 
 export type TaskResult<Task extends keyof Tasks> = Awaited<ReturnType<Tasks[Task]>>;
 
-/** Calls the tasks in `worker.ts`. The owner must stop the worker to release the file. */
+/** Calls the tasks in `worker.ts`. The caller must stop the worker to release the file. */
 export class ProfileWorker {
   readonly #worker = new Worker(new URL(WORKER_SCRIPT, import.meta.url), { type: "module" });
   /** Resolves to the reason why the worker will not respond anymore. */

@@ -7,7 +7,7 @@ export function useShowsIdle(): boolean {
   return useAddress().get("idle") === "show";
 }
 
-/** @param note - says what is set aside by default. */
+/** @param note - says how much idle time is hidden by default. */
 export function IdleNote({ note }: { readonly note: string }): VNode {
   const showsIdle = useShowsIdle();
   return (

@@ -74,7 +74,7 @@ export function StackFilterChips(): VNode[] {
   );
 }
 
-/** Offers a way out of an empty result, if there are stack filters. */
+/** A button for empty results that removes the stack filters, if there are any. */
 export function RemoveStackFilters(): VNode | null {
   if (!stackFilterOf(useAddress())) return null;
   return (

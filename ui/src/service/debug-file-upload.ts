@@ -47,7 +47,7 @@ export async function uploadDebugFile(
     await client("uploadFinished", { gnuBuildId });
     report("Indexing…");
     report(await waitForIndex(gnuBuildId, load));
-    // The polls were warned about the missing index. Any other warning will come again.
+    // Clear the warning about the missing index. Any other warning will come again.
     serverWarning.set("");
     invalidateQueries();
   } catch (error) {

@@ -16,7 +16,7 @@ export function InvalidFilters(): VNode {
   );
 }
 
-/** Says why the selection has no profiles, and offers a way out. */
+/** Says why the selection has no profiles, and offers an action that helps. */
 export function NoProfiles({ service, totals }: ServiceProps & { readonly totals: Totals }): VNode {
   if (service.filters.length > 0)
     return (

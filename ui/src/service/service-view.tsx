@@ -42,7 +42,7 @@ const ReleaseList = onDemand(async () => (await import("./release-list.tsx")).Re
 
 export function ServiceView(): VNode {
   const service = useService();
-  // The notices are loaded beside the totals, so that their placeholder never shifts the graph.
+  // Load the code of the notices in parallel with the totals, to avoid a layout shift.
   useLayoutEffect(ChangeNotice.preload, []);
   const { data: totals, isLoading } = service.rangeTotals;
   // A filter that matches only other kinds of profiles must not switch the view away from CPU time.

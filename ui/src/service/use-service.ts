@@ -92,7 +92,7 @@ export function useService(): Service {
   const charted = withoutIds({ ...whole, filter }, [PROFILE_ID]);
   const chart = useHistory(useChart(rangeTotals, get("by")), charted);
   const changes = useChanges(name, whole.typeId, range, matchers);
-  // The CPU page is the most visited, so it asks only about a peak that no known change explains.
+  // Explaining a peak is expensive, so for CPU, do it only if no known change explains the peak.
   const wantsPeak =
     window ||
     profileType(whole.typeId).name !== "CPU" ||

@@ -20,7 +20,7 @@ interface NotesProps {
   readonly outliers: Query<OutlierReport>;
 }
 
-/** Says what the table lacks, and what would make it more useful. */
+/** The footnotes of the table: services that it omits, and missing labels. */
 export function ServiceNotes({
   overview: { type, replacedEbpf },
   rows,

@@ -4,10 +4,7 @@ export type DeleteTask =
   | {
       readonly type: "delete";
       readonly selector: string;
-      /**
-       * The start of the range to delete, in Unix milliseconds, or 0 to start from the oldest
-       * profile.
-       */
+      /** The start of the range to delete, in Unix milliseconds, or 0 for the oldest profile. */
       readonly startMs: number;
       /** The end of the range to delete, in Unix milliseconds, or 0 for the current time. */
       readonly endMs: number;

@@ -19,10 +19,7 @@ export interface RunDeleteDeps {
 }
 
 const POLL_MS = 2_000;
-/**
- * How many consecutive polls may fail before we give up. This works out to 5 minutes, which is long
- * enough to ride out a server restart.
- */
+/** Limit on consecutive failed polls. They take 5 minutes, which outlasts a server restart. */
 const MAX_FAILED_POLLS = 150;
 
 /**

@@ -6,7 +6,7 @@ interface JoinedNode extends Pick<CpuNode, "id" | "callFrame"> {
   readonly positionTicks: { readonly line: number; ticks: number }[];
 }
 
-/** A function in which a thread waits, or does what is not the program's work. */
+/** A function whose samples are dropped, because it waits or does not do the program's work. */
 interface ExcludedFrame {
   readonly name: string;
   readonly file: string;

@@ -94,7 +94,7 @@ const { pid } = process;
 const { isMainThread, threadId } = threads;
 const marker = __dirname + "/" + pid + "-" + threadId + ".running";
 const cpuMicros = () => process.cpuUsage().user + process.cpuUsage().system;
-// The words before these two count the program's own handlers of each signal.
+// Indexes into state. Its earlier elements count the program's own handlers of each signal.
 const [SEEN, RELEASED] = [SIGNALS.length, SIGNALS.length + 1];
 const state = new Int32Array(new SharedArrayBuffer(4 * (RELEASED + 1)));
 let session, startMicros, threadStartMicros, isSaved, watch;

@@ -16,7 +16,7 @@ export interface EndedRun {
   readonly host: Pick<NodeJS.Process, "kill">;
   /** The CPU time of all processes that were waited for, if the system tells. */
   readonly cpuNanos: number | undefined;
-  /** A signal that we passed on. A shell dies of it without telling its children. */
+  /** A signal that we forwarded. A shell exits on it without forwarding it to its children. */
   readonly signal: NodeJS.Signals | undefined;
 }
 

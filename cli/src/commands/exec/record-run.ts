@@ -49,8 +49,8 @@ export async function recordRun(
   const profiled = withProfiler(command, folder.path, context.host, sharedCore);
   for (const [name, content] of Object.entries({ ...profiled.helpers, [TIMER_FILE]: TIMER }))
     await saveFile(join(folder.path, name), Buffer.from(content), context.host.pid);
-  // The system reports one CPU time for all our children, so two runs that share a core (a pairing)
-  // each need a timer script.
+  // The system reports one CPU time for all our children, so two runs that share a core each need a
+  // timer script.
   const timer = sharedCore && !profiled.isTimed ? timedCommand(folder.path, sharedCore) : [];
   const [program = "", ...args] = [...timer, profiled.program, ...profiled.args];
   const beforeNanos = await descendantsCpuNanos();

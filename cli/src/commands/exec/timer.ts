@@ -4,7 +4,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 
-/** Ties a run to another one, with which it shares a core. */
+/** Synchronizes two runs that share one CPU core, so that they start together. */
 export interface SharedCore {
   readonly core: number;
   /** The run creates this file when it is ready, and writes to it when it has ended. */
@@ -39,7 +39,7 @@ taskset -c $core /bin/sh -c 'while [ -e "$0" ] && [ ! -s "$0" ]; do :; done' "$o
 exit $code
 `;
 
-/** Returns the words that go before a command. The script must be in `folder`. */
+/** Returns the arguments that go before a command. The script must be in `folder`. */
 export function timedCommand(folder: string, sharedCore: SharedCore | undefined): string[] {
   const flags = sharedCore
     ? ["--pair", sharedCore.readyPath, sharedCore.otherReadyPath, String(sharedCore.core)]

@@ -71,9 +71,7 @@ async function call(
   }
 }
 
-/**
- * Names are untrusted. Only these two errors quote theirs, so any other message is quoted whole.
- */
+/** Names are untrusted. These two errors quote their names; other messages are quoted whole. */
 function errorText(error: unknown): Text {
   if (error instanceof NoDataError || error instanceof InvalidQueryError) return error.message;
   return error instanceof DomainError ? text`The call failed: ${message(error.message)}` : "internal error";

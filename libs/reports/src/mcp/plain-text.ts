@@ -1,6 +1,6 @@
 import { message, omittedRows, renderText, type Block, type Report, type Style } from "../report.ts";
 
-/** A result becomes part of an assistant's context, where every byte has a price. */
+/** A result becomes part of an AI assistant's limited context, so it must be small. */
 export const MAX_RESULT_BYTES = 4000;
 
 const MAX_NAME_LENGTH = 120;
@@ -75,7 +75,7 @@ function cut(text: string, maxBytes: number): string {
   return withoutOpenQuote(text.slice(0, read)) + suffix;
 }
 
-/** A quote that stayed open would pair with the next one, and leave that one's name outside. */
+/** Drops an unclosed quote, which would pair with the next one and leave a name unquoted. */
 function withoutOpenQuote(text: string): string {
   let start: number | undefined;
   for (let at = 0; at < text.length; at++) {

@@ -22,7 +22,7 @@ import {
 } from "../index.ts";
 import * as z from "zod";
 
-/** The surroundings of one call of a tool. */
+/** What a tool needs for one call. */
 export interface ToolContext {
   readonly server: Server;
   readonly nowMs: number;
@@ -204,7 +204,7 @@ function tool<Shape extends z.ZodRawShape>(
     readonly run: (input: z.infer<z.ZodObject<Shape>>, context: ToolContext) => Promise<Report>;
   },
 ): Tool {
-  // An ignored argument would make an answer look like that of another question.
+  // Reject unknown arguments. Otherwise, the caller would think that they had been applied.
   return { ...definition, input: z.strictObject(definition.input), run: definition.run as Tool["run"] };
 }
 

@@ -34,7 +34,7 @@ export function parseBenchmarks(output: string, metric: string): BenchmarkResult
   return results;
 }
 
-/** `hearth exec` adds this metric to each result, because `ns/op` is time on the clock. */
+/** `hearth exec` adds this metric to each result, because `ns/op` is wall-clock time. */
 export const CPU_METRIC = "cpu-ns/op";
 
 /** At the end of a test, Go's profiler sleeps for up to about this long. */

@@ -48,7 +48,7 @@ const MIN_SAMPLES = 30;
 /** The CPU time that `hearth exec` saves beside a profile is rounded to hundredths of a second. */
 const ROUNDING_NANOS = 5e6;
 
-/** Works out what the two sides can be compared by. */
+/** Finds the work that both sides have done: each Go benchmark, or else the whole program. */
 export async function findWorkloads(sides: Sides<CheckedSide>): Promise<Workloads> {
   // V8 reports the time in which a program waits as a function.
   const runsOf = async ({ source }: CheckedSide) =>
@@ -78,7 +78,7 @@ function wholeProgram(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): W
   }
   const costsOf = (key: "a" | "b"): number[] =>
     runs[key].map((run, i) => costOf(sides[key], run, i) / (sides[key].operations ?? 1));
-  // A timer misses the total by at most one sample. Allocations are sampled at random instead.
+  // Timer sampling misses the total by at most one sample. Allocation counts are Poisson.
   const varianceOf = (count: number): number => (isTimed(sides.a.source) ? 1 / count ** 2 : 1 / count);
   const samplingVariance = varianceOf(sampleCount(runs.a)) + varianceOf(sampleCount(runs.b));
   return {
@@ -87,7 +87,7 @@ function wholeProgram(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): W
   };
 }
 
-/** Samples may count time on the clock, so the kernel's CPU time decides, if it was measured. */
+/** Samples may include wall-clock time, so they are capped at the measured CPU time, if any. */
 function costOf({ source, isPaired }: CheckedSide, run: Run, index: number): number {
   const isCpuTime = source instanceof FileSource && /:cpu:nanoseconds:/u.test(source.type.id);
   const coverage = source instanceof FileSource ? source.files[index]?.coverage : undefined;

@@ -40,7 +40,7 @@ export function parseCoverage(text: string): Coverage | undefined {
   return { profiledNanos: 1e9 * Number(profiled), runNanos: 1e9 * Number(run), lostCount: Number(lost) };
 }
 
-/** Says what is missing and what would help, if a profile cannot stand for its run. */
+/** Returns a warning with advice if a profile covers too little of its run's CPU time. */
 export function coverageProblem(coverage: Coverage | undefined): string | undefined {
   if (!coverage) return undefined;
   const { profiledNanos, runNanos, lostCount } = coverage;
@@ -54,7 +54,7 @@ export interface RunCoverages {
   readonly operations: number;
 }
 
-/** Says so if B needs clearly more CPU time than A where the profiles cannot show it. */
+/** Returns a warning if the CPU time outside of the profiles is clearly higher in B than in A. */
 export function describeUnprofiledIncrease(
   a: RunCoverages,
   b: RunCoverages,

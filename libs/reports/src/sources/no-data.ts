@@ -4,14 +4,14 @@ import { closest, InvalidArgumentError, NotFoundError, shorten } from "@hearth/e
 import { describeDetectionLimit } from "../text/estimates.ts";
 
 /*
- * Assistants read the messages of these errors as our own words. Every name in one must therefore
- * go through `quote`.
+ * AI assistants get the messages of these errors through MCP, and trust them. Names from profiles
+ * are untrusted, so every name in a message must go through `quote`.
  */
 
-/** The question was valid, but there are no samples that could answer it. */
+/** The query is valid, but matches no samples. */
 export class NoDataError extends NotFoundError {}
 
-/** The question has to be put in another way. */
+/** The query is ambiguous or contradictory, so the user must change it. */
 export class InvalidQueryError extends InvalidArgumentError {}
 
 const MAX_SUGGESTIONS = 5;
@@ -35,12 +35,12 @@ export function suggest(wanted: string, names: readonly string[]): string {
   return `; there ${names.length > 1 ? "are" : "is"} ${quoted(names, ", ")}${more}`;
 }
 
-/** Returns the part of a message about a missing function that says how sure that is. */
+/** For a "not found" message, says how much an estimate may have missed. Empty if it is exact. */
 export function estimateCaveat(estimate: Estimate | undefined): string {
   return estimate ? `, but this ${describeDetectionLimit(estimate)}` : "";
 }
 
-/** Puts a name between quotes that it cannot end. It cannot open a pair of backticks either. */
+/** Quotes and shortens an untrusted name, and escapes the quotes and backticks in it. */
 export function quote(name: string): string {
   return JSON.stringify(shorten(name)).replaceAll("`", String.raw`\u0060`);
 }

@@ -12,7 +12,7 @@ export interface Source {
   readonly type: ProfileType;
   /** Says what the profiles are and how large, such as "CPU of cpu.pprof: 1.20 s". */
   readonly caption: Text;
-  /** Repeats `caption` as data for JSON output. It has the `unit` of all values. */
+  /** The content of `caption` for JSON output, including the `unit` of all values. */
   readonly jsonFields: object;
   /** Formats a sum of samples: as a rate or a gauge's mean for a server, and as it is for files. */
   readonly format: Format;

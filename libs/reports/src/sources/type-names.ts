@@ -16,7 +16,7 @@ const SHORT_NAMES: Readonly<Record<string, readonly KnownType[]>> = {
   block: [KNOWN_TYPES.block],
 };
 
-/** Naming a type searches all others, and a service may have a thousand. */
+/** Naming all types takes quadratic time, and a service may have a thousand. */
 const MAX_NAMED_TYPES = 30;
 
 export const TYPE_NAMES: readonly string[] = Object.keys(SHORT_NAMES);
@@ -37,7 +37,7 @@ export function chooseType(wanted: string, typeIds: readonly string[], sourceNam
   );
 }
 
-/** Describes a type for a report. Its sender chooses its name, so an odd one is quoted. */
+/** Describes a type for a report. Its name is untrusted, so it is quoted unless it is plain. */
 export function reportedType(id: string): ProfileType {
   const type = profileType(id);
   return /^[\w-]{1,30}(?: [\w-]{1,30}){0,4}$/u.test(type.name) ? type : { ...type, name: quote(type.name) };

@@ -1,8 +1,8 @@
 import { errorOf, ESTIMATE_WARNING_START, type Estimate } from "@hearth/analysis/estimate";
 
-/** The precision of a result from only some samples, as the warning header of any API states it. */
+/** The error of a result that was estimated from a subsample, as `X-Hearth-Warning` states it. */
 export interface EstimateWarning extends Pick<Estimate, "samplingInterval"> {
-  /** Says which value the error is about, in words that the percentage completes. */
+  /** Names the value that has the error. It is the start of a sentence that ends in "±5%". */
   readonly claim: string;
   /** How far that value may be off, in percent of it. */
   readonly errorPercent: number;
@@ -20,7 +20,7 @@ export function splitWarning(header: string | null): { warning: string; estimate
   return { warning: sentences.join("; "), estimate };
 }
 
-/** Returns the estimate with the largest error, which therefore holds for all of them. */
+/** Returns the estimate with the largest error, which is an upper bound for all of them. */
 export function leastPrecise(estimates: readonly EstimateWarning[]): EstimateWarning | undefined {
   return estimates.toSorted((a, b) => b.errorPercent - a.errorPercent)[0];
 }
@@ -29,7 +29,7 @@ export function describeEstimate({ claim, errorPercent }: EstimateWarning): stri
   return `Estimated from a part of the samples. ${claim[0]!.toUpperCase()}${claim.slice(1)} ±${errorPercent}%.`;
 }
 
-/** Says how large something may be although an estimate does not have it. */
+/** Says how large a function could be without appearing in an estimate. */
 export function describeDetectionLimit({ samplingInterval, total }: Estimate): string {
   const percent = Math.min(100, (100 * errorOf(0, samplingInterval)) / total);
   return `estimate could have missed up to ${Number(percent.toPrecision(2))}% of the total of all stacks`;

@@ -112,7 +112,7 @@ export function sidesOfRelease(release: Release, range: TimeRange): Params {
   );
 }
 
-/** Selects exactly what the server compared, because only then are the numbers the same. */
+/** Returns the selections that the server compared, so that the view shows the same numbers. */
 function sidesOfFinding(finding: Release["finding"]): Params | undefined {
   if (!finding?.a || !finding.b) return undefined;
   const { a, b } = finding;

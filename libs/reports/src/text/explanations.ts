@@ -28,7 +28,7 @@ export function describePlan(plan: Json<PlanExplanation>): string[] {
   ];
 }
 
-/** Behind a load balancer, another frontend may have responded, which doesn't know the query. */
+/** Describes a running exact query. The counts are missing if another frontend was asked. */
 export function describeProgress({ readCount, finishedCount = 0 }: Json<QueryProgress>): string {
   return `Reading all samples…${readCount ? ` ${finishedCount} of ${plural(readCount, "part")}` : ""}`;
 }

@@ -25,7 +25,7 @@ export async function fetchFilteredChanges(
   scope: ChangeScope,
   list: (labelSelector: string) => Promise<ChangeReport>,
 ): Promise<ChangeReport> {
-  // Without a filter, the other services are read too, so that events equal the start page's.
+  // Without a filter, all services are queried, so that the result matches the start page.
   const listWithin = (filters: string) => list(filters ? scopeSelector({ ...scope, filters }) : "{}");
   const { filters, error } = parseFilters(scope.filters);
   const others = filters.filter(({ name }) => !VERSION_LABELS.includes(name));

@@ -18,7 +18,9 @@ export type Cluster = Json<ListProcessesResponse> &
 const BACKLOG_SECONDS = 15 * 60;
 /** The slowest agents push once per minute. */
 const RECENT_REJECTION_MS = 120_000;
-/** The readings of correct clocks differ too, because some come from the last heartbeat. */
+/**
+ * Tolerated clock skew. Some reported times come from the last heartbeat, so they always differ.
+ */
 const MAX_CLOCK_GAP_MS = 60_000;
 const YEAR_SECONDS = 365 * 86_400;
 

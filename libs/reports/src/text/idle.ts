@@ -2,14 +2,15 @@ import { isIdleFrame, type ProfileAnalysis } from "@hearth/analysis";
 
 import { formatShare } from "./numbers.ts";
 
-/** Less idle time than this hides nothing, and is not worth a note. */
+/** Idle frames below this share of the total stay visible. */
 const MIN_IDLE_SHARE = 0.05;
 
 /**
- * Says how much of a profile is set aside as idle: the time in which threads wait for work.
+ * Returns the note that says how much of a profile is hidden as idle time, in which threads wait
+ * for work.
  *
  * @param frames - the idle frames with their values. A name may repeat.
- * @returns "" if nothing should be set aside, because there is little of it or nothing else.
+ * @returns "" if nothing should be hidden, because there is little idle time or nothing else.
  */
 export function describeIdle(
   frames: readonly { readonly name: string; readonly value: number }[],

@@ -40,7 +40,7 @@ export function outlierParams({
   };
 }
 
-/** Keeps a list without outliers from being read as proof that the whole range has none. */
+/** Warns that only the end of the time range was searched for outliers. */
 export function describeComparedTime(comparedFromMs: number, nowMs: number): string {
   return `Instances were compared with their peers only since ${formatTime(comparedFromMs, nowMs)}. To look further back, choose fewer services or an earlier range.`;
 }

@@ -1,4 +1,4 @@
-/** Control characters, line separators, and the marks that reverse the direction of text. */
+/** Control characters, line separators, and bidirectional overrides. */
 const UNPRINTABLE = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
 
 /**

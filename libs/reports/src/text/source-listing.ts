@@ -1,4 +1,4 @@
-/* Lays a function's costs beside its source, for the UI and the command. */
+/* Annotates a function's source lines with their costs, for the UI and the command. */
 import type { LineCost as LineCostMessage } from "@hearth/proto/hearth/v1";
 
 import type { Json } from "./json.ts";
@@ -24,7 +24,7 @@ export interface Row {
 
 /** A name such as `init` can be in hundreds of files, and each one has to be found and read. */
 export const MAX_FILES_WITH_SOURCE = 3;
-/** A larger file is generated or no source code, and is not read from a disk. */
+/** Size limit of a source file. Larger files are generated code or data. */
 export const MAX_SOURCE_BYTES = 2_000_000;
 
 const CONTEXT_LINES = 5;

@@ -7,7 +7,7 @@ import { parseFunctionName } from "@hearth/analysis";
 import { splitLines, type LineCost } from "./source-listing.ts";
 import { reportsOnlyFirstLine } from "./verdicts.ts";
 
-/** Profilers book a few samples on the wrong line, so lines with a smaller share prove nothing. */
+/** Profilers attribute a few samples to the wrong line, so lines below this share are ignored. */
 const MIN_LINE_SHARE = 0.05;
 /** We look this many lines up and down for calls that have moved. */
 const MAX_SHIFT = 30;

@@ -15,7 +15,7 @@ export interface ProfiledFile {
 /** The maximum number of paths to try for a file. Each path costs a request to GitHub. */
 const MAX_CANDIDATES = 12;
 
-/** Settings, keys and data are no source code, even if a repository has them. */
+/** Only these files are read, so that a profile cannot name a file with settings or secrets. */
 const SOURCE_EXTENSIONS = new Set(
   `asm c cc cjs clj cpp cs cts cu cxx dart erb erl ex exs fs go groovy h hh hpp hs java jl js jsx kt lua m
   mjs ml mm mts php pl pm py pyx rake rb rs s scala svelte swift ts tsx vb vue zig`.split(/\s+/u),

@@ -1,4 +1,4 @@
-/** Says what a view lacks if the server has preferred another profiler's data to eBPF. */
+/** The note for a result from which the server has removed duplicate eBPF profiles. */
 export const OMITTED_EBPF =
   "eBPF profiles are left out where an SDK or the scraper records the same program, so that nothing counts twice.";
 

@@ -6,7 +6,7 @@ interface LabelTotals {
   readonly values: readonly { readonly total: number }[];
 }
 
-/** Within each list, labels often are other names for the same thing. The first ones read best. */
+/** The labels in each list often identify the same thing. The most readable ones come first. */
 const ALIASES: readonly (readonly string[])[] = [
   [...INSTANCE_LABELS, "k8s.pod.uid", "k8s_pod_uid", "k8s.pod.ip", "k8s.node.name"],
   [
@@ -21,8 +21,8 @@ const ALIASES: readonly (readonly string[])[] = [
 ];
 
 /**
- * Leaves out the labels that divide the profiles exactly as a better one does. For example, a pod's
- * name, its UID and the ID of its only container are one split.
+ * Removes each label that groups the profiles exactly as a more readable one does. For example, of
+ * a pod's name, its UID and the ID of its only container, only the name is kept.
  */
 export function withoutRedundantLabels<Label extends LabelTotals>(labels: readonly Label[]): Label[] {
   const totalsOf = ({ valueCount, values }: Label): string =>

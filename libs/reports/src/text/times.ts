@@ -71,7 +71,7 @@ export function formatAgo(elapsedMs: number): string {
   return `${formatDuration(Math.max(0, elapsedMs))} ago`;
 }
 
-/** Says for how long a service ran, as in "(ran 5 s)", or returns "" if it mostly did. */
+/** Returns a note such as "(ran 5 s)" if a service ran for less than half of `spanMs`, or "". */
 export function describeActivity(activeMs: number, spanMs: number): string {
   return activeMs > 0 && activeMs < spanMs / 2 ? `(ran ${formatDuration(Math.max(1000, activeMs))})` : "";
 }

@@ -1,8 +1,9 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import { QuerierService } from "@hearth/proto/querier/v1";
-import { expect, it } from "@jest/globals";
+import { describe, expect, it } from "@jest/globals";
 
 import { openAgent } from "./open-agent.ts";
 import { ServerApi } from "./server-api.ts";
@@ -45,4 +46,20 @@ it("follows no redirect", async () => {
   const api = new ServerApi({ url, tenant: "", token: "t" }, "read", openAgent({}, resources));
   await expect(api.get("a", new AbortController().signal)).rejects.toThrow("redirects to /elsewhere");
   expect(paths).toEqual(["/a"]);
+});
+
+describe("an error of the server", () => {
+  it.each([
+    { status: 401, error: FailedPreconditionError },
+    { status: 404, error: FailedPreconditionError },
+    { status: 429, error: UnavailableError },
+    { status: 503, error: UnavailableError },
+  ])("with status $status becomes $error.name", async ({ status, error }) => {
+    const body = JSON.stringify({ code: "rejected", message: "the reason" });
+    const server = { url: "http://hearth", tenant: "", token: "" };
+    const api = new ServerApi(server, "delete", async () => new Response(body, { status }));
+    const call = api.get("path", new AbortController().signal);
+    await expect(call).rejects.toThrow(new error("rejected: the reason"));
+    await expect(call).rejects.toBeInstanceOf(error);
+  });
 });

@@ -11,6 +11,7 @@ import { message, paragraph, table, text, value, type Block, type Paragraph, typ
 import type { Server } from "./server.ts";
 import { NoDataError, quote, quoteIfNeeded, suggest } from "./sources/no-data.ts";
 import { arrivalsProblem, isAccepted, type Arrival, type Arrivals } from "./text/arrivals.ts";
+import { capitalize } from "./text/names.ts";
 import { plural } from "./text/numbers.ts";
 import { formatAgo, formatClock } from "./text/times.ts";
 
@@ -92,7 +93,7 @@ export function describeArrival(arrival: Arrival): Paragraph {
   const { timeMs, serviceName, profileCount, format, problem, remedy, warnings = [] } = arrival;
   const what = `${plural(Number(profileCount), "profile")} ${outcomeOf(arrival)}${format ? ` (${quoteIfNeeded(format)})` : ""}`;
   const sentences = [problem, remedy, ...warnings].flatMap((each) =>
-    each ? each.replace(/^./u, (first) => first.toUpperCase()).replace(/\.?$/u, ".") : [],
+    each ? capitalize(each).replace(/\.?$/u, ".") : [],
   );
   return {
     ...paragraph(

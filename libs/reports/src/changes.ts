@@ -99,7 +99,7 @@ export async function explainService(server: Server, selection: Selection): Prom
   const { service: serviceName, filters } = splitSelector(source.selector);
   if (serviceName === "")
     return await reportChanges(server, { ...selection, selector: source.selector, limit: 4 * MAX_EVENTS });
-  const type = selection.type ?? (source.type.name === "CPU" ? undefined : source.type.id);
+  const type = selection.type ?? (source.type.isCpu ? undefined : source.type.id);
   const fleet = await fetchFleet(server, { range, type, serviceName, selector: `{${withoutIds(filters)}}` });
   const { events, releases } = fleet.services[0]!;
   const blocks: Block[] = [paragraph(source.caption)];

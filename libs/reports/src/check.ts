@@ -20,6 +20,7 @@ import { FileSource } from "./sources/file-source.ts";
 import { quote } from "./sources/no-data.ts";
 import { ServerSource } from "./sources/server-source.ts";
 import type { Sides, Source } from "./sources/source.ts";
+import { capitalize } from "./text/names.ts";
 import { withPositions } from "./top.ts";
 import { commonType, compareRuns, meanCosts } from "./runs/compare-runs.ts";
 import { coverageProblem, describeUnprofiledIncrease } from "./sources/coverage.ts";
@@ -86,7 +87,7 @@ export async function reportCheck(sides: Sides<CheckedSide>, options: CheckOptio
 
 /** Returns the report for a check that had nothing to compare. */
 export function inconclusive(reason: string): CheckReport {
-  const gap = reason.replace(/^./u, (first) => first.toUpperCase()).replace(/(?<![.?])$/u, ".");
+  const gap = capitalize(reason).replace(/(?<![.?])$/u, ".");
   const data = { verdict: "inconclusive" as const, gaps: [gap] };
   return { blocks: [verdictBlock("inconclusive", gap)], data };
 }

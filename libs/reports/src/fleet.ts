@@ -7,6 +7,7 @@ import { quote } from "./sources/no-data.ts";
 import { noProfiles } from "./sources/server-source.ts";
 import { chooseType, reportedType } from "./sources/type-names.ts";
 import { fetchFilteredChanges, scopeSelector } from "./text/filtered-changes.ts";
+import { withoutBraces } from "./text/filters.ts";
 import { isEquivalentType, profileType, type ProfileType } from "./text/profile-types.ts";
 import { OMITTED_EBPF } from "./text/sources.ts";
 import type { TimeRange } from "./text/time-range.ts";
@@ -53,7 +54,7 @@ export interface TypedEvent extends ChangeEvent {
  */
 export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fleet> {
   const { range, selector: labelSelector = "{}", serviceName = "" } = query;
-  const scope = { serviceName, filters: labelSelector.trim().replace(/^\{(.*)\}$/su, "$1") };
+  const scope = { serviceName, filters: withoutBraces(labelSelector) };
   const selector = scopeSelector(scope);
   const all = await server.services(range, selector);
   const known = [...all];
@@ -73,8 +74,7 @@ export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fle
     (chosen ? ids.filter((id) => isEquivalentType(id, chosen)) : [""]).map(list),
   );
   const entries = reports.flatMap(({ services }) => services);
-  const isMain = ({ profileTypeId }: ServiceChanges): boolean =>
-    !!chosen || profileType(profileTypeId).name === "CPU";
+  const isMain = ({ profileTypeId }: ServiceChanges): boolean => !!chosen || profileType(profileTypeId).isCpu;
   const listed = new Map(entries.filter(isMain).map((each) => [each.serviceName, each]));
   const others = Map.groupBy(
     entries.filter((each) => !isMain(each)),

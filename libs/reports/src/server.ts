@@ -1,18 +1,10 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
-import type { HistoryReport, LabelTotalsReport, LineCosts, ProfileAnalysis } from "@hearth/analysis";
-import type {
-  Acceptance,
-  ChangeReport,
-  Comparison,
-  OutlierReport,
-  PeakExplanation,
-  ServiceFinding,
-} from "@hearth/findings";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 
 import { formatAddress, type Params, type View } from "./text/address.ts";
 import type { EstimateWarning } from "./text/estimates.ts";
+import type { AnalysisResponses } from "./text/json.ts";
 import { sortTypeIds } from "./text/profile-types.ts";
 import type { TimeRange } from "./text/time-range.ts";
 
@@ -44,22 +36,7 @@ export interface UiLocation {
   readonly tenant: string;
 }
 
-interface Analyses {
-  readonly acceptRelease: { readonly acceptance: Acceptance };
-  readonly analyzeProfile: ProfileAnalysis;
-  readonly compareProfiles: Comparison;
-  readonly explainPeak: PeakExplanation;
-  readonly getFunctionHistory: HistoryReport;
-  readonly getLabelTotals: LabelTotalsReport;
-  readonly getLineCosts: LineCosts;
-  readonly listAcceptances: { readonly acceptances: readonly Acceptance[] };
-  readonly listChanges: ChangeReport;
-  readonly listOutliers: OutlierReport;
-  readonly listFindings: { readonly findings: readonly ServiceFinding[] };
-  readonly undoAcceptance: object;
-}
-
-type AnalysisRequest<Method extends keyof Analyses> = MessageInitShape<
+type AnalysisRequest<Method extends keyof AnalysisResponses> = MessageInitShape<
   (typeof AnalysisService.method)[Method]["input"]
 >;
 
@@ -76,12 +53,12 @@ export class Server {
   }
 
   /** Calls `AnalysisService`, and returns the response in the form that `@hearth/analysis` has. */
-  async analysis<Method extends keyof Analyses>(
+  async analysis<Method extends keyof AnalysisResponses>(
     name: Method,
     request: AnalysisRequest<Method>,
-  ): Promise<Analyses[Method]> {
+  ): Promise<AnalysisResponses[Method]> {
     const method: DescMethodUnary = AnalysisService.method[name];
-    return plain(await this.api.call(method, request, this.signal)) as Analyses[Method];
+    return plain(await this.api.call(method, request, this.signal)) as AnalysisResponses[Method];
   }
 
   /** Lists the distinct values of some labels, or of all labels if `labelNames` is empty. */

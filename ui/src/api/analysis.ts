@@ -1,29 +1,14 @@
 import type { MessageShape } from "@bufbuild/protobuf";
-import type { LabelTotalsReport, ProfileAnalysis } from "@hearth/analysis";
-import type { ChangeReport, Comparison, OutlierReport, PeakExplanation } from "@hearth/findings";
 import type { AnalysisService } from "@hearth/proto/hearth/v1";
-import type { RequestJson } from "@hearth/reports/text/json";
+import type { AnalysisResponses, RequestJson } from "@hearth/reports/text/json";
 
 import { createClient, type Client } from "./client.ts";
 
-/**
- * The response type of each method. Unlike other services, AnalysisService also sends fields that
- * have default values, so these types are used instead of `Json`, where every field is optional.
- */
-interface Responses {
-  readonly analyzeProfile: ProfileAnalysis;
-  readonly compareProfiles: Comparison;
-  readonly explainPeak: PeakExplanation;
-  readonly getLabelTotals: LabelTotalsReport;
-  readonly listChanges: ChangeReport;
-  readonly listOutliers: OutlierReport;
-}
-
-type AnalysisClient = <Method extends keyof Responses>(
+type AnalysisClient = <Method extends keyof AnalysisResponses>(
   method: Method,
   message: RequestJson<MessageShape<(typeof AnalysisService.method)[Method]["input"]>>,
   signal?: AbortSignal,
-) => Promise<Responses[Method]>;
+) => Promise<AnalysisResponses[Method]>;
 
 /** The service's other methods are called like those of any service. */
 export const analysisService: Client<typeof AnalysisService> = createClient("hearth.v1.AnalysisService");

@@ -2,6 +2,7 @@ import type { MessageShape, DescService } from "@bufbuild/protobuf";
 import type { QuerierService } from "@hearth/proto/querier/v1";
 import type { Json, RequestJson } from "@hearth/reports/text/json";
 import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
+import { capitalize } from "@hearth/reports/text/names";
 
 import { request } from "./http.ts";
 
@@ -19,7 +20,7 @@ export const querier = createClient<typeof QuerierService>("querier.v1.QuerierSe
  */
 export function createClient<Service extends DescService>(serviceName: string): Client<Service> {
   return async (method, message, signal) => {
-    const response = await request(`${serviceName}/${method.charAt(0).toUpperCase()}${method.slice(1)}`, {
+    const response = await request(`${serviceName}/${capitalize(method)}`, {
       method: "POST",
       headers: { "Content-Type": "application/json", Accept: CLIENT_ACCEPT },
       body: JSON.stringify(message),

@@ -52,8 +52,8 @@ export interface FindingScope {
  * open on CPU time, so they show these regressions there. For other types, nothing is loaded.
  */
 export function useOtherFindings(scope: FindingScope | undefined): FindingsQuery<OtherFindings> {
-  const isCpu = (id: string): boolean => profileType(id).name === "CPU";
-  const isNeeded = scope?.type.name === "CPU" && scope.typeIds.some((id) => kindOf(id) && !isCpu(id));
+  const isCpu = (id: string): boolean => profileType(id).isCpu;
+  const isNeeded = scope?.type.isCpu && scope.typeIds.some((id) => kindOf(id) && !isCpu(id));
   const { serviceName = "", filters = "" } = scope ?? {};
   const request = { serviceName, start: scope?.range.fromMs, end: scope?.range.toMs, skipLevels: true };
   return useFindingsQuery(

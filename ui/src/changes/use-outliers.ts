@@ -19,7 +19,7 @@ export function useOutliers(scope: Omit<FindingScope, "typeIds"> | undefined): Q
     (signal) => analysis("listOutliers", request, signal),
     { isBackground: true },
   );
-  if (!query.data || !type || type.name === "CPU") return query;
+  if (!query.data || !type || type.isCpu) return query;
   const outliers = query.data.outliers.filter(({ profileTypeId }) =>
     isEquivalentType(profileTypeId, type.id),
   );

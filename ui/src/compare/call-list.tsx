@@ -1,5 +1,6 @@
 import type { Difference } from "@hearth/findings";
 import { changedCalls } from "@hearth/reports/text/changed-calls";
+import { capitalize } from "@hearth/reports/text/names";
 import { formatSigned } from "@hearth/reports/text/numbers";
 import type { ProfileType } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
@@ -35,7 +36,7 @@ export function CallList({ difference, type }: CallListProps): VNode {
       ))}
       <p class="cause">
         <Amounts {...rest} type={type} />
-        <span class="quiet">{restName.replace(/^a/u, "A")}</span>
+        <span class="quiet">{capitalize(restName)}</span>
       </p>
     </div>
   );

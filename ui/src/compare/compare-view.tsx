@@ -10,7 +10,7 @@ import { fetchLabelSets } from "../api/label-sets.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import { useChanges, type Changes } from "../changes/use-changes.ts";
 import { FilterChips } from "../controls/filter-chips.tsx";
-import { Icon, IconButton } from "../controls/icon.tsx";
+import { IconButton } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { EmptyState } from "../controls/pane.tsx";
 import { TimePicker } from "../controls/time-picker.tsx";
@@ -63,15 +63,7 @@ function ServiceComparison({ service }: { readonly service: string }): VNode {
           typeIds={types.data ?? []}
           onChange={(id) => setParams({ type: typeParam(id), focus: "", fn: "" })}
         />
-        <MenuButton
-          label="What to compare"
-          button={
-            <>
-              What to compare
-              <Icon name="chevron" />
-            </>
-          }
-        >
+        <MenuButton label="What to compare" hasChevron button="What to compare">
           {choices.pairs.map(({ label, params }) => (
             <MenuItem key={label} onSelect={() => setParams({ ...params, focus: "", fn: "" })}>
               {label}

@@ -1,6 +1,7 @@
 import { createContext, type ComponentChildren, type VNode } from "preact";
 import { useContext, useLayoutEffect, useRef, useState } from "preact/hooks";
 
+import { Icon } from "./icon.tsx";
 import { showAt, type Point } from "./placement.ts";
 
 export interface MenuProps {
@@ -16,6 +17,7 @@ export interface MenuProps {
 export interface MenuButtonProps extends Pick<MenuProps, "label" | "hasFields" | "children"> {
   /** The content of the button. The children are the content of the menu. */
   readonly button: ComponentChildren;
+  readonly hasChevron?: boolean;
   readonly class?: string;
 }
 
@@ -35,7 +37,8 @@ export function useCloseMenu(): () => void {
   return useContext(MenuContext).close;
 }
 
-export function MenuButton({ button, class: className = "button", ...menu }: MenuButtonProps): VNode {
+export function MenuButton(props: MenuButtonProps): VNode {
+  const { button, hasChevron, class: className = "button", ...menu } = props;
   const [anchor, setAnchor] = useState<HTMLElement | undefined>(undefined);
   return (
     <>
@@ -47,6 +50,7 @@ export function MenuButton({ button, class: className = "button", ...menu }: Men
         onClick={(event) => setAnchor(anchor ? undefined : event.currentTarget)}
       >
         {button}
+        {hasChevron && <Icon name="chevron" />}
       </button>
       {anchor && <Menu {...menu} anchor={anchor} onClose={() => setAnchor(undefined)} />}
     </>

@@ -4,7 +4,6 @@ import type { VNode } from "preact";
 
 import { useConfig } from "../api/config.ts";
 import { useNow } from "../time/use-time-range.ts";
-import { Icon } from "./icon.tsx";
 import { MenuButton, MenuItem } from "./menu.tsx";
 import { onDemand } from "./on-demand.tsx";
 import type { RangeFormProps } from "./range-form.tsx";
@@ -25,11 +24,11 @@ export function TimePicker({ value, onChange, ...button }: TimePickerProps): VNo
       label="Time range"
       {...button}
       hasFields
+      hasChevron
       button={
         <>
           <span class="cut">{range}</span>
           {!range.endsWith(zone) && <small class="quiet">{zone}</small>}
-          <Icon name="chevron" />
         </>
       }
     >

@@ -1,7 +1,6 @@
 import { profileType, sortTypeIds } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 
-import { Icon } from "./icon.tsx";
 import { MenuButton, MenuItem } from "./menu.tsx";
 
 export interface TypePickerProps {
@@ -14,15 +13,7 @@ export function TypePicker({ value, typeIds, onChange }: TypePickerProps): VNode
   const types = sortTypeIds([value, ...typeIds]).map(profileType);
   const isAmbiguous = (name: string): boolean => types.filter((type) => type.name === name).length > 1;
   return (
-    <MenuButton
-      label="Profile type"
-      button={
-        <>
-          <span class="cut">{profileType(value).name}</span>
-          <Icon name="chevron" />
-        </>
-      }
-    >
+    <MenuButton label="Profile type" hasChevron button={<span class="cut">{profileType(value).name}</span>}>
       {types.map(({ id, name }) => (
         <MenuItem
           key={id}

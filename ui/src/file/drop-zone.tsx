@@ -1,4 +1,5 @@
 import { FILE_FORMATS, FORMATS, listDetectedFormats } from "@hearth/formats/table";
+import { capitalize } from "@hearth/reports/text/names";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 
@@ -28,18 +29,10 @@ export function DropZone({ opened }: { readonly opened: OpenFile | undefined }):
       <div class="drop-actions">
         <FileButton class="button main" label="Choose a file" />
         {hasFailed && (
-          <MenuButton
-            label="Read as another format"
-            button={
-              <>
-                Read as
-                <Icon name="chevron" />
-              </>
-            }
-          >
+          <MenuButton label="Read as another format" hasChevron button="Read as">
             {UNDETECTABLE.map((format) => (
               <MenuItem key={format} onSelect={() => void openFile(opened.file, format)}>
-                {FORMATS[format].title.replace(/^./u, (first) => first.toUpperCase())}
+                {capitalize(FORMATS[format].title)}
               </MenuItem>
             ))}
           </MenuButton>

@@ -10,7 +10,6 @@ import { analysisService } from "../api/analysis.ts";
 import { may } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
 import { useStore } from "../browser/store.ts";
-import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { EmptyState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { analysisFields, type Selection } from "../selection/selection.ts";
@@ -129,10 +128,10 @@ function VersionPicker({
     return (
       <MenuButton
         label="Version"
+        hasChevron
         button={
           <>
             <span class="cut">{nameOf(selected)}</span> · {shareOf(selected)}
-            <Icon name="chevron" />
           </>
         }
       >

@@ -19,15 +19,14 @@ export function FunctionName({ name, origin }: { name: string; origin: Origin })
  * Names a call pair (the last function of the user's own code on a stack, and its callee) on two
  * lines, such as "promo.(*Rule).Matches", "calls regexp.MustCompile".
  */
-export function CallName({ note, ...pair }: CallPair & { readonly note?: string }): VNode {
+export function CallName(pair: CallPair): VNode {
   const { caller, callee, owner } = pair;
   const call = callee ? `calls ${parseFunctionName(callee).short}` : "in the function itself";
   return (
     <span class="call-name">
       <FunctionName name={listedFunctionOf(pair)} origin={owner} />
       <small class="quiet cut" title={callee}>
-        {caller ? call : "runs outside your code"}
-        {note && ` · ${note}`}{" "}
+        {caller ? call : "runs outside your code"}{" "}
       </small>
     </span>
   );

@@ -152,15 +152,7 @@ function FunctionDetails(props: FunctionProps): VNode {
                 labels={{ "": "Callers and callees", lines: "Lines" }}
               />
             </div>
-            <MenuButton
-              label="Keep or drop the stacks with this function"
-              button={
-                <>
-                  Keep or drop
-                  <Icon name="chevron" />
-                </>
-              }
-            >
+            <MenuButton label="Keep or drop the stacks with this function" hasChevron button="Keep or drop">
               <StackFilterItems name={functionName} />
             </MenuButton>
           </div>

@@ -22,10 +22,6 @@ export function comparisonSource(a: Selection, b: Selection): Source<Comparison>
   };
 }
 
-function fieldsOf({ selector, fromMs, toMs }: Selection): {
-  labelSelector: string;
-  start: number;
-  end: number;
-} {
+function fieldsOf({ selector, fromMs, toMs }: Selection) {
   return { labelSelector: selector, start: fromMs, end: toMs };
 }

@@ -11,7 +11,6 @@ interface Selected {
 
 export const PROFILE_ID = "profile_id";
 export const SPAN_LABELS: readonly string[] = ["span_id", "trace_id"];
-export { ID_LABELS };
 
 /** A span ID, a trace ID, or a W3C `traceparent` header, of which we take the trace ID. */
 const PASTED_ID = /^(?:0x)?([\da-f]{16}|[\da-f]{32})$|^[\da-f]{2}-([\da-f]{32})-[\da-f]{16}-[\da-f]{2}$/u;

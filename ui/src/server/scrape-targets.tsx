@@ -5,6 +5,7 @@ import type {
   ScrapeTarget,
 } from "@hearth/proto/hearth/v1";
 import type { Json } from "@hearth/reports/text/json";
+import { capitalize } from "@hearth/reports/text/names";
 import { plural } from "@hearth/reports/text/numbers";
 import { formatAgo } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
@@ -106,12 +107,8 @@ function Problem({
 }): VNode {
   return (
     <>
-      <p class="bad">{subject ? subject + message : capitalized(message)}</p>
-      <p>{capitalized(remedy)}.</p>
+      <p class="bad">{subject ? subject + message : capitalize(message)}</p>
+      <p>{capitalize(remedy)}.</p>
     </>
   );
-}
-
-function capitalized(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

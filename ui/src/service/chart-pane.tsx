@@ -1,7 +1,7 @@
 import { parseFunctionName } from "@hearth/analysis";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { isPartialHeap } from "@hearth/labels/known-types";
-import { formatFilters, parseFilters, removeFilter } from "@hearth/reports/text/filters";
+import { formatFilters, ID_LABELS, parseFilters, removeFilter } from "@hearth/reports/text/filters";
 import { formatShare } from "@hearth/reports/text/numbers";
 import { fixedRange, formatWindow, type TimeRange } from "@hearth/reports/text/time-range";
 import { formatRange } from "@hearth/reports/text/times";
@@ -16,7 +16,7 @@ import { onDemand } from "../controls/on-demand.tsx";
 import { Pane } from "../controls/pane.tsx";
 import { FunctionLegend } from "../history/function-legend.tsx";
 import { meanWithin } from "../history/history.ts";
-import { filtersOf, findId, ID_LABELS, idNoun, PROFILE_ID } from "../selection/sample-ids.ts";
+import { filtersOf, findId, idNoun, PROFILE_ID } from "../selection/sample-ids.ts";
 import { setTimeRange, useNow } from "../time/use-time-range.ts";
 import type { Service, ServiceProps } from "./use-service.ts";
 
@@ -128,16 +128,7 @@ function headlineOf({
 function WindowActions({ service, window }: ServiceProps & { readonly window: TimeRange }): VNode {
   return (
     <>
-      <MenuButton
-        label="The profiles in this window"
-        hasFields
-        button={
-          <>
-            Profiles
-            <Icon name="chevron" />
-          </>
-        }
-      >
+      <MenuButton label="The profiles in this window" hasFields hasChevron button="Profiles">
         <ProfileList selection={service.selection} />
       </MenuButton>
       <button class="button" onClick={() => setTimeRange(fixedRange(window))}>

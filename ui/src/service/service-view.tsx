@@ -165,7 +165,7 @@ function Content({ service }: ServiceProps): VNode {
         />
       </div>
       <section class={get("panes") === "labels" ? "labels" : "labels hide-phone"} aria-label="Labels">
-        {rangeTotals.data?.omitsEbpf && type.name === "CPU" && <SourceNote />}
+        {rangeTotals.data?.omitsEbpf && type.isCpu && <SourceNote />}
         {service.changes.data && <ReleaseList service={service} />}
         <LabelList service={service} />
         {service.changes.data?.versionLabel === "" && (

@@ -1,6 +1,12 @@
 import type { LabelTotalsReport, ProfileTypeUsage } from "@hearth/analysis";
 import type { PeakExplanation } from "@hearth/findings";
-import { type Filter, formatFilters, parseFilters, selectorOf } from "@hearth/reports/text/filters";
+import {
+  formatFilters,
+  ID_LABELS,
+  parseFilters,
+  selectorOf,
+  type Filter,
+} from "@hearth/reports/text/filters";
 import { languageOf } from "@hearth/reports/text/names";
 import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "@hearth/reports/text/profile-types";
 import { parseWindow, type TimeRange } from "@hearth/reports/text/time-range";
@@ -16,7 +22,6 @@ import { fetchNarrowedChart, fetchTopChart, type SplitChart } from "../history/f
 import {
   filtersOf,
   findId,
-  ID_LABELS,
   labelFilters,
   PROFILE_ID,
   SPAN_LABELS,
@@ -95,7 +100,7 @@ export function useService(): Service {
   // Explaining a peak is expensive, so for CPU, do it only if no known change explains the peak.
   const wantsPeak =
     window ||
-    profileType(whole.typeId).name !== "CPU" ||
+    !profileType(whole.typeId).isCpu ||
     (changes.data && !changes.data.events?.length && hasPeak(chart.data?.overall));
   const canExplain = !filter && !findId(filters, ID_LABELS) && !error;
   return {

@@ -4,11 +4,11 @@ import { FailedPreconditionError } from "@hearth/errors";
 import { systemClock, systemRandom } from "@hearth/runtime";
 import { Option } from "commander";
 import { openConnection, serverOptions, type ServerFlags } from "../../client/connection.ts";
+import { ServerApi } from "../../client/server-api.ts";
 import { DEFAULT_URL, urlVariable } from "../../client/server-variables.ts";
 import { EXIT, stopSignal } from "../../command.ts";
 import { defineCommand } from "../../define-command.ts";
 import { parseDeleteTask, type DeleteFlags } from "./delete-arguments.ts";
-import { DeletionApi } from "./deletion-api.ts";
 import { runDelete } from "./run-delete.ts";
 
 export const run = defineCommand<DeleteFlags & ServerFlags & { serverPid?: string }>({
@@ -48,7 +48,7 @@ export const run = defineCommand<DeleteFlags & ServerFlags & { serverPid?: strin
     const chosen = url === undefined ? found.url : flags.url;
     const { address, fetch } = openConnection({ ...flags, url: chosen }, context, found.certPath);
     const deps = {
-      api: new DeletionApi(address, fetch),
+      api: new ServerApi(address, "delete", fetch),
       clock: systemClock,
       random: systemRandom,
       out: terminal.lines,

@@ -8,7 +8,7 @@ import {
 } from "@hearth/proto/hearth/deletion/v1";
 import { seededRandom } from "@hearth/runtime";
 import type { DeleteTask } from "./delete-arguments.ts";
-import { runDelete } from "./run-delete.ts";
+import { runDelete, type RunDeleteDeps } from "./run-delete.ts";
 
 const TASK: Extract<DeleteTask, { type: "delete" }> = {
   type: "delete",
@@ -27,20 +27,23 @@ const deletion = (state: string, fields: Partial<Omit<Deletion, "$typeName" | "$
 function server(...responses: (Deletion | Error | undefined)[]) {
   const lines: string[] = [];
   const requests: unknown[] = [];
-  const api = {
+  const methods = {
     async deleteProfiles(request: { dryRun?: boolean }) {
       requests.push(request);
       const reach = { wholeBlocks: 1n, partialBlocks: 2n, profiles: 3n, sizeBytes: 4n };
       const made = request.dryRun ? {} : { deletion: deletion("rewriting", { touchedBlocks: 3n }) };
       return create(DeleteProfilesResponseSchema, { reach, ...made });
     },
-    async get() {
+    async getDeletion() {
       const response = responses.shift();
       if (response instanceof Error) throw response;
-      return response;
+      return { deletion: response };
     },
-    list: async () => [deletion("done", { requestedBy: "ops" }), deletion("ended")],
+    listDeletions: async () => ({ deletions: [deletion("done", { requestedBy: "ops" }), deletion("ended")] }),
   };
+  const call = ({ localName }: { localName: string }, request: object) =>
+    methods[localName as keyof typeof methods](request);
+  const api = { call } as RunDeleteDeps["api"];
   const clock = { sleep: async (_: number, signal?: AbortSignal) => signal?.throwIfAborted() };
   const out = { write: (text: string) => lines.push(text.trimEnd()) > 0 };
   const run = async (task: DeleteTask, signal = new AbortController().signal): Promise<boolean> =>

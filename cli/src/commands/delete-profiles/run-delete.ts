@@ -1,23 +1,25 @@
 import { toJson, type JsonObject } from "@bufbuild/protobuf";
-import { DomainError, UnavailableError } from "@hearth/errors";
+import { UnavailableError } from "@hearth/errors";
 import {
   DeleteProfilesResponseSchema,
   DeletionSchema,
+  ProfileDeletionService,
   type Deletion,
   type Reach,
 } from "@hearth/proto/hearth/deletion/v1";
 import type { Clock, Random } from "@hearth/runtime";
 import type { LogSink } from "@hearth/telemetry";
+import type { ServerApi } from "../../client/server-api.ts";
 import type { DeleteTask } from "./delete-arguments.ts";
-import type { DeletionApi } from "./deletion-api.ts";
 
 export interface RunDeleteDeps {
-  readonly api: Pick<DeletionApi, "deleteProfiles" | "get" | "list">;
+  readonly api: Pick<ServerApi, "call">;
   readonly clock: Pick<Clock, "sleep">;
   readonly random: Pick<Random, "fill">;
   readonly out: Pick<LogSink, "write">;
 }
 
+const { deleteProfiles, listDeletions, getDeletion } = ProfileDeletionService.method;
 const POLL_MS = 2_000;
 /** Limit on consecutive failed polls. They take 5 minutes, which outlasts a server restart. */
 const MAX_FAILED_POLLS = 150;
@@ -35,7 +37,7 @@ export async function runDelete(
 ): Promise<JsonObject & { isDone: boolean }> {
   const { api, out } = deps;
   if (task.type === "list") {
-    const deletions = await api.list(signal);
+    const { deletions } = await api.call(listDeletions, {}, signal);
     for (const deletion of deletions) out.write(`${deletionLine(deletion)}\n`);
     return { isDone: true, deletions: deletions.map((each) => toJson(DeletionSchema, each)) };
   }
@@ -44,7 +46,8 @@ export async function runDelete(
   deps.random.fill(requestId);
   const { selector, reason, requestedBy, isDryRun: dryRun } = task;
   const times = { start: BigInt(task.startMs), end: BigInt(task.endMs) };
-  const response = await api.deleteProfiles(
+  const response = await api.call(
+    deleteProfiles,
     { selector, ...times, reason, requestedBy, dryRun, requestId },
     signal,
   );
@@ -72,7 +75,7 @@ async function waitForDeletion(
   for (let failedPolls = 0; ;) {
     try {
       await clock.sleep(POLL_MS, signal);
-      const deletion = await api.get(number, signal);
+      const { deletion } = await api.call(getDeletion, { number }, signal);
       failedPolls = 0;
       const line = deletion ? progressLine(deletion) : "the server no longer knows this deletion";
       if (line !== last) out.write(`${line}\n`);
@@ -83,8 +86,7 @@ async function waitForDeletion(
         out.write("stopped waiting; the deletion continues\n");
         return undefined;
       }
-      const mayRecover = error instanceof UnavailableError && ++failedPolls < MAX_FAILED_POLLS;
-      if (!mayRecover || !(error instanceof DomainError)) throw error;
+      if (!(error instanceof UnavailableError) || ++failedPolls >= MAX_FAILED_POLLS) throw error;
     }
   }
 }

@@ -11,14 +11,15 @@ import {
 } from "@hearth/auth";
 import { commandLine, parseDuration, programName, shellWord } from "@hearth/config";
 import { systemClock, systemRandom } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import { Argument, Option } from "commander";
+import { DEFAULT_URL } from "../../client/server-variables.ts";
 import { defineCommand, usageError, type Context } from "../../define-command.ts";
 import { clientSettings } from "./client-settings.ts";
 import { authFilePath, fileOptions, type FileFlags } from "./token-arguments.ts";
 import { RELOAD_NOTE, describeToken } from "./token-text.ts";
 
-const DEFAULT_URL = "http://localhost:4040";
-const MAX_LIFETIME_MS = 100 * 365 * 86_400_000;
+const MAX_LIFETIME_MS = 100 * 365 * DAY_MS;
 
 interface Flags extends FileFlags {
   readonly roles?: readonly string[];

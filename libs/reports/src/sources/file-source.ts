@@ -15,6 +15,7 @@ import type { TypedCallTree } from "@hearth/formats";
 import type { FileContent } from "@hearth/formats/local-file";
 
 import { text, value, type Text } from "../report.ts";
+import { capitalize } from "../text/names.ts";
 import type { Coverage } from "./coverage.ts";
 import { quote } from "./no-data.ts";
 import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
@@ -62,7 +63,7 @@ export class FileSource implements Source {
 
   get caption(): Text {
     const count = this.files.length > 1 ? ` in ${plural(this.files.length, "file")}` : "";
-    const title = this.type.name.replace(/^./u, (first) => first.toUpperCase());
+    const title = capitalize(this.type.name);
     return text`${title} of ${value(this.name)}: ${this.format(this.#total)}${count}`;
   }
 

@@ -10,7 +10,7 @@ import { NoDataError, quote, suggest } from "./no-data.ts";
 import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
 import { chooseType, reportedType } from "./type-names.ts";
 import type { Params } from "../text/address.ts";
-import { equals, formatFilters, splitSelector } from "../text/filters.ts";
+import { equals, formatFilters, splitSelector, withoutBraces } from "../text/filters.ts";
 import type { Format } from "../text/numbers.ts";
 import { isEquivalentType, sortTypeIds, typeParam, type ProfileType } from "../text/profile-types.ts";
 import { EBPF_FILTER, OMITTED_EBPF } from "../text/sources.ts";
@@ -50,7 +50,7 @@ export class ServerSource implements Source {
         `the profiles of the type ${other} are left out, because they cannot be added to ${id}`,
       );
     const usage = usages.find(({ profileTypeId }) => profileTypeId === id)!;
-    return new ServerSource(server, selection, usage, omitsEbpf && reportedType(id).name === "CPU");
+    return new ServerSource(server, selection, usage, omitsEbpf && reportedType(id).isCpu);
   }
 
   private constructor(
@@ -170,7 +170,7 @@ export function selectorFor(name: string): string {
 /** Adds matchers, with or without braces, to a name as in {@link Selection}. */
 export function withMatchers(name: string, more: string): string {
   const [service, matchers] = splitName(name);
-  const all = [matchers, more.trim().replace(/^\{(.*)\}$/su, "$1")].filter(Boolean);
+  const all = [matchers, withoutBraces(more)].filter(Boolean);
   return all.length > 0 ? `${service}{${all.join(",")}}` : name;
 }
 

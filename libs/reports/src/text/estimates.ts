@@ -1,5 +1,7 @@
 import { errorOf, ESTIMATE_WARNING_START, type Estimate } from "@hearth/analysis/estimate";
 
+import { capitalize } from "./names.ts";
+
 /** The error of a result that was estimated from a subsample, as `X-Hearth-Warning` states it. */
 export interface EstimateWarning extends Pick<Estimate, "samplingInterval"> {
   /** Names the value that has the error. It is the start of a sentence that ends in "±5%". */
@@ -26,7 +28,7 @@ export function leastPrecise(estimates: readonly EstimateWarning[]): EstimateWar
 }
 
 export function describeEstimate({ claim, errorPercent }: EstimateWarning): string {
-  return `Estimated from a part of the samples. ${claim[0]!.toUpperCase()}${claim.slice(1)} ±${errorPercent}%.`;
+  return `Estimated from a part of the samples. ${capitalize(claim)} ±${errorPercent}%.`;
 }
 
 /** Says how large a function could be without appearing in an estimate. */

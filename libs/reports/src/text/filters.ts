@@ -63,9 +63,13 @@ export function selectorOf(service: string, filters: readonly Filter[] = []): st
   return `{${formatFilters([equals("service_name", service), ...filters])}}`;
 }
 
+export function withoutBraces(selector: string): string {
+  return selector.trim().replace(/^\{(.*)\}$/su, "$1");
+}
+
 /** Splits a label selector into its service, and its other matchers without braces. */
 export function splitSelector(selector: string): { service: string; filters: string } {
-  const matchers = selector.trim().replace(/^\{(.*)\}$/su, "$1");
+  const matchers = withoutBraces(selector);
   const { filters, error } = parseFilters(matchers);
   const service = filters.find(({ name, operator }) => name === "service_name" && operator === "=");
   // Text that we cannot parse is passed on, so that the view reports the error.

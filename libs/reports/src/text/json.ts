@@ -1,3 +1,13 @@
+import type { HistoryReport, LabelTotalsReport, LineCosts, ProfileAnalysis } from "@hearth/analysis";
+import type {
+  Acceptance,
+  ChangeReport,
+  Comparison,
+  OutlierReport,
+  PeakExplanation,
+  ServiceFinding,
+} from "@hearth/findings";
+
 /**
  * The JSON form of a generated protobuf message, as the server sends it. Fields with default values
  * are omitted. 64-bit integers, bytes (base64) and enums (full value names) are strings.
@@ -6,6 +16,25 @@ export type Json<Message> = Encoded<Message, string>;
 
 /** The JSON form of a request, in which 64-bit integers may also be numbers. */
 export type RequestJson<Message> = Encoded<Message, string | number>;
+
+/**
+ * The response type of each method. Unlike other services, AnalysisService also sends fields that
+ * have default values, so these types are used instead of `Json`, where every field is optional.
+ */
+export interface AnalysisResponses {
+  readonly acceptRelease: { readonly acceptance: Acceptance };
+  readonly analyzeProfile: ProfileAnalysis;
+  readonly compareProfiles: Comparison;
+  readonly explainPeak: PeakExplanation;
+  readonly getFunctionHistory: HistoryReport;
+  readonly getLabelTotals: LabelTotalsReport;
+  readonly getLineCosts: LineCosts;
+  readonly listAcceptances: { readonly acceptances: readonly Acceptance[] };
+  readonly listChanges: ChangeReport;
+  readonly listOutliers: OutlierReport;
+  readonly listFindings: { readonly findings: readonly ServiceFinding[] };
+  readonly undoAcceptance: object;
+}
 
 type Encoded<T, Int64> = T extends bigint
   ? Int64

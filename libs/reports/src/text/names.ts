@@ -47,6 +47,10 @@ export function summarizePrefixes(prefixes: readonly string[]): string {
   return names.join(", ") + (prefixes.length > 2 ? ` and ${prefixes.length - 2} more` : "");
 }
 
+export function capitalize(text: string): string {
+  return text.replace(/^./u, (first) => first.toUpperCase());
+}
+
 function sortKey(name: string): string {
   return name.toLowerCase().replaceAll(/\d+/gu, (digits) => digits.padStart(20, "0"));
 }

@@ -16,6 +16,7 @@ export interface ProfileType {
   readonly unit: string;
   /** Whether each profile is a snapshot, such as the live heap, instead of covering a period. */
   readonly isGauge: boolean;
+  readonly isCpu: boolean;
   readonly formatTotal: Format;
   /** Formats a level, given in the sample's unit. For CPU, 2e9 becomes "2.00 cores". */
   readonly formatLevel: Format;
@@ -38,13 +39,14 @@ export function profileType(id: string): ProfileType {
   const [group = "", sampleType = "", unit = ""] = id.split(":");
   const name = knownType(id)?.title ?? [...new Set([group, sampleType])].join(" ").replaceAll("_", " ");
   const isGauge = isGaugeType(id);
+  const isCpu = name === "CPU";
   const formatTotal = formatterFor(unit);
   const nanos = isGauge ? undefined : NANOS_PER_UNIT.get(unit);
-  const levelUnit = nanos ? (name === "CPU" ? "cores" : "threads") : "";
+  const levelUnit = nanos ? (isCpu ? "cores" : "threads") : "";
   const formatShortLevel: Format = (level) =>
     nanos ? formatNumber((level * nanos) / 1e9) : formatTotal(level) + (isGauge ? "" : "/s");
   const formatLevel: Format = (level) => `${formatShortLevel(level)} ${levelUnit}`.trimEnd();
-  return { id, name, unit, isGauge, formatTotal, formatLevel, formatShortLevel, levelUnit };
+  return { id, name, unit, isGauge, isCpu, formatTotal, formatLevel, formatShortLevel, levelUnit };
 }
 
 /** Returns a type's name as it is written within a sentence, such as "live heap" or "CPU". */

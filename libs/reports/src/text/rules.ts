@@ -3,7 +3,7 @@ import { parseFunctionName } from "@hearth/analysis";
 import type { ListRuleStatusesResponse, RuleStatus } from "@hearth/proto/hearth/v1";
 import type { RecordingRule } from "@hearth/proto/settings/v1";
 
-import { formatFilters, equals, parseFilters } from "./filters.ts";
+import { equals, formatFilters, parseFilters, withoutBraces } from "./filters.ts";
 import type { Json } from "./json.ts";
 import { plural } from "./numbers.ts";
 import { profileType } from "./profile-types.ts";
@@ -43,7 +43,7 @@ export function ruleMatchers(typeId: string, selector: string): string[] {
 export function describeRule(rule: Json<RecordingRule> = {}): string {
   const { profileType: typeId = "", matchers = [], groupBy = [], stacktraceFilter } = rule;
   const selectors = matchers.flatMap((selector) => {
-    const { filters, error } = parseFilters(selector.trim().replace(/^\{(.*)\}$/su, "$1"));
+    const { filters, error } = parseFilters(withoutBraces(selector));
     return (
       (error ? selector : formatFilters(filters.filter(({ name }) => name !== "__profile_type__"))) || []
     );

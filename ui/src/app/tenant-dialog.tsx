@@ -6,6 +6,7 @@ import { chosenTenant } from "../api/http.ts";
 import { tenantsWith } from "../api/session.ts";
 import type { UiRole } from "../api/ui-session.ts";
 import { Dialog } from "../controls/dialog.tsx";
+import { FormError } from "../controls/form.tsx";
 
 export interface TenantDialogProps {
   /** Only the tenants in which the user has this role are offered. */
@@ -25,11 +26,6 @@ export function TenantDialog({ need, onClose }: TenantDialogProps): VNode {
     if (/^[!-~]+$/u.test(text.trim())) choose(text.trim());
     else setProblem("Enter an ID in ASCII characters, without spaces.");
   };
-  const alert = problem && (
-    <p class="bad" role="alert">
-      {problem}
-    </p>
-  );
   return (
     <Dialog title="Choose a tenant" onClose={onClose}>
       {offered ? (
@@ -44,7 +40,7 @@ export function TenantDialog({ need, onClose }: TenantDialogProps): VNode {
               <span class="cut">{tenant}</span>
             </button>
           ))}
-          {alert}
+          <FormError problem={problem} />
         </>
       ) : (
         <form onSubmit={onSubmit}>
@@ -63,7 +59,7 @@ export function TenantDialog({ need, onClose }: TenantDialogProps): VNode {
               onInput={(event) => setText(event.currentTarget.value)}
             />
           </label>
-          {alert}
+          <FormError problem={problem} />
           <button class="button main">Continue</button>
         </form>
       )}

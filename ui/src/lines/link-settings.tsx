@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 
 import { createClient } from "../api/client.ts";
 import { invalidateQueries, useQuery } from "../api/use-query.ts";
+import { FormError } from "../controls/form.tsx";
 import { useCloseMenu } from "../controls/menu.tsx";
 import { PLACEHOLDERS, templateProblem, type LinkSettings } from "./source-links.ts";
 
@@ -59,11 +60,7 @@ export function LinkForm({ settings }: { readonly settings: LinkSettings }): VNo
         />
       </label>
       <p class="quiet">These are removed from the start of paths, as are usual ones such as /app.</p>
-      {problem && (
-        <p class="bad" role="alert">
-          {problem}
-        </p>
-      )}
+      <FormError problem={problem} />
       <button class="button">Save for everyone</button>
     </form>
   );

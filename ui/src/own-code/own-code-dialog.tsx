@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { Dialog } from "../controls/dialog.tsx";
+import { FormError, useSaveState } from "../controls/form.tsx";
 import { setOwnCode, saveOwnCodePrefixes } from "./own-code-prefixes.ts";
 
 const MAX_LIBRARIES = 6;
@@ -21,15 +22,11 @@ export interface OwnCodeDialogProps {
 export function OwnCodeDialog({ result, onClose }: OwnCodeDialogProps): VNode {
   const { prefixes, inferredPrefixes, rule } = result.ownCode;
   const [text, setText] = useState(prefixes.join("\n"));
-  const [status, setStatus] = useState<{ isSaving?: boolean; problem?: string }>({});
-  const follow = (saving: Promise<void>): void => {
-    setStatus({ isSaving: true });
-    saving.then(onClose, (error: Error) => setStatus({ problem: error.message }));
-  };
+  const status = useSaveState(onClose);
   const onSubmit = (event: Event): void => {
     event.preventDefault();
     const lines = text.split("\n").map((line) => line.trim());
-    follow(saveOwnCodePrefixes([...new Set(lines.filter(Boolean))]));
+    status.track(saveOwnCodePrefixes([...new Set(lines.filter(Boolean))]));
   };
   const list = (title: string, entries: readonly string[], isOwn: boolean): VNode | false =>
     entries.length > 0 && (
@@ -42,7 +39,7 @@ export function OwnCodeDialog({ result, onClose }: OwnCodeDialogProps): VNode {
               type="button"
               class="button"
               aria-label={`${ownCodeLabel(!isOwn)}: ${prefix}`}
-              onClick={() => follow(setOwnCode(prefix, !isOwn))}
+              onClick={() => status.track(setOwnCode(prefix, !isOwn))}
             >
               {ownCodeLabel(!isOwn)}
             </button>
@@ -72,11 +69,7 @@ export function OwnCodeDialog({ result, onClose }: OwnCodeDialogProps): VNode {
             onInput={(event) => setText(event.currentTarget.value)}
           />
         </label>
-        {status.problem && (
-          <p class="bad" role="alert">
-            {status.problem}
-          </p>
-        )}
+        <FormError problem={status.problem} />
         <button class="button main">Save for everyone</button>
       </form>
     </Dialog>

@@ -14,7 +14,7 @@ import { useState } from "preact/hooks";
 import { currentAddress } from "../address/router.ts";
 import { useQuery } from "../api/use-query.ts";
 import { Dialog } from "../controls/dialog.tsx";
-import { openDialog } from "../controls/open-dialog.ts";
+import { FormError, openDialog, useSaveState } from "../controls/form.tsx";
 import { Pane } from "../controls/pane.tsx";
 import { showToast } from "../controls/toast.tsx";
 import { labelFilters } from "../selection/sample-ids.ts";
@@ -49,24 +49,19 @@ function RuleForm({ functionName, onClose, statuses }: RuleDialogProps & { statu
   const typeId = get("type", CPU_TYPE_ID);
   const [metricName, setMetricName] = useState(suggestMetricName(typeId, functionName));
   const [labels, setLabels] = useState("service_name");
-  const [status, setStatus] = useState<{ isSaving?: boolean; problem?: string }>({});
   const rule = {
     metricName,
     matchers: ruleMatchers(typeId, selectorOf(get("service"), labelFilters(parseFilters(get("q")).filters))),
     groupBy: labels.split(/[\s,]+/u).filter(Boolean),
     stacktraceFilter: { functionName: { functionName } },
   };
-  const onSaved = (): void => {
+  const status = useSaveState(() => {
     onClose();
     showToast("The rule was created. The Server view shows its results.");
-  };
+  });
   const onSubmit = (event: Event): void => {
     event.preventDefault();
-    if (status.isSaving) return;
-    setStatus({ isSaving: true });
-    ruleStore("upsertRecordingRule", rule).then(onSaved, (error: Error) =>
-      setStatus({ problem: error.message }),
-    );
+    if (!status.isSaving) status.track(ruleStore("upsertRecordingRule", rule));
   };
   return (
     <form aria-busy={status.isSaving} onSubmit={onSubmit}>
@@ -76,11 +71,7 @@ function RuleForm({ functionName, onClose, statuses }: RuleDialogProps & { statu
       <p>The metric includes the function’s callees. {describeDelivery(statuses)}</p>
       <TextField label="Metric" value={metricName} onInput={setMetricName} />
       <TextField label="One series per" value={labels} onInput={setLabels} />
-      {status.problem && (
-        <p class="bad" role="alert">
-          {status.problem}
-        </p>
-      )}
+      <FormError problem={status.problem} />
       <button class="button main">Create the rule</button>
     </form>
   );

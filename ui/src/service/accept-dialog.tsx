@@ -6,7 +6,7 @@ import { useState } from "preact/hooks";
 import { analysisService } from "../api/analysis.ts";
 import { invalidateQueries } from "../api/use-query.ts";
 import { Dialog } from "../controls/dialog.tsx";
-import { openDialog } from "../controls/open-dialog.ts";
+import { FormError, openDialog, useSaveState } from "../controls/form.tsx";
 
 export interface AcceptableRelease {
   readonly serviceName: string;
@@ -22,21 +22,19 @@ export function openAcceptDialog(release: AcceptableRelease): void {
 function AcceptDialog(props: AcceptableRelease & { readonly onClose: () => void }): VNode {
   const { serviceName, version, acceptance, onClose } = props;
   const [note, setNote] = useState("");
-  const [status, setStatus] = useState<{ isSaving?: boolean; problem?: string }>({});
   const isUndo = acceptance !== undefined;
   const name = `${serviceName} ${shortVersion(version)}`.trim();
-  const onSaved = (): void => {
+  const status = useSaveState(() => {
     onClose();
     invalidateQueries();
-  };
+  });
   const onSubmit = (event: Event): void => {
     event.preventDefault();
     if (status.isSaving) return;
-    setStatus({ isSaving: true });
     const saving = isUndo
       ? analysisService("undoAcceptance", { serviceName, version })
       : analysisService("acceptRelease", { serviceName, version, note });
-    saving.then(onSaved, (error: Error) => setStatus({ problem: error.message }));
+    status.track(saving);
   };
   return (
     <Dialog title={isUndo ? `Undo the acceptance of ${name}` : `Accept what ${name} costs`} onClose={onClose}>
@@ -60,11 +58,7 @@ function AcceptDialog(props: AcceptableRelease & { readonly onClose: () => void 
             </label>
           </>
         )}
-        {status.problem && (
-          <p class="bad" role="alert">
-            {status.problem}
-          </p>
-        )}
+        <FormError problem={status.problem} />
         <button class="button main">{isUndo ? "Undo" : "Accept"}</button>
       </form>
     </Dialog>

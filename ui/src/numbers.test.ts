@@ -12,7 +12,7 @@ import {
   plural,
 } from "@hearth/reports/text/numbers";
 import { CPU_TYPE_ID, fallbackType, profileType } from "@hearth/reports/text/profile-types";
-import { scalingOf } from "@hearth/reports/text/scaling";
+import { scalingOf } from "@hearth/reports/text/comparison";
 
 import { linePath } from "./chart/paths.ts";
 import { blankPartialEnds, dropIncompleteSteps, limitSeries, limitVersions, stack } from "./chart/series.ts";

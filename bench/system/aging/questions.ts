@@ -1,6 +1,6 @@
-import type { TimeSpan } from "@hearth/block";
-import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
 import { stepFor } from "@hearth/analysis";
+import type { TimeSpan } from "@hearth/block";
+import { CLIENT_ACCEPT } from "@hearth/reports/text/api";
 
 import type { AgedBucket } from "./aged-bucket.ts";
 import { SERVICE } from "./aged-columns.ts";

@@ -10,11 +10,11 @@ import {
 } from "@bufbuild/protobuf";
 import { FailedPreconditionError, isRetryable, shorten, UnavailableError } from "@hearth/errors";
 import type { ApiClient } from "@hearth/reports";
-import type { RetryPolicy } from "@hearth/runtime";
-import { TENANT_HEADER } from "@hearth/tenancy";
-import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
+import { CLIENT_ACCEPT } from "@hearth/reports/text/api";
 import { splitWarning, type EstimateWarning } from "@hearth/reports/text/estimates";
 import { parseExplanation, type ExplainedCall } from "@hearth/reports/text/explanations";
+import type { RetryPolicy } from "@hearth/runtime";
+import { TENANT_HEADER } from "@hearth/tenancy";
 import { UsageError } from "../command.ts";
 import { accessAdvice, hasInvalidSelector, readRejection, RequestRejectedError } from "./rejection.ts";
 

@@ -3,8 +3,13 @@ import type { VersionLines } from "@hearth/analysis";
 import { FailedPreconditionError, shorten } from "@hearth/errors";
 import { formatShare } from "@hearth/reports/text/numbers";
 import { printable } from "@hearth/reports/text/printable";
-import { groupByFile, listRows, MAX_FILES_WITH_SOURCE, type Row } from "@hearth/reports/text/source-listing";
-import { describeMismatch } from "@hearth/reports/text/source-mismatch";
+import {
+  describeMismatch,
+  groupByFile,
+  listRows,
+  MAX_FILES_WITH_SOURCE,
+  type Row,
+} from "@hearth/reports/text/source-listing";
 import { segmentsOf } from "@hearth/reports/text/source-paths";
 import { reportsOnlyFirstLine, shortVersion } from "@hearth/reports/text/verdicts";
 import type { Context } from "../define-command.ts";

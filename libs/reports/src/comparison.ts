@@ -21,7 +21,7 @@ import { rangeFields, type Server } from "./server.ts";
 import { NoDataError, InvalidQueryError, quote, quoteIfNeeded, suggest } from "./sources/no-data.ts";
 import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import type { Sides, Source } from "./sources/source.ts";
-import { changedCalls } from "./text/changed-calls.ts";
+import { changedCalls } from "./text/comparison.ts";
 import { sidesOfRelease } from "./text/events.ts";
 import { splitSelector } from "./text/filters.ts";
 import { formatEstimate, formatSigned } from "./text/numbers.ts";

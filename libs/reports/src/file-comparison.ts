@@ -1,6 +1,3 @@
-import { commonType, compareRuns, meanCosts } from "./runs/compare-runs.ts";
-import { isBenchmarkRun } from "./runs/go-benchmarks.ts";
-import { findWorkloads } from "./runs/workloads.ts";
 import {
   callPair,
   location,
@@ -12,11 +9,14 @@ import {
   type Report,
   type Text,
 } from "./report.ts";
+import { commonType, compareRuns, meanCosts } from "./runs/compare-runs.ts";
+import { isBenchmarkRun } from "./runs/go-benchmarks.ts";
+import { findWorkloads } from "./runs/workloads.ts";
 import type { Sides, Source } from "./sources/source.ts";
-import { withPositions } from "./top.ts";
-import { changedCalls } from "./text/changed-calls.ts";
+import { changedCalls } from "./text/comparison.ts";
 import { formatEstimate } from "./text/numbers.ts";
 import { typeNoun } from "./text/profile-types.ts";
+import { withPositions } from "./top.ts";
 
 /**
  * Compares the mean runs of two programs, or the iterations of the Go benchmark that changed most.

@@ -6,10 +6,10 @@ import { rangeFields, type Server } from "./server.ts";
 import { quote } from "./sources/no-data.ts";
 import { noProfiles } from "./sources/server-source.ts";
 import { chooseType, reportedType } from "./sources/type-names.ts";
+import { OMITTED_EBPF } from "./text/ebpf.ts";
 import { fetchFilteredChanges, scopeSelector } from "./text/filtered-changes.ts";
 import { withoutBraces } from "./text/filters.ts";
 import { isEquivalentType, profileType, type ProfileType } from "./text/profile-types.ts";
-import { OMITTED_EBPF } from "./text/sources.ts";
 import type { TimeRange } from "./text/time-range.ts";
 
 export interface FleetQuery {

@@ -3,7 +3,7 @@ import { NoDataError, quote, quoteIfNeeded, suggest } from "./sources/no-data.ts
 import type { LabelAmount, LabelBreakdown, Source } from "./sources/source.ts";
 import { NO_VALUE } from "./text/names.ts";
 import { formatShare } from "./text/numbers.ts";
-import { withoutRedundantLabels } from "./text/splits.ts";
+import { withoutRedundantLabels } from "./text/redundant-labels.ts";
 
 /** The number of values that the overview shows for each label. */
 const PREVIEW_VALUES = 3;

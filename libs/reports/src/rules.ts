@@ -9,7 +9,7 @@ import { paragraph, table, text, value, type Report } from "./report.ts";
 import type { Server } from "./server.ts";
 import { NoDataError, quote } from "./sources/no-data.ts";
 import { selectorFor, ServerSource, type Selection } from "./sources/server-source.ts";
-import type { Json } from "./text/json.ts";
+import type { Json } from "./text/api.ts";
 import {
   describeDelivery,
   describeRule,

@@ -3,8 +3,8 @@ import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 
 import { formatAddress, type Params, type View } from "./text/address.ts";
+import type { AnalysisResponses } from "./text/api.ts";
 import type { EstimateWarning } from "./text/estimates.ts";
-import type { AnalysisResponses } from "./text/json.ts";
 import { sortTypeIds } from "./text/profile-types.ts";
 import type { TimeRange } from "./text/time-range.ts";
 

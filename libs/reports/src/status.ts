@@ -6,9 +6,15 @@ import { fetchArrivals, summarizeArrivals } from "./arrivals.ts";
 import { paragraph, table, value, type Block, type Report } from "./report.ts";
 import type { Server } from "./server.ts";
 import { arrivalsProblem } from "./text/arrivals.ts";
-import { clusterProblem, describeStorage, isReady, stateOf, type Cluster } from "./text/health.ts";
+import {
+  clusterProblem,
+  describeRejectedSender,
+  describeStorage,
+  isReady,
+  stateOf,
+  type Cluster,
+} from "./text/health.ts";
 import { formatBytes, formatCount, formatNumber } from "./text/numbers.ts";
-import { describeRejectedSender } from "./text/rejected-pushes.ts";
 import { formatAgo, formatDuration } from "./text/times.ts";
 
 const MAX_SENDERS = 10;

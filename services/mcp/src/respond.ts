@@ -3,9 +3,9 @@ import type { Transport } from "@connectrpc/connect";
 import { InvalidArgumentError } from "@hearth/errors";
 import { Server, type ApiClient, type UiLocation } from "@hearth/reports";
 import { createMcpServer } from "@hearth/reports/mcp";
-import type { SmallServiceDeps } from "@hearth/server/small-service";
-import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
+import { CLIENT_ACCEPT } from "@hearth/reports/text/api";
 import { splitWarning } from "@hearth/reports/text/estimates";
+import type { SmallServiceDeps } from "@hearth/server/small-service";
 import { createMcpHandler } from "@modelcontextprotocol/server";
 
 /** This replaces the default of 30 seconds, so that -query-frontend.exact-timeout decides. */

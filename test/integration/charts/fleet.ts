@@ -3,9 +3,9 @@ import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { blockMetaToWire } from "@hearth/block";
 import { InvokeRequestSchema } from "@hearth/proto/hearth/query/v1";
 import type { SelectSeriesRequestSchema, SelectSeriesResponse } from "@hearth/proto/querier/v1";
+import { CLIENT_ACCEPT } from "@hearth/reports/text/api";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
-import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
 
 import { leafRequestFromWire } from "../../../services/query-backend/src/validate-request.ts";
 import {

@@ -1,8 +1,8 @@
 /* Stores profiles as they are at each stage of their life, and asks every view about a range. */
 import { rollupPeriodOf, type TimeSpan } from "@hearth/block";
+import { CLIENT_ACCEPT } from "@hearth/reports/text/api";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
-import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
 
 import { START_MS } from "../../../services/query-frontend/test/fakes.ts";
 import { storeBlocks } from "../long-ranges/bucket.ts";

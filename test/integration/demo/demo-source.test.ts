@@ -1,4 +1,4 @@
-import { describeMismatch } from "@hearth/reports/text/source-mismatch";
+import { describeMismatch } from "@hearth/reports/text/source-listing";
 import { expect, it } from "@jest/globals";
 
 import { isOwn, ownPathOf } from "../../../demo/shop/frames.ts";

@@ -1,5 +1,5 @@
 import { MINUTE_MS } from "@hearth/runtime/time-units";
-import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
+import { CLIENT_ACCEPT } from "@hearth/reports/text/api";
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
 import { connectAssistant } from "../cli/mcp-clients.ts";

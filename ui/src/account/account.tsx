@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useConfig } from "../api/config.ts";
 import { chosenTenant, request } from "../api/http.ts";
 import { hasRole, session, signInLink } from "../api/session.ts";
-import type { UiRole } from "../api/ui-session.ts";
+import type { UiRole } from "../api/ui-responses.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { EmptyState } from "../controls/pane.tsx";

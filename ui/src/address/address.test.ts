@@ -13,7 +13,7 @@ import {
 } from "@hearth/reports/text/time-range";
 import fc from "fast-check";
 
-import { translatePyroscopeLink } from "./pyroscope-links.ts";
+import { translatePyroscopeLink } from "./external-links.ts";
 import { editableTime } from "../controls/edited-time.ts";
 
 const NOW_MS = new Date(2026, 1, 10, 19).getTime();

@@ -8,8 +8,7 @@ import {
 } from "@hearth/reports/text/address";
 
 import { Store, useStore } from "../browser/store.ts";
-import { translatePyroscopeLink } from "./pyroscope-links.ts";
-import { translateSpanLink } from "./span-links.ts";
+import { translatePyroscopeLink, translateSpanLink } from "./external-links.ts";
 
 export interface NavigateOptions {
   /** Replaces the current history entry instead of adding one. Use it for typing and sorting. */

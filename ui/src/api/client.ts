@@ -1,7 +1,7 @@
-import type { MessageShape, DescService } from "@bufbuild/protobuf";
+import type { DescService, MessageShape } from "@bufbuild/protobuf";
+import type { AnalysisService } from "@hearth/proto/hearth/v1";
 import type { QuerierService } from "@hearth/proto/querier/v1";
-import type { Json, RequestJson } from "@hearth/reports/text/json";
-import { CLIENT_ACCEPT } from "@hearth/reports/text/accept-header";
+import { CLIENT_ACCEPT, type AnalysisResponses, type Json, type RequestJson } from "@hearth/reports/text/api";
 import { capitalize } from "@hearth/reports/text/names";
 
 import { request } from "./http.ts";
@@ -13,6 +13,17 @@ export type Client<Service extends DescService> = <Method extends keyof Service[
 ) => Promise<Json<MessageShape<Service["method"][Method]["output"]>>>;
 
 export const querier = createClient<typeof QuerierService>("querier.v1.QuerierService");
+
+type AnalysisClient = <Method extends keyof AnalysisResponses>(
+  method: Method,
+  message: RequestJson<MessageShape<(typeof AnalysisService.method)[Method]["input"]>>,
+  signal?: AbortSignal,
+) => Promise<AnalysisResponses[Method]>;
+
+/** The service's other methods are called like those of any service. */
+export const analysisService: Client<typeof AnalysisService> = createClient("hearth.v1.AnalysisService");
+
+export const analysis = analysisService as unknown as AnalysisClient;
 
 /**
  * Returns a function that calls a service's unary methods with Connect's JSON encoding. Import the
@@ -28,4 +39,16 @@ export function createClient<Service extends DescService>(serviceName: string): 
     });
     return response.json();
   };
+}
+
+/** Returns the distinct combinations of some labels among all profiles in `[fromMs, toMs)`. */
+export async function fetchLabelSets(
+  labelNames: readonly string[],
+  { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
+  signal: AbortSignal,
+): Promise<Record<string, string>[]> {
+  const { labelsSet = [] } = await querier("series", { labelNames, start: fromMs, end: toMs - 1 }, signal);
+  return labelsSet.map(({ labels = [] }) =>
+    Object.fromEntries(labels.map(({ name = "", value = "" }) => [name, value])),
+  );
 }

@@ -3,8 +3,7 @@ import { readPreference, writePreference } from "../browser/preferences.ts";
 import { Store, useStore } from "../browser/store.ts";
 import { chosenTenant, request } from "./http.ts";
 import { hasRole, session, tenantsWith } from "./session.ts";
-import type { UiConfig } from "./ui-config.ts";
-import type { UiRole } from "./ui-session.ts";
+import type { UiConfig, UiRole } from "./ui-responses.ts";
 import { invalidateQueries } from "./use-query.ts";
 
 const config = new Store<UiConfig>({

@@ -1,5 +1,5 @@
 import { Store } from "../browser/store.ts";
-import type { UiRole, UiSession } from "./ui-session.ts";
+import type { UiRole, UiSession } from "./ui-responses.ts";
 
 /**
  * Says who is signed in, or is null without authentication. It is set before anything is rendered,

@@ -1,24 +1,32 @@
 import { rangeProblem } from "@hearth/reports/text/time-range";
 import type { ComponentChildren, VNode } from "preact";
-import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
+import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { NoAccess } from "../account/on-demand-account.ts";
-import { setParams, useAddress } from "../address/router.ts";
+import { setParams, useAddress, wantsExact } from "../address/router.ts";
 import { loadConfig, may, useConfig } from "../api/config.ts";
+import { serverWarning } from "../api/http.ts";
 import { loadProfileStats } from "../api/profile-stats.ts";
-import { useQuery } from "../api/use-query.ts";
+import { pendingLoads, useQuery, visibleCalls } from "../api/use-query.ts";
+import { every, monotonicMs } from "../browser/clock.ts";
+import { showsUtc } from "../browser/preferences.ts";
+import { useShortcut } from "../browser/shortcuts.ts";
 import { useStore } from "../browser/store.ts";
-import { showsUtc } from "../browser/time-zone.ts";
+import { IconButton } from "../controls/icon.tsx";
+import { onDemand } from "../controls/on-demand.tsx";
 import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
 import { Toasts } from "../controls/toast.tsx";
-import { ResultNotes } from "../estimates/result-notes.tsx";
 import { useNow, useRangeText } from "../time/use-time-range.ts";
 import { Header } from "./header.tsx";
-import { ServerWarning } from "./server-warning.tsx";
 import { TenantRequired } from "./tenant.tsx";
 import { preloadCommonViews, VIEWS } from "./views.ts";
-import { WaitTimer } from "./wait-timer.tsx";
+
 import "./app.css";
+
+const TICK_MS = 250;
+
+const EstimateBar = onDemand(async () => (await import("../estimates/estimate-bar.tsx")).EstimateBar);
+const Explanation = onDemand(async () => (await import("../estimates/estimate-bar.tsx")).Explanation);
 
 export function App(): VNode {
   const { view, get } = useAddress();
@@ -104,5 +112,53 @@ function WithTimeRange({ children }: { readonly children: ComponentChildren }): 
         Show recent profiles
       </button>
     </EmptyState>
+  );
+}
+
+/**
+ * Shows the server's latest warning until the user dismisses it. The warning cannot be cleared
+ * automatically, because the incomplete result may be shown again from the query cache.
+ */
+function ServerWarning(): VNode | null {
+  const warning = useStore(serverWarning);
+  if (!warning) return null;
+  return (
+    <div class="server-warning" role="alert">
+      <p class="grow">
+        <b>Results may be incomplete:</b> {warning}
+      </p>
+      <IconButton icon="close" label="Dismiss the warning" onClick={() => serverWarning.set("")} />
+    </div>
+  );
+}
+
+/**
+ * Shows how long the oldest query has been loading, from its first second on. There is no
+ * percentage, because the server cannot predict how many rounds of backend requests it needs.
+ */
+function WaitTimer(): VNode | null {
+  const [oldest] = useStore(pendingLoads);
+  const [nowMs, setNowMs] = useState(0);
+  useEffect(() => oldest && every(TICK_MS, () => setNowMs(monotonicMs())), [oldest]);
+  const seconds = oldest ? Math.floor((nowMs - oldest.startMs) / 1000) : 0;
+  if (seconds < 1) return null;
+  return (
+    <p class="toast wait-timer" role="timer">
+      Still loading… {seconds} s
+    </p>
+  );
+}
+
+/** Shows the margin of error of the results on the screen, and their query plans on request. */
+function ResultNotes(): VNode {
+  const calls = useStore(visibleCalls).flat();
+  const hasBar = wantsExact(useAddress()) || calls.some(({ estimate }) => estimate);
+  const [isExplaining, setExplaining] = useState(false);
+  useShortcut("e", () => setExplaining(true));
+  return (
+    <div>
+      {hasBar && <EstimateBar calls={calls} onExplain={() => setExplaining(true)} />}
+      {isExplaining && <Explanation calls={calls} onClose={() => setExplaining(false)} />}
+    </div>
   );
 }

@@ -1,5 +1,6 @@
 import { parseTime, rangeProblem, resolveRange, shiftRange } from "@hearth/reports/text/time-range";
 import type { VNode } from "preact";
+import { useState } from "preact/hooks";
 
 import { Account } from "../account/on-demand-account.ts";
 import { linkTo, linkWith, useAddress } from "../address/router.ts";
@@ -8,13 +9,14 @@ import { useProfileStats } from "../api/profile-stats.ts";
 import { hasRole, session } from "../api/session.ts";
 import { invalidateQueries } from "../api/use-query.ts";
 import { useIsPhone } from "../browser/layout.ts";
+import { toggleTheme, useTheme } from "../browser/preferences.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
-import { toggleTheme, useTheme } from "../browser/theme.ts";
+import { Dialog } from "../controls/dialog.tsx";
 import { Icon, IconButton } from "../controls/icon.tsx";
+import { onDemand } from "../controls/on-demand.tsx";
 import { TimePicker } from "../controls/time-picker.tsx";
 import { copyText } from "../controls/toast.tsx";
 import { advanceNow, setTimeRange, useNow, useRangeText } from "../time/use-time-range.ts";
-import { ShortcutHelp } from "./shortcut-help.tsx";
 import { TenantButton } from "./tenant.tsx";
 import { VIEWS } from "./views.ts";
 
@@ -22,6 +24,8 @@ const TABS = ["services", "functions", "compare", "file", "status"] as const;
 
 /** The parameters that give the two sides of a comparison their own times. */
 const SIDE_TIMES = ["afrom", "ato", "bfrom", "bto"];
+
+const ShortcutList = onDemand(async () => (await import("./shortcut-list.tsx")).ShortcutList);
 
 export function Header(): VNode {
   const { view, get } = useAddress();
@@ -124,4 +128,24 @@ function CopyLinkButton(): VNode {
 function refresh(): void {
   advanceNow();
   invalidateQueries();
+}
+
+function ShortcutHelp(): VNode {
+  const [isOpen, setOpen] = useState(false);
+  useShortcut("?", () => setOpen(true));
+  return (
+    <>
+      <IconButton
+        class="button bare square hide-phone"
+        icon="help"
+        label="Keyboard shortcuts"
+        onClick={() => setOpen(true)}
+      />
+      {isOpen && (
+        <Dialog title="Keyboard shortcuts" onClose={() => setOpen(false)}>
+          <ShortcutList />
+        </Dialog>
+      )}
+    </>
+  );
 }

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { chooseTenant } from "../api/config.ts";
 import { chosenTenant } from "../api/http.ts";
 import { tenantsWith } from "../api/session.ts";
-import type { UiRole } from "../api/ui-session.ts";
+import type { UiRole } from "../api/ui-responses.ts";
 import { Dialog } from "../controls/dialog.tsx";
 import { FormError } from "../controls/form.tsx";
 

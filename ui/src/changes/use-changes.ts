@@ -4,7 +4,7 @@ import { fetchFilteredChanges } from "@hearth/reports/text/filtered-changes";
 import { profileType, type ProfileType } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 
-import { analysis } from "../api/analysis.ts";
+import { analysis } from "../api/client.ts";
 import type { OtherFinding } from "./other-findings.ts";
 import { useFindingsQuery, type FindingsQuery } from "./use-checked.ts";
 

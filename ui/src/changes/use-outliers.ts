@@ -2,7 +2,7 @@ import type { OutlierReport } from "@hearth/findings";
 import { scopeSelector } from "@hearth/reports/text/filtered-changes";
 import { isEquivalentType } from "@hearth/reports/text/profile-types";
 
-import { analysis } from "../api/analysis.ts";
+import { analysis } from "../api/client.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import type { FindingScope } from "./use-changes.ts";
 

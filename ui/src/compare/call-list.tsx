@@ -1,5 +1,5 @@
 import type { Difference } from "@hearth/findings";
-import { changedCalls } from "@hearth/reports/text/changed-calls";
+import { changedCalls } from "@hearth/reports/text/comparison";
 import { capitalize } from "@hearth/reports/text/names";
 import { formatSigned } from "@hearth/reports/text/numbers";
 import type { ProfileType } from "@hearth/reports/text/profile-types";

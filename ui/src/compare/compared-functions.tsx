@@ -1,8 +1,8 @@
 import { isSamplingNoise } from "@hearth/analysis/estimate";
 import type { Comparison } from "@hearth/findings";
+import type { Scaling } from "@hearth/reports/text/comparison";
 import { hideIdleRows } from "@hearth/reports/text/idle";
 import { formatSigned } from "@hearth/reports/text/numbers";
-import type { Scaling } from "@hearth/reports/text/scaling";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 

@@ -1,9 +1,9 @@
 import type { Comparison } from "@hearth/findings";
 import { evaluationOf } from "@hearth/findings/verdicts";
+import { scalingOf } from "@hearth/reports/text/comparison";
 import { formatFilters } from "@hearth/reports/text/filters";
 import { formatShare } from "@hearth/reports/text/numbers";
 import { profileType } from "@hearth/reports/text/profile-types";
-import { scalingOf } from "@hearth/reports/text/scaling";
 import { formatRange, formatTime } from "@hearth/reports/text/times";
 import type { ComponentChildren, VNode } from "preact";
 import { useRef } from "preact/hooks";

@@ -7,11 +7,11 @@ import { shortVersion } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { linkWith, useAddress } from "../address/router.ts";
+import { fetchLabelSets } from "../api/client.ts";
 import { useQuery } from "../api/use-query.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
-import { fetchLabelSets } from "../api/label-sets.ts";
 import { useTimeRange } from "../time/use-time-range.ts";
 import { timePairs } from "./pairs.ts";
 import { useEarliestMs } from "./use-sides.ts";

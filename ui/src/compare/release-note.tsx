@@ -6,7 +6,7 @@ import { shortVersion, verdictLabel } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { linkWith, useAddress } from "../address/router.ts";
-import { analysis } from "../api/analysis.ts";
+import { analysis } from "../api/client.ts";
 import { useQuery } from "../api/use-query.ts";
 import type { Changes } from "../changes/use-changes.ts";
 import { analysisFields } from "../selection/selection.ts";

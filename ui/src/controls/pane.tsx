@@ -1,6 +1,6 @@
 import type { Estimate } from "@hearth/analysis/estimate";
+import type { Json } from "@hearth/reports/text/api";
 import { describeDetectionLimit } from "@hearth/reports/text/estimates";
-import type { Json } from "@hearth/reports/text/json";
 import type { ComponentChildren, VNode } from "preact";
 
 import { ApiError } from "../api/http.ts";

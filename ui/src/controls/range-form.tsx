@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useId, useState } from "preact/hooks";
 
 import { useConfig } from "../api/config.ts";
-import { chooseUtc, showsUtc } from "../browser/time-zone.ts";
+import { chooseUtc, showsUtc } from "../browser/preferences.ts";
 import { useNow } from "../time/use-time-range.ts";
 import { editableTime, portableTime } from "./edited-time.ts";
 import { useCloseMenu } from "./menu.tsx";

@@ -1,6 +1,8 @@
-import { profileType, sortTypeIds } from "@hearth/reports/text/profile-types";
+import { fallbackType, profileType, sortTypeIds } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
+import { useLayoutEffect } from "preact/hooks";
 
+import { setParams } from "../address/router.ts";
 import { MenuButton, MenuItem } from "./menu.tsx";
 
 export interface TypePickerProps {
@@ -26,4 +28,16 @@ export function TypePicker({ value, typeIds, onChange }: TypePickerProps): VNode
       ))}
     </MenuButton>
   );
+}
+
+/**
+ * Changes the `type` parameter if the service has no profiles of that type, but of a substitute.
+ * Returns true until the parameter has changed. The arguments are those of `fallbackType`.
+ */
+export function useTypeFallback(wanted: string, available: readonly string[]): boolean {
+  const type = fallbackType(wanted, available);
+  useLayoutEffect(() => {
+    if (type) setParams({ type }, { replace: true });
+  }, [type]);
+  return type !== undefined;
 }

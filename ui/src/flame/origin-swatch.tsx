@@ -1,7 +1,7 @@
 import type { Origin } from "@hearth/analysis";
 import type { VNode } from "preact";
 
-import { useTheme } from "../browser/theme.ts";
+import { useTheme } from "../browser/preferences.ts";
 import { DARK, hexColor, LIGHT, originFill, type Palette } from "./colors.ts";
 
 export const ORIGIN_NAMES: Readonly<Record<Origin, { long: string; short: string }>> = {

@@ -1,5 +1,5 @@
 import type { ListTopFunctionsResponse, TopFunction } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/reports/text/json";
+import type { Json } from "@hearth/reports/text/api";
 
 export type Ranking = Json<ListTopFunctionsResponse>;
 

@@ -1,9 +1,9 @@
 import { parseFunctionName, type Origin } from "@hearth/analysis";
 import type { ServiceAmount } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/reports/text/json";
+import type { Json } from "@hearth/reports/text/api";
+import { shortServiceName } from "@hearth/reports/text/names";
 import { formatShare } from "@hearth/reports/text/numbers";
 import { typeParam, type ProfileType } from "@hearth/reports/text/profile-types";
-import { shortServiceName } from "@hearth/reports/text/names";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

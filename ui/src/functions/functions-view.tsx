@@ -1,3 +1,4 @@
+import { OMITTED_EBPF } from "@hearth/reports/text/ebpf";
 import { hideIdleRows } from "@hearth/reports/text/idle";
 import { LIBRARIES_EXPLANATION } from "@hearth/reports/text/names";
 import {
@@ -8,12 +9,10 @@ import {
   typeNoun,
   typeParam,
 } from "@hearth/reports/text/profile-types";
-import { OMITTED_EBPF } from "@hearth/reports/text/sources";
 import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";
-import { analysisService } from "../api/analysis.ts";
-import { fetchLabelSets } from "../api/label-sets.ts";
+import { analysisService, fetchLabelSets } from "../api/client.ts";
 import { useQuery } from "../api/use-query.ts";
 import { EmptyState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";

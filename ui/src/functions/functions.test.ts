@@ -4,8 +4,7 @@ import { formatAddress, parseAddress, type Address, type Params } from "@hearth/
 import { reportsOnlyFirstLine } from "@hearth/reports/text/verdicts";
 import fc from "fast-check";
 
-import { translatePyroscopeLink } from "../address/pyroscope-links.ts";
-import { translateSpanLink } from "../address/span-links.ts";
+import { translatePyroscopeLink, translateSpanLink } from "../address/external-links.ts";
 import { formatMoney } from "./amounts.ts";
 import { combineRankings } from "./combine-rankings.ts";
 import { levelsOn, meanWithin, topSeries } from "../history/history.ts";

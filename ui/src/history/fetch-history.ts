@@ -3,7 +3,7 @@ import { equals, formatFilters } from "@hearth/reports/text/filters";
 import { NO_VALUE } from "@hearth/reports/text/names";
 import { profileType } from "@hearth/reports/text/profile-types";
 
-import { analysisService } from "../api/analysis.ts";
+import { analysisService } from "../api/client.ts";
 import type { ChartData, Series } from "../chart/series.ts";
 import { filtersOf } from "../selection/sample-ids.ts";
 import { analysisFields, type Selection } from "../selection/selection.ts";

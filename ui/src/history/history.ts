@@ -1,6 +1,6 @@
 import { NO_PROFILES, parseFunctionName, type TimeGrid } from "@hearth/analysis";
 import type { GetFunctionHistoryResponse } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/reports/text/json";
+import type { Json } from "@hearth/reports/text/api";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 
 import { meanOf, OTHERS_COLOR, type Series } from "../chart/series.ts";

@@ -2,7 +2,7 @@ import { isSamplingNoise } from "@hearth/analysis/estimate";
 import type { ChangeEvent, FindingCause } from "@hearth/findings";
 import { isRegression } from "@hearth/findings/verdicts";
 import type { VersionLines } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/reports/text/json";
+import type { Json } from "@hearth/reports/text/api";
 import type { LineCost } from "@hearth/reports/text/source-listing";
 
 export type Version = Json<VersionLines>;

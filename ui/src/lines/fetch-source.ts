@@ -1,5 +1,5 @@
 import type { VersionLines } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/reports/text/json";
+import type { Json } from "@hearth/reports/text/api";
 
 import { vcs, withSession } from "./github-session.ts";
 

@@ -1,7 +1,11 @@
 import { parseFunctionName } from "@hearth/analysis";
 import { formatShare, plural, type Format } from "@hearth/reports/text/numbers";
-import { listRows, type FileLines, type LineCost } from "@hearth/reports/text/source-listing";
-import { describeMismatch } from "@hearth/reports/text/source-mismatch";
+import {
+  describeMismatch,
+  listRows,
+  type FileLines,
+  type LineCost,
+} from "@hearth/reports/text/source-listing";
 import { reportsOnlyFirstLine } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";

@@ -6,7 +6,7 @@ import { reportsOnlyFirstLine, shortVersion } from "@hearth/reports/text/verdict
 import type { VNode } from "preact";
 
 import { setParams } from "../address/router.ts";
-import { analysisService } from "../api/analysis.ts";
+import { analysisService } from "../api/client.ts";
 import { may } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
 import { useStore } from "../browser/store.ts";

@@ -1,5 +1,5 @@
 import type { ProfileDeletionService, Reach } from "@hearth/proto/hearth/deletion/v1";
-import type { Json } from "@hearth/reports/text/json";
+import type { Json } from "@hearth/reports/text/api";
 import { formatBytes, plural } from "@hearth/reports/text/numbers";
 import { parseTime } from "@hearth/reports/text/time-range";
 import { formatTime } from "@hearth/reports/text/times";

@@ -1,6 +1,6 @@
 import type { Comparison } from "@hearth/findings";
 
-import { analysis } from "../api/analysis.ts";
+import { analysis } from "../api/client.ts";
 import { analysisFields, type Selection } from "../selection/selection.ts";
 import type { Source } from "./source.ts";
 

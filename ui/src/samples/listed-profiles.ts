@@ -1,6 +1,6 @@
 import type { ListedProfile as ListedProfileMessage } from "@hearth/proto/hearth/v1";
+import type { Json } from "@hearth/reports/text/api";
 import { isUserLabel } from "@hearth/reports/text/filters";
-import type { Json } from "@hearth/reports/text/json";
 import { compareNames } from "@hearth/reports/text/names";
 import { sortTypeIds } from "@hearth/reports/text/profile-types";
 

@@ -5,7 +5,7 @@ import { formatTime } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";
-import { analysisService } from "../api/analysis.ts";
+import { analysisService } from "../api/client.ts";
 import { useQuery } from "../api/use-query.ts";
 import { MenuItem } from "../controls/menu.tsx";
 import { Pane } from "../controls/pane.tsx";

@@ -1,12 +1,12 @@
-import { DAY_MS } from "@hearth/runtime/time-units";
 import { formatFilters, type Filter } from "@hearth/reports/text/filters";
 import { profileType, typeParam } from "@hearth/reports/text/profile-types";
 import { fixedRange, type TimeRange } from "@hearth/reports/text/time-range";
 import { formatRange, formatTime } from "@hearth/reports/text/times";
+import { DAY_MS } from "@hearth/runtime/time-units";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
-import { analysisService } from "../api/analysis.ts";
+import { analysisService } from "../api/client.ts";
 import { useConfig } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";

@@ -1,14 +1,20 @@
 import type { ClusterService } from "@hearth/proto/hearth/v1";
-import { describeStorage, isReady, stateOf, type Cluster } from "@hearth/reports/text/health";
-import { formatBytes } from "@hearth/reports/text/numbers";
-import { formatDuration } from "@hearth/reports/text/times";
+import {
+  describeRejectedSender,
+  describeStorage,
+  isReady,
+  stateOf,
+  type Cluster,
+} from "@hearth/reports/text/health";
+import { formatBytes, plural } from "@hearth/reports/text/numbers";
+import { formatAgo, formatDuration } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { createClient } from "../api/client.ts";
 import { session } from "../api/session.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import { Pane } from "../controls/pane.tsx";
-import { Row, Section } from "./section.tsx";
+import { Row, Rows, Section } from "./section.tsx";
 
 const REFRESH_MS = 5000;
 
@@ -71,6 +77,27 @@ export function ChangedSettings(): VNode {
           )) ?? <p class="status-row quiet">None</p>
         }
       </Pane>
+    </Section>
+  );
+}
+
+/** Lists the senders without valid credentials. It shows nothing without authentication. */
+export function RejectedPushes({ cluster: { rejected } }: { readonly cluster: Cluster }): VNode | null {
+  if (!rejected) return null;
+  const rows = (rejected.senders ?? []).map((sender) => {
+    const { title, remedy, origin } = describeRejectedSender(sender);
+    const ago = formatAgo(Number(rejected.nowMs) - Number(sender.lastTimeMs));
+    return (
+      <Row key={`${title}\n${origin}`} value={`${plural(Number(sender.count), "request")}, ${ago}`}>
+        <b>{title}</b>
+        <p>{remedy}</p>
+        <p class="quiet">From {origin}</p>
+      </Row>
+    );
+  });
+  return (
+    <Section title="Unauthorized pushes" note="all tenants">
+      <Rows rows={rows} otherwise="No push has been rejected for its credentials in the past hour." />
     </Section>
   );
 }

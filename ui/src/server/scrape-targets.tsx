@@ -4,7 +4,7 @@ import type {
   ScrapeService,
   ScrapeTarget,
 } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/reports/text/json";
+import type { Json } from "@hearth/reports/text/api";
 import { capitalize } from "@hearth/reports/text/names";
 import { plural } from "@hearth/reports/text/numbers";
 import { formatAgo } from "@hearth/reports/text/times";

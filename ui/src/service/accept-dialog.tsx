@@ -3,7 +3,7 @@ import { shortVersion } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { analysisService } from "../api/analysis.ts";
+import { analysisService } from "../api/client.ts";
 import { invalidateQueries } from "../api/use-query.ts";
 import { Dialog } from "../controls/dialog.tsx";
 import { FormError, openDialog, useSaveState } from "../controls/form.tsx";

@@ -1,6 +1,6 @@
 import type { DebuginfoService } from "@hearth/proto/debuginfo/v1alpha1";
 import type { ListUnsymbolizedBinariesResponse } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/reports/text/json";
+import type { Json } from "@hearth/reports/text/api";
 import { formatBytes } from "@hearth/reports/text/numbers";
 
 import { createClient } from "../api/client.ts";

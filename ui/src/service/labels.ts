@@ -2,7 +2,7 @@ import type { LabelTotals } from "@hearth/analysis";
 import { VERSION_LABELS } from "@hearth/labels/identity";
 import { isUserLabel, type Filter } from "@hearth/reports/text/filters";
 import { compareNames } from "@hearth/reports/text/names";
-import { withoutRedundantLabels } from "@hearth/reports/text/splits";
+import { withoutRedundantLabels } from "@hearth/reports/text/redundant-labels";
 
 export interface LabelGroups {
   /** The labels that have several values, have a filter, or split the chart. */

@@ -13,7 +13,7 @@ import { parseWindow, type TimeRange } from "@hearth/reports/text/time-range";
 import { useRef } from "preact/hooks";
 
 import { useAddress } from "../address/router.ts";
-import { analysis } from "../api/analysis.ts";
+import { analysis } from "../api/client.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import { useChanges, type Changes } from "../changes/use-changes.ts";
 import type { FindingsQuery } from "../changes/use-checked.ts";

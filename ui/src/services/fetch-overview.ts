@@ -10,8 +10,7 @@ import {
 } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 
-import { analysis } from "../api/analysis.ts";
-import { fetchLabelSets } from "../api/label-sets.ts";
+import { analysis, fetchLabelSets } from "../api/client.ts";
 import { buildOverview, describeServices, type Overview, type ServiceInfo } from "./overview.ts";
 
 export interface LoadedOverview extends Overview {

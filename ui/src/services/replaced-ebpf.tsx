@@ -1,4 +1,4 @@
-import { EBPF_FILTER, OMITTED_EBPF } from "@hearth/reports/text/sources";
+import { EBPF_FILTER, OMITTED_EBPF } from "@hearth/reports/text/ebpf";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

@@ -3,8 +3,8 @@ import { basename } from "node:path";
 import { Detail } from "@hearth/elf";
 import { failureText } from "@hearth/errors";
 import { DebuginfoService, FileMetadata_Type } from "@hearth/proto/debuginfo/v1alpha1";
+import { DEBUG_UPLOAD_REASONS } from "@hearth/reports/text/api";
 import { retry, throwIfAborted, type Clock, type Random } from "@hearth/runtime";
-import { DEBUG_UPLOAD_REASONS } from "@hearth/reports/text/offer-reasons";
 import { RETRIES, type ServerApi } from "../../client/server-api.ts";
 import type { DebugFile } from "./find-files.ts";
 

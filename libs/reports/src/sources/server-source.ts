@@ -1,20 +1,20 @@
 import type { LineCosts, ProfileAnalysis, ProfileTypeUsage, Run } from "@hearth/analysis";
-import { VERSION_LABELS } from "@hearth/labels/identity";
 import { NotFoundError } from "@hearth/errors";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 import { QuerierService } from "@hearth/proto/querier/v1";
 
 import { describePeriod } from "../period.ts";
 import { text, value, type Text } from "../report.ts";
 import { inclusiveRangeFields, rangeFields, type Server } from "../server.ts";
-import { NoDataError, quote, suggest } from "./no-data.ts";
-import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
-import { chooseType, reportedType } from "./type-names.ts";
 import type { Params } from "../text/address.ts";
+import { EBPF_FILTER, OMITTED_EBPF } from "../text/ebpf.ts";
 import { equals, formatFilters, splitSelector, withoutBraces } from "../text/filters.ts";
 import type { Format } from "../text/numbers.ts";
 import { isEquivalentType, sortTypeIds, typeParam, type ProfileType } from "../text/profile-types.ts";
-import { EBPF_FILTER, OMITTED_EBPF } from "../text/sources.ts";
 import type { TimeRange } from "../text/time-range.ts";
+import { NoDataError, quote, suggest } from "./no-data.ts";
+import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
+import { chooseType, reportedType } from "./type-names.ts";
 
 export interface Selection {
   /** A service, a selector, or a service with matchers: `checkout{region="eu"}`. */

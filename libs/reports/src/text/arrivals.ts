@@ -1,6 +1,6 @@
 import type { Arrival as ArrivalMessage, ListArrivalsResponse } from "@hearth/proto/hearth/v1";
 
-import type { Json } from "./json.ts";
+import type { Json } from "./api.ts";
 import { plural } from "./numbers.ts";
 
 /** A record of whether pushed profiles were accepted, dropped or rejected. */

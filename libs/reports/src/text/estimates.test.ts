@@ -2,7 +2,7 @@ import type { Comparison } from "@hearth/findings";
 import { expect, it } from "@jest/globals";
 
 import { splitWarning } from "./estimates.ts";
-import { comparedSamplingInterval } from "./scaling.ts";
+import { comparedSamplingInterval } from "./comparison.ts";
 
 const claim = "the total of the selected stacks is within 0.3%, and a value with 1% of it is within";
 const SENTENCE = `this result is an estimate from a part of the samples: ${claim} +/-2.3% (sampling_interval=1280000000), send the header X-Hearth-Exact: true for exact numbers`;

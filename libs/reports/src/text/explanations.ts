@@ -1,6 +1,6 @@
 import type { Explanation, PlanExplanation, QueryProgress } from "@hearth/proto/hearth/v1";
 
-import type { Json } from "./json.ts";
+import type { Json } from "./api.ts";
 import { formatBytes, plural } from "./numbers.ts";
 
 /** The server's account of how it planned and ran the queries of one API call. */

@@ -5,7 +5,7 @@ import type {
   Process,
 } from "@hearth/proto/hearth/v1";
 
-import type { Json } from "./json.ts";
+import type { Json } from "./api.ts";
 import { formatBytes } from "./numbers.ts";
 import { formatDuration } from "./times.ts";
 
@@ -23,6 +23,31 @@ const RECENT_REJECTION_MS = 120_000;
  */
 const MAX_CLOCK_GAP_MS = 60_000;
 const YEAR_SECONDS = 365 * 86_400;
+
+const REASONS: Readonly<Record<string, { readonly title: string; readonly remedy: string }>> = {
+  no_credentials: {
+    title: "No token",
+    remedy:
+      "Give the agent a token as its Basic password. Some SDKs send it only if the user name is set too.",
+  },
+  invalid_token: {
+    title: "Unknown or revoked token",
+    remedy: "Check the agent’s token for typos, or give it a new one.",
+  },
+  expired_token: {
+    title: "Expired token",
+    remedy: "Give the agent a new token, or move the date “expires” in -auth.file.",
+  },
+  invalid_session: { title: "Ended session", remedy: "Send a token instead of a browser’s cookie." },
+  wrong_tenant: {
+    title: "Wrong tenant",
+    remedy: "Correct the agent’s tenant ID, or add that tenant to the token in -auth.file.",
+  },
+  missing_role: {
+    title: "Missing role",
+    remedy: "Give the agent a token that has the role write in its tenant.",
+  },
+};
 
 export function isReady({ state }: Json<Process>): boolean {
   return state === "PROCESS_STATE_READY";
@@ -74,4 +99,20 @@ export function clusterProblem({
     ({ lastTimeMs }) => Number(rejected.nowMs) - Number(lastTimeMs) < RECENT_REJECTION_MS,
   );
   return isRejecting ? "Some pushes are rejected for their credentials" : undefined;
+}
+
+type RejectedSender = NonNullable<NonNullable<Cluster["rejected"]>["senders"]>[number];
+
+/** Says why a sender's credentials were rejected, what to do about it, and who the sender is. */
+export function describeRejectedSender(
+  sender: RejectedSender,
+): Record<"title" | "remedy" | "origin", string> {
+  const { reason = "", tokenName, address = "", forwardedFor, userAgent } = sender;
+  const { title, remedy } = REASONS[reason] ?? { title: reason, remedy: "" };
+  const route = forwardedFor ? `${forwardedFor} via ${address}` : address;
+  return {
+    title: tokenName ? `${title} (token “${tokenName}”)` : title,
+    remedy,
+    origin: userAgent ? `${route} (${userAgent})` : route,
+  };
 }

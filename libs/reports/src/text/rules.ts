@@ -3,8 +3,8 @@ import { parseFunctionName } from "@hearth/analysis";
 import type { ListRuleStatusesResponse, RuleStatus } from "@hearth/proto/hearth/v1";
 import type { RecordingRule } from "@hearth/proto/settings/v1";
 
+import type { Json } from "./api.ts";
 import { equals, formatFilters, parseFilters, withoutBraces } from "./filters.ts";
-import type { Json } from "./json.ts";
 import { plural } from "./numbers.ts";
 import { profileType } from "./profile-types.ts";
 import { formatAgo, formatDuration } from "./times.ts";

@@ -12,6 +12,7 @@ import {
   ObjectMetadataSchema,
   type ListDebuginfoResponse,
 } from "@hearth/proto/debuginfo/v1alpha1";
+import { DEBUG_UPLOAD_REASONS } from "@hearth/reports/text/api";
 import {
   responseFormKey,
   encodedMessage,
@@ -20,7 +21,6 @@ import {
   type ServiceRegistration,
 } from "@hearth/rpc";
 import { tenantOfPush } from "@hearth/tenancy";
-import { DEBUG_UPLOAD_REASONS } from "@hearth/reports/text/offer-reasons";
 import { buildOf, REQUEST_COST_BYTES, uploadTimeoutMs, type Uploads } from "./uploads.ts";
 
 type OfferOutcome = keyof typeof DEBUG_UPLOAD_REASONS;

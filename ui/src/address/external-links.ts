@@ -1,7 +1,7 @@
 import { formatAddress, type Address } from "@hearth/reports/text/address";
-import { parseFilters, splitSelector } from "@hearth/reports/text/filters";
+import { addFilter, equals, formatFilters, parseFilters, splitSelector } from "@hearth/reports/text/filters";
 
-import { findId, SPAN_LABELS } from "../selection/sample-ids.ts";
+import { findId, parseSpanId, SPAN_LABELS } from "../selection/sample-ids.ts";
 
 /** The paths of Pyroscope's own pages, which bookmarks and dashboards may still link to. */
 export const PYROSCOPE_PATHS: readonly string[] = ["explore", "comparison", "comparison-diff"];
@@ -32,6 +32,25 @@ export function translatePyroscopeLink(path: string, { get }: Address): string |
     bto: get("rightUntil"),
     ...time,
   });
+}
+
+/**
+ * Lets a tracing tool link to `?span_id=…` or `?trace_id=…`. With a service, the ID becomes a
+ * filter. Without one, it becomes the search of the start page, which looks in all services.
+ * Returns undefined for any other link.
+ */
+export function translateSpanLink({ params, get }: Address): string | undefined {
+  const { span_id: spanId, trace_id: traceId, ...rest } = params;
+  const { filters } = parseFilters(get("q"));
+  const text = spanId || traceId;
+  if (!get("service")) {
+    const find = text || findId(filters, SPAN_LABELS)?.value;
+    return find ? formatAddress("services", { from: get("from"), to: get("to"), find }) : undefined;
+  }
+  if (!text) return undefined;
+  // The server explains what is wrong with an invalid ID.
+  const id = parseSpanId(text) ?? equals(spanId ? "span_id" : "trace_id", text);
+  return formatAddress("service", { ...rest, q: formatFilters(addFilter(filters, id)) });
 }
 
 /** Splits a query of the form `type{service_name="checkout",region="eu"}`. */

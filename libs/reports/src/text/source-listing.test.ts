@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { describeMismatch } from "./source-mismatch.ts";
+import { describeMismatch } from "./source-listing.ts";
 
 const SOURCE = `package shop
 

@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { withoutRedundantLabels } from "./splits.ts";
+import { withoutRedundantLabels } from "./redundant-labels.ts";
 
 it.each<{ name: string; labels: Record<string, number[]>; want: string[] }>([
   {

@@ -1,5 +1,6 @@
-import type { Comparison, Normalization } from "@hearth/findings";
+import type { Comparison, Difference, Normalization } from "@hearth/findings";
 
+import { hideIdleRows } from "./idle.ts";
 import { formatShare, type Format } from "./numbers.ts";
 import type { ProfileType } from "./profile-types.ts";
 
@@ -17,6 +18,18 @@ export interface Scaling {
   /** The text of the flame graph's root. */
   readonly rootLabel: string;
 }
+
+export interface ChangedCalls {
+  /** The largest difference comes first. */
+  readonly rows: Difference["calls"];
+  /** The usage of all other code. With it, the rows add up to each side of the comparison. */
+  readonly rest: Readonly<Record<"a" | "b", number>>;
+  /** Says what `rest` stands for. */
+  readonly restName: string;
+}
+
+/** A row is listed only if it has at least this fraction of the largest difference. */
+const MIN_LISTED_SHARE = 0.03;
 
 export function scalingOf(
   comparison: Pick<Comparison, "a" | "b" | "scales" | "estimate">,
@@ -63,4 +76,32 @@ export function comparedSamplingInterval(
   const isFiltered = [a, b].every((side) => Math.abs(side.total / total - 1) > 1e-6);
   const totals = [a.total, b.total * scale, ...(isFiltered ? [total, total * scale] : [])];
   return (samplingInterval / total) * Math.max(...totals);
+}
+
+/**
+ * Lists at most `limit` calls of a difference, and sums up the rest. Idle time falls as work rises,
+ * so idle frames go into the rest, unless `showsIdle` is set or they are the hotspot (the function
+ * that explains the difference).
+ */
+export function changedCalls(difference: Difference, limit: number, showsIdle = false): ChangedCalls {
+  const { rows: calls, note } = hideIdleRows(
+    difference.calls,
+    difference.a + difference.b,
+    ({ caller, callee, a, b }) => ({
+      name: showsIdle || caller || callee === difference.hotspot?.functionName ? "" : callee,
+      value: a + b,
+    }),
+  );
+  const sizes = calls.map(({ a, b }) => Math.abs(b - a));
+  const rows = calls.filter((_, i) => i < limit && sizes[i]! >= MIN_LISTED_SHARE * sizes[0]!);
+  const restOf = (side: "a" | "b"): number => {
+    const rest = rows.reduce((left, row) => left - row[side], difference[side]);
+    // If the rows are all that there is, only an error of rounding remains.
+    return rest > 1e-9 * difference[side] ? rest : 0;
+  };
+  return {
+    rows,
+    rest: { a: restOf("a"), b: restOf("b") },
+    restName: `all other code${note && " and idle frames"}`,
+  };
 }

@@ -4,31 +4,31 @@ import fc from "fast-check";
 import { FairQueue } from "./fair-queue.ts";
 
 interface Task {
-  readonly owner: string;
+  readonly fairnessKey: string;
   readonly number: number;
 }
 
-function queueOf(owners: readonly string[]): { queue: FairQueue<Task>; tasks: Task[] } {
+function queueOf(fairnessKeys: readonly string[]): { queue: FairQueue<Task>; tasks: Task[] } {
   const queue = new FairQueue<Task>();
-  const tasks = owners.map((owner, number) => ({ owner, number }));
+  const tasks = fairnessKeys.map((fairnessKey, number) => ({ fairnessKey, number }));
   for (const task of tasks) queue.add(task);
   return { queue, tasks };
 }
 
 describe("FairQueue", () => {
-  it("serves the first task of every owner before the second task of any, and so on", () => {
+  it("serves the first task of every fairness key before the second task of any, and so on", () => {
     fc.assert(
-      fc.property(fc.array(fc.constantFrom("a", "b", "c")), (owners) => {
-        const { queue, tasks } = queueOf(owners);
-        const byOwner = [...Map.groupBy(tasks, ({ owner }) => owner).values()];
-        const rounds = tasks.flatMap((_, round) => byOwner.flatMap((own) => own[round] ?? []));
+      fc.property(fc.array(fc.constantFrom("a", "b", "c")), (fairnessKeys) => {
+        const { queue, tasks } = queueOf(fairnessKeys);
+        const byFairnessKey = [...Map.groupBy(tasks, ({ fairnessKey }) => fairnessKey).values()];
+        const rounds = tasks.flatMap((_, round) => byFairnessKey.flatMap((own) => own[round] ?? []));
         expect(tasks.map(() => queue.take())).toEqual(rounds);
         expect(queue.isEmpty).toBe(true);
       }),
     );
   });
 
-  it("keeps the place of an owner that was skipped", () => {
+  it("keeps the place of a fairness key that was skipped", () => {
     const { queue, tasks } = queueOf(["a", "b", "c"]);
     expect([queue.take(new Set(["a"])), queue.take(), queue.take(new Set(["c"]))]).toEqual([
       tasks[1],

@@ -1,12 +1,12 @@
 import { VirtualTimes } from "./virtual-times.ts";
 
 /**
- * A queue of waiting tasks that is fair to their owners, such as tenants. Each owner's tasks are
- * served in FIFO order. Owners are served round-robin, unless they are charged for their tasks: an
- * owner then waits until the others have used as much.
+ * A queue of waiting tasks that is fair among their fairness keys, which are usually tenant IDs.
+ * The tasks of one key are served in FIFO order. Keys are served round-robin, unless they are
+ * charged for their tasks: a key then waits until the others have used as much.
  */
-export class FairQueue<T extends { readonly owner: string }> {
-  /** The waiting tasks of each owner. Among equals, the first owner in the map is served next. */
+export class FairQueue<T extends { readonly fairnessKey: string }> {
+  /** The waiting tasks of each key. Among equals, the first key in the map is served next. */
   readonly #waiting = new Map<string, T[]>();
   readonly #virtualTimes = new VirtualTimes();
 
@@ -14,50 +14,50 @@ export class FairQueue<T extends { readonly owner: string }> {
     return this.#waiting.size === 0;
   }
 
-  /** Returns whether an owner has a task waiting. */
-  has(owner: string): boolean {
-    return this.#waiting.has(owner);
+  /** Returns whether a key has a task waiting. */
+  has(key: string): boolean {
+    return this.#waiting.has(key);
   }
 
   add(task: T): void {
-    const queue = this.#waiting.get(task.owner);
-    if (queue === undefined) this.#waiting.set(task.owner, [task]);
+    const queue = this.#waiting.get(task.fairnessKey);
+    if (queue === undefined) this.#waiting.set(task.fairnessKey, [task]);
     else queue.push(task);
   }
 
   /**
-   * Removes and returns the next task, skipping the owners in `except`. Returns undefined if no
+   * Removes and returns the next task, skipping the keys in `except`. Returns undefined if no
    * eligible task is waiting.
    */
   take(except?: ReadonlySet<string>): T | undefined {
-    return this.takeIf(({ owner }) => except?.has(owner) !== true);
+    return this.takeIf(({ fairnessKey }) => except?.has(fairnessKey) !== true);
   }
 
-  /** Like {@link take}, but skips the owners whose next task is not eligible. */
+  /** Like {@link take}, but skips the keys whose next task is not eligible. */
   takeIf(isEligible: (task: T) => boolean): T | undefined {
-    const owner = this.#virtualTimes.next(this.#eligibleOwners(isEligible));
-    if (owner === undefined) return undefined;
-    const queue = this.#waiting.get(owner)!;
+    const key = this.#virtualTimes.next(this.#eligibleKeys(isEligible));
+    if (key === undefined) return undefined;
+    const queue = this.#waiting.get(key)!;
     const task = queue.shift();
-    // Move this owner to the back of the line.
-    this.#waiting.delete(owner);
-    if (queue.length > 0) this.#waiting.set(owner, queue);
+    // Move this key to the back of the line.
+    this.#waiting.delete(key);
+    if (queue.length > 0) this.#waiting.set(key, queue);
     if (this.isEmpty) this.#virtualTimes.clear();
     return task;
   }
 
-  /** Adds to what an owner has used. All costs of a queue need the same unit, such as time. */
-  charge(owner: string, cost: number): void {
-    this.#virtualTimes.charge(owner, cost);
+  /** Adds to what a key has used. All costs of a queue need the same unit, such as time. */
+  charge(key: string, cost: number): void {
+    this.#virtualTimes.charge(key, cost);
   }
 
   /** Removes a task from the queue. Returns false if the task was not queued. */
   drop(task: T): boolean {
-    const queue = this.#waiting.get(task.owner);
+    const queue = this.#waiting.get(task.fairnessKey);
     const index = queue?.indexOf(task) ?? -1;
     if (queue === undefined || index < 0) return false;
     queue.splice(index, 1);
-    if (queue.length === 0) this.#waiting.delete(task.owner);
+    if (queue.length === 0) this.#waiting.delete(task.fairnessKey);
     return true;
   }
 
@@ -68,6 +68,6 @@ export class FairQueue<T extends { readonly owner: string }> {
   }
 
   *#eligibleOwners(isEligible: (task: T) => boolean): Generator<string> {
-    for (const [owner, queue] of this.#waiting) if (isEligible(queue[0]!)) yield owner;
+    for (const [key, queue] of this.#waiting) if (isEligible(queue[0]!)) yield key;
   }
 }

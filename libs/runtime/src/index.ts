@@ -11,7 +11,7 @@ export { ResourcePool } from "./resource-pool.ts";
 export { type Encoding, ResponseLimit, sizeOf } from "./response-limit.ts";
 export { releaseBytes, releaseTransferred } from "./release-bytes.ts";
 export { makeFolders } from "./make-folders.ts";
-export { OwnerSemaphore } from "./owner-semaphore.ts";
+export { KeyedSemaphore } from "./keyed-semaphore.ts";
 export { seededRandom, systemRandom, type Random } from "./random.ts";
 export { RateLimit } from "./rate-limit.ts";
 export { RecentMap } from "./recent-map.ts";

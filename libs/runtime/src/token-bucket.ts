@@ -50,7 +50,7 @@ export class TokenBucket {
 /** Once there are this many buckets, we evict those that have refilled completely. */
 const MAX_IDLE_BUCKETS = 10_000;
 
-/** A token bucket for each owner, such as a tenant. */
+/** A token bucket for each key, such as a tenant. */
 export class TokenBuckets {
   readonly #clock: Clock;
   readonly #buckets = new Map<string, TokenBucket>();
@@ -59,12 +59,12 @@ export class TokenBuckets {
     this.#clock = clock;
   }
 
-  /** Returns the owner's bucket, set to `rate`. Don't keep it, since it may be evicted. */
-  of(owner: string, rate: TokenRate): TokenBucket {
-    let bucket = this.#buckets.get(owner);
+  /** Returns the key's bucket, set to `rate`. Don't keep it, since it may be evicted. */
+  of(key: string, rate: TokenRate): TokenBucket {
+    let bucket = this.#buckets.get(key);
     if (!bucket) {
       if (this.#buckets.size >= MAX_IDLE_BUCKETS) this.#removeFull();
-      this.#buckets.set(owner, (bucket = new TokenBucket(rate, this.#clock)));
+      this.#buckets.set(key, (bucket = new TokenBucket(rate, this.#clock)));
     }
     bucket.rate = rate;
     return bucket;
@@ -72,7 +72,7 @@ export class TokenBuckets {
 
   /** This loses no information, because a new bucket also starts out full. */
   #removeFull(): void {
-    for (const [owner, bucket] of this.#buckets)
-      if (bucket.balance() >= bucket.rate.burst) this.#buckets.delete(owner);
+    for (const [key, bucket] of this.#buckets)
+      if (bucket.balance() >= bucket.rate.burst) this.#buckets.delete(key);
   }
 }

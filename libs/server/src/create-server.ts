@@ -6,7 +6,7 @@ import { invariant } from "@hearth/errors";
 import { acceptAnyUtf8, type RequestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import { type Clock, systemRandom } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import { type Caller, type CallerSettings, shareOf } from "@hearth/tenancy";
+import { type Caller, type CallerSettings, fairnessKeyOf } from "@hearth/tenancy";
 import { fastify, type FastifyInstance } from "fastify";
 
 import { countPlainResponses } from "./limits/bounded-responses.ts";
@@ -15,7 +15,7 @@ import { admitByRole, auditInterceptor, callRoles, declaredCalls } from "./acces
 import { type DeclaredRoute, guardRoutes } from "./access/route-roles.ts";
 import { identifyCaller } from "./access/callers.ts";
 import { internalGuard } from "./access/internal-guard.ts";
-import { ownerOfClient, ownerOfPeer } from "./access/owners.ts";
+import { fairnessKeyOfClient, fairnessKeyOfPeer } from "./access/fairness-keys.ts";
 import { limitConnections } from "./connections/connection-limit.ts";
 import type { OpenConnections } from "./connections/open-connections.ts";
 import { type ConnectionLimits, DualProtocolServer } from "./connections/dual-protocol-server.ts";
@@ -195,11 +195,13 @@ export class HearthServer implements AsyncDisposable {
       multitenancyEnabled: deps.callers?.multitenancyEnabled ?? false,
       identify: auth?.identify,
     };
-    const ownerOf = (caller: Caller): string =>
-      deps.callers ? ownerOfClient(caller) : ownerOfPeer(caller, deps.internalToken, settings.port);
+    const fairnessKeyOf = (caller: Caller): string =>
+      deps.callers
+        ? fairnessKeyOfClient(caller)
+        : fairnessKeyOfPeer(caller, deps.internalToken, settings.port);
     this.#app = createApp(
       this.#server,
-      { ...settings, callers, memory, ownerOf },
+      { ...settings, callers, memory, fairnessKeyOf },
       (request, response, caller) => {
         if (rejectsUnauthenticated(request, response)) return true;
         this.#drain.noteRequest(request.url ?? "");
@@ -207,7 +209,7 @@ export class HearthServer implements AsyncDisposable {
         // Nearly every response depends on the tenant, which shared caches know nothing about.
         // Routes with public content replace this header.
         if (deps.callers) response.setHeader("cache-control", "private, no-store");
-        responses?.follow(request, response, ownerOf(caller));
+        responses?.follow(request, response, fairnessKeyOf(caller));
         if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
         // Skip the fast path while the server is closing, so that new requests reach Fastify, which
         // rejects them.
@@ -296,7 +298,7 @@ function createApp(
   settings: ListenerSettings & {
     readonly callers: CallerSettings;
     readonly memory: RequestMemory | undefined;
-    readonly ownerOf: (caller: Caller) => string;
+    readonly fairnessKeyOf: (caller: Caller) => string;
   },
   handleDirectly: (request: IncomingMessage, response: ServerResponse, caller: Caller) => boolean,
 ): FastifyInstance {
@@ -308,9 +310,9 @@ function createApp(
     serverFactory: (handler) =>
       server.on("request", (request, response) => {
         const caller = identifyCaller(request, settings.callers);
-        if (!server.count(request, response, settings.ownerOf(caller))) return;
+        if (!server.count(request, response, settings.fairnessKeyOf(caller))) return;
         request.url = requestPath(request.url ?? "/");
-        admit(request, response, shareOf(caller.tenants), () => {
+        admit(request, response, fairnessKeyOf(caller.tenants), () => {
           if (!handleDirectly(request, response, caller)) handler(request, response);
         });
       }),

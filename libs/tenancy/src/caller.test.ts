@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { describe, expect, it } from "@jest/globals";
 
 import { Caller } from "./caller.ts";
-import { shareOf } from "./tenant-list.ts";
+import { fairnessKeyOf } from "./tenant-list.ts";
 
 function callerWith(headers: IncomingHttpHeaders, remoteAddress = "127.0.0.1"): Caller {
   return new Caller({ headers, remoteAddress }, { multitenancyEnabled: true });
@@ -34,7 +34,7 @@ describe("a caller's tenants", () => {
     { name: "invented lists", one: "evil|a", other: "b|evil" },
     { name: "invalid names", one: "/1", other: "/2" },
   ])("gain no further share through $name", ({ one, other }) => {
-    const share = (header: string): string => shareOf(callerWith({ "x-scope-orgid": header }).tenants);
+    const share = (header: string): string => fairnessKeyOf(callerWith({ "x-scope-orgid": header }).tenants);
     expect(share(one)).toBe(share(other));
     expect(share(one)).not.toBe(share("neighbor"));
   });

@@ -9,6 +9,6 @@ export {
   ROLES,
 } from "./identity.ts";
 export { type AuthRejection, authRejectionError, type AuthRejectionReason } from "./rejection.ts";
-export { onlyTenant, shareOf, tenantOfPush } from "./tenant-list.ts";
+export { onlyTenant, fairnessKeyOf, tenantOfPush } from "./tenant-list.ts";
 export { checkTenantId, DEFAULT_TENANT, TENANT_HEADER } from "./tenant-id.ts";
 export { authorityOf, hostName, isLoopback } from "./local-request.ts";

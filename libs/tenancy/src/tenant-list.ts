@@ -6,11 +6,12 @@ import { noTenant } from "./tenant-id.ts";
 const SEVERAL_TENANTS = "<several>";
 
 /**
- * Returns the name that a request is charged to in limits on memory and threads, and in metric
- * labels. It is normally the tenant's ID. All lists of several tenants get the same name, because a
- * caller can invent any number of lists. Requests without a tenant share the empty name.
+ * Returns a request's fairness key: the name that it is charged to in limits on memory and threads,
+ * and in metric labels. It is normally the tenant's ID. All lists of several tenants get the same
+ * name, because a caller can invent any number of lists. Requests without a tenant share the empty
+ * name.
  */
-export function shareOf(tenants: readonly string[]): string {
+export function fairnessKeyOf(tenants: readonly string[]): string {
   return tenants.length > 1 ? SEVERAL_TENANTS : (tenants[0] ?? "");
 }
 

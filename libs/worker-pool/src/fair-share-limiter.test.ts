@@ -2,19 +2,19 @@ import { describe, expect, it } from "@jest/globals";
 import { FairShareLimiter } from "./fair-share-limiter.ts";
 
 /**
- * For each owner in turn, adds tasks until `limiter` refuses to admit more. Returns the number of
- * tasks admitted for each owner.
+ * For each fairness key in turn, adds tasks until `limiter` refuses to admit more. Returns the
+ * number of tasks admitted for each fairness key.
  */
-function taken(limiter: FairShareLimiter, owners: readonly string[]): number[] {
-  return owners.map((owner) => {
+function taken(limiter: FairShareLimiter, fairnessKeys: readonly string[]): number[] {
+  return fairnessKeys.map((fairnessKey) => {
     const before = limiter.count;
-    while (limiter.hasPlaceFor(owner)) limiter.enter(owner);
+    while (limiter.hasPlaceFor(fairnessKey)) limiter.enter(fairnessKey);
     return limiter.count - before;
   });
 }
 
 describe("FairShareLimiter", () => {
-  it("accepts a share of each owner after one has filled it, up to twice its size", () => {
+  it("accepts a share of each fairness key after one has filled it, up to twice its size", () => {
     expect(taken(new FairShareLimiter(20), ["greedy", "b", "c", "d", "e"])).toEqual([20, 10, 7, 3, 0]);
   });
 
@@ -22,23 +22,23 @@ describe("FairShareLimiter", () => {
     { size: 1, want: 2 },
     { size: 10, want: 16 },
     { size: 100, want: 100 },
-  ])("gives a lone owner $want places if its size is $size", ({ size, want }) => {
+  ])("gives a lone fairness key $want places if its size is $size", ({ size, want }) => {
     expect(taken(new FairShareLimiter(size), ["a"])).toEqual([want]);
   });
 
-  it("regains capacity for a new owner while many owners take every place they can get", () => {
+  it("regains capacity for a new fairness key while many fairness keys take every place they can get", () => {
     const limiter = new FairShareLimiter(100);
     const greedy = Array.from({ length: 20 }, (_, index) => `greedy-${index}`);
     const fill = (): string[] =>
       taken(limiter, greedy).flatMap((count, index) => Array<string>(count).fill(greedy[index]!));
-    for (const owner of fill()) {
-      limiter.leave(owner);
+    for (const fairnessKey of fill()) {
+      limiter.leave(fairnessKey);
       fill();
     }
     expect(limiter.hasPlaceFor("new")).toBe(true);
   });
 
-  it("accepts no further work without an owner when it is full", () => {
+  it("accepts no further work without a fairness key when it is full", () => {
     expect(taken(new FairShareLimiter(20), ["greedy", ""])).toEqual([20, 0]);
   });
 

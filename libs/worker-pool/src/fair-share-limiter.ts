@@ -4,9 +4,9 @@ import { ResourcePool } from "@hearth/runtime";
 const MIN_SHARED_PLACES = 16;
 
 /**
- * Limits the number of outstanding tasks without letting one owner, such as a tenant, lock out all
- * others. Any task is admitted until the total reaches `size`. Beyond that, only owners below their
- * fair share (an equal part of `size`) are admitted, up to a hard limit of twice `size`.
+ * Limits the number of outstanding tasks without letting one fairness key (usually a tenant) lock
+ * out all others. Any task is admitted until the total reaches `size`. Beyond that, only keys below
+ * their fair share (an equal part of `size`) are admitted, up to a hard limit of twice `size`.
  */
 export class FairShareLimiter {
   readonly #size: number;
@@ -17,26 +17,27 @@ export class FairShareLimiter {
     this.#tasks = new ResourcePool({ capacity: Math.max(size, MIN_SHARED_PLACES) });
   }
 
-  /** The total number of tasks across all owners. */
+  /** The total number of tasks across all fairness keys. */
   get count(): number {
     return this.#tasks.total;
   }
 
   /**
-   * Returns whether `owner` may add another task. Pass an empty string for shared work that has no
-   * single owner.
+   * Returns whether `fairnessKey` may add another task. Pass an empty string for shared work that
+   * belongs to no single tenant.
    */
-  hasPlaceFor(owner: string): boolean {
+  hasPlaceFor(fairnessKey: string): boolean {
     if (this.count < this.#size) return true;
-    const isModest = owner !== "" && this.#tasks.usedBy(owner) < this.#tasks.fairShare(owner);
+    const isModest =
+      fairnessKey !== "" && this.#tasks.usedBy(fairnessKey) < this.#tasks.fairShare(fairnessKey);
     return isModest && this.count < 2 * this.#size;
   }
 
-  enter(owner: string): void {
-    this.#tasks.add(owner, 1);
+  enter(fairnessKey: string): void {
+    this.#tasks.add(fairnessKey, 1);
   }
 
-  leave(owner: string): void {
-    this.#tasks.add(owner, -1);
+  leave(fairnessKey: string): void {
+    this.#tasks.add(fairnessKey, -1);
   }
 }

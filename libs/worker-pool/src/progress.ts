@@ -9,7 +9,7 @@
 
 const STEPS_WORD = 0;
 const INPUT_KIB_WORD = 1;
-const OWNER_LENGTH_WORD = 2;
+const KEY_LENGTH_WORD = 2;
 /**
  * Counts the loads of code that are under way. It is negative once the thread may be terminated.
  */
@@ -22,18 +22,18 @@ const IN_CALL = 1;
 const ENDING = 2;
 const SEALED = -(2 ** 30);
 /** This is more than a tenant's name can take, with any prefix that a pool adds to it. */
-const MAX_OWNER_BYTES = 512;
+const MAX_KEY_BYTES = 512;
 
 /** The progress of one thread. The thread writes it, and the main thread reads it. */
 export class Progress {
   readonly buffer: SharedArrayBuffer;
   readonly #words: Int32Array;
-  readonly #owner: Buffer;
+  readonly #fairnessKey: Buffer;
 
-  constructor(buffer = new SharedArrayBuffer(4 * WORD_COUNT + MAX_OWNER_BYTES)) {
+  constructor(buffer = new SharedArrayBuffer(4 * WORD_COUNT + MAX_KEY_BYTES)) {
     this.buffer = buffer;
     this.#words = new Int32Array(buffer, 0, WORD_COUNT);
-    this.#owner = Buffer.from(buffer, 4 * WORD_COUNT);
+    this.#fairnessKey = Buffer.from(buffer, 4 * WORD_COUNT);
   }
 
   /** This number changes with every step. */
@@ -46,9 +46,9 @@ export class Progress {
     return Atomics.load(this.#words, INPUT_KIB_WORD) * 1024;
   }
 
-  /** The owner (usually a tenant) whose work began last. */
-  get owner(): string {
-    return this.#owner.toString("utf8", 0, Atomics.load(this.#words, OWNER_LENGTH_WORD));
+  /** The fairness key (usually a tenant) of the work that began last. */
+  get fairnessKey(): string {
+    return this.#fairnessKey.toString("utf8", 0, Atomics.load(this.#words, KEY_LENGTH_WORD));
   }
 
   /** Notes that the thread starts to load code, and returns false if it must not. */
@@ -80,8 +80,8 @@ export class Progress {
     return (Atomics.or(this.#words, CALL_WORD, ENDING) & IN_CALL) === 0;
   }
 
-  begin(owner: string): void {
-    Atomics.store(this.#words, OWNER_LENGTH_WORD, this.#owner.write(owner));
+  begin(fairnessKey: string): void {
+    Atomics.store(this.#words, KEY_LENGTH_WORD, this.#fairnessKey.write(fairnessKey));
     Atomics.store(this.#words, INPUT_KIB_WORD, 0);
     this.step(0);
   }
@@ -121,9 +121,9 @@ export function withoutTermination<T>(call: () => T): T {
   }
 }
 
-/** Notes that this thread now works for `owner`, whom the log names if it stalls or dies. */
-export function beginWork(owner: string): void {
-  own?.begin(owner);
+/** Notes that this thread now works for `fairnessKey`, which the log names if it stalls or dies. */
+export function beginWork(fairnessKey: string): void {
+  own?.begin(fairnessKey);
 }
 
 /**

@@ -24,8 +24,8 @@ export interface RunningThread {
 
 export interface ThreadLoss {
   readonly cause: unknown;
-  /** The owner (usually a tenant) whose work began last, or an empty string. */
-  readonly owner: string;
+  /** The fairness key (usually a tenant) of the work that began last, or an empty string. */
+  readonly fairnessKey: string;
 }
 
 /** A thread's memory at its latest reading. All of it is 0 once the thread has been ended. */

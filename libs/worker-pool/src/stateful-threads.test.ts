@@ -16,15 +16,19 @@ const FULL = new MemoryLimitError({ usedBytes: 2, limitBytes: 1 }, "too_large");
 const DIED = { code: Code.Unavailable, message: "died" };
 
 describe("StatefulThreads", () => {
-  let threads: StatefulThreads<{ command: Command; owner: string }, unknown>;
+  let threads: StatefulThreads<{ command: Command; fairnessKey: string }, unknown>;
   /** One message port for each started thread, through which the test talks to that thread. */
   let ports: MessagePort[];
-  /** The owner of each request that was sent to a thread. */
+  /** The fairness key of each request that was sent to a thread. */
   let senders: string[];
   let memory: MemoryPool;
   let peaks: number[];
-  const call = (command: Command, { owner = "blue", slot = 0, signal = never, mib = 0 } = {}) =>
-    threads.call({ command, owner }, { slot, owner, need: { kind: "read", bytes: mib * MIB } }, signal);
+  const call = (command: Command, { fairnessKey = "blue", slot = 0, signal = never, mib = 0 } = {}) =>
+    threads.call(
+      { command, fairnessKey },
+      { slot, fairnessKey, need: { kind: "read", bytes: mib * MIB } },
+      signal,
+    );
 
   beforeEach(() => {
     ports = [];
@@ -48,7 +52,7 @@ describe("StatefulThreads", () => {
           workerData: { port: port2 },
           transferList: [port2],
           encode(request) {
-            senders.push(request.owner);
+            senders.push(request.fairnessKey);
             return request;
           },
         };
@@ -95,12 +99,12 @@ describe("StatefulThreads", () => {
   });
 
   it.each<Command>(["crash", "exit"])(
-    "rejects only the call that does %s, even of the same owner",
+    "rejects only the call that does %s, even of the same fairness key",
     async (command) => {
       const outcomes = Promise.allSettled([
         call("receive"),
-        call("receive", { owner: "red" }),
-        call(command, { owner: "red" }),
+        call("receive", { fairnessKey: "red" }),
+        call(command, { fairnessKey: "red" }),
       ]);
       await whenStarted(3);
       for (const port of ports) port.postMessage("hello");
@@ -108,7 +112,7 @@ describe("StatefulThreads", () => {
     },
   );
 
-  it("goes on serving an owner whose calls keep killing threads", async () => {
+  it("goes on serving a fairness key whose calls keep killing threads", async () => {
     for (let i = 0; i < 3; i++) await expect(call("exit")).rejects.toMatchObject(DIED);
     await expect(call("threadId")).resolves.toBeGreaterThan(0);
     expect(senders).toHaveLength(4);
@@ -117,7 +121,7 @@ describe("StatefulThreads", () => {
   it("runs the large calls of a full thread again one at a time, and rejects one that fails alone", async () => {
     using running = new RunningThreads();
     const outcomes = Promise.allSettled([
-      call("receive", { owner: "red", mib: 20 }),
+      call("receive", { fairnessKey: "red", mib: 20 }),
       call("receive", { mib: 20 }),
     ]);
     await call("threadId");
@@ -134,7 +138,7 @@ describe("StatefulThreads", () => {
 
   it("runs small calls again together, and one at a time only if that thread fills up too", async () => {
     using running = new RunningThreads();
-    void Promise.allSettled([call("receive", { owner: "red" }), call("receive")]);
+    void Promise.allSettled([call("receive", { fairnessKey: "red" }), call("receive")]);
     await call("threadId");
     senders = [];
     await running.all[0]!.end(FULL);
@@ -151,7 +155,7 @@ describe("StatefulThreads", () => {
 
   it("doesn't reject a call for what an earlier suspect has left in the thread", async () => {
     using running = new RunningThreads();
-    const [first, second] = [call("receive", { owner: "red", mib: 20 }), call("receive", { mib: 20 })];
+    const [first, second] = [call("receive", { fairnessKey: "red", mib: 20 }), call("receive", { mib: 20 })];
     await call("threadId");
     await running.all[0]!.end(FULL);
     await whenStarted(2);
@@ -167,11 +171,11 @@ describe("StatefulThreads", () => {
   it("gives work that has stalled a shared thread one more chance, with more time", async () => {
     using running = new RunningThreads();
     const innocent = call("receive");
-    const stalling = call("receive", { owner: "red" });
-    await call("threadId", { owner: "red" });
+    const stalling = call("receive", { fairnessKey: "red" });
+    await call("threadId", { fairnessKey: "red" });
     expect(running.all[0]?.work?.patience).toBe(1);
     await running.all[0]!.end(new StalledError(5000));
-    await call("threadId", { owner: "red", slot: RETRY });
+    await call("threadId", { fairnessKey: "red", slot: RETRY });
     const alone = running.all.at(-1)!;
     expect(alone.work?.patience).toBe(4);
     await Promise.all([expect(stalling).rejects.toThrow(StalledError), alone.end(new StalledError(5000))]);
@@ -180,7 +184,7 @@ describe("StatefulThreads", () => {
   });
 
   it("starts a call only when its memory is free, and reports its peak", async () => {
-    const [first, second] = [call("receive", { mib: 120 }), call("hoard", { owner: "red", mib: 120 })];
+    const [first, second] = [call("receive", { mib: 120 }), call("hoard", { fairnessKey: "red", mib: 120 })];
     await call("threadId");
     expect(senders).toEqual(["blue", "blue"]);
     ports[0]?.postMessage("hello");

@@ -1,6 +1,6 @@
 import type { Transferable } from "node:worker_threads";
 import { failureClassOf, ResourceExhaustedError, StalledError, UnavailableError } from "@hearth/errors";
-import { OwnerSemaphore, untilAborted } from "@hearth/runtime";
+import { KeyedSemaphore, untilAborted } from "@hearth/runtime";
 
 import type { MemoryPool } from "./memory/memory-pool.ts";
 import { type MemoryNeed, SMALL_TASK_BYTES } from "./memory/memory-need.ts";
@@ -48,13 +48,13 @@ export interface SlotCall {
   /** A number that names the thread. The caller decides how many slots it uses. */
   readonly slot: number;
   /** Usually a tenant. It must match the call of `beginWork`, or be empty for housekeeping. */
-  readonly owner: string;
+  readonly fairnessKey: string;
   readonly need?: MemoryNeed | undefined;
 }
 
 /** This ends the retries if threads keep dying, as when they cannot start. */
 const MAX_ATTEMPTS = 4;
-/** Multiplies the time that a call may run without progress, if it holds up no other owner. */
+/** Multiplies the time that a call may run without progress, if it delays no other tenant. */
 const PATIENCE = 4;
 
 /**
@@ -71,7 +71,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   readonly #options: StatefulThreadsOptions<Request>;
   /** The running threads, keyed by slot. */
   readonly #threads = new Map<number, { thread: Thread; encode: ThreadSetup<Request>["encode"] }>();
-  readonly #retries = new OwnerSemaphore({ perOwner: 1, total: 1 });
+  readonly #retries = new KeyedSemaphore({ perKey: 1, total: 1 });
   /** The number of calls that run in the retry slot, or wait for it. */
   #retryCount = 0;
   #isClosed = false;
@@ -113,17 +113,21 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     await Promise.all(this.slots.map((slot) => this.end(slot)));
   }
 
-  async #attempt(request: Request, { slot, owner, need }: SlotCall, signal: AbortSignal): Promise<unknown> {
+  async #attempt(
+    request: Request,
+    { slot, fairnessKey, need }: SlotCall,
+    signal: AbortSignal,
+  ): Promise<unknown> {
     const { memory, messages } = this.#options;
-    using reservation = memory && need && (await memory.reserve(need, owner, signal));
-    const call = { owner, signal, reservation };
+    using reservation = memory && need && (await memory.reserve(need, fairnessKey, signal));
+    const call = { fairnessKey, signal, reservation };
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.#send(request, slot, call);
       } catch (loss) {
         if (this.#hasStoppedForOthers(loss, slot)) return await this.#retryAlone(request, call);
         if (!(loss instanceof ThreadLostError)) throw loss;
-        if (owner === "" || attempt === MAX_ATTEMPTS) throw loss.forCaller(messages.died);
+        if (fairnessKey === "" || attempt === MAX_ATTEMPTS) throw loss.forCaller(messages.died);
         // Any call may have filled the memory, and so may the cache. But only the work that was
         // running can have stalled or crashed.
         const lackedMemory = isForMemory(loss);
@@ -151,7 +155,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     const { retrySlot, messages } = this.#options;
     this.#retryCount++;
     try {
-      return await this.#retries.run(call.owner, () => this.#sendAlone(request, call), call.signal);
+      return await this.#retries.run(call.fairnessKey, () => this.#sendAlone(request, call), call.signal);
     } catch (error) {
       throw error instanceof ThreadLostError ? error.forCaller(messages.died) : error;
     } finally {
@@ -160,8 +164,8 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   }
 
   /**
-   * Retried calls take turns on one thread, so it may be full of an earlier call's garbage and
-   * cache. A call has filled the memory by itself only if it was the thread's first.
+   * Retried calls run one after the other on one thread, so it may be full of an earlier call's
+   * garbage and cache. A call has filled the memory by itself only if it was the thread's first.
    */
   async #sendAlone(request: Request, call: CallOptions): Promise<unknown> {
     const { retrySlot } = this.#options;

@@ -7,13 +7,13 @@ interface Task extends ScheduledTask {
 }
 
 /**
- * Creates a task from a short name. In a name such as `a1`, the letter identifies the owner, and an
- * uppercase letter (`A1`) makes the task urgent. The tasks named `urgent` and `shared` have no
- * owner.
+ * Creates a task from a short name. In a name such as `a1`, the letter identifies the fairness key,
+ * and an uppercase letter (`A1`) makes the task urgent. The tasks named `urgent` and `shared` have
+ * no fairness key.
  */
 function task(name: string): Task {
-  const owner = /^[a-z]\d/i.test(name) ? name[0]! : "";
-  return { name, owner, isUrgent: name === "urgent" || /^[A-Z]/.test(name) };
+  const fairnessKey = /^[a-z]\d/i.test(name) ? name[0]! : "";
+  return { name, fairnessKey, isUrgent: name === "urgent" || /^[A-Z]/.test(name) };
 }
 
 function scheduleOf(maxThreads: number, names: readonly string[]): ThreadSchedule<Task> {
@@ -26,13 +26,13 @@ describe("ThreadSchedule", () => {
   it.each([
     { rule: "in the order of arrival", waiting: ["a1", "a2", "a3"], order: ["a1", "a2", "a3"] },
     {
-      rule: "owners in turn",
+      rule: "fairness keys in turn",
       waiting: ["a1", "a2", "a3", "b1", "b2"],
       order: ["a1", "b1", "a2", "b2", "a3"],
     },
     { rule: "urgent tasks first", waiting: ["a1", "b1", "urgent"], order: ["urgent", "a1", "b1"] },
     {
-      rule: "urgent tasks by owner in turn",
+      rule: "urgent tasks by fairness key in turn",
       waiting: ["A1", "A2", "A3", "B1", "a1"],
       order: ["A1", "B1", "A2", "A3", "a1"],
     },
@@ -48,22 +48,32 @@ describe("ThreadSchedule", () => {
   });
 
   it.each([
-    { rule: "for the task of another owner", running: "a1", waiting: ["a2", "b1"], spare: "b1" },
+    { rule: "for the task of another fairness key", running: "a1", waiting: ["a2", "b1"], spare: "b1" },
     {
-      rule: "first for urgent work without an owner",
+      rule: "first for urgent work without a fairness key",
       running: "a1",
       waiting: ["b1", "urgent"],
       spare: "urgent",
     },
-    { rule: "for the urgent task of another owner", running: "A1", waiting: ["A2", "B1"], spare: "B1" },
-    { rule: "not for an owner with a running task", running: "a1", waiting: ["a2"], spare: undefined },
     {
-      rule: "for an owner while work without an owner is running",
+      rule: "for the urgent task of another fairness key",
+      running: "A1",
+      waiting: ["A2", "B1"],
+      spare: "B1",
+    },
+    { rule: "not for a fairness key with a running task", running: "a1", waiting: ["a2"], spare: undefined },
+    {
+      rule: "for a fairness key while work without a fairness key is running",
       running: "shared",
       waiting: ["b1"],
       spare: "b1",
     },
-    { rule: "not for more work without an owner", running: "shared", waiting: ["urgent"], spare: undefined },
+    {
+      rule: "not for more work without a fairness key",
+      running: "shared",
+      waiting: ["urgent"],
+      spare: undefined,
+    },
   ])("uses the spare thread after a long wait: $rule", ({ running, waiting, spare }) => {
     const schedule = scheduleOf(1, [running]);
     schedule.start(0);
@@ -91,7 +101,7 @@ describe("ThreadSchedule", () => {
     expect(concurrencyAt(1000 + RESERVE_MS + PATIENCE_MS)).toBe(1);
   });
 
-  it("removes a dropped task, while its owner keeps the turn", () => {
+  it("removes a dropped task, while its fairness key keeps the turn", () => {
     const [dropped, ...others] = ["a1", "b1", "a2", "C1"].map(task) as [Task, ...Task[]];
     const schedule = new ThreadSchedule<Task>(4);
     for (const waiting of [dropped, ...others]) schedule.add(waiting);
@@ -108,12 +118,12 @@ describe("ThreadSchedule", () => {
   });
 });
 
-it("gives owners equal time, however long their tasks take", () => {
+it("gives fairness keys equal time, however long their tasks take", () => {
   const schedule = scheduleOf(1, ["a1", "a2", "a3", "b1", "b2", "b3", "b4", "b5"]);
   const order: string[] = [];
   for (let nowMs = 0, next = schedule.start(0); next; next = schedule.start(nowMs)) {
     order.push(next.name);
-    nowMs += next.owner === "a" ? 35 : 10;
+    nowMs += next.fairnessKey === "a" ? 35 : 10;
     schedule.end(next, nowMs);
   }
   expect(order).toEqual(["a1", "b1", "b2", "b3", "b4", "a2", "b5", "a3"]);

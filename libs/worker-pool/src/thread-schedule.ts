@@ -2,11 +2,8 @@ import { FairQueue } from "@hearth/runtime";
 
 /** A task that is running or waiting for a thread. */
 export interface ScheduledTask {
-  /**
-   * The owner of the task, such as a tenant, or an empty string for shared work that has no single
-   * owner.
-   */
-  readonly owner: string;
+  /** Usually the task's tenant, or an empty string for work that several tenants share. */
+  readonly fairnessKey: string;
   /** Whether the task takes priority over all non-urgent tasks. */
   readonly isUrgent: boolean;
 }
@@ -20,12 +17,12 @@ export const PATIENCE_MS = 250;
 export const RESERVE_MS = 10_000;
 
 /**
- * Decides which task runs next, so that no owner can starve the others. Urgent tasks run first.
- * Among tasks of equal urgency, owners get equal shares of time.
+ * Decides which task runs next, so that no fairness key (usually a tenant) can starve the others.
+ * Urgent tasks run first. Among tasks of equal urgency, keys get equal shares of time.
  *
- * One owner's tasks could still occupy every thread for seconds, so we allow one spare thread. It
- * becomes available once all regular threads have been busy with their current tasks for {@link
- * PATIENCE_MS}. Only an owner with no running tasks may use it.
+ * The tasks of one key could still occupy every thread for seconds, so we allow one spare thread.
+ * It becomes available once all regular threads have been busy with their current tasks for {@link
+ * PATIENCE_MS}. Only a key with no running tasks may use it.
  *
  * The last regular thread can be held in reserve. It is then used only during a backlog, which
  * means that the queue has not been empty for {@link PATIENCE_MS}.
@@ -72,7 +69,7 @@ export class ThreadSchedule<T extends ScheduledTask> {
 
   /** Marks a running task as finished. */
   end(task: T, nowMs: number): void {
-    this.#queueOf(task).charge(task.owner, nowMs - this.#running.get(task)!);
+    this.#queueOf(task).charge(task.fairnessKey, nowMs - this.#running.get(task)!);
     this.#running.delete(task);
   }
 
@@ -93,11 +90,12 @@ export class ThreadSchedule<T extends ScheduledTask> {
   #nextForSpare(nowMs: number): T | undefined {
     if (this.#running.size > this.#maxThreads) return undefined;
     for (const startMs of this.#running.values()) if (nowMs - startMs < PATIENCE_MS) return undefined;
-    const busy = new Set(Array.from(this.#running.keys(), ({ owner }) => owner));
-    const isEligible = ({ owner }: T): boolean => !busy.has(owner);
+    const busy = new Set(Array.from(this.#running.keys(), ({ fairnessKey }) => fairnessKey));
+    const isEligible = ({ fairnessKey }: T): boolean => !busy.has(fairnessKey);
     const urgent = this.#urgent.takeIf(isEligible);
-    // Shared tasks (whose owner is `""`) may use the spare thread only if they are urgent. The
-    // reason is that a shared task may include work for an owner that already occupies a thread.
-    return urgent ?? this.#ordinary.takeIf((task) => task.owner !== "" && isEligible(task));
+    // Shared tasks (whose fairness key is `""`) may use the spare thread only if they are urgent.
+    // The reason is that a shared task may include work for a tenant that already occupies a
+    // thread.
+    return urgent ?? this.#ordinary.takeIf((task) => task.fairnessKey !== "" && isEligible(task));
   }
 }

@@ -18,7 +18,7 @@ it("lets a thread finish its call of zlib, but start no other, before it is term
   const flags = new Int32Array(new SharedArrayBuffer(12));
   const entry = new URL("../test/compressing-worker.ts", import.meta.url);
   const thread = new Thread({ role: "test", entry, workerData: { flags }, onEnd: () => {} });
-  const call = thread.call("compress", { owner: "", signal: new AbortController().signal });
+  const call = thread.call("compress", { fairnessKey: "", signal: new AbortController().signal });
   await Atomics.waitAsync(flags, 0, 0).value;
   const ended = thread.end();
   await expect(call).rejects.toThrow(ThreadLostError);

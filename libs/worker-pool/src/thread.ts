@@ -24,7 +24,7 @@ export interface ThreadOptions {
   readonly transferList?: readonly Transferable[] | undefined;
   /**
    * The watchdog ends a thread if a step (the work between two reports of progress) takes too long.
-   * This multiplies its time limit while the thread holds up no other owner.
+   * This multiplies its time limit while the thread delays no other tenant.
    */
   readonly patience?: number;
   /** Called once, when the thread stops taking calls and before its calls fail. */
@@ -32,8 +32,8 @@ export interface ThreadOptions {
 }
 
 export interface CallOptions {
-  /** Whose work this is, such as a tenant's. It is empty for work without a single owner. */
-  readonly owner: string;
+  /** Usually the call's tenant, or an empty string for work that several tenants share. */
+  readonly fairnessKey: string;
   /** The parts of the input that are transferred instead of copied. */
   readonly transfer?: readonly Transferable[];
   readonly signal: AbortSignal;
@@ -42,7 +42,7 @@ export interface CallOptions {
 
 /** A call's thread has ended before it responded. Pools never pass this error on. */
 export class ThreadLostError extends Error {
-  /** Whether the thread was working for the call's owner at that moment. */
+  /** Whether the thread was working for the call's fairness key at that moment. */
   readonly wasRunning: boolean;
   /** Whether the thread had other calls too. */
   readonly wasShared: boolean;
@@ -123,13 +123,13 @@ export class Thread implements RunningThread {
   }
 
   get work(): ThreadWork | undefined {
-    const { steps, owner, inputBytes } = this.#progress;
+    const { steps, fairnessKey, inputBytes } = this.#progress;
     if (this.#calls.size === 0 && !this.#hasEnded) return undefined;
     // Before its first step, a thread is loading our own code. After its end, it may be stuck in
     // native code. Ending it would help in neither case.
     if (steps === 0 || this.#hasEnded) return { steps, patience: Infinity, isAbandoned: false };
     const signals = [...this.#calls.values()]
-      .filter((call) => call.owner === owner)
+      .filter((call) => call.fairnessKey === fairnessKey)
       .map(({ signal }) => signal);
     const mayTakeLong = signals.some(({ aborted }) => !aborted) && !this.#isShared;
     return {
@@ -167,9 +167,9 @@ export class Thread implements RunningThread {
    * @throws the handler's error. A `DomainError` keeps its code.
    * @throws {ThreadLostError} if the thread ends first.
    */
-  async call(input: unknown, { owner, transfer, signal, reservation }: CallOptions): Promise<unknown> {
+  async call(input: unknown, { fairnessKey, transfer, signal, reservation }: CallOptions): Promise<unknown> {
     const id = this.#nextId++;
-    const call = { ...Promise.withResolvers<unknown>(), owner, signal, reservation };
+    const call = { ...Promise.withResolvers<unknown>(), fairnessKey, signal, reservation };
     const cancel = (): void => this.#post({ type: "cancel", id, reason: encodeFailure(signal.reason) });
     this.#post({ type: "call", id, input }, transfer);
     this.#calls.set(id, call);
@@ -217,9 +217,9 @@ export class Thread implements RunningThread {
   }
 
   get #isShared(): boolean {
-    const owners = new Set(Array.from(this.#calls.values(), ({ owner }) => owner));
-    owners.delete("");
-    return owners.size > 1;
+    const fairnessKeys = new Set(Array.from(this.#calls.values(), ({ fairnessKey }) => fairnessKey));
+    fairnessKeys.delete("");
+    return fairnessKeys.size > 1;
   }
 
   #failCalls(cause: unknown): void {
@@ -227,11 +227,13 @@ export class Thread implements RunningThread {
     this.#hasEnded = true;
     this.#options.onEnd();
     // Without a cause, a pool has ended the thread for reasons of its own.
-    const running = cause === undefined ? undefined : this.#progress.owner;
-    if (running !== undefined) this.#lost.resolve({ cause, owner: running });
+    const running = cause === undefined ? undefined : this.#progress.fairnessKey;
+    if (running !== undefined) this.#lost.resolve({ cause, fairnessKey: running });
     const wasShared = this.#calls.size > 1;
-    for (const { owner, reject } of this.#calls.values())
-      reject(new ThreadLostError(cause, { wasRunning: owner === running, wasShared, exited: this.#exited }));
+    for (const { fairnessKey, reject } of this.#calls.values())
+      reject(
+        new ThreadLostError(cause, { wasRunning: fairnessKey === running, wasShared, exited: this.#exited }),
+      );
     this.#calls.clear();
   }
 

@@ -1,6 +1,6 @@
 import type { MessagePort } from "node:worker_threads";
 import { MemoryLimitError, StalledError, UnavailableError } from "@hearth/errors";
-import { OwnerSemaphore, sleepInBackground, systemClock } from "@hearth/runtime";
+import { KeyedSemaphore, sleepInBackground, systemClock } from "@hearth/runtime";
 import type { MemoryPool, Reservation } from "./memory/memory-pool.ts";
 import { type MemoryNeed, SMALL_TASK_BYTES } from "./memory/memory-need.ts";
 import { Thread, ThreadLostError } from "./thread.ts";
@@ -13,7 +13,7 @@ export interface ThreadsSettings {
   /**
    * The maximum number of regular threads. It must be at least 1, and threads are started on
    * demand. One spare thread may run in addition when long tasks would keep the tasks of other
-   * owners (such as other tenants) waiting.
+   * tenants waiting.
    */
   readonly maxThreads: number;
   /**
@@ -70,10 +70,10 @@ export class Threads implements TaskThreads, AsyncDisposable {
   /** The threads without a task, and when each got idle. */
   readonly #idle = new Map<Thread, number>();
   /**
-   * Limits how many of an owner's large tasks may reserve memory at once. Without it, tasks at the
+   * Limits how many of a tenant's large tasks may reserve memory at once. Without it, tasks at the
    * back of the queue would hold memory long before they get a thread.
    */
-  readonly #largeTasks: OwnerSemaphore;
+  readonly #largeTasks: KeyedSemaphore;
   #isSweeping = false;
   #isClosed = false;
   /**
@@ -85,7 +85,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
   constructor(settings: ThreadsSettings) {
     this.#settings = settings;
     this.maxThreads = settings.maxThreads;
-    this.#largeTasks = new OwnerSemaphore({ perOwner: settings.maxThreads + 1, total: Infinity });
+    this.#largeTasks = new KeyedSemaphore({ perKey: settings.maxThreads + 1, total: Infinity });
     this.#schedule = new ThreadSchedule(settings.maxThreads, settings);
   }
 
@@ -100,15 +100,15 @@ export class Threads implements TaskThreads, AsyncDisposable {
    */
   call(call: ThreadCall): Promise<unknown> {
     const { memory } = this.#settings;
-    const { need, owner, isUrgent, signal } = call;
+    const { need, fairnessKey, isUrgent, signal } = call;
     if (!memory || !need || need.bytes <= SMALL_TASK_BYTES || isUrgent) return this.#enqueue(call);
     const reserveAndRun = async (): Promise<unknown> => {
-      using reservation = await memory.reserve(need, owner, signal);
+      using reservation = await memory.reserve(need, fairnessKey, signal);
       signal.throwIfAborted();
       if (this.#isClosed) throw new UnavailableError("worker threads are shut down");
       return await this.#enqueue(call, reservation);
     };
-    return this.#largeTasks.run(owner, reserveAndRun, signal);
+    return this.#largeTasks.run(fairnessKey, reserveAndRun, signal);
   }
 
   /** Terminates the threads. All running and queued tasks fail. */
@@ -122,8 +122,8 @@ export class Threads implements TaskThreads, AsyncDisposable {
 
   #enqueue(call: ThreadCall, reservation?: Reservation): Promise<unknown> {
     const outcome = Promise.withResolvers<unknown>();
-    const { owner, isUrgent, signal } = call;
-    const task = { call, reservation, outcome, owner, isUrgent };
+    const { fairnessKey, isUrgent, signal } = call;
+    const task = { call, reservation, outcome, fairnessKey, isUrgent };
     const drop = (): void => {
       if (this.#schedule.drop(task)) outcome.reject(signal.reason);
     };
@@ -185,7 +185,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
     const end = (): void => void thread.end();
     if (endsWhenAborted) signal.addEventListener("abort", end, { once: true });
     try {
-      return await thread.call(call, { owner: call.owner, transfer, signal, reservation });
+      return await thread.call(call, { fairnessKey: call.fairnessKey, transfer, signal, reservation });
     } finally {
       signal.removeEventListener("abort", end);
       if (this.#threads.has(thread)) this.#idle.set(thread, systemClock.monotonicMs());
@@ -239,10 +239,11 @@ export class Threads implements TaskThreads, AsyncDisposable {
   }
 }
 
-function errorOfLoss(loss: ThreadLostError, { owner, isUrgent }: Task): Error {
+function errorOfLoss(loss: ThreadLostError, { fairnessKey, isUrgent }: Task): Error {
   const error = loss.forCaller("worker thread failed");
-  // Urgent tasks, like those without an owner, hold the work of many callers, who should retry.
-  const isShared = owner === "" || isUrgent;
+  // Urgent tasks, like those without a fairness key, hold the work of many callers, who should
+  // retry.
+  const isShared = fairnessKey === "" || isUrgent;
   return isShared && error instanceof StalledError
     ? new UnavailableError(error.message, { cause: error })
     : error;

@@ -14,7 +14,7 @@ export interface WorkerPoolSettings<Tasks = unknown> {
   readonly entry: URL;
   /**
    * The maximum number of queued tasks. Once the queue is full, new tasks are rejected unless their
-   * owner is below its fair share (see {@link FairShareLimiter}).
+   * fairness key is below its fair share (see {@link FairShareLimiter}).
    */
   readonly maxQueued: number;
   /**
@@ -80,8 +80,8 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
    *   longer use them afterward.
    * @param signal - makes the call reject with the abort reason. A task that has already started
    *   keeps running, unless `endsAbandonedTasks` is set.
-   * @param owner - who the task is run for, such as a tenant. Owners share the time equally. Omit
-   *   it for shared work that has no single owner.
+   * @param fairnessKey - usually the task's tenant. All keys share the time equally. Omit it for
+   *   work that several tenants share.
    * @throws any error that the task throws. A `DomainError` keeps its code.
    * @throws {ResourceExhaustedError} if too many tasks are queued, or memory has run out.
    * @throws {InvalidArgumentError} if the task can never fit into memory.
@@ -93,11 +93,11 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
     input: InputOf<Tasks[K]>,
     transfer: readonly (ArrayBuffer | MessagePort)[],
     signal: AbortSignal,
-    owner = "",
+    fairnessKey = "",
   ): Promise<OutputOf<Tasks[K]>> {
     if (signal.aborted) throw signal.reason;
     if (this.#isClosed) throw new UnavailableError("worker pool is shut down");
-    if (!this.#outstanding.hasPlaceFor(owner)) {
+    if (!this.#outstanding.hasPlaceFor(fairnessKey)) {
       throw new ResourceExhaustedError({
         reason: "overloaded",
         problem: `worker queue is full: limit=${this.#settings.maxQueued}`,
@@ -106,10 +106,10 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
     }
     const { isUrgent = false, endsAbandonedTasks: endsWhenAborted = false } = this.#settings;
     const need = this.#settings.predict?.({ name, input }, bytesIn(input));
-    const call = { entryPath: this.#entryPath, name, owner, input };
+    const call = { entryPath: this.#entryPath, name, fairnessKey, input };
     const task = this.#threads.call({ ...call, transfer, signal, isUrgent, endsWhenAborted, need });
-    this.#outstanding.enter(owner);
-    const ended = (): void => this.#outstanding.leave(owner);
+    this.#outstanding.enter(fairnessKey);
+    const ended = (): void => this.#outstanding.leave(fairnessKey);
     task.then(ended, ended);
     this.#awaited.add(task);
     try {

@@ -46,14 +46,14 @@ export function workerTask<I, O>(task: WorkerTask<I, O>): WorkerTask<I, O> {
   return task;
 }
 
-/** Names a task, its input and its owner. */
+/** Names a task, its input and its fairness key. */
 export interface TaskCall {
   /** Path of the file that exports the task. */
   readonly entryPath: string;
   readonly name: string;
   readonly input: unknown;
-  /** The owner of the task, such as a tenant. It is empty for work that has no single owner. */
-  readonly owner: string;
+  /** Usually the task's tenant, or an empty string for work that several tenants share. */
+  readonly fairnessKey: string;
 }
 
 type Tasks = Record<string, WorkerTask<unknown, unknown>>;
@@ -64,9 +64,9 @@ const tasksByPath = new Map<string, Tasks>();
  * Runs a pool's task in this thread. A thread of `StatefulThreads` can use it to stand in for
  * `Threads`, if its handler returns the result as it is.
  */
-export async function runPoolTask({ entryPath, name, input, owner }: TaskCall): Promise<unknown> {
+export async function runPoolTask({ entryPath, name, input, fairnessKey }: TaskCall): Promise<unknown> {
   const tasks = tasksByPath.get(entryPath) ?? (await loadTasks(entryPath));
-  beginWork(owner);
+  beginWork(fairnessKey);
   reportProgress(bytesIn(input));
   return await tasks[name]!(input);
 }

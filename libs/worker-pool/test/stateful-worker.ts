@@ -34,7 +34,7 @@ const commands = {
 
 export type Command = keyof typeof commands;
 
-serveCalls(({ command, owner }: { command: Command; owner: string }, signal) => {
-  beginWork(owner);
+serveCalls(({ command, fairnessKey }: { command: Command; fairnessKey: string }, signal) => {
+  beginWork(fairnessKey);
   return Promise.resolve<unknown>(commands[command](signal));
 });

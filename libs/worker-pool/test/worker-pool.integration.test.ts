@@ -66,24 +66,27 @@ describe("WorkerPool", () => {
   });
 
   it.each([
-    { owner: "red", code: Code.FailedPrecondition },
-    { owner: "", code: Code.Unavailable },
-  ])("asks for a retry after a stall only if the task has no owner: '$owner'", async ({ owner, code }) => {
-    using running = new RunningThreads();
-    await pool.run("double", 1, [], signal, owner);
-    const spinning = pool.run("spin", undefined, [], signal, owner).catch((error: unknown) => error);
-    await running.all[0]!.end(new StalledError(5000));
-    expect(await spinning).toMatchObject({ code, message: expect.stringContaining("-thread-stall-limit") });
-    expect(failureClassOf(await spinning)).toBe("too_large");
-  });
+    { fairnessKey: "red", code: Code.FailedPrecondition },
+    { fairnessKey: "", code: Code.Unavailable },
+  ])(
+    "asks for a retry after a stall only if the task has no fairness key: '$fairnessKey'",
+    async ({ fairnessKey, code }) => {
+      using running = new RunningThreads();
+      await pool.run("double", 1, [], signal, fairnessKey);
+      const spinning = pool.run("spin", undefined, [], signal, fairnessKey).catch((error: unknown) => error);
+      await running.all[0]!.end(new StalledError(5000));
+      expect(await spinning).toMatchObject({ code, message: expect.stringContaining("-thread-stall-limit") });
+      expect(failureClassOf(await spinning)).toBe("too_large");
+    },
+  );
 
   it("returns to its oldest thread after a burst, even if a newer one finished last", async () => {
     await using two = new Threads({ role: "test", maxThreads: 2, idleTimeoutMs: 600_000 });
     const both = new WorkerPool<typeof tasks>({ entry, maxQueued: 2 }, two);
     const oldest = await both.run("whoRuns", undefined, [], signal);
-    const burst = ["blue", "red"].map((owner) => {
+    const burst = ["blue", "red"].map((fairnessKey) => {
       const { port1, port2 } = new MessageChannel();
-      return { port1, result: both.run("receive", port2, [port2], signal, owner) };
+      return { port1, result: both.run("receive", port2, [port2], signal, fairnessKey) };
     });
     for (const { port1, result } of burst) {
       port1.postMessage("done");
@@ -227,7 +230,7 @@ describe("WorkerPool", () => {
     expect(threads.count).toBe(1);
   });
 
-  it("accepts tasks of another owner when one has filled the queue", async () => {
+  it("accepts tasks of another fairness key when one has filled the queue", async () => {
     const accepted = [1, 2, 3].map((value) => pool.run("double", value, [], signal, "greedy"));
     await expect(pool.run("double", 4, [], signal)).rejects.toThrow(ResourceExhaustedError);
     expect(await pool.run("double", 5, [], signal, "modest")).toBe(10);

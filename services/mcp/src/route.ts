@@ -1,7 +1,7 @@
 import { CanceledError, InvalidArgumentError } from "@hearth/errors";
-import { OwnerSemaphore } from "@hearth/runtime";
+import { KeyedSemaphore } from "@hearth/runtime";
 import { callerOf, countWork, needs, readBody, type Routes } from "@hearth/server";
-import { shareOf } from "@hearth/tenancy";
+import { fairnessKeyOf } from "@hearth/tenancy";
 import type { FastifyRequest } from "fastify";
 
 import type { RespondDeps, McpRequest } from "./respond.ts";
@@ -16,14 +16,14 @@ export interface McpSettings {
 
 /** A call of a tool has a few short arguments. */
 const MAX_REQUEST_BYTES = 64 * 1024;
-/** A response counts toward memory only on arrival, so few may be pending. Owners are tenants. */
-const CONCURRENT_CALLS = { perOwner: 4, total: 16 };
+/** A response counts toward memory only on arrival, so few may be pending. The keys are tenants. */
+const CONCURRENT_CALLS = { perKey: 4, total: 16 };
 /** A decoded response and the report built from it take about this many times its size. */
 const DECODED_SIZE_FACTOR = 8;
 
 /** Serves `POST /mcp`. Every request stands alone, so any query frontend can serve it. */
 export function mcpRoutes(settings: McpSettings, deps: RespondDeps): Routes {
-  const calls = new OwnerSemaphore(CONCURRENT_CALLS);
+  const calls = new KeyedSemaphore(CONCURRENT_CALLS);
   return (app) => {
     app.post("/mcp", needs("read"), async (request, reply) => {
       const caller = callerOf(request.raw);
@@ -38,7 +38,7 @@ export function mcpRoutes(settings: McpSettings, deps: RespondDeps): Routes {
       const { respond } = await import("./respond.ts");
       const limits: Pick<McpRequest, "onResponse" | "limitConcurrency"> = {
         onResponse: (sizeBytes) => countWork(request.raw, DECODED_SIZE_FACTOR * sizeBytes),
-        limitConcurrency: (call, signal) => calls.run(shareOf(tenants), call, signal),
+        limitConcurrency: (call, signal) => calls.run(fairnessKeyOf(tenants), call, signal),
       };
       const response = await respond(
         { headers: headersOf(request), body, caller, site, ...limits },

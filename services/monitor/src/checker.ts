@@ -38,21 +38,21 @@ export class Checker {
   async run(stop: AbortSignal): Promise<void> {
     const { clock, listTenants } = this.#deps;
     // Tenants get equal time, so that the backlog of one does not hold up the others.
-    const queue = new FairQueue<{ readonly owner: string }>();
+    const queue = new FairQueue<{ readonly fairnessKey: string }>();
     for (let nextRoundMs = clock.monotonicMs() + this.#intervalMs; ;) {
       if (queue.isEmpty) await clock.sleep(Math.max(0, nextRoundMs - clock.monotonicMs()), stop);
       if (queue.isEmpty || clock.monotonicMs() >= nextRoundMs) {
         nextRoundMs = clock.monotonicMs() + this.#intervalMs;
         const tenants = await this.#api.attempt({}, listTenants, stop);
-        for (const owner of tenants ?? []) if (!queue.has(owner)) queue.add({ owner });
+        for (const tenant of tenants ?? []) if (!queue.has(tenant)) queue.add({ fairnessKey: tenant });
         for (const known of this.#settledMs.keys())
           if (tenants && !queue.has(known)) this.#settledMs.delete(known);
       }
       const turn = queue.take();
       if (turn === undefined) continue;
       const startMs = clock.monotonicMs();
-      if (await this.#takeTurn(turn.owner, stop)) queue.add(turn);
-      queue.charge(turn.owner, clock.monotonicMs() - startMs);
+      if (await this.#takeTurn(turn.fairnessKey, stop)) queue.add(turn);
+      queue.charge(turn.fairnessKey, clock.monotonicMs() - startMs);
     }
   }
 

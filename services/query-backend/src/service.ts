@@ -9,7 +9,7 @@ import { implement, timeLimitMs, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { type MemoryPool, FairShareLimiter, type TaskThreads } from "@hearth/worker-pool";
-import { shareOf } from "@hearth/tenancy";
+import { fairnessKeyOf } from "@hearth/tenancy";
 import type { QueryBackendSettings } from "./config.ts";
 import { countNaming, queryBackendMetrics, type QueryBackendMetrics } from "./metrics.ts";
 import { WatchedReads } from "./watched-reads.ts";
@@ -84,7 +84,7 @@ export class QueryBackendService implements AsyncDisposable {
 
   async #invoke(request: InvokeRequest, limitMs: number, signal: AbortSignal): Promise<InvokeResponse> {
     const limit = this.#settings.maxConcurrentLeaves;
-    const tenant = shareOf(request.tenants);
+    const tenant = fairnessKeyOf(request.tenants);
     if (!this.#running.hasPlaceFor(tenant)) {
       this.#metrics.rejectedLeaves.inc();
       throw new ResourceExhaustedError(

@@ -64,7 +64,7 @@ export class PartialResults {
         `the ${name} of the query are too large: ${limit}; match fewer series or shorten the time range`,
       );
     }
-    if (!this.#bytes.isOverdrawn || this.#bytes.usedBy(tenant) <= this.#bytes.fairShare(tenant))
+    if (!this.#bytes.isOverCapacity || this.#bytes.usedBy(tenant) <= this.#bytes.fairShare(tenant))
       return undefined;
     return new ResourceExhaustedError(
       `the running queries hold too many ${name}: ${limit}; retry in a moment`,

@@ -2,7 +2,7 @@ import { CanceledError } from "@hearth/errors";
 import { outcomeOf } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { MetricRegistry } from "@hearth/telemetry";
-import { shareOf } from "@hearth/tenancy";
+import { fairnessKeyOf } from "@hearth/tenancy";
 
 import type { QueryFrontendMetrics } from "./metrics.ts";
 
@@ -44,7 +44,7 @@ export class QueryCounter {
     } finally {
       // A query may name an invented tenant, which must not take a label value. A real tenant has
       // one by now if the query has found any of its blocks.
-      const tenant = registry.existingTenantLabel(shareOf(tenants));
+      const tenant = registry.existingTenantLabel(fairnessKeyOf(tenants));
       metrics.queries.inc({ tenant, status });
       metrics.querySeconds.inc({ tenant }, (clock.monotonicMs() - startMs) / 1000);
     }

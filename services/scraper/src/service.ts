@@ -1,7 +1,7 @@
 import { Resolver } from "node:dns/promises";
 import { ReloadingFile } from "@hearth/config";
 import type { ServiceRegistration } from "@hearth/rpc";
-import { OwnerSemaphore } from "@hearth/runtime";
+import { KeyedSemaphore } from "@hearth/runtime";
 import { type MemoryPool, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { ScrapeSettings } from "./config.ts";
@@ -64,7 +64,7 @@ export async function openScraper(
   );
   // The pool is fair to tenants. We pass it only a few tasks from each group (a job and namespace)
   // at a time, so that a tenant's groups take turns too.
-  const groups = new OwnerSemaphore({ perOwner: settings.workerThreads + 1, total: settings.maxTargets });
+  const groups = new KeyedSemaphore({ perKey: settings.workerThreads + 1, total: settings.maxTargets });
   const resolver = new Resolver({ timeout: DNS_TIMEOUT_MS, tries: 2 });
   const scraper = new Scraper(settings, {
     ...deps,

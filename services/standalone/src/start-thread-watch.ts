@@ -35,13 +35,13 @@ export function startThreadWatch(
     roles.add(role);
     // Prometheus's `rate` misses the first loss unless the series already exists.
     for (const reason of REASONS) metrics.losses.inc({ role, reason }, 0);
-    const { cause, owner } = await lost;
+    const { cause, fairnessKey } = await lost;
     const reason = reasonOf(cause);
     metrics.losses.inc({ role, reason });
     logger[reason === "crash" ? "error" : "warn"]("lost a worker thread", {
       role,
       reason,
-      owner,
+      fairnessKey,
       error: cause,
     });
   }

@@ -3,7 +3,7 @@ import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import { type ConnectionCapacity, OpenConnections } from "./open-connections.ts";
-import { UNAUTHENTICATED_OWNERS } from "../limits/unauthenticated.ts";
+import { UNAUTHENTICATED_KEYS } from "../limits/unauthenticated.ts";
 
 const LOG_INTERVAL_MS = 60_000;
 /**
@@ -27,17 +27,17 @@ export function limitConnections(
 ): OpenConnections {
   const capacity = { maxConnections: limitByOpenFiles(maxConnections), maxConnectionBytes };
   let nextLogMs = -Infinity;
-  return new OpenConnections(capacity, ({ owner, limit }) => {
+  return new OpenConnections(capacity, ({ fairnessKey, limit }) => {
     deps.metrics.connectionsCut.inc({
       limit,
-      authenticated: String(!UNAUTHENTICATED_OWNERS.includes(owner)),
+      authenticated: String(!UNAUTHENTICATED_KEYS.includes(fairnessKey)),
     });
     const nowMs = deps.clock.monotonicMs();
     if (nowMs < nextLogMs) return;
     nextLogMs = nowMs + LOG_INTERVAL_MS;
     deps.logger.warn(
       `too many connections, closing some; find the client that leaves connections or requests open, or ${REMEDIES[limit]}`,
-      { owner, ...capacity },
+      { fairnessKey, ...capacity },
     );
   });
 }

@@ -123,12 +123,16 @@ export class DualProtocolServer extends Http1Server {
   }
 
   /**
-   * Charges the memory of a request to `owner` (usually its tenant) until the request ends. Unread
-   * HTTP/2 body data counts toward a separate limit.
+   * Charges the memory of a request to `fairnessKey` (usually its tenant) until the request ends.
+   * Unread HTTP/2 body data counts toward a separate limit.
    *
    * @returns false if the request is gone already, or was closed to stay within a limit.
    */
-  count(request: IncomingMessage | Http2ServerRequest, response: ServerResponse, owner: string): boolean {
+  count(
+    request: IncomingMessage | Http2ServerRequest,
+    response: ServerResponse,
+    fairnessKey: string,
+  ): boolean {
     const stream = "stream" in request ? request.stream : undefined;
     const channel = stream ?? request.socket;
     const connection = this.#connections.get(stream?.session ?? request.socket);
@@ -139,7 +143,7 @@ export class DualProtocolServer extends Http1Server {
     // By itself, Node would also close a connection that is silent because a query takes minutes.
     if (!stream) response.on("timeout", () => waitsForServer() || channel.destroy());
     const end = connection.begin({
-      owner,
+      fairnessKey,
       sizeBytes: request.rawHeaders.reduce(
         (sum, { length }) => sum + length + HEADER_BYTES / 2,
         REQUEST_BYTES + (stream?.endAfterHeaders === false ? STREAMED_BODY_BYTES : 0),
@@ -149,7 +153,7 @@ export class DualProtocolServer extends Http1Server {
     });
     (stream ?? response).once("close", end);
     if (stream?.endAfterHeaders === false)
-      (owner === UNAUTHENTICATED ? this.#unreadUnauthenticated : this.#unread).follow(stream);
+      (fairnessKey === UNAUTHENTICATED ? this.#unreadUnauthenticated : this.#unread).follow(stream);
     return connection.isOpen && !channel.destroyed;
   }
 

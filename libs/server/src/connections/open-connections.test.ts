@@ -7,7 +7,7 @@ import { UNAUTHENTICATED } from "../limits/unauthenticated.ts";
 type State = "idle" | "stalled" | "working";
 
 interface Caller {
-  readonly owner?: string;
+  readonly fairnessKey?: string;
   readonly address?: string;
   readonly state?: State;
 }
@@ -16,17 +16,20 @@ interface Caller {
 function limitedTo(capacity: Partial<ConnectionCapacity>) {
   const open = new OpenConnections({ maxConnections: Infinity, maxConnectionBytes: Infinity, ...capacity });
   const cut: string[] = [];
-  function connect(name: string, { owner = UNAUTHENTICATED, address = "a", state = "stalled" }: Caller = {}) {
+  function connect(
+    name: string,
+    { fairnessKey = UNAUTHENTICATED, address = "a", state = "stalled" }: Caller = {},
+  ) {
     const connection = open.add(address, 1, () => cut.push(name));
     connection.establish(0);
     const request = (of: string): (() => void) =>
       connection.begin({
-        owner: of,
+        fairnessKey: of,
         sizeBytes: 1,
         waitsForServer: () => state === "working",
         cut: () => cut.push(`request of ${of}`),
       });
-    const end = request(owner);
+    const end = request(fairnessKey);
     if (state === "idle") end();
     return { connection, request };
   }
@@ -44,7 +47,7 @@ describe.each([
     "%s unauthenticated clients displace only each other",
     (state) => {
       const { connect, cut } = limitedTo(capacity);
-      times(30, () => connect("agent", { owner: "blue", state: "idle" }));
+      times(30, () => connect("agent", { fairnessKey: "blue", state: "idle" }));
       times(200, (i) => connect("unauthenticated", { address: `${i}`, state }));
       expect(new Set(cut)).toEqual(new Set(["unauthenticated"]));
     },
@@ -52,10 +55,10 @@ describe.each([
 
   it.each(["idle", "stalled", "working"] as const)("a tenant's %s flood lets others in", (state) => {
     const { connect, cut } = limitedTo(capacity);
-    times(5, () => connect("agent", { owner: "blue", state: "idle" }));
-    times(100, () => connect("flood", { owner: "red", state }));
+    times(5, () => connect("agent", { fairnessKey: "blue", state: "idle" }));
+    times(100, () => connect("flood", { fairnessKey: "red", state }));
     connect("probe");
-    times(100, () => connect("flood", { owner: "red", state }));
+    times(100, () => connect("flood", { fairnessKey: "red", state }));
     expect(new Set(cut)).toEqual(new Set(["flood"]));
   });
 
@@ -99,27 +102,27 @@ it("lends half of the memory to unfinished handshakes, until somebody else needs
   const { open, connect, cut } = limitedTo({ maxConnectionBytes: 80 });
   times(41, (i) => open.add("a", 1, () => cut.push(`${i}`)));
   expect(cut).toEqual(["0"]);
-  times(21, () => connect("agent", { owner: "blue" }));
+  times(21, () => connect("agent", { fairnessKey: "blue" }));
   expect(cut).toEqual(["0", "1", "2"]);
 });
 
 it("cuts a tenant's idle connections, then stalled ones, and last those that wait for us", () => {
   const { connect, cut } = limitedTo({ maxConnections: 4 });
-  for (const state of ["working", "stalled", "idle"] as const) connect(state, { owner: "red", state });
-  times(3, () => connect("new", { owner: "red", state: "working" }));
+  for (const state of ["working", "stalled", "idle"] as const) connect(state, { fairnessKey: "red", state });
+  times(3, () => connect("new", { fairnessKey: "red", state: "working" }));
   expect(cut).toEqual(["idle", "stalled"]);
 });
 
-it.each([UNAUTHENTICATED, "red"])("cuts only the requests of %s on a proxy's connection", (owner) => {
+it.each([UNAUTHENTICATED, "red"])("cuts only the requests of %s on a proxy's connection", (fairnessKey) => {
   const { connect, cut } = limitedTo({ maxConnectionBytes: 80 });
-  const { request } = connect("proxy", { owner: "blue" });
-  times(100, () => request(owner));
-  expect(new Set(cut)).toEqual(new Set([`request of ${owner}`]));
+  const { request } = connect("proxy", { fairnessKey: "blue" });
+  times(100, () => request(fairnessKey));
+  expect(new Set(cut)).toEqual(new Set([`request of ${fairnessKey}`]));
 });
 
 it("stays within its limits, and frees everything that ends", () => {
   const step = fc.record({
-    owner: fc.constantFrom(UNAUTHENTICATED, "red", "blue"),
+    fairnessKey: fc.constantFrom(UNAUTHENTICATED, "red", "blue"),
     later: fc.array(fc.constantFrom(UNAUTHENTICATED, "red", "blue")),
     state: fc.constantFrom<State>("idle", "stalled", "working"),
     moreBytes: fc.nat(20),

@@ -2,29 +2,29 @@
  * Bounds the number of a process's connections, and the memory that they and their requests take
  * before any body is counted. All ports share one instance, as they share memory and open files.
  *
- * Everything is charged to an owner, usually a tenant. A connection belongs to
- * {@link UNAUTHENTICATED} until a request on it authenticates. A request has its own owner, because
- * a proxy sends those of many callers over one connection. Nobody is rejected at a limit, since we
- * cannot know who is calling before we have let them in. Instead, we cut (forcibly close) something
- * that is already open.
+ * Everything is charged to a fairness key, usually a tenant. A connection belongs to
+ * {@link UNAUTHENTICATED} until a request on it authenticates. A request has its own fairness key,
+ * because a proxy sends those of many callers over one connection. Nobody is rejected at a limit,
+ * since we cannot know who is calling before we have let them in. Instead, we cut (forcibly close)
+ * something that is already open.
  */
 import { ResourcePool } from "@hearth/runtime";
 
-import { NEW_CONNECTIONS, UNAUTHENTICATED, UNAUTHENTICATED_OWNERS } from "../limits/unauthenticated.ts";
+import { NEW_CONNECTIONS, UNAUTHENTICATED, UNAUTHENTICATED_KEYS } from "../limits/unauthenticated.ts";
 
 /** The fraction of the memory that unauthenticated clients may use. */
-const UNAUTHENTICATED_CEILING = 1 / 4;
+const MAX_UNAUTHENTICATED_FRACTION = 1 / 4;
 /**
  * The fraction for connections that have not begun to speak HTTP. It is higher, because a whole
  * fleet connects at once when a network comes back.
  */
-const NEW_CONNECTIONS_CEILING = 1 / 2;
+const MAX_NEW_CONNECTIONS_FRACTION = 1 / 2;
 /**
  * The fraction of each limit that unauthenticated and new connections together may keep when the
  * limit is reached. Without it, a tenant could shut out health probes, and every agent that has
  * connected but not sent its token yet.
  */
-const UNAUTHENTICATED_FLOOR = 1 / 8;
+const MIN_UNAUTHENTICATED_FRACTION = 1 / 8;
 /** An idle connection ages this much faster than a request, since closing it loses no work. */
 const IDLE_AGING = 16;
 
@@ -35,7 +35,7 @@ export interface ConnectionCapacity {
 }
 
 export interface OpenRequest {
-  readonly owner: string;
+  readonly fairnessKey: string;
   readonly sizeBytes: number;
   /** Returns true while the client has done its part, and the response has not begun. */
   readonly waitsForServer: () => boolean;
@@ -58,7 +58,7 @@ export interface OpenConnection {
 
 /** Says who lost a connection or a request, and to which limit. */
 export interface Cut {
-  readonly owner: string;
+  readonly fairnessKey: string;
   readonly limit: "count" | "memory";
 }
 
@@ -67,15 +67,15 @@ interface Entry {
   readonly connection: Connection;
   /** Undefined for the connection itself. */
   readonly request: OpenRequest | undefined;
-  owner: string;
+  fairnessKey: string;
   sizeBytes: number;
-  /** When the entry was last given to its owner, in ticks. */
+  /** When the entry was last given to its fairness key, in ticks. */
   sinceTick: number;
 }
 
 interface Connection {
   readonly address: string;
-  readonly owner: () => string;
+  readonly fairnessKey: () => string;
   readonly requests: Set<Entry>;
   readonly cut: () => void;
   readonly end: () => void;
@@ -85,8 +85,11 @@ interface Connection {
 export class OpenConnections {
   readonly #counts: ResourcePool;
   readonly #bytes: ResourcePool;
-  /** Each owner's entries, oldest first, and their bytes by address. */
-  readonly #owners = new Map<string, { readonly entries: Set<Entry>; readonly byAddress: ResourcePool }>();
+  /** The entries of each key, oldest first, and their bytes by address. */
+  readonly #fairnessKeys = new Map<
+    string,
+    { readonly entries: Set<Entry>; readonly byAddress: ResourcePool }
+  >();
   readonly #onCut: (cut: Cut) => void;
   /** The clock for ages. It counts added entries, not time, since only they displace others. */
   #tick = 0;
@@ -99,7 +102,7 @@ export class OpenConnections {
 
   /** The most memory that unauthenticated clients may use. */
   get maxUnauthenticatedBytes(): number {
-    return this.#bytes.capacity * UNAUTHENTICATED_CEILING;
+    return this.#bytes.capacity * MAX_UNAUTHENTICATED_FRACTION;
   }
 
   /** Counts a new connection, and makes room for it. `cut` must close it at once. */
@@ -108,8 +111,20 @@ export class OpenConnections {
       handle.isOpen = false;
       for (const entry of [own, ...connection.requests]) this.#remove(entry);
     };
-    const connection: Connection = { address, owner: () => own.owner, requests: new Set(), cut, end };
-    const own: Entry = { connection, request: undefined, owner: NEW_CONNECTIONS, sizeBytes, sinceTick: 0 };
+    const connection: Connection = {
+      address,
+      fairnessKey: () => own.fairnessKey,
+      requests: new Set(),
+      cut,
+      end,
+    };
+    const own: Entry = {
+      connection,
+      request: undefined,
+      fairnessKey: NEW_CONNECTIONS,
+      sizeBytes,
+      sinceTick: 0,
+    };
     const handle = {
       isOpen: true,
       end,
@@ -131,43 +146,43 @@ export class OpenConnections {
   }
 
   #begin(own: Entry, request: OpenRequest): () => void {
-    const { owner, sizeBytes } = request;
-    const entry: Entry = { connection: own.connection, request, owner, sizeBytes, sinceTick: 0 };
+    const { fairnessKey, sizeBytes } = request;
+    const entry: Entry = { connection: own.connection, request, fairnessKey, sizeBytes, sinceTick: 0 };
     // Unauthenticated requests don't reset a connection's age, or it could stay open forever.
-    if (owner !== UNAUTHENTICATED) this.#transfer(own, owner);
+    if (fairnessKey !== UNAUTHENTICATED) this.#transfer(own, fairnessKey);
     this.#insert(entry);
     this.#enforceLimits();
     return () => this.#remove(entry);
   }
 
-  #transfer(entry: Entry, owner: string): void {
+  #transfer(entry: Entry, fairnessKey: string): void {
     this.#remove(entry);
-    entry.owner = owner;
+    entry.fairnessKey = fairnessKey;
     this.#insert(entry);
   }
 
   #insert(entry: Entry): void {
     entry.sinceTick = this.#tick++;
-    if (!this.#owners.has(entry.owner))
-      this.#owners.set(entry.owner, { entries: new Set(), byAddress: new ResourcePool() });
-    this.#owners.get(entry.owner)!.entries.add(entry);
+    if (!this.#fairnessKeys.has(entry.fairnessKey))
+      this.#fairnessKeys.set(entry.fairnessKey, { entries: new Set(), byAddress: new ResourcePool() });
+    this.#fairnessKeys.get(entry.fairnessKey)!.entries.add(entry);
     this.#charge(entry, entry.sizeBytes);
     if (entry.request) entry.connection.requests.add(entry);
-    else this.#counts.add(entry.owner, 1);
+    else this.#counts.add(entry.fairnessKey, 1);
   }
 
   #remove(entry: Entry): void {
-    const entries = this.#owners.get(entry.owner)?.entries;
+    const entries = this.#fairnessKeys.get(entry.fairnessKey)?.entries;
     if (!entries?.delete(entry)) return;
     this.#charge(entry, -entry.sizeBytes);
     if (entry.request) entry.connection.requests.delete(entry);
-    else this.#counts.add(entry.owner, -1);
-    if (entries.size === 0) this.#owners.delete(entry.owner);
+    else this.#counts.add(entry.fairnessKey, -1);
+    if (entries.size === 0) this.#fairnessKeys.delete(entry.fairnessKey);
   }
 
-  #charge({ owner, connection }: Entry, bytes: number): void {
-    this.#bytes.add(owner, bytes);
-    this.#owners.get(owner)!.byAddress.add(connection.address, bytes);
+  #charge({ fairnessKey, connection }: Entry, bytes: number): void {
+    this.#bytes.add(fairnessKey, bytes);
+    this.#fairnessKeys.get(fairnessKey)!.byAddress.add(connection.address, bytes);
   }
 
   #enforceLimits(): void {
@@ -187,22 +202,22 @@ export class OpenConnections {
 
   #nextCut(): Cut | undefined {
     if (this.#bytes.usedBy(UNAUTHENTICATED) > this.maxUnauthenticatedBytes)
-      return { owner: UNAUTHENTICATED, limit: "memory" };
-    if (this.#bytes.usedBy(NEW_CONNECTIONS) > this.#bytes.capacity * NEW_CONNECTIONS_CEILING)
-      return { owner: NEW_CONNECTIONS, limit: "memory" };
-    if (this.#bytes.isOverdrawn) return { owner: loserOf(this.#bytes), limit: "memory" };
-    if (this.#counts.isOverdrawn) return { owner: loserOf(this.#counts), limit: "count" };
+      return { fairnessKey: UNAUTHENTICATED, limit: "memory" };
+    if (this.#bytes.usedBy(NEW_CONNECTIONS) > this.#bytes.capacity * MAX_NEW_CONNECTIONS_FRACTION)
+      return { fairnessKey: NEW_CONNECTIONS, limit: "memory" };
+    if (this.#bytes.isOverCapacity) return { fairnessKey: loserOf(this.#bytes), limit: "memory" };
+    if (this.#counts.isOverCapacity) return { fairnessKey: loserOf(this.#counts), limit: "count" };
     return undefined;
   }
 
   /**
-   * Chooses the entry to cut by its age, multiplied by the bytes that the owner holds from the same
+   * Chooses the entry to cut by its age, multiplied by the bytes that its key uses from the same
    * address. Age alone would let one address displace all others. Size alone would let a caller
    * with many addresses displace every busy client on arrival. Requests that wait for our response
    * are cut last, the newest of them first.
    */
-  #leastImportant({ owner, limit }: Cut): Entry {
-    const { entries, byAddress } = this.#owners.get(owner)!;
+  #leastImportant({ fairnessKey, limit }: Cut): Entry {
+    const { entries, byAddress } = this.#fairnessKeys.get(fairnessKey)!;
     let found: Entry | undefined;
     let highest = -1;
     for (const entry of entries) {
@@ -218,19 +233,22 @@ export class OpenConnections {
 }
 
 /**
- * Unauthenticated and new connections lose first, down to their floor. Then the largest owner
- * loses.
+ * Unauthenticated and new connections lose first, down to their floor. Then the key that uses the
+ * most loses.
  */
 function loserOf(pool: ResourcePool): string {
   const [unauthenticated, newConnections] = [pool.usedBy(UNAUTHENTICATED), pool.usedBy(NEW_CONNECTIONS)];
-  if (unauthenticated + newConnections <= Math.ceil(pool.capacity * UNAUTHENTICATED_FLOOR))
-    return pool.largest(UNAUTHENTICATED_OWNERS)!;
+  if (unauthenticated + newConnections <= Math.ceil(pool.capacity * MIN_UNAUTHENTICATED_FRACTION))
+    return pool.largest(UNAUTHENTICATED_KEYS)!;
   return newConnections > unauthenticated ? NEW_CONNECTIONS : UNAUTHENTICATED;
 }
 
-/** Returns whether other owners would suffer if we closed the connection of this request. */
-function isShared({ owner, connection }: Entry): boolean {
-  return connection.owner() !== owner || [...connection.requests].some((other) => other.owner !== owner);
+/** Returns whether other tenants would suffer if we closed the connection of this request. */
+function isShared({ fairnessKey, connection }: Entry): boolean {
+  return (
+    connection.fairnessKey() !== fairnessKey ||
+    [...connection.requests].some((other) => other.fairnessKey !== fairnessKey)
+  );
 }
 
 /**
@@ -240,7 +258,7 @@ function isShared({ owner, connection }: Entry): boolean {
  * has just connected.
  */
 function ageOf(entry: Entry, ticks: number, limit: Cut["limit"]): number {
-  if (!UNAUTHENTICATED_OWNERS.includes(entry.owner)) return ticks * agingOf(entry, limit);
+  if (!UNAUTHENTICATED_KEYS.includes(entry.fairnessKey)) return ticks * agingOf(entry, limit);
   const [only, other] = entry.connection.requests;
   return !other && only?.request!.waitsForServer() ? Math.log2(1 + ticks) : ticks;
 }
@@ -248,7 +266,7 @@ function ageOf(entry: Entry, ticks: number, limit: Cut["limit"]): number {
 function agingOf({ request, connection }: Entry, limit: Cut["limit"]): number {
   if (request) return request.waitsForServer() ? 0 : 1;
   if (connection.requests.size === 0) return IDLE_AGING;
-  // A busy connection gives up memory through its requests, which may have other owners.
+  // A busy connection gives up memory through its requests, which may have other fairness keys.
   if (limit === "memory") return 0;
   return [...connection.requests].every((entry) => entry.request!.waitsForServer()) ? 0 : 1;
 }

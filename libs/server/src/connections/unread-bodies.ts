@@ -42,7 +42,7 @@ export class UnreadBodies {
 
   #hold(stream: ServerHttp2Stream, sizeBytes: number): void {
     this.#held.add(stream, sizeBytes);
-    while (this.#held.isOverdrawn) {
+    while (this.#held.isOverCapacity) {
       const oldest = this.#held.oldest()!;
       this.#held.set(oldest, 0);
       if (oldest.readableLength === 0) continue;

@@ -4,7 +4,10 @@ import type { RequestMemory } from "./request-memory.ts";
 import { RequestTurns } from "./request-turns.ts";
 import { UnreadRequests } from "./unread-requests.ts";
 
-/** Calls `begin` once the request may start. `tenant` is who it counts against (see `shareOf`). */
+/**
+ * Calls `begin` once the request may start. `tenant` is who it counts against (see
+ * `fairnessKeyOf`).
+ */
 type Admit = (request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void) => void;
 
 /**

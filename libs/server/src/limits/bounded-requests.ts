@@ -18,7 +18,7 @@ import {
   sentMessageKey,
   toConnectError,
 } from "@hearth/rpc";
-import { shareOf } from "@hearth/tenancy";
+import { fairnessKeyOf } from "@hearth/tenancy";
 
 import { BodyParts } from "./body-parts.ts";
 import { decodeMessage } from "./decode-message.ts";
@@ -205,7 +205,7 @@ class BoundedCall {
     this.#call.contextValues.set(sentMessageKey, { bytes: content, isJson: this.#call.isJson });
     if (content.length <= SMALL_BYTES) return content;
     const { isJson, contextValues, signal } = this.#call;
-    const tenant = shareOf(contextValues.get(tenantsKey));
+    const tenant = fairnessKeyOf(contextValues.get(tenantsKey));
     if (!isJson) return this.#decode(content);
     if (jsonToBinary) return this.#decode(await jsonToBinary(content, tenant, signal, this.#handler.method));
     requireQuickJson(content, maxFields);

@@ -6,7 +6,7 @@ import { type Clock, FairQueue, ResourcePool } from "@hearth/runtime";
 import { holdableBytes, READ_BYTES } from "./unread-requests.ts";
 
 /** The fraction of the memory limit that a single tenant may use. */
-const TENANT_CEILING = 0.5;
+const MAX_TENANT_FRACTION = 0.5;
 /**
  * The fraction of the memory limit that is reserved for small tenants. Without this reserve, a few
  * large tenants could occupy all of the memory.
@@ -39,7 +39,7 @@ export const MAX_WAIT_MS = 5_000;
 
 interface Account {
   /** The tenant. */
-  readonly owner: string;
+  readonly fairnessKey: string;
   readonly expectedBytes: number;
   readonly begin: () => void;
   /** The bytes that are in memory. */
@@ -83,7 +83,7 @@ export class RequestMemory {
     this.#maxBytes = maxBytes || Infinity;
     this.#clock = deps.clock;
     const capacity = Math.ceil((this.#maxBytes * WAITING_FRACTION) / SOCKET_BYTES);
-    this.#waitCounts = new ResourcePool({ capacity, ceiling: Math.ceil(capacity * TENANT_CEILING) });
+    this.#waitCounts = new ResourcePool({ capacity, maxPerKey: Math.ceil(capacity * MAX_TENANT_FRACTION) });
   }
 
   /** The memory that all requests hold. */
@@ -95,13 +95,13 @@ export class RequestMemory {
    * Calls `begin` when the request's body may be read, unless the response closes before. From then
    * on, {@link countBody} charges the request's bytes, until the response closes.
    *
-   * @param tenant - the name that the request is charged to (see `shareOf`).
+   * @param tenant - the name that the request is charged to (see `fairnessKeyOf`).
    */
   admit(request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void): void {
     const bodyBytes = holdableBytes(request);
     const expectedBytes = bodyBytes > SOCKET_BYTES ? this.#capped(bodyBytes * EXPECTED_GROWTH) : 0;
     const account = {
-      owner: tenant,
+      fairnessKey: tenant,
       expectedBytes,
       begin,
       heldBytes: 0,
@@ -124,7 +124,7 @@ export class RequestMemory {
 
   /** Charges `bytes` to the request, or throws if that would exceed a limit. */
   #take(account: Account, bytes: number): void {
-    const ofTenant = this.#held.usedBy(account.owner) + bytes;
+    const ofTenant = this.#held.usedBy(account.fairnessKey) + bytes;
     const all = this.#held.total + bytes;
     const own = account.heldBytes + bytes;
     const limits = limitsFor(ofTenant, this.#maxBytes * account.fraction);
@@ -134,12 +134,12 @@ export class RequestMemory {
     if (isOver && all - largestBytes > maxBesideBytes) throw tooMuch({ ofTenant, all, ...limits });
     if (own === largestBytes) this.#largest = account;
     account.heldBytes = own;
-    this.#held.add(account.owner, bytes);
+    this.#held.add(account.fairnessKey, bytes);
     this.#addReserved(account, -Math.min(bytes, account.reservedBytes));
   }
 
-  #hasCapacityFor({ owner, expectedBytes }: Account): boolean {
-    const ofTenant = this.#held.usedBy(owner) + this.#reserved.usedBy(owner);
+  #hasCapacityFor({ fairnessKey, expectedBytes }: Account): boolean {
+    const ofTenant = this.#held.usedBy(fairnessKey) + this.#reserved.usedBy(fairnessKey);
     const all = this.#held.total + this.#reserved.total;
     const besideBytes = all + expectedBytes - (this.#largest?.heldBytes ?? 0);
     if (besideBytes < this.#maxBytes * BESIDE_LARGEST_FRACTION) return true;
@@ -151,7 +151,7 @@ export class RequestMemory {
   }
 
   #wait(account: Account): void {
-    this.#waitCounts.add(account.owner, 1);
+    this.#waitCounts.add(account.fairnessKey, 1);
     this.#waiting.add(account);
     this.#limitTime(account, MAX_WAIT_MS);
   }
@@ -165,7 +165,7 @@ export class RequestMemory {
   #end(account: Account): void {
     if (this.#largest === account) this.#largest = undefined;
     this.#endClaim(account);
-    this.#held.add(account.owner, -account.heldBytes);
+    this.#held.add(account.fairnessKey, -account.heldBytes);
     this.#beginWaiting();
   }
 
@@ -174,7 +174,7 @@ export class RequestMemory {
     if (!this.#timed.delete(account)) return false;
     this.#addReserved(account, -account.reservedBytes);
     const wasWaiting = this.#waiting.drop(account);
-    if (wasWaiting) this.#waitCounts.add(account.owner, -1);
+    if (wasWaiting) this.#waitCounts.add(account.fairnessKey, -1);
     return wasWaiting;
   }
 
@@ -183,7 +183,7 @@ export class RequestMemory {
     while (!this.#waiting.isEmpty) {
       const next = this.#waiting.takeIf((account) => this.#hasCapacityFor(account));
       if (next === undefined) return;
-      this.#waitCounts.add(next.owner, -1);
+      this.#waitCounts.add(next.fairnessKey, -1);
       this.#reserve(next);
     }
   }
@@ -215,7 +215,7 @@ export class RequestMemory {
 
   #addReserved(account: Account, bytes: number): void {
     account.reservedBytes += bytes;
-    this.#reserved.add(account.owner, bytes);
+    this.#reserved.add(account.fairnessKey, bytes);
   }
 }
 
@@ -245,7 +245,7 @@ function beginWithoutReservation(account: Account): void {
 function limitsFor(ofTenant: number, maxBytes: number): { maxOfTenant: number; maxOfAll: number } {
   const isSmall = ofTenant <= maxBytes * SMALL_TENANT_FRACTION;
   return {
-    maxOfTenant: maxBytes * TENANT_CEILING,
+    maxOfTenant: maxBytes * MAX_TENANT_FRACTION,
     maxOfAll: isSmall ? maxBytes : maxBytes * (1 - RESERVED_FRACTION),
   };
 }

@@ -10,7 +10,7 @@ export const STARTS_PER_ITERATION = 20;
 
 interface WaitingRequest {
   /** The client address and the path. */
-  readonly owner: string;
+  readonly fairnessKey: string;
   readonly response: ServerResponse;
   readonly begin: () => void;
 }
@@ -34,13 +34,13 @@ export class RequestTurns {
    * Starts a request by calling `begin`. If this iteration of the event loop has already started
    * the maximum number of requests, the call is queued for a later iteration.
    *
-   * @param share - the tenant in whose queue the request waits (see `shareOf`).
+   * @param share - the tenant in whose queue the request waits (see `fairnessKeyOf`).
    */
   add(request: IncomingMessage, response: ServerResponse, share: string, begin: () => void): void {
     if (this.#startedCount < STARTS_PER_ITERATION) return this.#begin(begin);
     if (isClosed(response)) return;
     const queue = this.#waiting.get(share) ?? new FairQueue();
-    const waiting = { owner: queueOf(request), response, begin };
+    const waiting = { fairnessKey: queueOf(request), response, begin };
     this.#waiting.set(share, queue);
     queue.add(waiting);
     // Drop a closed request at once, because no limit counts the memory that it holds in the queue.

@@ -40,7 +40,7 @@ export class ResponseMemory {
   /**
    * Makes {@link countResponse} work for a request, until its response closes.
    *
-   * @param tenant - the name that the response is charged to (see `ownerOfClient`).
+   * @param tenant - the name that the response is charged to (see `fairnessKeyOfClient`).
    */
   follow(request: IncomingMessage, response: Response, tenant: string): void {
     counters.set(request, (sizeBytes) => this.#add(tenant, response, sizeBytes));

@@ -1,8 +1,11 @@
 /**
- * Limits charge usage to an owner, usually a tenant. This is the owner for all callers that have
- * not authenticated. No tenant can have this name.
+ * Limits charge usage to a fairness key, usually a tenant. This is the fairness key for all callers
+ * that have not authenticated. No tenant can have this name.
  */
 export const UNAUTHENTICATED = "<unauthenticated>";
-/** The owner for connections that could not authenticate yet, such as those in a TLS handshake. */
+/**
+ * The fairness key for connections that could not authenticate yet, such as those in a TLS
+ * handshake.
+ */
 export const NEW_CONNECTIONS = "<new connections>";
-export const UNAUTHENTICATED_OWNERS: readonly string[] = [UNAUTHENTICATED, NEW_CONNECTIONS];
+export const UNAUTHENTICATED_KEYS: readonly string[] = [UNAUTHENTICATED, NEW_CONNECTIONS];

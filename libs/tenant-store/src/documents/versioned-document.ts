@@ -19,7 +19,7 @@ import {
   type DocumentName,
   type ObjectStore,
 } from "@hearth/object-store";
-import { nextRound, OwnerSemaphore, retry, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
+import { nextRound, KeyedSemaphore, retry, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
 import * as z from "zod";
 
 import { checkDeletionIsPast } from "../future-deletion.ts";
@@ -59,12 +59,12 @@ export class VersionedDocument<Entry> {
   readonly #deps: TenantStoreDeps;
   readonly #limits: DocumentLimits;
   /** A tenant's writers in this process take turns, so that they don't conflict with each other. */
-  readonly #writes = new OwnerSemaphore({ perOwner: 1, total: Infinity });
+  readonly #writes = new KeyedSemaphore({ perKey: 1, total: Infinity });
   /**
    * Limits concurrent reads. Documents are parsed on the main thread, which would stall if many of
    * them arrived at the same moment.
    */
-  readonly #reads = new OwnerSemaphore({ perOwner: 1, total: 32 });
+  readonly #reads = new KeyedSemaphore({ perKey: 1, total: 32 });
 
   constructor(name: DocumentName, entry: z.ZodType<Entry>, deps: TenantStoreDeps, limits = DEFAULT_LIMITS) {
     this.#name = name;

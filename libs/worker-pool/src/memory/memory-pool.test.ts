@@ -25,13 +25,14 @@ function memoryPoolOf(baseMib = 250) {
   );
   const started: { name: string; reservation: Reservation }[] = [];
   const errors: unknown[] = [];
-  function ask(owner: string, kind: TaskKind, mib: number, signal = never): void {
-    memoryPool.reserve({ kind, bytes: mib * MIB }, owner, signal).then(
-      (reservation) => started.push({ name: `${owner} ${Math.round(reservation.bytes / MIB)}`, reservation }),
+  function ask(fairnessKey: string, kind: TaskKind, mib: number, signal = never): void {
+    memoryPool.reserve({ kind, bytes: mib * MIB }, fairnessKey, signal).then(
+      (reservation) =>
+        started.push({ name: `${fairnessKey} ${Math.round(reservation.bytes / MIB)}`, reservation }),
       (error: unknown) => errors.push(error),
     );
   }
-  /** Returns the owners and MiB of all tasks that have started. */
+  /** Returns the fairness keys and MiB of all tasks that have started. */
   async function after(ms = 0): Promise<string[]> {
     await clock.advance(ms);
     memoryPool.update();
@@ -49,7 +50,7 @@ function memoryPoolOf(baseMib = 250) {
 
 it("makes a task wait until there is room for it", async () => {
   const { ask, after, end } = memoryPoolOf();
-  for (const owner of ["a", "b", "c"]) ask(owner, "read", 200);
+  for (const fairnessKey of ["a", "b", "c"]) ask(fairnessKey, "read", 200);
   expect(await after(60_000)).toEqual(["a 200", "b 200"]);
   end(0);
   expect(await after()).toEqual(["a 200", "b 200", "c 200"]);
@@ -76,9 +77,9 @@ it("lets a large task try with less, leaves room for others, and asks the cache 
   expect(await after()).toEqual(["a 333", "a 5", "b 80"]);
 });
 
-it("serves another owner before the backlog of the first", async () => {
+it("serves another fairness key before the backlog of the first", async () => {
   const { ask, after, end } = memoryPoolOf();
-  for (const owner of ["a", "a", "a", "b"]) ask(owner, "read", 300);
+  for (const fairnessKey of ["a", "a", "a", "b"]) ask(fairnessKey, "read", 300);
   await after(100);
   end(0);
   expect(await after()).toEqual(["a 300", "b 300"]);

@@ -70,13 +70,13 @@ export interface Reservation extends Disposable {
 
 interface Claim extends PromiseWithResolvers<Reservation> {
   readonly need: Required<MemoryNeed>;
-  readonly owner: string;
+  readonly fairnessKey: string;
 }
 
 interface Queue {
   readonly lane: Lane;
   readonly claims: Set<Claim>;
-  /** Owners are charged for bytes multiplied by time. */
+  /** Fairness keys are charged for bytes multiplied by time. */
   readonly virtualTimes: VirtualTimes;
   /** When the queue last started a task, or stopped being empty. */
   sinceMs: number;
@@ -125,18 +125,18 @@ export class MemoryPool {
   /**
    * Waits until a task may start.
    *
-   * @param owner - whose task it is, such as a tenant's. Within a lane, owners are served equally.
+   * @param fairnessKey - usually the tenant. Within a lane, all keys are served equally.
    * @throws {InvalidArgumentError} at once, if the task can never fit.
    * @throws {MemoryLimitError} if the base leaves no room for it at present.
    * @throws the abort reason, if `signal` aborts first.
    */
-  async reserve(need: MemoryNeed, owner: string, signal: AbortSignal): Promise<Reservation> {
+  async reserve(need: MemoryNeed, fairnessKey: string, signal: AbortSignal): Promise<Reservation> {
     signal.throwIfAborted();
     const { kind, bytes, minBytes = bytes / 3 } = need;
     const isSmall = bytes <= Math.max(SMALL_TASK_BYTES, this.#shareOf("small queries"));
     const lane = LANES[kind] === "large queries" && isSmall ? "small queries" : LANES[kind];
     if (minBytes > this.#settings.maxTaskBytes && !isBackground(lane)) throw neverFits(need, this.#settings);
-    const claim = { ...Promise.withResolvers<Reservation>(), need: { ...need, minBytes }, owner };
+    const claim = { ...Promise.withResolvers<Reservation>(), need: { ...need, minBytes }, fairnessKey };
     const sinceMs = this.#deps.clock.monotonicMs();
     const queue = this.#queues.get(lane) ?? {
       lane,
@@ -159,7 +159,7 @@ export class MemoryPool {
 
   /** Reserves without waiting. The caller must bound such tasks, for example by its threads. */
   reserveAtOnce(need: MemoryNeed): Reservation {
-    return this.#open("unqueued", need.bytes, { need, owner: "" });
+    return this.#open("unqueued", need.bytes, { need, fairnessKey: "" });
   }
 
   /** Measures the base, and starts the tasks that fit. Call this regularly. */
@@ -180,7 +180,7 @@ export class MemoryPool {
       claim.reject(new MemoryLimitError({ usedBytes, limitBytes: this.#settings.limitBytes }));
     } else {
       claim.resolve(this.#open(lane, decision, claim));
-      virtualTimes.charge(claim.owner, decision);
+      virtualTimes.charge(claim.fairnessKey, decision);
       queue.sinceMs = this.#deps.clock.monotonicMs();
       this.#queues.delete(lane);
       this.#queues.set(lane, queue);
@@ -228,7 +228,7 @@ export class MemoryPool {
   #open(
     lane: Lane | "unqueued",
     grantedBytes: number,
-    { need, owner }: { need: MemoryNeed; owner: string },
+    { need, fairnessKey }: { need: MemoryNeed; fairnessKey: string },
   ): Reservation {
     const { clock, onPeak } = this.#deps;
     const [bytes, startMs] = [Math.ceil(grantedBytes), clock.monotonicMs()];
@@ -240,7 +240,7 @@ export class MemoryPool {
       [Symbol.dispose]: () => {
         this.#reserved.add(lane, -bytes);
         if (lane === "unqueued") return;
-        this.#queues.get(lane)?.virtualTimes.charge(owner, bytes * (clock.monotonicMs() - startMs));
+        this.#queues.get(lane)?.virtualTimes.charge(fairnessKey, bytes * (clock.monotonicMs() - startMs));
         if (this.#queues.size > 0) this.update();
       },
     };
@@ -273,10 +273,10 @@ export class MemoryPool {
   }
 }
 
-/** Returns the oldest claim of the owner that has been charged the least. */
+/** Returns the oldest claim of the fairness key that has been charged the least. */
 function nextOf(claims: readonly Claim[], virtualTimes: VirtualTimes): Claim | undefined {
-  const owner = virtualTimes.next(claims.map((claim) => claim.owner));
-  return claims.find((claim) => claim.owner === owner);
+  const fairnessKey = virtualTimes.next(claims.map((claim) => claim.fairnessKey));
+  return claims.find((claim) => claim.fairnessKey === fairnessKey);
 }
 
 /** Background work has no caller whom we could reject. */

@@ -79,7 +79,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
       ...this.#pace,
     };
     try {
-      return await use(await this.#pool.run("merge", task, bucket.transfer, signal, ownerOf(job)));
+      return await use(await this.#pool.run("merge", task, bucket.transfer, signal, fairnessKeyOf(job)));
     } finally {
       await rm(folder, { recursive: true, force: true });
     }
@@ -103,7 +103,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
 }
 
 /** Returns the tenant of a job, or an empty string for segments that several tenants share. */
-function ownerOf({ sources }: CompactionJob): string {
+function fairnessKeyOf({ sources }: CompactionJob): string {
   const tenants = new Set(sources.flatMap(({ datasets }) => datasets.map(({ tenant }) => tenant)));
   return tenants.size === 1 ? [...tenants][0]! : "";
 }

@@ -24,8 +24,8 @@ export abstract class BinaryQueue implements AsyncDisposable {
   readonly #tasks: TaskGroup;
   /** The monotonic time at which each binary's cooldown began. */
   readonly #seenMs = new RecentMap<string, number>(scaledLimit(SEEN_BYTES));
-  readonly #queue = new FairQueue<{ readonly owner: string; readonly buildId: string }>();
-  readonly #waiting = new ResourcePool({ ceiling: MAX_WAITING_PER_TENANT });
+  readonly #queue = new FairQueue<{ readonly fairnessKey: string; readonly buildId: string }>();
+  readonly #waiting = new ResourcePool({ maxPerKey: MAX_WAITING_PER_TENANT });
   #freeTaskCount: number;
 
   constructor(deps: BinaryQueueDeps, concurrency = 1) {
@@ -43,7 +43,7 @@ export abstract class BinaryQueue implements AsyncDisposable {
       if (this.#tasks.signal.aborted || !this.#waiting.fits(tenant, 1)) return;
       this.#seenMs.set(`${tenant}/${buildId}`, nowMs, 8);
       this.#waiting.add(tenant, 1);
-      this.#queue.add({ owner: tenant, buildId });
+      this.#queue.add({ fairnessKey: tenant, buildId });
       if (this.#freeTaskCount === 0) continue;
       this.#freeTaskCount--;
       this.#tasks.spawn("binaries", (stop) => this.#handleWaiting(stop));
@@ -70,8 +70,8 @@ export abstract class BinaryQueue implements AsyncDisposable {
 
   async #handleWaiting(stop: AbortSignal): Promise<void> {
     for (let next = this.#queue.take(); next; next = this.#queue.take()) {
-      this.#waiting.add(next.owner, -1);
-      const pauseMs = await this.handle({ tenant: next.owner, buildId: next.buildId }, stop);
+      this.#waiting.add(next.fairnessKey, -1);
+      const pauseMs = await this.handle({ tenant: next.fairnessKey, buildId: next.buildId }, stop);
       await this.deps.clock.sleep(pauseMs, stop);
     }
     this.#freeTaskCount++;

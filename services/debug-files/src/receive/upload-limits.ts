@@ -15,7 +15,7 @@ export class UploadLimits {
   readonly #running: ResourcePool;
 
   constructor(maxConcurrent: number, deps: { readonly limits: LimitsSource; readonly clock: Clock }) {
-    this.#running = new ResourcePool({ capacity: maxConcurrent, ceiling: Math.ceil(maxConcurrent / 2) });
+    this.#running = new ResourcePool({ capacity: maxConcurrent, maxPerKey: Math.ceil(maxConcurrent / 2) });
     this.#limits = deps.limits;
     this.#rates = new TokenBuckets(deps.clock);
   }

@@ -8,7 +8,7 @@ import {
   type ListArrivalsResponse,
 } from "@hearth/proto/hearth/v1";
 import { toConnectError } from "@hearth/rpc";
-import { type Clock, nextRound, OwnerSemaphore } from "@hearth/runtime";
+import { type Clock, nextRound, KeyedSemaphore } from "@hearth/runtime";
 import { decodeCursor, encodeCursor } from "./cursor.ts";
 import { selectArrivals, summarizeLogs, type LogSummary } from "./merge-logs.ts";
 
@@ -41,7 +41,7 @@ const TIMEOUT_MS = 3000;
  */
 export class ArrivalCollector {
   readonly #deps: ArrivalCollectorDeps;
-  readonly #turns = new OwnerSemaphore({ perOwner: 1, total: 1 });
+  readonly #turns = new KeyedSemaphore({ perKey: 1, total: 1 });
 
   constructor(deps: ArrivalCollectorDeps) {
     this.#deps = deps;

@@ -45,7 +45,7 @@ const MAX_STREAMS_PER_TENANT = 32;
 export class ArrivalStreams {
   readonly #deps: ArrivalStreamsDeps;
   readonly #feeds = new Map<string, Feed>();
-  readonly #streams = new ResourcePool({ capacity: MAX_STREAMS, ceiling: MAX_STREAMS_PER_TENANT });
+  readonly #streams = new ResourcePool({ capacity: MAX_STREAMS, maxPerKey: MAX_STREAMS_PER_TENANT });
 
   constructor(deps: ArrivalStreamsDeps) {
     this.#deps = deps;

@@ -12,8 +12,8 @@ import {
   type LabelSet,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { type Stepwise, OwnerSemaphore, scaledLimit, type Clock, TimeSlicer } from "@hearth/runtime";
-import { shareOf } from "@hearth/tenancy";
+import { type Stepwise, KeyedSemaphore, scaledLimit, type Clock, TimeSlicer } from "@hearth/runtime";
+import { fairnessKeyOf } from "@hearth/tenancy";
 import {
   type LabelPredicate,
   queryLabels,
@@ -55,10 +55,10 @@ export function metadataQueryService(deps: {
 }): ServiceRegistration {
   const wire = new WireBlocks(scaledLimit(CACHE_BYTES));
   const turns = new TenantTurns();
-  const large = new OwnerSemaphore({ perOwner: 1, total: 2 });
+  const large = new KeyedSemaphore({ perKey: 1, total: 2 });
   return implement(MetadataQueryService, {
     async queryMetadata(request, { protocolName, signal }) {
-      const tenant = shareOf(request.tenants);
+      const tenant = fairnessKeyOf(request.tenants);
       const giveWay = (): Promise<void> => turns.wait(tenant);
       if (hasPattern(request)) await giveWay();
       const query = {
@@ -95,7 +95,7 @@ export function metadataQueryService(deps: {
       };
     },
     async queryMetadataLabels(request, { signal }) {
-      const giveWay = (): Promise<void> => turns.wait(shareOf(request.tenants));
+      const giveWay = (): Promise<void> => turns.wait(fairnessKeyOf(request.tenants));
       if (hasPattern(request)) await giveWay();
       const query = { ...decodeQuery(request), labelNames: request.labelNames };
       const { listing, newBlocksWait } = await deps.reader.read(signal, ({ index, deletions }) => ({

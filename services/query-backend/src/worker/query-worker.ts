@@ -14,7 +14,7 @@ import {
   InvokeResponseSchema,
 } from "@hearth/proto/hearth/query/v1";
 import { sizeOf, systemClock } from "@hearth/runtime";
-import { shareOf } from "@hearth/tenancy";
+import { fairnessKeyOf } from "@hearth/tenancy";
 import {
   askForMemory,
   beginWork,
@@ -76,7 +76,7 @@ serveCalls(async (call: WorkerCall, signal) => {
 void shrinkCachesOnDemand();
 
 async function runTask(task: TaskCall, signal: AbortSignal): Promise<unknown> {
-  await slices.pass(task.owner);
+  await slices.pass(task.fairnessKey);
   signal.throwIfAborted();
   if (loadedEntries.has(task.entryPath)) return runPoolTask(task);
   loadedEntries.add(task.entryPath);
@@ -92,13 +92,13 @@ async function handleLeaf(
   // Unpack the blocks before the first `await`. The next leaf may arrive while we are waiting, and
   // may expect these blocks to be in the cache already.
   const blocks = caches.blocks.unpack({ ...packed, unknown: wire.blocks });
-  const owner = shareOf(wire.tenants);
+  const fairnessKey = fairnessKeyOf(wire.tenants);
   const key = responseKeyOf(wire, packed.numbers);
   const known = key && caches.sections.find(key);
   if (known) return replyOf(known as Uint8Array);
-  const slicer = { pass: () => slices.pass(owner) };
+  const slicer = { pass: () => slices.pass(fairnessKey) };
   await slicer.pass();
-  beginWork(owner);
+  beginWork(fairnessKey);
   const leaf = leafRequestFromWire({ ...wire, blocks: [] });
   const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
   const deletedMs = new Map(wire.symbolizedTenants.map((each) => [each.tenant, Number(each.deletedMs)]));
@@ -110,7 +110,7 @@ async function handleLeaf(
   // A small leaf must not stop because a large one beside it has filled the thread.
   const leafDeps = {
     ...deps,
-    openBlock: blockOpener(owner),
+    openBlock: blockOpener(fairnessKey),
     ...(!isSmall && { checkMemory: askForMemory }),
 
     namer,
@@ -130,11 +130,11 @@ function replyOf(response: Uint8Array): LeafReply {
   return { response, sharedStackCount: caches.tables.stackCount };
 }
 
-function blockOpener(owner: string): LeafDeps["openBlock"] {
+function blockOpener(fairnessKey: string): LeafDeps["openBlock"] {
   return (block) => ({
     async read(offset, length, signal) {
       const bytes = await store.getRange(blockObjectKey(block), { offset, length }, signal);
-      await slices.pass(owner);
+      await slices.pass(fairnessKey);
       reportProgress(bytes.length);
       return bytes;
     },

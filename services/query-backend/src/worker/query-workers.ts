@@ -6,9 +6,9 @@ import {
   type InvokeRequest,
   type InvokeResponse,
 } from "@hearth/proto/hearth/query/v1";
-import { childController, type Clock, OwnerSemaphore, TaskGroup, throwIfAborted } from "@hearth/runtime";
+import { childController, type Clock, KeyedSemaphore, TaskGroup, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import { shareOf } from "@hearth/tenancy";
+import { fairnessKeyOf } from "@hearth/tenancy";
 import {
   type MemoryPool,
   SMALL_TASK_BYTES,
@@ -65,7 +65,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   /** Each reply says how many stacks its thread shares. We keep the latest count of each slot. */
   readonly #sharedStackCounts = new Map<number, number>();
   /** A tenant's long leaves in one thread would take more memory together, and end no sooner. */
-  readonly #longLeaves = new OwnerSemaphore({ perOwner: 1, total: Infinity });
+  readonly #longLeaves = new KeyedSemaphore({ perKey: 1, total: Infinity });
 
   constructor(
     settings: QueryWorkersSettings,
@@ -129,12 +129,12 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   }
 
   /** Runs the task of a `WorkerPool`. It must be short, because reads wait until it has ended. */
-  async call({ entryPath, name, input, owner, transfer, signal, need }: ThreadCall): Promise<unknown> {
+  async call({ entryPath, name, input, fairnessKey, transfer, signal, need }: ThreadCall): Promise<unknown> {
     throwIfAborted(signal);
     const costBytes = transfer.reduce((sum, part) => sum + ("byteLength" in part ? part.byteLength : 0), 0);
     using assignment = this.#loads.assign([{ data: [{ costBytes }] }])[0]!;
-    const request = { type: "task", task: { entryPath, name, input, owner } } as const;
-    return await this.#threads.call(request, { slot: assignment.slot, owner, need }, signal);
+    const request = { type: "task", task: { entryPath, name, input, fairnessKey } } as const;
+    return await this.#threads.call(request, { slot: assignment.slot, fairnessKey, need }, signal);
   }
 
   /** Starts the first thread by giving it a leaf without blocks. */
@@ -164,13 +164,13 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
 
     const sharedStackCount = this.#sharedStackCounts.get(assignment.slot) ?? 0;
     const need = leafNeed(leaf, { workingBytes: this.#workingBytes, sharedStackCount });
-    const target = { slot: assignment.slot, owner: shareOf(leaf.tenants), need };
+    const target = { slot: assignment.slot, fairnessKey: fairnessKeyOf(leaf.tenants), need };
     const run = () =>
       this.#threads.call({ type: "leaf", leaf, isSmall: need.bytes <= SMALL_TASK_BYTES }, target, signal);
     const isLong =
       leaf.queries.some(readsStacks) && need.bytes > Math.max(4 * SMALL_TASK_BYTES, this.#workingBytes / 16);
     const reply = (await (isLong
-      ? this.#longLeaves.run(`${target.slot} ${target.owner}`, run, signal)
+      ? this.#longLeaves.run(`${target.slot} ${target.fairnessKey}`, run, signal)
       : run())) as LeafReply;
     this.#sharedStackCounts.set(assignment.slot, reply.sharedStackCount);
     return fromBinary(InvokeResponseSchema, reply.response);
@@ -186,7 +186,9 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
 
       // A sweep fails only if its thread dies, which is logged and frees the caches too.
       await Promise.allSettled(
-        this.#threads.slots.map((slot) => this.#threads.call({ type: "sweep" }, { slot, owner: "" }, stop)),
+        this.#threads.slots.map((slot) =>
+          this.#threads.call({ type: "sweep" }, { slot, fairnessKey: "" }, stop),
+        ),
       );
     }
   }

@@ -3,7 +3,7 @@ import { expect, it } from "@jest/globals";
 import { QUICK_READ_MS, TimeSlices } from "./time-slices.ts";
 
 interface Leaf {
-  readonly owner: string;
+  readonly fairnessKey: string;
   readonly stepCount: number;
   readonly stepMs: number;
   /** How long the leaf waits for the bucket before each step. */
@@ -16,10 +16,10 @@ async function endsOf(leaves: readonly Leaf[]): Promise<number[]> {
   const timers = new Map<() => void, number>();
   const sleep = (ms: number): Promise<void> => new Promise((wake) => void timers.set(wake, nowMs + ms));
   const slices = new TimeSlices({ clock: { monotonicMs: () => nowMs, sleep }, nextRound: () => sleep(0) });
-  const ends = leaves.map(async ({ owner, stepCount, stepMs, readMs }) => {
+  const ends = leaves.map(async ({ fairnessKey, stepCount, stepMs, readMs }) => {
     for (let step = 0; step < stepCount; step++) {
       if (readMs) await sleep(readMs);
-      await slices.pass(owner);
+      await slices.pass(fairnessKey);
       nowMs += stepMs;
     }
     return nowMs;
@@ -37,20 +37,22 @@ async function endsOf(leaves: readonly Leaf[]): Promise<number[]> {
   return Promise.all(ends);
 }
 
-it("gives two owners equal time, however many leaves each has", async () => {
-  const leaves = ["a", "a", "a", "a", "b"].map((owner) => ({ owner, stepCount: 50, stepMs: 10 }));
+it("gives two fairness keys equal time, however many leaves each has", async () => {
+  const leaves = ["a", "a", "a", "a", "b"].map((fairnessKey) => ({ fairnessKey, stepCount: 50, stepMs: 10 }));
   expect(Math.round((await endsOf(leaves)).at(-1)! / 100)).toBe(10);
 });
 
 it("delays nobody while a leaf waits for the bucket", async () => {
-  const slow = { owner: "a", stepCount: 2, stepMs: 1, readMs: 1000 };
-  expect(await endsOf([slow, { owner: "b", stepCount: 1, stepMs: 5, readMs: 1500 }])).toEqual([2002, 1505]);
+  const slow = { fairnessKey: "a", stepCount: 2, stepMs: 1, readMs: 1000 };
+  expect(await endsOf([slow, { fairnessKey: "b", stepCount: 1, stepMs: 5, readMs: 1500 }])).toEqual([
+    2002, 1505,
+  ]);
 });
 
-it("serves twelve owners on a slow bucket as fast as one", async () => {
-  const endOf = async (ownerCount: number): Promise<number> => {
+it("serves twelve fairness keys on a slow bucket as fast as one", async () => {
+  const endOf = async (tenantCount: number): Promise<number> => {
     const leaves = Array.from({ length: 12 }, (_, i) => ({
-      owner: `${i % ownerCount}`,
+      fairnessKey: `${i % tenantCount}`,
       stepCount: 10,
       stepMs: 1,
       readMs: 30,
@@ -61,7 +63,7 @@ it("serves twelve owners on a slow bucket as fast as one", async () => {
 });
 
 it("does not put a long step after each quick read of a small query", async () => {
-  const small = { owner: "b", stepCount: 50, stepMs: 0.1, readMs: QUICK_READ_MS / 3 };
-  const [, endMs] = await endsOf([{ owner: "a", stepCount: 100, stepMs: 200 }, small]);
+  const small = { fairnessKey: "b", stepCount: 50, stepMs: 0.1, readMs: QUICK_READ_MS / 3 };
+  const [, endMs] = await endsOf([{ fairnessKey: "a", stepCount: 100, stepMs: 200 }, small]);
   expect(endMs).toBeLessThan(1000);
 });

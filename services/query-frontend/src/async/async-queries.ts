@@ -10,12 +10,12 @@ import {
   childController,
   type Clock,
   deadline,
-  OwnerSemaphore,
+  KeyedSemaphore,
   type Random,
   TaskGroup,
 } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import { shareOf } from "@hearth/tenancy";
+import { fairnessKeyOf } from "@hearth/tenancy";
 import { isOutdatedBy, type QuerySources, type TenantDeletions } from "@hearth/tenant-store";
 
 import { uuid } from "../merge/time-series/series-response.ts";
@@ -41,7 +41,7 @@ const MAX_RUNNING_PER_PROCESS = 100;
 /** When a tenant exceeds these limits, its oldest results are removed to make room. */
 const MAX_KEPT = { count: 100, sizeBytes: 256 * 2 ** 20 };
 /** Limits the memory for polls, each of which may load a result of up to 16 MiB. */
-const CONCURRENT_LOADS = { perOwner: 2, total: 8 };
+const CONCURRENT_LOADS = { perKey: 2, total: 8 };
 
 export interface AsyncQueriesDeps {
   readonly openBucket: () => Promise<ObjectStore>;
@@ -65,7 +65,7 @@ export class AsyncQueries implements AsyncDisposable {
   readonly #deps: AsyncQueriesDeps;
   readonly #tasks: TaskGroup;
   readonly #running = new Set<Attempt>();
-  readonly #loads = new OwnerSemaphore(CONCURRENT_LOADS);
+  readonly #loads = new KeyedSemaphore(CONCURRENT_LOADS);
   /**
    * Starts out true, so that the first sweep removes objects that an earlier process left behind.
    */
@@ -127,7 +127,7 @@ export class AsyncQueries implements AsyncDisposable {
       );
     }
     if (query.isFinished)
-      return this.#loads.run(shareOf(tenants), () => folder.getResult(id, signal), signal);
+      return this.#loads.run(fairnessKeyOf(tenants), () => folder.getResult(id, signal), signal);
     if (this.#isRunning(query)) return undefined;
     const { lease } = query;
     if (lease.holders.length >= MAX_ATTEMPTS)

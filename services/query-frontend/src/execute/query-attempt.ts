@@ -19,7 +19,7 @@ import {
   TimeSlicer,
 } from "@hearth/runtime";
 import { type Logger, withSpan } from "@hearth/telemetry";
-import { shareOf } from "@hearth/tenancy";
+import { fairnessKeyOf } from "@hearth/tenancy";
 import { joinIndexIds, MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
 import { type QueryWarnings, UNREGISTERED_WARNING, type QueryContext } from "../query-warnings.ts";
 import type { CorruptBlocks } from "../corruption/corrupt-blocks.ts";
@@ -406,7 +406,7 @@ export class QueryAttempt {
     const { signal, warnings, usedIndexes, reading } = this.#terms;
     const limit = new ResponseLimit(this.#settings.maxResponseBytes);
     let receivedBytes = 0;
-    using held = this.#deps.partialResults.hold(shareOf(plan.scope.tenants));
+    using held = this.#deps.partialResults.hold(fairnessKeyOf(plan.scope.tenants));
     const slots = new Semaphore(this.#settings.maxConcurrentReads);
     using stop = childController(signal);
     if (reading) reading.progress.readCount += plan.leaves.length;
@@ -494,7 +494,8 @@ export class QueryAttempt {
   #countFetched(tenants: readonly string[], kind: "metastore" | "object_storage", sizeBytes: number): void {
     // Only a limited number of tenants get their own label value in metrics. A query that found
     // nothing may name an invented tenant, which must not use one up.
-    if (sizeBytes > 0) this.#deps.metrics.fetchedBytes.inc({ tenant: shareOf(tenants), kind }, sizeBytes);
+    if (sizeBytes > 0)
+      this.#deps.metrics.fetchedBytes.inc({ tenant: fairnessKeyOf(tenants), kind }, sizeBytes);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { LabelSet } from "@hearth/proto/hearth/metastore/v1";
 import type { Report } from "@hearth/proto/hearth/query/v1";
-import { OwnerSemaphore, childController, deadline, runningMs } from "@hearth/runtime";
-import { shareOf } from "@hearth/tenancy";
+import { KeyedSemaphore, childController, deadline, runningMs } from "@hearth/runtime";
+import { fairnessKeyOf } from "@hearth/tenancy";
 import { DeadlineExceededError } from "@hearth/errors";
 
 import { UNREGISTERED_WARNING, type QueryContext } from "../query-warnings.ts";
@@ -50,7 +50,7 @@ export class QueryExecutor {
   readonly #deps: QueryExecutorDeps;
   readonly #settings: QueryExecutorSettings;
   /** A list from the index can take tens of megabytes until it is encoded, so few run at a time. */
-  readonly indexLists: OwnerSemaphore = new OwnerSemaphore({ perOwner: 1, total: 4 });
+  readonly indexLists: KeyedSemaphore = new KeyedSemaphore({ perKey: 1, total: 4 });
   readonly #labelCache = new LabelCache();
   readonly running: RunningQueries;
   readonly #metadata: PartialResults;
@@ -186,7 +186,7 @@ export class QueryExecutor {
   async #attempts<T>(context: TenantContext, work: (attempt: QueryAttempt) => Promise<T>): Promise<T> {
     const unusableRollups: string[] = [];
     for (let isRetry = false; ;) {
-      using heldMetadata = this.#metadata.hold(shareOf(context.tenants));
+      using heldMetadata = this.#metadata.hold(fairnessKeyOf(context.tenants));
       using stop = childController(context.signal);
       const terms = { ...context, signal: stop.signal, heldMetadata, isRetry, unusableRollups };
       try {

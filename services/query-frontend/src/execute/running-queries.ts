@@ -14,7 +14,7 @@ export class RunningQueries {
 
   /** Creates a limiter that allows up to `limit` concurrent queries per tenant. */
   constructor(limit: number) {
-    this.#running = new ResourcePool({ ceiling: limit });
+    this.#running = new ResourcePool({ maxPerKey: limit });
   }
 
   /**
@@ -25,7 +25,7 @@ export class RunningQueries {
   async run<T>({ tenants, reading }: RunningCall, query: () => Promise<T>): Promise<T> {
     if (!tenants.every((tenant) => this.#running.fits(tenant, 1))) {
       throw new ResourceExhaustedError(
-        `too many concurrent queries of this tenant: limit=${this.#running.ceiling} ` +
+        `too many concurrent queries of this tenant: limit=${this.#running.maxPerKey} ` +
           "(-query-frontend.max-concurrent-queries-per-tenant); retry in a moment",
         { retryAfterMs: RETRY_AFTER_MS },
       );

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { CanceledError } from "@hearth/errors";
 import type { DueCheck, Subject } from "@hearth/findings";
 import type { BucketReader } from "@hearth/object-store";
-import { scaledLimit, backoffMs, OwnerSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
+import { scaledLimit, backoffMs, KeyedSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { FindingEntry, StoredFindings, TenantAcceptances } from "@hearth/tenant-store";
 
@@ -76,7 +76,7 @@ export class CheckRunner implements AsyncDisposable {
   );
   readonly #failuresMs = new RecentMap<string, number>(FAILURE_BYTES);
   readonly #running = new Map<string, Promise<CheckResult>>();
-  readonly #slots = new OwnerSemaphore({ perOwner: CHECKS_PER_TENANT, total: CHECKS_PER_PROCESS });
+  readonly #slots = new KeyedSemaphore({ perKey: CHECKS_PER_TENANT, total: CHECKS_PER_PROCESS });
   readonly #stop = new AbortController();
 
   constructor(deps: CheckRunnerDeps) {

@@ -3,12 +3,12 @@ import {
   type Clock,
   deadline,
   nextRound,
-  OwnerSemaphore,
+  KeyedSemaphore,
   ResponseLimit,
   sizeOf,
   type Encoding,
 } from "@hearth/runtime";
-import { shareOf } from "@hearth/tenancy";
+import { fairnessKeyOf } from "@hearth/tenancy";
 import type { Round, Settlement } from "@hearth/tree";
 import { type MemoryPool, type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
 
@@ -88,7 +88,7 @@ export class Merger implements AsyncDisposable {
   readonly #pool: WorkerPool<typeof tasks>;
   readonly #shortPool: WorkerPool<typeof tasks>;
   readonly #analysisPool: WorkerPool<typeof analysisTasks>;
-  readonly #mainThread = new OwnerSemaphore({ perOwner: 1, total: 1 });
+  readonly #mainThread = new KeyedSemaphore({ perKey: 1, total: 1 });
   /** The time that merges have taken on the main thread since they last yielded. */
   #sliceMs = 0;
 
@@ -257,18 +257,18 @@ export class Merger implements AsyncDisposable {
   async #analyze<Result>(
     buffers: readonly Uint8Array[],
     call: MergeCall,
-    run: (signal: AbortSignal, share: ReturnType<typeof shareOf>) => Promise<Result>,
+    run: (signal: AbortSignal, share: ReturnType<typeof fairnessKeyOf>) => Promise<Result>,
   ): Promise<Result> {
     const { clock, metrics, partialResults } = this.#deps;
     const sizeBytes = sizeOf(buffers);
-    using _ = partialResults.hold(shareOf(call.tenants), sizeBytes);
+    using _ = partialResults.hold(fairnessKeyOf(call.tenants), sizeBytes);
     // The UI cancels calls while the user types. Stopping a task means replacing its thread, so it
     // is cheaper to let a small task finish.
     const isLarge = sizeBytes > CANCELED_ANALYSIS_BYTES;
     using limit = deadline(this.#settings.queryTimeoutMs, clock, isLarge ? call.signal : undefined);
     const startMs = clock.monotonicMs();
     try {
-      return await run(limit.signal, shareOf(call.tenants));
+      return await run(limit.signal, fairnessKeyOf(call.tenants));
     } catch (error) {
       throw queryError(error, limit.signal);
     } finally {
@@ -286,7 +286,7 @@ export class Merger implements AsyncDisposable {
     { tenants }: MergeCall,
   ): Promise<EncodedResponse> {
     const { clock } = this.#deps;
-    return this.#mainThread.run(shareOf(tenants), async () => {
+    return this.#mainThread.run(fairnessKeyOf(tenants), async () => {
       if (this.#sliceMs >= TIME_SLICE_MS) {
         this.#sliceMs = 0;
         await nextRound();
@@ -310,11 +310,11 @@ export class Merger implements AsyncDisposable {
     { signal, tenants }: MergeCall,
   ): Promise<EncodedResponse> {
     using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, signal);
-    using _ = this.#deps.partialResults.hold(shareOf(tenants), sizeOf(buffers));
+    using _ = this.#deps.partialResults.hold(fairnessKeyOf(tenants), sizeOf(buffers));
     try {
       const input = { ...task, maxBytes: this.#settings.maxResponseBytes };
       const pool = cost <= SHORT_MERGE_BYTES ? this.#shortPool : this.#pool;
-      return await pool.run("merge", input, ownBuffers(buffers), limit.signal, shareOf(tenants));
+      return await pool.run("merge", input, ownBuffers(buffers), limit.signal, fairnessKeyOf(tenants));
     } catch (error) {
       throw queryError(error, limit.signal);
     }

@@ -8,8 +8,8 @@ export interface DownloadLimits {
   /** The time limit for everything, from the DNS lookup to the last byte. */
   readonly timeoutMs: number;
   readonly maxBytes: number;
-  /** The target's job and namespace. Different owners take turns on the main thread. */
-  readonly owner: string;
+  /** The target's job and namespace. Different fairness keys take turns on the main thread. */
+  readonly fairnessKey: string;
   /** Is told how much memory the download takes so far. */
   readonly reserve: (sizeBytes: number) => void;
 }
@@ -31,7 +31,7 @@ const TLS_ERROR = /CERT|TLS|SSL|EPROTO|SIGNATURE/u;
  */
 export async function download(
   url: URL,
-  { timeoutMs, maxBytes, owner, reserve }: DownloadLimits,
+  { timeoutMs, maxBytes, fairnessKey, reserve }: DownloadLimits,
   { get, clock }: { readonly get: Get; readonly clock: Clock },
   signal: AbortSignal,
 ): Promise<Download> {
@@ -39,7 +39,7 @@ export async function download(
   let [bodyBytes, isOver] = [0, false];
   const onWaiting = (sizeBytes: number): void => void (isOver || reserve(bodyBytes + sizeBytes));
   try {
-    const response = await get(url, limit.signal, { owner, onWaiting });
+    const response = await get(url, limit.signal, { fairnessKey, onWaiting });
     if (response.status !== 200) throw new ScrapeError(await statusProblem(response));
     const body = await readBody(response, maxBytes, (sizeBytes) => reserve((bodyBytes = sizeBytes)));
     // A body that ends with its connection looks complete after we have cut it off.

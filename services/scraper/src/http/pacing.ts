@@ -10,8 +10,8 @@ import { FairQueue, nextRound, TimeSlicer, type Clock } from "@hearth/runtime";
 import { ScrapeError } from "../problem.ts";
 
 export interface Pacing {
-  /** The target's job and namespace. Responses with different owners take turns. */
-  readonly owner: string;
+  /** The target's job and namespace. Responses with different fairness keys take turns. */
+  readonly fairnessKey: string;
   /** Is told how many bytes have left the kernel and wait for the parser. */
   readonly onWaiting: (sizeBytes: number) => void;
 }
@@ -22,7 +22,7 @@ const MAX_INTERIM_RESPONSES = 8;
 const FREE_FRAMING_BYTES = 32 * 1024;
 
 /** There is one queue for the process, because all responses compete for its one main thread. */
-const queue = new FairQueue<{ readonly owner: string; readonly parseSlice: () => void }>();
+const queue = new FairQueue<{ readonly fairnessKey: string; readonly parseSlice: () => void }>();
 let isParsing = false;
 
 /**
@@ -31,7 +31,7 @@ let isParsing = false;
  */
 export function pace(
   request: ClientRequest,
-  { owner, onWaiting }: Pacing,
+  { fairnessKey, onWaiting }: Pacing,
   clock: Pick<Clock, "monotonicMs">,
 ): (body: IncomingMessage) => AsyncIterable<Uint8Array> {
   let response: IncomingMessage | undefined;
@@ -40,7 +40,7 @@ export function pace(
     onWaiting(socket.readableLength);
     if (isQueued) return;
     isQueued = true;
-    queue.add({ owner, parseSlice: () => parseSlice(socket) });
+    queue.add({ fairnessKey, parseSlice: () => parseSlice(socket) });
     if (!isParsing) void parseWaiting(clock);
   };
   const parseSlice = (socket: Socket): void => {

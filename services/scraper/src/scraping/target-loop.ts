@@ -181,7 +181,7 @@ export class TargetLoop {
     }
     const timeoutMs = job.entry.scrape_timeout + requestedMs;
     const reserve = (sizeBytes: number): void => memory.resize(sizeBytes);
-    const limits = { timeoutMs, maxBytes: maxProfileBytes, owner: this.owner.group, reserve };
+    const limits = { timeoutMs, maxBytes: maxProfileBytes, fairnessKey: this.owner.group, reserve };
     using either = childController(stop);
     memory.signal.addEventListener("abort", () => either.abort(memory.signal.reason), { once: true });
     return { ...(await download(url, limits, this.#deps, either.signal)), requestedMs };

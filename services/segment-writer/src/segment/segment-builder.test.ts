@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { ownerOf, transferableDatasets } from "./segment-builder.ts";
+import { fairnessKeyOf, transferableDatasets } from "./segment-builder.ts";
 
 describe("transferableDatasets", () => {
   const request = Uint8Array.from({ length: 40 }, (_, index) => index);
@@ -32,7 +32,7 @@ describe("transferableDatasets", () => {
   });
 });
 
-describe("ownerOf", () => {
+describe("fairnessKeyOf", () => {
   const sized = (tenant: string, ...sizes: readonly number[]) => ({
     tenant,
     service: "x",
@@ -40,14 +40,18 @@ describe("ownerOf", () => {
   });
 
   it.each([
-    { rule: "the only tenant", datasets: [sized("a", 1)], owner: "segments of a" },
+    { rule: "the only tenant", datasets: [sized("a", 1)], fairnessKey: "segments of a" },
     {
       rule: "the tenant with most of the bytes, across all its services",
       datasets: [sized("b", 4), sized("a", 2, 1), sized("a", 2)],
-      owner: "segments of a",
+      fairnessKey: "segments of a",
     },
-    { rule: "nobody if no tenant has more than half", datasets: [sized("a", 1), sized("b", 1)], owner: "" },
-  ])("returns $rule", ({ datasets, owner }) => {
-    expect(ownerOf(datasets)).toBe(owner);
+    {
+      rule: "nobody if no tenant has more than half",
+      datasets: [sized("a", 1), sized("b", 1)],
+      fairnessKey: "",
+    },
+  ])("returns $rule", ({ datasets, fairnessKey }) => {
+    expect(fairnessKeyOf(datasets)).toBe(fairnessKey);
   });
 });

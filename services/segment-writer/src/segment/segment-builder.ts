@@ -33,10 +33,10 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
   }
 
   async build(input: SegmentInput, signal: AbortSignal): Promise<BuiltSegment> {
-    const owner = ownerOf(input.datasets);
+    const fairnessKey = fairnessKeyOf(input.datasets);
     const keepsBatches = bytesByTenant(input.datasets).size > 1;
     const { datasets, buffers } = transferableDatasets(input.datasets, { keepsBatches });
-    const built = await this.#pool.run("build", { ...input, datasets }, buffers, signal, owner);
+    const built = await this.#pool.run("build", { ...input, datasets }, buffers, signal, fairnessKey);
     if (keepsBatches)
       for (const { batches } of input.datasets) releaseTransferred(batches.filter(fillsBuffer));
     return built;
@@ -52,14 +52,14 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
 }
 
 /**
- * Returns the owner under which a segment build is queued in the worker pool. The pool shares its
- * threads fairly among owners.
+ * Returns the fairness key under which a segment build is queued in the worker pool. The pool
+ * shares its threads fairly among fairness keys.
  *
  * If one tenant accounts for more than half of the segment's bytes, the build is attributed to that
  * tenant, so that its large segments do not delay other tenants' segments. We add a prefix to the
  * tenant ID so that the build does not queue behind the tenant's other tasks.
  */
-export function ownerOf(datasets: readonly SegmentDataset[]): string {
+export function fairnessKeyOf(datasets: readonly SegmentDataset[]): string {
   const sizes = bytesByTenant(datasets);
   const total = [...sizes.values()].reduce((sum, sizeBytes) => sum + sizeBytes, 0);
   const largest = [...sizes].find(([, sizeBytes]) => sizeBytes > total / 2);

@@ -3,7 +3,7 @@ import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
 import { allowedMaxNodes, type QueryLimits } from "@hearth/limits";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { responseFormKey, singleTenant, writtenResponse } from "@hearth/rpc";
-import { deadline, OwnerSemaphore } from "@hearth/runtime";
+import { deadline, KeyedSemaphore } from "@hearth/runtime";
 import { type AdHocFile, AdHocFiles, type TenantStoreDeps } from "@hearth/tenant-store";
 import type { WorkerPool } from "@hearth/worker-pool";
 
@@ -20,14 +20,14 @@ export type AdHocPool = WorkerPool<typeof tasks>;
 const TIMEOUT_MS = 30_000;
 
 /** Only this many calls hold stored files in memory at a time, per tenant and in total. */
-const CONCURRENT_READS = { perOwner: 2, total: 8 };
+const CONCURRENT_READS = { perKey: 2, total: 8 };
 
 /** Serves ad hoc files: uploads that are drawn as flame graphs, but not stored as series. */
 export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<typeof AdHocProfileService> {
   const { maxResponseBytes } = deps;
   const files = new AdHocFiles(deps);
   const rate = new UploadRate(deps);
-  const reads = new OwnerSemaphore(CONCURRENT_READS);
+  const reads = new KeyedSemaphore(CONCURRENT_READS);
 
   async function draw<Method extends "get" | "diff">(
     task: Omit<tasks.ResponseTask, "maxNodes" | "format" | "maxResponseBytes"> & { readonly method: Method },

@@ -7,7 +7,7 @@ import {
   UnavailableError,
 } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
-import { limitBytes, OwnerSemaphore, throwIfAborted, withTimeLimit, type Clock } from "@hearth/runtime";
+import { limitBytes, KeyedSemaphore, throwIfAborted, withTimeLimit, type Clock } from "@hearth/runtime";
 import * as z from "zod";
 
 import type { Session } from "./session-cookie.ts";
@@ -15,7 +15,7 @@ import { urlPath, type Revision, type SourceLocation } from "./source-location.t
 
 const API = "https://api.github.com";
 const MAX_RESPONSE_BYTES = 4 * 2 ** 20;
-const CONCURRENT_REQUESTS = { perOwner: 8, total: 24 };
+const CONCURRENT_REQUESTS = { perKey: 8, total: 24 };
 const MAX_REDIRECTS = 3;
 const TIME_LIMIT = { ms: 10_000, what: "a request to GitHub" };
 const DEFAULT_SESSION_SECONDS = 8 * 3600;
@@ -55,7 +55,7 @@ export interface Caller {
 /** Calls three fixed GitHub hosts, with limits on time, size and concurrency. */
 export class GitHubClient {
   readonly #deps: GitHubDeps;
-  readonly #slots = new OwnerSemaphore(CONCURRENT_REQUESTS);
+  readonly #slots = new KeyedSemaphore(CONCURRENT_REQUESTS);
 
   constructor(deps: GitHubDeps) {
     this.#deps = deps;

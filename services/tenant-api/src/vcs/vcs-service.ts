@@ -8,7 +8,7 @@ import {
 import { briefQuote } from "@hearth/labels";
 import type { GetCommitsRequest, GetFileRequest, VCSService } from "@hearth/proto/vcs/v1";
 import { tenantsKey } from "@hearth/rpc";
-import { shareOf } from "@hearth/tenancy";
+import { fairnessKeyOf } from "@hearth/tenancy";
 import type { Random } from "@hearth/runtime";
 
 import type { VcsSettings } from "../config.ts";
@@ -68,7 +68,7 @@ export function vcsService(settings: VcsSettings, deps: VcsDeps): ServiceImpl<ty
 }
 
 function anonymousCaller({ values, signal }: HandlerContext): Caller {
-  return { tenant: shareOf(values.get(tenantsKey)), signal };
+  return { tenant: fairnessKeyOf(values.get(tenantsKey)), signal };
 }
 
 function appOf({ clientId, clientSecret }: VcsSettings) {

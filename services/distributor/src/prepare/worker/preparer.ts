@@ -53,12 +53,13 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
         : await transferableCopy(task.body);
     const agentLabels = task.agentLabels && (await transferableCopy(task.agentLabels));
     const transfer = agentLabels ? [body.buffer, agentLabels.buffer] : [body.buffer];
-    // A large recording occupies a thread for seconds. The pool charges each task to an owner,
-    // normally the tenant, and keeps a spare thread for other owners. So we run the recording under
-    // a separate owner. The tenant's regular pushes can then use the spare thread in the meantime.
-    const owner =
+    // A large recording occupies a thread for seconds. The pool charges each task to a fairness
+    // key, normally the tenant, and keeps a spare thread for other keys. So we run the recording
+    // under a separate key. The tenant's regular pushes can then use the spare thread in the
+    // meantime.
+    const fairnessKey =
       estimateDecompressedBytes(body) > LARGE_RECORDING_BYTES ? `${task.tenant}/large` : task.tenant;
-    return this.#pool.run("recording", { ...task, body, agentLabels }, transfer, signal, owner);
+    return this.#pool.run("recording", { ...task, body, agentLabels }, transfer, signal, fairnessKey);
   }
 
   async prepareExport(task: ExportTask, signal: AbortSignal): Promise<EncodedExport> {

@@ -5,12 +5,12 @@ import { FairQueue } from "@hearth/runtime";
  * can run in between. Tenants take turns.
  */
 export class TenantTurns {
-  readonly #waiting = new FairQueue<{ readonly owner: string; readonly begin: () => void }>();
+  readonly #waiting = new FairQueue<{ readonly fairnessKey: string; readonly begin: () => void }>();
 
   /** Joins the tenant's queue, and resolves when it is the caller's turn to run. */
   wait(tenant: string): Promise<void> {
     if (this.#waiting.isEmpty) this.#plan();
-    return new Promise((begin) => this.#waiting.add({ owner: tenant, begin }));
+    return new Promise((begin) => this.#waiting.add({ fairnessKey: tenant, begin }));
   }
 
   #plan(): void {

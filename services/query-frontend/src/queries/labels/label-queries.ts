@@ -2,7 +2,7 @@ import type { Labels } from "@hearth/labels";
 import { encodeLabelSets } from "@hearth/labels/sets";
 import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { type Clock, type Encoding, TimeSlicer } from "@hearth/runtime";
-import { shareOf } from "@hearth/tenancy";
+import { fairnessKeyOf } from "@hearth/tenancy";
 
 import type { EncodedLabelSets } from "../../merge/labels/label-sets-response.ts";
 import { LABEL_SECTIONS } from "../../plan/planned-blocks.ts";
@@ -86,7 +86,7 @@ export async function listDatasetLabels(
     // Only a long list is encoded, so that a worker thread can sort it.
     return isShort(sets) ? merge([], sets) : merge(await encodedInChunks(sets, clock));
   };
-  const merged = await executor.indexLists.run(shareOf(call.tenants), fromIndex, call.signal);
+  const merged = await executor.indexLists.run(fairnessKeyOf(call.tenants), fromIndex, call.signal);
   return merged ?? merge(await fetchSeries(frontend, { ...scope, labelNames }, call));
 }
 

@@ -1,17 +1,17 @@
 import { expect, it } from "@jest/globals";
 
-import { OwnerSemaphore } from "./owner-semaphore.ts";
+import { KeyedSemaphore } from "./keyed-semaphore.ts";
 
-it("lets other owners pass the queue of a busy owner, up to the total", async () => {
-  const semaphore = new OwnerSemaphore({ perOwner: 2, total: 3 });
+it("lets other keys pass the queue of a busy key, up to the total", async () => {
+  const semaphore = new KeyedSemaphore({ perKey: 2, total: 3 });
   const gate = Promise.withResolvers<void>();
   const started: string[] = [];
-  const calls = ["a", "a", "a", "b", "c"].map((owner) => {
+  const calls = ["a", "a", "a", "b", "c"].map((key) => {
     const work = (): Promise<void> => {
-      started.push(owner);
+      started.push(key);
       return gate.promise;
     };
-    return semaphore.run(owner, work, new AbortController().signal);
+    return semaphore.run(key, work, new AbortController().signal);
   });
   await new Promise((resolve) => setImmediate(resolve));
   expect(started).toEqual(["a", "a", "b"]);

@@ -8,7 +8,7 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 
 const TIMEOUT_MS = 240_000;
 const folder = temporaryFolder("memory-limit");
-/** The quota has room for one service. The memory guard stays out of the way with this limit. */
+/** The quota has room for one service. The memory limiter stays out of the way with this limit. */
 const flags = [...longPushTimeouts, "-memory-limit=1GiB", "-validation.max-index-bytes-per-tenant=3500"];
 let server: ServerProcess;
 

@@ -18,7 +18,7 @@ export interface AuthDeps extends AuthenticatorDeps {
 }
 
 /** An RPC or a route, and the role that it has declared. */
-export interface GuardedAction {
+export interface ProtectedAction {
   readonly action: string;
   readonly role: RequiredRole;
 }
@@ -57,7 +57,7 @@ export class Auth {
   }
 
   /** @throws {UnauthenticatedError | PermissionDeniedError} unless the caller has the role. */
-  admit(caller: Caller, { action, role }: GuardedAction): void {
+  admit(caller: Caller, { action, role }: ProtectedAction): void {
     const rejection = caller.rejectionFor(role);
     if (rejection === undefined) {
       if (caller.identity?.type === "anonymous" && role !== "none")
@@ -72,7 +72,7 @@ export class Auth {
   /** Counts and logs a rejection. `reason` becomes a metric label, so it must be a constant. */
   noteRejection(
     caller: Caller,
-    { role, ...event }: GuardedAction & Pick<AuditEvent, "identity" | "target">,
+    { role, ...event }: ProtectedAction & Pick<AuditEvent, "identity" | "target">,
     reason: string,
   ): void {
     this.#metrics.rejections.inc({ reason, role });

@@ -67,7 +67,7 @@ export class FairQueue<T extends { readonly fairnessKey: string }> {
     return waiting;
   }
 
-  *#eligibleOwners(isEligible: (task: T) => boolean): Generator<string> {
+  *#eligibleKeys(isEligible: (task: T) => boolean): Generator<string> {
     for (const [key, queue] of this.#waiting) if (isEligible(queue[0]!)) yield key;
   }
 }

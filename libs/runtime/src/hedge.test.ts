@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import { CanceledError, UnavailableError } from "@hearth/errors";
 
 import { ManualClock } from "@hearth/testing";
-import { hedged, type Runner } from "./hedge.ts";
+import { hedged, type HedgeAttempt } from "./hedge.ts";
 
 const { signal } = new AbortController();
 const down = new UnavailableError("down");
@@ -18,19 +18,19 @@ interface Plan {
  * Runs a hedged call in which each attempt behaves as described in `plans`, and returns a log of
  * what happened.
  */
-async function run(plans: Record<Runner, Plan>, mayHedge = true) {
+async function run(plans: Record<HedgeAttempt, Plan>, mayHedge = true) {
   const clock = new ManualClock();
   const log: string[] = [];
-  const operation = async (runner: Runner, signal: AbortSignal): Promise<Runner> => {
-    log.push(`${clock.monotonicMs()} ${runner} starts`);
-    signal.addEventListener("abort", () => log.push(`${clock.monotonicMs()} ${runner} is aborted`));
-    const { afterMs, error } = plans[runner];
+  const operation = async (attempt: HedgeAttempt, signal: AbortSignal): Promise<HedgeAttempt> => {
+    log.push(`${clock.monotonicMs()} ${attempt} starts`);
+    signal.addEventListener("abort", () => log.push(`${clock.monotonicMs()} ${attempt} is aborted`));
+    const { afterMs, error } = plans[attempt];
     await clock.sleep(afterMs);
     if (error) throw error;
-    return runner;
+    return attempt;
   };
   const result = hedged(operation, { afterMs: 500, mayHedge: () => mayHedge }, clock, signal).then(
-    (runner) => log.push(`${clock.monotonicMs()} ${runner} wins`),
+    (attempt) => log.push(`${clock.monotonicMs()} ${attempt} wins`),
     (error: Error) => log.push(`${clock.monotonicMs()} ${error.message}`),
   );
   await clock.advance(10_000);
@@ -106,7 +106,7 @@ describe("hedged", () => {
   it("aborts both calls and leaves no timers when the caller disconnects", async () => {
     const clock = new ManualClock();
     const caller = new AbortController();
-    const operation = (_: Runner, signal: AbortSignal): Promise<void> => clock.sleep(Infinity, signal);
+    const operation = (_: HedgeAttempt, signal: AbortSignal): Promise<void> => clock.sleep(Infinity, signal);
     const reason = new CanceledError("caller disconnected");
     const result = hedged(operation, { afterMs: 500, mayHedge: () => true }, clock, caller.signal).catch(
       (error: unknown) => error,

@@ -6,7 +6,7 @@ import { childController } from "./deadline.ts";
  * Identifies an attempt of a hedged call: the original attempt, or the second attempt that starts
  * if the first is slow.
  */
-export type Runner = "first" | "second";
+export type HedgeAttempt = "first" | "second";
 
 export interface HedgePolicy {
   readonly afterMs: number;
@@ -26,7 +26,7 @@ export interface HedgePolicy {
  *   started, its error is thrown right away.
  */
 export async function hedged<T>(
-  operation: (runner: Runner, signal: AbortSignal) => Promise<T>,
+  operation: (attempt: HedgeAttempt, signal: AbortSignal) => Promise<T>,
   policy: HedgePolicy,
   clock: Clock,
   signal: AbortSignal,
@@ -36,9 +36,9 @@ export async function hedged<T>(
   const either = finished.signal;
   const errors: unknown[] = [];
   let runningCount = 0;
-  const start = (runner: Runner): void => {
+  const start = (attempt: HedgeAttempt): void => {
     runningCount++;
-    operation(runner, either).then(result.resolve, (error: unknown) => {
+    operation(attempt, either).then(result.resolve, (error: unknown) => {
       errors.push(error);
       if (--runningCount === 0) result.reject(errors[0]);
     });

@@ -5,7 +5,7 @@ export { MAX_TIMER_MS, runningMs, sleepInBackground, systemClock, type Clock } f
 export { childController, deadline, remainingMs } from "./deadline.ts";
 export { VirtualTimes } from "./virtual-times.ts";
 export { FairQueue } from "./fair-queue.ts";
-export { hedged, type Runner } from "./hedge.ts";
+export { hedged, type HedgeAttempt } from "./hedge.ts";
 export { joinBytes, limitBytes } from "./join-bytes.ts";
 export { ResourcePool } from "./resource-pool.ts";
 export { type Encoding, ResponseLimit, sizeOf } from "./response-limit.ts";
@@ -21,5 +21,5 @@ export { Sleeper } from "./sleeper.ts";
 export { TaskGroup } from "./task-group.ts";
 export { withTimeLimit } from "./time-limit.ts";
 export { TokenBucket, TokenBuckets } from "./token-bucket.ts";
-export { atOnce, nextRound, noteAccepted, type Stepwise, TimeSlicer } from "./time-slicer.ts";
+export { atOnce, yieldToEventLoop, noteAccepted, type Stepwise, TimeSlicer } from "./time-slicer.ts";
 export { UlidFactory, base32Value, isUlid, ulidFrom, ulidTimeMs } from "./ulid.ts";

@@ -1,6 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { MAX_SKIPPED_ROUNDS, nextRound, noteAccepted, type Stepwise, TimeSlicer } from "./time-slicer.ts";
+import {
+  MAX_SKIPPED_ITERATIONS,
+  yieldToEventLoop,
+  noteAccepted,
+  type Stepwise,
+  TimeSlicer,
+} from "./time-slicer.ts";
 
 /**
  * Runs a computation made up of 20 parts, each of which takes `partMs`.
@@ -16,7 +22,7 @@ async function partsWithYield(partMs: number): Promise<number[]> {
     nowMs += partMs;
     const before = yieldCount;
     const other = setImmediate(() => yieldCount++);
-    await slicer.pass();
+    await slicer.yieldIfDue();
     clearImmediate(other);
     if (yieldCount > before) found.push(part);
   }
@@ -35,11 +41,11 @@ describe("TimeSlicer.finish", () => {
       }
       return "result";
     }
-    const giveWay = async (): Promise<void> => {
+    const waitToResume = async (): Promise<void> => {
       events.push("pause");
       onPause();
     };
-    const slicer = new TimeSlicer({ monotonicMs: () => nowMs }, { sliceMs: 10, giveWay });
+    const slicer = new TimeSlicer({ monotonicMs: () => nowMs }, { sliceMs: 10, waitToResume });
     return { events, result: slicer.finish(steps(), signal) };
   }
 
@@ -67,14 +73,14 @@ describe("TimeSlicer", () => {
   });
 });
 
-describe("nextRound", () => {
+describe("yieldToEventLoop", () => {
   it.each([
     { name: "none", acceptedRounds: 0, want: 1 },
     { name: "a few", acceptedRounds: 3, want: 4 },
-    { name: "endless", acceptedRounds: Infinity, want: MAX_SKIPPED_ROUNDS + 1 },
+    { name: "endless", acceptedRounds: Infinity, want: MAX_SKIPPED_ITERATIONS + 1 },
   ])("gives way to new connections, but not forever: $name", async ({ acceptedRounds, want }) => {
     const state = { isOver: false, rounds: 0 };
-    void nextRound().then(() => (state.isOver = true));
+    void yieldToEventLoop().then(() => (state.isOver = true));
     while (!state.isOver) {
       if (state.rounds++ < acceptedRounds) noteAccepted();
       await new Promise((resolve) => setImmediate(resolve));

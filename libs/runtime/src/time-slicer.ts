@@ -17,7 +17,7 @@ export type Stepwise<Result> = Generator<void, Result, void>;
 export class TimeSlicer {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #sliceMs: number;
-  readonly #giveWay: () => Promise<void>;
+  readonly #waitToResume: () => Promise<void>;
   /** The monotonic time at which the computation started or last resumed. */
   #startMs: number;
   #pause: Promise<void> | undefined;
@@ -25,16 +25,16 @@ export class TimeSlicer {
   /**
    * Starts the computation's first time slice.
    *
-   * @param options - `sliceMs` is how long the computation may run before it yields. `giveWay` is
-   *   called to yield, and resolves when the computation may continue.
+   * @param options - `sliceMs` is how long the computation may run before it yields. `waitToResume`
+   *   is called to yield, and resolves when the computation may continue.
    */
   constructor(
     clock: Pick<Clock, "monotonicMs">,
-    { sliceMs, giveWay } = { sliceMs: SLICE_MS, giveWay: nextRound },
+    { sliceMs, waitToResume } = { sliceMs: SLICE_MS, waitToResume: yieldToEventLoop },
   ) {
     this.#clock = clock;
     this.#sliceMs = sliceMs;
-    this.#giveWay = giveWay;
+    this.#waitToResume = waitToResume;
     this.#startMs = clock.monotonicMs();
   }
 
@@ -42,10 +42,10 @@ export class TimeSlicer {
    * Yields to the event loop if the computation has used up its time slice. The call is very cheap
    * when it does not yield, so await it after every small unit of work.
    */
-  async pass(): Promise<void> {
+  async yieldIfDue(): Promise<void> {
     if (!this.#isOver) return;
     // If several concurrent parts of the computation get here, they all wait for the same pause.
-    await (this.#pause ??= this.#letOthers());
+    await (this.#pause ??= this.#startPause());
   }
 
   /** Runs a computation to its end, and yields to the event loop whenever its time is up. */
@@ -54,7 +54,7 @@ export class TimeSlicer {
       const step = steps.next();
       if (step.done) return step.value;
       if (!this.#isOver) continue;
-      await this.pass();
+      await this.yieldIfDue();
       signal.throwIfAborted();
     }
   }
@@ -63,8 +63,8 @@ export class TimeSlicer {
     return this.#clock.monotonicMs() - this.#startMs >= this.#sliceMs;
   }
 
-  async #letOthers(): Promise<void> {
-    await this.#giveWay();
+  async #startPause(): Promise<void> {
+    await this.#waitToResume();
     this.#startMs = this.#clock.monotonicMs();
     this.#pause = undefined;
   }
@@ -79,7 +79,7 @@ export function atOnce<Result>(steps: Stepwise<Result>): Result {
 }
 
 /** For how many iterations of the event loop in a row computations give way to new connections. */
-export const MAX_SKIPPED_ROUNDS = 16;
+export const MAX_SKIPPED_ITERATIONS = 16;
 let acceptedCount = 0;
 
 /**
@@ -91,12 +91,12 @@ export function noteAccepted(): void {
 }
 
 /** Resolves in the next iteration of the event loop, or a few later while connections arrive. */
-export function nextRound(): Promise<void> {
+export function yieldToEventLoop(): Promise<void> {
   return new Promise((resolve) => {
     const check = (seenCount: number, skipsLeft: number): void => {
       if (acceptedCount === seenCount || skipsLeft === 0) resolve();
       else setImmediate(check, acceptedCount, skipsLeft - 1);
     };
-    setImmediate(check, acceptedCount, MAX_SKIPPED_ROUNDS);
+    setImmediate(check, acceptedCount, MAX_SKIPPED_ITERATIONS);
   });
 }

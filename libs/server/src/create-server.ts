@@ -10,11 +10,11 @@ import { type Caller, type CallerSettings, fairnessKeyOf } from "@hearth/tenancy
 import { fastify, type FastifyInstance } from "fastify";
 
 import { countPlainResponses } from "./limits/bounded-responses.ts";
-import { browserGuard } from "./access/browser-guard.ts";
+import { crossOriginProtection } from "./access/cross-origin-protection.ts";
 import { admitByRole, auditInterceptor, callRoles, declaredCalls } from "./access/call-roles.ts";
-import { type DeclaredRoute, guardRoutes } from "./access/route-roles.ts";
+import { type DeclaredRoute, enforceRouteRoles } from "./access/route-roles.ts";
 import { identifyCaller } from "./access/callers.ts";
-import { internalGuard } from "./access/internal-guard.ts";
+import { internalTokenCheck } from "./access/internal-token.ts";
 import { fairnessKeyOfClient, fairnessKeyOfPeer } from "./access/fairness-keys.ts";
 import { limitConnections } from "./connections/connection-limit.ts";
 import type { OpenConnections } from "./connections/open-connections.ts";
@@ -28,7 +28,7 @@ import { countRequests, type RequestCounting } from "./observation/http-metrics.
 import { alsoListenOnLoopback, listenOn } from "./connections/listen-addresses.ts";
 import { handleUnrouted } from "./routing/not-found.ts";
 import { observe, type RequestObserver } from "./observation/observed-requests.ts";
-import { admitCalls, guardOperatorRoutes, type OperatorAccess } from "./access/operator-access.ts";
+import { admitCalls, restrictOperatorRoutes, type OperatorAccess } from "./access/operator-access.ts";
 import { plainErrorHandler } from "./routing/plain-errors.ts";
 import { compressPlainResponses } from "./routing/response-gzip.ts";
 import { reportCutResponses, ResponseMemory } from "./limits/response-memory.ts";
@@ -186,8 +186,14 @@ export class HearthServer implements AsyncDisposable {
     });
     const counting = deps.callers && { metrics: deps.metrics, clock: deps.clock };
     const direct = directRoute({ ...settings, ...rpc, counting, nextRequestId });
-    const guard = browserGuard({ trustedHosts: [], ...settings, ...rpc, auth, declared });
-    const rejectsUnauthenticated = internalGuard(deps.internalToken, settings.tls !== undefined);
+    const rejectsCrossOrigin = crossOriginProtection({
+      trustedHosts: [],
+      ...settings,
+      ...rpc,
+      auth,
+      declared,
+    });
+    const rejectsUnauthenticated = internalTokenCheck(deps.internalToken, settings.tls !== undefined);
     const memory = deps.callers && new RequestMemory(settings.maxRequestMemoryBytes ?? 0, deps);
     const responses =
       deps.callers && new ResponseMemory(settings.maxResponseMemoryBytes ?? 0, reportCutResponses(deps));
@@ -213,7 +219,10 @@ export class HearthServer implements AsyncDisposable {
         if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
         // Skip the fast path while the server is closing, so that new requests reach Fastify, which
         // rejects them.
-        return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));
+        return (
+          rejectsCrossOrigin(request, response) ||
+          (!this.#closing.signal.aborted && direct(request, response))
+        );
       },
     );
     addRoutes(this.#app, settings, { ...deps, rpc, counting, declared });
@@ -350,15 +359,15 @@ function addRoutes(
     async (scope) => {
       await scope.register(rpcRoutes(rpc));
       await scope.register(async (plain) => {
-        if (deps.callers) guardRoutes(plain, deps.auth, declared);
+        if (deps.callers) enforceRouteRoles(plain, deps.auth, declared);
         traceRequests(plain);
         countPlainResponses(plain);
         compressPlainResponses(plain);
         for (const addTo of deps.routes) await addTo(plain);
-        await plain.register(async (guarded) => {
+        await plain.register(async (operator) => {
           const { routes, access } = deps.operator ?? NO_OPERATOR;
-          if (!deps.auth) guardOperatorRoutes(guarded, access);
-          for (const addTo of routes) await addTo(guarded);
+          if (!deps.auth) restrictOperatorRoutes(operator, access);
+          for (const addTo of routes) await addTo(operator);
         });
       });
     },

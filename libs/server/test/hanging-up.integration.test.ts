@@ -8,7 +8,7 @@ import { describe, expect, it, jest } from "@jest/globals";
 
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement } from "@hearth/rpc";
-import { nextRound } from "@hearth/runtime";
+import { yieldToEventLoop } from "@hearth/runtime";
 
 import { type RunningServer, startServer } from "./support/start-server.ts";
 
@@ -60,7 +60,7 @@ describe.each([
       if (phase === "response") await once(stream, "response");
       hangUp({ socket, stream });
       // A shutdown would end the call too, so the server must notice the hang-up first.
-      while (await isCallOpen(server)) await nextRound();
+      while (await isCallOpen(server)) await yieldToEventLoop();
       await server[Symbol.asyncDispose]();
       socket.destroy();
       expect(printed).not.toHaveBeenCalled();

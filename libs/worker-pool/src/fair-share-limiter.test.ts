@@ -8,7 +8,7 @@ import { FairShareLimiter } from "./fair-share-limiter.ts";
 function taken(limiter: FairShareLimiter, fairnessKeys: readonly string[]): number[] {
   return fairnessKeys.map((fairnessKey) => {
     const before = limiter.count;
-    while (limiter.hasPlaceFor(fairnessKey)) limiter.enter(fairnessKey);
+    while (limiter.hasCapacityFor(fairnessKey)) limiter.enter(fairnessKey);
     return limiter.count - before;
   });
 }
@@ -35,7 +35,7 @@ describe("FairShareLimiter", () => {
       limiter.leave(fairnessKey);
       fill();
     }
-    expect(limiter.hasPlaceFor("new")).toBe(true);
+    expect(limiter.hasCapacityFor("new")).toBe(true);
   });
 
   it("accepts no further work without a fairness key when it is full", () => {

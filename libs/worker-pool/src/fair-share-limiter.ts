@@ -26,7 +26,7 @@ export class FairShareLimiter {
    * Returns whether `fairnessKey` may add another task. Pass an empty string for shared work that
    * belongs to no single tenant.
    */
-  hasPlaceFor(fairnessKey: string): boolean {
+  hasCapacityFor(fairnessKey: string): boolean {
     if (this.count < this.#size) return true;
     const isModest =
       fairnessKey !== "" && this.#tasks.usedBy(fairnessKey) < this.#tasks.fairShare(fairnessKey);

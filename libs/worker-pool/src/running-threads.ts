@@ -2,7 +2,7 @@ import { channel } from "node:diagnostics_channel";
 import type { Worker } from "node:worker_threads";
 import type { DomainError } from "@hearth/errors";
 
-/** A worker thread, as it is seen by observers such as the watchdog and the memory guard. */
+/** A worker thread, as it is seen by observers such as the watchdog and the memory limiter. */
 export interface RunningThread {
   readonly worker: Worker;
   /** The kind of work that it does, such as `ingest` or `query`. */

@@ -2,7 +2,7 @@ import { getPriority } from "node:os";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { CanceledError, Code, MemoryLimitError, NotFoundError, StalledError } from "@hearth/errors";
-import { nextRound } from "@hearth/runtime";
+import { yieldToEventLoop } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 
 import { MemoryPool, RunningThreads, StatefulThreads } from "./index.ts";
@@ -23,10 +23,10 @@ describe("StatefulThreads", () => {
   let senders: string[];
   let memory: MemoryPool;
   let peaks: number[];
-  const call = (command: Command, { fairnessKey = "blue", slot = 0, signal = never, mib = 0 } = {}) =>
+  const call = (command: Command, { fairnessKey = "blue", threadIndex = 0, signal = never, mib = 0 } = {}) =>
     threads.call(
       { command, fairnessKey },
-      { slot, fairnessKey, need: { kind: "read", bytes: mib * MIB } },
+      { threadIndex, fairnessKey, need: { kind: "read", bytes: mib * MIB } },
       signal,
     );
 
@@ -57,15 +57,15 @@ describe("StatefulThreads", () => {
           },
         };
       },
-      retrySlot: RETRY,
+      retryThreadIndex: RETRY,
       memory,
       messages: { closed: "closed", died: "died" },
     });
   });
   afterEach(() => threads[Symbol.asyncDispose]());
 
-  it("chooses the thread by slot, and starts a new one after the thread was ended", async () => {
-    const idIn = (slot: number) => call("threadId", { slot });
+  it("chooses the thread by its index, and starts a new one after the thread was ended", async () => {
+    const idIn = (threadIndex: number) => call("threadId", { threadIndex });
     const ids = await Promise.all([0, 1, 0].map(idIn));
     ids.push((await Promise.all([threads.end(1), idIn(1)]))[1], await idIn(1));
     expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 1, 0, 3, 3]);
@@ -128,12 +128,12 @@ describe("StatefulThreads", () => {
     senders = [];
     await running.all[0]!.end(FULL);
     await whenStarted(2);
-    expect([senders, threads.slots]).toEqual([["red"], [RETRY]]);
+    expect([senders, threads.threadIndexes]).toEqual([["red"], [RETRY]]);
     await running.all[0]!.end(FULL);
     await whenStarted(3);
     ports[2]?.postMessage("hello");
     expect(await outcomes).toMatchObject([{ reason: FULL }, { value: "hello" }]);
-    expect(threads.slots).toEqual([]);
+    expect(threads.threadIndexes).toEqual([]);
   });
 
   it("runs small calls again together, and one at a time only if that thread fills up too", async () => {
@@ -143,10 +143,10 @@ describe("StatefulThreads", () => {
     senders = [];
     await running.all[0]!.end(FULL);
     await whenStarted(2);
-    expect([senders, threads.slots]).toEqual([["red", "blue"], [0]]);
+    expect([senders, threads.threadIndexes]).toEqual([["red", "blue"], [0]]);
     await running.all[0]!.end(FULL);
     await whenStarted(3);
-    expect(threads.slots).toEqual([RETRY]);
+    expect(threads.threadIndexes).toEqual([RETRY]);
   });
 
   it("keeps the priority of the main thread", async () => {
@@ -161,7 +161,7 @@ describe("StatefulThreads", () => {
     await whenStarted(2);
     ports[1]?.postMessage("first");
     await first;
-    await call("threadId", { slot: RETRY });
+    await call("threadId", { threadIndex: RETRY });
     await running.all[0]!.end(FULL);
     await Promise.race([whenStarted(3), second]);
     ports[2]?.postMessage("second");
@@ -175,7 +175,7 @@ describe("StatefulThreads", () => {
     await call("threadId", { fairnessKey: "red" });
     expect(running.all[0]?.work?.patience).toBe(1);
     await running.all[0]!.end(new StalledError(5000));
-    await call("threadId", { fairnessKey: "red", slot: RETRY });
+    await call("threadId", { fairnessKey: "red", threadIndex: RETRY });
     const alone = running.all.at(-1)!;
     expect(alone.work?.patience).toBe(4);
     await Promise.all([expect(stalling).rejects.toThrow(StalledError), alone.end(new StalledError(5000))]);
@@ -194,7 +194,7 @@ describe("StatefulThreads", () => {
   });
 
   async function whenStarted(threadCount: number): Promise<void> {
-    while (ports.length < threadCount) await nextRound();
+    while (ports.length < threadCount) await yieldToEventLoop();
   }
 
   it("closes even while a thread listens on a port, and rejects later calls", async () => {

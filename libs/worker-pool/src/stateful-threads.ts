@@ -15,11 +15,11 @@ export interface StatefulThreadsOptions<Request> {
    * Creates the startup data and request encoder for a new thread. This function is called every
    * time a thread starts, including when a dead thread is replaced.
    */
-  readonly setUp: (slot: number) => ThreadSetup<Request>;
-  /** Called when a slot (a numbered place for one thread) is vacated: its thread died or ended. */
-  readonly onVacated?: (slot: number) => void;
-  /** The slot in which the calls of a lost thread run again, one at a time. */
-  readonly retrySlot: number;
+  readonly setUp: (threadIndex: number) => ThreadSetup<Request>;
+  /** Called when a thread has died or ended. A later call with its index starts a new one. */
+  readonly onThreadEnd?: (threadIndex: number) => void;
+  /** The index of the thread in which the calls of a lost thread run again, one at a time. */
+  readonly retryThreadIndex: number;
   /** The pool in which calls reserve their memory. */
   readonly memory?: MemoryPool | undefined;
   /**
@@ -44,9 +44,9 @@ export interface ThreadSetup<Request> {
 }
 
 /** Says where and for whom a request runs. */
-export interface SlotCall {
-  /** A number that names the thread. The caller decides how many slots it uses. */
-  readonly slot: number;
+export interface CallTarget {
+  /** The caller decides how many threads it uses, and numbers them. */
+  readonly threadIndex: number;
   /** Usually a tenant. It must match the call of `beginWork`, or be empty for housekeeping. */
   readonly fairnessKey: string;
   readonly need?: MemoryNeed | undefined;
@@ -69,10 +69,10 @@ const PATIENCE = 4;
  */
 export class StatefulThreads<Request, Output> implements AsyncDisposable {
   readonly #options: StatefulThreadsOptions<Request>;
-  /** The running threads, keyed by slot. */
+  /** The running threads, by their index. */
   readonly #threads = new Map<number, { thread: Thread; encode: ThreadSetup<Request>["encode"] }>();
   readonly #retries = new KeyedSemaphore({ perKey: 1, total: 1 });
-  /** The number of calls that run in the retry slot, or wait for it. */
+  /** The number of calls that run in the retry thread, or wait for it. */
   #retryCount = 0;
   #isClosed = false;
 
@@ -80,8 +80,8 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** The slots that have a thread. */
-  get slots(): number[] {
+  /** The indexes of the running threads. */
+  get threadIndexes(): number[] {
     return [...this.#threads.keys()];
   }
 
@@ -96,26 +96,26 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
    * @throws {UnavailableError} if the threads have been shut down, or if the call has killed one.
    * @throws what `MemoryPool.reserve` throws.
    */
-  async call(request: Request, target: SlotCall, signal: AbortSignal): Promise<Output> {
+  async call(request: Request, target: CallTarget, signal: AbortSignal): Promise<Output> {
     signal.throwIfAborted();
     // The attempts outlive an abort, because the memory is in use until the thread has responded.
     return (await untilAborted(this.#attempt(request, target, signal), signal)) as Output;
   }
 
-  /** Ends the thread in a slot, if there is one. A later call to the slot starts a new thread. */
-  async end(slot: number): Promise<void> {
-    await this.#threads.get(slot)?.thread.end();
+  /** Ends a thread, if it runs. A later call with its index starts a new thread. */
+  async end(threadIndex: number): Promise<void> {
+    await this.#threads.get(threadIndex)?.thread.end();
   }
 
   /** Terminates the threads. Calls that are still running fail with an `UnavailableError`. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
-    await Promise.all(this.slots.map((slot) => this.end(slot)));
+    await Promise.all(this.threadIndexes.map((threadIndex) => this.end(threadIndex)));
   }
 
   async #attempt(
     request: Request,
-    { slot, fairnessKey, need }: SlotCall,
+    { threadIndex, fairnessKey, need }: CallTarget,
     signal: AbortSignal,
   ): Promise<unknown> {
     const { memory, messages } = this.#options;
@@ -123,9 +123,9 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     const call = { fairnessKey, signal, reservation };
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#send(request, slot, call);
+        return await this.#send(request, threadIndex, call);
       } catch (loss) {
-        if (this.#hasStoppedForOthers(loss, slot)) return await this.#retryAlone(request, call);
+        if (this.#hasStoppedForOthers(loss, threadIndex)) return await this.#retryAlone(request, call);
         if (!(loss instanceof ThreadLostError)) throw loss;
         if (fairnessKey === "" || attempt === MAX_ATTEMPTS) throw loss.forCaller(messages.died);
         // Any call may have filled the memory, and so may the cache. But only the work that was
@@ -142,8 +142,8 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   }
 
   /** Memory is measured by thread, so a call may stop itself for what concurrent calls took. */
-  #hasStoppedForOthers(error: unknown, slot: number): boolean {
-    const othersBytes = this.#threads.get(slot)?.thread.memory.reservedBytes ?? 0;
+  #hasStoppedForOthers(error: unknown, threadIndex: number): boolean {
+    const othersBytes = this.#threads.get(threadIndex)?.thread.memory.reservedBytes ?? 0;
     return (
       error instanceof ResourceExhaustedError &&
       error.rejection?.setting === "-memory-limit" &&
@@ -152,14 +152,14 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   }
 
   async #retryAlone(request: Request, call: CallOptions): Promise<unknown> {
-    const { retrySlot, messages } = this.#options;
+    const { retryThreadIndex, messages } = this.#options;
     this.#retryCount++;
     try {
       return await this.#retries.run(call.fairnessKey, () => this.#sendAlone(request, call), call.signal);
     } catch (error) {
       throw error instanceof ThreadLostError ? error.forCaller(messages.died) : error;
     } finally {
-      if (--this.#retryCount === 0) void this.end(retrySlot);
+      if (--this.#retryCount === 0) void this.end(retryThreadIndex);
     }
   }
 
@@ -168,33 +168,33 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
    * garbage and cache. A call has filled the memory by itself only if it was the thread's first.
    */
   async #sendAlone(request: Request, call: CallOptions): Promise<unknown> {
-    const { retrySlot } = this.#options;
-    const isFirst = !this.#threads.has(retrySlot);
+    const { retryThreadIndex } = this.#options;
+    const isFirst = !this.#threads.has(retryThreadIndex);
     try {
-      return await this.#send(request, retrySlot, call);
+      return await this.#send(request, retryThreadIndex, call);
     } catch (loss) {
       if (isFirst || !(loss instanceof ThreadLostError && isForMemory(loss))) throw loss;
       await untilAborted(loss.exited, call.signal);
-      return await this.#send(request, retrySlot, call);
+      return await this.#send(request, retryThreadIndex, call);
     }
   }
 
-  async #send(request: Request, slot: number, call: CallOptions): Promise<unknown> {
+  async #send(request: Request, threadIndex: number, call: CallOptions): Promise<unknown> {
     if (this.#isClosed) throw new UnavailableError(this.#options.messages.closed);
     call.signal.throwIfAborted();
-    const { thread, encode } = this.#threads.get(slot) ?? this.#start(slot);
+    const { thread, encode } = this.#threads.get(threadIndex) ?? this.#start(threadIndex);
     return await thread.call(encode(request), call);
   }
 
-  #start(slot: number): { thread: Thread; encode: ThreadSetup<Request>["encode"] } {
-    const { role, entry, setUp, onVacated } = this.#options;
-    const { encode, ...data } = setUp(slot);
+  #start(threadIndex: number): { thread: Thread; encode: ThreadSetup<Request>["encode"] } {
+    const { role, entry, setUp, onThreadEnd } = this.#options;
+    const { encode, ...data } = setUp(threadIndex);
     const onEnd = (): void => {
-      this.#threads.delete(slot);
-      onVacated?.(slot);
+      this.#threads.delete(threadIndex);
+      onThreadEnd?.(threadIndex);
     };
     const started = { thread: new Thread({ role, entry, ...data, patience: PATIENCE, onEnd }), encode };
-    this.#threads.set(slot, started);
+    this.#threads.set(threadIndex, started);
     return started;
   }
 }

@@ -97,7 +97,7 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   ): Promise<OutputOf<Tasks[K]>> {
     if (signal.aborted) throw signal.reason;
     if (this.#isClosed) throw new UnavailableError("worker pool is shut down");
-    if (!this.#outstanding.hasPlaceFor(fairnessKey)) {
+    if (!this.#outstanding.hasCapacityFor(fairnessKey)) {
       throw new ResourceExhaustedError({
         reason: "overloaded",
         problem: `worker queue is full: limit=${this.#settings.maxQueued}`,

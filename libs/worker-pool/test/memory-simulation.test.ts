@@ -1,13 +1,13 @@
 /*
- * Runs the real memory pool and guard against a simulated process, in which each task has a thread
- * of its own. A task grows to its peak, stays for a while, and leaves garbage behind. A seed
+ * Runs the real memory pool and limiter against a simulated process, in which each task has a
+ * thread of its own. A task grows to its peak, stays for a while, and leaves garbage behind. A seed
  * decides all.
  */
 import { seededRandom } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
-import { CHECK_MS, type GuardedThread, MemoryGuard, splitUsage } from "../src/memory/memory-guard.ts";
+import { CHECK_MS, type MeasuredThread, MemoryLimiter, splitUsage } from "../src/memory/memory-limiter.ts";
 import { BACKGROUND_WAIT_MS, MemoryPool, type Reservation } from "../src/memory/memory-pool.ts";
 import type { TaskKind } from "../src/memory/memory-need.ts";
 
@@ -35,7 +35,7 @@ const CLIENTS: readonly Client[] = [
 ];
 const LEAK: Client = { name: "leak", kind: "upload", maxMib: 20 };
 
-interface Task extends GuardedThread {
+interface Task extends MeasuredThread {
   step(): void;
 }
 
@@ -48,7 +48,7 @@ class SimulatedProcess {
   readonly #clock = new ManualClock();
   readonly #random: ReturnType<typeof seededRandom>;
   readonly #threads: { all: Task[] } = { all: [] };
-  readonly #guard: MemoryGuard;
+  readonly #limiter: MemoryLimiter;
   readonly #baseBytes: number;
   #garbageBytes = 0;
 
@@ -71,7 +71,7 @@ class SimulatedProcess {
       tidy() {},
       collect: () => void (this.#garbageBytes = 0),
     };
-    this.#guard = new MemoryGuard(LIMIT_BYTES, {
+    this.#limiter = new MemoryLimiter(LIMIT_BYTES, {
       clock,
       memory,
       memoryPool: this.memoryPool,
@@ -93,7 +93,7 @@ class SimulatedProcess {
       if (this.#clock.monotonicMs() > endMs + 60_000) throw new Error("the queues never empty");
       for (const task of this.#threads.all) task.step();
       this.peakBytes = Math.max(this.peakBytes, this.#usedBytes());
-      this.#guard.check();
+      this.#limiter.check();
       const sum = Object.values(this.memoryPool.portions).reduce((all, bytes) => all + bytes);
       if (sum !== LIMIT_BYTES) throw new Error(`the portions add up to ${sum}`);
       await this.#clock.advance(CHECK_MS);

@@ -20,7 +20,7 @@ export class Checker {
   readonly #intervalMs: number;
   readonly #deps: CheckerDeps;
   readonly #api: MonitorApi;
-  /** When each tenant's last turn that left no work undone began, on the monotonic clock. */
+  /** When each tenant's last call that left no work undone began, on the monotonic clock. */
   readonly #settledMs = new Map<string, number>();
   /** A tenant that is new to us has work to do if it has sent profiles since this time. */
   readonly #startMs: number;
@@ -48,16 +48,16 @@ export class Checker {
         for (const known of this.#settledMs.keys())
           if (tenants && !queue.has(known)) this.#settledMs.delete(known);
       }
-      const turn = queue.take();
-      if (turn === undefined) continue;
+      const next = queue.take();
+      if (next === undefined) continue;
       const startMs = clock.monotonicMs();
-      if (await this.#takeTurn(turn.fairnessKey, stop)) queue.add(turn);
-      queue.charge(turn.fairnessKey, clock.monotonicMs() - startMs);
+      if (await this.#refreshTenant(next.fairnessKey, stop)) queue.add(next);
+      queue.charge(next.fairnessKey, clock.monotonicMs() - startMs);
     }
   }
 
-  /** Returns whether the tenant needs another turn in this round. */
-  async #takeTurn(tenant: string, stop: AbortSignal): Promise<boolean> {
+  /** Returns whether the tenant needs another call in this round. */
+  async #refreshTenant(tenant: string, stop: AbortSignal): Promise<boolean> {
     const { clock, onChecked } = this.#deps;
     const isOurs = await this.#api.attempt({ tenant }, (signal) => this.#isOurs(tenant, signal), stop);
     const startMs = clock.monotonicMs();

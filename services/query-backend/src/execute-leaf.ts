@@ -43,7 +43,7 @@ export interface LeafDeps {
    * Lets the leaf yield to other work on this thread. A leaf may contain thousands of small
    * datasets, so if it never yielded, other leaves and cancellation messages would be kept waiting.
    */
-  readonly slicer: Pick<TimeSlicer, "pass">;
+  readonly slicer: Pick<TimeSlicer, "yieldIfDue">;
   /** Called between datasets. It throws if the leaf has to stop for lack of memory. */
   readonly checkMemory?: () => void;
 }
@@ -122,7 +122,7 @@ async function attempt(
       return { source, add: () => read && sums.addRows(position, source, read, signal).catch(omit) };
     });
     for await (const { source, add } of steps) {
-      await slicer.pass();
+      await slicer.yieldIfDue();
       throwIfAborted(signal);
       await add();
       source.release();

@@ -85,7 +85,7 @@ export class QueryBackendService implements AsyncDisposable {
   async #invoke(request: InvokeRequest, limitMs: number, signal: AbortSignal): Promise<InvokeResponse> {
     const limit = this.#settings.maxConcurrentLeaves;
     const tenant = fairnessKeyOf(request.tenants);
-    if (!this.#running.hasPlaceFor(tenant)) {
+    if (!this.#running.hasCapacityFor(tenant)) {
       this.#metrics.rejectedLeaves.inc();
       throw new ResourceExhaustedError(
         `too many concurrent reads: running=${this.#running.count} limit=${limit} (-query-backend.max-concurrent-reads); ` +

@@ -2,7 +2,7 @@
 import { WireWriter } from "@hearth/columns/protobuf";
 import { DeadlineExceededError } from "@hearth/errors";
 import { credentialsOf, type HttpClient } from "@hearth/rpc/outbound";
-import { nextRound, throwIfAborted, type Clock } from "@hearth/runtime";
+import { yieldToEventLoop, throwIfAborted, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
 import snappy from "snappyjs";
@@ -47,7 +47,7 @@ export class Receiver {
   /** Sends the samples of some rules in one request. It rejects only if `stop` is aborted. */
   async deliver(tenant: string, batch: Batch, stop: AbortSignal): Promise<Delivery> {
     const message = encodeWriteRequest(batch);
-    await nextRound();
+    await yieldToEventLoop();
     const body = snappy.compress(message);
     for (let attempt = 0; ; attempt++) {
       const { delivery, response, error } = await this.#send(tenant, body, stop);

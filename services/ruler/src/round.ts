@@ -1,4 +1,4 @@
-import { deadline, nextRound, type Clock } from "@hearth/runtime";
+import { deadline, yieldToEventLoop, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { RecordingRule, TenantRules } from "@hearth/tenant-store/rules";
 
@@ -174,7 +174,7 @@ export class Round {
       store.replace(this.#tenant, { ...progress, ruler }, signal),
     );
     // Storing and sending large samples together would block the main thread for too long.
-    await nextRound();
+    await yieldToEventLoop();
     return stored;
   }
 

@@ -259,7 +259,7 @@ describe("a hostile target", () => {
     await using server = createServer(handler).listen(0, "127.0.0.1");
     await once(server, "listening");
     const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
-    const limits = { timeoutMs: 1000, maxBytes, owner: "", reserve() {} };
+    const limits = { timeoutMs: 1000, maxBytes, fairnessKey: "", reserve() {} };
     const deps = { get: httpGet({}, "", clock), clock };
     return (await download(url, limits, deps, new AbortController().signal)).body;
   };

@@ -79,7 +79,7 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
     tables: new SharedTables(cluster.limits),
     faults: new KnownFaults(test.clock),
     readAhead: 2,
-    slicer: { pass: async () => {} },
+    slicer: { yieldIfDue: async () => {} },
     openBlock: ({ id }) => ({
       read: async (offset, length) => {
         if (!stored.get(id)?.length) throw new NotFoundError(`no such object: block=${id}`);

@@ -81,9 +81,9 @@ export class JsonReader {
 }
 
 /**
- * Checks whether a document may be parsed. Nothing can interrupt `JSON.parse`, not even the guard
- * that ends threads when memory runs low, so every large document from a client must pass this
- * check first.
+ * Checks whether a document may be parsed. Nothing can interrupt `JSON.parse`, not even the memory
+ * limiter that ends threads when memory runs low, so every large document from a client must pass
+ * this check first.
  *
  * @returns a description of the problem, or undefined if there is none.
  */

@@ -1,26 +1,29 @@
 import type { NodeId } from "@hearth/raft";
 import type { FrameMessage } from "./frame-message.ts";
-import { Lane, type LaneDeps } from "./lane.ts";
+import { MessageSender, type MessageSenderDeps } from "./message-sender.ts";
 import type { FrameConnection } from "./frame-connection.ts";
-import type { LaneName } from "./transport-observer.ts";
+import type { MessageClass } from "./transport-observer.ts";
 import type { QueueLimits, RaftTransportSettings } from "./transport-settings.ts";
 
-export interface PeerDeps extends Omit<LaneDeps, "deliver"> {
+export interface PeerDeps extends Omit<MessageSenderDeps, "deliver"> {
   readonly origin: string;
-  /** Creates the connection for a lane. The connection is established lazily, on first use. */
-  readonly connect: (lane: LaneName) => FrameConnection;
+  /**
+   * Creates the connection for a class of messages. The connection is established lazily, on first
+   * use.
+   */
+  readonly connect: (messageClass: MessageClass) => FrameConnection;
 }
 
 /**
  * Manages the outgoing traffic to another node. Control messages and log replication each have
- * their own stream, called a lane. At most one snapshot transfer to the peer can be in progress.
+ * their own stream. At most one snapshot transfer to the peer can be in progress.
  */
 export class Peer implements AsyncDisposable {
   readonly node: NodeId;
   readonly origin: string;
   readonly #connections: readonly FrameConnection[];
-  readonly #control: Lane;
-  readonly #append: Lane;
+  readonly #control: MessageSender;
+  readonly #append: MessageSender;
   readonly #closing = new AbortController();
   #snapshot: Promise<boolean> | undefined;
 
@@ -29,13 +32,13 @@ export class Peer implements AsyncDisposable {
     this.origin = deps.origin;
     const [control, append] = [deps.connect("control"), deps.connect("append")];
     this.#connections = [control, append];
-    const lane = (connection: FrameConnection, queue: QueueLimits): Lane =>
-      new Lane(
+    const sender = (connection: FrameConnection, queue: QueueLimits): MessageSender =>
+      new MessageSender(
         { ...deps, deliver: (frame, signal) => connection.deliver(frame, signal) },
         { ...settings, queue },
       );
-    this.#control = lane(control, settings.controlQueue);
-    this.#append = lane(append, settings.appendQueue);
+    this.#control = sender(control, settings.controlQueue);
+    this.#append = sender(append, settings.appendQueue);
   }
 
   send(message: FrameMessage): void {
@@ -60,12 +63,12 @@ export class Peer implements AsyncDisposable {
   }
 
   /**
-   * Aborts any snapshot transfer, and closes the control and append lanes along with their
+   * Aborts any snapshot transfer, and closes the control and append senders along with their
    * connections. It is safe to call this more than once.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort();
-    await Promise.all([this.#control, this.#append].map((lane) => lane[Symbol.asyncDispose]()));
+    await Promise.all([this.#control, this.#append].map((sender) => sender[Symbol.asyncDispose]()));
     await this.#snapshot;
     await Promise.all(this.#connections.map((connection) => connection[Symbol.asyncDispose]()));
   }

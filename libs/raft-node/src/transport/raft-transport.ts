@@ -13,7 +13,7 @@ import { FrameConnection } from "./frame-connection.ts";
 import { Peer } from "./peer.ts";
 import { SnapshotConnection } from "./snapshot-connection.ts";
 import { sendSnapshotChunks, type OutgoingSnapshot } from "./snapshot-sending.ts";
-import type { DropReason, LaneName, TransportObserver } from "./transport-observer.ts";
+import type { DropReason, MessageClass, TransportObserver } from "./transport-observer.ts";
 import type { RaftTransportSettings } from "./transport-settings.ts";
 
 export interface RaftTransportDeps {
@@ -44,9 +44,9 @@ export interface RaftTransportDeps {
 const MAX_RESPONSE_BYTES = 64 * 1024;
 
 /**
- * Sends a node's messages to its peers. Each peer has two send queues, called lanes, with separate
+ * Sends a node's messages to its peers. Each peer has two send queues with separate
  * connections. This keeps votes and heartbeats from waiting behind log entries. Messages can be
- * lost, but a lane never reorders them.
+ * lost, but a queue never reorders them.
  */
 export class RaftTransport implements AsyncDisposable {
   readonly #deps: RaftTransportDeps;
@@ -142,11 +142,11 @@ export class RaftTransport implements AsyncDisposable {
     if (this.#peers.size >= this.#settings.maxPeers) return "too-many-peers";
     const origin = this.#originOf(node);
     if (origin === undefined) return "no-address";
-    const connect = (lane: LaneName): FrameConnection =>
+    const connect = (messageClass: MessageClass): FrameConnection =>
       new FrameConnection({
         connect: () => http2Transport({ origin, ...this.#connectionSettings() }),
         envelope: envelopeTo(node, this.#deps.identity),
-        timeoutMs: this.#settings.transportTimeoutMs[lane],
+        timeoutMs: this.#settings.transportTimeoutMs[messageClass],
         clock: this.#deps.clock,
       });
     const peer = new Peer({ ...this.#deps, node, origin, connect }, this.#settings);

@@ -90,7 +90,7 @@ export class ServicePool implements Transport, AsyncDisposable {
   readonly #deps: PoolDeps;
   readonly #tasks: TaskGroup;
   #members: readonly Connection[] = [];
-  #turn = 0;
+  #nextIndex = 0;
   #hasLookupFailed = false;
 
   constructor(target: Target, settings: PoolSettings, deps: PoolDeps) {
@@ -148,10 +148,10 @@ export class ServicePool implements Transport, AsyncDisposable {
   #next(): Connection {
     const { length } = this.#members;
     for (let tried = 0; tried < length; tried++) {
-      const member = this.#members[this.#turn++ % length];
+      const member = this.#members[this.#nextIndex++ % length];
       if (member?.isAvailable) return member;
     }
-    const member = this.#members[this.#turn++ % Math.max(1, length)];
+    const member = this.#members[this.#nextIndex++ % Math.max(1, length)];
     if (member === undefined) throw new UnavailableError("the service has no known addresses");
     return member;
   }

@@ -40,7 +40,7 @@ export function admitCalls(
 }
 
 /** Makes all routes of `scope` reject the changes that `access` forbids. */
-export function guardOperatorRoutes(scope: FastifyInstance, access: OperatorAccess): void {
+export function restrictOperatorRoutes(scope: FastifyInstance, access: OperatorAccess): void {
   scope.addHook("onRequest", async ({ method, raw }) => {
     if (!READING_HTTP_METHODS.has(method)) admitChange(callerOf(raw), access);
   });

@@ -49,7 +49,11 @@ export function needs(
  *
  * @param declared - receives the routes as they are added.
  */
-export function guardRoutes(scope: FastifyInstance, auth: Auth | undefined, declared: DeclaredRoute[]): void {
+export function enforceRouteRoles(
+  scope: FastifyInstance,
+  auth: Auth | undefined,
+  declared: DeclaredRoute[],
+): void {
   scope.decorate("declaredRoutes", declared);
   scope.addHook("onRoute", (route) => {
     const role = route.config?.role;

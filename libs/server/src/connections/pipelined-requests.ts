@@ -1,7 +1,7 @@
 import { type IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
-import { nextRound } from "@hearth/runtime";
+import { yieldToEventLoop } from "@hearth/runtime";
 
 import { freePart } from "../limits/body-parts.ts";
 import { READ_BYTES } from "../limits/unread-requests.ts";
@@ -107,7 +107,7 @@ class Pipeline {
     this.#bodyBytesLeft = Number(request.headers["content-length"] ?? 0);
     response.once("close", () => {
       // If another request is waiting on this connection, let other connections run first.
-      if (this.#hasMore) void nextRound().then(() => this.#end());
+      if (this.#hasMore) void yieldToEventLoop().then(() => this.#end());
       else this.#end();
     });
   }
@@ -115,7 +115,7 @@ class Pipeline {
   #waitForIteration(): void {
     if (this.#isWaitingForIteration) return;
     this.#isWaitingForIteration = true;
-    void nextRound().then(() => {
+    void yieldToEventLoop().then(() => {
       this.#isWaitingForIteration = false;
       this.#iterationBytesLeft = BYTES_PER_ITERATION;
       this.#socket.resume();

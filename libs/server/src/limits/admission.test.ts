@@ -4,7 +4,7 @@ import { Socket } from "node:net";
 import { expect, it } from "@jest/globals";
 
 import { admission } from "./admission.ts";
-import { STARTS_PER_ITERATION } from "./request-turns.ts";
+import { STARTS_PER_ITERATION } from "./request-scheduler.ts";
 
 it.each([
   { url: "/ready", httpVersionMajor: 1, startsAtOnce: true },

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import type { RequestMemory } from "./request-memory.ts";
-import { RequestTurns } from "./request-turns.ts";
+import { RequestScheduler } from "./request-scheduler.ts";
 import { UnreadRequests } from "./unread-requests.ts";
 
 /**
@@ -11,28 +11,28 @@ import { UnreadRequests } from "./unread-requests.ts";
 type Admit = (request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void) => void;
 
 /**
- * Chains the gates (steps that can delay or reject a request) between a request's headers and its
- * handler. A request waits first for memory, and then for its turn in a round-robin of tenants, so
- * that freed memory cannot start many requests at once. Its body stays unread meanwhile.
- * "Admission" in docs/internals/architecture.md lists the gates before and after these.
+ * Chains the checks that can delay or reject a request between its headers and its
+ * handler. A request waits first for memory, and then in a queue that serves tenants round-robin,
+ * so that freed memory cannot start many requests at once. Its body stays unread meanwhile.
+ * "Admission" in docs/internals/architecture.md lists the checks before and after these.
  *
- * @param memory - is undefined on an internal listener, whose requests only take turns.
+ * @param memory - is undefined on an internal listener, whose requests only wait in the queue.
  */
 export function admission(memory: RequestMemory | undefined, maxUnreadBytes = 0): Admit {
-  const turns = new RequestTurns();
+  const scheduler = new RequestScheduler();
   // Health probes have their own queue. Behind a flood, they would wait until they were cut off.
-  const probeTurns = new RequestTurns();
+  const probeScheduler = new RequestScheduler();
   const unread = new UnreadRequests(memory ? maxUnreadBytes : 0);
   return (request, response, tenant, begin) => {
     let hasBegun = false;
-    const takeTurn = (): void =>
-      (isProbe(request) ? probeTurns : turns).add(request, response, tenant, () => {
+    const schedule = (): void =>
+      (isProbe(request) ? probeScheduler : scheduler).add(request, response, tenant, () => {
         hasBegun = true;
         unread.release(request);
         begin();
       });
-    if (memory) memory.admit(request, response, tenant, takeTurn);
-    else takeTurn();
+    if (memory) memory.admit(request, response, tenant, schedule);
+    else schedule();
     if (!hasBegun) unread.hold(request);
   };
 }

@@ -178,7 +178,7 @@ export class RequestMemory {
     return wasWaiting;
   }
 
-  /** Tenants take turns, and a tenant whose next request does not fit is passed over. */
+  /** Serves tenants round-robin, and skips those whose next request does not fit. */
   #beginWaiting(): void {
     while (!this.#waiting.isEmpty) {
       const next = this.#waiting.takeIf((account) => this.#hasCapacityFor(account));

@@ -26,7 +26,7 @@ export class UnreadRequests {
 
   /**
    * Stops reading a request until {@link release}. If too many are waiting, we close its
-   * connection, because even a rejection would have to wait for its turn.
+   * connection, because even a rejection would have to wait in the queue.
    */
   hold(request: IncomingMessage): void {
     if (holdableBytes(request) === 0) return;

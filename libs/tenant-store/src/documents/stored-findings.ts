@@ -13,7 +13,7 @@ import {
   tenantFolderPrefix,
   type ObjectStore,
 } from "@hearth/object-store";
-import { nextRound } from "@hearth/runtime";
+import { yieldToEventLoop } from "@hearth/runtime";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import * as z from "zod";
 
@@ -159,7 +159,7 @@ export async function sweepFindings(
       document?.entries.filter((entry) => entry.startMs >= cutoffMs && !isTooOld(entry, nowMs)) ?? [];
     for (const deletion of deletions) {
       entries = entries.filter((entry) => !isDeletedBy(entry, deletion));
-      await nextRound();
+      await yieldToEventLoop();
     }
     if (entries.length > 0 && entries.length === document?.entries.length) continue;
     if (entries.length > 0 && version === versions.at(-1)) {

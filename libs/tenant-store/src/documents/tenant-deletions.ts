@@ -5,7 +5,7 @@
  */
 import { deletesTenant, deletionInForceFromWire, type DeletionInForce } from "@hearth/block/deletions";
 import type { GetDeletionsInForceResponse } from "@hearth/proto/hearth/metastore/v1";
-import { deadline, nextRound, type Clock } from "@hearth/runtime";
+import { deadline, yieldToEventLoop, type Clock } from "@hearth/runtime";
 
 import { TENANT_DATA, type DeletableKind } from "./tenant-data.ts";
 
@@ -66,7 +66,7 @@ export class TenantDeletions {
     );
     for (const wire of deletions) {
       // Compiling and applying a selector takes time, and there may be thousands of them.
-      await nextRound();
+      await yieldToEventLoop();
       const deletion = deletionInForceFromWire(wire);
       if (deletion) yield deletion;
     }
@@ -94,7 +94,7 @@ export class TenantDeletions {
       this.#appliedNumber = deletion.number;
       for (const { kind, forget } of this.#holders)
         if (TENANT_DATA[kind].deletedWith === "profiles" || deletesTenant(deletion)) forget(deletion);
-      await nextRound();
+      await yieldToEventLoop();
     }
   }
 

@@ -19,7 +19,14 @@ import {
   type DocumentName,
   type ObjectStore,
 } from "@hearth/object-store";
-import { nextRound, KeyedSemaphore, retry, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
+import {
+  yieldToEventLoop,
+  KeyedSemaphore,
+  retry,
+  type Clock,
+  type Random,
+  type RetryPolicy,
+} from "@hearth/runtime";
 import * as z from "zod";
 
 import { checkDeletionIsPast } from "../future-deletion.ts";
@@ -58,7 +65,10 @@ export class VersionedDocument<Entry> {
   readonly #schema: z.ZodType<{ entries: Entry[] }>;
   readonly #deps: TenantStoreDeps;
   readonly #limits: DocumentLimits;
-  /** A tenant's writers in this process take turns, so that they don't conflict with each other. */
+  /**
+   * A tenant's writers in this process run one at a time, so that they don't conflict with each
+   * other.
+   */
   readonly #writes = new KeyedSemaphore({ perKey: 1, total: Infinity });
   /**
    * Limits concurrent reads. Documents are parsed on the main thread, which would stall if many of
@@ -100,11 +110,11 @@ export class VersionedDocument<Entry> {
     const attempt = async (bucket: ObjectStore): Promise<readonly Entry[]> => {
       const latest = await this.#readLatest(bucket, tenant, signal);
       const isLarge = latest.entries.length >= MANY_ENTRIES;
-      if (isLarge) await nextRound();
+      if (isLarge) await yieldToEventLoop();
       const entries = change(latest.entries);
       if (entries === latest.entries) return entries;
       checkDeletionIsPast(latest.tenantDeletedMs, this.#deps.clock.nowMs());
-      if (isLarge) await nextRound();
+      if (isLarge) await yieldToEventLoop();
       await this.#write(bucket, tenant, { ...latest, version: latest.version + 1, entries }, signal);
       return entries;
     };

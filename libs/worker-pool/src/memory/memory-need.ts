@@ -22,7 +22,7 @@ export const THRESHOLDS = {
   collect: 0.78,
   /** `MemoryPool` grants memory up to here. The rest is a margin for wrong predictions. */
   reserve: 0.85,
-  /** Here, `MemoryGuard` ends the largest thread, but spares tasks within their reservations. */
+  /** Here, `MemoryLimiter` ends the largest thread, but spares tasks within their reservations. */
   end: 0.86,
   /** Here, it spares no thread. Under hostile load, usage has overshot this point by 35 MB. */
   endAny: 0.87,

@@ -7,10 +7,10 @@
  * cache: code, idle threads, the index, buffers and garbage. Tasks reserve what is free, and what
  * the cache has.
  *
- * Tasks wait in one queue per lane (kind of work). A lane may have a share, which is memory that is
- * kept for it. Its headroom is its unused share plus all that is promised to nobody. A lane that
- * has reserved more than its share is borrowing. One that has waiting tasks although it is not
- * borrowing is starved.
+ * Tasks wait in one queue per workload, such as ingest or compaction. A workload may have a share,
+ * which is memory that is guaranteed to it. Its headroom is its unused share plus all that is
+ * promised to nobody. A workload that has reserved more than its share is borrowing. One that has
+ * waiting tasks although it is not borrowing is starved.
  *
  * docs/internals/memory.md has examples with numbers.
  */
@@ -19,10 +19,10 @@ import { type Clock, VirtualTimes, ResourcePool } from "@hearth/runtime";
 
 import { type MemoryNeed, SMALL_TASK_BYTES, type TaskKind, THRESHOLDS } from "./memory-need.ts";
 
-/** Each lane has its own queue, so that a push never stands in line behind a query. */
-export type Lane = "ingest" | "small queries" | "large queries" | "compaction" | "indexing";
+/** Each workload has its own queue, so that a push never stands in line behind a query. */
+export type Workload = "ingest" | "small queries" | "large queries" | "compaction" | "indexing";
 
-const LANES: Record<TaskKind, Lane> = {
+const WORKLOADS: Record<TaskKind, Workload> = {
   upload: "ingest",
   segment: "ingest",
   read: "large queries",
@@ -41,8 +41,8 @@ export const BACKGROUND_WAIT_MS = 10_000;
 /** A query consists of many tasks, so each waits only this long before it borrows idle shares. */
 const QUERY_WAIT_MS = 200;
 /**
- * A lane's first task gets at most this fraction of the headroom, unless its minimum is more, so
- * that other lanes can still start theirs. It may outgrow that later (see `askForMemory`).
+ * A workload's first task gets at most this fraction of the headroom, unless its minimum is more,
+ * so that other workloads can still start theirs. It may outgrow that later (see `askForMemory`).
  */
 const MAX_HEADROOM_FRACTION = 2 / 3;
 
@@ -50,8 +50,10 @@ export interface MemoryPoolSettings {
   readonly limitBytes: number;
   /** The most that a task could get if the process did nothing else. */
   readonly maxTaskBytes: number;
-  /** The memory that is kept for a lane. Tasks that fit into it never wait for other lanes. */
-  readonly shares: ReadonlyMap<Lane, number>;
+  /**
+   * The memory that is kept for a workload. Tasks that fit into it never wait for other workloads.
+   */
+  readonly shares: ReadonlyMap<Workload, number>;
 }
 
 export interface MemoryPoolDeps {
@@ -74,7 +76,7 @@ interface Claim extends PromiseWithResolvers<Reservation> {
 }
 
 interface Queue {
-  readonly lane: Lane;
+  readonly workload: Workload;
   readonly claims: Set<Claim>;
   /** Fairness keys are charged for bytes multiplied by time. */
   readonly virtualTimes: VirtualTimes;
@@ -88,9 +90,9 @@ export class MemoryPool {
   onCacheCapacity: (bytes: number) => void = () => {};
   readonly #settings: MemoryPoolSettings;
   readonly #deps: MemoryPoolDeps;
-  readonly #reserved = new ResourcePool<Lane | "unqueued">();
-  /** The lanes with waiting tasks, in the order in which they are served. */
-  readonly #queues = new Map<Lane, Queue>();
+  readonly #reserved = new ResourcePool<Workload | "unqueued">();
+  /** The workloads with waiting tasks, in the order in which they are served. */
+  readonly #queues = new Map<Workload, Queue>();
   #use = { baseBytes: 0, cacheBytes: 0 };
 
   constructor(settings: MemoryPoolSettings, deps: MemoryPoolDeps) {
@@ -105,10 +107,10 @@ export class MemoryPool {
     return { margin, base, reserved: this.#reserved.total, cache, free: this.#availableBytes - cache };
   }
 
-  /** All reservations, and the shares that their lanes are not using. */
+  /** All reservations, and the shares that their workloads are not using. */
   get promisedBytes(): number {
     return [...this.#settings.shares.keys()].reduce(
-      (sum, lane) => sum + this.#unusedShare(lane),
+      (sum, workload) => sum + this.#unusedShare(workload),
       this.#reserved.total,
     );
   }
@@ -117,15 +119,15 @@ export class MemoryPool {
     return [...this.#queues.values()].reduce((sum, { claims }) => sum + claims.size, 0);
   }
 
-  /** Whether a lane stands still for lack of memory. */
+  /** Whether a workload stands still for lack of memory. */
   get isStarved(): boolean {
-    return [...this.#queues.keys()].some((lane) => !this.#isBorrowing(lane));
+    return [...this.#queues.keys()].some((workload) => !this.#isBorrowing(workload));
   }
 
   /**
    * Waits until a task may start.
    *
-   * @param fairnessKey - usually the tenant. Within a lane, all keys are served equally.
+   * @param fairnessKey - usually the tenant. Within a workload, all keys are served equally.
    * @throws {InvalidArgumentError} at once, if the task can never fit.
    * @throws {MemoryLimitError} if the base leaves no room for it at present.
    * @throws the abort reason, if `signal` aborts first.
@@ -134,17 +136,18 @@ export class MemoryPool {
     signal.throwIfAborted();
     const { kind, bytes, minBytes = bytes / 3 } = need;
     const isSmall = bytes <= Math.max(SMALL_TASK_BYTES, this.#shareOf("small queries"));
-    const lane = LANES[kind] === "large queries" && isSmall ? "small queries" : LANES[kind];
-    if (minBytes > this.#settings.maxTaskBytes && !isBackground(lane)) throw neverFits(need, this.#settings);
+    const workload = WORKLOADS[kind] === "large queries" && isSmall ? "small queries" : WORKLOADS[kind];
+    if (minBytes > this.#settings.maxTaskBytes && !isBackground(workload))
+      throw neverFits(need, this.#settings);
     const claim = { ...Promise.withResolvers<Reservation>(), need: { ...need, minBytes }, fairnessKey };
     const sinceMs = this.#deps.clock.monotonicMs();
-    const queue = this.#queues.get(lane) ?? {
-      lane,
+    const queue = this.#queues.get(workload) ?? {
+      workload,
       claims: new Set(),
       virtualTimes: new VirtualTimes(),
       sinceMs,
     };
-    this.#queues.set(lane, queue);
+    this.#queues.set(workload, queue);
     queue.claims.add(claim);
     const leave = (): void => {
       if (!queue.claims.has(claim)) return;
@@ -169,86 +172,86 @@ export class MemoryPool {
     this.onCacheCapacity(Math.max(0, this.#availableBytes));
   }
 
-  /** Starts or rejects the next task of a lane. Returns false if it has to wait. */
+  /** Starts or rejects the next task of a workload. Returns false if it has to wait. */
   #serve(queue: Queue): boolean {
-    const { lane, claims, virtualTimes } = queue;
+    const { workload, claims, virtualTimes } = queue;
     const claim = nextOf([...claims], virtualTimes)!;
     const decision = this.#decide(claim.need, queue);
-    if (decision === "wait") return claim.need.bytes > this.#shareOf(lane) && this.#serveFromShare(queue);
+    if (decision === "wait") return claim.need.bytes > this.#shareOf(workload) && this.#serveFromShare(queue);
     if (decision === "reject") {
       const usedBytes = this.#use.baseBytes + this.#reserved.total;
       claim.reject(new MemoryLimitError({ usedBytes, limitBytes: this.#settings.limitBytes }));
     } else {
-      claim.resolve(this.#open(lane, decision, claim));
+      claim.resolve(this.#open(workload, decision, claim));
       virtualTimes.charge(claim.fairnessKey, decision);
       queue.sinceMs = this.#deps.clock.monotonicMs();
-      this.#queues.delete(lane);
-      this.#queues.set(lane, queue);
+      this.#queues.delete(workload);
+      this.#queues.set(workload, queue);
     }
     this.#remove(queue, claim);
     return true;
   }
 
   /**
-   * Starts a task that fits into the lane's unused share, ahead of a larger one that has to wait.
-   * Returns false if there is none.
+   * Starts a task that fits into the workload's unused share, ahead of a larger one that has to
+   * wait. Returns false if there is none.
    */
   #serveFromShare(queue: Queue): boolean {
-    const { lane, claims, virtualTimes } = queue;
+    const { workload, claims, virtualTimes } = queue;
     const claim = nextOf(
-      [...claims].filter(({ need }) => need.bytes <= this.#unusedShare(lane)),
+      [...claims].filter(({ need }) => need.bytes <= this.#unusedShare(workload)),
       virtualTimes,
     );
     if (!claim) return false;
-    claim.resolve(this.#open(lane, claim.need.bytes, claim));
+    claim.resolve(this.#open(workload, claim.need.bytes, claim));
     this.#remove(queue, claim);
     return true;
   }
 
   /** Returns the bytes to reserve if the task can start now, or else what to do with it. */
-  #decide({ bytes, minBytes }: Claim["need"], { lane, sinceMs }: Queue): number | "wait" | "reject" {
-    if (bytes <= this.#unusedShare(lane)) return bytes;
+  #decide({ bytes, minBytes }: Claim["need"], { workload, sinceMs }: Queue): number | "wait" | "reject" {
+    if (bytes <= this.#unusedShare(workload)) return bytes;
     const headroomBytes =
-      this.#usableBytes - this.#use.baseBytes - this.promisedBytes + this.#unusedShare(lane);
-    // A lane that is making progress must not take what a starved one is waiting for.
-    if (this.#isBorrowing(lane)) return bytes <= headroomBytes && !this.isStarved ? bytes : "wait";
+      this.#usableBytes - this.#use.baseBytes - this.promisedBytes + this.#unusedShare(workload);
+    // A workload that is making progress must not take what a starved one is waiting for.
+    if (this.#isBorrowing(workload)) return bytes <= headroomBytes && !this.isStarved ? bytes : "wait";
 
-    // Predictions are cautious, so one task of each lane may try with less.
+    // Predictions are cautious, so one task of each workload may try with less.
     if (minBytes <= headroomBytes)
       return Math.min(bytes, Math.max(minBytes, MAX_HEADROOM_FRACTION * headroomBytes));
     const waitedMs = this.#deps.clock.monotonicMs() - sinceMs;
-    if (isBackground(lane)) return waitedMs >= BACKGROUND_WAIT_MS ? bytes : "wait";
+    if (isBackground(workload)) return waitedMs >= BACKGROUND_WAIT_MS ? bytes : "wait";
     // If the base stays large, as with a full index, idle shares are better lent than wasted.
-    const mayBorrowShares = waitedMs >= (lane === "ingest" ? COLLECTION_WAIT_MS : QUERY_WAIT_MS);
+    const mayBorrowShares = waitedMs >= (workload === "ingest" ? COLLECTION_WAIT_MS : QUERY_WAIT_MS);
     if (mayBorrowShares && minBytes <= this.#availableBytes) return minBytes;
     const fitsLater = this.#use.baseBytes + minBytes <= this.#usableBytes;
     return fitsLater || waitedMs < COLLECTION_WAIT_MS ? "wait" : "reject";
   }
 
   #open(
-    lane: Lane | "unqueued",
+    workload: Workload | "unqueued",
     grantedBytes: number,
     { need, fairnessKey }: { need: MemoryNeed; fairnessKey: string },
   ): Reservation {
     const { clock, onPeak } = this.#deps;
     const [bytes, startMs] = [Math.ceil(grantedBytes), clock.monotonicMs()];
     invariant(Number.isSafeInteger(bytes) && bytes >= 0, "a prediction is a number of bytes");
-    this.#reserved.add(lane, bytes);
+    this.#reserved.add(workload, bytes);
     return {
       bytes,
       notePeak: (peakBytes) => onPeak?.(need, peakBytes),
       [Symbol.dispose]: () => {
-        this.#reserved.add(lane, -bytes);
-        if (lane === "unqueued") return;
-        this.#queues.get(lane)?.virtualTimes.charge(fairnessKey, bytes * (clock.monotonicMs() - startMs));
+        this.#reserved.add(workload, -bytes);
+        if (workload === "unqueued") return;
+        this.#queues.get(workload)?.virtualTimes.charge(fairnessKey, bytes * (clock.monotonicMs() - startMs));
         if (this.#queues.size > 0) this.update();
       },
     };
   }
 
-  #remove({ lane, claims }: Queue, claim: Claim): void {
+  #remove({ workload, claims }: Queue, claim: Claim): void {
     claims.delete(claim);
-    if (claims.size === 0) this.#queues.delete(lane);
+    if (claims.size === 0) this.#queues.delete(workload);
   }
 
   get #usableBytes(): number {
@@ -260,16 +263,16 @@ export class MemoryPool {
     return this.#usableBytes - this.#use.baseBytes - this.#reserved.total;
   }
 
-  #shareOf(lane: Lane): number {
-    return this.#settings.shares.get(lane) ?? 0;
+  #shareOf(workload: Workload): number {
+    return this.#settings.shares.get(workload) ?? 0;
   }
 
-  #unusedShare(lane: Lane): number {
-    return Math.max(0, this.#shareOf(lane) - this.#reserved.usedBy(lane));
+  #unusedShare(workload: Workload): number {
+    return Math.max(0, this.#shareOf(workload) - this.#reserved.usedBy(workload));
   }
 
-  #isBorrowing(lane: Lane): boolean {
-    return this.#reserved.usedBy(lane) > this.#shareOf(lane);
+  #isBorrowing(workload: Workload): boolean {
+    return this.#reserved.usedBy(workload) > this.#shareOf(workload);
   }
 }
 
@@ -280,8 +283,8 @@ function nextOf(claims: readonly Claim[], virtualTimes: VirtualTimes): Claim | u
 }
 
 /** Background work has no caller whom we could reject. */
-function isBackground(lane: Lane): boolean {
-  return lane === "compaction" || lane === "indexing";
+function isBackground(workload: Workload): boolean {
+  return workload === "compaction" || workload === "indexing";
 }
 
 function neverFits({ kind, bytes }: MemoryNeed, { limitBytes, maxTaskBytes }: MemoryPoolSettings): Error {

@@ -56,7 +56,7 @@ export function tendWorkerMemory(): void {
 /**
  * Asks all threads, including the main thread that calls this, to collect their garbage.
  *
- * While the main thread collects, it neither serves requests nor guards the memory, and the other
+ * While the main thread collects, it neither serves requests nor watches the memory, and the other
  * threads keep growing. For a heap of 100 MB on a busy machine, that took over a second. So a large
  * heap is left to V8, which in its memory saver mode shrinks it in short steps.
  */

@@ -96,7 +96,7 @@ export function shareMemoryLimit(limitBytes: number): (promisedBytes: number) =>
  * throw.
  *
  * @param nextBytes - what the next step will take. If that is much, it must really be free, because
- *   not even `MemoryGuard` can interrupt native code such as a decompression.
+ *   not even `MemoryLimiter` can interrupt native code such as a decompression.
  * @throws {MemoryLimitError} if the task has to stop.
  */
 export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedBytes"> = processMemory): void {
@@ -109,7 +109,7 @@ export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedByt
 
 /**
  * Collects this thread's garbage if a step that takes `nextBytes` would leave the process short of
- * memory. `MemoryGuard` would ask for that too, but its message is only handled after the step.
+ * memory. `MemoryLimiter` would ask for that too, but its message is only handled after the step.
  */
 export function collectBefore(
   nextBytes: number,

@@ -41,11 +41,11 @@ export interface IndexerDeps {
 /** How often we look for files whose index request (left in the bucket on upload) was lost. */
 const SCAN_INTERVAL_MS = 3_600_000;
 /**
- * After this time (its turn), a file is interrupted if a waiting tenant has had less indexing time.
- * The work on the file is then lost, so its turn doubles with each interruption, which lets a large
- * file finish however busy other tenants are.
+ * After this time slice, a file is interrupted if a waiting tenant has had less indexing time.
+ * The work on the file is then lost, so its time slice doubles with each interruption, which lets a
+ * large file finish however busy other tenants are.
  */
-const FIRST_TURN_MS = 5_000;
+const FIRST_TIME_SLICE_MS = 5_000;
 const WAITING_TENANTS_POLL_MS = 2_000;
 /** Besides the indexing time, a tenant is charged a millisecond per this many bytes of a file. */
 const BYTES_PER_MS = 100_000;
@@ -71,7 +71,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
   readonly #metrics: ReturnType<typeof indexerMetrics>;
   /** The files that scans have found. */
   readonly #found = new Map<string, IndexRequest>();
-  /** Files pause after a transient failure, so that other files get a turn. */
+  /** Files pause after a transient failure, so that other files can be indexed. */
   readonly #failing = new Map<string, { count: number; untilMs: number }>();
   /** How often each file was interrupted for another tenant. */
   readonly #interruptions = new Map<string, number>();
@@ -173,11 +173,14 @@ export class DebugInfoIndexer implements AsyncDisposable {
     return Map.groupBy(ready, ({ tenant }) => tenant);
   }
 
-  /** Resolves once a file has had its turn, and a waiting tenant has had less indexing time. */
-  async #untilTurnEnds(build: BuildLocation, signal: AbortSignal): Promise<void> {
+  /**
+   * Resolves once a file has used up its time slice, and a waiting tenant has had less indexing
+   * time.
+   */
+  async #untilPreempted(build: BuildLocation, signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps;
     const startMs = clock.monotonicMs();
-    await clock.sleep(FIRST_TURN_MS * 2 ** (this.#interruptions.get(keyOf(build)) ?? 0), signal);
+    await clock.sleep(FIRST_TIME_SLICE_MS * 2 ** (this.#interruptions.get(keyOf(build)) ?? 0), signal);
     for (;;) {
       // The next round reports a failure of the bucket.
       const tenants = [...this.#byTenant(await this.#requests(signal).catch(() => [])).keys()];
@@ -231,7 +234,11 @@ export class DebugInfoIndexer implements AsyncDisposable {
     const { clock, logger } = this.#deps;
     const startMs = clock.monotonicMs();
     try {
-      const outcome = await this.#inTurn(build, (turn) => this.#outcomeOf(build, claim, turn), stop);
+      const outcome = await this.#runPreemptibly(
+        build,
+        (slice) => this.#outcomeOf(build, claim, slice),
+        stop,
+      );
       if (outcome === undefined) {
         logger.info("interrupted the indexing of a debug file for another tenant", { ...build });
         await claim.release(stop);
@@ -259,28 +266,28 @@ export class DebugInfoIndexer implements AsyncDisposable {
     }
   }
 
-  /** Runs `work`, and returns undefined if the file's turn ends first. */
-  async #inTurn<T>(
+  /** Runs `work`, and returns undefined if the file's slice ends first. */
+  async #runPreemptibly<T>(
     build: BuildLocation,
-    work: (turn: AbortSignal) => Promise<T>,
+    work: (slice: AbortSignal) => Promise<T>,
     stop: AbortSignal,
   ): Promise<T | undefined> {
-    using turn = childController(stop);
-    const watching = this.#untilTurnEnds(build, turn.signal).then(
-      () => turn.abort(),
+    using slice = childController(stop);
+    const watching = this.#untilPreempted(build, slice.signal).then(
+      () => slice.abort(),
       () => undefined,
     );
     const key = keyOf(build);
     try {
-      const result = await work(turn.signal);
+      const result = await work(slice.signal);
       this.#interruptions.delete(key);
       return result;
     } catch (error) {
-      if (stop.aborted || !turn.signal.aborted) throw error;
+      if (stop.aborted || !slice.signal.aborted) throw error;
       this.#interruptions.set(key, (this.#interruptions.get(key) ?? 0) + 1);
       return undefined;
     } finally {
-      turn.abort();
+      slice.abort();
       await watching;
     }
   }

@@ -18,7 +18,9 @@ const SEEN_BYTES = 24 * 2 ** 20;
 /** If a tenant's queue is full, a binary is skipped until it appears in another profile. */
 const MAX_WAITING_PER_TENANT = 1_000;
 
-/** Works through the binaries of new profiles, in the background. Tenants take turns. */
+/**
+ * Works through the binaries of new profiles, in the background. Tenants are served round-robin.
+ */
 export abstract class BinaryQueue implements AsyncDisposable {
   protected readonly deps: BinaryQueueDeps;
   readonly #tasks: TaskGroup;

@@ -6,7 +6,7 @@ import { defaultsOf } from "@hearth/config";
 import { limitsSettings } from "@hearth/limits";
 import { fixedLimits } from "@hearth/limits/testing";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
-import { nextRound, seededRandom } from "@hearth/runtime";
+import { yieldToEventLoop, seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { DebugInfoStore, IndexClaim } from "@hearth/tenant-store/debug-files";
 import { buildElf, ManualClock } from "@hearth/testing";
@@ -67,7 +67,7 @@ async function start(handler: (buildId: string, server: string) => Buffer | numb
     /** Reports binaries, and returns the requests that this causes. */
     async enqueue(...buildIds: string[]): Promise<string[]> {
       fetcher.enqueue("acme", buildIds);
-      do await nextRound();
+      do await yieldToEventLoop();
       while (isBusy());
       return requests.splice(0);
     },

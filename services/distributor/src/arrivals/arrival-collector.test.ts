@@ -4,7 +4,7 @@ import { rejection, UnavailableError, type RejectionReason } from "@hearth/error
 import { ArrivalLogService } from "@hearth/proto/hearth/distributor/v1";
 import { ArrivalOutcome, ListArrivalsRequestSchema } from "@hearth/proto/hearth/v1";
 import { errorInterceptor, implement, inProcessTransport } from "@hearth/rpc";
-import { nextRound } from "@hearth/runtime";
+import { yieldToEventLoop } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import { ArrivalCollector } from "./arrival-collector.ts";
@@ -190,7 +190,7 @@ describe("streamed arrivals", () => {
         .then(() => listCount++),
     );
     await Promise.race(lists);
-    await nextRound();
+    await yieldToEventLoop();
     expect(listCount).toBeLessThan(4);
     await Promise.all(lists);
   });

@@ -8,7 +8,7 @@ import {
   type ListArrivalsResponse,
 } from "@hearth/proto/hearth/v1";
 import { toConnectError } from "@hearth/rpc";
-import { type Clock, nextRound, KeyedSemaphore } from "@hearth/runtime";
+import { type Clock, yieldToEventLoop, KeyedSemaphore } from "@hearth/runtime";
 import { decodeCursor, encodeCursor } from "./cursor.ts";
 import { selectArrivals, summarizeLogs, type LogSummary } from "./merge-logs.ts";
 
@@ -41,7 +41,7 @@ const TIMEOUT_MS = 3000;
  */
 export class ArrivalCollector {
   readonly #deps: ArrivalCollectorDeps;
-  readonly #turns = new KeyedSemaphore({ perKey: 1, total: 1 });
+  readonly #fairQueue = new KeyedSemaphore({ perKey: 1, total: 1 });
 
   constructor(deps: ArrivalCollectorDeps) {
     this.#deps = deps;
@@ -58,7 +58,7 @@ export class ArrivalCollector {
     request: ArrivalsQuery = create(ListArrivalsRequestSchema),
     signal?: AbortSignal,
   ): Promise<ListArrivalsResponse> {
-    await this.waitForTurn(tenant);
+    await this.yieldToOthers(tenant);
     return listCollected(await this.collect(tenant, signal), request);
   }
 
@@ -66,8 +66,8 @@ export class ArrivalCollector {
    * Lets only one caller continue per iteration of the event loop. Encoding a full list takes
    * milliseconds, so encoding the lists of many callers in a row would block the thread.
    */
-  waitForTurn(tenant: string): Promise<void> {
-    return this.#turns.run(tenant, nextRound);
+  yieldToOthers(tenant: string): Promise<void> {
+    return this.#fairQueue.run(tenant, yieldToEventLoop);
   }
 
   /** Reads the tenant's log at every distributor. Failed calls are listed in `missing`. */

@@ -72,7 +72,7 @@ export class ArrivalStreams {
     let previous: ListArrivalsResponse | undefined;
     while (!limit.signal.aborted) {
       const collected = await this.#poll(tenant, subscription.feed);
-      await collector.waitForTurn(tenant);
+      await collector.yieldToOthers(tenant);
       if (limit.signal.aborted) return;
       const list = listCollected(collected, { ...request, cursor: (previous ?? request).cursor });
       limit.signal.addEventListener("abort", abandon);

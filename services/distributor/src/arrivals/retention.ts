@@ -52,10 +52,10 @@ export function chooseProblems(newestFirst: readonly Arrival[]): Set<Arrival> {
 
 function interleave(arrivals: readonly Arrival[], [trait, ...others]: readonly Trait[]): readonly Arrival[] {
   if (trait === undefined || arrivals.length === 1) return arrivals;
-  const turns: Arrival[][] = [];
+  const rounds: Arrival[][] = [];
   for (const group of Map.groupBy(arrivals, trait).values())
-    for (const [turn, arrival] of interleave(group, others).entries()) (turns[turn] ??= []).push(arrival);
-  return turns.flat().slice(0, MAX_PROBLEMS);
+    for (const [round, arrival] of interleave(group, others).entries()) (rounds[round] ??= []).push(arrival);
+  return rounds.flat().slice(0, MAX_PROBLEMS);
 }
 
 /**

@@ -2,7 +2,7 @@ import type { ThrottledError } from "@hearth/errors";
 import { untilAborted, type Clock } from "@hearth/runtime";
 import type { Push } from "../admit/admission.ts";
 import { type FetchIndexUsage, IndexQuota } from "../admit/index-quota.ts";
-import type { MeteringGate } from "../admit/metering-gate.ts";
+import type { UsageGroupLimiter } from "../admit/usage-group-limiter.ts";
 import type { ProfileCounters } from "../admit/profile-counters.ts";
 import { SeriesLimits } from "../admit/series-limits.ts";
 import type { ArrivalReport } from "../arrivals/report.ts";
@@ -55,11 +55,11 @@ export interface Checked {
 export class Delivery {
   readonly #deps: DeliveryDeps;
   readonly #counters: ProfileCounters;
-  readonly #metering: MeteringGate;
+  readonly #metering: UsageGroupLimiter;
   readonly #seriesLimits: SeriesLimits;
   readonly #indexQuota: IndexQuota;
 
-  constructor(deps: DeliveryDeps & { counters: ProfileCounters; metering: MeteringGate }) {
+  constructor(deps: DeliveryDeps & { counters: ProfileCounters; metering: UsageGroupLimiter }) {
     this.#deps = deps;
     this.#counters = deps.counters;
     this.#metering = deps.metering;

@@ -10,7 +10,7 @@ import { deadline, type Random } from "@hearth/runtime";
 import { Admission, checkProfileCount, estimateChargedBytes, type Push } from "../admit/admission.ts";
 import { bodyLimitOf, pprofFormLimitOf, type BodyLimit } from "../admit/body-limit.ts";
 import { IngestionQuota } from "../admit/ingestion-quota.ts";
-import { MeteringGate } from "../admit/metering-gate.ts";
+import { UsageGroupLimiter } from "../admit/usage-group-limiter.ts";
 import { ProfileCounters } from "../admit/profile-counters.ts";
 import type { ArrivalReport } from "../arrivals/report.ts";
 import type { DistributorSettings } from "../config.ts";
@@ -61,7 +61,7 @@ export class Distributor {
   readonly #maxProfiles: number;
   readonly #counters: ProfileCounters;
   readonly #admission: Admission;
-  readonly #metering: MeteringGate;
+  readonly #metering: UsageGroupLimiter;
   readonly #preparation: Preparation;
   readonly #delivery: Delivery;
   readonly #groups: PushGroups<WaitingPush>;
@@ -78,7 +78,7 @@ export class Distributor {
     const quota = new IngestionQuota(deps);
     this.#admission = new Admission({ clock: deps.clock, counters: this.#counters, quota });
     this.#equalProfiles = new EqualProfiles(deps);
-    this.#metering = new MeteringGate({ quota, random: deps.random });
+    this.#metering = new UsageGroupLimiter({ quota, random: deps.random });
     this.#preparation = new Preparation({
       ...deps,
       counters: this.#counters,

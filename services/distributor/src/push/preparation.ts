@@ -3,7 +3,7 @@ import type { Label } from "@hearth/labels";
 import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
 import { childController, type Clock } from "@hearth/runtime";
 import type { Push } from "../admit/admission.ts";
-import type { MeteringGate } from "../admit/metering-gate.ts";
+import type { UsageGroupLimiter } from "../admit/usage-group-limiter.ts";
 import type { ProfileCounters } from "../admit/profile-counters.ts";
 import type { EncodedExport, PushedExport } from "../prepare/otlp/prepare-export.ts";
 import { ExpansionBudget } from "../prepare/pprof/expansion-budget.ts";
@@ -20,7 +20,7 @@ export interface PreparationDeps {
   readonly preparer: Preparer;
   readonly clock: Clock;
   readonly counters: ProfileCounters;
-  readonly metering: MeteringGate;
+  readonly metering: UsageGroupLimiter;
   /** The maximum number of profiles that a recording (a file such as JFR) may be split into. */
   readonly maxProfiles: number;
 }

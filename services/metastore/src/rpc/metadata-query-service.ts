@@ -23,7 +23,7 @@ import {
 import type { Reader } from "../state-reader.ts";
 import { blocksResponse } from "./metadata-queries/blocks-response.ts";
 import type { SegmentReads } from "./metadata-queries/segment-reads.ts";
-import { TenantTurns } from "./metadata-queries/tenant-turns.ts";
+import { QueryScheduler } from "./metadata-queries/query-scheduler.ts";
 import { WireBlocks } from "./metadata-queries/wire-blocks.ts";
 
 /** The fields common to `queryMetadata` and `queryMetadataLabels` requests. */
@@ -40,7 +40,7 @@ const CACHE_BYTES = 16 * 2 ** 20;
 /** Larger responses are built one after another, so that few half-built ones are in memory. */
 const LARGE_BYTES = 2 ** 20;
 
-/** How long a query runs before it lets commands and other queries have their turn. */
+/** How long a query runs before it lets commands and other queries run. */
 const SLICE_MS = 5;
 
 /**
@@ -54,13 +54,13 @@ export function metadataQueryService(deps: {
   segmentReads: Pick<SegmentReads, "note">;
 }): ServiceRegistration {
   const wire = new WireBlocks(scaledLimit(CACHE_BYTES));
-  const turns = new TenantTurns();
+  const scheduler = new QueryScheduler();
   const large = new KeyedSemaphore({ perKey: 1, total: 2 });
   return implement(MetadataQueryService, {
     async queryMetadata(request, { protocolName, signal }) {
       const tenant = fairnessKeyOf(request.tenants);
-      const giveWay = (): Promise<void> => turns.wait(tenant);
-      if (hasPattern(request)) await giveWay();
+      const waitToResume = (): Promise<void> => scheduler.wait(tenant);
+      if (hasPattern(request)) await waitToResume();
       const query = {
         ...decodeQuery(request),
         rollups: request.rollups && {
@@ -78,7 +78,7 @@ export function metadataQueryService(deps: {
         }),
         newBlocksWait: deps.newBlocksWait(),
       }));
-      const own = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, giveWay });
+      const own = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, waitToResume });
       const blocks = await own.finish(matching, signal);
       deps.segmentReads.note(blocks);
       // A caller in this process gets cached messages, which nobody has to encode or decode.
@@ -95,14 +95,14 @@ export function metadataQueryService(deps: {
       };
     },
     async queryMetadataLabels(request, { signal }) {
-      const giveWay = (): Promise<void> => turns.wait(fairnessKeyOf(request.tenants));
-      if (hasPattern(request)) await giveWay();
+      const waitToResume = (): Promise<void> => scheduler.wait(fairnessKeyOf(request.tenants));
+      if (hasPattern(request)) await waitToResume();
       const query = { ...decodeQuery(request), labelNames: request.labelNames };
       const { listing, newBlocksWait } = await deps.reader.read(signal, ({ index, deletions }) => ({
         listing: queryLabels(index, deletions.scopes, query),
         newBlocksWait: deps.newBlocksWait(),
       }));
-      const own = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, giveWay });
+      const own = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, waitToResume });
       const { labelSets, mayBeDeleted } = await own.finish(listing, signal);
       return create(QueryMetadataLabelsResponseSchema, {
         labelSets: await own.finish(encodeLabelSets(labelSets), signal),

@@ -1,7 +1,7 @@
 /** The shared memory has a word for waking threads, the present limit, and each thread's use. */
 const WAKE_WORD = 0;
 const LIMIT_WORD = 1;
-const FIRST_SLOT_WORD = 2;
+const FIRST_THREAD_WORD = 2;
 /**
  * The caches keep this much even if running work needs the memory. It holds the small entries of
  * new data, and reading those again for every query would take more memory than keeping them.
@@ -25,7 +25,7 @@ export class CacheBudget {
   readonly shared: SharedBudget;
 
   static create(totalBytes: number, slotCount: number): CacheBudget {
-    const words = new Int32Array(new SharedArrayBuffer(4 * (FIRST_SLOT_WORD + slotCount)));
+    const words = new Int32Array(new SharedArrayBuffer(4 * (FIRST_THREAD_WORD + slotCount)));
     words[LIMIT_WORD] = Math.ceil(totalBytes / UNIT_BYTES);
     return new CacheBudget({ totalBytes, words });
   }
@@ -38,7 +38,7 @@ export class CacheBudget {
   get usedBytes(): number {
     const { words } = this.shared;
     let units = 0;
-    for (let word = FIRST_SLOT_WORD; word < words.length; word++) units += Atomics.load(words, word);
+    for (let word = FIRST_THREAD_WORD; word < words.length; word++) units += Atomics.load(words, word);
     return units * UNIT_BYTES;
   }
 
@@ -51,25 +51,25 @@ export class CacheBudget {
     if (units < Atomics.exchange(words, LIMIT_WORD, units)) this.#wakeIfExceeded();
   }
 
-  /** Returns how much the thread in `slot` may use at this moment. */
-  limitOf(slot: number): number {
+  /** Returns how much a thread may use at this moment. */
+  limitOf(threadIndex: number): number {
     const { words } = this.shared;
     const totalBytes = this.#limitBytes;
     let otherCount = 0;
     let otherUnits = 0;
-    for (let word = FIRST_SLOT_WORD; word < words.length; word++) {
-      const units = word === FIRST_SLOT_WORD + slot ? 0 : Atomics.load(words, word);
+    for (let word = FIRST_THREAD_WORD; word < words.length; word++) {
+      const units = word === FIRST_THREAD_WORD + threadIndex ? 0 : Atomics.load(words, word);
       if (units > 0) otherCount++;
       otherUnits += units;
     }
     return Math.max(totalBytes / (otherCount + 1), totalBytes - otherUnits * UNIT_BYTES);
   }
 
-  /** Publishes how much the thread in `slot` uses. */
-  publish(slot: number, usedBytes: number): void {
+  /** Publishes how much a thread uses. */
+  publish(threadIndex: number, usedBytes: number): void {
     const { words } = this.shared;
     const units = Math.floor(usedBytes / UNIT_BYTES);
-    const hasGrown = units > Atomics.exchange(words, FIRST_SLOT_WORD + slot, units);
+    const hasGrown = units > Atomics.exchange(words, FIRST_THREAD_WORD + threadIndex, units);
     if (hasGrown) this.#wakeIfExceeded();
   }
 

@@ -43,7 +43,7 @@ export interface QueryWorkerSettings {
   readonly bucket: BucketHandle;
   readonly budget: SharedBudget;
   /** The thread's place in `budget`. */
-  readonly slot: number;
+  readonly threadIndex: number;
   readonly workingBytes: number;
   readonly readAhead: number;
   readonly resolveTimeoutMs: number;

@@ -47,7 +47,7 @@ const settings = workerData as QueryWorkerSettings;
 const store = openBucketHandle(settings.bucket);
 const budget = new CacheBudget(settings.budget);
 const limits = memoryLimitsOf(settings.workingBytes);
-const caches = new ThreadCaches(budget, settings.slot, new SharedTables(limits));
+const caches = new ThreadCaches(budget, settings.threadIndex, new SharedTables(limits));
 const deps: Omit<LeafDeps, "slicer" | "openBlock"> = {
   cache: caches.sections,
   faults: new KnownFaults(systemClock),
@@ -76,7 +76,7 @@ serveCalls(async (call: WorkerCall, signal) => {
 void shrinkCachesOnDemand();
 
 async function runTask(task: TaskCall, signal: AbortSignal): Promise<unknown> {
-  await slices.pass(task.fairnessKey);
+  await slices.yieldIfDue(task.fairnessKey);
   signal.throwIfAborted();
   if (loadedEntries.has(task.entryPath)) return runPoolTask(task);
   loadedEntries.add(task.entryPath);
@@ -96,8 +96,8 @@ async function handleLeaf(
   const key = responseKeyOf(wire, packed.numbers);
   const known = key && caches.sections.find(key);
   if (known) return replyOf(known as Uint8Array);
-  const slicer = { pass: () => slices.pass(fairnessKey) };
-  await slicer.pass();
+  const slicer = { yieldIfDue: () => slices.yieldIfDue(fairnessKey) };
+  await slicer.yieldIfDue();
   beginWork(fairnessKey);
   const leaf = leafRequestFromWire({ ...wire, blocks: [] });
   const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
@@ -134,7 +134,7 @@ function blockOpener(fairnessKey: string): LeafDeps["openBlock"] {
   return (block) => ({
     async read(offset, length, signal) {
       const bytes = await store.getRange(blockObjectKey(block), { offset, length }, signal);
-      await slices.pass(fairnessKey);
+      await slices.yieldIfDue(fairnessKey);
       reportProgress(bytes.length);
       return bytes;
     },

@@ -62,7 +62,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   readonly #budget: CacheBudget;
   readonly #tasks: TaskGroup;
   readonly #workingBytes: number;
-  /** Each reply says how many stacks its thread shares. We keep the latest count of each slot. */
+  /** Each reply says how many stacks its thread shares. We keep the latest count of each thread. */
   readonly #sharedStackCounts = new Map<number, number>();
   /** A tenant's long leaves in one thread would take more memory together, and end no sooner. */
   readonly #longLeaves = new KeyedSemaphore({ perKey: 1, total: Infinity });
@@ -79,13 +79,13 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
     this.#threads = new StatefulThreads({
       role: "query",
       entry: new URL("./query-worker.ts", import.meta.url),
-      setUp: (slot) => setUpThread(settings, this.#budget, slot),
-      onVacated: (slot) => {
-        this.#loads.remove(slot);
-        this.#budget.publish(slot, 0);
-        this.#sharedStackCounts.delete(slot);
+      setUp: (threadIndex) => setUpThread(settings, this.#budget, threadIndex),
+      onThreadEnd: (threadIndex) => {
+        this.#loads.remove(threadIndex);
+        this.#budget.publish(threadIndex, 0);
+        this.#sharedStackCounts.delete(threadIndex);
       },
-      retrySlot: settings.threads,
+      retryThreadIndex: settings.threads,
       memory,
       messages: {
         closed: "query backend is shutting down",
@@ -97,7 +97,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   }
 
   get threadCount(): number {
-    return this.#threads.slots.length;
+    return this.#threads.threadIndexes.length;
   }
 
   /** The memory that the caches of all threads use. */
@@ -134,7 +134,11 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
     const costBytes = transfer.reduce((sum, part) => sum + ("byteLength" in part ? part.byteLength : 0), 0);
     using assignment = this.#loads.assign([{ data: [{ costBytes }] }])[0]!;
     const request = { type: "task", task: { entryPath, name, input, fairnessKey } } as const;
-    return await this.#threads.call(request, { slot: assignment.slot, fairnessKey, need }, signal);
+    return await this.#threads.call(
+      request,
+      { threadIndex: assignment.threadIndex, fairnessKey, need },
+      signal,
+    );
   }
 
   /** Starts the first thread by giving it a leaf without blocks. */
@@ -162,32 +166,32 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   ): Promise<InvokeResponse> {
     using _ = assignment;
 
-    const sharedStackCount = this.#sharedStackCounts.get(assignment.slot) ?? 0;
+    const sharedStackCount = this.#sharedStackCounts.get(assignment.threadIndex) ?? 0;
     const need = leafNeed(leaf, { workingBytes: this.#workingBytes, sharedStackCount });
-    const target = { slot: assignment.slot, fairnessKey: fairnessKeyOf(leaf.tenants), need };
+    const target = { threadIndex: assignment.threadIndex, fairnessKey: fairnessKeyOf(leaf.tenants), need };
     const run = () =>
       this.#threads.call({ type: "leaf", leaf, isSmall: need.bytes <= SMALL_TASK_BYTES }, target, signal);
     const isLong =
       leaf.queries.some(readsStacks) && need.bytes > Math.max(4 * SMALL_TASK_BYTES, this.#workingBytes / 16);
     const reply = (await (isLong
-      ? this.#longLeaves.run(`${target.slot} ${target.fairnessKey}`, run, signal)
+      ? this.#longLeaves.run(`${target.threadIndex} ${target.fairnessKey}`, run, signal)
       : run())) as LeafReply;
-    this.#sharedStackCounts.set(assignment.slot, reply.sharedStackCount);
+    this.#sharedStackCounts.set(assignment.threadIndex, reply.sharedStackCount);
     return fromBinary(InvokeResponseSchema, reply.response);
   }
 
   async #sweepUntil(clock: Clock, stop: AbortSignal): Promise<never> {
     for (;;) {
       await clock.sleep(SWEEP_INTERVAL_MS, stop);
-      for (const slot of this.#loads.spareSlots(IDLE_TIMEOUT_MS)) {
-        this.#loads.remove(slot);
-        void this.#threads.end(slot);
+      for (const threadIndex of this.#loads.idleThreadIndexes(IDLE_TIMEOUT_MS)) {
+        this.#loads.remove(threadIndex);
+        void this.#threads.end(threadIndex);
       }
 
       // A sweep fails only if its thread dies, which is logged and frees the caches too.
       await Promise.allSettled(
-        this.#threads.slots.map((slot) =>
-          this.#threads.call({ type: "sweep" }, { slot, fairnessKey: "" }, stop),
+        this.#threads.threadIndexes.map((threadIndex) =>
+          this.#threads.call({ type: "sweep" }, { threadIndex, fairnessKey: "" }, stop),
         ),
       );
     }
@@ -200,13 +204,13 @@ const WHOLE_LEAF: LeafWork = { groups: [], data: [] };
 function setUpThread(
   { bucket, workingBytes = DEFAULT_WORKING_BYTES, readAhead, resolveTimeoutMs }: QueryWorkersSettings,
   budget: CacheBudget,
-  slot: number,
+  threadIndex: number,
 ): ThreadSetup<Request> {
   const { handle, transfer } = shareBucket(bucket);
   const workerData: QueryWorkerSettings = {
     bucket: handle,
     budget: budget.shared,
-    slot,
+    threadIndex,
     workingBytes,
     readAhead,
     resolveTimeoutMs,
@@ -214,7 +218,7 @@ function setUpThread(
   const sender = new BlockSender();
   const encode = (request: Request): WorkerCall => {
     if (request.type === "task") return request;
-    const metadataBytes = budget.limitOf(slot) * METADATA_SHARE;
+    const metadataBytes = budget.limitOf(threadIndex) * METADATA_SHARE;
     if (request.type === "leaf")
       return {
         ...encodeLeaf(request.leaf, sender, metadataBytes),

@@ -15,12 +15,12 @@ export class ThreadCaches {
   readonly tables: SharedTables;
   readonly blocks = new BlockReceiver();
   readonly #budget: CacheBudget;
-  readonly #slot: number;
+  readonly #threadIndex: number;
 
-  constructor(budget: CacheBudget, slot: number, tables = new SharedTables()) {
+  constructor(budget: CacheBudget, threadIndex: number, tables = new SharedTables()) {
     this.tables = tables;
     this.#budget = budget;
-    this.#slot = slot;
+    this.#threadIndex = threadIndex;
     this.sections = new SectionCache(budget.shared.totalBytes, () => this.#fitSections());
   }
 
@@ -29,7 +29,7 @@ export class ThreadCaches {
    * dropping a table frees nothing while the leaf uses it.
    */
   fit(): void {
-    this.tables.shrinkTo(this.#budget.limitOf(this.#slot) * TABLES_SHARE);
+    this.tables.shrinkTo(this.#budget.limitOf(this.#threadIndex) * TABLES_SHARE);
     this.#fitSections();
   }
 
@@ -43,8 +43,8 @@ export class ThreadCaches {
 
   #fitSections(): void {
     const otherBytes = this.tables.sizeBytes + this.blocks.sizeBytes;
-    this.sections.shrinkTo(this.#budget.limitOf(this.#slot) - otherBytes);
-    this.#budget.publish(this.#slot, otherBytes + this.sections.sizeBytes);
+    this.sections.shrinkTo(this.#budget.limitOf(this.#threadIndex) - otherBytes);
+    this.#budget.publish(this.#threadIndex, otherBytes + this.sections.sizeBytes);
     reportCacheSize(otherBytes + this.sections.sizeBytes);
   }
 }

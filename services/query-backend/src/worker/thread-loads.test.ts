@@ -5,11 +5,11 @@ const work = (key: string, megabytes: number): Work => ({ data: [{ key, costByte
 const services = (count: number, megabytes: number): Work[] =>
   Array.from({ length: count }, (_, i) => work(`service-${i}`, megabytes));
 
-/** Runs a query to its end, and returns the slot that each work went to. */
+/** Runs a query to its end, and returns the thread that each work went to. */
 function slotsOf(loads: ThreadLoads, works: readonly Work[]): number[] {
   const assignments = loads.assign(works);
   for (const assignment of assignments) assignment[Symbol.dispose]();
-  return works.map((one) => assignments.find((assignment) => assignment.works.includes(one))!.slot);
+  return works.map((one) => assignments.find((assignment) => assignment.works.includes(one))!.threadIndex);
 }
 
 describe("ThreadLoads", () => {
@@ -25,7 +25,7 @@ describe("ThreadLoads", () => {
   it("spreads the leaves of one large service", () => {
     const loads = new ThreadLoads(15, () => 0);
     const leaves = Array.from({ length: 4 }, (_, day) => loads.assign([work(`day-${day}`, 64)]));
-    expect(leaves.flat().map(({ slot }) => slot)).toEqual([0, 1, 2, 3]);
+    expect(leaves.flat().map(({ threadIndex }) => threadIndex)).toEqual([0, 1, 2, 3]);
   });
 
   it("sends data to the thread that has read it before, until that thread ends", () => {
@@ -41,20 +41,20 @@ describe("ThreadLoads", () => {
   it("starts one more thread when small queries never let the others rest", () => {
     let nowMs = 0;
     const loads = new ThreadLoads(15, () => nowMs);
-    const next = (): number => loads.assign([work("shop", 0.1)])[0]!.slot;
+    const next = (): number => loads.assign([work("shop", 0.1)])[0]!.threadIndex;
     expect([next(), next()]).toEqual([0, 0]);
     nowMs = LONG_BUSY_MS;
     expect(next()).toBe(1);
     next();
-    expect(loads.slots).toEqual([0, 1]);
+    expect(loads.threadIndexes).toEqual([0, 1]);
   });
 
   it("offers idle threads for ending, but never the first one or a busy one", () => {
     let nowMs = 0;
     const loads = new ThreadLoads(15, () => nowMs);
     for (const assignment of loads.assign(services(3, 100)).slice(0, 2)) assignment[Symbol.dispose]();
-    expect(loads.spareSlots(1000)).toEqual([]);
+    expect(loads.idleThreadIndexes(1000)).toEqual([]);
     nowMs = 1000;
-    expect(loads.spareSlots(1000)).toEqual([1]);
+    expect(loads.idleThreadIndexes(1000)).toEqual([1]);
   });
 });

@@ -26,12 +26,12 @@ export interface Work {
 
 /** The work of one request that goes to one thread. Dispose of it when the thread has responded. */
 export interface Assignment<W extends Work> extends Disposable {
-  readonly slot: number;
+  readonly threadIndex: number;
   readonly works: readonly W[];
 }
 
 interface Thread {
-  readonly slot: number;
+  readonly threadIndex: number;
   /** The number and the cost of its unfinished assignments. */
   callCount: number;
   loadBytes: number;
@@ -53,12 +53,12 @@ export class ThreadLoads {
     this.#nowMs = nowMs;
   }
 
-  /** The slots (numbered places in the thread pool) that have a thread. */
-  get slots(): number[] {
+  /** The indexes of the running threads. */
+  get threadIndexes(): number[] {
     return [...this.#threads.keys()];
   }
 
-  /** Divides the works of one request among threads. A slot without a thread asks for a new one. */
+  /** Divides the works of one request among threads. An unused index asks for a new thread. */
   assign<W extends Work>(works: readonly W[]): Assignment<W>[] {
     const shares = new Map<Thread, { works: W[]; costBytes: number }>();
     for (const work of works) {
@@ -74,28 +74,28 @@ export class ThreadLoads {
       this.#noteReader(work, thread);
     }
     return Array.from(shares, ([thread, share]) => ({
-      slot: thread.slot,
+      threadIndex: thread.threadIndex,
       works: share.works,
       [Symbol.dispose]: () => this.#finish(thread, share.costBytes),
     }));
   }
 
-  /** Returns the slots whose threads have been idle for `idleMs`, except for the lowest slot. */
-  spareSlots(idleMs: number): number[] {
+  /** Returns the indexes of the threads that have been idle for `idleMs`, except for the lowest. */
+  idleThreadIndexes(idleMs: number): number[] {
     const kept = Math.min(...this.#threads.keys());
     return [...this.#threads.values()]
       .filter(
-        ({ slot, callCount, sinceMs }) =>
-          slot !== kept && callCount === 0 && this.#nowMs() - sinceMs >= idleMs,
+        ({ threadIndex, callCount, sinceMs }) =>
+          threadIndex !== kept && callCount === 0 && this.#nowMs() - sinceMs >= idleMs,
       )
-      .map(({ slot }) => slot);
+      .map(({ threadIndex }) => threadIndex);
   }
 
   /**
-   * Notes that a thread has ended. Its slot stays if it has work, which a new thread takes over.
+   * Notes that a thread has ended. Its entry stays if it has work, which a new thread takes over.
    */
-  remove(slot: number): void {
-    if (this.#threads.get(slot)?.callCount === 0) this.#threads.delete(slot);
+  remove(threadIndex: number): void {
+    if (this.#threads.get(threadIndex)?.callCount === 0) this.#threads.delete(threadIndex);
   }
 
   #choose(work: Work, hasShare: (thread: Thread) => boolean): { thread: Thread; costBytes: number } {
@@ -129,7 +129,7 @@ export class ThreadLoads {
       if (key === undefined) continue;
       const readers = this.#readers.get(key) ?? [];
       if (readers.includes(thread)) continue;
-      const running = readers.filter((reader) => this.#threads.get(reader.slot) === reader);
+      const running = readers.filter((reader) => this.#threads.get(reader.threadIndex) === reader);
       this.#readers.set(key, [...running, thread], READERS_ENTRY_BYTES);
     }
   }
@@ -142,10 +142,10 @@ export class ThreadLoads {
   }
 
   #start(): Thread {
-    let slot = 0;
-    while (this.#threads.has(slot)) slot++;
-    const thread = { slot, callCount: 0, loadBytes: 0, sinceMs: this.#nowMs() };
-    this.#threads.set(slot, thread);
+    let threadIndex = 0;
+    while (this.#threads.has(threadIndex)) threadIndex++;
+    const thread = { threadIndex, callCount: 0, loadBytes: 0, sinceMs: this.#nowMs() };
+    this.#threads.set(threadIndex, thread);
     return thread;
   }
 

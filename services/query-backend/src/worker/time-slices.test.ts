@@ -1,4 +1,4 @@
-import { nextRound } from "@hearth/runtime";
+import { yieldToEventLoop } from "@hearth/runtime";
 import { expect, it } from "@jest/globals";
 import { QUICK_READ_MS, TimeSlices } from "./time-slices.ts";
 
@@ -15,11 +15,14 @@ async function endsOf(leaves: readonly Leaf[]): Promise<number[]> {
   let nowMs = 0;
   const timers = new Map<() => void, number>();
   const sleep = (ms: number): Promise<void> => new Promise((wake) => void timers.set(wake, nowMs + ms));
-  const slices = new TimeSlices({ clock: { monotonicMs: () => nowMs, sleep }, nextRound: () => sleep(0) });
+  const slices = new TimeSlices({
+    clock: { monotonicMs: () => nowMs, sleep },
+    yieldToEventLoop: () => sleep(0),
+  });
   const ends = leaves.map(async ({ fairnessKey, stepCount, stepMs, readMs }) => {
     for (let step = 0; step < stepCount; step++) {
       if (readMs) await sleep(readMs);
-      await slices.pass(fairnessKey);
+      await slices.yieldIfDue(fairnessKey);
       nowMs += stepMs;
     }
     return nowMs;
@@ -31,7 +34,7 @@ async function endsOf(leaves: readonly Leaf[]): Promise<number[]> {
     for (const [wake] of due) {
       timers.delete(wake);
       wake();
-      await nextRound();
+      await yieldToEventLoop();
     }
   }
   return Promise.all(ends);

@@ -1,4 +1,4 @@
-import { type Clock, VirtualTimes, nextRound } from "@hearth/runtime";
+import { type Clock, VirtualTimes, yieldToEventLoop } from "@hearth/runtime";
 import { beginWork, reportProgress } from "@hearth/worker-pool";
 
 /** How long a tenant may compute before the others are considered. */
@@ -8,7 +8,7 @@ export const QUICK_READ_MS = 3;
 
 export interface TimeSlicesDeps {
   readonly clock: Pick<Clock, "monotonicMs" | "sleep">;
-  readonly nextRound?: () => Promise<void>;
+  readonly yieldToEventLoop?: () => Promise<void>;
 }
 
 /**
@@ -33,11 +33,11 @@ export class TimeSlices {
   #pause: Promise<unknown> | undefined;
 
   constructor(deps: TimeSlicesDeps) {
-    this.#deps = { nextRound, ...deps };
+    this.#deps = { yieldToEventLoop, ...deps };
   }
 
   /** Resolves when `fairnessKey` may compute. Await it before each step, and after each read. */
-  async pass(fairnessKey: string): Promise<void> {
+  async yieldIfDue(fairnessKey: string): Promise<void> {
     const nowMs = this.#deps.clock.monotonicMs();
     if (fairnessKey === this.#fairnessKey && nowMs < this.#sliceStartMs + SLICE_MS) {
       this.#lastStepMs = nowMs;
@@ -61,13 +61,13 @@ export class TimeSlices {
   async #dispatch(): Promise<void> {
     const { clock } = this.#deps;
     this.#isDispatching = true;
-    await this.#deps.nextRound();
+    await this.#deps.yieldToEventLoop();
     while (this.#waiting.size > 0) {
       await this.#pause;
       const startMs = (this.#sliceStartMs = clock.monotonicMs());
       if (this.#expectsQuickRead()) await clock.sleep(1);
       else this.#resume(this.#virtualTimes.next(this.#waiting.keys())!);
-      await this.#deps.nextRound();
+      await this.#deps.yieldToEventLoop();
       this.#virtualTimes.charge(this.#fairnessKey!, clock.monotonicMs() - startMs);
     }
     this.#fairnessKey = undefined;

@@ -13,7 +13,7 @@ export async function joinLabelLists(lists: readonly (readonly string[])[], cloc
   const distinct = new Set<string>();
   let size = 0;
   for (const list of lists) {
-    await slicer.pass();
+    await slicer.yieldIfDue();
     for (const text of list) {
       if (distinct.has(text)) continue;
       checkLabelListSize((size += labelListEntrySize(text)));

@@ -2,7 +2,7 @@ import type { EncodedResponse } from "@hearth/formats/output/message";
 import {
   type Clock,
   deadline,
-  nextRound,
+  yieldToEventLoop,
   KeyedSemaphore,
   ResponseLimit,
   sizeOf,
@@ -277,8 +277,9 @@ export class Merger implements AsyncDisposable {
   }
 
   /**
-   * Runs a task on the main thread, where tenants take turns. The results of many queries can
-   * arrive in one iteration of the event loop, and their merges would otherwise add up to seconds.
+   * Runs a task on the main thread, which serves tenants round-robin. The results of many queries
+   * can arrive in one iteration of the event loop, and their merges would otherwise add up to
+   * seconds.
    */
   #runHere<Name extends MergeTaskName>(
     name: Name,
@@ -289,7 +290,7 @@ export class Merger implements AsyncDisposable {
     return this.#mainThread.run(fairnessKeyOf(tenants), async () => {
       if (this.#sliceMs >= TIME_SLICE_MS) {
         this.#sliceMs = 0;
-        await nextRound();
+        await yieldToEventLoop();
       }
       const startMs = clock.monotonicMs();
       try {

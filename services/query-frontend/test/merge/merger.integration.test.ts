@@ -1,5 +1,5 @@
 import { DataLossError } from "@hearth/errors";
-import { type Clock, nextRound, systemClock } from "@hearth/runtime";
+import { type Clock, yieldToEventLoop, systemClock } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { encodedTree } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
@@ -131,7 +131,7 @@ describe("Merger", () => {
       await merger.run("flameGraph", { trees: trees(), ...whole }, callOf(tenant));
       finished.push(tenant);
     };
-    const other = nextRound().then(() => finished.push("other work"));
+    const other = yieldToEventLoop().then(() => finished.push("other work"));
     await Promise.all([...Array.from({ length: 10 }, () => merge("greedy")), merge("modest"), other]);
     expect(finished.slice(0, 4)).toEqual(expect.arrayContaining(["modest", "other work"]));
   });

@@ -171,9 +171,9 @@ class PodWatch {
     for await (const chunk of body) {
       for (const item of items.add(chunk)) {
         yield item;
-        await slicer.pass();
+        await slicer.yieldIfDue();
       }
-      await slicer.pass();
+      await slicer.yieldIfDue();
     }
   }
 

@@ -5,7 +5,7 @@
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import { FairQueue, nextRound, TimeSlicer, type Clock } from "@hearth/runtime";
+import { FairQueue, yieldToEventLoop, TimeSlicer, type Clock } from "@hearth/runtime";
 
 import { ScrapeError } from "../problem.ts";
 
@@ -75,11 +75,11 @@ async function parseWaiting(clock: Pick<Clock, "monotonicMs">): Promise<void> {
   isParsing = true;
   // Otherwise, each socket that becomes readable in this event loop iteration would get a time
   // slice of its own.
-  await nextRound();
+  await yieldToEventLoop();
   const slicer = new TimeSlicer(clock);
   for (let next = queue.take(); next; next = queue.take()) {
     next.parseSlice();
-    await slicer.pass();
+    await slicer.yieldIfDue();
   }
   isParsing = false;
 }

@@ -78,7 +78,7 @@ export class Job implements AsyncDisposable {
     const slicer = new TimeSlicer(this.#deps.clock);
     for (const running of this.#running.values()) {
       this.#remove(running);
-      await slicer.pass();
+      await slicer.yieldIfDue();
     }
     await this.#loops.stop();
   }
@@ -146,16 +146,16 @@ export class Job implements AsyncDisposable {
         if (successors.size < (old?.targets.size ?? 0)) successors.set(target.key, [target, owner]);
         else this.#markTruncated(source, owner);
       }
-      await slicer.pass();
+      await slicer.yieldIfDue();
     }
     for (const running of old?.targets ?? []) {
       running.sources.delete(old!);
       if (running.sources.size === 0) this.#remove(running);
-      await slicer.pass();
+      await slicer.yieldIfDue();
     }
     for (const [target, owner] of successors.values()) {
       if (!this.#acquire(source, target, owner)) this.#markTruncated(source, owner);
-      await slicer.pass();
+      await slicer.yieldIfDue();
     }
     if (old) this.#truncatedSources.delete(old);
     if (source.targets.size > 0 || this.#truncatedSources.has(source)) sources.set(name, source);

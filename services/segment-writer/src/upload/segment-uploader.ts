@@ -17,7 +17,7 @@ import {
   type Clock,
   type Random,
   type RetryPolicy,
-  type Runner,
+  type HedgeAttempt,
 } from "@hearth/runtime";
 
 import type { SegmentWriterSettings } from "../config.ts";
@@ -66,7 +66,7 @@ export class SegmentUploader {
     const { clock, metrics } = this.#deps;
     const policy = { afterMs: this.#settings.uploadHedgeAfterMs, mayHedge: () => this.#hedges.tryTake() };
     const hedgedPut = (put: Put, limit: AbortSignal): Promise<void> => {
-      const run = (runner: Runner, signal: AbortSignal): Promise<void> =>
+      const run = (runner: HedgeAttempt, signal: AbortSignal): Promise<void> =>
         runner === "first"
           ? put(key, bytes, signal)
           : this.#timed(metrics.hedgedUploadSeconds, () => put(key, bytes, signal));

@@ -6,7 +6,7 @@
 import { buildCatalog, targetsOf, type Target } from "@hearth/config";
 import { invariant } from "@hearth/errors";
 import { isScraping } from "@hearth/scraper/config";
-import { type Lane, type MemoryPoolSettings, type ThreadHeap, THRESHOLDS } from "@hearth/worker-pool";
+import { type Workload, type MemoryPoolSettings, type ThreadHeap, THRESHOLDS } from "@hearth/worker-pool";
 import { schemas, type HearthSettings } from "../settings.ts";
 import type { ContainerLimits } from "./container-limits.ts";
 
@@ -48,11 +48,11 @@ const CACHE_FRACTION = { alone: 3 / 4, besideCompaction: 0.55 };
 /** Every process has connections, so they get a fixed fraction before the other buffers do. */
 const CONNECTIONS_FRACTION = 1 / 6;
 
-/** The fractions of the limit that the memory pool keeps for some lanes (kinds of work). */
-const LANE_SHARES: readonly { lane: Lane; service: Target; fraction: number }[] = [
-  { lane: "ingest", service: "distributor", fraction: 1 / 32 },
-  { lane: "small queries", service: "query-backend", fraction: 1 / 32 },
-  { lane: "compaction", service: "compaction-worker", fraction: 1 / 16 },
+/** The fractions of the limit that the memory pool keeps for some workloads. */
+const WORKLOAD_SHARES: readonly { workload: Workload; service: Target; fraction: number }[] = [
+  { workload: "ingest", service: "distributor", fraction: 1 / 32 },
+  { workload: "small queries", service: "query-backend", fraction: 1 / 32 },
+  { workload: "compaction", service: "compaction-worker", fraction: 1 / 16 },
 ];
 
 /** The settings of each thread pool. The distributor and the segment writer share their threads. */
@@ -207,10 +207,14 @@ export function planBudget(
     isTight,
     maxOldBytes: limits.memoryBytes / 2,
   };
-  const lanes = LANE_SHARES.filter(({ service }) => runs(service) && Number.isFinite(limits.memoryBytes));
+  const workloads = WORKLOAD_SHARES.filter(
+    ({ service }) => runs(service) && Number.isFinite(limits.memoryBytes),
+  );
   const work = {
     maxTaskBytes: wholeMib(Math.max(MIN_DATA_BYTES, dividedBytes)),
-    shares: new Map(lanes.map(({ lane, fraction }) => [lane, wholeMib(limits.memoryBytes * fraction)])),
+    shares: new Map(
+      workloads.map(({ workload, fraction }) => [workload, wholeMib(limits.memoryBytes * fraction)]),
+    ),
   };
   return {
     ...limits,

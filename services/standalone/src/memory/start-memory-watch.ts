@@ -2,7 +2,7 @@ import { totalmem } from "node:os";
 import { counter, gauge, histogram } from "@hearth/telemetry";
 import {
   collectWhenGrown,
-  MemoryGuard,
+  MemoryLimiter,
   MemoryPool,
   processMemory,
   SMALL_TASK_BYTES,
@@ -34,7 +34,7 @@ export function startMemoryWatch(
     sizes: gauge("memory_budget_bytes", "The value of a setting that limits memory.", ["setting"]),
     threads: gauge("thread_budget", "The value of a setting that limits threads.", ["setting"]),
     actions: counter(
-      "memory_guard_actions_total",
+      "memory_limiter_actions_total",
       "How often memory was so short that threads had to collect their garbage, or one was ended.",
       ["action"],
     ),
@@ -94,7 +94,7 @@ export function startMemoryWatch(
       metrics.portions.set({ portion }, bytes);
     metrics.waiting.set(memoryPool.waitingCount);
   });
-  const guard = new MemoryGuard(settings.limitBytes, {
+  const limiter = new MemoryLimiter(settings.limitBytes, {
     clock,
     memoryPool,
     // Without a limit, speed matters more than a few megabytes of buffers.
@@ -102,6 +102,6 @@ export function startMemoryWatch(
     threads,
     onAction: (action) => metrics.actions.inc({ action }),
   });
-  tasks.spawn("memory guard", (stop) => guard.watchUntil(stop));
+  tasks.spawn("memory limiter", (stop) => limiter.watchUntil(stop));
   return memoryPool;
 }

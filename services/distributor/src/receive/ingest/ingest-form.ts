@@ -67,7 +67,7 @@ export async function parseForm(
 
 async function* slicesOf(body: Uint8Array, slicer: TimeSlicer): AsyncIterable<Uint8Array> {
   for (let at = 0; at < body.length; at += SLICE_BYTES) {
-    await slicer.pass();
+    await slicer.yieldIfDue();
     yield body.subarray(at, at + SLICE_BYTES);
   }
 }

@@ -72,7 +72,7 @@ export class RebuildRun {
 
   /** Lets other work run if the time slice is used up. */
   pass(): Promise<void> {
-    return this.#slicer.pass();
+    return this.#slicer.yieldIfDue();
   }
 
   /** @throws {FailedPreconditionError} if the block has a format that this build cannot read. */

@@ -113,7 +113,7 @@ async function encodedInChunks(sets: readonly Labels[], clock: Clock): Promise<E
     const labelSets = sets.slice(at, at + SETS_PER_CHUNK);
     // The metastore has already limited the size of the list.
     parts.push(encodeLabelSets(labelSets, SeriesReportSchema.field.labelSets.number, () => {}));
-    await slicer.pass();
+    await slicer.yieldIfDue();
   }
   return parts;
 }

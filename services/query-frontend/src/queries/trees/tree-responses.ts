@@ -23,7 +23,7 @@ export async function treeResponse(
   const json = Buffer.allocUnsafe('{"tree":""}'.length + 4 * Math.ceil(tree.length / 3));
   let end = json.write('{"tree":"');
   for (let at = 0; at < bytes.length; at += BASE64_SLICE_BYTES) {
-    await slicer.pass();
+    await slicer.yieldIfDue();
     end += json.write(bytes.toString("base64", at, at + BASE64_SLICE_BYTES), end, "latin1");
   }
   json.write('"}', end);

@@ -2,12 +2,12 @@ import { FairQueue } from "@hearth/runtime";
 
 /**
  * Starts or resumes at most one expensive call per iteration of the event loop, so that other work
- * can run in between. Tenants take turns.
+ * can run in between. Tenants are served round-robin.
  */
-export class TenantTurns {
+export class QueryScheduler {
   readonly #waiting = new FairQueue<{ readonly fairnessKey: string; readonly begin: () => void }>();
 
-  /** Joins the tenant's queue, and resolves when it is the caller's turn to run. */
+  /** Joins the tenant's queue, and resolves when the caller may run. */
   wait(tenant: string): Promise<void> {
     if (this.#waiting.isEmpty) this.#plan();
     return new Promise((begin) => this.#waiting.add({ fairnessKey: tenant, begin }));

@@ -1,6 +1,6 @@
 /**
  * Tasks reserve their predicted memory, but predictions can be wrong, and a bug can allocate
- * without end. So the guard watches the real usage, and acts before the kernel kills the process.
+ * without end. So the limiter watches the real usage, and acts before the kernel kills the process.
  */
 import { MemoryLimitError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
@@ -19,25 +19,24 @@ export const COLLECT_INTERVAL_MS = 1_000;
 /** Ending a smaller thread hardly helps, since the thread that replaces it needs nearly as much. */
 const MIN_ENDED_BYTES = 32 * 2 ** 20;
 
-/** `shed` means that the guard forces a garbage collection. It drops no work. */
-export type GuardAction = "shed" | "end_thread";
+export type LimiterAction = "collect_garbage" | "end_thread";
 
-export type GuardedThread = Pick<RunningThread, "memory" | "measure" | "end">;
+export type MeasuredThread = Pick<RunningThread, "memory" | "measure" | "end">;
 
-export interface MemoryGuardDeps {
+export interface MemoryLimiterDeps {
   readonly clock: Clock;
   readonly memory: ProcessMemory;
   readonly memoryPool: Pick<MemoryPool, "update" | "isStarved">;
-  readonly threads: { readonly all: readonly GuardedThread[] };
-  readonly onAction: (action: GuardAction) => void;
+  readonly threads: { readonly all: readonly MeasuredThread[] };
+  readonly onAction: (action: LimiterAction) => void;
 }
 
-export class MemoryGuard {
+export class MemoryLimiter {
   readonly #limitBytes: number;
-  readonly #deps: MemoryGuardDeps;
+  readonly #deps: MemoryLimiterDeps;
   #collectedMs = -Infinity;
 
-  constructor(limitBytes: number, deps: MemoryGuardDeps) {
+  constructor(limitBytes: number, deps: MemoryLimiterDeps) {
     this.#limitBytes = limitBytes;
     this.#deps = deps;
   }
@@ -63,7 +62,7 @@ export class MemoryGuard {
     const isDue = clock.monotonicMs() >= this.#collectedMs + COLLECT_INTERVAL_MS;
     if (isDue && (share >= THRESHOLDS.collect || memoryPool.isStarved)) {
       this.#collectedMs = clock.monotonicMs();
-      onAction("shed");
+      onAction("collect_garbage");
       memory.collect();
     }
     if (hasEnded) return EXIT_MS;
@@ -84,7 +83,7 @@ export class MemoryGuard {
 }
 
 /** Whether a thread is too small to be worth ending, or its tasks keep to their reservations. */
-function isModest({ isBusy, sizeBytes, growthBytes, reservedBytes }: GuardedThread["memory"]): boolean {
+function isModest({ isBusy, sizeBytes, growthBytes, reservedBytes }: MeasuredThread["memory"]): boolean {
   return sizeBytes < MIN_ENDED_BYTES || (isBusy && growthBytes <= reservedBytes + SMALL_TASK_BYTES);
 }
 

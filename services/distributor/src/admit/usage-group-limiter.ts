@@ -10,7 +10,7 @@ import type { IngestionQuota } from "./ingestion-quota.ts";
  * Enforces the quota of each usage group (a configured set of a tenant's series), and supplies the
  * rules for quotas and sampling that worker threads apply to a push.
  */
-export class MeteringGate {
+export class UsageGroupLimiter {
   readonly #quota: IngestionQuota;
   readonly #random: Random;
 

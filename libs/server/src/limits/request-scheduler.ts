@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Http2ServerResponse } from "node:http2";
-import { FairQueue, nextRound } from "@hearth/runtime";
+import { FairQueue, yieldToEventLoop } from "@hearth/runtime";
 
 /**
  * The maximum number of requests to start in one iteration of the event loop. Starting a request
@@ -17,11 +17,11 @@ interface WaitingRequest {
 
 /**
  * Starts requests a few at a time, so that a burst of thousands of requests does not block the main
- * thread. Tenants take turns, and all callers without one count as a single tenant. Within a
- * tenant's turns, each combination of client address and path has its own queue. So neither a flood
- * of pushes nor one from many addresses can hold up other tenants.
+ * thread. Tenants are served round-robin, and all callers without one count as a single tenant.
+ * Within a tenant, each combination of client address and path has its own queue. So neither a
+ * flood of pushes nor one from many addresses can hold up other tenants.
  */
-export class RequestTurns {
+export class RequestScheduler {
   /** The waiting requests of each tenant. The first tenant in the map is served next. */
   readonly #waiting = new Map<string, FairQueue<WaitingRequest>>();
   /**
@@ -34,21 +34,21 @@ export class RequestTurns {
    * Starts a request by calling `begin`. If this iteration of the event loop has already started
    * the maximum number of requests, the call is queued for a later iteration.
    *
-   * @param share - the tenant in whose queue the request waits (see `fairnessKeyOf`).
+   * @param tenant - the tenant in whose queue the request waits (see `fairnessKeyOf`).
    */
-  add(request: IncomingMessage, response: ServerResponse, share: string, begin: () => void): void {
+  add(request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void): void {
     if (this.#startedCount < STARTS_PER_ITERATION) return this.#begin(begin);
     if (isClosed(response)) return;
-    const queue = this.#waiting.get(share) ?? new FairQueue();
+    const queue = this.#waiting.get(tenant) ?? new FairQueue();
     const waiting = { fairnessKey: queueOf(request), response, begin };
-    this.#waiting.set(share, queue);
+    this.#waiting.set(tenant, queue);
     queue.add(waiting);
     // Drop a closed request at once, because no limit counts the memory that it holds in the queue.
     response.once("close", () => queue.drop(waiting));
   }
 
   #begin(begin: () => void): void {
-    if (this.#startedCount === 0) void nextRound().then(() => this.#nextIteration());
+    if (this.#startedCount === 0) void yieldToEventLoop().then(() => this.#nextIteration());
     this.#startedCount++;
     begin();
   }
@@ -56,11 +56,11 @@ export class RequestTurns {
   #nextIteration(): void {
     this.#startedCount = 0;
     // A tenant that is set again moves to the end, where this loop meets it again.
-    for (const [share, queue] of this.#waiting) {
+    for (const [tenant, queue] of this.#waiting) {
       if (this.#startedCount >= STARTS_PER_ITERATION) return;
       const next = queue.take();
-      this.#waiting.delete(share);
-      if (!queue.isEmpty) this.#waiting.set(share, queue);
+      this.#waiting.delete(tenant);
+      if (!queue.isEmpty) this.#waiting.set(tenant, queue);
       if (next && !isClosed(next.response)) this.#begin(next.begin);
     }
   }

@@ -102,7 +102,7 @@ function untrusted(problem: string, remedy: string): Rejection {
   });
 }
 
-export interface BrowserGuardOptions {
+export interface CrossOriginOptions {
   readonly services: readonly ServiceRegistration[];
   readonly pathPrefix: string;
   /** The host names listed in `-server.trusted-hosts`, in lower case and without ports. */
@@ -115,8 +115,8 @@ export interface BrowserGuardOptions {
  * Returns a handler that responds with 403 when an untrusted web page tries to change data through
  * the user's browser. The handler returns true if it has rejected the request.
  */
-export function browserGuard(
-  options: BrowserGuardOptions,
+export function crossOriginProtection(
+  options: CrossOriginOptions,
 ): (request: IncomingMessage, response: ServerResponse) => boolean {
   const readingPaths = pathsThatOnlyRead(options);
   return (request, response) => {
@@ -153,7 +153,7 @@ export function browserGuard(
  * Returns the paths of the RPC methods that are declared to have no side effects. We need this list
  * because queries also use POST, so the HTTP method alone does not tell reads from writes.
  */
-function pathsThatOnlyRead({ services, pathPrefix }: BrowserGuardOptions): ReadonlySet<string> {
+function pathsThatOnlyRead({ services, pathPrefix }: CrossOriginOptions): ReadonlySet<string> {
   const methods = services.flatMap(({ service }) => service.methods);
   return new Set(methods.filter(onlyReads).map((method) => pathPrefix + methodPath(method)));
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { browserProblem, type BrowserRequest } from "./browser-guard.ts";
+import { browserProblem, type BrowserRequest } from "./cross-origin-protection.ts";
 
 const trustedHosts = ["profiles.example.com"];
 const fromPage = (origin: string, host = new URL(origin).host): BrowserRequest => ({

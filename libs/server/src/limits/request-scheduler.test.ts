@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { describe, expect, it } from "@jest/globals";
 
-import { STARTS_PER_ITERATION, RequestTurns } from "./request-turns.ts";
+import { STARTS_PER_ITERATION, RequestScheduler } from "./request-scheduler.ts";
 
 interface Sent {
   readonly address?: string;
@@ -17,13 +17,13 @@ interface Sent {
  * were started.
  */
 async function startedByIteration(all: readonly Sent[]): Promise<Sent[][]> {
-  const turns = new RequestTurns();
+  const scheduler = new RequestScheduler();
   const started: Sent[][] = [[]];
   for (const sent of all) {
     const { address: remoteAddress, tenant = "", url, isGone: destroyed = false } = sent;
     const request = { socket: { remoteAddress }, url };
     const response = Object.assign(new EventEmitter(), { destroyed }) as ServerResponse;
-    turns.add(request as unknown as IncomingMessage, response, tenant, () => started.at(-1)!.push(sent));
+    scheduler.add(request as unknown as IncomingMessage, response, tenant, () => started.at(-1)!.push(sent));
   }
   do {
     started.push([]);
@@ -35,9 +35,9 @@ async function startedByIteration(all: readonly Sent[]): Promise<Sent[][]> {
 describe("concurrent requests", () => {
   it("start in small groups, in order of arrival", async () => {
     const all = Array.from({ length: STARTS_PER_ITERATION * 2 + 1 }, (_, index) => ({ url: `/?${index}` }));
-    const turns = await startedByIteration(all);
-    expect(turns.map(({ length }) => length)).toEqual([STARTS_PER_ITERATION, STARTS_PER_ITERATION, 1]);
-    expect(turns.flat()).toEqual(all);
+    const started = await startedByIteration(all);
+    expect(started.map(({ length }) => length)).toEqual([STARTS_PER_ITERATION, STARTS_PER_ITERATION, 1]);
+    expect(started.flat()).toEqual(all);
   });
 
   it.each([
@@ -50,8 +50,8 @@ describe("concurrent requests", () => {
       tenant: "a",
       url: "/a",
     }));
-    const turns = await startedByIteration([...flood, other]);
-    expect(turns[1]).toContain(other);
+    const started = await startedByIteration([...flood, other]);
+    expect(started[1]).toContain(other);
   });
 
   it("do not delay another tenant by coming from many addresses", async () => {
@@ -63,7 +63,7 @@ describe("concurrent requests", () => {
   it("do not start if their client has disconnected", async () => {
     const gone = Array.from({ length: STARTS_PER_ITERATION * 3 }, () => ({ isGone: true }));
     const last = { url: "/last" };
-    const turns = await startedByIteration([...gone, last]);
-    expect(turns.flat()).toEqual([...gone.slice(0, STARTS_PER_ITERATION), last]);
+    const started = await startedByIteration([...gone, last]);
+    expect(started.flat()).toEqual([...gone.slice(0, STARTS_PER_ITERATION), last]);
   });
 });

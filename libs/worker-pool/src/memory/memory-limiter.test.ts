@@ -1,13 +1,16 @@
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
-import { COLLECT_INTERVAL_MS, MemoryGuard, splitUsage } from "./memory-guard.ts";
+import { COLLECT_INTERVAL_MS, MemoryLimiter, splitUsage } from "./memory-limiter.ts";
 
 const MIB = 2 ** 20;
 const IDLE = { isBusy: false, sizeBytes: 0, reservedBytes: 0, growthBytes: 0, cacheBytes: 0 };
 
-/** Guards 1,000 MiB. A thread is described by its state and its size in MiB, as in "busy 60". */
-function guardOf(usedMib: number, threads: readonly string[], isStarved = false) {
+/**
+ * Limits memory to 1,000 MiB. A thread is described by its state and its size in MiB, as in "busy
+ * 60".
+ */
+function limiterOf(usedMib: number, threads: readonly string[], isStarved = false) {
   const clock = new ManualClock();
   const actions: string[] = [];
   const all = threads.map((name) => ({
@@ -25,7 +28,7 @@ function guardOf(usedMib: number, threads: readonly string[], isStarved = false)
   return {
     clock,
     actions,
-    guard: new MemoryGuard(1000 * MIB, { clock, memory, memoryPool, threads: { all }, onAction() {} }),
+    limiter: new MemoryLimiter(1000 * MIB, { clock, memory, memoryPool, threads: { all }, onAction() {} }),
   };
 }
 
@@ -39,16 +42,16 @@ it.each([
   { used: 870, threads: ["idle 20", "busy 300"], want: ["end busy 300", "collect"] },
   { used: 990, threads: ["ended 0"], want: ["collect"] },
 ])("does $want at $used MiB with $threads", ({ used, threads, isStarved, want }) => {
-  const { guard, actions } = guardOf(used, threads, isStarved);
-  guard.check();
+  const { limiter, actions } = limiterOf(used, threads, isStarved);
+  limiter.check();
   expect(actions).toEqual(want);
 });
 
 it("rests between collections", async () => {
-  const { guard, actions, clock } = guardOf(850, []);
+  const { limiter, actions, clock } = limiterOf(850, []);
   for (const ms of [0, COLLECT_INTERVAL_MS - 1, 1]) {
     await clock.advance(ms);
-    guard.check();
+    limiter.check();
   }
   expect(actions).toHaveLength(2);
 });

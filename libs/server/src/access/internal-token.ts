@@ -20,7 +20,7 @@ const STREAMING = /^application\/(?:connect\+|grpc)/iu;
  * @param hasMutualTls - if true, the token is required exactly if this process has a shared secret.
  *   Without one, the TLS handshake has checked the name in the caller's certificate.
  */
-export function internalGuard(
+export function internalTokenCheck(
   token: InternalToken | undefined,
   hasMutualTls: boolean,
 ): (request: IncomingMessage, response: ServerResponse) => boolean {

@@ -17,8 +17,8 @@ const FITS_ONE_PROFILE_MB = (1.9 * pushedCpu("a").body.length) / 2 ** 20;
 
 type Setup = NonNullable<Parameters<typeof testBench>[0]>;
 
-/** Each gate lets only one profile pass. The order is that of docs/internals/architecture.md. */
-const GATES: (Setup & { rejection: string })[] = [
+/** Each check lets only one profile pass. The order is that of docs/internals/architecture.md. */
+const CHECKS: (Setup & { rejection: string })[] = [
   { rejection: "too many profiles", settings: { maxProfilesPerPush: 1 } },
   { rejection: "ingestion_body_limit_mb", limits: { ingestionBodyLimitMb: FITS_ONE_PROFILE_MB } },
   { rejection: "reached", limits: { ingestionLimit: REACHED_QUOTA } },
@@ -37,13 +37,13 @@ const GATES: (Setup & { rejection: string })[] = [
   },
 ];
 
-it.each(GATES)("a push is rejected with '$rejection' before it reaches any later gate", async (gate) => {
+it.each(CHECKS)("a push is rejected with '$rejection' before it reaches any later check", async (check) => {
   const setup: Setup = {};
-  for (const next of GATES.slice(GATES.indexOf(gate)))
+  for (const next of CHECKS.slice(CHECKS.indexOf(check)))
     Object.assign(setup, next, { limits: { ...setup.limits, ...next.limits } });
   const { distributor } = testBench(setup);
   await distributor.push("acme", [pushedCpu("a")], signal);
   await expect(distributor.push("acme", [pushedCpu("b"), pushedCpu("c")], signal)).rejects.toThrow(
-    gate.rejection,
+    check.rejection,
   );
 });

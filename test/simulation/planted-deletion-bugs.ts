@@ -19,9 +19,9 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: "services/metastore/src/state/metadata-query.ts",
-        find: "const scope = isDeletable && times ? datasetScope(scopes, at, kind, times) : undefined;",
+        find: "const scope = isDeletable && times ? datasetScope(scopes, at, descriptor, times) : undefined;",
         replace:
-          "const scope = isDeletable && times && partition.deletionsApplied(row) > 0 ? datasetScope(scopes, at, kind, times) : undefined;",
+          "const scope = isDeletable && times && partition.deletionsApplied(row) > 0 ? datasetScope(scopes, at, descriptor, times) : undefined;",
       },
     ],
   },

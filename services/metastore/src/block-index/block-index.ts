@@ -78,8 +78,8 @@ export class BlockIndex {
     if (!found) return undefined;
     const { partition, row } = found;
     const datasets: BlockSummary["datasets"][number][] = [];
-    partition.forEachDataset(row, (kind, numbers) => {
-      const { tenant, service } = partition.vocabulary.kind(kind);
+    partition.forEachDataset(row, (descriptor, numbers) => {
+      const { tenant, service } = partition.vocabulary.descriptor(descriptor);
       datasets.push({ tenant, service, ...countsOf(numbers) });
     });
     const times = { minTimeMs: partition.minTimeOf(row), maxTimeMs: partition.maxTimeOf(row) };
@@ -92,7 +92,9 @@ export class BlockIndex {
    */
   get(id: string, range = ALL_TIME): BlockMeta | undefined {
     const found = this.locate(id);
-    return found?.partition.block(found.row, range, (kind) => found.partition.vocabulary.kind(kind));
+    return found?.partition.block(found.row, range, (descriptor) =>
+      found.partition.vocabulary.descriptor(descriptor),
+    );
   }
 
   /**

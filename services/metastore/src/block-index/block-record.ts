@@ -9,17 +9,17 @@ import {
   type OpaqueBlock,
 } from "@hearth/block";
 import { ByteReader, type ByteWriter } from "@hearth/columns";
-import type { DatasetKind, SharedKind } from "./shared-names.ts";
+import type { DatasetDescriptor, SharedDescriptor } from "./shared-names.ts";
 import type { Vocabulary } from "./vocabulary.ts";
 
 /**
  * Encodes block metadata as compact records for the index. A record does not include the block's
  * ID.
  *
- * Each dataset is stored as a kind, a length in bytes, and the dataset's numeric fields: its time
- * range, offset and size, and its payload (counts and section locations). The kind refers to the
- * vocabulary entry that holds the dataset's tenant, service and label sets. The length lets a query
- * skip over datasets that it does not need.
+ * Each dataset is stored as a descriptor, a length in bytes, and the dataset's numeric fields: its
+ * time range, offset and size, and its payload (counts and section locations). The descriptor
+ * refers to the vocabulary entry that holds the dataset's tenant, service and label sets. The
+ * length lets a query skip over datasets that it does not need.
  */
 
 /** A block that is being registered. Its payloads need not have been decoded. */
@@ -54,16 +54,19 @@ export interface RecordHead {
 /** The fields of a {@link RecordHead} before the number of datasets. */
 const HEAD_FIELDS = ["number", "string", "number", "number", "number", "number", "string", "number"] as const;
 
-/** Reads a reference to a dataset kind. Partitions and snapshots number the kinds differently. */
-export type KindReader = (bytes: ByteReader) => SharedKind;
+/**
+ * Reads a reference to a dataset descriptor. Partitions and snapshots number the descriptors
+ * differently.
+ */
+export type DescriptorReader = (bytes: ByteReader) => SharedDescriptor;
 
-export type KindWriter = (kind: SharedKind, out: ByteWriter) => void;
+export type DescriptorWriter = (descriptor: SharedDescriptor, out: ByteWriter) => void;
 
-/** Appends a copy of a record to `out`, with its references to dataset kinds encoded anew. */
+/** Appends a copy of a record to `out`, with its references to dataset descriptors encoded anew. */
 export function translateRecord(
   record: Uint8Array,
-  readDatasetKind: KindReader,
-  writeDatasetKind: KindWriter,
+  readDescriptor: DescriptorReader,
+  writeDescriptor: DescriptorWriter,
   out: ByteWriter,
 ): void {
   const bytes = new ByteReader(record);
@@ -77,14 +80,14 @@ export function translateRecord(
     else out.bytes(bytes.bytes(copyNumber()));
   }
   for (let left = copyNumber(); left > 0; left--) {
-    writeDatasetKind(readDatasetKind(bytes), out);
+    writeDescriptor(readDescriptor(bytes), out);
     out.bytes(bytes.bytes(copyNumber()));
   }
   if (!bytes.isAtEnd) copyNumber();
 }
 
 /**
- * Encodes a block as a record and appends it to `out`. Any new dataset kinds are added
+ * Encodes a block as a record and appends it to `out`. Any new dataset descriptors are added
  * to the vocabulary.
  *
  * @param scratch - a temporary buffer, whose contents are overwritten.
@@ -107,7 +110,7 @@ export function encodeRecord(
   for (const dataset of block.datasets) {
     scratch.clear();
     encodeDataset(dataset, block.minTimeMs, scratch);
-    out.integer(vocabulary.kindNumber(vocabulary.names.kindOf(dataset)));
+    out.integer(vocabulary.descriptorNumber(vocabulary.names.descriptorOf(dataset)));
     out.integer(scratch.length);
     out.bytes(scratch.written());
   }
@@ -136,17 +139,17 @@ export function decodeRecordHead(bytes: ByteReader): RecordHead {
 }
 
 /** `numbers` is positioned at the dataset's numeric fields, which need not be read to their end. */
-export type DatasetVisitor = (kind: number, numbers: ByteReader, position: number) => void;
+export type DatasetVisitor = (descriptor: number, numbers: ByteReader, position: number) => void;
 
 /**
  * Calls `visit` for each dataset in a record.
  *
- * @param wants - selects datasets by their kind. Skipping the others allocates nothing.
+ * @param wants - selects datasets by their descriptor. Skipping the others allocates nothing.
  */
 export function visitDatasets(
   record: Uint8Array,
   visit: DatasetVisitor,
-  wants?: (kind: number) => boolean,
+  wants?: (descriptor: number) => boolean,
 ): void {
   const reader = new ByteReader(record);
   for (const field of HEAD_FIELDS) {
@@ -155,20 +158,24 @@ export function visitDatasets(
   }
   const count = reader.integer();
   for (let position = 0; position < count; position++) {
-    const kind = reader.integer();
+    const descriptor = reader.integer();
     const sizeBytes = reader.integer();
-    if (!wants || wants(kind))
-      visit(kind, new ByteReader(record, reader.offset, reader.offset + sizeBytes), position);
+    if (!wants || wants(descriptor))
+      visit(descriptor, new ByteReader(record, reader.offset, reader.offset + sizeBytes), position);
     reader.skip(sizeBytes);
   }
 }
 
 /**
- * Decodes a dataset's numeric fields and combines them with the names from `kind`.
+ * Decodes a dataset's numeric fields and combines them with the names from `descriptor`.
  *
- * @param kind - the dataset's vocabulary entry.
+ * @param descriptor - the dataset's vocabulary entry.
  */
-export function decodeDataset(bytes: ByteReader, kind: DatasetKind, blockMinTimeMs: number): DatasetMeta {
+export function decodeDataset(
+  bytes: ByteReader,
+  descriptor: DatasetDescriptor,
+  blockMinTimeMs: number,
+): DatasetMeta {
   const minTimeMs = blockMinTimeMs + bytes.integer();
   const maxTimeMs = minTimeMs + bytes.integer();
   const offset = bytes.integer();
@@ -178,9 +185,9 @@ export function decodeDataset(bytes: ByteReader, kind: DatasetKind, blockMinTime
     offset,
   );
   return {
-    tenant: kind.tenant,
-    service: kind.service,
-    labelSets: kind.labelSets,
+    tenant: descriptor.tenant,
+    service: descriptor.service,
+    labelSets: descriptor.labelSets,
     minTimeMs,
     maxTimeMs,
     offset,

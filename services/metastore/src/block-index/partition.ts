@@ -7,13 +7,13 @@ import {
   decodeDataset,
   decodeRecordHead,
   encodeRecord,
-  type KindWriter,
-  type KindReader,
+  type DescriptorWriter,
+  type DescriptorReader,
   type NewBlock,
   translateRecord,
   visitDatasets,
 } from "./block-record.ts";
-import { type KindOverlap, KindStatistics } from "./kind-statistics.ts";
+import { type DescriptorOverlap, DescriptorStatistics } from "./descriptor-statistics.ts";
 import { PartitionTenants, type TenantRows } from "./partition-tenants.ts";
 import { RecordStore } from "./record-store.ts";
 import { RowList } from "./row-list.ts";
@@ -25,7 +25,7 @@ import {
   ulidWordsTimeMs,
   writeUlidWords,
 } from "../encoding/ulid-words.ts";
-import type { DatasetKind, SharedNames } from "./shared-names.ts";
+import type { DatasetDescriptor, SharedNames } from "./shared-names.ts";
 import { Vocabulary } from "./vocabulary.ts";
 
 /** A half-open range of time in Unix milliseconds. */
@@ -63,7 +63,9 @@ const scratchWriter = new ByteWriter(1024);
  * block ID, both for the whole partition (`#byId`) and for each tenant and shard.
  */
 export class Partition {
-  /** Numbers the dataset kinds, which are the combinations of tenant, service and label sets. */
+  /**
+   * Numbers the dataset descriptors, which are the combinations of tenant, service and label sets.
+   */
   readonly vocabulary: Vocabulary;
   /**
    * The time range of the partition's data, both ends inclusive. It does not shrink when blocks are
@@ -82,13 +84,14 @@ export class Partition {
   #deletionsApplied = new Float64Array(INITIAL_ROWS);
   #isRemoved = new Uint8Array(INITIAL_ROWS);
   #removedCount = 0;
-  readonly #kinds = new KindStatistics();
+  readonly #descriptors = new DescriptorStatistics();
 
   readonly #compareRows = (a: number, b: number): number => this.compareRows(a, b);
   readonly #tenants = new PartitionTenants(this.#digest, this.#compareRows);
   readonly #soughtId = new Uint32Array(ULID_WORDS);
-  readonly #readOwnKind: KindReader = (bytes) => this.vocabulary.kind(bytes.integer());
-  readonly #writeOwnKind: KindWriter = (kind, out) => out.integer(this.vocabulary.kindNumber(kind));
+  readonly #readOwnDescriptor: DescriptorReader = (bytes) => this.vocabulary.descriptor(bytes.integer());
+  readonly #writeOwnDescriptor: DescriptorWriter = (descriptor, out) =>
+    out.integer(this.vocabulary.descriptorNumber(descriptor));
 
   constructor(names: SharedNames) {
     this.vocabulary = new Vocabulary(names);
@@ -122,7 +125,7 @@ export class Partition {
       BYTES.listed * this.rowCount +
       this.#tenants.sizeBytes +
       this.vocabulary.sizeBytes +
-      this.#kinds.sizeBytes +
+      this.#descriptors.sizeBytes +
       this.#records.sizeBytes +
       this.#ids.byteLength +
       3 * this.#minTimes.byteLength +
@@ -166,7 +169,7 @@ export class Partition {
   *copyTo(fresh: Partition): Stepwise<void> {
     for (const row of this.rows()) {
       const id = this.#ids.subarray(row * ULID_WORDS, (row + 1) * ULID_WORDS);
-      fresh.#appendForeign(id, this.#records.record(row), this.#readOwnKind);
+      fresh.#appendForeign(id, this.#records.record(row), this.#readOwnDescriptor);
       yield;
     }
     for (const [tenant, { lastIngestMs }] of this.tenants) fresh.restoreLastIngest(tenant, lastIngestMs);
@@ -236,8 +239,8 @@ export class Partition {
   /** Returns the timestamp of each tenant's newest data in the block at `row`, keyed by tenant. */
   newestOf(row: number): Map<string, number> {
     const newest = new Map<string, number>();
-    this.forEachDataset(row, (kind, numbers) => {
-      const { tenant } = this.vocabulary.kind(kind);
+    this.forEachDataset(row, (descriptor, numbers) => {
+      const { tenant } = this.vocabulary.descriptor(descriptor);
       const { maxTimeMs } = this.datasetTimes(row, numbers);
       newest.set(tenant, Math.max(newest.get(tenant) ?? 0, maxTimeMs));
     });
@@ -245,11 +248,11 @@ export class Partition {
   }
 
   /**
-   * Returns whether the datasets of the given kind lie inside, outside or partly inside `range`.
-   * The check uses their combined time range rather than examining each dataset.
+   * Returns whether the datasets of the given descriptor lie inside, outside or partly inside
+   * `range`. The check uses their combined time range rather than examining each dataset.
    */
-  kindOverlap(kind: number, range: SearchRange): KindOverlap {
-    return this.#kinds.overlap(kind, range);
+  descriptorOverlap(descriptor: number, range: SearchRange): DescriptorOverlap {
+    return this.#descriptors.overlap(descriptor, range);
   }
 
   /** Compares two rows by their block IDs. */
@@ -258,7 +261,7 @@ export class Partition {
   }
 
   /** See {@link visitDatasets}. */
-  forEachDataset(row: number, visit: DatasetVisitor, wants?: (kind: number) => boolean): void {
+  forEachDataset(row: number, visit: DatasetVisitor, wants?: (descriptor: number) => boolean): void {
     visitDatasets(this.#records.record(row), visit, wants);
   }
 
@@ -266,20 +269,20 @@ export class Partition {
    * Decodes the block in `row`, keeping only the datasets that overlap `range` and are accepted by
    * `select`.
    *
-   * To accept a dataset, `select` returns its {@link DatasetKind}, optionally without label sets.
-   * To skip the dataset, it returns undefined.
+   * To accept a dataset, `select` returns its {@link DatasetDescriptor}, optionally without label
+   * sets. To skip the dataset, it returns undefined.
    */
   block(
     row: number,
     range: SearchRange,
-    select: (kind: number, position: number) => DatasetKind | undefined,
+    select: (descriptor: number, position: number) => DatasetDescriptor | undefined,
   ): BlockMeta {
     const { datasetCount: _, ...head } = decodeRecordHead(new ByteReader(this.#records.record(row)));
     const datasets: BlockMeta["datasets"][number][] = [];
-    this.forEachDataset(row, (kindNumber, numbers, position) => {
-      const kind = select(kindNumber, position);
-      if (!kind) return;
-      const dataset = decodeDataset(numbers, kind, head.minTimeMs);
+    this.forEachDataset(row, (descriptorNumber, numbers, position) => {
+      const descriptor = select(descriptorNumber, position);
+      if (!descriptor) return;
+      const dataset = decodeDataset(numbers, descriptor, head.minTimeMs);
       if (dataset.minTimeMs < range.endMs && dataset.maxTimeMs >= range.startMs) datasets.push(dataset);
     });
     return { ...head, id: this.idOf(row), datasets };
@@ -302,10 +305,10 @@ export class Partition {
   }
 
   /** Serializes a row's block ID and record in the format that {@link restoreRow} reads. */
-  encodeRow(row: number, writeDatasetKind: KindWriter, out: ByteWriter): void {
+  encodeRow(row: number, writeDescriptor: DescriptorWriter, out: ByteWriter): void {
     for (let i = 0; i < ULID_WORDS; i++) out.uint32(this.#ids[row * ULID_WORDS + i]!);
     recordWriter.clear();
-    translateRecord(this.#records.record(row), this.#readOwnKind, writeDatasetKind, recordWriter);
+    translateRecord(this.#records.record(row), this.#readOwnDescriptor, writeDescriptor, recordWriter);
     out.integer(recordWriter.length);
     out.bytes(recordWriter.written());
   }
@@ -315,9 +318,9 @@ export class Partition {
    *
    * @throws {DataLossError} if the data is truncated or refers to an unknown vocabulary entry.
    */
-  restoreRow(bytes: ByteReader, readDatasetKind: KindReader): number {
+  restoreRow(bytes: ByteReader, readDescriptor: DescriptorReader): number {
     for (let i = 0; i < ULID_WORDS; i++) this.#soughtId[i] = bytes.uint32();
-    this.#appendForeign(this.#soughtId, bytes.bytes(bytes.integer()), readDatasetKind);
+    this.#appendForeign(this.#soughtId, bytes.bytes(bytes.integer()), readDescriptor);
     return this.rowCount - 1;
   }
 
@@ -342,9 +345,9 @@ export class Partition {
     return { rowCount: this.rowCount, isRemoved: this.#isRemoved };
   }
 
-  #appendForeign(id: Uint32Array, record: Uint8Array, readDatasetKind: KindReader): void {
+  #appendForeign(id: Uint32Array, record: Uint8Array, readDescriptor: DescriptorReader): void {
     recordWriter.clear();
-    translateRecord(record, readDatasetKind, this.#writeOwnKind, recordWriter);
+    translateRecord(record, readDescriptor, this.#writeOwnDescriptor, recordWriter);
     this.#append(id, recordWriter.written());
   }
 
@@ -371,13 +374,13 @@ export class Partition {
     this.maxTimeMs = Math.max(this.maxTimeMs, head.maxTimeMs);
     const tenants: TenantRows[] = [];
     for (let left = head.datasetCount; left > 0; left--) {
-      const kind = bytes.integer();
+      const descriptor = bytes.integer();
       const end = bytes.integer() + bytes.offset;
       const times = this.datasetTimes(row, bytes);
       bytes.integer();
-      const rows = this.#tenants.rowsOf(this.vocabulary.kind(kind).tenant);
+      const rows = this.#tenants.rowsOf(this.vocabulary.descriptor(descriptor).tenant);
       if (!isDerived(head)) {
-        this.#kinds.add(kind, times);
+        this.#descriptors.add(descriptor, times);
         rows.minTimeMs = Math.min(rows.minTimeMs, times.minTimeMs);
         rows.maxTimeMs = Math.max(rows.maxTimeMs, times.maxTimeMs);
       }
@@ -398,11 +401,11 @@ export class Partition {
   #unlistRow(row: number): void {
     const head = decodeRecordHead(new ByteReader(this.#records.record(row)));
     const tenants = new Set<TenantRows>();
-    this.forEachDataset(row, (kind, numbers) => {
-      if (!isDerived(head)) this.#kinds.remove(kind);
+    this.forEachDataset(row, (descriptor, numbers) => {
+      if (!isDerived(head)) this.#descriptors.remove(descriptor);
       this.datasetTimes(row, numbers);
       numbers.integer();
-      const rows = this.#tenants.rowsOf(this.vocabulary.kind(kind).tenant);
+      const rows = this.#tenants.rowsOf(this.vocabulary.descriptor(descriptor).tenant);
       if (head.level === 0) rows.sizeBytes -= numbers.integer();
       tenants.add(rows);
     });
@@ -416,8 +419,8 @@ export class Partition {
       for (let position = 0; position < list.count; position++) {
         const row = list.at(position);
         if (this.isDerived(row)) continue;
-        this.forEachDataset(row, (kind, numbers) => {
-          if (this.vocabulary.kind(kind).tenant !== tenant) return;
+        this.forEachDataset(row, (descriptor, numbers) => {
+          if (this.vocabulary.descriptor(descriptor).tenant !== tenant) return;
           const times = this.datasetTimes(row, numbers);
           rows.minTimeMs = Math.min(rows.minTimeMs, times.minTimeMs);
           rows.maxTimeMs = Math.max(rows.maxTimeMs, times.maxTimeMs);
@@ -427,12 +430,17 @@ export class Partition {
     rows.areTimesStale = false;
   }
 
-  /** Hashes the names of the kinds rather than their numbers, which differ between nodes. */
+  /** Hashes the names of the descriptors rather than their numbers, which differ between nodes. */
   #hashRow(id: Uint32Array, record: Uint8Array): HashWords {
     this.#hash.begin(ELEMENT.row);
     for (let i = 0; i < ULID_WORDS; i++) this.#hash.word(id[i]!);
     scratchWriter.clear();
-    translateRecord(record, this.#readOwnKind, (kind) => this.#hash.words(kind), scratchWriter);
+    translateRecord(
+      record,
+      this.#readOwnDescriptor,
+      (descriptor) => this.#hash.words(descriptor),
+      scratchWriter,
+    );
     return this.#hash.bytes(scratchWriter.written()).end();
   }
 

@@ -1,7 +1,7 @@
 /**
  * The names of services and profile types stay the same for months, so all partitions of an index
  * share them. They are stored in three layers: a profile type is a label set without the service's
- * name, services share lists of such types, and a kind gives a list a tenant and a service.
+ * name, services share lists of such types, and a descriptor gives a list a tenant and a service.
  *
  * Each entry has a reference count (`userCount`), and is forgotten at 0. Its names never change, so
  * a query or snapshot that still holds an entry can go on reading it.
@@ -15,7 +15,7 @@ import { ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.t
  * The tenant, service and label sets of a dataset. The same combination typically recurs in many
  * blocks.
  */
-export interface DatasetKind {
+export interface DatasetDescriptor {
   readonly tenant: string;
   readonly service: string;
   readonly labelSets: readonly Labels[];
@@ -37,15 +37,15 @@ export interface SharedType extends Entry {
 
 export interface TypeList extends Entry {
   readonly types: readonly SharedType[];
-  /** The kinds that use this list, by their key. */
-  readonly kinds: Map<string, SharedKind>;
+  /** The descriptors that use this list, by their key. */
+  readonly descriptors: Map<string, SharedDescriptor>;
 }
 
 /** The memory of entries without their text, as measured with `npm run bench -- index-memory`. */
-const BYTES = { type: 300, label: 80, list: 400, listed: 8, kind: 240 } as const;
+const BYTES = { type: 300, label: 80, list: 400, listed: 8, descriptor: 240 } as const;
 
-/** The one object that stands for a kind in an index. `high` and `low` hash its names. */
-export class SharedKind implements DatasetKind, Entry, HashWords {
+/** The one object that stands for a descriptor in an index. `high` and `low` hash its names. */
+export class SharedDescriptor implements DatasetDescriptor, Entry, HashWords {
   readonly key: string;
   readonly tenant: string;
   readonly service: string;
@@ -61,23 +61,23 @@ export class SharedKind implements DatasetKind, Entry, HashWords {
     this.service = key.slice(this.tenant.length + 1);
     this.list = list;
     ({ high: this.high, low: this.low } = new ElementHash()
-      .begin(ELEMENT.kind)
+      .begin(ELEMENT.descriptor)
       .text(key)
       .text(list.key)
       .end());
   }
 
-  /** Builds the label sets anew, because they are several times as large as the kind. */
+  /** Builds the label sets anew, because they are several times as large as the descriptor. */
   get labelSets(): Labels[] {
     return fillTemplate({ sets: this.list.types.map(({ labels }) => labels) }, this.service);
   }
 
   get sizeBytes(): number {
-    return BYTES.kind + Buffer.byteLength(this.key);
+    return BYTES.descriptor + Buffer.byteLength(this.key);
   }
 }
 
-/** The names of an index. Whoever asks for a kind must {@link retain} it right away. */
+/** The names of an index. Whoever asks for a descriptor must {@link retain} it right away. */
 export class SharedNames {
   readonly #types = new Map<string, SharedType>();
   readonly #lists = new Map<string, TypeList>();
@@ -90,20 +90,20 @@ export class SharedNames {
     return this.#sizeBytes;
   }
 
-  kindOf(dataset: DatasetKind | OpaqueDataset): SharedKind {
-    if ("template" in dataset) return this.kind(dataset, this.#listOf(dataset.template));
+  descriptorOf(dataset: DatasetDescriptor | OpaqueDataset): SharedDescriptor {
+    if ("template" in dataset) return this.descriptor(dataset, this.#listOf(dataset.template));
     const types = dataset.labelSets.map((labels) =>
       this.type(labels.map((label) => (label.value === dataset.service ? label.name : label))),
     );
-    return this.kind(dataset, this.list(types));
+    return this.descriptor(dataset, this.list(types));
   }
 
-  kind({ tenant, service }: Omit<DatasetKind, "labelSets">, list: TypeList): SharedKind {
+  descriptor({ tenant, service }: Omit<DatasetDescriptor, "labelSets">, list: TypeList): SharedDescriptor {
     const key = `${tenant} ${service}`;
-    const known = list.kinds.get(key);
+    const known = list.descriptors.get(key);
     if (known) return known;
     list.userCount++;
-    return this.#add(list.kinds, new SharedKind(key, list));
+    return this.#add(list.descriptors, new SharedDescriptor(key, list));
   }
 
   list(types: readonly SharedType[]): TypeList {
@@ -112,7 +112,7 @@ export class SharedNames {
     if (known) return known;
     for (const type of types) type.userCount++;
     const sizeBytes = BYTES.list + BYTES.listed * types.length;
-    return this.#add(this.#lists, { key, sizeBytes, userCount: 0, types, kinds: new Map() });
+    return this.#add(this.#lists, { key, sizeBytes, userCount: 0, types, descriptors: new Map() });
   }
 
   type(labels: TypeLabels): SharedType {
@@ -127,13 +127,13 @@ export class SharedNames {
     return type;
   }
 
-  retain(kind: SharedKind): void {
-    kind.userCount++;
+  retain(descriptor: SharedDescriptor): void {
+    descriptor.userCount++;
   }
 
-  release(kind: SharedKind): void {
-    const { list } = kind;
-    if (!this.#leave(list.kinds, kind) || !this.#leave(this.#lists, list)) return;
+  release(descriptor: SharedDescriptor): void {
+    const { list } = descriptor;
+    if (!this.#leave(list.descriptors, descriptor) || !this.#leave(this.#lists, list)) return;
     for (const type of list.types) if (this.#leave(this.#types, type)) this.#lastTypeById.delete(type.id);
   }
 

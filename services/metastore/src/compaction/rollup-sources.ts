@@ -24,7 +24,7 @@ export function* rollupSources(
       partition.forEachDataset(
         row,
         (_, numbers) => (datasetCount += overlaps(partition.datasetTimes(row, numbers)) ? 1 : 0),
-        (kind) => partition.vocabulary.kind(kind).tenant === tenant,
+        (descriptor) => partition.vocabulary.descriptor(descriptor).tenant === tenant,
       );
       const ref = partition.blockRef(row);
       if (datasetCount > 0 && !isDerived(ref)) yield { ...ref, datasetCount };

@@ -2,11 +2,11 @@ import type { CompiledDeletion } from "@hearth/block/deletions";
 import { decodeDataset } from "../block-index/block-record.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { Partition } from "../block-index/partition.ts";
-import type { DatasetKind } from "../block-index/shared-names.ts";
-import { kindScope, type KindScope } from "./deletion-scopes.ts";
+import type { DatasetDescriptor } from "../block-index/shared-names.ts";
+import { descriptorScope, type DescriptorScope } from "./deletion-scopes.ts";
 
 /** Stands in for a dataset's names. We need only its numbers, and building labels takes time. */
-const NO_NAMES: DatasetKind = { tenant: "", service: "", labelSets: [] };
+const NO_NAMES: DatasetDescriptor = { tenant: "", service: "", labelSets: [] };
 
 /** Estimated effect of a deletion, based on the index. */
 export interface DeletionReach {
@@ -35,7 +35,7 @@ export interface DeletionReach {
  */
 export function reachOf(index: BlockIndex, deletion: CompiledDeletion): DeletionReach {
   const sum = { wholeBlocks: 0, partialBlocks: 0, profiles: 0, sizeBytes: 0 };
-  const scopes = new Map<DatasetKind, KindScope<CompiledDeletion> | undefined>();
+  const scopes = new Map<DatasetDescriptor, DescriptorScope<CompiledDeletion> | undefined>();
   for (const [, partition] of index.partitions()) {
     for (const list of partition.tenants.get(deletion.tenant)?.shards.values() ?? []) {
       for (let position = 0; position < list.count; position++) {
@@ -50,17 +50,20 @@ function addRow(
   sum: { -readonly [K in keyof DeletionReach]: number },
   { partition, row }: { readonly partition: Partition; readonly row: number },
   deletion: CompiledDeletion,
-  scopes: Map<DatasetKind, KindScope<CompiledDeletion> | undefined>,
+  scopes: Map<DatasetDescriptor, DescriptorScope<CompiledDeletion> | undefined>,
 ): void {
   if (partition.isDerived(row)) return;
   let isTouched = false;
   let isCovered = true;
   partition.forEachDataset(row, (number, numbers) => {
-    const kind = partition.vocabulary.kind(number);
-    if (!scopes.has(kind)) {
-      scopes.set(kind, kind.tenant === deletion.tenant ? kindScope(kind, deletion) : undefined);
+    const descriptor = partition.vocabulary.descriptor(number);
+    if (!scopes.has(descriptor)) {
+      scopes.set(
+        descriptor,
+        descriptor.tenant === deletion.tenant ? descriptorScope(descriptor, deletion) : undefined,
+      );
     }
-    const scope = scopes.get(kind);
+    const scope = scopes.get(descriptor);
     const dataset = scope && decodeDataset(numbers, NO_NAMES, partition.minTimeOf(row));
     if (!dataset || dataset.minTimeMs >= deletion.endMs || dataset.maxTimeMs < deletion.startMs) {
       isCovered = false;

@@ -3,22 +3,22 @@ import type { CompiledDeletion } from "@hearth/block/deletions";
 import type { Labels } from "@hearth/labels";
 import { ulidTimeMs } from "@hearth/runtime";
 import type { Partition } from "../block-index/partition.ts";
-import type { DatasetKind } from "../block-index/shared-names.ts";
+import type { DatasetDescriptor } from "../block-index/shared-names.ts";
 import type { Deletion } from "./deletion.ts";
 import type { DeletionTable } from "./deletion-table.ts";
 
 /**
- * Describes how a deletion affects the datasets of one kind. A kind is a combination of tenant,
- * service and label sets.
+ * Describes how a deletion affects the datasets of one descriptor. A descriptor is a combination of
+ * tenant, service and label sets.
  */
-export interface KindScope<D extends CompiledDeletion = Deletion> {
+export interface DescriptorScope<D extends CompiledDeletion = Deletion> {
   readonly deletion: D;
   /**
-   * One flag for each label set in the dataset kind. A flag is 1 if the deletion matches every
-   * series that has those labels.
+   * One flag for each label set in the dataset descriptor. A flag is 1 if the deletion matches
+   * every series that has those labels.
    */
   readonly coveredSets: Uint8Array;
-  /** Whether the deletion matches every series in datasets of this kind. */
+  /** Whether the deletion matches every series in datasets of this descriptor. */
   readonly isWhole: boolean;
 }
 
@@ -42,18 +42,18 @@ export interface DataTimes {
   readonly maxTimeMs: number;
 }
 
-const NONE: readonly KindScope[] = [];
+const NONE: readonly DescriptorScope[] = [];
 
 /**
  * Determines which deletions affect a dataset, using only the information in the index: the tenant,
  * service and profile types. Matchers on other labels are evaluated later, when the block is read.
- * Many blocks repeat the same combination of these values (a dataset kind), so results are cached
- * per kind.
+ * Many blocks repeat the same combination of these values (a dataset descriptor), so results are
+ * cached per descriptor.
  */
 export class DeletionScopes {
   readonly #table: DeletionTable;
   readonly #select: () => Iterable<Deletion>;
-  #current: { readonly version: number; readonly scopes: KindScopes } | undefined;
+  #current: { readonly version: number; readonly scopes: DescriptorScopes } | undefined;
 
   /** @param select - returns the deletions to consider, by default those that are in force. */
   constructor(table: DeletionTable, select = (): Iterable<Deletion> => table.inForce()) {
@@ -62,27 +62,27 @@ export class DeletionScopes {
   }
 
   /** Returns the scopes of the deletions as they are now. Later changes don't affect them. */
-  now(): KindScopes {
+  now(): DescriptorScopes {
     const { version } = this.#table;
     if (this.#current?.version !== version)
-      this.#current = { version, scopes: new KindScopes(this.#select()) };
+      this.#current = { version, scopes: new DescriptorScopes(this.#select()) };
     return this.#current.scopes;
   }
 
-  /** See {@link KindScopes.ofKind}. */
-  ofKind(partition: Partition, kindNumber: number): readonly KindScope[] {
-    return this.now().ofKind(partition, kindNumber);
+  /** See {@link DescriptorScopes.ofDescriptor}. */
+  ofDescriptor(partition: Partition, descriptorNumber: number): readonly DescriptorScope[] {
+    return this.now().ofDescriptor(partition, descriptorNumber);
   }
 
   /** Returns how deletions affect the block in `row`, or undefined if no deletion affects it. */
   ofRow(partition: Partition, row: number): RowScope | undefined {
     if (this.now().isEmpty) return undefined;
     // Deduplicate by deletion number rather than by object identity. Scopes are cached separately
-    // for each dataset kind, so they can hold different versions of the same deletion.
+    // for each dataset descriptor, so they can hold different versions of the same deletion.
     const found = new Map<number, Deletion>();
     let isCovered = true;
-    partition.forEachDataset(row, (kind, numbers) => {
-      const scopes = this.ofKind(partition, kind);
+    partition.forEachDataset(row, (descriptor, numbers) => {
+      const scopes = this.ofDescriptor(partition, descriptor);
       const times = scopes.length > 0 ? partition.datasetTimes(row, numbers) : undefined;
       const touching = times ? scopes.filter((scope) => touches(scope, times, partition, row)) : NONE;
       for (const { deletion } of touching) found.set(deletion.number, deletion);
@@ -94,11 +94,14 @@ export class DeletionScopes {
   }
 }
 
-/** Tells which of a fixed set of deletions affect each dataset kind. */
-export class KindScopes {
+/** Tells which of a fixed set of deletions affect each dataset descriptor. */
+export class DescriptorScopes {
   readonly #byTenant: ReadonlyMap<string, readonly Deletion[]>;
-  /** The cached results of {@link ofKind}. All partitions have the same object for a kind. */
-  readonly #decided = new WeakMap<DatasetKind, readonly KindScope[]>();
+  /**
+   * The cached results of {@link ofDescriptor}. All partitions have the same object for a
+   * descriptor.
+   */
+  readonly #decided = new WeakMap<DatasetDescriptor, readonly DescriptorScope[]>();
 
   constructor(deletions: Iterable<Deletion>) {
     const sorted = [...deletions].sort((a, b) => a.number - b.number);
@@ -110,25 +113,29 @@ export class KindScopes {
   }
 
   /**
-   * Returns the deletions that may affect datasets of the given kind, sorted by deletion number. A
-   * kind is one combination of tenant, service and label sets.
+   * Returns the deletions that may affect datasets of the given descriptor, sorted by deletion
+   * number. A descriptor is one combination of tenant, service and label sets.
    */
-  ofKind({ vocabulary }: Partition, kindNumber: number): readonly KindScope[] {
+  ofDescriptor({ vocabulary }: Partition, descriptorNumber: number): readonly DescriptorScope[] {
     if (this.isEmpty) return NONE;
-    const kind = vocabulary.kind(kindNumber);
-    let scopes = this.#decided.get(kind);
-    if (!scopes) this.#decided.set(kind, (scopes = this.#decide(kind)));
+    const descriptor = vocabulary.descriptor(descriptorNumber);
+    let scopes = this.#decided.get(descriptor);
+    if (!scopes) this.#decided.set(descriptor, (scopes = this.#decide(descriptor)));
     return scopes;
   }
 
-  #decide(kind: DatasetKind): readonly KindScope[] {
-    return this.#byTenant.get(kind.tenant)?.flatMap((deletion) => kindScope(kind, deletion) ?? []) ?? NONE;
+  #decide(descriptor: DatasetDescriptor): readonly DescriptorScope[] {
+    return (
+      this.#byTenant
+        .get(descriptor.tenant)
+        ?.flatMap((deletion) => descriptorScope(descriptor, deletion) ?? []) ?? NONE
+    );
   }
 }
 
 /** Returns whether a deletion overlaps `times`, and has yet to be applied to the block in `row`. */
 export function touches(
-  { deletion }: KindScope,
+  { deletion }: DescriptorScope,
   times: DataTimes,
   partition: Partition,
   row: number,
@@ -149,14 +156,14 @@ export function isInside(times: DataTimes, { startMs, endMs }: Deletion): boolea
 }
 
 /**
- * Determines how a deletion affects the datasets of one kind (datasets with the same tenant,
+ * Determines how a deletion affects the datasets of one descriptor (datasets with the same tenant,
  * service and label sets). Returns undefined if the deletion matches none of their series. The
  * datasets and the deletion must belong to the same tenant.
  */
-export function kindScope<D extends CompiledDeletion>(
-  { labelSets, service }: DatasetKind,
+export function descriptorScope<D extends CompiledDeletion>(
+  { labelSets, service }: DatasetDescriptor,
   deletion: D,
-): KindScope<D> | undefined {
+): DescriptorScope<D> | undefined {
   const verdicts =
     labelSets.length === 0
       ? [verdictOf([{ name: "service_name", value: service }], ["service_name"], deletion)]

@@ -1,6 +1,6 @@
 import type { BlockIndex, TenantStats } from "../block-index/block-index.ts";
 import type { Partition } from "../block-index/partition.ts";
-import { isInside, touches, type DataTimes, type KindScopes } from "./deletion-scopes.ts";
+import { isInside, touches, type DataTimes, type DescriptorScopes } from "./deletion-scopes.ts";
 import type { Deletion } from "./deletion.ts";
 import type { Deletions } from "./deletions.ts";
 
@@ -26,14 +26,14 @@ export interface DatasetScope {
  * @param times - the dataset's time range.
  */
 export function datasetScope(
-  scopes: Pick<KindScopes, "ofKind">,
+  scopes: Pick<DescriptorScopes, "ofDescriptor">,
   { partition, row }: { readonly partition: Partition; readonly row: number },
-  kindNumber: number,
+  descriptorNumber: number,
   times: DataTimes,
 ): DatasetScope | undefined {
-  const ofKind = scopes.ofKind(partition, kindNumber);
-  if (ofKind.length === 0) return undefined;
-  const touching = ofKind.filter((scope) => touches(scope, times, partition, row));
+  const ofDescriptor = scopes.ofDescriptor(partition, descriptorNumber);
+  if (ofDescriptor.length === 0) return undefined;
+  const touching = ofDescriptor.filter((scope) => touches(scope, times, partition, row));
   if (touching.length === 0) return undefined;
   const coveredSets = new Uint8Array(touching[0]!.coveredSets.length);
   let isCovered = false;
@@ -68,10 +68,10 @@ export function visibleStats(
         const row = list.at(position);
         if (partition.isDerived(row)) continue;
         let isVisible = false;
-        partition.forEachDataset(row, (kind, numbers) => {
-          if (partition.vocabulary.kind(kind).tenant !== tenant) return;
+        partition.forEachDataset(row, (descriptor, numbers) => {
+          if (partition.vocabulary.descriptor(descriptor).tenant !== tenant) return;
           const times = partition.datasetTimes(row, numbers);
-          if (datasetScope(scopes, { partition, row }, kind, times)?.isCovered) return;
+          if (datasetScope(scopes, { partition, row }, descriptor, times)?.isCovered) return;
           isVisible = true;
           minTimeMs = Math.min(minTimeMs, times.minTimeMs);
           maxTimeMs = Math.max(maxTimeMs, times.maxTimeMs);

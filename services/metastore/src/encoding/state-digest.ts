@@ -132,7 +132,7 @@ export class DigestSum implements HashWords {
 export const ELEMENT = {
   stamp: 1,
   partition: 3,
-  kind: 6,
+  descriptor: 6,
   lastIngest: 7,
   row: 8,
   compaction: 9,

@@ -5,12 +5,17 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { scaledLimit, type Stepwise } from "@hearth/runtime";
 import type { DatasetVisitor } from "../block-index/block-record.ts";
 import type { Deletion } from "../deletions/deletion.ts";
-import { type DeletionScopes, KindScopes } from "../deletions/deletion-scopes.ts";
+import { type DeletionScopes, DescriptorScopes } from "../deletions/deletion-scopes.ts";
 import { datasetScope } from "../deletions/visible-data.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { Partition, SearchRange } from "../block-index/partition.ts";
 import { findRows, type ShardRows } from "../block-index/found-rows.ts";
-import type { DatasetKind, SharedKind, TypeLabels, TypeList } from "../block-index/shared-names.ts";
+import type {
+  DatasetDescriptor,
+  SharedDescriptor,
+  TypeLabels,
+  TypeList,
+} from "../block-index/shared-names.ts";
 
 /** The memory that a query needs for a dataset's metadata, besides the name of its service. */
 const DATASET_BYTES = 1200;
@@ -18,7 +23,7 @@ const DATASET_BYTES = 1200;
 const MAX_LIST_BYTES = 128 * 2 ** 20;
 const SET_BYTES = 256;
 /** A rollup (a downsampled copy) has no deleted rows: a deletion drops the whole rollup. */
-const ROLLUP_SCOPES = new KindScopes([]);
+const ROLLUP_SCOPES = new DescriptorScopes([]);
 
 /** A condition on one label. */
 export type LabelPredicate = NameMatcher;
@@ -80,15 +85,15 @@ export function queryMetadata(
 
 function* matchBlocks(
   found: Iterable<ShardRows>,
-  scopes: KindScopes,
+  scopes: DescriptorScopes,
   query: MetadataQuery,
 ): Stepwise<MatchingBlock[]> {
   const blocks: MatchingBlock[] = [];
-  const kinds = new KindMatcher(query);
+  const descriptors = new DescriptorMatcher(query);
   const { maxMemoryBytes = Infinity } = query;
   let totalBytes = 0;
   const lists = query.rollups ? [...found] : found;
-  const rollups = yield* servingRollups(query.rollups ? lists : [], kinds, query);
+  const rollups = yield* servingRollups(query.rollups ? lists : [], descriptors, query);
   const served = Map.groupBy(
     [...rollups.values()].sort((a, b) => a.startMs - b.startMs),
     ({ tenant }) => tenant,
@@ -104,7 +109,7 @@ function* matchBlocks(
       if (!isRollup && query.tenants.every((tenant) => isServed(times, served.get(tenant), query))) continue;
       const { selection, hidden, deletions, memoryBytes, hasEbpf } = selectDatasets(
         { partition, row },
-        kinds,
+        descriptors,
         isRollup ? ROLLUP_SCOPES : scopes,
         query,
         isRollup ? undefined : served,
@@ -117,8 +122,10 @@ function* matchBlocks(
         );
       }
       const read = (): BlockMeta =>
-        partition.block(row, query, (kind, position) =>
-          hidden?.has(position) ? undefined : kinds.match(partition.vocabulary.kind(kind))?.kind,
+        partition.block(row, query, (descriptor, position) =>
+          hidden?.has(position)
+            ? undefined
+            : descriptors.match(partition.vocabulary.descriptor(descriptor))?.descriptor,
         );
       blocks.push({ partition, row, shard, level, selection, deletions, memoryBytes, hasEbpf, read });
     }
@@ -131,7 +138,7 @@ type ServedSpan = SearchRange & { readonly tenant: string };
 /** Returns the time that each rollup in the response serves, by the rollup's ID. */
 function* servingRollups(
   found: Iterable<ShardRows>,
-  kinds: KindMatcher,
+  descriptors: DescriptorMatcher,
   query: MetadataQuery,
 ): Stepwise<Map<string, ServedSpan>> {
   const serving = new Map<string, ServedSpan>();
@@ -142,7 +149,10 @@ function* servingRollups(
       if (!period || !query.rollups || query.rollups.except.has(partition.idOf(row))) continue;
       const startMs = Math.max(period.startMs, query.rollups.startMs);
       const endMs = Math.min(period.endMs, query.rollups.endMs);
-      if (startMs < endMs && selectDatasets({ partition, row }, kinds, ROLLUP_SCOPES, query).selection !== "")
+      if (
+        startMs < endMs &&
+        selectDatasets({ partition, row }, descriptors, ROLLUP_SCOPES, query).selection !== ""
+      )
         serving.set(partition.idOf(row), { tenant: partition.blockRef(row).tenant, startMs, endMs });
     }
   }
@@ -183,14 +193,15 @@ export function queryLabels(
   scopes: DeletionScopes,
   query: MetadataQuery & { labelNames: readonly string[] },
 ): Stepwise<LabelResult> {
-  const found: FoundKinds = { sure: new Set(), doubtful: new Map() };
-  for (const partition of index.partitionsOverlapping(query)) findKinds(partition, scopes, query, found);
-  return distinctLabels(found, new KindMatcher(query), query.labelNames);
+  const found: FoundDescriptors = { sure: new Set(), doubtful: new Map() };
+  for (const partition of index.partitionsOverlapping(query))
+    findDescriptors(partition, scopes, query, found);
+  return distinctLabels(found, new DescriptorMatcher(query), query.labelNames);
 }
 
 function* distinctLabels(
-  found: FoundKinds,
-  matcher: KindMatcher,
+  found: FoundDescriptors,
+  matcher: DescriptorMatcher,
   labelNames: readonly string[],
 ): Stepwise<LabelResult> {
   const names = new Set(labelNames);
@@ -201,15 +212,15 @@ function* distinctLabels(
   const distinct = new Map<string, Labels>();
   const sure = new Set<string>();
   let sizeBytes = 0;
-  for (const kind of [...found.sure, ...found.doubtful.keys()]) {
+  for (const descriptor of [...found.sure, ...found.doubtful.keys()]) {
     yield;
-    const isSure = found.sure.has(kind);
-    const coveredSets = isSure ? undefined : found.doubtful.get(kind);
-    const { list, service } = kind;
+    const isSure = found.sure.has(descriptor);
+    const coveredSets = isSure ? undefined : found.doubtful.get(descriptor);
+    const { list, service } = descriptor;
     let sets = wantedOfLists.get(list);
     if (!sets) wantedOfLists.set(list, (sets = list.types.map(({ labels }) => labels.filter(isWanted))));
     const wanted = fillTemplate({ sets }, service);
-    for (const set of matcher.matchingSets(kind)) {
+    for (const set of matcher.matchingSets(descriptor)) {
       const kept = wanted[set]!;
       if (coveredSets?.[set] === 1 || kept.length === 0) continue;
       const key = labelKey(kept, numbers);
@@ -240,46 +251,55 @@ function labelKey(labels: Labels, numbers: Map<string, number>): string {
 }
 
 /**
- * Describes how a dataset kind (a combination of tenant, service and label sets) matches a query.
+ * Describes how a dataset descriptor (a combination of tenant, service and label sets) matches a
+ * query.
  */
-interface KindMatch {
-  /** The dataset kind, without its label sets. Backends take labels from the series instead. */
-  readonly kind: DatasetKind;
+interface DescriptorMatch {
   /**
-   * The indexes of the matching label sets among all label sets of the dataset kind, or undefined
-   * if every label set matches.
+   * The dataset descriptor, without its label sets. Backends take labels from the series instead.
+   */
+  readonly descriptor: DatasetDescriptor;
+  /**
+   * The indexes of the matching label sets among all label sets of the dataset descriptor, or
+   * undefined if every label set matches.
    */
   readonly sets: readonly number[] | undefined;
   readonly hasEbpf: boolean;
 }
 
 /**
- * Matches dataset kinds against a query. Results are cached, so each kind is evaluated only once no
- * matter how many blocks share it.
+ * Matches dataset descriptors against a query. Results are cached, so each descriptor is evaluated
+ * only once no matter how many blocks share it.
  */
-class KindMatcher {
+class DescriptorMatcher {
   readonly #tenants: ReadonlySet<string>;
   readonly #predicates: readonly LabelPredicate[];
-  /** The result for each kind that has been checked. It is null if the kind does not match. */
-  readonly #decided = new Map<SharedKind, KindMatch | null>();
+  /**
+   * The result for each descriptor that has been checked. It is null if the descriptor does not
+   * match.
+   */
+  readonly #decided = new Map<SharedDescriptor, DescriptorMatch | null>();
 
   constructor(query: MetadataQuery) {
     this.#tenants = new Set(query.tenants);
     this.#predicates = query.predicates;
   }
 
-  match(kind: SharedKind): KindMatch | undefined {
-    let decided = this.#decided.get(kind);
+  match(descriptor: SharedDescriptor): DescriptorMatch | undefined {
+    let decided = this.#decided.get(descriptor);
     if (decided === undefined)
-      this.#decided.set(kind, (decided = this.#tenants.has(kind.tenant) ? this.#decide(kind) : null));
+      this.#decided.set(
+        descriptor,
+        (decided = this.#tenants.has(descriptor.tenant) ? this.#decide(descriptor) : null),
+      );
     return decided ?? undefined;
   }
 
-  /** Returns the indexes of the kind's label sets that match. */
-  matchingSets({ service, list: { types } }: SharedKind): number[] {
+  /** Returns the indexes of the descriptor's label sets that match. */
+  matchingSets({ service, list: { types } }: SharedDescriptor): number[] {
     const all = types.map((_, set) => set);
     if (this.#predicates.length === 0) return all;
-    // Most queries name one service, so this rules out nearly all kinds.
+    // Most queries name one service, so this rules out nearly all descriptors.
     const isOther = this.#predicates.some((each) => each.name === "service_name" && !each.matches(service));
     return all.filter((set) => {
       const { labels } = types[set]!;
@@ -287,13 +307,17 @@ class KindMatcher {
     });
   }
 
-  #decide(kind: SharedKind): KindMatch | null {
-    const { tenant, service, list } = kind;
-    const sets = this.matchingSets(kind);
+  #decide(descriptor: SharedDescriptor): DescriptorMatch | null {
+    const { tenant, service, list } = descriptor;
+    const sets = this.matchingSets(descriptor);
     const isWhole = sets.length === list.types.length;
     if (sets.length === 0 && !isWhole) return null;
     const hasEbpf = sets.some((set) => valueIn(list.types[set]!.labels, service, EBPF.name) === EBPF.value);
-    return { kind: { tenant, service, labelSets: NO_LABELS }, sets: isWhole ? undefined : sets, hasEbpf };
+    return {
+      descriptor: { tenant, service, labelSets: NO_LABELS },
+      sets: isWhole ? undefined : sets,
+      hasEbpf,
+    };
   }
 
   /**
@@ -344,8 +368,8 @@ const NO_DELETIONS: readonly Deletion[] = [];
 
 function selectDatasets(
   at: { readonly partition: Partition; readonly row: number },
-  kinds: KindMatcher,
-  scopes: KindScopes,
+  descriptors: DescriptorMatcher,
+  scopes: DescriptorScopes,
   range: SearchRange,
   served?: ReadonlyMap<string, readonly SearchRange[]>,
 ): DatasetSelection {
@@ -358,25 +382,25 @@ function selectDatasets(
   let deletions: Map<number, Deletion> | undefined;
   partition.forEachDataset(
     row,
-    (kind, numbers, here) => {
-      const match = kinds.match(partition.vocabulary.kind(kind))!;
-      const isDeletable = scopes.ofKind(partition, kind).length > 0;
+    (descriptor, numbers, here) => {
+      const match = descriptors.match(partition.vocabulary.descriptor(descriptor))!;
+      const isDeletable = scopes.ofDescriptor(partition, descriptor).length > 0;
       const times =
         isInside && !isDeletable && !served?.size ? undefined : partition.datasetTimes(row, numbers);
       if (times && !isInside && !overlaps(times, range)) return;
-      const scope = isDeletable && times ? datasetScope(scopes, at, kind, times) : undefined;
+      const scope = isDeletable && times ? datasetScope(scopes, at, descriptor, times) : undefined;
       const isDeleted =
         scope && (scope.isCovered || match.sets?.every((set) => scope.coveredSets[set] === 1));
-      if (isDeleted || (times && isServed(times, served?.get(match.kind.tenant), range))) {
+      if (isDeleted || (times && isServed(times, served?.get(match.descriptor.tenant), range))) {
         (hidden ??= new Set()).add(here);
         return;
       }
       for (const deletion of scope?.deletions ?? []) (deletions ??= new Map()).set(deletion.number, deletion);
       selection += `${here} `;
-      memoryBytes += DATASET_BYTES + 2 * match.kind.service.length;
+      memoryBytes += DATASET_BYTES + 2 * match.descriptor.service.length;
       hasEbpf ||= match.hasEbpf;
     },
-    (kind) => kinds.match(partition.vocabulary.kind(kind)) !== undefined,
+    (descriptor) => descriptors.match(partition.vocabulary.descriptor(descriptor)) !== undefined,
   );
   const sorted = deletions ? [...deletions.values()].sort((a, b) => a.number - b.number) : NO_DELETIONS;
   return { selection, hidden, deletions: sorted, memoryBytes, hasEbpf };
@@ -390,36 +414,37 @@ function* rowsIn(found: Iterable<ShardRows>): Generator<number> {
   for (const { rows } of found) yield* rows;
 }
 
-/** The dataset kinds that have data in a query's time range. */
-interface FoundKinds {
-  readonly sure: Set<SharedKind>;
+/** The dataset descriptors that have data in a query's time range. */
+interface FoundDescriptors {
+  readonly sure: Set<SharedDescriptor>;
   /**
-   * The kinds that were found in datasets from which deletions may have removed all rows. Each has
-   * a flag for each of its label sets, which is 1 if the set is certainly gone from all of them.
+   * The descriptors that were found in datasets from which deletions may have removed all rows.
+   * Each has a flag for each of its label sets, which is 1 if the set is certainly gone from all of
+   * them.
    */
-  readonly doubtful: Map<SharedKind, Uint8Array>;
+  readonly doubtful: Map<SharedDescriptor, Uint8Array>;
 }
 
 /**
- * Finds the kinds of the query's tenants that have data in its time range. Usually it is enough to
- * check the overall time range of each kind. Individual blocks are scanned only if a kind lies
- * partly outside the query's range or is affected by deletions. The scan stops as soon as it has
- * found data for all the remaining kinds.
+ * Finds the descriptors of the query's tenants that have data in its time range. Usually it is
+ * enough to check the overall time range of each descriptor. Individual blocks are scanned only if
+ * a descriptor lies partly outside the query's range or is affected by deletions. The scan stops as
+ * soon as it has found data for all the remaining descriptors.
  */
-function findKinds(
+function findDescriptors(
   partition: Partition,
   scopes: DeletionScopes,
   query: MetadataQuery,
-  { sure, doubtful }: FoundKinds,
+  { sure, doubtful }: FoundDescriptors,
 ): void {
   const tenants = new Set(query.tenants);
   const unsettled = new Set<number>();
-  for (let number = 0; number < partition.vocabulary.kindCount; number++) {
-    const kind = partition.vocabulary.kind(number);
-    if (sure.has(kind) || !tenants.has(kind.tenant)) continue;
-    const overlap = partition.kindOverlap(number, query);
+  for (let number = 0; number < partition.vocabulary.descriptorCount; number++) {
+    const descriptor = partition.vocabulary.descriptor(number);
+    if (sure.has(descriptor) || !tenants.has(descriptor.tenant)) continue;
+    const overlap = partition.descriptorOverlap(number, query);
     if (overlap === "outside") continue;
-    if (overlap === "inside" && scopes.ofKind(partition, number).length === 0) sure.add(kind);
+    if (overlap === "inside" && scopes.ofDescriptor(partition, number).length === 0) sure.add(descriptor);
     else unsettled.add(number);
   }
   if (unsettled.size === 0) return;
@@ -428,12 +453,15 @@ function findKinds(
     const visit: DatasetVisitor = (number, numbers) => {
       const times = partition.datasetTimes(row, numbers);
       if (!overlaps(times, query)) return;
-      const kind = partition.vocabulary.kind(number);
+      const descriptor = partition.vocabulary.descriptor(number);
       const covered = datasetScope(scopes, { partition, row }, number, times)?.coveredSets;
       if (covered) {
-        doubtful.set(kind, doubtful.get(kind)?.map((flag, set) => flag & covered[set]!) ?? covered);
+        doubtful.set(
+          descriptor,
+          doubtful.get(descriptor)?.map((flag, set) => flag & covered[set]!) ?? covered,
+        );
       } else {
-        sure.add(kind);
+        sure.add(descriptor);
         unsettled.delete(number);
       }
     };

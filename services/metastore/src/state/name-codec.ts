@@ -1,14 +1,14 @@
 /**
- * A snapshot numbers dataset kinds (a tenant, a service and a list of profile types), those lists
- * and the types in the order in which its rows first use them. The first use of a number is
+ * A snapshot numbers dataset descriptors (a tenant, a service and a list of profile types), those
+ * lists and the types in the order in which its rows first use them. The first use of a number is
  * followed by what it stands for. So each name is written once, and the bytes do not depend on
  * blocks that have been removed.
  */
 import { parseTemplate } from "@hearth/block";
 import type { ByteReader, ByteWriter } from "@hearth/columns";
-import type { KindReader } from "../block-index/block-record.ts";
+import type { DescriptorReader } from "../block-index/block-record.ts";
 import {
-  type SharedKind,
+  type SharedDescriptor,
   type SharedNames,
   type SharedType,
   type TypeList,
@@ -17,26 +17,28 @@ import {
 import { known } from "../block-index/vocabulary.ts";
 
 export class NameEncoder {
-  readonly #kinds = new Map<SharedKind, number>();
+  readonly #descriptors = new Map<SharedDescriptor, number>();
   readonly #lists = new Map<TypeList, number>();
   readonly #types = new Map<SharedType, number>();
 
-  readonly writeDatasetKind = (kind: SharedKind, out: ByteWriter): void => {
-    if (!writeNumber(this.#kinds, kind, out)) return;
-    out.string(kind.tenant);
-    out.string(kind.service);
-    if (!writeNumber(this.#lists, kind.list, out)) return;
-    out.integer(kind.list.types.length);
-    for (const type of kind.list.types)
+  readonly writeDescriptor = (descriptor: SharedDescriptor, out: ByteWriter): void => {
+    if (!writeNumber(this.#descriptors, descriptor, out)) return;
+    out.string(descriptor.tenant);
+    out.string(descriptor.service);
+    if (!writeNumber(this.#lists, descriptor.list, out)) return;
+    out.integer(descriptor.list.types.length);
+    for (const type of descriptor.list.types)
       if (writeNumber(this.#types, type, out)) out.string(typeText(type.labels));
   };
 }
 
 /** Returns a reader for what one {@link NameEncoder} has written. */
-export function nameDecoder(names: SharedNames): KindReader {
+export function nameDecoder(names: SharedNames): DescriptorReader {
   const type = numbered((bytes) => names.type(known(parseTemplate(bytes.string()).sets[0])));
   const list = numbered((bytes) => names.list(Array.from({ length: bytes.integer() }, () => type(bytes))));
-  return numbered((bytes) => names.kind({ tenant: bytes.string(), service: bytes.string() }, list(bytes)));
+  return numbered((bytes) =>
+    names.descriptor({ tenant: bytes.string(), service: bytes.string() }, list(bytes)),
+  );
 }
 
 /** Writes the number of a value, and returns whether this is its first use. */

@@ -266,7 +266,7 @@ function* encodePartition(
   const { partition } = capture;
   yield* frames(FRAME.partition, [number], (value, out) => out.integer(value));
   yield* frames(FRAME.rows, partition.rows(capture), (row, out) =>
-    partition.encodeRow(row, names.writeDatasetKind, out),
+    partition.encodeRow(row, names.writeDescriptor, out),
   );
   yield* frames(FRAME.lastIngest, capture.lastIngest, ([tenant, timeMs], out) => {
     out.string(tenant);

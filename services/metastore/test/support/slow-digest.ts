@@ -75,12 +75,12 @@ function rowsOf(capture: Capture): HashWords[] {
   const { partition } = capture;
   return [...partition.rows(capture)].map((row) => {
     const out = new ByteWriter();
-    const kinds: HashWords[] = [];
-    partition.encodeRow(row, (kind) => kinds.push(kind), out);
+    const descriptors: HashWords[] = [];
+    partition.encodeRow(row, (descriptor) => descriptors.push(descriptor), out);
     const reader = new ByteReader(out.written());
     const hash = element(ELEMENT.row);
     for (let word = 0; word < 4; word++) hash.word(reader.uint32());
-    for (const kind of kinds) hash.words(kind);
+    for (const descriptor of descriptors) hash.words(descriptor);
     return hash.bytes(reader.bytes(reader.integer())).end();
   });
 }

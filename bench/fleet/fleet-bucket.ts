@@ -1,5 +1,5 @@
 /** Writes the level 3 blocks of a fleet, by repeating one block. */
-import { type BlockMeta, type TimeSpan } from "@hearth/block";
+import { type BlockMeta, type TimeSpan, kindOfLevel } from "@hearth/block";
 import type { ProfileColumns } from "@hearth/profile";
 import { systemClock } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
@@ -40,7 +40,7 @@ export function writeFleetBucket(folder: string, shape: FleetShape): FleetBucket
       yield [service.name, columns];
     }
   }
-  const block = new RepeatedBlock({ tenant: shape.tenant, level: 3 }, datasets());
+  const block = new RepeatedBlock({ tenant: shape.tenant, kind: kindOfLevel(3) }, datasets());
   const metas: BlockMeta[] = [];
   for (let ageMs = 0; ageMs < shape.hours * HOUR_MS; ageMs += lengthMs) {
     // Each service has a release every day, and the largest had one an hour ago.

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { createClient, type Client } from "@connectrpc/connect";
-import { type BlockMeta, type DatasetMeta, packBlockMeta, type SectionKind } from "@hearth/block";
+import { type BlockMeta, type DatasetMeta, packBlockMeta, type SectionKind, SEGMENT } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { openLevelStore } from "@hearth/raft-node";
 import type { Labels } from "@hearth/labels";
@@ -199,7 +199,7 @@ function segmentAt(timeMs: number): Uint8Array {
     id: new UlidFactory({ clock, random }).next(),
     tenant: "",
     shard: 1 + Math.floor(random.next() * 16),
-    level: 0,
+    kind: SEGMENT,
     minTimeMs: timeMs - 1_000,
     maxTimeMs: timeMs,
     createdBy: "segment-writer-0",

@@ -1,4 +1,12 @@
-import { BlockWriter, MemoryPartSink, mergeBlocks, type Tier, TIERS } from "@hearth/block";
+import {
+  BlockWriter,
+  MemoryPartSink,
+  mergeBlocks,
+  DAILY,
+  DOWNSAMPLED_KINDS,
+  kindOfLevel,
+  type BlockKind,
+} from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import { bench, group } from "mitata";
@@ -23,7 +31,7 @@ const never = new AbortController().signal;
  */
 export async function register(): Promise<void> {
   const sources = blocksOfService();
-  const [whole, fine, coarse] = TIERS as readonly [Tier, Tier, Tier];
+  const [whole, fine, coarse] = [DAILY, DOWNSAMPLED_KINDS[0]!, DOWNSAMPLED_KINDS[1]!];
   const wholeBlocks = [await merged(sources, whole)];
   const fineBlocks = [await merged(sources, fine)];
   const coarseBlocks = [await merged(sources, coarse)];
@@ -36,12 +44,12 @@ export async function register(): Promise<void> {
   });
 }
 
-async function merged(objects: readonly Uint8Array[], { level }: Tier): Promise<Uint8Array> {
+async function merged(objects: readonly Uint8Array[], targetKind: BlockKind): Promise<Uint8Array> {
   const sources = objects.map((bytes) => ({
     meta: readBlockMeta(bytes),
     reader: { read: async (offset: number, length: number) => bytes.slice(offset, offset + length) },
   }));
-  const input = { sources, openSink: () => new MemoryPartSink(), outputLevel: level };
+  const input = { sources, openSink: () => new MemoryPartSink(), targetKind };
   const { outputs } = await mergeBlocks(input, never);
   return outputs[0]!.sink.build();
 }
@@ -54,7 +62,7 @@ function blocksOfService(): Uint8Array[] {
     const merger = new ProfileMerger();
     for (let i = 0; i < profiles; i++) merger.add(decodeProfileColumns(program.profile(SAMPLES)));
     const sink = new MemoryPartSink();
-    const identity = { tenant: "anonymous", shard: 1, level: 3, createdBy: "" };
+    const identity = { tenant: "anonymous", shard: 1, kind: kindOfLevel(3), createdBy: "" };
     const writer = new BlockWriter(identity, sink);
     writer.addDataset("anonymous", program.service, merger.build());
     writer.finish(`01J2VJQPYDC160REPAD2VN${String(number).padStart(4, "0")}`);

@@ -1,4 +1,4 @@
-import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
+import { type BlockMeta, BlockWriter, MemoryPartSink, kindOfLevel } from "@hearth/block";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import type { InvokeResponse } from "@hearth/proto/hearth/query/v1";
 import { systemClock, TimeSlicer } from "@hearth/runtime";
@@ -97,7 +97,7 @@ export function summedBlocks({ blocks, profiles }: { blocks: number; profiles: n
     for (const each of encoded.slice(number * profiles, (number + 1) * profiles))
       merger.add(decodeProfileColumns(each));
     const sink = new MemoryPartSink();
-    const identity = { tenant: "anonymous", shard: 1, level: 2, createdBy: "" };
+    const identity = { tenant: "anonymous", shard: 1, kind: kindOfLevel(2), createdBy: "" };
     const writer = new BlockWriter(identity, sink);
     writer.addDataset("anonymous", program.service, merger.build());
     return { meta: writer.finish(`block-${number}`), bytes: sink.build() };

@@ -67,7 +67,7 @@ export function datasetOf(tenant: string, rows: readonly number[], maker = ""): 
 
 /** Creates the metadata for a block that contains the given datasets. */
 export function metaOf(
-  place: Pick<BlockMeta, "id" | "tenant" | "shard" | "level">,
+  place: Pick<BlockMeta, "id" | "tenant" | "shard" | "kind">,
   datasets: readonly DatasetMeta[],
 ): BlockMeta {
   return {

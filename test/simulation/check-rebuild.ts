@@ -1,4 +1,3 @@
-import { isDerived } from "@hearth/block";
 import { atOnce } from "@hearth/runtime";
 
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
@@ -14,12 +13,12 @@ import type { World } from "./world.ts";
  */
 export function checkRebuild(bucket: Bucket, { live, gone }: Ledger, { seen }: World): void {
   const stored = [...bucket.objects.values()].flatMap((object) =>
-    object.type === "block" && !isDerived(object.meta) ? [object] : [],
+    object.type === "block" && object.meta.kind.type !== "rollup" ? [object] : [],
   );
   if (
     stored.some(
       ({ meta }) =>
-        meta.level > 0 &&
+        meta.kind.type !== "segment" &&
         !live.has(meta.id) &&
         meta.origin!.sources.some((id) => gone.has(id)) &&
         !gone.has(meta.id),

@@ -1,4 +1,4 @@
-import { isDerived, rollupPeriodOf, type TimeSpan } from "@hearth/block";
+import { rollupPeriodOf, type TimeSpan } from "@hearth/block";
 import { atOnce } from "@hearth/runtime";
 
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
@@ -28,9 +28,9 @@ export function startRollupCheck(
     stored(block).filter((row) => !block.deletions.some((deletion) => isCovered(row, deletion)));
   return () => {
     const blocks = atOnce(windowed);
-    const rollups = blocks.filter(isDerived);
-    const periods = rollups.map(({ level, partition, row }) =>
-      rollupPeriodOf(level, partition.minTimeOf(row))!,
+    const rollups = blocks.filter(({ kind }) => kind.type === "rollup");
+    const periods = rollups.map(({ kind, partition, row }) =>
+      rollupPeriodOf(kind, partition.minTimeOf(row))!,
     );
     if (periods.some((a) => periods.some((b) => a !== b && a.startMs < b.endMs && b.startMs < a.endMs)))
       throw new Violation("P12", `rollups of ${tenant} overlap`);
@@ -39,7 +39,7 @@ export function startRollupCheck(
     const have = new Set([
       ...rollups.flatMap(stored).filter(isServed),
       ...blocks
-        .filter((block) => !isDerived(block))
+        .filter((block) => block.kind.type !== "rollup")
         .flatMap(visible)
         .filter((row) => !isServed(row)),
     ]);

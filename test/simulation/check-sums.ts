@@ -1,5 +1,3 @@
-import { tierOfLevel } from "@hearth/block";
-
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { BlockObject } from "./blocks.ts";
 import type { DeletionBook } from "./deletion-book.ts";
@@ -15,8 +13,8 @@ export function checkSums(
   sources: readonly BlockObject[],
   { deletions, sums }: { deletions: DeletionBook; sums: SummedRows },
 ): void {
-  const { id, level, tenant } = meta;
-  const { resolutionMs } = tierOfLevel(level)!;
+  const { id, kind, tenant } = meta;
+  const resolutionMs = kind.resolutionMs!;
   const have = bucketsOf(rows.get(tenant) ?? [], resolutionMs);
   const inSources = [...new Set(sources.flatMap((source) => source.rows.get(tenant) ?? []))];
   const want = bucketsOf(inSources, resolutionMs);

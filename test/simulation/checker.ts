@@ -70,7 +70,7 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
     if (object.type === "block" && !before) this.#ledger.stored(object.meta.id, this.#log.logMs);
     if (object.type !== "block" || before?.type !== "block") return;
     this.#ledger.overwritten(object);
-    if (object.meta.level > 0) this.#world.seen.note("output overwritten by an identical one");
+    if (object.meta.kind.type !== "segment") this.#world.seen.note("output overwritten by an identical one");
   }
 
   deleted(key: string, object: StoredObject): void {
@@ -231,7 +231,9 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
         const origin = object?.type === "block" ? object.meta.origin : undefined;
         if (origin?.sources.every((source) => this.#ledger.live.has(source)))
           throw new Violation("P9", `the object of ${id} was given up, but its job can still finish`);
-        seen.note(tombstone.level === 0 ? "segment removed as an orphan" : "output removed as an orphan");
+        seen.note(
+          tombstone.kind.type === "segment" ? "segment removed as an orphan" : "output removed as an orphan",
+        );
       }
       this.#look(state, true);
     };
@@ -291,8 +293,8 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
       }
       if (meta && versionOf(object.meta) !== versionOf(meta))
         throw new Violation("P3", `the object of the block ${id} differs from what was registered`);
-      this.#tiers.noteAdded(object.meta, (source) => this.#ledger.live.get(source)?.object.meta.level);
-      if (object.meta.level > 0 && deletions.touched.has(id))
+      this.#tiers.noteAdded(object.meta, (source) => this.#ledger.live.get(source)?.object.meta.kind);
+      if (object.meta.kind.type !== "segment" && deletions.touched.has(id))
         this.#world.seen.note("output of a job that did not know a deletion");
       added.push(object);
     }

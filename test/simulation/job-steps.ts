@@ -49,9 +49,7 @@ function* compact(job: CompactionJob, { bucket, world, code }: JobDeps): Steps<J
     else objects.set(source.id, object);
   }
   if (faults.length > 0) return failure("bad_input", "faulty sources", faults);
-  const ms = world.streams.workers.exponential(
-    job.outputLevel > 0 && !job.period ? MEAN_SUM_MS : MEAN_MERGE_MS,
-  );
+  const ms = world.streams.workers.exponential(job.targetKind && !job.period ? MEAN_SUM_MS : MEAN_MERGE_MS);
   yield* wait<void>((resume) => world.queue.after(ms, resume));
   if (world.isRough && world.streams.memory.chance(world.swarm.shortageRate))
     return failure("too_large", "out of memory");

@@ -1,5 +1,3 @@
-import { isDerived, tierOfLevel } from "@hearth/block";
-
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import { DeletionBook } from "./deletion-book.ts";
 import { versionOf, type BlockObject } from "./blocks.ts";
@@ -190,13 +188,13 @@ export class Ledger {
   }
 
   #add(object: BlockObject, touched: Set<string>): void {
-    const { id, level } = object.meta;
+    const { id, kind } = object.meta;
     if (this.gone.has(id))
       throw new Violation("P6", `the block ${id} left the index, but was registered again`);
-    if ((tierOfLevel(level)?.resolutionMs ?? 0) > 0) this.#checkSummed(object);
-    else if (!isDerived(object.meta)) this.#checkRows(object);
+    if (kind.type === "downsampled") this.#checkSummed(object);
+    else if (object.meta.kind.type !== "rollup") this.#checkRows(object);
     this.live.set(id, { id, object, removedMs: undefined, isHarmed: false, isDeleted: false });
-    if (level === 0) this.registered.add(id);
+    if (kind.type === "segment") this.registered.add(id);
     for (const share of sharesOf(object)) {
       const other = this.#homes.get(share);
       if (other !== undefined)
@@ -292,6 +290,6 @@ export class Ledger {
  * of original segment and tenant.
  */
 function sharesOf({ meta, rows, segments }: BlockObject): string[] {
-  if (meta.level === 0) return [...rows.keys()].map((tenant) => `${meta.id}/${tenant}`);
+  if (meta.kind.type === "segment") return [...rows.keys()].map((tenant) => `${meta.id}/${tenant}`);
   return [...segments].map((segment) => `${segment}/${meta.tenant}`);
 }

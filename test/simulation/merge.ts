@@ -1,4 +1,4 @@
-import { type RollupPeriod, tierOfLevel } from "@hearth/block";
+import type { RollupPeriod } from "@hearth/block";
 import { coversLabels, compileDeletion, deletedSpans, type CompiledDeletion } from "@hearth/block/deletions";
 import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
 
@@ -34,13 +34,13 @@ export interface MergeCode {
  * production code, but the data being merged is just sets of row numbers.
  */
 export function mergeObjects(
-  job: Pick<CompactionJob, "claim" | "sources" | "deletions" | "outputLevel">,
+  job: Pick<CompactionJob, "claim" | "sources" | "deletions" | "targetKind">,
   objects: ReadonlyMap<string, BlockObject>,
   { maker, sums }: MergeCode,
 ): MergedObjects {
   const { list, upTo, isRewrite } = job.deletions;
-  const plan = planMerge(job.sources, isRewrite, job.outputLevel);
-  const tier = tierOfLevel(job.outputLevel);
+  const plan = planMerge(job.sources, isRewrite, job.targetKind);
+  const resolutionMs = job.targetKind?.resolutionMs;
   const deletions = list.map(compileDeletion);
   let duplicateRows = 0;
   let summedRows = 0;
@@ -57,17 +57,16 @@ export function mergeObjects(
     if (left.length < all.length) deletedRows.set(tenant, all.length - left.length);
     const distinct = [...new Set(left)].toSorted((a, b) => a - b);
     duplicateRows += left.length - distinct.length;
-    const isSum = tier !== undefined && tier.resolutionMs > 0;
-    const rows = isSum ? sums.sumByTime(distinct, tier.resolutionMs) : distinct;
+    const rows = resolutionMs ? sums.sumByTime(distinct, resolutionMs) : distinct;
     summedRows += distinct.length - rows.length;
     const segments = new Set(parts.flatMap(({ segments }) => [...segments]));
     return rows.length === 0 ? [] : [{ tenant, rows, segments, parts }];
   });
   const outputs = merged.map(({ tenant, rows, segments, parts }) => {
     const { token } = job.claim;
-    const { shard, level, sources } = plan;
+    const { shard, kind, sources } = plan;
     const datasets = [datasetOf(tenant, rows, maker)];
-    const id = mergedBlockId({ sources, tenant, level, datasets, deletionsApplied: upTo, token });
+    const id = mergedBlockId({ sources, tenant, kind, datasets, deletionsApplied: upTo, token });
     const origin = {
       sources,
       lineage: mergedLineage(
@@ -80,7 +79,7 @@ export function mergeObjects(
     };
     return {
       type: "block" as const,
-      meta: { ...metaOf({ id, tenant, shard, level }, datasets), origin },
+      meta: { ...metaOf({ id, tenant, shard, kind }, datasets), origin },
       rows: new Map([[tenant, rows]]),
       segments,
       isPoisoned: false,
@@ -107,7 +106,7 @@ export function rollUpObjects(
   const id = ulidFrom(Math.max(...sources.map(({ meta }) => ulidTimeMs(meta.id))), entropy);
   const rollup: BlockObject = {
     type: "block",
-    meta: metaOf({ id, tenant, shard, level: period.level }, [datasetOf(tenant, rows)]),
+    meta: metaOf({ id, tenant, shard, kind: period.kind }, [datasetOf(tenant, rows)]),
     rows: new Map([[tenant, rows]]),
     segments: new Set(),
     isPoisoned: false,

@@ -1,5 +1,4 @@
-import type { BlockMeta } from "@hearth/block";
-import { blockMetaFromWire, packBlockMeta } from "@hearth/block";
+import { type BlockMeta, blockMetaFromWire, packBlockMeta } from "@hearth/block";
 import { BLOCKS_PREFIX, blockObjectKey, DEAD_LETTERS_PREFIX, SEGMENTS_PREFIX } from "@hearth/object-store";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { PollJobsRequest, PollJobsResponse } from "@hearth/proto/hearth/metastore/v1";
@@ -276,7 +275,7 @@ export class Metastore {
   }
 }
 
-export function keyOf(block: Pick<BlockMeta, "id" | "tenant" | "shard" | "level">): string {
+export function keyOf(block: Pick<BlockMeta, "id" | "tenant" | "shard" | "kind">): string {
   return blockObjectKey(block);
 }
 

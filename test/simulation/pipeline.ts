@@ -205,7 +205,9 @@ export class Pipeline implements Clients {
     const { includesOld } = this.world.swarm.orphans;
     if ((isOld(meta.id, orphans.sinceMs, this.world.trueMs) && !includesOld) || tombstones.has(meta.id))
       return true;
-    return meta.level > 0 && classifyOutput(meta, (id) => this.ledger.live.has(id)) !== "orphan";
+    return (
+      meta.kind.type !== "segment" && classifyOutput(meta, (id) => this.ledger.live.has(id)) !== "orphan"
+    );
   }
 
   #recoverOn(node: MetaNode): void {
@@ -223,7 +225,7 @@ function isMergingIn({ compaction }: MetastoreState): boolean {
 function summedIn(nodes: readonly MetaNode[]): string | undefined {
   for (const { state } of nodes) {
     for (const job of state.compaction.jobs.all()) {
-      if (job.type === "compaction" && job.outputLevel > 0 && job.worker !== "") return job.tenant;
+      if (job.type === "compaction" && job.targetKind && job.worker !== "") return job.tenant;
     }
   }
   return undefined;

@@ -251,8 +251,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "block summed twice into the same tier",
     `${PLANNING}/due-tier-jobs.ts`,
-    "cutoff.level > level && dayEndMs",
-    "cutoff.level >= level && dayEndMs",
+    "due ?? kind) > 0",
+    "due ?? kind) >= 0",
   ),
   bug(
     "days due when they start",
@@ -269,8 +269,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "blocks in jobs summed",
     `${PLANNING}/due-tier-jobs.ts`,
-    "outputLevel === 0 || jobs.ofBlock(id) ||",
-    "outputLevel === 0 ||",
+    "!targetKind || jobs.ofBlock(id) ||",
+    "!targetKind ||",
   ),
   bug(
     "quarantined blocks summed",
@@ -288,8 +288,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "gathered blocks gathered again",
     `${PLANNING}/gather-days.ts`,
-    "level === MAX_LEVEL && sizeBytes",
-    "level >= MAX_LEVEL && sizeBytes",
+    "isFullyMerged && sizeBytes",
+    '(isFullyMerged || kind.type === "daily") && sizeBytes',
   ),
   bug("days summed a day early", `${LEADER}/tier-planner.ts`, "tenant) - settleMs", "tenant) + DAY_MS"),
   bug(
@@ -301,26 +301,26 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "sum omits a row but counts it",
     "test/simulation/merge.ts",
-    "sums.sumByTime(distinct, tier.resolutionMs)",
-    "sums.sumByTime(distinct.slice(distinct.length > 3 ? 1 : 0), tier.resolutionMs)",
+    "sums.sumByTime(distinct, resolutionMs)",
+    "sums.sumByTime(distinct.slice(distinct.length > 3 ? 1 : 0), resolutionMs)",
   ),
   bug(
     "sources of sums stay registered",
     `${COMPACTION}/compaction.ts`,
     "this.#drop(id, successors, now);",
-    "if (job.outputLevel === 0) this.#drop(id, successors, now);",
+    "if (!job.targetKind) this.#drop(id, successors, now);",
   ),
   bug(
     "sum accepted after a deletion",
     `${COMPACTION}/compaction.ts`,
-    "if (outputLevel === 0) return false;",
-    "if (outputLevel >= 0) return false;",
+    "if (!targetKind) return false;",
+    "return false;",
   ),
   bug(
     "restored job does not sum",
     `${COMPACTION}/compaction-codec.ts`,
-    "const outputLevel = bytes.integer();",
-    "const outputLevel = bytes.integer() * 0;",
+    "targetKindOfLevel(bytes.integer())",
+    "targetKindOfLevel(bytes.integer() * 0)",
   ),
   bug(
     "age of lone blocks by the node's clock",

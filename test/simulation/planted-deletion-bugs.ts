@@ -71,13 +71,13 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
     "blocks of the highest level not rewritten",
     `${PLANNING}/rewrites.ts`,
     "if (isDue(block, view) && !view.jobs.ofBlock(block.ref.id)) due.push(block.ref);",
-    "if (isDue(block, view) && !view.jobs.ofBlock(block.ref.id) && block.ref.level < 3) due.push(block.ref);",
+    "if (isDue(block, view) && !view.jobs.ofBlock(block.ref.id) && block.ref.kind.storedLevel < 3) due.push(block.ref);",
   ),
   bug(
     "block rewritten by two jobs",
     `${PLANNING}/rewrites.ts`,
     "if (isDue(block, view) && !view.jobs.ofBlock(block.ref.id)) due.push(block.ref);",
-    "if (isDue(block, view) && (block.ref.level === 3 || !view.jobs.ofBlock(block.ref.id))) due.push(block.ref);",
+    "if (isDue(block, view) && (block.ref.kind.storedLevel === 3 || !view.jobs.ofBlock(block.ref.id))) due.push(block.ref);",
   ),
   bug(
     "deletion done before the objects are gone",

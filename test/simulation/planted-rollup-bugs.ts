@@ -7,8 +7,8 @@ export const ROLLUP_BUGS = [
   bug("rollup outlasts a deletion", STATE, "deletions.includes(number)", "false"),
   bug("rollup outlasts summing", STATE, "if (isSum || ", "if ("),
   bug("rollup job outlasts a change", STATE, "this.#cancel(this.jobs.get(id)!);", "continue;"),
-  bug("rollup built from deleted rows", STATE, "level > 0 && !this.#deletions.touched.has(id)", "level > 0"),
-  bug("shorter rollups kept", STATE, "this.#dropRollups(tenant, period, now, period.level);", ""),
+  bug("rollup built from deleted rows", STATE, " && !this.#deletions.touched.has(id)", ""),
+  bug("shorter rollups kept", STATE, "this.#dropRollups(tenant, period, now, period.kind.periodMs);", ""),
   bug(
     "rollup hides a block that it serves only in part",
     "services/metastore/src/state/metadata-query.ts",

@@ -1,4 +1,4 @@
-import { type BlockMeta, isDerived } from "@hearth/block";
+import type { BlockMeta } from "@hearth/block";
 import type { DataDeletion } from "@hearth/block/deletions";
 import type { Stepwise } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -124,7 +124,8 @@ export class Reader {
       const { id } = meta;
       const life = ledger.live.get(id) ?? ledger.gone.get(id);
       if (!life) throw new Violation("P2", `a query found the block ${id}, which was never registered`);
-      if (isDerived(meta)) throw new Violation("P12", `a query for profiles found the rollup ${id}`);
+      if (meta.kind.type === "rollup")
+        throw new Violation("P12", `a query for profiles found the rollup ${id}`);
       for (const segment of life.object.segments) {
         const other = found.get(segment);
         if (other !== undefined)

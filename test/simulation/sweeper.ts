@@ -6,7 +6,7 @@ import {
   classifyOutput,
   isOld,
 } from "../../services/metastore/src/leader/orphans/classify-orphans.ts";
-import type { BlockRef } from "../../services/metastore/src/block-index/block-ref.ts";
+import { type BlockRef, presumedKind } from "../../services/metastore/src/block-index/block-ref.ts";
 import { parseBlockKey } from "../../services/metastore/src/bucket/classify-object.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
 import type { MetaNode } from "./node.ts";
@@ -77,7 +77,7 @@ export class Sweeper {
       objectCount += keys.length;
       for (const key of keys) {
         const { id, shard, tenant = "" } = parseBlockKey(key)!;
-        const place = { key, id, shard, tenant, level: tenant === "" ? 0 : 1, sizeBytes: 0 };
+        const place = { key, id, shard, tenant, kind: presumedKind(tenant), sizeBytes: 0 };
         if (!isKnown(node, id)) unknown.set(id, place);
       }
     }
@@ -87,7 +87,7 @@ export class Sweeper {
   *#classify(node: MetaNode, unknown: readonly Unknown[]): Steps<Unknown[] | undefined> {
     const orphans: Unknown[] = [];
     for (const object of unknown) {
-      if (object.level > 0 && !node.state.compaction.orphans.has(object.id)) {
+      if (object.kind.type !== "segment" && !node.state.compaction.orphans.has(object.id)) {
         const found = yield* this.#bucket.get(object.key);
         if (found === IN_DOUBT) return undefined;
         if (found?.type !== "block") continue;

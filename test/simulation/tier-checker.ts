@@ -1,8 +1,14 @@
-import { isDerived, MergeMemory, tierOfLevel, type BlockMeta } from "@hearth/block";
+import {
+  MergeMemory,
+  type BlockMeta,
+  compareKinds,
+  isBelowMaxLevel,
+  isPastDayKind,
+  type BlockKind,
+} from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
 import { DAY_MS } from "@hearth/runtime/time-units";
 
-import { MAX_LEVEL } from "../../services/metastore/src/compaction/compaction-settings.ts";
 import type { CompactionJob } from "../../services/metastore/src/compaction/job-table.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
@@ -46,7 +52,7 @@ export class TierChecker {
       const made = Array.from(compaction.jobs.all()).filter(({ number }) => !before.has(number));
       if (made.length > 0) this.#world.seen.note("tier jobs created");
       for (const job of made) {
-        if (job.type !== "compaction" || job.outputLevel === 0)
+        if (job.type !== "compaction" || !job.targetKind)
           throw new Violation("P11", `a tier plan created the job ${JSON.stringify(job)}`);
         for (const id of job.blocks) this.#checkDue(job, id, state.now.wallMs);
       }
@@ -58,17 +64,20 @@ export class TierChecker {
    * Checks that a block is eligible for a tier job. Enough time must have passed since the end of
    * the block's day, and the block must not have reached the target tier already.
    */
-  #checkDue({ tenant, outputLevel }: CompactionJob, id: string, nowMs: number): void {
+  #checkDue({ tenant, targetKind }: CompactionJob, id: string, nowMs: number): void {
     const { ages, gather, settleMs } = this.#world.swarm.tiers;
     const life = this.#ledger.live.get(id);
-    const tier = tierOfLevel(outputLevel);
-    const isGathered = tier?.resolutionMs === 0;
-    const ageMs = isGathered ? 0 : (ages[tenant]?.[tier?.name ?? ""] ?? 0);
-    const isEnabled = isGathered ? gather : ageMs > 0;
-    if (!life || !isEnabled) throw new Violation("P11", `${id} must not be merged into level ${outputLevel}`);
-    const { level } = life.object.meta;
-    if (level < MAX_LEVEL || level >= outputLevel)
-      throw new Violation("P11", `${id} of level ${level} must not be summed into level ${outputLevel}`);
+    const target = targetKind!;
+    const ageMs = target.type === "downsampled" ? (ages[tenant]?.[target.name] ?? 0) : 0;
+    const isEnabled = target.type === "daily" ? gather : ageMs > 0;
+    if (!life || !isEnabled)
+      throw new Violation("P11", `${id} must not be merged into level ${target.storedLevel}`);
+    const { kind } = life.object.meta;
+    if (isBelowMaxLevel(kind) || compareKinds(kind, target) >= 0)
+      throw new Violation(
+        "P11",
+        `${id} of level ${kind.storedLevel} must not be summed into level ${target.storedLevel}`,
+      );
     const newestMs = Math.max(...(life.object.rows.get(tenant) ?? []).map(timeOfRow));
     const dayEndMs = newestMs - (newestMs % DAY_MS) + DAY_MS;
     if (dayEndMs + ageMs + settleMs > nowMs)
@@ -77,12 +86,12 @@ export class TierChecker {
 
   /** Checks that the only source of a new merge is at least `loneAgeMs` old. */
   checkLone(
-    { blocks, work, outputLevel }: NewJob,
+    { blocks, work, targetKind }: NewJob,
     { compaction, deletions, index }: MetastoreState,
     now: Now,
   ): void {
     const [id, second] = blocks;
-    if (id === undefined || second !== undefined || work !== "merge" || outputLevel > 0) return;
+    if (id === undefined || second !== undefined || work !== "merge" || targetKind) return;
     // Skip the age check in the two cases where a block may be compacted alone before it reaches
     // `loneAgeMs`:
     //
@@ -105,22 +114,21 @@ export class TierChecker {
   /**
    * Updates the tier coverage counters for a newly registered block.
    *
-   * @param levelOf - returns the level of the source block with the given ID.
+   * @param kindOf - returns the kind of the source block with the given ID.
    */
-  noteAdded({ level, origin }: BlockMeta, levelOf: (id: string) => number | undefined): void {
+  noteAdded({ kind, origin }: BlockMeta, kindOf: (id: string) => BlockKind | undefined): void {
     const { seen } = this.#world;
-    const tier = tierOfLevel(level);
-    if (isDerived({ level })) seen.note("rollup registered");
-    if (!tier) return;
+    if (kind.type === "rollup") seen.note("rollup registered");
+    if (!isPastDayKind(kind)) return;
     if (origin?.isRewrite) {
       seen.note("tier block rewritten");
       return;
     }
-    seen.note(REGISTERED.get(tier.name)!);
+    seen.note(REGISTERED.get(kind.type === "downsampled" ? kind.name : "day")!);
     const [source = ""] = origin?.sources ?? [];
-    const made = tierOfLevel(levelOf(source) ?? 0);
-    if (made?.name === "5m") seen.note("1h block made from 5m blocks");
-    if (made?.name === "day") seen.note("gathered blocks summed");
+    const made = kindOf(source);
+    if (made?.type === "downsampled") seen.note("1h block made from 5m blocks");
+    if (made?.type === "daily") seen.note("gathered blocks summed");
   }
 }
 
@@ -128,7 +136,7 @@ export class TierChecker {
 function isTooLargeToPair(id: string, index: MetastoreState["index"], memoryBytes: number): boolean {
   const own = index.summary(id)!;
   return [...index.blockRefs()]
-    .filter(({ tenant, shard, level }) => tenant === own.tenant && shard === own.shard && level === own.level)
+    .filter(({ tenant, shard, kind }) => tenant === own.tenant && shard === own.shard && kind === own.kind)
     .some(
       (other) =>
         other.id > id && new MergeMemory().add(own).add(index.summary(other.id)!).bytes > memoryBytes,

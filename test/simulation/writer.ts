@@ -1,4 +1,4 @@
-import { blockMetaToWire, packBlockMeta } from "@hearth/block";
+import { blockMetaToWire, packBlockMeta, SEGMENT } from "@hearth/block";
 import { deadLetterKey } from "@hearth/object-store";
 import { UlidFactory } from "@hearth/runtime";
 
@@ -188,7 +188,7 @@ export class Writer {
     const shard = this.#dice.integer(1, swarm.shards);
     return {
       type: "block",
-      meta: metaOf({ id, tenant: "", shard, level: 0 }, datasets),
+      meta: metaOf({ id, tenant: "", shard, kind: SEGMENT }, datasets),
       rows,
       segments: new Set([id]),
       isPoisoned: this.#dice.chance(swarm.poisonRate),

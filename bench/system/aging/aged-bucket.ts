@@ -1,5 +1,6 @@
 /** Pushing days of profiles would take too long, so we write the blocks that would result. */
 import { join } from "node:path";
+import { kindOfLevel } from "@hearth/block";
 
 import { blockObjectKey } from "@hearth/object-store";
 import { systemClock } from "@hearth/runtime";
@@ -48,7 +49,9 @@ export function writeAgedBucket(folder: string, shape: BucketShape): AgedBucket 
   const perBlock = (pods * minutes * MINUTE_MS) / INTERVAL_MS;
   const written = Array.from({ length: blocks }, (_, number) => {
     const profiles = Array.from({ length: perBlock }, (_, i) => service.headOf(number * perBlock + i));
-    const block = new RepeatedBlock({ tenant: TENANT, level }, [[SERVICE, agedColumns(service, profiles)]]);
+    const block = new RepeatedBlock({ tenant: TENANT, kind: kindOfLevel(level) }, [
+      [SERVICE, agedColumns(service, profiles)],
+    ]);
     return repeatsOf(number, shape).map((repeat) => block.write(folder, repeat));
   });
   const metas = written.flat().sort((a, b) => a.minTimeMs - b.minTimeMs);

@@ -40,7 +40,7 @@ export class RepeatedBlock {
   readonly #originals: readonly Original[];
 
   constructor(
-    identity: Pick<BlockMeta, "tenant" | "level">,
+    identity: Pick<BlockMeta, "tenant" | "kind">,
     datasets: Iterable<readonly [service: string, ProfileColumns]>,
   ) {
     const sink = new MemoryPartSink();

@@ -8,7 +8,7 @@
  */
 import { parseArgs } from "node:util";
 
-import { SegmentSet } from "@hearth/block";
+import { SegmentSet, kindOfLevel } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { S3TestServer } from "@hearth/testing";
 
@@ -85,7 +85,7 @@ function fillBucket(): void {
     const { key, bytes } = blockObject(ulidAt(maxTimeMs, random), {
       ...times,
       tenant,
-      level: 3,
+      kind: kindOfLevel(3),
       datasets,
       origin,
     });

@@ -1,3 +1,4 @@
+import { SEGMENT } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { adaptationLimitsOf, PlacementRouter } from "@hearth/distributor";
 import { limitsSettings } from "@hearth/limits";
@@ -76,7 +77,7 @@ export function segmentOf(streams: readonly Stream[], shard: number, fromMs: num
   return blockOf({
     tenant: "",
     shard,
-    level: 0,
+    kind: SEGMENT,
     minTimeMs: fromMs,
     maxTimeMs: fromMs + durationMs - 1,
     datasets,

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { type BlockMeta, blockMetaToWire } from "@hearth/block";
+import { type BlockMeta, blockMetaToWire, nextKind } from "@hearth/block";
 import { invariant } from "@hearth/errors";
 import { JobCompactedSchema, JobDeletedSchema } from "@hearth/proto/hearth/metastore/v1";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -99,7 +99,7 @@ function runJob(job: Job, { index }: MetastoreState, tally: ShardHour): JobOutco
 
 /** Returns the blocks that a job would make of its sources. */
 export function outputsOf(
-  job: Pick<CompactionJob, "shard" | "level">,
+  job: Pick<CompactionJob, "shard" | "kind">,
   sources: readonly BlockMeta[],
 ): BlockMeta[] {
   const datasets = sources.flatMap((source) => source.datasets);
@@ -109,7 +109,7 @@ export function outputsOf(
       blockOf({
         tenant,
         shard: job.shard,
-        level: job.level + 1,
+        kind: nextKind(job.kind),
         minTimeMs: Math.min(...own.map(({ minTimeMs }) => minTimeMs)),
         maxTimeMs: Math.max(...own.map(({ maxTimeMs }) => maxTimeMs)),
         datasets: Array.from(
@@ -125,7 +125,7 @@ export function outputsOf(
 }
 
 function count({ levels }: ShardHour, block: BlockMeta): void {
-  const level = levels[block.level]!;
+  const level = levels[block.kind.storedLevel]!;
   level.count++;
   level.sizeBytes += block.sizeBytes;
   level.spanMs += block.maxTimeMs - block.minTimeMs + 1;

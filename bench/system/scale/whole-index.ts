@@ -1,5 +1,11 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { blockMetaFromWire, blockMetaToWire, packBlockMeta, PackedBlockList } from "@hearth/block";
+import {
+  blockMetaFromWire,
+  blockMetaToWire,
+  packBlockMeta,
+  PackedBlockList,
+  kindOfLevel,
+} from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { invariant } from "@hearth/errors";
 import {
@@ -46,7 +52,14 @@ export function addMerged(
       const content = contentOf(streams, minTimeMs, minTimeMs + spanMs);
       for (const [tenant, datasets] of Map.groupBy(content, (dataset) => dataset.tenant))
         compaction.addBlock(
-          blockOf({ tenant, shard: n + 1, level, minTimeMs, maxTimeMs: minTimeMs + spanMs - 1, datasets }),
+          blockOf({
+            tenant,
+            shard: n + 1,
+            kind: kindOfLevel(level),
+            minTimeMs,
+            maxTimeMs: minTimeMs + spanMs - 1,
+            datasets,
+          }),
           nowAt(endMs),
         );
     }
@@ -110,7 +123,7 @@ export function runPolls(state: MetastoreState, count: number, nowMs: number) {
       toBinary(PollJobsResponseSchema, response);
       return response.compactions;
     });
-    invariant(polled.value[0]?.level === 0, "there are enough segments");
+    invariant(polled.value[0]?.kind.type === "segment", "there are enough segments");
     reports = polled.value.map((job) =>
       create(JobReportSchema, {
         claim: job.claim,

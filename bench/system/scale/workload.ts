@@ -20,7 +20,7 @@ export interface Stream {
 /** Describes the contents of a block, without the details of its format. */
 export interface BlockSketch extends Pick<
   BlockMeta,
-  "tenant" | "shard" | "level" | "minTimeMs" | "maxTimeMs"
+  "tenant" | "shard" | "kind" | "minTimeMs" | "maxTimeMs"
 > {
   readonly datasets: readonly Pick<DatasetMeta, "tenant" | "service" | "profileCount">[];
 }
@@ -73,7 +73,7 @@ const random = seededRandom(1);
 export function blockOf({ datasets: contents, ...sketch }: BlockSketch): BlockMeta {
   let offset = 0;
   const datasets = contents.map((content) => {
-    const dataset = datasetOf(sketch.level === 0 ? measured.segment : measured.merged, {
+    const dataset = datasetOf(sketch.kind.type === "segment" ? measured.segment : measured.merged, {
       ...content,
       minTimeMs: sketch.minTimeMs,
       maxTimeMs: sketch.maxTimeMs,

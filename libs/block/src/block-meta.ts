@@ -1,4 +1,5 @@
 import type { Labels } from "@hearth/labels";
+import type { BlockKind } from "./block-kind.ts";
 
 /**
  * The metadata of a block. The metadata is stored at the end of the block itself, and the metastore
@@ -19,8 +20,7 @@ export interface BlockMeta {
   readonly tenant: string;
   /** The shard that the block belongs to. Shards are numbered from 1. */
   readonly shard: number;
-  /** The block's compaction level. Segments are at level 0. */
-  readonly level: number;
+  readonly kind: BlockKind;
   /** Times of the earliest and the latest profile, in Unix milliseconds, both inclusive. */
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
@@ -37,7 +37,7 @@ export interface BlockMeta {
   readonly origin?: BlockOrigin;
 }
 
-/** Describes the merge that produced a block of level 1 or above. */
+/** Describes the merge that produced a block. */
 export interface BlockOrigin {
   /** The IDs of the source blocks, in sorted order. */
   readonly sources: readonly string[];
@@ -53,7 +53,7 @@ export interface BlockOrigin {
   readonly deletionsApplied?: number;
   /**
    * Set if this block is a rewrite, meaning a copy of a single source block without its deleted
-   * rows. A rewritten block stays at the level of its source.
+   * rows. A rewritten block has the kind of its source.
    */
   readonly isRewrite?: true;
   /** Absent in blocks that a Hearth version before 0.1.0 wrote. */

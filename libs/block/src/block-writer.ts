@@ -33,12 +33,7 @@ import { encodeSubsampleSections } from "./subsamples/write-subsamples.ts";
 import { encodeMinutes } from "./sums/summed-section.ts";
 import { encodeSymbolSections } from "./arrange-symbols.ts";
 import { sequence } from "./subsamples/retained-samples.ts";
-
-/**
- * From this level on, blocks stay for more than a few minutes. It then pays to sort their stack
- * traces.
- */
-export const SETTLED_LEVEL = 2;
+import { isShortLived } from "./block-kind.ts";
 
 /**
  * Smaller datasets are so quick to read that they get no subsamples (copies with only some of the
@@ -55,7 +50,7 @@ const PADDING = new Uint8Array(ALIGNMENT);
  * The properties of a block that are known before it is written. The ID and the origin are not
  * included, because they are only known once all datasets have been written.
  */
-export interface BlockIdentity extends Pick<BlockMeta, "tenant" | "shard" | "level" | "createdBy"> {}
+export interface BlockIdentity extends Pick<BlockMeta, "tenant" | "shard" | "kind" | "createdBy"> {}
 
 export interface BlockWriterOptions {
   /** The sizes from which a dataset gets subsamples and sums of minutes. Only tests change them. */
@@ -121,7 +116,7 @@ export class BlockWriter {
   addDataset(tenant: string, service: string, columns: ProfileColumns, memory: Memory = heap): void {
     const { series, rows } = columns;
     let { symbols, samples } = columns;
-    if (this.#identity.level >= SETTLED_LEVEL) {
+    if (!isShortLived(this.#identity.kind)) {
       const sorted = depthFirst(symbols, memory);
       symbols = sorted.symbols;
       samples = { ...samples, stacktrace: renumbered(samples.stacktrace, sorted.numbers, memory) };
@@ -145,9 +140,10 @@ export class BlockWriter {
       this.#write(bytes);
     };
     const samples = new SamplesWriter({ write }, memory, this.#options.pageValues);
-    const { level } = this.#identity;
+    const { kind } = this.#identity;
+    const isMerged = kind.type !== "segment";
     const least = this.#options.downsampledFrom ?? DOWNSAMPLED_FROM;
-    const sampler = level > 0 && valueCount >= least.values ? new PageSampler(valueCount) : undefined;
+    const sampler = isMerged && valueCount >= least.values ? new PageSampler(valueCount) : undefined;
     return {
       add: (page, series, keys) => samples.add(page, keys, sampler?.open(page, series)),
       finish: ({ series, rows, symbols }, keys) => {
@@ -165,11 +161,11 @@ export class BlockWriter {
         const head = { ...name, labelSets: indexedLabelSets(tables) };
         // The index of span, trace and profile IDs costs less than subsamples, so smaller datasets
         // get one too.
-        const hasIds = level > 0 && (valueCount >= least.values / 4 || rows.count >= least.rows);
+        const hasIds = isMerged && (valueCount >= least.values / 4 || rows.count >= least.rows);
         const ids = hasIds ? [samples.ids.finish(series, stored)] : [];
         const retained = sampler?.retained.build(keys ?? sequence(rows.count));
         const derived = [
-          ...(level > 0 && rows.count >= least.rows ? encodeMinutes(tables, level) : []),
+          ...(isMerged && rows.count >= least.rows ? encodeMinutes(tables, kind) : []),
           ...(retained
             ? encodeSubsampleSections(tables, retained, { ratio: SUBSAMPLE_RATIO, hasSamples: true })
             : []),

@@ -16,7 +16,7 @@ import { readBlockMeta } from "../test/support/read-block-meta.ts";
 import { buildMergedSegment } from "../test/support/merged-segment.ts";
 
 const ID = "01J2VJQPYDC160REPAD2VN88XN";
-const IDENTITY = { tenant: "", shard: 7, level: 0, createdBy: "writer-0" };
+const IDENTITY = { tenant: "", shard: 7, kind: SEGMENT, createdBy: "writer-0" };
 const SEGMENT = { id: ID, shard: 7, createdBy: "writer-0" };
 
 const anyRow: fc.Arbitrary<RowSketch> = fc.record({

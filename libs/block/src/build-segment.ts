@@ -11,6 +11,7 @@ import { BLOCK_FORMATS } from "./format-versions.ts";
 import { indexedLabelSets, segmentNamesProblem } from "./indexed-labels.ts";
 import { MemoryPartSink } from "./part-sink.ts";
 import { splitAtGaps } from "./split-at-gaps.ts";
+import { SEGMENT } from "./block-kind.ts";
 
 /**
  * With more batches of one service than this, merging them at once takes less CPU time in all than
@@ -59,7 +60,7 @@ export interface BuiltSegment {
 export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): BuiltSegment {
   const { id, shard, createdBy, maxFormatVersion = BLOCK_FORMATS.newest } = input;
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter({ tenant: "", shard, level: 0, createdBy }, sink, { maxFormatVersion });
+  const writer = new BlockWriter({ tenant: "", shard, kind: SEGMENT, createdBy }, sink, { maxFormatVersion });
   const failures: { dataset: number; message: string }[] = [];
   for (const [index, dataset] of input.datasets.entries()) {
     try {

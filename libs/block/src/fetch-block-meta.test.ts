@@ -2,9 +2,10 @@ import { ProfileMerger } from "@hearth/profile";
 import { buildProfileColumns } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import { type BlockMeta, BlockWriter, fetchBlockMeta, MemoryPartSink, type RangeReader } from "./index.ts";
+import { SEGMENT } from "./block-kind.ts";
 
 const { signal } = new AbortController();
-const IDENTITY = { tenant: "", shard: 7, level: 0, createdBy: "writer-0" };
+const IDENTITY = { tenant: "", shard: 7, kind: SEGMENT, createdBy: "writer-0" };
 const MAX_META_BYTES = 1 << 20;
 
 function blockOf(serviceCount: number): { bytes: Uint8Array; meta: BlockMeta } {

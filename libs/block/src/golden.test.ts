@@ -84,7 +84,7 @@ describe("a stored block", () => {
   it.each(golden)("can still be read: $file", async ({ file, level, tenants, rows: expected, origin }) => {
     const { meta, bytes: object } = stored(file);
     const formatVersion = Number(/-v(\d+)\./.exec(file)![1]);
-    const about = { formatVersion: meta.formatVersion, level: meta.level, origin: meta.origin };
+    const about = { formatVersion: meta.formatVersion, level: meta.kind.storedLevel, origin: meta.origin };
     expect(about).toEqual({ formatVersion, level, origin });
     const read = await Promise.all(meta.datasets.map((dataset) => readDataset(object, dataset)));
     const rows = Object.fromEntries(

@@ -7,7 +7,7 @@ export type {
   SectionKind,
 } from "./block-meta.ts";
 export { hasSection, INDEXED_LABELS, isLog, PROFILE_TYPE_LABEL } from "./block-meta.ts";
-export { BlockWriter, SETTLED_LEVEL, type BlockIdentity } from "./block-writer.ts";
+export { BlockWriter, type BlockIdentity } from "./block-writer.ts";
 export { buildSegment, type BuiltSegment, type SegmentDataset, type SegmentInput } from "./build-segment.ts";
 export {
   blockMetaFromWire,
@@ -60,19 +60,30 @@ export { decodeNames } from "./sections/names-section.ts";
 export { SegmentSet } from "./segment-set.ts";
 export { faultsOfBlock, VERIFY_READ_BYTES, verifyBlock } from "./verify-block.ts";
 export { mayBeSuccessorOf } from "./successor.ts";
-export { type Tier, TIERS, tierOfLevel } from "./tiers.ts";
 export { type Subsample, decodeSubsamples } from "./subsamples/subsamples-section.ts";
 export { fetchRetainedSamples, pageOfRetainedSamples, downsamplePage } from "./subsamples/read-subsample.ts";
 export { DuplicateFilter } from "./duplicate-filter.ts";
 export {
+  type BlockKind,
+  compareKinds,
+  DAILY,
   dayOf,
-  FIRST_DERIVED_LEVEL,
-  isDerived,
+  DOWNSAMPLED_KINDS,
+  type DownsampledKind,
+  isBelowMaxLevel,
+  isPastDayKind,
+  kindOfLevel,
+  type LeveledKind,
+  MAX_LEVEL,
+  nextKind,
+  outputKindOf,
+  ROLLUP_KINDS,
   type RollupPeriod,
   rollupPeriodOf,
-  ROLLUPS,
+  SEGMENT,
+  targetKindOfLevel,
   type TimeSpan,
-} from "./periods.ts";
+} from "./block-kind.ts";
 export { rollUp } from "./rollups/roll-up.ts";
 export {
   decodeSummedRows,

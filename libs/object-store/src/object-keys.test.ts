@@ -13,20 +13,20 @@ const id = "01J2VJQPYDC160REPAD2VN88XN";
 
 describe("blockObjectKey", () => {
   it.each([
-    { name: "a segment is shared by tenants", level: 0, want: `segments/7/anonymous/${id}/block.bin` },
-    { name: "level 1 belongs to one tenant", level: 1, want: `blocks/7/acme/${id}/block.bin` },
-    { name: "level 3 keeps the layout", level: 3, want: `blocks/7/acme/${id}/block.bin` },
-  ])("$name", ({ level, want }) => {
-    expect(blockObjectKey({ tenant: "acme", shard: 7, level, id })).toBe(want);
+    { name: "a segment is shared by tenants", type: "segment", want: `segments/7/anonymous/${id}/block.bin` },
+    { name: "a merged block belongs to one tenant", type: "merged", want: `blocks/7/acme/${id}/block.bin` },
+    { name: "a rollup keeps the layout", type: "rollup", want: `blocks/7/acme/${id}/block.bin` },
+  ])("$name", ({ type, want }) => {
+    expect(blockObjectKey({ tenant: "acme", shard: 7, kind: { type }, id })).toBe(want);
   });
 });
 
 describe("deadLetterKey", () => {
   it.each([
-    { name: "of a segment", level: 0, want: `dlq/7/anonymous/${id}/meta.pb` },
-    { name: "of a tenant's block", level: 1, want: `dlq/7/acme/${id}/meta.pb` },
-  ])("$name", ({ level, want }) => {
-    expect(deadLetterKey({ tenant: "acme", shard: 7, level, id })).toBe(want);
+    { name: "of a segment", type: "segment", want: `dlq/7/anonymous/${id}/meta.pb` },
+    { name: "of a tenant's block", type: "merged", want: `dlq/7/acme/${id}/meta.pb` },
+  ])("$name", ({ type, want }) => {
+    expect(deadLetterKey({ tenant: "acme", shard: 7, kind: { type }, id })).toBe(want);
   });
 });
 
@@ -55,7 +55,7 @@ describe("parts of a key", () => {
     { name: "an id that is not a ULID", part: { id: "../../../etc/passwd" } },
     { name: "a ULID in lower case", part: { id: id.toLowerCase() } },
   ])("rejects $name", ({ part }) => {
-    const block = { tenant: "acme", shard: 7, level: 1, id, ...part };
+    const block = { tenant: "acme", shard: 7, kind: { type: "merged" }, id, ...part };
     expect(() => blockObjectKey(block)).toThrow(InvalidArgumentError);
     expect(() => deadLetterKey(block)).toThrow(InvalidArgumentError);
   });

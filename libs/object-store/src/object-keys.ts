@@ -5,19 +5,20 @@
  * `InvalidArgumentError`.
  *
  *     segments/{shard}/anonymous/{ulid}/block.bin       level 0 blocks, shared by many tenants
- *     blocks/{shard}/{tenant}/{ulid}/block.bin          blocks of level 1 and above, one tenant each
- *     dlq/{shard}/{tenant}/{ulid}/meta.pb               dead letters: metadata of blocks that are not registered yet
- *     dlq-refused/{shard}/{tenant}/{ulid}/meta.pb       dead letters whose blocks cannot be registered
- *     async-queries/{hash of tenants}/{uuid}.…          asynchronous queries and their results
- *     metastore/owner.json                              identifies the metastore that owns the bucket
- *     metastore/roll-call                               asks the owner whether it is still running
- *     metastore/deletions/{number}.bin                  deletions on request that are in force
- *     metastore/deletions/{number}.ended                deletions that have ended
- *     metastore/retention.json                          the retention cutoff last applied to each tenant
- *     debug-info/{tenant}/{build ID}/…                  uploaded files; see @hearth/tenant-store/debug-files
- *     tenants/{tenant}/…                                settings and more; see @hearth/tenant-store
- *     rules/changed                                     tells rulers that some tenant's recording rules have changed
- *     checks/{ulid}                                     temporary objects written by access checks
+ *     blocks/{shard}/{tenant}/{ulid}/block.bin          blocks of level 1 and above, one tenant
+ *     each dlq/{shard}/{tenant}/{ulid}/meta.pb               dead letters: metadata of blocks that
+ *     are not registered yet dlq-refused/{shard}/{tenant}/{ulid}/meta.pb       dead letters whose
+ *     blocks cannot be registered async-queries/{hash of tenants}/{uuid}.…          asynchronous
+ *     queries and their results metastore/owner.json                              identifies the
+ *     metastore that owns the bucket metastore/roll-call                               asks the
+ *     owner whether it is still running metastore/deletions/{number}.bin                  deletions
+ *     on request that are in force metastore/deletions/{number}.ended                deletions that
+ *     have ended metastore/retention.json                          the retention cutoff last
+ *     applied to each tenant debug-info/{tenant}/{build ID}/…                  uploaded files; see
+ *     @hearth/tenant-store/debug-files tenants/{tenant}/…                                settings
+ *     and more; see @hearth/tenant-store rules/changed                                     tells
+ *     rulers that some tenant's recording rules have changed checks/{ulid}
+ *     temporary objects written by access checks
  */
 import { hash } from "node:crypto";
 import { InvalidArgumentError } from "@hearth/errors";
@@ -48,14 +49,14 @@ export const RULES_CHANGED_KEY = "rules/changed";
 /** The components that make up the object key of a block. */
 export interface BlockLocation {
   /**
-   * The tenant that owns the block. This is an empty string for level 0 blocks, which can hold data
+   * The tenant that owns the block. This is an empty string for segments, which can hold data
    * from many tenants.
    */
   readonly tenant: string;
   /** The shard number, from 1 to 2^32 - 1. */
   readonly shard: number;
-  /** The compaction level, which is 0 for a segment. */
-  readonly level: number;
+  /** The `BlockKind`. Only the type "segment" affects the key. */
+  readonly kind: { readonly type: string };
   readonly id: string;
 }
 
@@ -79,7 +80,7 @@ export interface LetterKey {
  */
 export function blockObjectKey(block: BlockLocation): string {
   const { shard, id } = checkParts(block);
-  if (block.level === 0) return `${SEGMENTS_PREFIX}${shard}/${NO_TENANT}/${id}/block.bin`;
+  if (block.kind.type === "segment") return `${SEGMENTS_PREFIX}${shard}/${NO_TENANT}/${id}/block.bin`;
   return `${BLOCKS_PREFIX}${shard}/${checkTenant(block.tenant)}/${id}/block.bin`;
 }
 
@@ -91,7 +92,7 @@ export function blockObjectKey(block: BlockLocation): string {
  */
 export function deadLetterKey(block: BlockLocation): string {
   const { shard, id } = checkParts(block);
-  const tenant = block.level === 0 ? NO_TENANT : checkTenant(block.tenant);
+  const tenant = block.kind.type === "segment" ? NO_TENANT : checkTenant(block.tenant);
   return `${DEAD_LETTERS_PREFIX}${shard}/${tenant}/${id}/meta.pb`;
 }
 
@@ -104,8 +105,7 @@ export function rejectedLetterKey({ shard, tenant, id }: LetterKey): string {
 
 /** Returns the key of the block that a dead letter belongs to. */
 export function blockKeyOfLetter({ shard, tenant, id }: LetterKey): string {
-  const isSegment = tenant === NO_TENANT;
-  return blockObjectKey({ shard, id, level: isSegment ? 0 : 1, tenant: isSegment ? "" : tenant });
+  return blockObjectKey({ shard, id, tenant, kind: { type: tenant === NO_TENANT ? "segment" : "merged" } });
 }
 
 /** Parses the key of a block or dead letter. Returns undefined for any other key. */

@@ -50,10 +50,9 @@ describe("a compaction", () => {
     await using _ = harness.runWorker();
     await harness.clock.advance(1000);
     expect(outcomes(harness.metastore)).toEqual(["compacted", "deleted"]);
-    expect([...harness.metastore.index.values()].map(({ level, tenant }) => `${tenant}/${level}`)).toEqual([
-      "acme/1",
-      "evil/1",
-    ]);
+    expect(
+      [...harness.metastore.index.values()].map(({ kind, tenant }) => `${tenant}/${kind.storedLevel}`),
+    ).toEqual(["acme/1", "evil/1"]);
     expect(await keysIn(harness)).toEqual([...harness.metastore.index.values()].map(blockObjectKey).sort());
     const [acme] = harness.metastore.index.values();
     expect(rowsOf(await harness.bucket.get(blockObjectKey(acme!), signal))).toEqual([

@@ -58,7 +58,7 @@ export function compactionWorkerMetrics(registry: MetricRegistry) {
     ),
     summedRows: counter(
       "compaction_worker_summed_rows_total",
-      "Rows that were added to another row of a tier.",
+      "Rows that were added to another row by downsampling.",
       ["level"],
     ),
     polls: counter("compaction_worker_polls_total", "Polls for jobs, by outcome.", ["status"]),

@@ -96,7 +96,12 @@ describe("CompactionWorkerService", () => {
 
     const blocks = [...metastore.index.values()];
     expect(
-      blocks.map(({ tenant, level, shard, datasets }) => [tenant, level, shard, datasets[0]?.profileCount]),
+      blocks.map(({ tenant, kind, shard, datasets }) => [
+        tenant,
+        kind.storedLevel,
+        shard,
+        datasets[0]?.profileCount,
+      ]),
     ).toEqual([
       ["acme", 1, 3, 4],
       ["evil", 1, 3, 1],

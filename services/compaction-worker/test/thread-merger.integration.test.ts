@@ -3,7 +3,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { buildSegment, decodeBlockMeta, rollupPeriodOf, TIERS, type BlockMeta } from "@hearth/block";
+import {
+  buildSegment,
+  decodeBlockMeta,
+  rollupPeriodOf,
+  type BlockMeta,
+  DOWNSAMPLED_KINDS,
+  kindOfLevel,
+} from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
 import { blockObjectKey, FilesystemObjectStore } from "@hearth/object-store";
 import { encodeProfileColumns } from "@hearth/profile";
@@ -82,10 +89,10 @@ describe("ThreadMerger", () => {
     const level1 = await merging.merge(await job(), (merged) => storeOne(store, merged), signal);
     const rolling = compaction(
       { job: 2, token: 1 },
-      { sources: [level1], outputLevel: 8, period: rollupPeriodOf(8, 0) },
+      { sources: [level1], targetKind: kindOfLevel(8), period: rollupPeriodOf(kindOfLevel(8), 0) },
     );
     expect(await merging.merge(rolling, (merged) => storeOne(store, merged), signal)).toMatchObject({
-      level: 8,
+      kind: kindOfLevel(8),
       datasets: [{ profileCount: 2, labelSets: level1.datasets[0]!.labelSets }],
     });
   });
@@ -95,13 +102,13 @@ describe("ThreadMerger", () => {
     const level1 = await merging.merge(await job(), (merged) => storeOne(store, merged), signal);
     const summing = compaction(
       { job: 2, token: 1 },
-      { level: 1, sources: [level1], outputLevel: TIERS.at(-1)!.level },
+      { kind: kindOfLevel(1), sources: [level1], targetKind: DOWNSAMPLED_KINDS.at(-1) },
     );
     const counts = await merging.merge(
       summing,
       async (merged) =>
         merged.type === "merged"
-          ? { levels: merged.outputs.map(({ meta }) => meta.level), summedRows: merged.summedRows }
+          ? { levels: merged.outputs.map(({ meta }) => meta.kind.storedLevel), summedRows: merged.summedRows }
           : merged,
       signal,
     );

@@ -3,6 +3,7 @@
  * row must remain readable through the index at all times. Once the faults stop, all blocks must
  * eventually be compacted and no jobs may remain.
  */
+import { SEGMENT } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { blockObjectKey } from "@hearth/object-store";
@@ -67,7 +68,7 @@ class Simulation {
     const row = (): string =>
       `t${Math.floor(this.#random.next() * 3)}/${Math.floor(this.#random.next() * 500)}`;
     const rows = [...new Set([row(), row(), row()])];
-    const { meta, bytes } = textBlock({ id: this.#ulids.next(), tenant: "", shard: 1, level: 0 }, rows);
+    const { meta, bytes } = textBlock({ id: this.#ulids.next(), tenant: "", shard: 1, kind: SEGMENT }, rows);
     await this.harness.bucket.put(blockObjectKey(meta), bytes, {}, signal);
     this.harness.metastore.register(meta);
     for (const each of rows) this.rows.add(each);
@@ -104,7 +105,7 @@ class Simulation {
  * every level except the top level.
  */
 function isCompacted({ index, jobs, quarantined }: FakeMetastore): boolean {
-  const queues = Map.groupBy(index.values(), ({ tenant, level }) => `${tenant}/${level}`);
+  const queues = Map.groupBy(index.values(), ({ tenant, kind }) => `${tenant}/${kind.storedLevel}`);
   const waiting = [...queues].filter(([name, blocks]) => !name.endsWith("/3") && blocks.length > 1);
   return jobs.size === 0 && waiting.length === 0 && quarantined.size === 0;
 }

@@ -3,7 +3,7 @@
  */
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { createClient, type Client } from "@connectrpc/connect";
-import { unpackBlockMeta } from "@hearth/block";
+import { unpackBlockMeta, SEGMENT } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
 import { defaultsOf } from "@hearth/config";
 import { Code, InvalidArgumentError, UnavailableError } from "@hearth/errors";
@@ -91,7 +91,7 @@ describe("SegmentWriterService", () => {
     expect(others).toEqual([]);
     expect(segment).toMatchObject({
       shard: 2,
-      level: 0,
+      kind: SEGMENT,
       datasets: [{ tenant: "acme", service: "api", profileCount: 2 }],
     });
     expect([...index.registered]).toEqual([segment?.id]);

@@ -240,7 +240,7 @@ async function push(tenant: Tenant, service: string, sketches: readonly PprofSke
 function levelsIn(dir: string): number[] {
   return globSync(join(dir, "bucket/**/block.bin")).map((path) => {
     try {
-      return readBlockMeta(readFileSync(path)).level;
+      return readBlockMeta(readFileSync(path)).kind.storedLevel;
     } catch {
       return 0;
     }

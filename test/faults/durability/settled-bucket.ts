@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, writeFileSync, type Dirent } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { metastoreClients } from "@hearth/rpc/clients";
-import { readPackedBlocks } from "@hearth/block";
+import { readPackedBlocks, SEGMENT } from "@hearth/block";
 import { blockObjectKey, parseObjectKey } from "@hearth/object-store";
 import { undiciTransport } from "@hearth/rpc";
 import { systemClock, systemRandom, UlidFactory } from "@hearth/runtime";
@@ -63,7 +63,7 @@ export async function checkSettled(stores: Stores): Promise<string[]> {
  */
 export function leaveOrphan(bucket: string): void {
   const id = new UlidFactory({ clock: systemClock, random: systemRandom }).next();
-  const path = join(bucket, blockObjectKey({ level: 0, tenant: "", shard: 1, id }));
+  const path = join(bucket, blockObjectKey({ kind: SEGMENT, tenant: "", shard: 1, id }));
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, "uploaded data");
 }

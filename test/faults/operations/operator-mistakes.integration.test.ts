@@ -1,6 +1,6 @@
 import { cpSync, readFileSync, rmSync } from "node:fs";
 
-import { dayOf } from "@hearth/block";
+import { dayOf, isBelowMaxLevel } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
 import { DAY_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { expect, it, jest } from "@jest/globals";
@@ -49,7 +49,7 @@ it("says that the bucket is an older copy, and gives nothing up, so the right on
   await server.stop();
   // The copy is from just before the last merge.
   const filter = (path: string): boolean =>
-    !path.endsWith("block.bin") || readBlockMeta(readFileSync(path)).level < 3;
+    !path.endsWith("block.bin") || isBelowMaxLevel(readBlockMeta(readFileSync(path)).kind);
   cpSync(server.path("bucket"), server.path("copy"), { recursive: true, filter });
   server.setCleanupDelay("0s");
   await server.start();

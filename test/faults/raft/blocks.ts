@@ -1,4 +1,4 @@
-import { packBlockMeta } from "@hearth/block";
+import { packBlockMeta, SEGMENT } from "@hearth/block";
 
 /** The start time of every test block. All blocks cover the same one-second range. */
 export const START_MS = 1_767_225_600_000;
@@ -18,7 +18,7 @@ export function blockMeta(id: string, tenant: string): Uint8Array {
     id,
     tenant: "",
     shard: 1,
-    level: 0,
+    kind: SEGMENT,
     ...times,
     createdBy: "writer-0",
     sizeBytes: 500,

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 
-import { ROLLUPS } from "@hearth/block";
+import { ROLLUP_KINDS } from "@hearth/block";
 import type { ServiceChanges, ServiceFinding } from "@hearth/findings";
 import { systemClock } from "@hearth/runtime";
 import { DAY_MS, MINUTE_MS } from "@hearth/runtime/time-units";
@@ -104,7 +104,7 @@ async function rollupOfDay({ site, day, callers }: World): Promise<string> {
     await load.pushBatch(160);
   }
   await day.until(day.endMs);
-  await expectLevel(site, ROLLUPS.at(-1)!.level);
+  await expectLevel(site, ROLLUP_KINDS.at(-1)!.storedLevel);
   await load.checkSum();
   return `${load.pushedCount} profiles have their exact sum.`;
 }

@@ -1,5 +1,5 @@
 /* Stores profiles as they are at each stage of their life, and asks every view about a range. */
-import { rollupPeriodOf, type TimeSpan } from "@hearth/block";
+import { kindOfLevel, rollupPeriodOf, type TimeSpan } from "@hearth/block";
 import { CLIENT_ACCEPT } from "@hearth/reports/text/api";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
@@ -27,7 +27,7 @@ export async function worldOf(rows: readonly RowSketch[], stage: keyof typeof ST
   const byBlock = Map.groupBy(rows, ({ timeMs }) => Math.floor((timeMs - ORIGIN_MS) / blockMs));
   const stored = await storeBlocks(
     Array.from(byBlock.values(), (own) => ({ level, rows: own })),
-    rolledUpHours.map((hour) => rollupPeriodOf(8, ORIGIN_MS + hour * HOUR_MS)!),
+    rolledUpHours.map((hour) => rollupPeriodOf(kindOfLevel(8), ORIGIN_MS + hour * HOUR_MS)!),
   );
   return openWorld(stored, CLUSTER, () => CALM);
 }

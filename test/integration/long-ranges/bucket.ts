@@ -4,11 +4,11 @@ import {
   type BlockMeta,
   blockMetaToWire,
   type DatasetMeta,
-  isDerived,
   type RollupPeriod,
   rollupPeriodOf,
-  tierOfLevel,
   type TimeSpan,
+  isPastDayKind,
+  kindOfLevel,
 } from "@hearth/block";
 import { type DataDeletion, deletionToWire } from "@hearth/block/deletions";
 import {
@@ -43,7 +43,7 @@ export async function storeBlocks(
   const blocks = await Promise.all(sketches.filter(({ rows }) => rows.length > 0).map(storedBlock));
   const rollups = periods.map(async (period) => {
     const sources = blocks.filter(({ meta }) => touches(meta, period));
-    const isDue = sources.length > 0 && sources.every(({ meta }) => meta.level > 0);
+    const isDue = sources.length > 0 && sources.every(({ meta }) => meta.kind.type !== "segment");
     return isDue ? rollupOf(sources, period) : undefined;
   });
   return [...blocks, ...(await Promise.all(rollups)).filter((rollup) => rollup !== undefined)];
@@ -67,14 +67,16 @@ export function findBlocks(
     );
     return datasets.length > 0 ? { ...meta, datasets } : [];
   });
-  const serving = matching.filter(isDerived).flatMap((meta) => {
-    if (!window || window.except.includes(meta.id) || deletions.some((span) => touches(meta, span)))
-      return [];
-    const period = rollupPeriodOf(meta.level, meta.minTimeMs)!;
-    const startMs = Math.max(period.startMs, Number(window.startTimeMs));
-    const endMs = Math.min(period.endMs, Number(window.endTimeMs));
-    return startMs < endMs ? { meta, startMs, endMs } : [];
-  });
+  const serving = matching
+    .filter(({ kind }) => kind.type === "rollup")
+    .flatMap((meta) => {
+      if (!window || window.except.includes(meta.id) || deletions.some((span) => touches(meta, span)))
+        return [];
+      const period = rollupPeriodOf(meta.kind, meta.minTimeMs)!;
+      const startMs = Math.max(period.startMs, Number(window.startTimeMs));
+      const endMs = Math.min(period.endMs, Number(window.endTimeMs));
+      return startMs < endMs ? { meta, startMs, endMs } : [];
+    });
   const blocks = matching.filter((meta) => {
     let untilMs = Math.max(meta.minTimeMs, range.startMs);
     for (const {
@@ -83,7 +85,7 @@ export function findBlocks(
       endMs,
     } of serving)
       if (tenant === meta.tenant && startMs <= untilMs && untilMs < endMs) untilMs = endMs;
-    return !isDerived(meta) && untilMs <= meta.maxTimeMs && untilMs < range.endMs;
+    return meta.kind.type !== "rollup" && untilMs <= meta.maxTimeMs && untilMs < range.endMs;
   });
   return create(QueryMetadataResponseSchema, {
     blocks: [...blocks, ...serving.map(({ meta }) => meta)].map((meta) => blockMetaToWire(meta)),
@@ -95,7 +97,7 @@ export function findBlocks(
 
 async function storedBlock({ rows, ...options }: BlockSketch, number: number): Promise<StoredBlock> {
   if (options.level === 0) return logSegment(rows, number);
-  if (!tierOfLevel(options.level)) return downsampledBlock(rows, number, options);
+  if (!isPastDayKind(kindOfLevel(options.level))) return downsampledBlock(rows, number, options);
   return (await mergedOnce([downsampledBlock(rows, number, { isOld: true })], options.level))[0]!;
 }
 

@@ -1,5 +1,5 @@
 import type { CallOptions } from "@connectrpc/connect";
-import { isDerived, rollupPeriodOf, type SectionKind } from "@hearth/block";
+import { rollupPeriodOf, type SectionKind, kindOfLevel } from "@hearth/block";
 import type { QueryLimits } from "@hearth/limits";
 import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
@@ -29,7 +29,7 @@ import { NATIVE_NAME, openWorld } from "./world.ts";
 type World = ReturnType<typeof openWorld>;
 
 const ALL: Selection = { range: { startMs: FIRST_MS, endMs: FIRST_MS + HOURS * HOUR_MS }, labels: {} };
-const FIRST_HOUR = rollupPeriodOf(8, FIRST_MS)!;
+const FIRST_HOUR = rollupPeriodOf(kindOfLevel(8), FIRST_MS)!;
 
 let fleet: Fleet;
 let nodes: Map<string, number>;
@@ -88,7 +88,7 @@ describe("an estimate", () => {
 
   it("opens no block for the hours that rollups serve", async () => {
     const lost = fleet.stored.map((block) =>
-      isDerived(block.meta) ? block : { ...block, bytes: new Uint8Array() },
+      block.meta.kind.type === "rollup" ? block : { ...block, bytes: new Uint8Array() },
     );
     const range = { startMs: FIRST_MS + HOUR_MS, endMs: FIRST_MS + 5 * HOUR_MS };
     expect((await graphOf(open(lost), { ...ALL, range })).read).toEqual(["rollups"]);
@@ -135,7 +135,10 @@ describe("an estimate", () => {
       rowsOf(2, () => ({ __profile_type__: type })),
       99,
     );
-    const { analysis, test } = open([...fleet.stored.filter(({ meta }) => !isDerived(meta)), tiny]);
+    const { analysis, test } = open([
+      ...fleet.stored.filter(({ meta }) => meta.kind.type !== "rollup"),
+      tiny,
+    ]);
     test.metastore.labelSets = [CPU, type].map((value) => ({ __profile_type__: value }));
     const one = await analysis.listTopFunctions(requestOf(ALL));
     const both = await analysis.listTopFunctions({ ...requestOf(ALL), profileTypeId: "" });
@@ -274,7 +277,7 @@ describe("corruption", () => {
   it.each(["object", "hours", "minutes", "subsamples", "retained"] as const)(
     "to a rollup's %s is reported, and costs no data",
     async (kind) => {
-      const day = fleet.stored.find(({ meta }) => meta.level === 10)!;
+      const day = fleet.stored.find(({ meta }) => meta.kind.storedLevel === 10)!;
       const world = open(harmed((block) => block === day, kind));
       expect((await graphOf(world)).result.get("")).toBe(nodes.get(""));
       await expectLevels(world);
@@ -285,7 +288,7 @@ describe("corruption", () => {
   it.each(["minutes", "subsamples", "retained"] as const)(
     "to the %s of blocks costs no data",
     async (kind) => {
-      const world = open(harmed(() => true, kind).filter(({ meta }) => !isDerived(meta)));
+      const world = open(harmed(() => true, kind).filter(({ meta }) => meta.kind.type !== "rollup"));
       expect((await graphOf(world)).result.get("")).toBe(nodes.get(""));
       await expectLevels(world);
     },
@@ -304,7 +307,7 @@ describe("corruption", () => {
       rowsOf(1, () => ({ pod: "x" })).map((row) => ({ ...row, timeMs: ALL.range.endMs + MINUTE_MS })),
       99,
     );
-    const blocks = harmed(({ meta }) => !isDerived(meta), "series");
+    const blocks = harmed(({ meta }) => meta.kind.type !== "rollup", "series");
     const selection = { range: { ...ALL.range, endMs: ALL.range.endMs + HOUR_MS }, labels: { pod: "x" } };
     await expect(graphOf(open([later, ...blocks], { timeBudgetMs: 0.1 }), selection)).rejects.toThrow(
       "-querier.fail-on-partial-response",

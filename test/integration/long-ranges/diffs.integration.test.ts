@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 
-import { BlockWriter, MemoryPartSink, rollupPeriodOf } from "@hearth/block";
+import { BlockWriter, MemoryPartSink, rollupPeriodOf, kindOfLevel } from "@hearth/block";
 import { measurementsOf, readProfileFile } from "@hearth/formats";
 import { ProfileMerger } from "@hearth/profile";
 import type { FlameGraphDiff } from "@hearth/proto/querier/v1";
@@ -85,7 +85,7 @@ function blockOf(file: string, profileCount: number): StoredBlock {
     },
   };
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter({ tenant: "acme", shard: 1, level: 2, createdBy: "" }, sink);
+  const writer = new BlockWriter({ tenant: "acme", shard: 1, kind: kindOfLevel(2), createdBy: "" }, sink);
   writer.addDataset("acme", "shop", ProfileMerger.merge([columns]));
   return { meta: writer.finish(blockId(1)), bytes: sink.build() };
 }
@@ -115,7 +115,7 @@ describe.each([
   let stored: StoredBlock[];
   beforeAll(async () => {
     const block = blockOf(file, profileCount);
-    stored = [block, (await rollupOf([block], rollupPeriodOf(8, FIRST_MS)!))!];
+    stored = [block, (await rollupOf([block], rollupPeriodOf(kindOfLevel(8), FIRST_MS)!))!];
   }, 120_000);
   const sideOf = (half: string) => querierRequestOf({ range, labels: { half } }, 16_384);
   const request = { left: sideOf("0"), right: sideOf("1") };

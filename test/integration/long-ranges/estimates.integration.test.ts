@@ -61,7 +61,7 @@ function trialOf(seed: number) {
   const oneOf = <T>(...all: T[]): T => all[below(random, all.length)]!;
   const fleet = fleets[seed % fleets.length]!;
   // The model doesn't know how a tier moves the times of profiles within their hour.
-  const hasTier = fleet.stored.some(({ meta }) => meta.level === 5);
+  const hasTier = fleet.stored.some(({ meta }) => meta.kind.type === "downsampled");
   const timeIn = (hour: number): number =>
     FIRST_MS + hour * HOUR_MS + (hasTier && hour <= 3 ? 0 : oneOf(oneOf(-1, 0, 1), below(random, HOUR_MS)));
   const type = oneOf(CPU, CPU, HEAP);

@@ -1,5 +1,5 @@
 import type { CallOptions } from "@connectrpc/connect";
-import { rollupPeriodOf } from "@hearth/block";
+import { rollupPeriodOf, kindOfLevel } from "@hearth/block";
 import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
@@ -67,7 +67,7 @@ const QUESTIONS = Object.entries<Question>({
 let stored: StoredBlock[];
 beforeAll(async () => {
   const blocks = [ROWS.slice(0, 64), ROWS.slice(64)].map((rows) => ({ level: 2, rows, pageValues: 2 ** 16 }));
-  stored = await storeBlocks(blocks, [rollupPeriodOf(8, FIRST_MS)!]);
+  stored = await storeBlocks(blocks, [rollupPeriodOf(kindOfLevel(8), FIRST_MS)!]);
 }, 60_000);
 
 /** Reading all samples is predicted to take about 7 ms. */

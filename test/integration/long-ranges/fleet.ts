@@ -1,7 +1,7 @@
 /** Generates nine hours of a small fleet from a seed, and asks about them on a tiny budget. */
 import { fromJsonString } from "@bufbuild/protobuf";
 import type { CallOptions } from "@connectrpc/connect";
-import { rollupPeriodOf } from "@hearth/block";
+import { rollupPeriodOf, kindOfLevel } from "@hearth/block";
 import { ExplanationSchema } from "@hearth/proto/hearth/v1";
 import type { FlameGraph } from "@hearth/proto/querier/v1";
 import { type Random, seededRandom } from "@hearth/runtime";
@@ -23,9 +23,9 @@ const BLOCK_MS = 50 * MINUTE_MS;
 
 /** These are the rollups of a day, of four hours, and after a gap, of an hour. */
 const PERIODS = [
-  rollupPeriodOf(10, FIRST_MS)!,
-  rollupPeriodOf(9, FIRST_MS + 3 * HOUR_MS)!,
-  rollupPeriodOf(8, FIRST_MS + 8 * HOUR_MS)!,
+  rollupPeriodOf(kindOfLevel(10), FIRST_MS)!,
+  rollupPeriodOf(kindOfLevel(9), FIRST_MS + 3 * HOUR_MS)!,
+  rollupPeriodOf(kindOfLevel(8), FIRST_MS + 8 * HOUR_MS)!,
 ];
 
 /** Two workers of pod "b" share their labels, and sample labels split the CPU profiles of "a". */

@@ -1,6 +1,6 @@
 /** Long ranges with a second source of profiles or a second tenant, and their explanations. */
 import type { CallOptions } from "@connectrpc/connect";
-import { isDerived, rollupPeriodOf } from "@hearth/block";
+import { rollupPeriodOf, kindOfLevel } from "@hearth/block";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
@@ -19,7 +19,7 @@ const MINUTES = 300;
 const ALL = { range: { startMs: FIRST_MS, endMs: FIRST_MS + MINUTES * MINUTE_MS }, labels: {} };
 const OWN = { accept: "*/*; prefer-sdk=true" };
 const EBPF = { profiler: "ebpf" };
-const hourAt = (hour: number) => rollupPeriodOf(8, FIRST_MS + hour * HOUR_MS)!;
+const hourAt = (hour: number) => rollupPeriodOf(kindOfLevel(8), FIRST_MS + hour * HOUR_MS)!;
 const open = (stored: readonly StoredBlock[]) => openWorld(stored, CLUSTER, () => CALM);
 
 let lastId = 0;
@@ -92,7 +92,7 @@ describe("with eBPF profiles", () => {
     const world = open(
       stored.map(({ meta, bytes }) => ({
         meta,
-        bytes: isDerived(meta) || meta.minTimeMs >= hourAt(4).startMs ? bytes : new Uint8Array(),
+        bytes: meta.kind.type === "rollup" || meta.minTimeMs >= hourAt(4).startMs ? bytes : new Uint8Array(),
       })),
     );
     expect(await cpuMinutes(world, { headers: OWN })).toBe(want);
@@ -142,7 +142,7 @@ it.each<{ name: string; ask: (world: World, options: CallOptions) => Promise<unk
   const world = open(
     stored.map(({ meta, bytes }) => ({
       meta,
-      bytes: lacksRollups && isDerived(meta) ? new Uint8Array() : bytes,
+      bytes: lacksRollups && meta.kind.type === "rollup" ? new Uint8Array() : bytes,
     })),
   );
   const { plans } = await explained((options) => ask(world, options), OWN);

@@ -22,6 +22,7 @@ import {
   type DatasetMeta,
   type SectionKind,
   type StoredRows,
+  kindOfLevel,
 } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
 import { heap } from "@hearth/columns";
@@ -202,7 +203,7 @@ function namedDecoders(
 /** Builds a block with a single dataset that contains every kind of section. */
 function settledBlock(profile: ReturnType<typeof profileColumns>): Uint8Array {
   const sink = new MemoryPartSink();
-  const identity = { tenant: "acme", shard: 1, level: 2, createdBy: "" };
+  const identity = { tenant: "acme", shard: 1, kind: kindOfLevel(2), createdBy: "" };
   const writer = new BlockWriter(identity, sink, { downsampledFrom: { values: 0, rows: 0 } });
   const merger = new ProfileMerger();
   merger.add(profile);

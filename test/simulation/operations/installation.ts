@@ -3,7 +3,7 @@ import { crc32 } from "node:zlib";
 
 import { isRetryable } from "@hearth/errors";
 import { blockObjectKey, listObjects } from "@hearth/object-store";
-import { type BlockMeta, faultsOfBlock, type SourceFault, packBlockMeta, isDerived } from "@hearth/block";
+import { type BlockMeta, faultsOfBlock, type SourceFault, packBlockMeta, SEGMENT } from "@hearth/block";
 import {
   CompactionService,
   IndexService,
@@ -79,7 +79,7 @@ export class Installation {
   async push(rows: ReadonlyMap<string, number[]>): Promise<boolean> {
     const id = this.#ulids.next();
     const datasets = Array.from(rows, ([tenant, ofTenant]) => datasetOf(tenant, ofTenant));
-    const meta = metaOf({ id, tenant: "", shard: 1, level: 0 }, datasets);
+    const meta = metaOf({ id, tenant: "", shard: 1, kind: SEGMENT }, datasets);
     const stored = await this.#store({
       type: "block",
       meta,
@@ -148,7 +148,8 @@ export class Installation {
     const blocks: BlockObject[] = [];
     for (const { key } of await listObjects(this.bucket, "", signal)) {
       const block = this.contents.get(parseBlockKey(key)?.id ?? "");
-      if (block && !isDerived(block.meta) && (await this.isIntact(block.meta.id))) blocks.push(block);
+      if (block && block.meta.kind.type !== "rollup" && (await this.isIntact(block.meta.id)))
+        blocks.push(block);
     }
     return blocks;
   }
@@ -233,7 +234,7 @@ export class Installation {
     const { key, bytes, meta } = blockObject(object.meta.id, { ...object.meta, datasets });
     this.#world.trace(
       () =>
-        `put ${key} of level ${meta.level} from ${meta.origin?.sources.join() ?? JSON.stringify([...object.rows])}`,
+        `put ${key} of level ${meta.kind.storedLevel} from ${meta.origin?.sources.join() ?? JSON.stringify([...object.rows])}`,
     );
     this.contents.set(meta.id, { ...object, meta });
     await this.bucket.put(key, bytes, {}, signal);

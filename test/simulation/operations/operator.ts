@@ -314,7 +314,7 @@ class Operator {
     const { trueMs } = this.#site.clock;
     const { retentionMs } = this.#meant;
     if (compaction.jobs.count + compaction.tombstones.presentCount > 0) return "objects are not removed";
-    if ([...index.blockRefs()].some(({ level }) => level === 0)) return "segments are not merged";
+    if ([...index.blockRefs()].some(({ kind }) => kind.type === "segment")) return "segments are not merged";
     if ([...deletions.table.inForce()].some(({ goneMs }) => goneMs === undefined))
       return "a deletion is not done";
     if ([...compaction.tombstones.watermarks.all()].some(({ timeMs }) => timeMs > trueMs + DAY_MS))

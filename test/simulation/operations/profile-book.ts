@@ -1,5 +1,5 @@
 import type { DataDeletion } from "@hearth/block/deletions";
-import { tierOfLevel } from "@hearth/block";
+import type { BlockKind } from "@hearth/block";
 import type { BlockObject } from "../blocks.ts";
 import { Violation } from "../../../libs/raft-node/test/simulation/violation.ts";
 import type { World } from "../world.ts";
@@ -62,19 +62,19 @@ export class ProfileBook {
 
   /** Forgets the profiles that a copy of the bucket does not have. */
   keepOnly(blocks: readonly BlockObject[]): void {
-    const stored = this.#levels(blocks);
+    const stored = this.#kinds(blocks);
     this.#entries = this.#entries.filter(({ row }) => stored.has(row));
   }
 
   /** Checks that no profile has left the bucket, or was summed, before its time (rule P13). */
   checkStored(blocks: readonly BlockObject[], trueMs: number): void {
-    const stored = this.#levels(blocks);
+    const stored = this.#kinds(blocks);
     for (const entry of this.#entries) {
       if (!this.#isOwed(entry, trueMs)) continue;
-      const levels = stored.get(entry.row);
-      if (!levels) throw new Violation("P13", `the last copy of row ${entry.row} was removed`);
+      const kinds = stored.get(entry.row);
+      if (!kinds) throw new Violation("P13", `the last copy of row ${entry.row} was removed`);
       if (
-        levels.every((level) => tierOfLevel(level)?.resolutionMs) &&
+        kinds.every(({ type }) => type === "downsampled") &&
         !isOlder(entry, this.#periods.sumAfterMs, trueMs)
       )
         throw new Violation("P13", `row ${entry.row} was summed too early`);
@@ -83,7 +83,7 @@ export class ProfileBook {
 
   /** Checks that queries find each profile once, and no deleted one (rule P14). */
   checkVisible(blocks: readonly BlockObject[], trueMs: number): void {
-    const visible = this.#levels(blocks);
+    const visible = this.#kinds(blocks);
     for (const entry of this.#entries) {
       const count = visible.get(entry.row)?.length ?? 0;
       const most = entry.fate === "deleted" ? 0 : 1;
@@ -97,15 +97,15 @@ export class ProfileBook {
     return entry.fate === "kept" && !isOlder(entry, this.#periods.retentionMs, trueMs);
   }
 
-  /** Maps each pushed row to the levels of the blocks that have it. */
-  #levels(blocks: readonly BlockObject[]): Map<number, number[]> {
-    const levels = new Map<number, number[]>();
+  /** Maps each pushed row to the kinds of the blocks that have it. */
+  #kinds(blocks: readonly BlockObject[]): Map<number, BlockKind[]> {
+    const kinds = new Map<number, BlockKind[]>();
     for (const { meta, rows } of blocks) {
       for (const row of [...rows.values()].flat())
         for (const part of this.#world.sums.partsOf(row))
-          levels.set(part, [...(levels.get(part) ?? []), meta.level]);
+          kinds.set(part, [...(kinds.get(part) ?? []), meta.kind]);
     }
-    return levels;
+    return kinds;
   }
 }
 

@@ -20,6 +20,7 @@ import {
   type SectionKind,
 } from "../block-meta.ts";
 import { expectKnownFormat } from "../format-versions.ts";
+import { kindOfLevel } from "../block-kind.ts";
 
 const KINDS: ReadonlyMap<number, SectionKind> = new Map([
   [WireKind.SERIES, "series"],
@@ -78,7 +79,7 @@ export function blockMetaToWire(meta: BlockMeta): WireBlockMeta {
     id: meta.id,
     tenant: strings.index(meta.tenant),
     shard: meta.shard,
-    level: meta.level,
+    level: meta.kind.storedLevel,
     minTimeMs: BigInt(meta.minTimeMs),
     maxTimeMs: BigInt(meta.maxTimeMs),
     createdBy: strings.index(meta.createdBy),
@@ -108,7 +109,7 @@ export function blockMetaFromWire(wire: WireBlockMeta): BlockMeta {
     id: wire.id,
     tenant: text(wire.tenant),
     shard: wire.shard,
-    level: wire.level,
+    kind: kindOfLevel(wire.level),
     minTimeMs: toNumber(wire.minTimeMs),
     maxTimeMs: toNumber(wire.maxTimeMs),
     createdBy: text(wire.createdBy),

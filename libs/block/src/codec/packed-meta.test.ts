@@ -11,6 +11,7 @@ import {
   readPackedBlocks,
   unpackBlockMeta,
 } from "./packed-meta.ts";
+import { kindOfLevel } from "../block-kind.ts";
 
 const count = fc.nat();
 const large = fc.maxSafeNat().map((value) => Math.floor(value / 2));
@@ -54,7 +55,7 @@ const block: fc.Arbitrary<BlockMeta> = fc.record(
     id: text,
     tenant: text,
     shard: count,
-    level: count,
+    kind: count.map(kindOfLevel),
     minTimeMs: large,
     maxTimeMs: large,
     createdBy: text,

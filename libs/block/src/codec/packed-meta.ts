@@ -19,6 +19,7 @@ import { DataLossError } from "@hearth/errors";
 import type { BlockMeta, DatasetMeta } from "../block-meta.ts";
 import { type DatasetPayload, decodePayload, encodePayload } from "./dataset-payload.ts";
 import { fillTemplate, type LabelTemplate, parseTemplate, templateTextOf } from "./label-template.ts";
+import { kindOfLevel } from "../block-kind.ts";
 
 /** A dataset whose label sets, sections and counts have not been decoded. */
 export interface OpaqueDataset extends Omit<DatasetMeta, keyof DatasetPayload | "labelSets"> {
@@ -79,7 +80,7 @@ export class PackedBlockList {
       meta.formatVersion,
       numberIn(names, meta.tenant),
       meta.shard,
-      meta.level,
+      meta.kind.storedLevel,
       meta.minTimeMs,
       meta.maxTimeMs,
       numberIn(names, meta.createdBy),
@@ -166,7 +167,7 @@ function readBlock(bytes: ByteReader, templates: LabelTemplate[]): OpaqueBlock {
   const formatVersion = bytes.integer();
   const tenant = entry(names, bytes.integer());
   const shard = bytes.integer();
-  const level = bytes.integer();
+  const kind = kindOfLevel(bytes.integer());
   const minTimeMs = bytes.integer();
   const maxTimeMs = bytes.integer();
   const createdBy = entry(names, bytes.integer());
@@ -178,7 +179,7 @@ function readBlock(bytes: ByteReader, templates: LabelTemplate[]): OpaqueBlock {
     id,
     tenant,
     shard,
-    level,
+    kind,
     minTimeMs,
     maxTimeMs,
     createdBy,

@@ -11,7 +11,7 @@ import {
   PROFILE_TYPE_LABEL,
   type SectionKind,
 } from "../block-meta.ts";
-import { BlockWriter, SETTLED_LEVEL, type OpenDataset } from "../block-writer.ts";
+import { BlockWriter, type OpenDataset } from "../block-writer.ts";
 import { openSections, type RangeReader, sectionOf } from "../dataset-reader.ts";
 import { decodeDataset } from "../decode-dataset.ts";
 import { fetchBlockMeta } from "../fetch-block-meta.ts";
@@ -20,7 +20,7 @@ import type { PartSink } from "../part-sink.ts";
 import { readSamplePages, type PageSource } from "../read-sample-pages.ts";
 import { decodeLogBatches } from "../sections/log-sections.ts";
 import { PAGE_VALUES } from "../sections/samples-writer.ts";
-import { tierOfLevel } from "../tiers.ts";
+import { isShortLived, type BlockKind } from "../block-kind.ts";
 import { DatasetMerge, type MergeChunk } from "./dataset-merge.ts";
 import { deletedRows } from "./deleted-rows.ts";
 import { faultOf, FaultySourcesError, type SourceFault } from "./faulty-sources-error.ts";
@@ -51,7 +51,7 @@ export interface MergeSource {
 
 export interface MergeInput<Sink extends PartSink> {
   /**
-   * The blocks to merge, in any order. They must all have the same shard and level, and no block
+   * The blocks to merge, in any order. They must all have the same shard and kind, and no block
    * may be listed twice.
    */
   readonly sources: readonly MergeSource[];
@@ -66,11 +66,10 @@ export interface MergeInput<Sink extends PartSink> {
   /** The deletions to apply during the merge. By default, no rows are deleted. */
   readonly deletions?: MergeDeletions;
   /**
-   * The level of the tier (a compaction level for past days) to merge into, which must be higher
-   * than the level of the sources. If the tier has a time resolution, rows are summed per time
-   * bucket. For an ordinary merge or a rewrite, omit this field or set it to 0.
+   * The daily or downsampled kind to merge into, which must come after that of the sources (see
+   * `compareKinds`). Omit it for an ordinary merge or a rewrite.
    */
-  readonly outputLevel?: number;
+  readonly targetKind?: BlockKind | undefined;
   /** The newest version of the format that the outputs may have. By default, any. */
   readonly maxFormatVersion?: number;
   /** The job's fencing token. Without it, outputs record no lineage (their original segments). */
@@ -93,7 +92,7 @@ export interface MergeDeletions {
   readonly upTo: number;
   /**
    * If true, the merge only removes the deleted rows from a single block, and the output stays at
-   * that block's level.
+   * that block's kind.
    */
   readonly isRewrite: boolean;
 }
@@ -156,7 +155,7 @@ export class BlockMerge<Sink extends PartSink> {
   readonly #scratch = new Arena();
   readonly #pageValues: number;
   readonly #signal: AbortSignal;
-  readonly #levels: ReadonlyMap<string, number>;
+  readonly #kinds: ReadonlyMap<string, BlockKind>;
   readonly #readers: ReadonlyMap<string, SourceReader>;
   readonly #reads: SourceDatasetReads;
   /**
@@ -189,8 +188,8 @@ export class BlockMerge<Sink extends PartSink> {
     this.#openSink = openSink;
     this.#signal = signal;
     this.#pageValues = input.pageValues ?? PAGE_VALUES;
-    const heldBytes = HELD_SAMPLE_BYTES / (plan.level >= SETTLED_LEVEL ? sources.length : maxReads);
-    this.#levels = new Map(input.sources.map(({ meta }) => [meta.id, meta.level]));
+    const heldBytes = HELD_SAMPLE_BYTES / (isShortLived(plan.kind) ? maxReads : sources.length);
+    this.#kinds = new Map(input.sources.map(({ meta }) => [meta.id, meta.kind]));
     this.#readers = new Map(
       sources.map(({ meta, reader }) => [meta.id, new SourceReader(meta, reader, heldBytes)]),
     );
@@ -217,7 +216,7 @@ export class BlockMerge<Sink extends PartSink> {
   /** The metastore's index lacks a block's lineage, so we read it from the block's object. */
   async #fetchOrigins(): Promise<void> {
     for (const [id, source] of this.#sources) {
-      if (source.level === 0) continue;
+      if (source.kind.type === "segment") continue;
       const fetch = () => fetchBlockMeta(this.#readers.get(id)!, source, this.#signal);
       try {
         // As for datasets, one bad read is not enough to blame a block.
@@ -254,17 +253,17 @@ export class BlockMerge<Sink extends PartSink> {
   }
 
   #openOutput(tenant: string): WrittenOutput<Sink> {
-    const { shard, level } = this.#plan;
+    const { shard, kind } = this.#plan;
     const sink = this.#openSink(tenant);
     const options = { maxFormatVersion: this.#maxFormatVersion, pageValues: this.#pageValues };
-    return { tenant, sink, writer: new BlockWriter({ tenant, shard, level, createdBy: "" }, sink, options) };
+    return { tenant, sink, writer: new BlockWriter({ tenant, shard, kind, createdBy: "" }, sink, options) };
   }
 
   #finish({ tenant, sink, writer }: WrittenOutput<Sink>, outputCount: number): MergedBlock<Sink> {
-    const { sources, level, isRewrite } = this.#plan;
+    const { sources, kind, isRewrite } = this.#plan;
     const deletionsApplied = this.#deletionsApplied;
     const token = this.#token;
-    const id = mergedBlockId({ sources, tenant, level, datasets: writer.datasets, deletionsApplied, token });
+    const id = mergedBlockId({ sources, tenant, kind, datasets: writer.datasets, deletionsApplied, token });
     const own = [...this.#sources.values()].filter(({ datasets }) =>
       datasets.some((one) => one.tenant === tenant),
     );
@@ -339,7 +338,7 @@ export class BlockMerge<Sink extends PartSink> {
       const batches = sections.get("batches")!;
       // An uncompressed section shares its buffer with whatever the reader has returned.
       const isOwn = sectionOf(dataset, "batches", block).codec !== "none";
-      this.#log = isOwn && this.#plan.level < SETTLED_LEVEL ? batches : undefined;
+      this.#log = isOwn && isShortLived(this.#plan.kind) ? batches : undefined;
       return logChunks(batches, dataset, memory);
     }
     this.#sourceArena.reset();
@@ -352,7 +351,7 @@ export class BlockMerge<Sink extends PartSink> {
     const rows = withFirstTimes({
       rows: stored.rows,
       types: series.map(({ labels }) => labelValue(labels, PROFILE_TYPE_LABEL)),
-      resolutionMs: tierOfLevel(this.#levels.get(block)!)?.resolutionMs,
+      resolutionMs: this.#kinds.get(block)!.resolutionMs,
     });
     return [{ series, rows, symbols, pages: (selected) => this.#pages(source, selected) }];
   }

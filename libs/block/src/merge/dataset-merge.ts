@@ -13,10 +13,11 @@ import {
   type SamplePage,
 } from "@hearth/profile";
 import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
-import { SETTLED_LEVEL, type OpenDataset } from "../block-writer.ts";
+import type { OpenDataset } from "../block-writer.ts";
 import { depthFirst, renumbered } from "../depth-first.ts";
 import { ConservationLedger } from "./conservation.ts";
 import type { MergePlan } from "./plan-merge.ts";
+import { isShortLived } from "../block-kind.ts";
 
 /** Rows that share symbols: a merged source dataset, or one batch of an unmerged one (a log). */
 export interface MergeChunk extends ProfileRows {
@@ -87,7 +88,7 @@ export class DatasetMerge {
     scratch.reset();
     const used = kept.length === rows.count ? chunk.used : await usedStacktraces(chunk, kept, scratch);
     const numbers = this.#symbols!.merge(chunk.symbols, used);
-    if (this.#plan.level >= SETTLED_LEVEL) {
+    if (!isShortLived(this.#plan.kind)) {
       this.#waiting.push({ series, pages, kept, keys, numbers: copied(numbers, memory) });
     } else if (kept.length > 0) {
       // Copy the samples at once, so that a log need not be held or read again. The numbers must
@@ -107,7 +108,7 @@ export class DatasetMerge {
     const symbols = this.#finalSymbols();
     const stacktraceCount = symbols.stacktraces.parent.length;
     const output = this.#output ?? this.#deps.open();
-    const resolutionMs = this.#plan.tier?.resolutionMs ?? 0;
+    const resolutionMs = this.#plan.targetKind?.resolutionMs ?? 0;
     if (resolutionMs === 0) {
       for (const chunk of this.#waiting.splice(0)) await this.#copy(chunk, output);
       this.#ledger.check(output.finish({ ...merged, symbols }, merged.rowOrder.order), this.duplicateRows);
@@ -127,7 +128,7 @@ export class DatasetMerge {
   #finalSymbols(): Symbols {
     const merged = this.#symbols!.view();
     this.#symbols = undefined;
-    if (this.#plan.level < SETTLED_LEVEL) return merged;
+    if (isShortLived(this.#plan.kind)) return merged;
     const { symbols, numbers: final } = depthFirst(merged, this.#deps.memory);
     for (const { numbers } of this.#waiting)
       for (let i = 0; i < numbers.length; i++)

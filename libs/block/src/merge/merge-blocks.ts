@@ -3,12 +3,11 @@ import { BlockMerge, type MergeInput, type MergeResult } from "./block-merge.ts"
 import { planMerge } from "./plan-merge.ts";
 
 /**
- * Merges blocks that have the same shard and level. There are three kinds of merges:
+ * Merges blocks that have the same shard and kind. A merge works in one of three ways:
  *
  * - By default, the merge produces one block per tenant at the next level.
  * - With `deletions.isRewrite`, it copies a single block, leaving out the deleted rows.
- * - With `outputLevel`, it combines one tenant's blocks into a single block in the given tier (a
- *   level for past days). Depending on the tier, rows may be summed per time bucket.
+ * - With `targetKind`, it combines one tenant's blocks into a single daily or downsampled block.
  *
  * Datasets are merged one at a time, and their samples page by page, so memory depends on the
  * symbols and rows of the largest dataset. Duplicate rows are dropped. The same sources always
@@ -19,8 +18,8 @@ import { planMerge } from "./plan-merge.ts";
  * summed, only the sums have to match.
  *
  * @throws {FaultySourcesError} if any sources are missing or corrupt. The error lists all of them.
- * @throws {InvalidArgumentError} if the sources have different shards or levels, or cannot be
- *   merged into the requested level.
+ * @throws {InvalidArgumentError} if the sources have different shards or kinds, or cannot be
+ *   merged into the requested kind.
  * @throws {InvariantError} if an output does not match its sources.
  * @throws any other error from a reader or sink, or the abort reason if `signal` is aborted.
  * @remarks This function is CPU-bound, so call it in a worker thread.
@@ -32,7 +31,7 @@ export async function mergeBlocks<Sink extends PartSink>(
   const plan = planMerge(
     input.sources.map(({ meta }) => meta),
     input.deletions?.isRewrite,
-    input.outputLevel,
+    input.targetKind,
   );
   const stop = new AbortController();
   try {

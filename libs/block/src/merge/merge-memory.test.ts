@@ -3,6 +3,7 @@ import { buildProfileColumns } from "@hearth/testing";
 import { afterEach, describe, expect, it, jest } from "@jest/globals";
 import { blockOf, merge, never, sourceOf, type StoredBlock } from "../../test/support/merge-fixture.ts";
 import { mergeBlocks, type MergeInput, MergeMemory, type PartSink } from "../index.ts";
+import { kindOfLevel } from "../block-kind.ts";
 
 const STACKS = Array.from({ length: 500 }, (_, i) => `main;f${i % 20};g${Math.floor(i / 20)}`);
 const REWRITE = { list: [], upTo: 1, isRewrite: true };
@@ -48,7 +49,7 @@ describe("the memory of a job", () => {
   });
 
   it("does not follow the number of samples in a tier job", async () => {
-    const [few, many, job] = [await busyBlock(25), await busyBlock(100), { outputLevel: 5 }];
+    const [few, many, job] = [await busyBlock(25), await busyBlock(100), { targetKind: kindOfLevel(5) }];
     expect(await longestColumn(many, job)).toBe(await longestColumn(few, job));
   });
 

@@ -12,10 +12,11 @@
 import type { DatasetCounts } from "../codec/dataset-payload.ts";
 import { isReadWhole } from "./source-reader.ts";
 import { finestRetainedCount } from "../subsamples/page-sampler.ts";
+import type { BlockKind } from "../block-kind.ts";
 
 /** What the prediction needs to know about a source. */
 export interface SourceCounts {
-  readonly level: number;
+  readonly kind: BlockKind;
   readonly sizeBytes: number;
   readonly datasets: readonly ServiceCounts[];
 }
@@ -66,7 +67,7 @@ export class MergeMemory {
 
   add(source: SourceCounts): this {
     if (isReadWhole(source)) this.#heldBytes += source.sizeBytes;
-    const shares = source.level === 0 ? SEGMENT_SHARES : WHOLE_SHARES;
+    const shares = source.kind.type === "segment" ? SEGMENT_SHARES : WHOLE_SHARES;
     for (const dataset of source.datasets) {
       const key = `${dataset.tenant}/${dataset.service}`;
       const before = this.#services.get(key) ?? NOTHING;

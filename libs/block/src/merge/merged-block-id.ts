@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
 import type { DatasetMeta } from "../block-meta.ts";
+import type { BlockKind } from "../block-kind.ts";
 
 /**
  * A version number that is hashed into the ID of every merged block. Increment it if a code change
@@ -23,12 +24,13 @@ const MERGE_VERSION = 4;
 export function mergedBlockId(merged: {
   readonly sources: readonly string[];
   readonly tenant: string;
-  readonly level: number;
+  readonly kind: BlockKind;
   readonly datasets: readonly DatasetMeta[];
   readonly deletionsApplied: number;
   readonly token?: number | undefined;
 }): string {
-  const { sources, tenant, level, deletionsApplied, token } = merged;
+  const { sources, tenant, deletionsApplied, token } = merged;
+  const level = merged.kind.storedLevel;
   const datasets = merged.datasets.map(({ service, sections }) => [
     service,
     ...sections.map(({ kind, sizeBytes, crc }) => [kind, sizeBytes, crc]),

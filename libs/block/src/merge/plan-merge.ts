@@ -3,7 +3,7 @@ import { isUlid } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 import type { BlockMeta, DatasetMeta } from "../block-meta.ts";
 import { splitAtGaps } from "../split-at-gaps.ts";
-import { type Tier, tierOfLevel } from "../tiers.ts";
+import { compareKinds, isPastDayKind, nextKind, outputKindOf, type BlockKind } from "../block-kind.ts";
 
 /**
  * Describes the blocks that a merge will produce and the source datasets that go into them. The
@@ -13,13 +13,10 @@ export interface MergePlan {
   /** The IDs of the source blocks, sorted. */
   readonly sources: readonly string[];
   readonly shard: number;
-  /**
-   * The level of the output blocks, which is normally one above the level of the sources. A rewrite
-   * keeps the source's level, and a merge into a tier uses the level of {@link tier}.
-   */
-  readonly level: number;
-  /** The tier (a level for past days) to merge into. Ordinary merges and rewrites have none. */
-  readonly tier?: Tier;
+  /** The kind of the output blocks. */
+  readonly kind: BlockKind;
+  /** The daily or downsampled kind to merge into. Ordinary merges and rewrites have none. */
+  readonly targetKind: BlockKind | undefined;
   readonly isRewrite: boolean;
   /** The blocks to produce, one per tenant, sorted by tenant. */
   readonly outputs: readonly PlannedOutput[];
@@ -47,26 +44,29 @@ export interface SourceDataset {
 /**
  * Plans a merge by grouping the source datasets by tenant and service. Empty datasets are skipped.
  *
- * @param blocks - the source blocks, which must be distinct and have the same shard and level.
- * @param isRewrite - whether to rewrite a single block without changing its level. The block must
- *   be at level 1 or higher.
- * @param outputLevel - the level of the tier to merge into, or 0 to merge into the next level. To
- *   merge into a tier, the blocks must be below the tier's level and belong to one tenant.
+ * @param blocks - the source blocks, which must be distinct and have the same shard and kind.
+ * @param isRewrite - whether to rewrite a single block without changing its kind. The block must
+ *   not be a segment.
+ * @param targetKind - the daily or downsampled kind to merge into. The blocks must then have an
+ *   earlier kind, and belong to one tenant. By default, they are merged into the next level.
  * @throws {InvalidArgumentError} if the blocks do not meet these requirements.
  */
-export function planMerge(blocks: readonly BlockMeta[], isRewrite = false, outputLevel = 0): MergePlan {
+export function planMerge(
+  blocks: readonly BlockMeta[],
+  isRewrite = false,
+  targetKind?: BlockKind,
+): MergePlan {
   const sorted = blocks.toSorted((a, b) => compare(a.id, b.id));
   checkBlocks(sorted);
-  const { shard, level } = sorted[0]!;
-  if (isRewrite) checkRewrite(sorted, outputLevel);
-  else checkLevels(sorted, outputLevel);
+  const { shard, kind } = sorted[0]!;
+  if (isRewrite) checkRewrite(sorted, targetKind);
+  else checkTarget(sorted, targetKind);
   const sourceDatasets = sorted.flatMap(({ id, datasets }) =>
     datasets.filter(({ profileCount }) => profileCount > 0).map((dataset) => ({ block: id, dataset })),
   );
-  const tier = tierOfLevel(outputLevel);
-  // A tier splits a service's datasets only at gaps of a whole day. A program that runs every few
-  // hours then stores its symbols only once.
-  const periodMs = tier ? DAY_MS : HOUR_MS;
+  // The merge of a past day splits a service's datasets only at gaps of a whole day. A program that
+  // runs every few hours then stores its symbols only once.
+  const periodMs = targetKind ? DAY_MS : HOUR_MS;
   const outputs = grouped(sourceDatasets, ({ dataset }) => dataset.tenant).map(([tenant, ofTenant]) => {
     const services = grouped(ofTenant, ({ dataset }) => dataset.service);
     const options = { periodMs, serviceCount: services.length };
@@ -79,46 +79,52 @@ export function planMerge(blocks: readonly BlockMeta[], isRewrite = false, outpu
     return { tenant, datasets };
   });
   const sources = sorted.map(({ id }) => id);
-  const ownOrNext = isRewrite ? level : level + 1;
-  return { sources, shard, level: tier?.level ?? ownOrNext, ...(tier && { tier }), isRewrite, outputs };
+  return {
+    sources,
+    shard,
+    kind: outputKindOf(kind, { targetKind, isRewrite }),
+    targetKind,
+    isRewrite,
+    outputs,
+  };
 }
 
-function checkRewrite(sorted: readonly BlockMeta[], outputLevel: number): void {
-  const { level } = sorted[0]!;
-  if (sorted.length > 1 || level === 0 || outputLevel !== 0) {
+function checkRewrite(sorted: readonly BlockMeta[], target: BlockKind | undefined): void {
+  const { kind } = sorted[0]!;
+  if (sorted.length > 1 || kind.type === "segment" || target) {
     throw new InvalidArgumentError(
-      `merge: cannot rewrite these blocks: blocks=${sorted.length} level=${level} output_level=${outputLevel}`,
+      `merge: cannot rewrite these blocks: blocks=${sorted.length} ${levelsText(kind, target)}`,
     );
   }
 }
 
-/**
- * Checks that the blocks can be merged into the requested level. Merging into a tier must be
- * requested explicitly with `outputLevel`. An ordinary merge (`outputLevel` 0) is therefore
- * rejected if its output would reach a tier's level.
- */
-function checkLevels(sorted: readonly BlockMeta[], outputLevel: number): void {
-  const { level, tenant } = sorted[0]!;
-  const isTier = tierOfLevel(outputLevel || level + 1) !== undefined;
-  const isFit = outputLevel === 0 ? !isTier : isTier && level > 0 && level < outputLevel;
-  if (!isFit)
-    throw new InvalidArgumentError(`merge: invalid output level: level=${level} output_level=${outputLevel}`);
+/** An ordinary merge must not produce a daily or downsampled block: that has to be requested. */
+function checkTarget(sorted: readonly BlockMeta[], target: BlockKind | undefined): void {
+  const { kind, tenant } = sorted[0]!;
+  const isValid = target
+    ? isPastDayKind(target) && kind.type !== "segment" && compareKinds(kind, target) < 0
+    : !isPastDayKind(nextKind(kind));
+  if (!isValid) throw new InvalidArgumentError(`merge: invalid output level: ${levelsText(kind, target)}`);
   const other = sorted.find((block) => block.tenant !== tenant);
-  if (other && outputLevel > 0)
+  if (other && target)
     throw new InvalidArgumentError(
       `merge: blocks of different tenants: block=${other.id} tenant=${other.tenant}`,
     );
 }
 
+function levelsText(kind: BlockKind, target: BlockKind | undefined): string {
+  return `level=${kind.storedLevel} output_level=${target?.storedLevel ?? 0}`;
+}
+
 function checkBlocks(sorted: readonly BlockMeta[]): void {
   const first = sorted[0];
   if (!first) throw new InvalidArgumentError("merge: no blocks to merge");
-  for (const [index, { id, shard, level }] of sorted.entries()) {
+  for (const [index, { id, shard, kind }] of sorted.entries()) {
     if (!isUlid(id)) throw new InvalidArgumentError(`merge: invalid block id: block=${id}`);
     if (id === sorted[index - 1]?.id) throw new InvalidArgumentError(`merge: duplicate block: block=${id}`);
-    if (shard !== first.shard || level !== first.level) {
+    if (shard !== first.shard || compareKinds(kind, first.kind) !== 0) {
       throw new InvalidArgumentError(
-        `merge: blocks of different shards or levels: block=${id} shard=${shard} level=${level}`,
+        `merge: blocks of different shards or levels: block=${id} shard=${shard} level=${kind.storedLevel}`,
       );
     }
   }

@@ -6,9 +6,9 @@ import type { StoredBlock } from "../../test/support/merge-fixture.ts";
 import type { SectionKind } from "../block-meta.ts";
 import { sumOf } from "../subsamples/retained-samples.ts";
 import { FaultySourcesError } from "../merge/faulty-sources-error.ts";
-import { rollupPeriodOf } from "../periods.ts";
+import { rollupPeriodOf, kindOfLevel } from "../block-kind.ts";
 
-const PERIOD = rollupPeriodOf(8, 1_772_445_600_000)!;
+const PERIOD = rollupPeriodOf(kindOfLevel(8), 1_772_445_600_000)!;
 
 /** Each profile has stacks of its own, with a value of 1000 in all, and 5 without frames. */
 function rowOf(id: number, offsetMs = id): RowSketch {

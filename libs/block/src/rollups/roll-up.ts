@@ -3,7 +3,7 @@ import { BlockWriter } from "../block-writer.ts";
 import { namesProblem } from "../indexed-labels.ts";
 import type { MergedBlock, MergeSource } from "../merge/block-merge.ts";
 import type { PartSink } from "../part-sink.ts";
-import type { RollupPeriod } from "../periods.ts";
+import type { RollupPeriod } from "../block-kind.ts";
 import { ServiceRollup } from "./service-rollup.ts";
 
 export interface RollupInput<Sink extends PartSink> {
@@ -38,10 +38,10 @@ export async function rollUp<Sink extends PartSink>(
   const { tenant } = sources[0]!.meta;
   const shard = Math.min(...sources.map(({ meta }) => meta.shard));
   const sink = input.openSink();
-  const writer = new BlockWriter({ tenant, shard, level: period.level, createdBy: "" }, sink, input);
+  const writer = new BlockWriter({ tenant, shard, kind: period.kind, createdBy: "" }, sink, input);
   const all = sources
-    .flatMap(({ meta: { id, level, datasets }, reader }) =>
-      datasets.map((meta) => ({ block: id, level, meta, reader })),
+    .flatMap(({ meta: { id, kind, datasets }, reader }) =>
+      datasets.map((meta) => ({ block: id, kind, meta, reader })),
     )
     .filter(({ meta }) => meta.minTimeMs < period.endMs && meta.maxTimeMs >= period.startMs)
     .sort((a, b) => a.meta.minTimeMs - b.meta.minTimeMs || (a.block < b.block ? -1 : 1));

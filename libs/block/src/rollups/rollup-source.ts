@@ -13,14 +13,13 @@ import { decodeNames } from "../sections/names-section.ts";
 import { decodeProfiles, type StoredRows } from "../sections/profiles-section.ts";
 import { decodeSeriesSection } from "../sections/series-section.ts";
 import { decodeSymbols } from "../sections/symbols-section.ts";
-import type { TimeSpan } from "../periods.ts";
+import type { TimeSpan, BlockKind } from "../block-kind.ts";
 import { MAX_RETAINED_SAMPLES } from "../subsamples/page-sampler.ts";
-import { tierOfLevel } from "../tiers.ts";
 
 /** A dataset in one of the blocks that a rollup (a downsampled copy of a period) is made from. */
 export interface RollupSource {
   readonly block: string;
-  readonly level: number;
+  readonly kind: BlockKind;
   readonly meta: DatasetMeta;
   readonly reader: RangeReader;
 }
@@ -73,7 +72,7 @@ export function readSourceRows(
       ...stored,
       index,
       selected,
-      resolutionMs: tierOfLevel(source.level)?.resolutionMs,
+      resolutionMs: source.kind.resolutionMs,
       typeOf: (row) => types?.values[types.valueOf[series[row]!]! - 1] ?? "",
     };
   });

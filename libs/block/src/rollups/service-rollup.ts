@@ -12,7 +12,7 @@ import { downsample } from "../subsamples/downsample.ts";
 import { encodeSubsampleSections } from "../subsamples/write-subsamples.ts";
 import { depthFirst } from "../depth-first.ts";
 import { DuplicateFilter } from "../duplicate-filter.ts";
-import { type TimeSpan } from "../periods.ts";
+import { type TimeSpan } from "../block-kind.ts";
 import { typedRows } from "../typed-rows.ts";
 import {
   readSourceSamples,

@@ -10,6 +10,7 @@ import { blockId, never, readerOf } from "../../test/support/merge-fixture.ts";
 import { DATASET_SECTIONS, decodeDataset } from "../decode-dataset.ts";
 import { BlockWriter, fetchSections, MemoryPartSink, readSamplePages, type PageSource } from "../index.ts";
 import { decodeProfiles, encodeProfiles } from "./profiles-section.ts";
+import { kindOfLevel } from "../block-kind.ts";
 
 type Samples = RowSketch["samples"];
 
@@ -32,7 +33,9 @@ async function store(
   pageValues = 1_000,
 ): Promise<PageSource & { bytes: Uint8Array }> {
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter({ tenant: "acme", shard: 1, level: 1, createdBy: "" }, sink, { pageValues });
+  const writer = new BlockWriter({ tenant: "acme", shard: 1, kind: kindOfLevel(1), createdBy: "" }, sink, {
+    pageValues,
+  });
   writer.addDataset("acme", "shop", columns);
   const meta = writer.finish(blockId(1)).datasets[0]!;
   const bytes = sink.build();

@@ -8,7 +8,7 @@ import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 import type { EncodedSection } from "../codec/section-codec.ts";
 import { sequence, sumOf } from "../subsamples/retained-samples.ts";
 import { decodeSeriesSection, encodeSeriesSection } from "../sections/series-section.ts";
-import { tierOfLevel } from "../tiers.ts";
+import type { BlockKind } from "../block-kind.ts";
 import { typedRows } from "../typed-rows.ts";
 import {
   type BuiltSums,
@@ -70,14 +70,14 @@ export function marksIntersect(a: Float64Array, b: Float64Array): boolean {
   return false;
 }
 
-/** Returns the `minutes` of a dataset in a block of `level`, unless they would save too little. */
-export function encodeMinutes({ series, rows }: ProfileRows, level: number): EncodedSection[] {
+/** Returns the `minutes` of a dataset in a block of `kind`, unless they would save too little. */
+export function encodeMinutes({ series, rows }: ProfileRows, kind: BlockKind): EncodedSection[] {
   const index = buildSeriesIndex(series);
   const dataset = {
     index,
     rows,
     selected: sequence(rows.count),
-    resolutionMs: tierOfLevel(level)?.resolutionMs,
+    resolutionMs: kind.resolutionMs,
   };
   const minTimeMs = rows.timeMs.reduce((a, b) => Math.min(a, b));
   const isShort = rows.timeMs.every((timeMs) => timeMs < minTimeMs + MIN_CADENCE_MS);

@@ -20,6 +20,7 @@ import {
 import { readDataset } from "../support/read-dataset.ts";
 import { buildSegment, MemoryPartSink, mergeBlocks } from "../../src/index.ts";
 import { readBlockMeta } from "../support/read-block-meta.ts";
+import { kindOfLevel } from "../../src/block-kind.ts";
 
 const anyRow: fc.Arbitrary<RowSketch> = fc.record({
   labels: fc
@@ -130,7 +131,7 @@ describe("mergeBlocks", () => {
         const second = await merge(segments.slice(2));
         const level2 = await merge([...first.blocks, ...second.blocks]);
         const level3 = await merge(level2.blocks);
-        expect(level3.blocks.map(({ meta }) => meta.level)).toEqual([3]);
+        expect(level3.blocks.map(({ meta }) => meta.kind.storedLevel)).toEqual([3]);
         expect(await rowsOf(level3.blocks)).toEqual(await rowsOf((await merge(segments)).blocks));
       }),
       { numRuns: costlyRuns(30) },
@@ -156,7 +157,7 @@ describe("mergeBlocks", () => {
       expect(readBlockMeta(bytes)).toEqual(meta);
       expect(meta).toMatchObject({
         shard: 7,
-        level: 1,
+        kind: kindOfLevel(1),
         createdBy: "",
         origin: { sources: [blockId(1), blockId(2)], outputCount: 2 },
       });
@@ -201,7 +202,11 @@ describe("mergeBlocks", () => {
     { name: "no blocks", metas: [], problem: "no blocks" },
     { name: "a duplicate block", metas: [{}, {}], problem: "duplicate block" },
     { name: "two shards", metas: [{}, { id: blockId(2), shard: 8 }], problem: "different shards or levels" },
-    { name: "two levels", metas: [{}, { id: blockId(2), level: 1 }], problem: "different shards or levels" },
+    {
+      name: "two levels",
+      metas: [{}, { id: blockId(2), kind: kindOfLevel(1) }],
+      problem: "different shards or levels",
+    },
     { name: "an id without a time", metas: [{ id: "block-0" }], problem: "invalid block id" },
   ])("rejects $name", async ({ metas, problem }) => {
     const { meta, bytes } = segmentOf([], 1);

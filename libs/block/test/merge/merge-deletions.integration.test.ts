@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { merge, type PlacedRow, rowsOf, rowText, segmentOf } from "../support/merge-fixture.ts";
 import { readDataset } from "../support/read-dataset.ts";
 import { readBlockMeta } from "../support/read-block-meta.ts";
+import { kindOfLevel } from "../../src/block-kind.ts";
 
 const START_MS = 1_700_000_000_000;
 
@@ -154,7 +155,10 @@ describe("a rewritten block", () => {
     const [source] = first.blocks;
     const again = await merge([source!], { ...apply(ofPod("b")), isRewrite: true });
     const [{ meta }] = again.blocks as [(typeof again.blocks)[0]];
-    expect(meta).toMatchObject({ level: 1, origin: { sources: [source!.meta.id], isRewrite: true } });
+    expect(meta).toMatchObject({
+      kind: kindOfLevel(1),
+      origin: { sources: [source!.meta.id], isRewrite: true },
+    });
     expect(await rowsOf(again.blocks)).toEqual([rowText(rowOf("a"))]);
   });
 

@@ -11,13 +11,12 @@ import {
   type StoredBlock,
 } from "../support/merge-fixture.ts";
 import { readDataset } from "../support/read-dataset.ts";
-import { tierOfLevel, TIERS } from "../../src/index.ts";
 import { readBlockMeta } from "../support/read-block-meta.ts";
+import { DOWNSAMPLED_KINDS, kindOfLevel, SEGMENT } from "../../src/block-kind.ts";
 
 const HOUR = 3_600_000;
 /** A timestamp that falls exactly on the hour. */
 const START = 1_700_002_800_000;
-const SUMS = TIERS.filter(({ resolutionMs }) => resolutionMs > 0);
 const DAY = 4;
 const FIVE_MINUTES = 5;
 const ONE_HOUR = 6;
@@ -69,7 +68,7 @@ async function blocksOf(split: Split): Promise<StoredBlock[]> {
 
 async function mergedTo(level: number, blocks: readonly StoredBlock[]): Promise<readonly StoredBlock[]> {
   let current = blocks;
-  while (current[0]!.meta.level < level) ({ blocks: current } = await merge(current));
+  while (current[0]!.meta.kind.storedLevel < level) ({ blocks: current } = await merge(current));
   return current;
 }
 
@@ -143,24 +142,27 @@ const block = async (rows: readonly PlacedRow[], number = 0, level = 3): Promise
   (await mergedTo(level, [segmentOf(rows, number)]))[0]!;
 
 describe("a merge into a tier", () => {
-  it.each(SUMS)("has one row per series and bucket of $name, and counts duplicates once", async (tier) => {
-    await fc.assert(
-      fc.asyncProperty(anySplit, async (split) => {
-        const merged = await summed(await blocksOf(split), tier.level);
-        const placed = placedIn(split);
-        expect(await sumsOf(merged.blocks, tier.resolutionMs)).toEqual(model(placed, tier.resolutionMs));
-        const rowsIn = split.reduce((sum, { blocks }) => sum + blocks.length, 0);
-        const { rowsOut } = merged;
-        expect(merged).toMatchObject({
-          rowsIn,
-          duplicateRows: rowsIn - split.length,
-          summedRows: split.length - rowsOut,
-        });
-        expect(rowsOut).toBe(model(placed, tier.resolutionMs).length);
-      }),
-      { numRuns: costlyRuns(15) },
-    );
-  });
+  it.each(DOWNSAMPLED_KINDS)(
+    "has one row per series and bucket of $name, and counts duplicates once",
+    async (tier) => {
+      await fc.assert(
+        fc.asyncProperty(anySplit, async (split) => {
+          const merged = await summed(await blocksOf(split), tier.storedLevel);
+          const placed = placedIn(split);
+          expect(await sumsOf(merged.blocks, tier.resolutionMs)).toEqual(model(placed, tier.resolutionMs));
+          const rowsIn = split.reduce((sum, { blocks }) => sum + blocks.length, 0);
+          const { rowsOut } = merged;
+          expect(merged).toMatchObject({
+            rowsIn,
+            duplicateRows: rowsIn - split.length,
+            summedRows: split.length - rowsOut,
+          });
+          expect(rowsOut).toBe(model(placed, tier.resolutionMs).length);
+        }),
+        { numRuns: costlyRuns(15) },
+      );
+    },
+  );
 
   it("produces the same block whatever the order of its sources", async () => {
     await fc.assert(
@@ -191,7 +193,7 @@ describe("a merge into a tier", () => {
     const { blocks } = await summed(sources, FIVE_MINUTES);
     const [{ meta, bytes }] = blocks as [StoredBlock];
     expect(readBlockMeta(bytes)).toEqual(meta);
-    expect(meta).toMatchObject({ tenant: "acme", shard: 7, level: FIVE_MINUTES, createdBy: "" });
+    expect(meta).toMatchObject({ tenant: "acme", shard: 7, kind: kindOfLevel(FIVE_MINUTES), createdBy: "" });
     expect(meta.origin).toEqual({ sources: sources.map(({ meta: { id } }) => id).sort(), outputCount: 1 });
     expect(ulidTimeMs(meta.id)).toBe(Math.max(...sources.map((source) => ulidTimeMs(source.meta.id))));
   });
@@ -253,23 +255,28 @@ describe("a merge into a tier", () => {
   });
 
   it.each<{ name: string; change: Partial<StoredBlock["meta"]>[]; outputLevel: number; problem: string }>([
-    { name: "a segment", change: [{ level: 0 }], outputLevel: 5, problem: "level=0 output_level=5" },
-    { name: "a level that is not a tier", change: [{ level: 2 }], outputLevel: 3, problem: "output_level=3" },
+    { name: "a segment", change: [{ kind: SEGMENT }], outputLevel: 5, problem: "level=0 output_level=5" },
+    {
+      name: "a level that is not a tier",
+      change: [{ kind: kindOfLevel(2) }],
+      outputLevel: 3,
+      problem: "output_level=3",
+    },
     {
       name: "the level of the sources",
-      change: [{ level: 5 }],
+      change: [{ kind: kindOfLevel(5) }],
       outputLevel: 5,
       problem: "level=5 output_level=5",
     },
     {
       name: "a level below the sources",
-      change: [{ level: 6 }],
+      change: [{ kind: kindOfLevel(6) }],
       outputLevel: 5,
       problem: "level=6 output_level=5",
     },
     {
       name: "a tier as the next level",
-      change: [{ level: 3 }],
+      change: [{ kind: kindOfLevel(3) }],
       outputLevel: 0,
       problem: "level=3 output_level=0",
     },
@@ -294,7 +301,7 @@ describe("a merge into the day tier", () => {
         const merged = await summed(sources, DAY);
         expect(await rowsOf(merged.blocks)).toEqual([...new Set(await rowsOf(sources))]);
         expect(merged).toMatchObject({ rowsOut: split.length, summedRows: 0 });
-        for (const { meta } of merged.blocks) expect(meta.level).toBe(DAY);
+        for (const { meta } of merged.blocks) expect(meta.kind.storedLevel).toBe(DAY);
       }),
       { numRuns: costlyRuns(8) },
     );
@@ -313,11 +320,11 @@ describe("a merge into the day tier", () => {
 });
 
 describe("a rewritten block of a tier", () => {
-  it.each(SUMS)(
+  it.each(DOWNSAMPLED_KINDS)(
     "keeps the resolution of $name, without the rows whose time is deleted",
-    async ({ level }) => {
+    async (kind) => {
       const rows = [rowOf(1), rowOf(2), rowOf(HOUR + 1), rowOf(HOUR + 2)];
-      const { blocks: sources } = await summed([await block(rows)], level);
+      const { blocks: sources } = await summed([await block(rows)], kind.storedLevel);
       const deleted = (startMs: number, endMs: number) => ({
         list: [{ number: 7, tenant: "acme", matchers: [], startMs, endMs }],
         upTo: 7,
@@ -325,7 +332,7 @@ describe("a rewritten block of a tier", () => {
       });
       const whole = await merge(sources, deleted(START, START + HOUR));
       expect(whole).toMatchObject({ rowsIn: 2, rowsOut: 1, summedRows: 0 });
-      expect(whole.blocks[0]!.meta).toMatchObject({ level, origin: { isRewrite: true } });
+      expect(whole.blocks[0]!.meta).toMatchObject({ kind, origin: { isRewrite: true } });
       expect(await sumsOf(whole.blocks, HOUR)).toEqual(model(rows.slice(2), HOUR));
       // A summed row carries the timestamp of its latest input row, so a deletion that covers only
       // earlier input rows has no effect.
@@ -338,17 +345,5 @@ describe("a rewritten block of a tier", () => {
     const rewrite = { list: [], upTo: 7, isRewrite: true };
     const { blocks } = await summed([await block([rowOf(1)])], FIVE_MINUTES);
     await expect(merge(blocks, rewrite, ONE_HOUR)).rejects.toThrow("level=5 output_level=6");
-  });
-});
-
-describe("tierOfLevel", () => {
-  it.each([
-    { level: 3, name: undefined },
-    { level: 4, name: "day" },
-    { level: 5, name: "5m" },
-    { level: 6, name: "1h" },
-    { level: 7, name: undefined },
-  ])("of level $level is $name", ({ level, name }) => {
-    expect(tierOfLevel(level)?.name).toBe(name);
   });
 });

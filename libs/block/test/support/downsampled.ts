@@ -9,7 +9,6 @@ import {
   decodeSymbols,
   fetchRetainedSamples,
   fetchSections,
-  isDerived,
   MemoryPartSink,
   pageOfRetainedSamples,
   rollUp,
@@ -20,6 +19,7 @@ import {
 } from "../../src/index.ts";
 import { blockId, never, readerOf, sourceOf, type StoredBlock } from "./merge-fixture.ts";
 import { readDataset } from "./read-dataset.ts";
+import { kindOfLevel } from "../../src/block-kind.ts";
 
 /** Writes a block that gets subsamples and minutes however small it is, unless it `isOld`. */
 export function downsampledBlock(
@@ -29,7 +29,7 @@ export function downsampledBlock(
 ): StoredBlock {
   const [sink, least] = [new MemoryPartSink(), isOld ? Infinity : 0];
   const options = { pageValues, downsampledFrom: { values: least, rows: least } };
-  const writer = new BlockWriter({ tenant, shard, level, createdBy: "" }, sink, options);
+  const writer = new BlockWriter({ tenant, shard, kind: kindOfLevel(level), createdBy: "" }, sink, options);
   for (const [service, own] of Map.groupBy(rows, ({ labels }) => labels["service_name"]!))
     writer.addDataset(tenant, service, ProfileMerger.merge([buildProfileColumns(own)]));
   return { meta: writer.finish(blockId(number)), bytes: sink.build() };
@@ -62,7 +62,7 @@ export interface ReadSubsample {
 export async function readSubsamples(block: StoredBlock): Promise<ReadSubsample[]> {
   const { meta, bytes } = block;
   const dataset = meta.datasets[0]!;
-  const { rows }: { rows: RowColumns } = await (isDerived(meta)
+  const { rows }: { rows: RowColumns } = await (meta.kind.type === "rollup"
     ? readSums(block, "hours")
     : readDataset(bytes, dataset));
   const allRows = rows.series.map((_, row) => row);

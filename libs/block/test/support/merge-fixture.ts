@@ -10,6 +10,7 @@ import {
   type RangeReader,
 } from "../../src/index.ts";
 import { readDataset } from "./read-dataset.ts";
+import { SEGMENT, targetKindOfLevel } from "../../src/block-kind.ts";
 
 export const never = new AbortController().signal;
 
@@ -32,7 +33,7 @@ export function blockId(number: number): string {
 
 /** Pages are tiny, so that a few rows fill several. */
 export const pageValues = 3;
-const SEGMENT = { tenant: "", shard: 7, level: 0, createdBy: "writer-0" };
+const IDENTITY = { tenant: "", shard: 7, kind: SEGMENT, createdBy: "writer-0" };
 
 /**
  * Builds a segment from the given rows. Datasets are written in the order in which they first
@@ -41,7 +42,7 @@ const SEGMENT = { tenant: "", shard: 7, level: 0, createdBy: "writer-0" };
 export function segmentOf(placed: readonly PlacedRow[], number: number): StoredBlock {
   if (placed.length === 0) return emptySegment(number);
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter(SEGMENT, sink, { pageValues });
+  const writer = new BlockWriter(IDENTITY, sink, { pageValues });
   for (const rows of Map.groupBy(placed, ({ tenant, service }) => `${tenant}/${service}`).values()) {
     const columns = buildProfileColumns(rows.map(({ row }) => row));
     writer.addDataset(rows[0]!.tenant, rows[0]!.service, sorted(columns));
@@ -58,7 +59,7 @@ export function blockOf(
   number: number,
 ): StoredBlock {
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter(SEGMENT, sink);
+  const writer = new BlockWriter(IDENTITY, sink);
   writer.addDataset(tenant, service, sorted(columns));
   const meta = writer.finish(blockId(number));
   return { meta, bytes: sink.build() };
@@ -102,7 +103,7 @@ export async function merge(
   const input = {
     sources: blocks.map(sourceOf),
     openSink,
-    outputLevel,
+    targetKind: targetKindOfLevel(outputLevel),
     pageValues,
     ...(deletions && { deletions }),
   };

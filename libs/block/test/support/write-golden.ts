@@ -8,6 +8,7 @@ import { downsampledBlock, rollupOf } from "./downsampled.ts";
 import { evenRows, goldenRows, repeatedRows, sharedRows, tierSources } from "./golden-rows.ts";
 import { blockId, blockOf, merge, type StoredBlock } from "./merge-fixture.ts";
 import { readBlockMeta } from "./read-block-meta.ts";
+import { kindOfLevel } from "../../src/block-kind.ts";
 
 function segment(rows: readonly RowSketch[]): StoredBlock {
   return blockOf("acme", "shop", buildProfileColumns(rows), 1);
@@ -44,7 +45,7 @@ const fiveMinutes = await merged([tierSource], 5);
 const copied = downsampledBlock(evenRows, 1);
 const blocks = {
   copied,
-  rollup: (await rollupOf([copied], rollupPeriodOf(8, copied.meta.minTimeMs)!))!,
+  rollup: (await rollupOf([copied], rollupPeriodOf(kindOfLevel(8), copied.meta.minTimeMs)!))!,
   "large-sums": await levelTwo(repeatedRows["acme"]!),
   segment: segment(sharedRows["acme"]!),
   merged: await merged(halves(sharedRows["acme"]!)),

@@ -5,6 +5,7 @@ import {
   type MergeDeletions,
   type RollupPeriod,
   type SourceFault,
+  type BlockKind,
 } from "@hearth/block";
 import type { BlockLocation } from "@hearth/object-store";
 import {
@@ -31,28 +32,25 @@ export type Job = CompactionJob | ObjectRemovalJob;
 
 /**
  * A job that merges blocks. An ordinary merge produces one block per tenant at the next level. A
- * job that builds a tier (a level for past days) produces one block for a single tenant. If all of
- * a tenant's rows have been deleted, no block is written for that tenant.
+ * job with a `targetKind` produces one block for a single tenant. If all of a tenant's rows have
+ * been deleted, no block is written for that tenant.
  */
 export interface CompactionJob {
   readonly type: "compaction";
   readonly claim: JobClaim;
   readonly shard: number;
-  /** The compaction level of the source blocks. */
-  readonly level: number;
+  /** The kind of the source blocks. */
+  readonly kind: BlockKind;
   /** The blocks to merge, sorted by ID. */
   readonly sources: readonly BlockMeta[];
   /**
    * The deletions to apply during the merge. `deletions.isRewrite` is true if the job just rewrites
-   * a single block, without changing the block's level.
+   * a single block, without changing the block's kind.
    */
   readonly deletions: MergeDeletions;
-  /**
-   * The level of the output block if the job builds a tier, or 0 for an ordinary merge or a
-   * rewrite.
-   */
-  readonly outputLevel: number;
-  /** Set for a rollup, a downsampled copy of a period. Its sources have any shards and levels. */
+  /** The kind of the output block. An ordinary merge or a rewrite has none. */
+  readonly targetKind?: BlockKind | undefined;
+  /** Set for a rollup, a downsampled copy of a period. Its sources have any shards and kinds. */
   readonly period?: RollupPeriod | undefined;
   /** The newest block format that all readers support. */
   readonly maxFormatVersion: number;
@@ -75,7 +73,7 @@ export interface DroppedRows {
   readonly duplicateRows: number;
   /** The number of rows dropped because of a deletion request, per tenant. */
   readonly deletedRows: ReadonlyMap<string, number>;
-  /** The number of rows that were summed into another row while building a tier. */
+  /** The number of rows that were summed into another row by downsampling. */
   readonly summedRows: number;
 }
 

@@ -13,15 +13,15 @@ const SERIES_BYTES = 2_400;
 export function jobNeed({ sources }: CompactionJob, jobMemoryBytes: number): MemoryNeed {
   const bound = sources.reduce((memory, source) => memory.add(source), new MergeMemory());
   const filledBytes = sources.reduce(
-    (sum, { level, sizeBytes }) =>
-      sum + sizeBytes * (level === 0 ? BUFFERS.perSegmentByte : BUFFERS.perBlockByte),
+    (sum, { kind, sizeBytes }) =>
+      sum + sizeBytes * (kind.type === "segment" ? BUFFERS.perSegmentByte : BUFFERS.perBlockByte),
     BUFFERS.minBytes,
   );
   const unusedBytes = Math.max(0, new MergeMemory().bytes - filledBytes);
-  // `MergeMemory` assumes that segments (level 0) repeat each other's series. The series within one
+  // `MergeMemory` assumes that segments repeat each other's series. The series within one
   // dataset are all distinct, so we add memory for the dataset with the most.
   const seriesCount = sources
-    .flatMap(({ level, datasets }) => (level === 0 ? datasets : []))
+    .flatMap(({ kind, datasets }) => (kind.type === "segment" ? datasets : []))
     .reduce((most, each) => Math.max(most, each.seriesCount), 0);
   const bytes = Math.min(bound.bytes - unusedBytes + SERIES_BYTES * seriesCount, jobMemoryBytes || Infinity);
   // Unlike a query, a job has no filter that could make it much smaller than predicted. So it needs

@@ -10,6 +10,7 @@ import {
   type MergeSource,
   type RangeReader,
   type RollupPeriod,
+  type BlockKind,
 } from "@hearth/block";
 import {
   blockObjectKey,
@@ -45,11 +46,8 @@ export interface MergeTask extends ReadingTask {
    */
   readonly packedSources: readonly Uint8Array[];
   readonly deletions: MergeDeletions;
-  /**
-   * The level of the output block if the job builds a tier (a level for past days), or 0 for an
-   * ordinary merge or a rewrite.
-   */
-  readonly outputLevel: number;
+  /** The kind of the output block. An ordinary merge or a rewrite has none. */
+  readonly targetKind?: BlockKind | undefined;
   readonly period?: RollupPeriod | undefined;
   readonly maxFormatVersion: number;
   readonly token: number;
@@ -89,8 +87,8 @@ export const verify = workerTask(async (task: ReadingTask & { readonly blocks: r
 
 async function mergeInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {
   const sources = openSources(task);
-  const { deletions, outputLevel, maxFormatVersion, token } = task;
-  const input = { sources, openSink: () => spool.open(), deletions, outputLevel, maxFormatVersion, token };
+  const { deletions, targetKind, maxFormatVersion, token } = task;
+  const input = { sources, openSink: () => spool.open(), deletions, targetKind, maxFormatVersion, token };
   const { duplicateRows, deletedRows, summedRows, ...result } = await mergeBlocks(input, signal);
   const outputs = result.outputs.map(({ meta, sink }) => ({ meta, content: sink.finish() }));
   return { type: "merged", outputs, duplicateRows, deletedRows, summedRows };

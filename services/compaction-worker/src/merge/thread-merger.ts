@@ -67,7 +67,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
     const task = {
       packedSources: job.sources.map(packBlockMeta),
       deletions: job.deletions,
-      outputLevel: job.outputLevel,
+      targetKind: job.targetKind,
       period: job.period,
       maxFormatVersion: job.maxFormatVersion,
       token: job.claim.token,

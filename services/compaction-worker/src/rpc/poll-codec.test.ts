@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { blockMetaToWire } from "@hearth/block";
+import { blockMetaToWire, DAILY, kindOfLevel } from "@hearth/block";
 import { deletionToWire } from "@hearth/block/deletions";
 import {
   PollJobsRequestSchema,
@@ -14,7 +14,7 @@ import { decodePollResponse, encodePoll, reportSizeBytes } from "./poll-codec.ts
 
 const claim = { job: 7, token: 12 };
 const wireClaim = { job: 7n, token: 12n };
-const output = blockMeta({ id: "01J2VJQPYDC160REPAD2VN88XN", level: 1 });
+const output = blockMeta({ id: "01J2VJQPYDC160REPAD2VN88XN", kind: kindOfLevel(1) });
 const origin = { sources: ["01J2VJQPYDC160REPAD2VN88XM"], outputCount: 1 };
 
 const deletion = {
@@ -129,27 +129,27 @@ describe("decodePollResponse", () => {
           type: "compaction",
           claim,
           shard: 3,
-          level: 1,
+          kind: kindOfLevel(1),
           sources: [output],
           deletions: { list: [deletion], upTo: 9, isRewrite: true },
-          outputLevel: 0,
+          targetKind: undefined,
           maxFormatVersion: 4,
         },
         {
           type: "compaction",
           claim: { job: 11, token: 4 },
           shard: 3,
-          level: 3,
+          kind: kindOfLevel(3),
           sources: [],
           deletions: { list: [], upTo: 0, isRewrite: false },
-          outputLevel: 4,
+          targetKind: DAILY,
           maxFormatVersion: 4,
         },
         {
           type: "object removal",
           claim: { job: 8, token: 1 },
-          objects: [{ id: "A", tenant: "acme", shard: 2, level: 1 }],
-          successors: [{ id: "B", tenant: "acme", shard: 2, level: 2, sizeBytes: 9 }],
+          objects: [{ id: "A", tenant: "acme", shard: 2, kind: kindOfLevel(1) }],
+          successors: [{ id: "B", tenant: "acme", shard: 2, kind: kindOfLevel(2), sizeBytes: 9 }],
         },
       ],
       unreadable: [],

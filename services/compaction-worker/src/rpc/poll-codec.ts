@@ -1,5 +1,11 @@
 import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
-import { blockMetaFromWire, BLOCK_FORMATS, rollupPeriodOf } from "@hearth/block";
+import {
+  blockMetaFromWire,
+  BLOCK_FORMATS,
+  rollupPeriodOf,
+  kindOfLevel,
+  targetKindOfLevel,
+} from "@hearth/block";
 import { deletionFromWire } from "@hearth/block/deletions";
 import { DataLossError, DomainError } from "@hearth/errors";
 import {
@@ -75,27 +81,23 @@ function readable<W extends WireCompactionJob | WireObjectRemovalJob>(
 }
 
 function decodeCompaction(wire: WireCompactionJob, maxFormatVersion: number): Job {
-  const { shard, level, isRewrite, outputLevel } = wire;
+  const { shard, isRewrite } = wire;
+  const [kind, targetKind] = [kindOfLevel(wire.level), targetKindOfLevel(wire.outputLevel)];
   const sources = wire.sources.map(blockMetaFromWire);
   const list = wire.deletions.map(deletionFromWire);
   const deletions = { list, upTo: toNumber(wire.deletionsApplied), isRewrite };
   const claim = decodeClaim(wire.claim);
-  const period = rollupPeriodOf(outputLevel, toNumber(wire.periodStartMs));
-  return {
-    type: "compaction",
-    claim,
-    shard,
-    level,
-    sources,
-    deletions,
-    outputLevel,
-    period,
-    maxFormatVersion,
-  };
+  const period = targetKind && rollupPeriodOf(targetKind, toNumber(wire.periodStartMs));
+  return { type: "compaction", claim, shard, kind, sources, deletions, targetKind, period, maxFormatVersion };
 }
 
 function decodeObjectRemoval(wire: WireObjectRemovalJob): Job {
-  const locationOf = ({ block, tenant, shard, level }: ObjectRef) => ({ id: block, tenant, shard, level });
+  const locationOf = ({ block, tenant, shard, level }: ObjectRef) => ({
+    id: block,
+    tenant,
+    shard,
+    kind: kindOfLevel(level),
+  });
   const successors = wire.successors.map((ref) => ({ ...locationOf(ref), sizeBytes: Number(ref.sizeBytes) }));
   return {
     type: "object removal",

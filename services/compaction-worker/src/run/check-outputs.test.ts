@@ -1,17 +1,18 @@
+import { kindOfLevel, SEGMENT } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 
 import { compaction } from "../../test/support/jobs.ts";
 import { textBlock } from "../../test/support/text-blocks.ts";
 import { problemOfOutputs } from "./check-outputs.ts";
 
-const place = { id: "A", tenant: "", shard: 2, level: 0 };
+const place = { id: "A", tenant: "", shard: 2, kind: SEGMENT };
 const sources = [
   textBlock(place, ["acme/1", "evil/1"]).meta,
   textBlock({ ...place, id: "B" }, ["acme/1", "acme/2"]).meta,
 ];
-const job = compaction({ job: 1, token: 1 }, { shard: 2, level: 0, sources });
-const acme = textBlock({ id: "C", tenant: "acme", shard: 2, level: 1 }, ["acme/1", "acme/2"]);
-const evil = textBlock({ id: "D", tenant: "evil", shard: 2, level: 1 }, ["evil/1"]);
+const job = compaction({ job: 1, token: 1 }, { shard: 2, kind: SEGMENT, sources });
+const acme = textBlock({ id: "C", tenant: "acme", shard: 2, kind: kindOfLevel(1) }, ["acme/1", "acme/2"]);
+const evil = textBlock({ id: "D", tenant: "evil", shard: 2, kind: kindOfLevel(1) }, ["evil/1"]);
 
 const NONE = { deletedRows: new Map<string, number>(), summedRows: 0 };
 
@@ -42,13 +43,13 @@ describe("outputs of a job", () => {
     },
     {
       name: "one has another shard",
-      outputs: [acme, textBlock({ id: "D", tenant: "evil", shard: 3, level: 1 }, ["evil/1"])],
+      outputs: [acme, textBlock({ id: "D", tenant: "evil", shard: 3, kind: kindOfLevel(1) }, ["evil/1"])],
       duplicateRows: 1,
       want: "output has the wrong level or shard: block=D level=1 shard=3",
     },
     {
       name: "one has another level",
-      outputs: [acme, textBlock({ id: "D", tenant: "evil", shard: 2, level: 2 }, ["evil/1"])],
+      outputs: [acme, textBlock({ id: "D", tenant: "evil", shard: 2, kind: kindOfLevel(2) }, ["evil/1"])],
       duplicateRows: 1,
       want: "output has the wrong level or shard: block=D level=2 shard=2",
     },
@@ -61,13 +62,13 @@ describe("outputs of a job that applies deletions", () => {
   const list = [{ number: 7, tenant: "acme", matchers: [], startMs: 0, endMs: 9 }];
   const deleting = compaction(
     { job: 1, token: 1 },
-    { shard: 2, level: 0, sources, deletions: { list, upTo: 7, isRewrite: false } },
+    { shard: 2, kind: SEGMENT, sources, deletions: { list, upTo: 7, isRewrite: false } },
   );
   const applied = ({ meta }: typeof acme, deletionsApplied = 7): typeof acme => ({
     meta: { ...meta, origin: { sources: [], outputCount: 2, deletionsApplied } },
     bytes: new Uint8Array(0),
   });
-  const one = textBlock({ id: "C", tenant: "acme", shard: 2, level: 1 }, ["acme/2"]);
+  const one = textBlock({ id: "C", tenant: "acme", shard: 2, kind: kindOfLevel(1) }, ["acme/2"]);
 
   it.each([
     { name: "rows of the tenant", outputs: [applied(one), applied(evil)], deleted: { acme: 2 } },
@@ -104,12 +105,17 @@ describe("outputs of a job that applies deletions", () => {
   });
 
   it("have the level of the source in a rewrite", () => {
-    const own = textBlock({ id: "E", tenant: "acme", shard: 2, level: 2 }, ["acme/1", "acme/2"]).meta;
+    const own = textBlock({ id: "E", tenant: "acme", shard: 2, kind: kindOfLevel(2) }, [
+      "acme/1",
+      "acme/2",
+    ]).meta;
     const rewrite = compaction(
       { job: 1, token: 1 },
-      { shard: 2, level: 2, sources: [own], deletions: { list, upTo: 7, isRewrite: true } },
+      { shard: 2, kind: kindOfLevel(2), sources: [own], deletions: { list, upTo: 7, isRewrite: true } },
     );
-    const output = applied(textBlock({ id: "F", tenant: "acme", shard: 2, level: 2 }, ["acme/2"]));
+    const output = applied(
+      textBlock({ id: "F", tenant: "acme", shard: 2, kind: kindOfLevel(2) }, ["acme/2"]),
+    );
     const dropped = { duplicateRows: 0, deletedRows: new Map([["acme", 1]]), summedRows: 0 };
     expect(problemOfOutputs(rewrite, { outputs: [output], ...dropped })).toBeUndefined();
     expect(problemOfOutputs(rewrite, { outputs: [applied(one)], ...dropped })).toMatch(/wrong level/u);
@@ -118,11 +124,15 @@ describe("outputs of a job that applies deletions", () => {
 
 describe("outputs of a job that sums rows", () => {
   const own = ["A", "B"].map(
-    (id, number) => textBlock({ id, tenant: "acme", shard: 2, level: 3 }, [`acme/${number}`, "acme/9"]).meta,
+    (id, number) =>
+      textBlock({ id, tenant: "acme", shard: 2, kind: kindOfLevel(3) }, [`acme/${number}`, "acme/9"]).meta,
   );
-  const summing = compaction({ job: 1, token: 1 }, { shard: 2, level: 3, sources: own, outputLevel: 6 });
+  const summing = compaction(
+    { job: 1, token: 1 },
+    { shard: 2, kind: kindOfLevel(3), sources: own, targetKind: kindOfLevel(6) },
+  );
   const outputOf = (level: number): ReturnType<typeof textBlock> =>
-    textBlock({ id: "C", tenant: "acme", shard: 2, level }, ["acme/sum"]);
+    textBlock({ id: "C", tenant: "acme", shard: 2, kind: kindOfLevel(level) }, ["acme/sum"]);
   const dropped = { duplicateRows: 1, deletedRows: new Map<string, number>() };
 
   it.each([
@@ -149,8 +159,8 @@ describe("outputs of a job that sums rows", () => {
   });
 
   it("are invalid when the job has no tier", () => {
-    const plain = compaction({ job: 1, token: 1 }, { shard: 2, level: 3, sources: own });
+    const plain = compaction({ job: 1, token: 1 }, { shard: 2, kind: kindOfLevel(3), sources: own });
     const problem = problemOfOutputs(plain, { outputs: [outputOf(4)], ...dropped, summedRows: 2 });
-    expect(problem).toBe("rows were summed, but the job has no tier: summed=2");
+    expect(problem).toBe("rows were summed, but the job does not downsample: summed=2");
   });
 });

@@ -1,4 +1,4 @@
-import { type BlockMeta, tierOfLevel } from "@hearth/block";
+import { type BlockMeta, compareKinds, outputKindOf } from "@hearth/block";
 
 import type { CompactionJob, DroppedRows } from "../jobs/job.ts";
 
@@ -14,16 +14,16 @@ interface Outputs extends DroppedRows {
  * @returns a description of the first problem, or undefined if there is none.
  */
 export function problemOfOutputs(
-  { sources, level, shard, deletions, outputLevel, period }: CompactionJob,
+  { sources, kind, shard, deletions, targetKind, period }: CompactionJob,
   { outputs, duplicateRows, deletedRows, summedRows }: Outputs,
 ): string | undefined {
   // Only a rollup job has a period. Its output is an extra copy, so no rows can be lost.
   if (period) return undefined;
   const metas = outputs.map(({ meta }) => meta);
-  const wantedLevel = outputLevel || (deletions.isRewrite ? level : level + 1);
-  const misplaced = metas.find((meta) => meta.level !== wantedLevel || meta.shard !== shard);
+  const wantedKind = outputKindOf(kind, { targetKind, isRewrite: deletions.isRewrite });
+  const misplaced = metas.find((meta) => compareKinds(meta.kind, wantedKind) !== 0 || meta.shard !== shard);
   if (misplaced) {
-    return `output has the wrong level or shard: block=${misplaced.id} level=${misplaced.level} shard=${misplaced.shard}`;
+    return `output has the wrong level or shard: block=${misplaced.id} level=${misplaced.kind.storedLevel} shard=${misplaced.shard}`;
   }
   const unmarked = metas.find(({ origin }) => (origin?.deletionsApplied ?? 0) !== deletions.upTo);
   if (unmarked) return `output has the wrong deletions applied: block=${unmarked.id} up_to=${deletions.upTo}`;
@@ -37,8 +37,8 @@ export function problemOfOutputs(
   if (!isEach || emptied.some((tenant) => !deletedRows.has(tenant))) {
     return `outputs do not match the tenants of the sources: sources=${wanted.length} outputs=${made.length}`;
   }
-  if (summedRows > 0 && (tierOfLevel(outputLevel)?.resolutionMs ?? 0) === 0)
-    return `rows were summed, but the job has no tier: summed=${summedRows}`;
+  if (summedRows > 0 && targetKind?.type !== "downsampled")
+    return `rows were summed, but the job does not downsample: summed=${summedRows}`;
   const rowsIn = rowsOf(sources);
   const rowsOut = rowsOf(metas);
   const deleted = [...deletedRows.values()].reduce((sum, rows) => sum + rows, 0);

@@ -60,8 +60,8 @@ export class JobRunner {
   async #compact(job: CompactionJob, signal: AbortSignal): Promise<JobOutcome> {
     const { clock, metrics } = this.#deps;
     const labels = {
-      tenant: job.level === 0 ? "" : (job.sources[0]?.tenant ?? ""),
-      level: String(job.level),
+      tenant: job.kind.type === "segment" ? "" : (job.sources[0]?.tenant ?? ""),
+      level: String(job.kind.storedLevel),
     };
     const startedMs = clock.monotonicMs();
     let status: Status = "failure";
@@ -83,7 +83,7 @@ export class JobRunner {
   }
 
   #merge(job: CompactionJob, signal: AbortSignal): Promise<JobOutcome> {
-    const attributes = { shard: job.shard, level: job.level, sources: job.sources.length };
+    const attributes = { shard: job.shard, level: job.kind.storedLevel, sources: job.sources.length };
     const limit = { ms: this.#settings.jobTimeoutMs, what: "compaction" };
     const work = (limited: AbortSignal): Promise<JobOutcome> => runCompaction(job, this.#deps, limited);
     return withSpan("compaction", attributes, () => withTimeLimit(limit, this.#deps.clock, work, signal));
@@ -136,8 +136,8 @@ export class JobRunner {
     this.#deps.logger[level](message, {
       job: job.claim.job,
       shard: job.shard,
-      sourceLevel: job.level,
-      ...(job.outputLevel > 0 && { outputLevel: job.outputLevel }),
+      sourceLevel: job.kind.storedLevel,
+      ...(job.targetKind && { outputLevel: job.targetKind.storedLevel }),
       sources: job.sources.length,
       sourceBytes: sourceBytesOf(job),
       ...fields,

@@ -1,3 +1,4 @@
+import { kindOfLevel } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { blockObjectKey } from "@hearth/object-store";
@@ -17,7 +18,7 @@ import { OutputStore } from "./output-store.ts";
 const { signal } = new AbortController();
 const outputs = ["acme", "evil"].map((tenant): MergedOutput => {
   const id = `01J2VJQPYDC160REPAD2VN88X${tenant === "acme" ? "A" : "B"}`;
-  const { meta, bytes } = textBlock({ id, tenant, shard: 1, level: 1 }, [`${tenant}/1`]);
+  const { meta, bytes } = textBlock({ id, tenant, shard: 1, kind: kindOfLevel(1) }, [`${tenant}/1`]);
   return { meta, content: { type: "memory", bytes } };
 });
 

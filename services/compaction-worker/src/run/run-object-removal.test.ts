@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { SourceFault } from "@hearth/block";
+import { type SourceFault, kindOfLevel, SEGMENT } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
@@ -11,9 +11,15 @@ import { compactionWorkerMetrics } from "../metrics.ts";
 import { runObjectRemoval } from "./run-object-removal.ts";
 
 const { signal } = new AbortController();
-const source = { id: "01KDVDNA00000000000000000A", tenant: "", shard: 1, level: 0 };
+const source = { id: "01KDVDNA00000000000000000A", tenant: "", shard: 1, kind: SEGMENT };
 const unrelated = { ...source, id: "01KDVDNA00000000000000000B", shard: 2 };
-const successor = { id: "01KDVDNA00000000000000000C", tenant: "acme", shard: 1, level: 1, sizeBytes: 10 };
+const successor = {
+  id: "01KDVDNA00000000000000000C",
+  tenant: "acme",
+  shard: 1,
+  kind: kindOfLevel(1),
+  sizeBytes: 10,
+};
 const job = {
   type: "object removal",
   claim: { job: 1, token: 1 },

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { blockMetaFromWire, blockMetaToWire, type BlockMeta } from "@hearth/block";
+import { blockMetaFromWire, blockMetaToWire, type BlockMeta, isBelowMaxLevel } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import {
   FailureClass,
@@ -35,7 +35,6 @@ interface FakeJob {
 
 export const LEASE_MS = 15_000;
 const BLOCKS_IN_A_JOB = 4;
-const HIGHEST_LEVEL = 3;
 
 /**
  * A simple model of the metastore's role in compaction. Each job that it assigns merges up to four
@@ -188,9 +187,9 @@ export class FakeMetastore implements JobSource {
     const inJobs = new Set([...this.jobs.values()].flatMap(({ blocks }) => blocks.map(({ id }) => id)));
     const queues = Map.groupBy(
       [...this.index.values()].filter(
-        ({ id, level }) => level < HIGHEST_LEVEL && !inJobs.has(id) && !this.quarantined.has(id),
+        ({ id, kind }) => isBelowMaxLevel(kind) && !inJobs.has(id) && !this.quarantined.has(id),
       ),
-      ({ tenant, shard, level }) => `${shard}/${tenant}/${level}`,
+      ({ tenant, shard, kind }) => `${shard}/${tenant}/${kind.storedLevel}`,
     );
     for (const queue of queues.values()) {
       const sorted = queue.sort((a, b) => (a.id < b.id ? -1 : 1));
@@ -202,12 +201,22 @@ export class FakeMetastore implements JobSource {
 }
 
 function compactionOf({ number, token, blocks }: FakeJob) {
-  const { shard, level } = blocks[0]!;
-  return { claim: claimOf(number, token), shard, level, sources: blocks.map(blockMetaToWire) };
+  const { shard, kind } = blocks[0]!;
+  return {
+    claim: claimOf(number, token),
+    shard,
+    level: kind.storedLevel,
+    sources: blocks.map(blockMetaToWire),
+  };
 }
 
 function objectRemovalOf({ number, token, blocks }: FakeJob) {
-  const objects = blocks.map(({ id, tenant, shard, level }) => ({ block: id, tenant, shard, level }));
+  const objects = blocks.map(({ id, tenant, shard, kind }) => ({
+    block: id,
+    tenant,
+    shard,
+    level: kind.storedLevel,
+  }));
   return { claim: claimOf(number, token), objects };
 }
 

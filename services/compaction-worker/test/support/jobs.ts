@@ -1,4 +1,4 @@
-import type { BlockMeta, SourceFault } from "@hearth/block";
+import { type BlockMeta, type SourceFault, SEGMENT } from "@hearth/block";
 
 import { type CompactionJob, failure, type JobClaim, type ObjectRemovalJob } from "../../src/jobs/job.ts";
 
@@ -6,9 +6,9 @@ import { type CompactionJob, failure, type JobClaim, type ObjectRemovalJob } fro
 export function blockMeta(sketch: Partial<BlockMeta> & { readonly id: string }): BlockMeta {
   return {
     formatVersion: 4,
-    tenant: sketch.level === undefined || sketch.level === 0 ? "" : "acme",
+    tenant: (sketch.kind ?? SEGMENT).type === "segment" ? "" : "acme",
     shard: 1,
-    level: 0,
+    kind: SEGMENT,
     minTimeMs: 0,
     maxTimeMs: 0,
     createdBy: "",
@@ -24,10 +24,9 @@ export function compaction(claim: JobClaim, sketch: Partial<CompactionJob> = {})
     type: "compaction",
     claim,
     shard: 1,
-    level: 0,
+    kind: SEGMENT,
     sources: [blockMeta({ id: "A" })],
     deletions,
-    outputLevel: 0,
     maxFormatVersion: 4,
     ...sketch,
   };

@@ -1,7 +1,7 @@
 /** Simplified blocks for tests: their content is a JSON list of rows. */
 import { createHash } from "node:crypto";
 
-import type { BlockMeta, SourceFault } from "@hearth/block";
+import { type BlockMeta, type SourceFault, nextKind } from "@hearth/block";
 import { Code, DomainError, failureClassOf, isRetryable } from "@hearth/errors";
 import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 
@@ -23,7 +23,7 @@ export interface TextBlock {
  * @param place.tenant - the block's tenant, or an empty string if the block is a segment.
  */
 export function textBlock(
-  place: { readonly id: string; readonly tenant: string; readonly shard: number; readonly level: number },
+  place: Pick<BlockMeta, "id" | "tenant" | "shard" | "kind">,
   rows: readonly Row[],
 ): TextBlock {
   const bytes = new Uint8Array(Buffer.from(JSON.stringify(rows)));
@@ -130,7 +130,7 @@ function output(job: CompactionJob, tenant: string, rows: readonly Row[]): Merge
     .digest("hex")
     .toUpperCase();
   const id = newest.slice(0, 10) + hash.slice(0, 16);
-  const { meta, bytes } = textBlock({ id, tenant, shard: job.shard, level: job.level + 1 }, rows);
+  const { meta, bytes } = textBlock({ id, tenant, shard: job.shard, kind: nextKind(job.kind) }, rows);
   return { meta, content: { type: "memory", bytes } };
 }
 

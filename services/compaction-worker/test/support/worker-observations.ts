@@ -1,3 +1,4 @@
+import { SEGMENT } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
 import { seededRandom, UlidFactory } from "@hearth/runtime";
 
@@ -15,7 +16,7 @@ type Harness = ReturnType<typeof makeHarness>;
 export async function storeSegments(harness: Harness, count: number, rowBytes = 1): Promise<TextBlock[]> {
   const ulids = new UlidFactory({ clock: harness.clock, random: seededRandom(7) });
   const segments = Array.from({ length: count }, (_, index) =>
-    textBlock({ id: ulids.next(), tenant: "", shard: 1, level: 0 }, [
+    textBlock({ id: ulids.next(), tenant: "", shard: 1, kind: SEGMENT }, [
       `acme/${String(index).padEnd(rowBytes, "x")}`,
       "acme/same",
       "evil/same",

@@ -1,3 +1,4 @@
+import { kindOfLevel } from "@hearth/block";
 import { servicesByTenant } from "@hearth/block/services-by-tenant";
 import { commandLine } from "@hearth/config";
 import { blockObjectKey } from "@hearth/object-store";
@@ -46,7 +47,7 @@ export function corruptBlockReport({
   const { id, shard, level, stringTable, tenant } = meta;
   return {
     block: id,
-    object: blockObjectKey({ id, shard, level, tenant: stringTable[tenant] ?? "" }),
+    object: blockObjectKey({ id, shard, kind: kindOfLevel(level), tenant: stringTable[tenant] ?? "" }),
     problem: isMissing ? "missing" : "corrupt",
     reason,
     sizeBytes: Number(meta.sizeBytes),

@@ -7,6 +7,8 @@ import {
   decodePayload,
   encodePayload,
   type OpaqueBlock,
+  kindOfLevel,
+  type BlockKind,
 } from "@hearth/block";
 import { ByteReader, type ByteWriter } from "@hearth/columns";
 import type { DatasetDescriptor, SharedDescriptor } from "./shared-names.ts";
@@ -43,7 +45,7 @@ export interface RecordHead {
   readonly formatVersion: number;
   readonly tenant: string;
   readonly shard: number;
-  readonly level: number;
+  readonly kind: BlockKind;
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
   readonly createdBy: string;
@@ -101,7 +103,7 @@ export function encodeRecord(
   out.integer(block.formatVersion);
   out.string(block.tenant);
   out.integer(block.shard);
-  out.integer(block.level);
+  out.integer(block.kind.storedLevel);
   out.integer(block.minTimeMs);
   out.integer(block.maxTimeMs - block.minTimeMs);
   out.string(block.createdBy);
@@ -129,13 +131,13 @@ export function decodeRecordHead(bytes: ByteReader): RecordHead {
   const formatVersion = bytes.integer();
   const tenant = bytes.string();
   const shard = bytes.integer();
-  const level = bytes.integer();
+  const kind = kindOfLevel(bytes.integer());
   const minTimeMs = bytes.integer();
   const maxTimeMs = minTimeMs + bytes.integer();
   const createdBy = bytes.string();
   const sizeBytes = bytes.integer();
   const datasetCount = bytes.integer();
-  return { formatVersion, tenant, shard, level, minTimeMs, maxTimeMs, createdBy, sizeBytes, datasetCount };
+  return { formatVersion, tenant, shard, kind, minTimeMs, maxTimeMs, createdBy, sizeBytes, datasetCount };
 }
 
 /** `numbers` is positioned at the dataset's numeric fields, which need not be read to their end. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { BlockMeta, DatasetMeta } from "@hearth/block";
+import { type BlockMeta, type DatasetMeta, kindOfLevel } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { blockRejection, isTenant } from "./check-block.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
@@ -11,7 +11,7 @@ const withDataset = (fields: Partial<DatasetMeta>, of: Partial<BlockMeta> = {}):
 describe("blockRejection", () => {
   it.each([
     { name: "a segment", block: block(id) },
-    { name: "a block of one tenant", block: block(id, { level: 1, tenant: "acme" }) },
+    { name: "a block of one tenant", block: block(id, { kind: kindOfLevel(1), tenant: "acme" }) },
     { name: "a block with a single point in time", block: withDataset({ maxTimeMs: START_MS }) },
     { name: "a dataset without label sets", block: withDataset({ labelSets: [] }) },
     { name: "a dataset that spans the whole block", block: withDataset({ sizeBytes: 10_000 }) },
@@ -31,7 +31,7 @@ describe("blockRejection", () => {
     { block: block("01J"), want: "the id is not a ulid" },
     { block: block(id.toLowerCase()), want: "the id is not a ulid" },
     { block: block(id, { shard: 0 }), want: "the shard is out of range" },
-    { block: block(id, { level: 16 }), want: "the level is out of range" },
+    { block: block(id, { kind: kindOfLevel(16) }), want: "the level is out of range" },
     ...[0, 3, 5].map((formatVersion) => ({
       block: block(id, { formatVersion }),
       want: `the format is not supported: version=${formatVersion}`,
@@ -41,11 +41,11 @@ describe("blockRejection", () => {
     { block: block(id, { sizeBytes: 2 ** 53 }), want: "the size is out of range" },
     { block: block(id, { datasets: [], minTimeMs: 0, maxTimeMs: 1 }), want: "there are no datasets" },
     { block: block(id, { tenant: "acme" }), want: "a segment belongs to no tenant" },
-    { block: block(id, { level: 1 }), want: "the tenant is invalid" },
-    { block: block(id, { level: 1, tenant: "../x" }), want: "the tenant is invalid" },
+    { block: block(id, { kind: kindOfLevel(1) }), want: "the tenant is invalid" },
+    { block: block(id, { kind: kindOfLevel(1), tenant: "../x" }), want: "the tenant is invalid" },
     { block: withDataset({ tenant: "" }), want: "dataset 0: the tenant is invalid" },
     {
-      block: withDataset({ tenant: "b" }, { level: 1, tenant: "a" }),
+      block: withDataset({ tenant: "b" }, { kind: kindOfLevel(1), tenant: "a" }),
       want: "dataset 0: the tenant is not that of the block",
     },
     {

@@ -5,7 +5,6 @@ import type { NewBlock } from "./block-record.ts";
 
 /** Sanity limits for the metadata of one block. Valid blocks stay far below them. */
 const BLOCK_LIMITS = {
-  level: 15,
   datasets: 65_536,
   sections: 64,
   hostLength: 16_384,
@@ -34,7 +33,7 @@ const TENANT_PATTERN = /^[a-zA-Z0-9!\-_.*'()]{1,150}$/;
 export function blockRejection(block: NewBlock): string | undefined {
   if (!isUlid(block.id)) return "the id is not a ulid";
   if (!isCount(block.shard, 0xffff_ffff) || block.shard < 1) return "the shard is out of range";
-  if (!isCount(block.level, BLOCK_LIMITS.level)) return "the level is out of range";
+  if (block.kind.type === "invalid") return "the level is out of range";
   if (!isInRange(block.formatVersion, BLOCK_FORMATS))
     return `the format is not supported: version=${block.formatVersion}`;
   if (!isTimeRange(block)) return "the time range is invalid";
@@ -53,7 +52,8 @@ export function isTenant(tenant: string): boolean {
 }
 
 function tenantRejection(block: NewBlock): string | undefined {
-  if (block.level === 0) return block.tenant === "" ? undefined : "a segment belongs to no tenant";
+  if (block.kind.type === "segment")
+    return block.tenant === "" ? undefined : "a segment belongs to no tenant";
   return isTenant(block.tenant) ? undefined : "the tenant is invalid";
 }
 
@@ -67,7 +67,8 @@ function datasetsRejection(block: NewBlock): string | undefined {
 
 function datasetRejection(dataset: NewBlock["datasets"][number], block: NewBlock): string | undefined {
   if (!isTenant(dataset.tenant)) return "the tenant is invalid";
-  if (block.level > 0 && dataset.tenant !== block.tenant) return "the tenant is not that of the block";
+  if (block.kind.type !== "segment" && dataset.tenant !== block.tenant)
+    return "the tenant is not that of the block";
   if (!isTimeRange(dataset)) return "the time range is invalid";
   if (dataset.minTimeMs < block.minTimeMs || dataset.maxTimeMs > block.maxTimeMs) {
     return "the time range is not within that of the block";

@@ -1,4 +1,4 @@
-import { type BlockMeta, isDerived } from "@hearth/block";
+import type { BlockMeta } from "@hearth/block";
 import { type DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 import { RowList } from "./row-list.ts";
 
@@ -27,7 +27,7 @@ export interface TenantRows {
   readonly nameHash: HashWords;
 }
 
-type ListedBlock = Pick<BlockMeta, "shard" | "level" | "sizeBytes">;
+type ListedBlock = Pick<BlockMeta, "shard" | "kind" | "sizeBytes">;
 
 /** The measured memory of the objects of a tenant, a row list and a row in a list. */
 const BYTES = { tenant: 420, list: 290, listed: 6 } as const;
@@ -74,8 +74,8 @@ export class PartitionTenants {
 
   /** Adds a row to the tenant's list and counts. `createdMs` is the time in the block's ID. */
   list(rows: TenantRows, row: number, block: ListedBlock, createdMs: number): void {
-    if (!isDerived(block)) rows.blockCount++;
-    if (block.level > 0 && !isDerived(block)) rows.sizeBytes += block.sizeBytes;
+    if (block.kind.type !== "rollup") rows.blockCount++;
+    if (hasOwnProfiles(block)) rows.sizeBytes += block.sizeBytes;
     let list = rows.shards.get(block.shard);
     this.#listBytes += BYTES.listed + (list ? 0 : BYTES.list);
     if (!list) rows.shards.set(block.shard, (list = new RowList()));
@@ -84,9 +84,9 @@ export class PartitionTenants {
 
   /** Undoes {@link list}, and marks the tenant's time range as stale. */
   unlist(rows: TenantRows, row: number, block: ListedBlock): void {
-    if (!isDerived(block)) rows.blockCount--;
+    if (block.kind.type !== "rollup") rows.blockCount--;
     rows.areTimesStale = true;
-    if (block.level > 0 && !isDerived(block)) rows.sizeBytes -= block.sizeBytes;
+    if (hasOwnProfiles(block)) rows.sizeBytes -= block.sizeBytes;
     const list = rows.shards.get(block.shard);
     list?.remove(row, this.#compareRows);
     this.#listBytes -= BYTES.listed + (list?.count === 0 ? BYTES.list : 0);
@@ -98,6 +98,11 @@ export class PartitionTenants {
     rows.lastIngestMs = lastIngestMs;
     this.#digest.add(hashLastIngest(rows));
   }
+}
+
+/** Segments are shared with other tenants, and rollups are copies. */
+function hasOwnProfiles({ kind }: ListedBlock): boolean {
+  return kind.type !== "segment" && kind.type !== "rollup";
 }
 
 function hashLastIngest({ nameHash, lastIngestMs }: TenantRows): HashWords {

@@ -1,5 +1,5 @@
 import { grown, ByteReader, ByteWriter } from "@hearth/columns";
-import { type BlockMeta, isDerived } from "@hearth/block";
+import type { BlockMeta, BlockKind } from "@hearth/block";
 import type { Stepwise } from "@hearth/runtime";
 import { refOf, type BlockRef } from "./block-ref.ts";
 import {
@@ -329,12 +329,12 @@ export class Partition {
     return refOf({ ...head, id: this.idOf(row) });
   }
 
-  levelOf(row: number): number {
-    return decodeRecordHead(new ByteReader(this.#records.record(row))).level;
+  kindOf(row: number): BlockKind {
+    return decodeRecordHead(new ByteReader(this.#records.record(row))).kind;
   }
 
-  isDerived(row: number): boolean {
-    return isDerived({ level: this.levelOf(row) });
+  isRollup(row: number): boolean {
+    return this.kindOf(row).type === "rollup";
   }
 
   restoreLastIngest(tenant: string, lastIngestMs: number): void {
@@ -379,12 +379,12 @@ export class Partition {
       const times = this.datasetTimes(row, bytes);
       bytes.integer();
       const rows = this.#tenants.rowsOf(this.vocabulary.descriptor(descriptor).tenant);
-      if (!isDerived(head)) {
+      if (head.kind.type !== "rollup") {
         this.#descriptors.add(descriptor, times);
         rows.minTimeMs = Math.min(rows.minTimeMs, times.minTimeMs);
         rows.maxTimeMs = Math.max(rows.maxTimeMs, times.maxTimeMs);
       }
-      if (head.level === 0) rows.sizeBytes += bytes.integer();
+      if (head.kind.type === "segment") rows.sizeBytes += bytes.integer();
       if (!tenants.includes(rows)) tenants.push(rows);
       bytes.skip(end - bytes.offset);
     }
@@ -402,11 +402,11 @@ export class Partition {
     const head = decodeRecordHead(new ByteReader(this.#records.record(row)));
     const tenants = new Set<TenantRows>();
     this.forEachDataset(row, (descriptor, numbers) => {
-      if (!isDerived(head)) this.#descriptors.remove(descriptor);
+      if (head.kind.type !== "rollup") this.#descriptors.remove(descriptor);
       this.datasetTimes(row, numbers);
       numbers.integer();
       const rows = this.#tenants.rowsOf(this.vocabulary.descriptor(descriptor).tenant);
-      if (head.level === 0) rows.sizeBytes -= numbers.integer();
+      if (head.kind.type === "segment") rows.sizeBytes -= numbers.integer();
       tenants.add(rows);
     });
     for (const rows of tenants) this.#tenants.unlist(rows, row, head);
@@ -418,7 +418,7 @@ export class Partition {
     for (const list of rows.shards.values()) {
       for (let position = 0; position < list.count; position++) {
         const row = list.at(position);
-        if (this.isDerived(row)) continue;
+        if (this.isRollup(row)) continue;
         this.forEachDataset(row, (descriptor, numbers) => {
           if (this.vocabulary.descriptor(descriptor).tenant !== tenant) return;
           const times = this.datasetTimes(row, numbers);

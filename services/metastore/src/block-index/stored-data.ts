@@ -1,13 +1,12 @@
-import { isDerived } from "@hearth/block";
 import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 import type { BlockIndex } from "./block-index.ts";
 import { findRows } from "./found-rows.ts";
 
 /**
- * The sizes of one tenant's blocks and rollups (downsampled copies of a period's blocks). Segments,
- * the fresh blocks of level 0, don't count: they shrink when they are merged, so a backlog of
- * compaction would look like growth, and push out old profiles.
+ * The sizes of one tenant's blocks and rollups (downsampled copies of a period's blocks). Segments
+ * don't count: they shrink when they are merged, so a backlog of compaction would look like growth,
+ * and push out old profiles.
  */
 export interface StoredData {
   readonly sizeBytes: number;
@@ -39,14 +38,15 @@ export function* measureStoredData(
     for (const row of rows) {
       yield;
       const block = partition.blockRef(row);
-      if (block.level === 0) continue;
+      if (block.kind.type === "segment") continue;
       const [startMs, endMs] = [partition.minTimeOf(row), partition.maxTimeOf(row) + 1];
       // Count the bytes in the hour whose expiry frees them: that of a block's newest profile. A
-      // rollup (`isDerived`) is dropped with the first block that it copies, so its start counts.
-      const hour = Math.floor((isDerived(block) ? startMs : endMs - 1) / HOUR_MS);
+      // rollup is dropped with the first block that it copies, so its start counts.
+      const hour = Math.floor((block.kind.type === "rollup" ? startMs : endMs - 1) / HOUR_MS);
       bytesByHour.set(hour, (bytesByHour.get(hour) ?? 0) + block.sizeBytes);
       sizeBytes += block.sizeBytes;
-      if (!isDerived(block) && ulidTimeMs(block.id) > nowMs - DAY_MS) lastDayBytes += block.sizeBytes;
+      if (block.kind.type !== "rollup" && ulidTimeMs(block.id) > nowMs - DAY_MS)
+        lastDayBytes += block.sizeBytes;
       const fromMs = Math.max(startMs, nowMs - GROWTH_WINDOW_MS);
       const share = (Math.min(endMs, nowMs) - fromMs) / (endMs - startMs);
       if (share <= 0) continue;

@@ -1,3 +1,4 @@
+import { SEGMENT } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { hashOf } from "./id-table.ts";
@@ -11,7 +12,7 @@ const below = (count: number): number => Math.floor(random.next() * count);
 const TWINS = ["01KDVDNA00000000VM1WGYP2KD", "01KDVDNA00000000TB1JXK9A9A"] as const;
 
 function tombstone(id: string, fields: Partial<Tombstone> = {}): Tombstone {
-  const place = { id, tenant: "", shard: 1, level: 0, sizeBytes: below(100) };
+  const place = { id, tenant: "", shard: 1, kind: SEGMENT, sizeBytes: below(100) };
   return {
     ...place,
     sinceMs: 0,

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { compareKinds } from "@hearth/block";
 import type { BlockRef } from "./block-ref.ts";
 import { IdTable } from "./id-table.ts";
 
@@ -48,7 +49,7 @@ export type TombstoneCause = (typeof TOMBSTONE_CAUSES)[number];
  */
 export interface TombstoneRecord extends Pick<
   Tombstone,
-  "tenant" | "shard" | "level" | "sinceMs" | "cause" | "successors"
+  "tenant" | "shard" | "kind" | "sinceMs" | "cause" | "successors"
 > {
   /** The IDs of the blocks, one after another. */
   readonly ids: string;
@@ -136,12 +137,12 @@ export class TombstoneRecords {
       });
   }
 
-  #begin({ tenant, shard, level, sinceMs, cause, successors }: Tombstone): TombstoneRecord {
+  #begin({ tenant, shard, kind, sinceMs, cause, successors }: Tombstone): TombstoneRecord {
     this.#lastNumber++;
     return {
       tenant,
       shard,
-      level,
+      kind,
       sinceMs,
       cause,
       successors,
@@ -178,9 +179,10 @@ export function waitingIn(record: TombstoneRecord): string[] {
 
 function belongsTo(
   record: TombstoneRecord,
-  { tenant, shard, level, sinceMs, cause, successors }: Tombstone,
+  { tenant, shard, kind, sinceMs, cause, successors }: Tombstone,
 ): boolean {
-  const isSamePlace = record.tenant === tenant && record.shard === shard && record.level === level;
+  const isSamePlace =
+    record.tenant === tenant && record.shard === shard && compareKinds(record.kind, kind) === 0;
   return (
     isSamePlace &&
     record.sinceMs === sinceMs &&
@@ -191,7 +193,7 @@ function belongsTo(
 }
 
 function tombstoneAt(record: TombstoneRecord, position: number): Tombstone {
-  const { tenant, shard, level, sinceMs, cause, successors } = record;
+  const { tenant, shard, kind, sinceMs, cause, successors } = record;
   const id = idAt(record, position);
   const sizeBytes = record.sizes[position]!;
   const isTaken = record.marks[position] === MARK.taken;
@@ -199,7 +201,7 @@ function tombstoneAt(record: TombstoneRecord, position: number): Tombstone {
     id,
     tenant,
     shard,
-    level,
+    kind,
     sizeBytes,
     sinceMs,
     removedMs: undefined,

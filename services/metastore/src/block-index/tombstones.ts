@@ -29,7 +29,7 @@ export interface TombstonesCapture {
 /**
  * Tracks the blocks that have left the index, so that their objects are removed, and a late
  * registration cannot bring them back. Once an object is removed, a watermark (the latest creation
- * time among the removed blocks of its shard and level) takes the place of its tombstone. See
+ * time among the removed blocks of its shard and kind) takes the place of its tombstone. See
  * docs/internals/compaction.md.
  */
 export class Tombstones {
@@ -107,7 +107,7 @@ export class Tombstones {
   }
 
   add(
-    { id, tenant, shard, level, sizeBytes }: BlockRef,
+    { id, tenant, shard, kind, sizeBytes }: BlockRef,
     sinceMs: number,
     cause: TombstoneCause,
     successors: readonly string[] = [],
@@ -116,7 +116,7 @@ export class Tombstones {
       id,
       tenant,
       shard,
-      level,
+      kind,
       sizeBytes,
       sinceMs,
       removedMs: undefined,
@@ -161,7 +161,7 @@ export class Tombstones {
   *#presentOf(tenant: string, untilMs: number): Generator<TombstoneRecord> {
     for (const record of this.#present.all()) {
       if (record.sinceMs > untilMs) return;
-      if (record.tenant === tenant || record.level === 0) yield record;
+      if (record.tenant === tenant || record.kind.type === "segment") yield record;
     }
   }
 
@@ -210,8 +210,14 @@ export class Tombstones {
 
 /** Hashes a tombstone for the state digest. */
 export function hashTombstone(hash: ElementHash, tombstone: Tombstone): HashWords {
-  const { id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, cause, successors } = tombstone;
-  hash.begin(ELEMENT.tombstone).text(id).text(tenant).integer(shard).integer(level).integer(sizeBytes);
+  const { id, tenant, shard, kind, sizeBytes, sinceMs, removedMs, isTaken, cause, successors } = tombstone;
+  hash
+    .begin(ELEMENT.tombstone)
+    .text(id)
+    .text(tenant)
+    .integer(shard)
+    .integer(kind.storedLevel)
+    .integer(sizeBytes);
   return hash
     .integer(sinceMs)
     .integer(removedMs === undefined ? 0 : removedMs + 1)

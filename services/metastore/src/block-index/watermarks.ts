@@ -1,25 +1,26 @@
+import type { BlockKind } from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 import type { BlockRef } from "./block-ref.ts";
 
-/** Stands in for all forgotten tombstones of one shard and level. */
+/** Stands in for all forgotten tombstones of one shard and kind. */
 export interface Watermark {
   readonly shard: number;
-  readonly level: number;
+  readonly kind: BlockKind;
   /** The latest time in the ID of any of these tombstones. */
   readonly timeMs: number;
   /** {@link Watermarks.forgottenCount} right after the last of them was forgotten. */
   readonly forgottenCount: number;
 }
 
-type Block = Pick<BlockRef, "id" | "shard" | "level">;
+type Block = Pick<BlockRef, "id" | "shard" | "kind">;
 
 /**
  * Keeps removed blocks from coming back after their tombstones were forgotten.
  *
  * A block whose ID is newer than its watermark was never forgotten. A block at or below it may have
  * been, in which case its object is gone, so the leader registers it only after finding its object.
- * That lookup is valid only until the next tombstone of the shard and level is forgotten, because
+ * That lookup is valid only until the next tombstone of the shard and kind is forgotten, because
  * it could be the block's own. A command therefore states how many had been forgotten before the
  * leader looked. None of this depends on a clock.
  */
@@ -54,7 +55,7 @@ export class Watermarks {
   /** Notes that the block's tombstone is forgotten. */
   raise(block: Block): void {
     const timeMs = Math.max(this.#byPlace.get(keyOf(block))?.timeMs ?? 0, ulidTimeMs(block.id));
-    this.set({ shard: block.shard, level: block.level, timeMs, forgottenCount: this.#forgottenCount + 1 });
+    this.set({ shard: block.shard, kind: block.kind, timeMs, forgottenCount: this.#forgottenCount + 1 });
   }
 
   /** Corrects times from a clock that was ahead, which would cost a lookup for each new block. */
@@ -76,17 +77,17 @@ export class Watermarks {
 /** Hashes a watermark for the state digest. */
 export function hashWatermark(
   hash: ElementHash,
-  { shard, level, timeMs, forgottenCount }: Watermark,
+  { shard, kind, timeMs, forgottenCount }: Watermark,
 ): HashWords {
   return hash
     .begin(ELEMENT.watermark)
     .integer(shard)
-    .integer(level)
+    .integer(kind.storedLevel)
     .integer(timeMs)
     .integer(forgottenCount)
     .end();
 }
 
-function keyOf({ shard, level }: Pick<BlockRef, "shard" | "level">): string {
-  return `${level}/${shard}`;
+function keyOf({ shard, kind }: Pick<BlockRef, "shard" | "kind">): string {
+  return `${kind.storedLevel}/${shard}`;
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, kindOfLevel } from "@hearth/block";
 import { DataLossError, UnavailableError } from "@hearth/errors";
 import { ObjectUnreadableError } from "@hearth/object-store";
 import { parseBlockKey, metaRejection, readRejection, type BlockKeyParts } from "./classify-object.ts";
@@ -29,7 +29,7 @@ describe("metaRejection", () => {
   const sizeBytes = 10_000;
   const segment: BlockKeyParts = { id, shard: 1, tenant: undefined };
   const owned: BlockKeyParts = { id, shard: 1, tenant: "acme" };
-  const merged: Partial<BlockMeta> = { tenant: "acme", level: 1 };
+  const merged: Partial<BlockMeta> = { tenant: "acme", kind: kindOfLevel(1) };
   it.each<{
     name: string;
     keyParts: BlockKeyParts;

@@ -3,9 +3,6 @@ import type { BlockMeta } from "@hearth/block";
 import { blockObjectKey, ObjectUnreadableError, parseObjectKey } from "@hearth/object-store";
 import { blockRejection } from "../block-index/check-block.ts";
 
-/** Builds before 0.1.0 stored daily summaries at this level, which duplicate other blocks. */
-const RETIRED_LEVEL = 7;
-
 /** The reason why an object in the bucket could not be registered as a block. */
 export type ObjectRejectionKind =
   /** The key is not a block key. */
@@ -67,7 +64,7 @@ export function metaRejection(
     const reason = `the size in the metadata is wrong: object_bytes=${object.sizeBytes} metadata_bytes=${meta.sizeBytes}`;
     return { kind: "corrupt", reason };
   }
-  if (meta.level === RETIRED_LEVEL) {
+  if (meta.kind.type === "retired") {
     const reason =
       `the object ${blockObjectKey(meta)} is a summary from an older version of Hearth, which this build cannot read. ` +
       "It only repeats other blocks: delete it, and try again";
@@ -91,9 +88,9 @@ export function readRejection(error: unknown): Omit<ObjectRejection, "key"> {
 function misplacement(keyParts: BlockKeyParts, meta: BlockMeta): string | undefined {
   if (meta.id !== keyParts.id) return `it contains another block: id=${meta.id}`;
   if (meta.shard !== keyParts.shard) return `it belongs to another shard: shard=${meta.shard}`;
-  const isSegment = meta.level === 0;
+  const isSegment = meta.kind.type === "segment";
   if (isSegment !== (keyParts.tenant === undefined))
-    return `its level does not match the key: level=${meta.level}`;
+    return `its level does not match the key: level=${meta.kind.storedLevel}`;
   if (meta.tenant !== (keyParts.tenant ?? "")) return "it belongs to another tenant";
   return undefined;
 }

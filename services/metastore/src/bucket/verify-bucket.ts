@@ -1,5 +1,5 @@
 import type { Client } from "@connectrpc/connect";
-import { type BlockMeta, blockMetaFromWire, type DatasetMeta, isDerived, verifyBlock } from "@hearth/block";
+import { type BlockMeta, blockMetaFromWire, type DatasetMeta, verifyBlock } from "@hearth/block";
 import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 import type { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { type Clock, mapAhead, type Random, type RateLimit, retry } from "@hearth/runtime";
@@ -132,12 +132,12 @@ async function problemOf(
   const { blocks = [], tombstones = [] } = (await retry(ask, OUTAGE_RETRIES, deps, signal)) ?? {};
   const [registered] = blocks.map(blockMetaFromWire);
   if (tombstones.length > 0 || kind === (registered ? "unregistered" : "missing")) return undefined;
-  const { level = 0, datasets = [] } = meta ?? registered ?? {};
-  const affected = datasets.map(({ tenant, service, minTimeMs, maxTimeMs }) => ({
+  const block = meta ?? registered;
+  const affected = (block?.datasets ?? []).map(({ tenant, service, minTimeMs, maxTimeMs }) => ({
     tenant,
     service,
     minTimeMs,
     maxTimeMs,
   }));
-  return { key, kind, reason, isRollup: isDerived({ level }), affected };
+  return { key, kind, reason, isRollup: block?.kind.type === "rollup", affected };
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { rollupPeriodOf } from "@hearth/block";
+import { rollupPeriodOf, kindOfLevel, targetKindOfLevel } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
 import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { BlockNote } from "./block-notes.ts";
@@ -34,11 +34,11 @@ export function encodeJob(job: Job, out: ByteWriter): void {
   if (job.type === "removal") return;
   out.string(job.tenant);
   out.integer(job.shard);
-  out.integer(job.level);
+  out.integer(job.kind.storedLevel);
   out.integer(job.sizeBytes);
   out.integer(job.isRewrite ? 1 : 0);
   out.integer(job.deletionsUpTo);
-  out.integer(job.outputLevel);
+  out.integer(job.targetKind?.storedLevel ?? 0);
   if (job.period) out.integer(job.period.startMs);
 }
 
@@ -60,14 +60,14 @@ export function decodeJob(bytes: ByteReader): Job {
   if (type !== JOB.compaction) throw new DataLossError(`unknown job: type=${type}`);
   const tenant = bytes.string();
   const shard = bytes.integer();
-  const level = bytes.integer();
+  const kind = kindOfLevel(bytes.integer());
   const sizeBytes = bytes.integer();
   const isRewrite = bytes.integer() === 1;
   const deletionsUpTo = bytes.integer();
-  const outputLevel = bytes.integer();
-  const job = { type: "compaction" as const, ...assignment, blocks, tenant, shard, level, sizeBytes };
-  const period = blocks.length === 0 && rollupPeriodOf(outputLevel, bytes.integer());
-  return { ...job, isRewrite, deletionsUpTo, outputLevel, ...(period && { period }) };
+  const targetKind = targetKindOfLevel(bytes.integer());
+  const job = { type: "compaction" as const, ...assignment, blocks, tenant, shard, kind, sizeBytes };
+  const period = blocks.length === 0 && rollupPeriodOf(targetKind ?? kind, bytes.integer());
+  return { ...job, isRewrite, deletionsUpTo, targetKind, ...(period && { period }) };
 }
 
 export function encodeNote([id, note]: readonly [string, BlockNote], out: ByteWriter): void {
@@ -89,10 +89,10 @@ export function decodeNote(bytes: ByteReader): [id: string, note: BlockNote] {
 /** Returns an encoder that omits `successors` if the previous tombstone has the same ones. */
 export function tombstoneEncoder(): (tombstone: Tombstone, out: ByteWriter) => void {
   let previous: readonly string[] = [];
-  return ({ id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, cause, successors }, out) => {
+  return ({ id, tenant, shard, kind, sizeBytes, sinceMs, removedMs, isTaken, cause, successors }, out) => {
     out.string(id);
     out.string(tenant);
-    for (const number of [shard, level, sizeBytes, sinceMs]) out.integer(number);
+    for (const number of [shard, kind.storedLevel, sizeBytes, sinceMs]) out.integer(number);
     out.integer(removedMs === undefined ? 0 : removedMs + 1);
     out.integer(isTaken ? 1 : 0);
     out.integer(TOMBSTONE_CAUSES.indexOf(cause));
@@ -110,7 +110,7 @@ export function tombstoneDecoder(): (bytes: ByteReader) => Tombstone {
     const id = bytes.string();
     const tenant = bytes.string();
     const shard = bytes.integer();
-    const level = bytes.integer();
+    const kind = kindOfLevel(bytes.integer());
     const sizeBytes = bytes.integer();
     const sinceMs = bytes.integer();
     const removed = bytes.integer();
@@ -120,18 +120,18 @@ export function tombstoneDecoder(): (bytes: ByteReader) => Tombstone {
     const length = bytes.integer() - 1;
     if (length >= 0) successors = Array.from({ length }, () => bytes.string());
     const removedMs = removed === 0 ? undefined : removed - 1;
-    return { id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, cause, successors };
+    return { id, tenant, shard, kind, sizeBytes, sinceMs, removedMs, isTaken, cause, successors };
   };
 }
 
-export function encodeWatermark({ shard, level, timeMs, forgottenCount }: Watermark, out: ByteWriter): void {
-  for (const number of [shard, level, timeMs, forgottenCount]) out.integer(number);
+export function encodeWatermark({ shard, kind, timeMs, forgottenCount }: Watermark, out: ByteWriter): void {
+  for (const number of [shard, kind.storedLevel, timeMs, forgottenCount]) out.integer(number);
 }
 
 export function decodeWatermark(bytes: ByteReader): Watermark {
   return {
     shard: bytes.integer(),
-    level: bytes.integer(),
+    kind: kindOfLevel(bytes.integer()),
     timeMs: bytes.integer(),
     forgottenCount: bytes.integer(),
   };

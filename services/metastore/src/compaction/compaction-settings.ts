@@ -15,8 +15,8 @@ export interface LevelSettings {
 /** The settings with which the leader plans jobs. */
 export interface CompactionSettings {
   /**
-   * The merge policy for each level, indexed by the level of the source blocks. There are {@link
-   * MAX_LEVEL} entries.
+   * The merge policy for each level, indexed by the level of the source blocks. There are
+   * `MAX_LEVEL` entries.
    */
   readonly levels: readonly LevelSettings[];
   readonly leaseMs: number;
@@ -45,12 +45,6 @@ export interface CompactionSettings {
    */
   readonly deletionKeepMs: number;
 }
-
-/**
- * The highest level that ordinary compaction produces. Blocks at this level are merged further only
- * by tier jobs, which combine the blocks from past days.
- */
-export const MAX_LEVEL = 3;
 
 const MIB = 2 ** 20;
 

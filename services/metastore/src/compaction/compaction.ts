@@ -1,4 +1,4 @@
-import { type BlockMeta, isDerived, rollupPeriodOf, tierOfLevel, type TimeSpan } from "@hearth/block";
+import { type BlockMeta, rollupPeriodOf, type TimeSpan, compareKinds } from "@hearth/block";
 import { refOf, type BlockRef } from "../block-index/block-ref.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
@@ -13,7 +13,7 @@ import { isRollupJob, JobTable, levelOf, type CompactionJob, type Job, type JobC
 import type { OrphanNotes, OrphansNoted } from "./orphans/orphan-notes.ts";
 import { OrphanWatch, type WatchCapture } from "./orphans/orphan-watch.ts";
 import { Tombstones, type TombstonesCapture } from "../block-index/tombstones.ts";
-import { WaitingBlocks } from "./waiting-blocks.ts";
+import { WaitingBlocks, queueKeyOf } from "./waiting-blocks.ts";
 import type { Decision, DecisionsRecorded, Lease, NewJob } from "./decision.ts";
 import type { Now } from "../block-index/now.ts";
 
@@ -55,12 +55,12 @@ const UNASSIGNED = { worker: "", leaseEndsMs: 0 };
  * are in jobs, which worker holds each job, and which objects are awaiting removal. It has no
  * policy: it checks the leader's decisions, and records them.
  *
- * Every registered block below {@link MAX_LEVEL} is in exactly one of three states: queued, in a
- * job, or quarantined. Blocks at or above that level are never queued. They join a job only to be
- * rewritten after a deletion, or merged into a tier (a level for past days). The tests'
+ * Every registered block below `MAX_LEVEL` is in exactly one of three states: queued, in a
+ * job, or quarantined. Other blocks are never queued. They join a job only to be
+ * rewritten after a deletion, or merged into a daily or downsampled block. The tests'
  * `checkCompaction` verifies these rules.
  *
- * A rollup (`isDerived`) is a downsampled copy of exactly the profiles of its tenant and period.
+ * A rollup is a downsampled copy of exactly the profiles of its tenant and period.
  * Any step that changes those also removes the period's rollups and cancels its rollup jobs.
  */
 export class Compaction {
@@ -105,7 +105,7 @@ export class Compaction {
       this.#deleteTombstone(block.id);
     }
     if (this.#index.has(block.id)) return undefined;
-    if (isDerived(block)) return "only its job can register a rollup";
+    if (block.kind.type === "rollup") return "only its job can register a rollup";
     this.#register(block, now.wallMs);
     // If the block has missed a deletion that has ended, it must be merged alone. A merge applies
     // its deletions to all sources, which may have profiles that arrived after that end.
@@ -137,8 +137,8 @@ export class Compaction {
   }
 
   /** A rollup job can read neither segments nor blocks that still have deleted rows. */
-  canRollUp({ id, level }: BlockRef): boolean {
-    return level > 0 && !this.#deletions.touched.has(id);
+  canRollUp({ id, kind }: BlockRef): boolean {
+    return kind.type !== "segment" && !this.#deletions.touched.has(id);
   }
 
   /** Applies the leader's decisions in order, and notes how far the deletions have come. */
@@ -198,7 +198,7 @@ export class Compaction {
    */
   restoreBlock(ref: BlockRef): void {
     this.waiting.add(ref);
-    if (isDerived(ref)) this.#noteDerived(ref);
+    if (ref.kind.type === "rollup") this.#noteRollup(ref);
   }
 
   restoreJob(job: Job): void {
@@ -265,11 +265,11 @@ export class Compaction {
     if (blocks.some((id) => this.jobs.ofBlock(id) || this.notes.isQuarantined(id))) return false;
     if (work === "removal") return blocks.every((id) => this.tombstones.isPresent(id));
     const refs = blocks.flatMap((id) => this.#index.blockRef(id) ?? []);
-    const queues = new Set(refs.map(({ tenant, shard, level }) => `${level}/${shard}/${tenant}`));
+    const queues = new Set(refs.map(queueKeyOf));
     return refs.length === blocks.length && queues.size === 1;
   }
 
-  #addJob({ work, blocks, outputLevel, backoff, lease }: NewJob): void {
+  #addJob({ work, blocks, targetKind, backoff, lease }: NewJob): void {
     const number = ++this.lastNumber;
     const common = { ...UNASSIGNED, number, token: 0, failures: 0, blocks, ...(backoff && { backoff }) };
     let job: Job = { type: "removal", ...common };
@@ -277,30 +277,32 @@ export class Compaction {
     else {
       const refs = blocks.map((id) => this.#index.blockRef(id)!);
       for (const ref of refs) this.waiting.remove(ref);
-      const { tenant, shard, level } = refs[0]!;
+      const { tenant, shard, kind } = refs[0]!;
       const sizeBytes = refs.reduce((sum, ref) => sum + ref.sizeBytes, 0);
-      const output = { isRewrite: work === "rewrite", outputLevel, deletionsUpTo: 0 };
-      job = { type: "compaction", ...common, tenant, shard, level, sizeBytes, ...output };
+      const output = { isRewrite: work === "rewrite", targetKind, deletionsUpTo: 0 };
+      job = { type: "compaction", ...common, tenant, shard, kind, sizeBytes, ...output };
     }
     if (lease) this.#assign(job, lease);
     else this.jobs.set(job);
   }
 
   #addRollupJob({ tenant, period }: Decision & { type: "add-rollup-job" }): string | undefined {
-    const { level } = period;
-    const others = this.rollups.overlapping(tenant, period).filter((other) => other.level >= level);
+    const { kind } = period;
+    const others = this.rollups
+      .overlapping(tenant, period)
+      .filter((other) => compareKinds(other.kind, kind) >= 0);
     if (others.some(({ type }) => type === "block" || type === "job")) return "the period has a rollup";
     const sources = [...rollupSources(this.#index, tenant, period)];
     if (sources.length === 0 || !sources.every((source) => this.canRollUp(source))) return BLOCKS_TAKEN;
     const common = { ...UNASSIGNED, number: ++this.lastNumber, token: 0, failures: 0, blocks: [] };
     const sizeBytes = sources.reduce((sum, source) => sum + source.sizeBytes, 0);
-    const output = { isRewrite: false, outputLevel: level, deletionsUpTo: 0, period };
+    const output = { isRewrite: false, targetKind: kind, deletionsUpTo: 0, period };
     this.restoreJob({
       type: "compaction",
       ...common,
       tenant,
       shard: sources[0]!.shard,
-      level,
+      kind,
       sizeBytes,
       ...output,
     });
@@ -369,11 +371,11 @@ export class Compaction {
     else if (isRollupJob(job)) {
       const { tenant, period, number } = job;
       this.rollups.delete(tenant, number);
-      this.#dropRollups(tenant, period, now, period.level);
+      this.#dropRollups(tenant, period, now, period.kind.periodMs);
       for (const rollup of outputs) this.#register(rollup, 0);
       if (outputs.length === 0) this.rollups.add(tenant, { ...period, type: "empty", id: number });
     } else {
-      const isSum = (tierOfLevel(job.outputLevel)?.resolutionMs ?? 0) > 0;
+      const isSum = job.targetKind?.type === "downsampled";
       for (const id of job.blocks) if (isSum || this.#deletions.touched.has(id)) this.#dropRollupsOf(id, now);
       // Add the outputs before removing the sources. Otherwise a partition could become empty for a
       // moment and be dropped.
@@ -385,13 +387,13 @@ export class Compaction {
   }
 
   /**
-   * Returns whether a tier job has missed a deletion and must be redone. This happens if a deletion
-   * arrives after the job was assigned and affects one of the job's source blocks. We cannot simply
-   * apply the deletion to the job's output, because rows cannot be separated once they have been
-   * summed.
+   * Returns whether a job with a target kind has missed a deletion and must be redone. This happens
+   * if a deletion arrives after the job was assigned and affects one of the job's source blocks. We
+   * cannot simply apply the deletion to the job's output, because rows cannot be separated once
+   * they have been summed.
    */
-  #isOutdated({ outputLevel, blocks, deletionsUpTo }: CompactionJob): boolean {
-    if (outputLevel === 0) return false;
+  #isOutdated({ targetKind, blocks, deletionsUpTo }: CompactionJob): boolean {
+    if (!targetKind) return false;
     const { touched } = this.#deletions;
     return blocks.some((id) => touched.get(id)?.deletions.some((number) => number > deletionsUpTo));
   }
@@ -439,13 +441,13 @@ export class Compaction {
     if (!this.#index.add(block, stampMs)) return;
     const ref = refOf(block);
     this.waiting.add(ref);
-    if (isDerived(ref)) this.#noteDerived(ref);
+    if (ref.kind.type === "rollup") this.#noteRollup(ref);
     this.#deletions.noteAdded(block);
   }
 
-  #noteDerived(block: BlockRef): void {
+  #noteRollup(block: BlockRef): void {
     const { partition, row } = this.#index.locate(block.id)!;
-    const period = rollupPeriodOf(block.level, partition.minTimeOf(row));
+    const period = rollupPeriodOf(block.kind, partition.minTimeOf(row));
     if (period) this.rollups.add(block.tenant, { ...period, type: "block", id: block.id });
   }
 
@@ -454,7 +456,7 @@ export class Compaction {
     const { partition, row } = this.#index.locate(id)!;
     const block = partition.blockRef(row);
     // Registering a segment drops its rollups, and none is built until it has been merged.
-    if (block.level === 0 || isDerived(block)) return;
+    if (block.kind.type === "segment" || block.kind.type === "rollup") return;
     partition.forEachDataset(row, (_, numbers) => {
       const { minTimeMs, maxTimeMs } = partition.datasetTimes(row, numbers);
       this.#dropRollups(block.tenant, { startMs: minTimeMs, endMs: maxTimeMs + 1 }, now);
@@ -462,9 +464,9 @@ export class Compaction {
   }
 
   /** Removes the rollups that overlap a time, and cancels the jobs that would build some. */
-  #dropRollups(tenant: string, span: TimeSpan, now: Now, maxLevel = Infinity): void {
-    for (const { type, id, level } of this.rollups.overlapping(tenant, span)) {
-      if (level > maxLevel) continue;
+  #dropRollups(tenant: string, span: TimeSpan, now: Now, maxPeriodMs = Infinity): void {
+    for (const { type, id, kind } of this.rollups.overlapping(tenant, span)) {
+      if (kind.periodMs > maxPeriodMs) continue;
       if (type === "block") this.#drop(id, [], now);
       else if (type === "job") this.#cancel(this.jobs.get(id)!);
       else this.rollups.delete(tenant, id);
@@ -486,7 +488,7 @@ export class Compaction {
     if (job) this.#cancel(job);
     this.waiting.remove(block);
     this.#index.remove(block.id);
-    if (isDerived(block)) this.rollups.delete(block.tenant, block.id);
+    if (block.kind.type === "rollup") this.rollups.delete(block.tenant, block.id);
     this.#deletions.noteRemoved(block.id);
     this.notes.delete(block.id);
   }

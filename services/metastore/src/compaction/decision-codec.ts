@@ -8,7 +8,7 @@ import type {
 } from "@hearth/proto/hearth/metastore/v1";
 import { InvalidArgumentError, assertNever } from "@hearth/errors";
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { blockMetaToWire, rollupPeriodOf } from "@hearth/block";
+import { blockMetaToWire, rollupPeriodOf, kindOfLevel, targetKindOfLevel } from "@hearth/block";
 import { isUlid } from "@hearth/runtime";
 import { DROP_CAUSES, type Decision, type Lease, NOTES, WORKS } from "./decision.ts";
 import type { JobClaim, JobBackoff } from "./job-table.ts";
@@ -22,7 +22,8 @@ export function decisionToWire(
 ): NonNullable<MessageInitShape<typeof DecisionSchema>["kind"]> {
   switch (decision.type) {
     case "add-job": {
-      const { work, blocks, outputLevel, backoff, lease } = decision;
+      const { work, blocks, targetKind, backoff, lease } = decision;
+      const outputLevel = targetKind?.storedLevel ?? 0;
       const job = { work, blocks: [...blocks], outputLevel, backoff: backoffToWire(backoff) };
       return { case: "addJob", value: { ...job, lease: lease && leaseToWire(lease) } };
     }
@@ -65,7 +66,7 @@ export function decisionToWire(
       const { tenant, period } = decision;
       return {
         case: "addRollupJob",
-        value: { tenant, level: period.level, startMs: BigInt(period.startMs) },
+        value: { tenant, level: period.kind.storedLevel, startMs: BigInt(period.startMs) },
       };
     }
     case "end-deletion":
@@ -82,7 +83,8 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
   switch (kind.case) {
     case "addJob": {
       const { work, blocks, outputLevel, backoff, lease } = kind.value;
-      const job = { work: oneOf(WORKS, work), blocks, outputLevel, backoff: backoffFromWire(backoff) };
+      const targetKind = targetKindOfLevel(outputLevel);
+      const job = { work: oneOf(WORKS, work), blocks, targetKind, backoff: backoffFromWire(backoff) };
       return { type: "add-job", ...job, lease: lease && leaseFromWire(lease) };
     }
     case "leaseJob":
@@ -134,7 +136,7 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
       return { type: "finish-rebuild", requestCount, lastToken: safeNumber(lastToken), hasLeftovers };
     }
     case "addRollupJob": {
-      const period = rollupPeriodOf(kind.value.level, safeNumber(kind.value.startMs));
+      const period = rollupPeriodOf(kindOfLevel(kind.value.level), safeNumber(kind.value.startMs));
       if (!period) throw new InvalidArgumentError("no rollup has this level");
       return { type: "add-rollup-job", tenant: kind.value.tenant, period };
     }
@@ -149,15 +151,16 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
   }
 }
 
-export function refToWire({ id, tenant, shard, level, sizeBytes }: BlockRef): Omit<ObjectRef, "$typeName"> {
-  return { block: id, tenant, shard, level, sizeBytes: BigInt(sizeBytes) };
+export function refToWire({ id, tenant, shard, kind, sizeBytes }: BlockRef): Omit<ObjectRef, "$typeName"> {
+  return { block: id, tenant, shard, level: kind.storedLevel, sizeBytes: BigInt(sizeBytes) };
 }
 
 /** @throws {InvalidArgumentError} if no block can have this ID, tenant and shard. */
 export function refFromWire({ block, tenant, shard, level, sizeBytes }: ObjectRef): BlockRef {
-  if (!isUlid(block) || shard < 1 || !(level === 0 ? tenant === "" : isTenant(tenant)))
+  const kind = kindOfLevel(level);
+  if (!isUlid(block) || shard < 1 || !(kind.type === "segment" ? tenant === "" : isTenant(tenant)))
     throw new InvalidArgumentError("the place of an object is invalid");
-  return { id: block, tenant, shard, level, sizeBytes: safeNumber(sizeBytes) };
+  return { id: block, tenant, shard, kind, sizeBytes: safeNumber(sizeBytes) };
 }
 
 export function claimToWire({ job, token }: JobClaim): { job: bigint; token: bigint } {

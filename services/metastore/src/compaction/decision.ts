@@ -7,7 +7,7 @@
  * change nothing. All its blocks, numbers and enum strings are therefore decoded before the first
  * is applied.
  */
-import type { BlockMeta, RollupPeriod } from "@hearth/block";
+import type { BlockMeta, RollupPeriod, BlockKind } from "@hearth/block";
 import type { JobClaim, JobBackoff } from "./job-table.ts";
 import type { TombstoneCause } from "../block-index/tombstone-records.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
@@ -74,8 +74,8 @@ export type DropCause = (typeof DROP_CAUSES)[number];
 export interface NewJob {
   readonly work: (typeof WORKS)[number];
   readonly blocks: readonly string[];
-  /** See `CompactionJob.outputLevel`. */
-  readonly outputLevel: number;
+  /** See `CompactionJob.targetKind`. */
+  readonly targetKind?: BlockKind | undefined;
   readonly backoff?: JobBackoff | undefined;
   /** Without a lease, the job waits for a worker. */
   readonly lease?: Lease | undefined;

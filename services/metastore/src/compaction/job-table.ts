@@ -1,4 +1,4 @@
-import { type RollupPeriod, tierOfLevel } from "@hearth/block";
+import { type RollupPeriod, isPastDayKind, type BlockKind } from "@hearth/block";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 
 interface Assignment {
@@ -24,34 +24,31 @@ export interface JobBackoff {
   readonly reason: string;
 }
 
-/** A job that merges blocks into a higher level, rewrites a single block, or builds a rollup. */
+/** A job that merges blocks, rewrites a single block, or builds a rollup. */
 export interface CompactionJob extends Assignment {
   readonly type: "compaction";
   /** The tenant that owns the source blocks, or an empty string if they are segments. */
   readonly tenant: string;
   readonly shard: number;
-  /** The level of the source blocks. */
-  readonly level: number;
+  /** The kind of the source blocks. */
+  readonly kind: BlockKind;
   /** The IDs of the source blocks, in ascending order. */
   readonly blocks: readonly string[];
   readonly sizeBytes: number;
   /**
    * Whether the job rewrites a single block to drop the deleted rows. The output block then has the
-   * same level as the source block.
+   * same kind as the source block.
    */
   readonly isRewrite: boolean;
-  /**
-   * The tier (a level for past days) that the job produces, or 0 if the job is an ordinary merge or
-   * a rewrite.
-   */
-  readonly outputLevel: number;
+  /** The kind of the output: daily, downsampled or a rollup. Merges and rewrites have none. */
+  readonly targetKind?: BlockKind | undefined;
   /**
    * The worker that currently holds the job must apply every deletion whose sequence number is less
    * than or equal to this value.
    */
   readonly deletionsUpTo: number;
   /**
-   * The period of which a rollup job makes a downsampled copy. Such a job has the rollup's level,
+   * The period of which a rollup job makes a downsampled copy. Such a job has the rollup's kind,
    * and no `blocks`: it reads those that the period has when it is assigned, which other jobs may
    * merge meanwhile.
    */
@@ -126,7 +123,7 @@ export class JobTable {
  * empty string for a removal job.
  */
 export function levelOf(job: Job): string {
-  return job.type === "compaction" ? String(job.level) : "";
+  return job.type === "compaction" ? String(job.kind.storedLevel) : "";
 }
 
 export function claimOf({ number, token }: Job): JobClaim {
@@ -137,9 +134,9 @@ export function isRollupJob(job: Job): job is CompactionJob & { readonly period:
   return job.type === "compaction" && job.period !== undefined;
 }
 
-/** Whether the job merges a past day's blocks into a tier. */
+/** Whether the job merges a past day's blocks into a daily or downsampled block. */
 export function isTierJob(job: Job): boolean {
-  return job.type === "compaction" && tierOfLevel(job.outputLevel) !== undefined;
+  return job.type === "compaction" && isPastDayKind(job.targetKind);
 }
 
 /** Hashes a job for the state digest. */
@@ -147,11 +144,11 @@ export function hashJob(hash: ElementHash, job: Job): HashWords {
   hash.begin(ELEMENT.job).integer(job.number).integer(job.token).text(job.worker).integer(job.leaseEndsMs);
   hash.integer(job.failures).text(job.type);
   if (job.type === "compaction") {
-    hash.text(job.tenant).integer(job.shard).integer(job.level).integer(job.sizeBytes);
+    hash.text(job.tenant).integer(job.shard).integer(job.kind.storedLevel).integer(job.sizeBytes);
     hash
       .word(job.isRewrite ? 1 : 0)
       .integer(job.deletionsUpTo)
-      .integer(job.outputLevel);
+      .integer(job.targetKind?.storedLevel ?? 0);
     if (job.period) hash.integer(job.period.startMs);
   }
   for (const id of job.blocks) hash.text(id);

@@ -14,6 +14,7 @@ import { mergedBlocks, rowsOf } from "../../test/support/merged-blocks.ts";
 import { slowDigest } from "../../test/support/slow-digest.ts";
 import { applyPoll, nowAt, pollOf } from "../../test/support/planned-commands.ts";
 import type { CommandResult } from "../state/command-result.ts";
+import { presumedKind } from "../block-index/block-ref.ts";
 
 const SEEDS = 12;
 const STEPS = 120;
@@ -86,11 +87,11 @@ class Run {
     const registered = [...this.state.index.blockRefs()].slice(0, 3);
     const found = [...this.#orphans, ...registered].filter(() => this.random.next() < 0.95);
     const notes = {
-      objects: found.map(({ id, tenant, shard, level, sizeBytes }) => ({
+      objects: found.map(({ id, tenant, shard, sizeBytes }) => ({
         id,
         tenant,
         shard,
-        level: Math.min(level, 1),
+        kind: presumedKind(tenant),
         sizeBytes,
       })),
       sweepStartMs: this.state.lastLogTimeMs,

@@ -1,4 +1,4 @@
-import { isDerived, type TimeSpan } from "@hearth/block";
+import type { TimeSpan } from "@hearth/block";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import { findRows } from "../block-index/found-rows.ts";
@@ -27,7 +27,7 @@ export function* rollupSources(
         (descriptor) => partition.vocabulary.descriptor(descriptor).tenant === tenant,
       );
       const ref = partition.blockRef(row);
-      if (datasetCount > 0 && !isDerived(ref)) yield { ...ref, datasetCount };
+      if (datasetCount > 0 && ref.kind.type !== "rollup") yield { ...ref, datasetCount };
     }
   }
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { type BlockMeta, blockMetaFromWire } from "@hearth/block";
+import { type BlockMeta, blockMetaFromWire, DAILY, isPastDayKind, kindOfLevel } from "@hearth/block";
 import { invariant } from "@hearth/errors";
 import { createMatcher } from "@hearth/labels";
 import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
@@ -24,10 +24,19 @@ const data = (from: number, to: number, tenant = "acme") =>
 const segment = (...datasets: BlockMeta["datasets"]) => block(ulidAt(at(25), random), { datasets });
 
 function blockOf(from: number, to: number, fields: Partial<BlockMeta> = {}): BlockMeta {
-  return block(ulidAt(at(24), random), { level: 3, tenant: "acme", datasets: [data(from, to)], ...fields });
+  return block(ulidAt(at(24), random), {
+    kind: kindOfLevel(3),
+    tenant: "acme",
+    datasets: [data(from, to)],
+    ...fields,
+  });
 }
 
-const [A, B, ROLLUP] = [blockOf(1, 2), blockOf(5, 6, { shard: 2, level: 1 }), blockOf(1, 6, { level: 10 })];
+const [A, B, ROLLUP] = [
+  blockOf(1, 2),
+  blockOf(5, 6, { shard: 2, kind: kindOfLevel(1) }),
+  blockOf(1, 6, { kind: kindOfLevel(10) }),
+];
 const POD = { matchers: [{ name: "pod", operator: "=" as const, value: "a" }] };
 const QUERY = { tenants: ["acme"], startMs: at(0), endMs: at(48), predicates: [] };
 
@@ -57,8 +66,11 @@ class Run extends DeletingState {
   }
 
   merge({ id }: BlockMeta, output: BlockMeta): void {
-    const [outputLevel, lease] = [output.level > 3 ? output.level : 0, { worker: "other", endsMs: at(99) }];
-    this.record([{ type: "add-job", work: "merge", blocks: [id], outputLevel, lease }]);
+    const [targetKind, lease] = [
+      isPastDayKind(output.kind) ? output.kind : undefined,
+      { worker: "other", endsMs: at(99) },
+    ];
+    this.record([{ type: "add-job", work: "merge", blocks: [id], targetKind, lease }]);
     this.record([
       { type: "complete-job", claim: claimOf(this.state.compaction.jobs.ofBlock(id)!), outputs: [output] },
     ]);
@@ -150,7 +162,7 @@ describe("planning", () => {
 describe("a job", () => {
   it("reads the blocks that its period has when it is assigned, also after a restart", () => {
     const run = new Run([A, B, blockOf(24, 25)]);
-    const merged = blockOf(5, 6, { level: 2 });
+    const merged = blockOf(5, 6, { kind: kindOfLevel(2) });
     run.plan();
     run.merge(B, merged);
     const digest = slowDigest(run.state);
@@ -210,9 +222,9 @@ describe("a job", () => {
   });
 
   it.each([
-    { name: "level", outputs: [blockOf(1, 2, { level: 9 })] },
-    { name: "time", outputs: [blockOf(1, 25, { level: 10 })] },
-    { name: "count", outputs: [ROLLUP, blockOf(1, 2, { level: 10 })] },
+    { name: "level", outputs: [blockOf(1, 2, { kind: kindOfLevel(9) })] },
+    { name: "time", outputs: [blockOf(1, 25, { kind: kindOfLevel(10) })] },
+    { name: "count", outputs: [ROLLUP, blockOf(1, 2, { kind: kindOfLevel(10) })] },
   ])("is rejected for outputs of a wrong $name", ({ outputs }) => {
     const run = new Run();
     expect(run.finish(run.start(), outputs).rejections).toHaveLength(1);
@@ -225,9 +237,9 @@ describe.each<[string, boolean, (run: Run) => unknown]>([
   ["a deletion", false, (run) => run.delete(POD)],
   ["retention", false, (run) => run.expire(at(3))],
   ["a missing block", false, (run) => run.record([{ type: "forget-block", block: B.id }])],
-  ["summing", false, (run) => run.merge(A, blockOf(1, 2, { level: 5 }))],
-  ["gathering", true, (run) => run.merge(A, blockOf(1, 2, { level: 4 }))],
-  ["a merge", true, (run) => run.merge(B, blockOf(5, 6, { level: 2 }))],
+  ["summing", false, (run) => run.merge(A, blockOf(1, 2, { kind: kindOfLevel(5) }))],
+  ["gathering", true, (run) => run.merge(A, blockOf(1, 2, { kind: DAILY }))],
+  ["a merge", true, (run) => run.merge(B, blockOf(5, 6, { kind: kindOfLevel(2) }))],
   ["another tenant's late profile", true, (run) => run.register(segment(data(1, 2, "other"), data(24, 25)))],
   ["a deletion of another day", true, (run) => run.delete({ startMs: at(24) })],
 ])("after %s, a rollup is kept: %s", (_, isKept, change) => {
@@ -256,14 +268,17 @@ describe("a rollup", () => {
     const run = new Run([B]);
     const origin = { sources: [B.id], outputCount: 1, deletionsApplied: run.delete(POD) };
     expect(run.plan()).toEqual([]);
-    run.merge(B, blockOf(5, 6, { level: 2, origin }));
+    run.merge(B, blockOf(5, 6, { kind: kindOfLevel(2), origin }));
     const { index, deletions } = run.build(ROLLUP).state;
     const found = atOnce(queryMetadata(index, deletions.scopes, { ...QUERY, ...windowOf(0, 48) }));
-    expect(found).toMatchObject([{ level: 10, deletions: [] }]);
+    expect(found).toMatchObject([{ kind: kindOfLevel(10), deletions: [] }]);
   });
 
   it("replaces the shorter ones", () => {
-    const run = new Run([A, B], 7).build(blockOf(5, 6, { level: 8 }), blockOf(1, 2, { level: 9 }));
+    const run = new Run([A, B], 7).build(
+      blockOf(5, 6, { kind: kindOfLevel(8) }),
+      blockOf(1, 2, { kind: kindOfLevel(9) }),
+    );
     run.nowMs = at(25);
     expect(run.build(ROLLUP).found()).toEqual([ROLLUP.id]);
   });
@@ -273,7 +288,7 @@ describe("a rollup", () => {
   });
 
   it("counts in no statistics or lists of labels", () => {
-    const { index, deletions } = new Run([A]).build(blockOf(0, 1, { level: 10 })).state;
+    const { index, deletions } = new Run([A]).build(blockOf(0, 1, { kind: kindOfLevel(10) })).state;
     expect(index.tenantStats("acme")).toEqual(new Run([A]).state.index.tenantStats("acme"));
     expect(
       atOnce(queryLabels(index, deletions.scopes, { ...QUERY, endMs: at(1), labelNames: [] })).labelSets,
@@ -284,7 +299,10 @@ describe("a rollup", () => {
 describe("a query", () => {
   const [across, edge] = [blockOf(23, 25), blockOf(27, 29)];
   const other = blockOf(1, 2, { tenant: "b", datasets: [data(1, 2, "b")] });
-  const [day, morning] = [blockOf(1, 24, { level: 10 }), blockOf(24, 28, { level: 9 })];
+  const [day, morning] = [
+    blockOf(1, 24, { kind: kindOfLevel(10) }),
+    blockOf(24, 28, { kind: kindOfLevel(9) }),
+  ];
   it.each([
     { name: "without a window gets no rollup", query: {}, want: [A, across, edge] },
     {

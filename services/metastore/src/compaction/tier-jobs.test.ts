@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, kindOfLevel } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import type { CompactionJob } from "./job-table.ts";
@@ -14,7 +14,7 @@ const random = seededRandom(6);
 let made = 0;
 
 const ofLevel = (level: number, fields: Partial<BlockMeta> = {}): BlockMeta =>
-  block(ulidAt(START_MS + made++, random), { level, tenant: "acme", ...fields });
+  block(ulidAt(START_MS + made++, random), { kind: kindOfLevel(level), tenant: "acme", ...fields });
 
 /**
  * Returns the result that a worker would report after summing all the source rows of a tier job
@@ -27,7 +27,7 @@ function summed(run: DeletingState, number: number): { outputs: BlockMeta[]; sum
   const [only] = merged!.datasets;
   const origin =
     job.deletionsUpTo > 0 ? { origin: { ...merged!.origin!, deletionsApplied: job.deletionsUpTo } } : {};
-  const output = { ...merged!, ...origin, level: job.outputLevel, datasets: [{ ...only!, profileCount: 1 }] };
+  const output = { ...merged!, ...origin, kind: job.targetKind!, datasets: [{ ...only!, profileCount: 1 }] };
   return { outputs: [output], summedRows: only!.profileCount - 1 };
 }
 
@@ -45,7 +45,7 @@ function planned(...blocks: BlockMeta[]): DeletingState {
 }
 
 const live = ({ state }: DeletingState): [string, number][] =>
-  Array.from(state.index.blockRefs(), ({ id, level }) => [id, level]);
+  Array.from(state.index.blockRefs(), ({ id, kind }) => [id, kind.storedLevel]);
 
 describe("a tier job", () => {
   const sources = [ofLevel(3), ofLevel(3)];
@@ -66,7 +66,7 @@ describe("a tier job", () => {
     expect(run.finish(claim!, outputs, {}, summedRows).rejections).toEqual([]);
     expect(live(run)).toEqual([[outputs[0]!.id, 5]]);
     expect(run.planTiers(DAY_END_MS)).toEqual({ jobCount: 0, isComplete: true });
-    expect(run.planTiers(DAY_END_MS, 6)).toEqual({ jobCount: 1, isComplete: true });
+    expect(run.planTiers(DAY_END_MS, "1h")).toEqual({ jobCount: 1, isComplete: true });
   });
 
   it("comes after merges and rewrites", () => {
@@ -75,7 +75,7 @@ describe("a tier job", () => {
     run.register(one, two);
     run.nowMs = START_MS + DAY_MS;
     const [first] = run.poll({ jobCapacity: 1 }).assigned;
-    expect(jobOf(run, first!.job)).toMatchObject({ level: 2, outputLevel: 0 });
+    expect(jobOf(run, first!.job)).toMatchObject({ kind: kindOfLevel(2), targetKind: undefined });
   });
 
   it("survives a restart, and is part of the digest", () => {
@@ -87,7 +87,7 @@ describe("a tier job", () => {
     expect(run.state.digest()).toBe(state.digest());
     expect(run.state.digest()).toBe(slowDigest(state));
     const [job] = [...state.compaction.jobs.all()];
-    state.compaction.jobs.set({ ...(job as CompactionJob), outputLevel: 6 });
+    state.compaction.jobs.set({ ...(job as CompactionJob), targetKind: kindOfLevel(6) });
     expect(state.digest()).not.toBe(run.state.digest());
   });
 
@@ -139,7 +139,11 @@ describe("a tier job", () => {
     const rewrite = run
       .poll()
       .assigned.find(({ job }) => run.state.compaction.jobs.get(job)?.type === "compaction");
-    expect(jobOf(run, rewrite!.job)).toMatchObject({ level: 5, isRewrite: true, outputLevel: 0 });
+    expect(jobOf(run, rewrite!.job)).toMatchObject({
+      kind: kindOfLevel(5),
+      isRewrite: true,
+      targetKind: undefined,
+    });
     const rewritten = {
       ...outputs[0]!,
       id: ulidAt(START_MS + made++, random),
@@ -166,7 +170,7 @@ describe("a lone block", () => {
       const claim = run
         .poll()
         .assigned.find(({ job }) => run.state.compaction.jobs.get(job)?.type === "compaction");
-      expect(jobOf(run, claim!.job)).toMatchObject({ level, outputLevel: 0 });
+      expect(jobOf(run, claim!.job)).toMatchObject({ kind: kindOfLevel(level), targetKind: undefined });
       run.finish(
         claim!,
         mergedBlocks(

@@ -1,3 +1,5 @@
+import type { DownsampledKind } from "@hearth/block";
+
 /**
  * Returns how old a tenant's data must be before it is summed into each tier (a level for past
  * days, with one sum per 5 minutes or per hour). The ages are in milliseconds and are keyed by tier
@@ -9,8 +11,7 @@ export type TierAges = (tenant: string) => Readonly<Record<string, number>>;
 /** Specifies which days of a tenant's data are old enough to be summed into a given tier. */
 export interface TierCutoff {
   readonly tenant: string;
-  /** The compaction level of the tier. */
-  readonly level: number;
+  readonly kind: DownsampledKind;
   /**
    * The cutoff in Unix milliseconds. A day's data is ready to be summed if the day ended at or
    * before this time.

@@ -1,3 +1,4 @@
+import { kindOfLevel, SEGMENT } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { WaitingBlocks, type ReadyJob } from "./waiting-blocks.ts";
@@ -13,7 +14,7 @@ const LEVELS = [
 
 function at(second: number, fields: Partial<BlockRef> = {}): BlockRef {
   const id = ulidAt(START_MS + second * 1_000, random);
-  return { id, tenant: "", shard: 1, level: 0, sizeBytes: 10, ...fields };
+  return { id, tenant: "", shard: 1, kind: SEGMENT, sizeBytes: 10, ...fields };
 }
 
 function ready(
@@ -60,17 +61,17 @@ describe("a queue of waiting blocks", () => {
     const alone = [
       at(0),
       at(0, { shard: 2 }),
-      at(0, { level: 1, tenant: "a" }),
-      at(0, { level: 1, tenant: "b" }),
+      at(0, { kind: kindOfLevel(1), tenant: "a" }),
+      at(0, { kind: kindOfLevel(1), tenant: "b" }),
     ];
     expect(ready(alone, { second: 9_999 })).toEqual([]);
   });
 
   it("is served after queues of lower levels, and then by age", () => {
-    const high = [at(0, { level: 1, tenant: "a" }), at(0, { level: 1, tenant: "a" })];
+    const high = [at(0, { kind: kindOfLevel(1), tenant: "a" }), at(0, { kind: kindOfLevel(1), tenant: "a" })];
     const low = [at(5), at(6), at(7)];
     const older = [at(1, { shard: 7 }), at(2, { shard: 7 }), at(3, { shard: 7 })];
-    const places = ready([...high, ...low, ...older]).map(({ level, shard }) => [level, shard]);
+    const places = ready([...high, ...low, ...older]).map(({ kind, shard }) => [kind.storedLevel, shard]);
     expect(places).toEqual([
       [0, 7],
       [0, 1],
@@ -80,14 +81,17 @@ describe("a queue of waiting blocks", () => {
 
   it("never contains blocks of the highest level", () => {
     expect(
-      ready([at(0, { level: 3 }), at(1, { level: 3 }), at(2, { level: 3 })], { second: 99_999 }),
+      ready(
+        [at(0, { kind: kindOfLevel(3) }), at(1, { kind: kindOfLevel(3) }), at(2, { kind: kindOfLevel(3) })],
+        { second: 99_999 },
+      ),
     ).toEqual([]);
   });
 
   it("has the same jobs as a queue that is planned anew, whatever changed since the last call", () => {
     const below = (count: number): number => Math.floor(random.next() * count);
     const blocks = Array.from({ length: 30 }, () =>
-      at(below(20), { shard: below(5), level: below(2), sizeBytes: below(50) }),
+      at(below(20), { shard: below(5), kind: kindOfLevel(below(2)), sizeBytes: below(50) }),
     );
     const waiting = new WaitingBlocks();
     const queued = new Set<BlockRef>();

@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
+import { compareKinds, isBelowMaxLevel, type BlockKind } from "@hearth/block";
 import { invariant } from "@hearth/errors";
 import { ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef } from "../block-index/block-ref.ts";
-import { MAX_LEVEL, type LevelSettings, type CompactionSettings } from "./compaction-settings.ts";
+import type { LevelSettings, CompactionSettings } from "./compaction-settings.ts";
 import { SortedList } from "./sorted-list.ts";
 import type { BlockNotes } from "./block-notes.ts";
 
@@ -10,7 +11,7 @@ import type { BlockNotes } from "./block-notes.ts";
 export interface ReadyJob {
   readonly tenant: string;
   readonly shard: number;
-  readonly level: number;
+  readonly kind: BlockKind;
   /** The source blocks, sorted by ID. */
   readonly blocks: readonly BlockRef[];
   readonly sizeBytes: number;
@@ -68,7 +69,7 @@ export class WaitingBlocks {
   readonly #queues = new Map<string, Queue>();
   readonly #changed = new Set<Queue>();
   /** The jobs that were due at some call of {@link readyJobs}, in the order in which they start. */
-  readonly #ready = new SortedList<NextJob>((a, b) => a.level - b.level || oldestFirst(a, b));
+  readonly #ready = new SortedList<NextJob>((a, b) => compareKinds(a.kind, b.kind) || oldestFirst(a, b));
   /** All other jobs. The one that is due first comes last, where it is cheap to remove. */
   readonly #later = new SortedList<NextJob>((a, b) => b.dueMs - a.dueMs || oldestFirst(a, b));
   /** The settings with which the jobs were planned. */
@@ -77,8 +78,8 @@ export class WaitingBlocks {
   #plannedMs = 0;
 
   add(block: BlockRef): void {
-    if (block.level >= MAX_LEVEL) return;
-    const key = keyOf(block);
+    if (!isBelowMaxLevel(block.kind)) return;
+    const key = queueKeyOf(block);
     let queue = this.#queues.get(key);
     if (!queue) this.#queues.set(key, (queue = { blocks: [], next: undefined }));
     const { blocks } = queue;
@@ -90,7 +91,7 @@ export class WaitingBlocks {
 
   /** Removes a block from its queue. Returns false if the block was not queued. */
   remove(block: BlockRef): boolean {
-    const key = keyOf(block);
+    const key = queueKeyOf(block);
     const queue = this.#queues.get(key);
     const position = queue ? positionOf(queue.blocks, block.id) : 0;
     if (queue?.blocks[position]?.id !== block.id) return false;
@@ -115,7 +116,7 @@ export class WaitingBlocks {
 
   /** Returns the job that the blocks behind `block` in its queue would make, if it is ready. */
   readyJobAfter(block: BlockRef, view: PlanView): ReadyJob | undefined {
-    const { blocks } = this.#queues.get(keyOf(block))!;
+    const { blocks } = this.#queues.get(queueKeyOf(block))!;
     const job = nextJob(blocks.slice(positionOf(blocks, block.id) + 1), view);
     return job && job.dueMs <= view.nowMs ? job : undefined;
   }
@@ -144,7 +145,7 @@ export class WaitingBlocks {
 /** Builds a job from the blocks at the head of a queue. */
 function nextJob(queue: readonly BlockRef[], view: PlanView): NextJob | undefined {
   const [first] = queue;
-  const level = first && view.levels[first.level];
+  const level = first && isBelowMaxLevel(first.kind) && view.levels[first.kind.level];
   if (!first || !level) return undefined;
   const blocks: BlockRef[] = [first];
   let { sizeBytes } = first;
@@ -165,15 +166,16 @@ function nextJob(queue: readonly BlockRef[], view: PlanView): NextJob | undefine
   // A block from a clock that was ahead starts to age now.
   const createdMs = Math.min(ulidTimeMs(first.id), view.nowMs);
   const dueMs = isFull ? -Infinity : createdMs + Math.min(staleAgeMs, loneAgeMs);
-  return { tenant: first.tenant, shard: first.shard, level: first.level, blocks, sizeBytes, dueMs };
+  return { tenant: first.tenant, shard: first.shard, kind: first.kind, blocks, sizeBytes, dueMs };
 }
 
 function oldestFirst({ blocks: [a] }: ReadyJob, { blocks: [b] }: ReadyJob): number {
   return a!.id === b!.id ? 0 : a!.id < b!.id ? -1 : 1;
 }
 
-function keyOf({ tenant, shard, level }: BlockRef): string {
-  return `${level}/${shard}/${tenant}`;
+/** Blocks can be merged with each other only if they have the same key. */
+export function queueKeyOf({ tenant, shard, kind }: BlockRef): string {
+  return `${kind.storedLevel}/${shard}/${tenant}`;
 }
 
 /**

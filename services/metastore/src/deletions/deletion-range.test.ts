@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, kindOfLevel } from "@hearth/block";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
@@ -83,7 +83,11 @@ describe("a deletion from a clock that was ahead", () => {
     },
     { name: "stays if the profiles do not confirm it", added: segment(359, { written: 5 }), want: WHOLE },
     { name: "stays for another tenant", added: segment(5, { tenant: "other" }), want: WHOLE },
-    { name: "stays for a merged block", added: { ...segment(5), level: 1, tenant: "acme" }, want: WHOLE },
+    {
+      name: "stays for a merged block",
+      added: { ...segment(5), kind: kindOfLevel(1), tenant: "acme" },
+      want: WHOLE,
+    },
   ])("$name", ({ added, want }) => {
     const run = corrected();
     run.register(added);

@@ -52,7 +52,7 @@ function addRow(
   deletion: CompiledDeletion,
   scopes: Map<DatasetDescriptor, DescriptorScope<CompiledDeletion> | undefined>,
 ): void {
-  if (partition.isDerived(row)) return;
+  if (partition.isRollup(row)) return;
   let isTouched = false;
   let isCovered = true;
   partition.forEachDataset(row, (number, numbers) => {

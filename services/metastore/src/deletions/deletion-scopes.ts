@@ -89,7 +89,7 @@ export class DeletionScopes {
       isCovered &&= touching.some((scope) => scope.isWhole && isInside(times!, scope.deletion));
     });
     // A rollup (a downsampled copy) is not rewritten, but dropped if its sources are affected.
-    if (found.size === 0 || partition.isDerived(row)) return undefined;
+    if (found.size === 0 || partition.isRollup(row)) return undefined;
     return { deletions: [...found.values()].sort((a, b) => a.number - b.number), isCovered };
   }
 }
@@ -146,8 +146,8 @@ export function touches(
   if (closedMs === undefined) return true;
   // The deletion ended at `closedMs`, and spares later data. Blocks merged since then were ruled
   // out by `applied` above. For a segment, we can only go by the time in its ID.
-  const { id, level } = partition.blockRef(row);
-  return level > 0 || ulidTimeMs(id) < closedMs;
+  const { id, kind } = partition.blockRef(row);
+  return kind.type !== "segment" || ulidTimeMs(id) < closedMs;
 }
 
 /** Returns whether `times` lies entirely within the deletion's time range. */

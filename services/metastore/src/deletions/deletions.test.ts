@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { BlockMeta, DatasetMeta } from "@hearth/block";
+import { type BlockMeta, type DatasetMeta, kindOfLevel } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { statusOf } from "../state/deletion-status.ts";
@@ -22,7 +22,7 @@ const from = (firstMinute: number, lastMinute: number, fields: Partial<DatasetMe
   });
 const segment = (...datasets: DatasetMeta[]): BlockMeta => block(idAt(0), { datasets });
 const ofLevel = (level: number, ...datasets: DatasetMeta[]): BlockMeta =>
-  block(idAt(0), { level, tenant: "acme", datasets });
+  block(idAt(0), { kind: kindOfLevel(level), tenant: "acme", datasets });
 const minute = (n: number): number => START_MS + n * MINUTE_MS;
 const written = (
   source: BlockMeta,
@@ -203,7 +203,12 @@ describe("blocks with deleted rows", () => {
     run.nowMs += run.settings.rewriteDelayMs;
     const [claim] = run.poll().assigned;
     const job = run.state.compaction.jobs.get(claim!.job);
-    expect(job).toMatchObject({ isRewrite: true, deletionsUpTo: number, blocks: [source.id], level });
+    expect(job).toMatchObject({
+      isRewrite: true,
+      deletionsUpTo: number,
+      blocks: [source.id],
+      kind: kindOfLevel(level),
+    });
     expect(run.state.deletions.ofBlocks([source.id], number).map((one) => one.number)).toEqual([number]);
     const fewer = written(source, number, { datasets: [from(0, 10, { profileCount: 2 })] });
     expect(run.finish(claim!, [fewer], { acme: 1 }).rejections).toEqual([]);
@@ -236,7 +241,7 @@ describe("blocks with deleted rows", () => {
     const [claim] = run.poll().assigned;
     run.delete({ endMs: minute(5) });
     const output = block(idAt(1), {
-      level: 1,
+      kind: kindOfLevel(1),
       tenant: "acme",
       datasets: [from(0, 10, { profileCount: 60 })],
     });

@@ -128,7 +128,7 @@ export class Deletions {
    * its range is never changed in place.
    */
   spareLaterProfiles(block: NewBlock, now: Now): boolean {
-    if (block.level > 0 || !this.touched.has(block.id)) return false;
+    if (block.kind.type !== "segment" || !this.touched.has(block.id)) return false;
     const { version } = this.table;
     for (const deletion of this.ofBlocks([block.id], Infinity)) {
       const ranges = deletion.closedMs === undefined && splitAtRequest(deletion, block, now);

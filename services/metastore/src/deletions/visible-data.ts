@@ -66,7 +66,7 @@ export function visibleStats(
     for (const list of partition.tenants.get(tenant)?.shards.values() ?? []) {
       for (let position = 0; position < list.count; position++) {
         const row = list.at(position);
-        if (partition.isDerived(row)) continue;
+        if (partition.isRollup(row)) continue;
         let isVisible = false;
         partition.forEachDataset(row, (descriptor, numbers) => {
           if (partition.vocabulary.descriptor(descriptor).tenant !== tenant) return;

@@ -1,3 +1,4 @@
+import { kindOfLevel } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
@@ -13,8 +14,8 @@ import { DeletingState } from "../../test/support/deleting-state.ts";
 
 const { signal } = new AbortController();
 const random = seededRandom(1);
-const merged = blockObject(ulidAt(START_MS, random), { tenant: "acme", level: 3 });
-const rollup = blockObject(ulidAt(START_MS, random), { tenant: "acme", level: 10 });
+const merged = blockObject(ulidAt(START_MS, random), { tenant: "acme", kind: kindOfLevel(3) });
+const rollup = blockObject(ulidAt(START_MS, random), { tenant: "acme", kind: kindOfLevel(10) });
 const truncated = (object: BlockObject): BlockObject => ({ ...object, bytes: object.bytes.subarray(0, 99) });
 
 async function healWith(run: DeletingState, stored: readonly BlockObject[], error?: Error): Promise<void> {

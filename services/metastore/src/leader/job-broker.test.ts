@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
+import { DOWNSAMPLED_KINDS, kindOfLevel } from "@hearth/block";
 import { PollJobsRequestSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
@@ -159,8 +160,11 @@ describe("a poll for jobs", () => {
   it("is logged when a tier job waits", async () => {
     const fixture = new Fixture();
     const { state } = fixture.stateMachine;
-    state.compaction.addBlock(block(ulidAt(START_MS, random), { level: 3, tenant: "acme" }), state.now);
-    const cutoffs = [{ tenant: "acme", level: 5, beforeMs: START_MS + 48 * 3_600_000 }];
+    state.compaction.addBlock(
+      block(ulidAt(START_MS, random), { kind: kindOfLevel(3), tenant: "acme" }),
+      state.now,
+    );
+    const cutoffs = [{ tenant: "acme", kind: DOWNSAMPLED_KINDS[0]!, beforeMs: START_MS + 48 * 3_600_000 }];
     const { decisions } = planTierJobs(state, { cutoffs, maxJobs: 1, maxBlocks: 1, maxBytes: 1 });
     applyDecisions(state, decisions, state.now);
     expect((await fixture.poll()).compactions.length).toBe(1);

@@ -172,13 +172,13 @@ export function pollResponse(
       compactions.push({
         claim: claimToWire(claim),
         shard: job.shard,
-        level: job.level,
+        level: job.kind.storedLevel,
         // A rollup (a job with a period) takes its label sets from the metadata of its sources.
         sources: sources.map((source) => blockMetaToWire(job.period ? source : withoutLabels(source))),
         deletions: deletions.ofBlocks(job.blocks, job.deletionsUpTo).map(deletionToWire),
         deletionsApplied: BigInt(job.deletionsUpTo),
         isRewrite: job.isRewrite,
-        outputLevel: job.outputLevel,
+        outputLevel: job.targetKind?.storedLevel ?? 0,
         periodStartMs: BigInt(job.period?.startMs ?? 0),
       });
     } else {

@@ -1,3 +1,4 @@
+import { kindOfLevel } from "@hearth/block";
 import { expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
 import { MetricRegistry } from "@hearth/telemetry";
@@ -26,7 +27,7 @@ it.each([
 ] as const)("the loop for $loop catches up after an outage of the $part", async ({ loop, part, want }) => {
   const run = new DeletingState();
   run.nowMs = START_MS + 3 * DAY_MS;
-  run.register(block(ulidAt(START_MS, seededRandom(1)), { tenant: "acme", level: 3 }));
+  run.register(block(ulidAt(START_MS, seededRandom(1)), { tenant: "acme", kind: kindOfLevel(3) }));
   const { state } = run;
   const clock = new ManualClock();
   await clock.advance(run.nowMs - clock.nowMs());

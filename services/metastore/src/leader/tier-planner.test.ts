@@ -1,3 +1,4 @@
+import { DOWNSAMPLED_KINDS, kindOfLevel } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { DAY_MS } from "@hearth/runtime/time-units";
@@ -36,9 +37,9 @@ describe("the cutoffs for sums", () => {
     expect(
       tierCutoffsOf(["acme", "globex", "umbrella", "other"], cutoffsAt(nowMs, tierAgesMsOf), settleMs),
     ).toEqual([
-      { tenant: "acme", level: 5, beforeMs: START_MS - DAY_MS },
-      { tenant: "acme", level: 6, beforeMs: START_MS - 30 * DAY_MS },
-      { tenant: "globex", level: 6, beforeMs: START_MS - 2 * DAY_MS },
+      { tenant: "acme", kind: DOWNSAMPLED_KINDS[0]!, beforeMs: START_MS - DAY_MS },
+      { tenant: "acme", kind: DOWNSAMPLED_KINDS[1]!, beforeMs: START_MS - 30 * DAY_MS },
+      { tenant: "globex", kind: DOWNSAMPLED_KINDS[1]!, beforeMs: START_MS - 2 * DAY_MS },
     ]);
   });
 
@@ -72,7 +73,7 @@ describe("the tier planner", () => {
     const stampNanos = BigInt(START_MS + days * DAY_MS) * 1_000_000n;
     const random = seededRandom(4);
     const blocks = [1, 2].map((shard) =>
-      block(ulidAt(START_MS, random), { tenant: "acme", level: 3, shard }),
+      block(ulidAt(START_MS, random), { tenant: "acme", kind: kindOfLevel(3), shard }),
     );
     state.apply(encodeAddBlocks(blocks, { version: STATE_VERSION, stampNanos }));
     let proposals = 0;

@@ -1,4 +1,4 @@
-import { TIERS } from "@hearth/block";
+import { DOWNSAMPLED_KINDS } from "@hearth/block";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
@@ -50,10 +50,9 @@ export function tierCutoffsOf(
   settleMs: number,
 ): TierCutoff[] {
   return tenants.flatMap((tenant) =>
-    TIERS.flatMap(({ name, level }) => {
-      if (name === "day") return [];
-      const beforeMs = cutoffs.beforeMs(`compaction_downsample_${name}_after`, tenant) - settleMs;
-      return beforeMs > 0 ? [{ tenant, level, beforeMs }] : [];
+    DOWNSAMPLED_KINDS.flatMap((kind) => {
+      const beforeMs = cutoffs.beforeMs(`compaction_downsample_${kind.name}_after`, tenant) - settleMs;
+      return beforeMs > 0 ? [{ tenant, kind, beforeMs }] : [];
     }),
   );
 }

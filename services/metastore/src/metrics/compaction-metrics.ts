@@ -66,7 +66,7 @@ export class CompactionMetrics {
     for (const queue of compaction.waiting.queues()) {
       const [first] = queue;
       if (!first) continue;
-      const level = String(first.level);
+      const level = String(first.kind.storedLevel);
       waitingBlocks.inc({ level }, queue.length);
       waitingQueues.inc({ level }, 1);
       if (queue.length > 1) {
@@ -74,8 +74,8 @@ export class CompactionMetrics {
       }
     }
     for (const [level, ms] of oldestMs) oldestWaiting.set({ level }, Math.max(0, (nowMs - ms) / 1_000));
-    for (const { level } of compaction.waiting.readyJobs(planView(compaction.notes, this.#settings, nowMs))) {
-      waitingBatches.inc({ level: String(level) }, 1);
+    for (const { kind } of compaction.waiting.readyJobs(planView(compaction.notes, this.#settings, nowMs))) {
+      waitingBatches.inc({ level: String(kind.storedLevel) }, 1);
     }
   }
 

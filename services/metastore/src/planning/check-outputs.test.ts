@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, DAILY, kindOfLevel, targetKindOfLevel } from "@hearth/block";
 import { JobCompactedSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
@@ -17,7 +17,7 @@ const [ofAcme, ofUmbrella] = merged as [BlockMeta, BlockMeta];
 
 const NONE_DELETED: ReadonlyMap<string, number> = new Map();
 const plain = {
-  job: { isRewrite: false, deletionsUpTo: 0, outputLevel: 0 },
+  job: { isRewrite: false, deletionsUpTo: 0 },
   deletingTenants: new Set<string>(),
 };
 
@@ -60,7 +60,7 @@ describe("the outputs of a job", () => {
       /has more rows/u,
     ],
     ["more duplicate rows than are missing", merged, 1, /rows are missing/u],
-    ["another level", [{ ...ofAcme, level: 2 }, ofUmbrella], 0, /has the level 2/u],
+    ["another level", [{ ...ofAcme, kind: kindOfLevel(2) }, ofUmbrella], 0, /has the level 2/u],
     ["another shard", [{ ...ofAcme, shard: 9 }, ofUmbrella], 0, /is of the shard 9/u],
     [
       "times before those of the sources",
@@ -87,7 +87,7 @@ describe("the outputs of a job", () => {
 
 describe("the outputs of a job that applies deletions", () => {
   const terms = {
-    job: { isRewrite: false, deletionsUpTo: 7, outputLevel: 0 },
+    job: { isRewrite: false, deletionsUpTo: 7 },
     deletingTenants: new Set(["acme"]),
   };
   const applied = (one: BlockMeta, deletionsApplied = 7): BlockMeta => ({
@@ -152,31 +152,44 @@ describe("the outputs of a job that applies deletions", () => {
   });
 
   it("keep the level of the source in a rewrite", () => {
-    const own = [block(idAt(0), { level: 2, tenant: "acme", datasets: [acme] })];
-    const rewrite = { ...terms, job: { isRewrite: true, deletionsUpTo: 7, outputLevel: 0 } };
+    const own = [block(idAt(0), { kind: kindOfLevel(2), tenant: "acme", datasets: [acme] })];
+    const rewrite = { ...terms, job: { isRewrite: true, deletionsUpTo: 7 } };
     const output = { ...applied(own[0]!), id: idAt(5), datasets: [{ ...acme, profileCount: 2 }] };
     const dropped = reportOf({ duplicateRows: 0, deletedRows: new Map([["acme", 1]]), summedRows: 0 });
     expect(outputsRejection(own, [output], dropped, rewrite)).toBeUndefined();
-    expect(outputsRejection(own, [{ ...output, level: 3 }], dropped, rewrite)).toMatch(/has the level 3/u);
+    expect(outputsRejection(own, [{ ...output, kind: kindOfLevel(3) }], dropped, rewrite)).toMatch(
+      /has the level 3/u,
+    );
   });
 });
 
 describe("the outputs of a tier job", () => {
   const own = [0, 1].map((second) =>
-    block(idAt(second), { level: 3, tenant: "acme", datasets: [dataset({ profileCount: 4 })] }),
+    block(idAt(second), { kind: kindOfLevel(3), tenant: "acme", datasets: [dataset({ profileCount: 4 })] }),
   );
-  const output = { ...mergedBlocks(own, random)[0]!, level: 5, datasets: [dataset({ profileCount: 2 })] };
-  const job = { isRewrite: false, deletionsUpTo: 0, outputLevel: 5 };
+  const output = {
+    ...mergedBlocks(own, random)[0]!,
+    kind: kindOfLevel(5),
+    datasets: [dataset({ profileCount: 2 })],
+  };
+  const job = { isRewrite: false, deletionsUpTo: 0, targetKind: kindOfLevel(5) };
 
   it.each<[string, readonly BlockMeta[], number, number, number, RegExp | undefined]>([
     ["are accepted with summed rows", [output], 5, 1, 5, undefined],
-    ["are rejected if they skip a level", [{ ...output, level: 6 }], 6, 0, 5, /has the level 6/u],
+    ["are rejected if they skip a level", [{ ...output, kind: kindOfLevel(6) }], 6, 0, 5, /has the level 6/u],
     ["are rejected if rows are unaccounted for", [output], 5, 0, 5, /summed=5/u],
     ["are rejected if summed rows left no output", [], 8, 0, 5, /no output|into none/u],
-    ["are rejected if they were summed without a request", [{ ...output, level: 4 }], 6, 0, 0, /into none/u],
+    [
+      "are rejected if they were summed without a request",
+      [{ ...output, kind: DAILY }],
+      6,
+      0,
+      0,
+      /into none/u,
+    ],
     [
       "are rejected if they were summed, but should only be gathered",
-      [{ ...output, level: 4 }],
+      [{ ...output, kind: DAILY }],
       6,
       0,
       4,
@@ -184,7 +197,10 @@ describe("the outputs of a tier job", () => {
     ],
   ])("%s", (_, outputs, summedRows, duplicateRows, outputLevel, reason) => {
     const dropped = reportOf({ duplicateRows, deletedRows: NONE_DELETED, summedRows });
-    const terms = { job: { ...job, outputLevel }, deletingTenants: new Set<string>() };
+    const terms = {
+      job: { ...job, targetKind: targetKindOfLevel(outputLevel) },
+      deletingTenants: new Set<string>(),
+    };
     const found = outputsRejection(own, outputs, dropped, terms);
     expect(found ?? "").toMatch(reason ?? /^$/u);
   });

@@ -1,4 +1,4 @@
-import { type BlockMeta, tierOfLevel } from "@hearth/block";
+import { type BlockMeta, compareKinds, outputKindOf } from "@hearth/block";
 import type { JobCompacted } from "@hearth/proto/hearth/metastore/v1";
 import type { BlockSummary } from "../block-index/block-ref.ts";
 import type { CompactionJob } from "../compaction/job-table.ts";
@@ -13,7 +13,7 @@ interface CheckedRows extends Omit<BlockSummary, "datasets"> {
  * allowed to delete.
  */
 export interface OutputTerms {
-  readonly job: Pick<CompactionJob, "isRewrite" | "deletionsUpTo" | "outputLevel">;
+  readonly job: Pick<CompactionJob, "isRewrite" | "deletionsUpTo" | "targetKind">;
   /**
    * The tenants whose rows the job was allowed to delete. Each of these tenants has requested a
    * deletion that affects a source block.
@@ -42,9 +42,10 @@ export function outputsRejection(
   const rowsIn = rowsByTenant(sources);
   const rowsOut = rowsByTenant(outputs);
   const range = timeRange(sources);
-  const level = job.outputLevel || (job.isRewrite ? first.level : first.level + 1);
+  const kind = outputKindOf(first.kind, job);
   for (const output of outputs) {
-    if (output.level !== level) return `output ${output.id} has the level ${output.level}`;
+    if (compareKinds(output.kind, kind) !== 0)
+      return `output ${output.id} has the level ${output.kind.storedLevel}`;
     if (output.shard !== first.shard) return `output ${output.id} is of the shard ${output.shard}`;
     if (output.minTimeMs < range.minTimeMs || output.maxTimeMs > range.maxTimeMs)
       return `output ${output.id} has times that no source has`;
@@ -67,8 +68,7 @@ export function outputsRejection(
   const before = total(rowsIn);
   const after = total(rowsOut);
   const deleted = total(deletedRows);
-  const resolutionMs = tierOfLevel(job.outputLevel)?.resolutionMs ?? 0;
-  if (summedRows > 0 && (resolutionMs === 0 || after === 0))
+  if (summedRows > 0 && (job.targetKind?.type !== "downsampled" || after === 0))
     return `rows are summed into none: summed=${summedRows}`;
   if (before !== after + duplicateRows + deleted + summedRows) {
     return `rows are missing: before=${before} after=${after} duplicate=${duplicateRows} deleted=${deleted} summed=${summedRows}`;
@@ -81,8 +81,11 @@ export function rollupRejection(
   { tenant, period }: CompactionJob,
   outputs: readonly BlockMeta[],
 ): string | undefined {
-  const isOfPeriod = ({ level, minTimeMs, maxTimeMs }: BlockMeta): boolean =>
-    level === period?.level && minTimeMs >= period.startMs && maxTimeMs < period.endMs;
+  const isOfPeriod = ({ kind, minTimeMs, maxTimeMs }: BlockMeta): boolean =>
+    period !== undefined &&
+    compareKinds(kind, period.kind) === 0 &&
+    minTimeMs >= period.startMs &&
+    maxTimeMs < period.endMs;
   const wrong = outputs[1] ?? outputs.find((output) => output.tenant !== tenant || !isOfPeriod(output));
   return wrong && `output ${wrong.id} is not the rollup of the job's period`;
 }

@@ -3,7 +3,7 @@
  * is over and has none. The plan depends only on the index, so new, changed and restored data are
  * all treated alike.
  */
-import { dayOf, ROLLUPS, type RollupPeriod, rollupPeriodOf, type TimeSpan } from "@hearth/block";
+import { dayOf, type RollupPeriod, rollupPeriodOf, type TimeSpan, ROLLUP_KINDS } from "@hearth/block";
 import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 import type { BlockRef } from "../block-index/block-ref.ts";
@@ -65,17 +65,17 @@ function* openDays(
   tenant: string,
   plan: RollupPlan,
 ): Stepwise<Candidate[]> {
-  const { level } = ROLLUPS.at(-1)!;
+  const kind = ROLLUP_KINDS.at(-1)!;
   const past = { startMs: 0, endMs: plan.nowMs, tenants: [tenant] };
   const built = compaction.rollups
     .overlapping(tenant, past)
-    .filter((one) => one.type === "block" && one.level === level);
+    .filter((one) => one.type === "block" && one.kind.periodMs === kind.periodMs);
   const done = new Set(built.map(({ startMs }) => dayOf(startMs)));
   const days = new Map<number, Map<number, number>>();
   for (const { partition, rows } of findRows(index.partitionsOverlapping(past), past)) {
     for (const row of rows) {
       yield;
-      if (partition.levelOf(row) === 0 || partition.isDerived(row)) continue;
+      if (partition.kindOf(row).type === "segment" || partition.isRollup(row)) continue;
       const day = dayOf(partition.minTimeOf(row));
       if (done.has(day) && day === dayOf(partition.maxTimeOf(row))) continue;
       for (const span of storedSpans(partition, row)) {
@@ -86,7 +86,7 @@ function* openDays(
   }
   const all = Array.from(days, ([day, hours]) => ({
     tenant,
-    period: rollupPeriodOf(level, day * DAY_MS)!,
+    period: rollupPeriodOf(kind, day * DAY_MS)!,
     hours,
   }));
   return all.filter((day) => bytesOf(day) >= plan.minBytes);
@@ -130,7 +130,9 @@ function evaluate(state: MetastoreState, candidate: Candidate, plan: RollupPlan)
   const { index, compaction } = state;
   const { tenant, period } = candidate;
   if (bytesOf(candidate) < plan.minBytes) return [];
-  const known = compaction.rollups.overlapping(tenant, period).find(({ level }) => level === period.level);
+  const known = compaction.rollups
+    .overlapping(tenant, period)
+    .find(({ kind }) => kind.periodMs === period.kind.periodMs);
   if (known) return known.type === "failed" ? "divide" : [];
   if (period.endMs + SETTLE_MS > plan.nowMs) return "divide";
   if (period.startMs < plan.expiryMsOf(tenant)) return [];
@@ -148,19 +150,19 @@ function evaluate(state: MetastoreState, candidate: Candidate, plan: RollupPlan)
 /** Rollups cannot read segments, and a shard's only segment would wait a day for its merge. */
 function mergeIfLone(
   { compaction }: MetastoreState,
-  { id, level }: BlockRef,
+  { id, kind }: BlockRef,
   { nowMs }: RollupPlan,
 ): Decision[] {
-  if (level > 0 || Math.abs(nowMs - ulidTimeMs(id)) < LONE_SEGMENT_MS) return [];
+  if (kind.type !== "segment" || Math.abs(nowMs - ulidTimeMs(id)) < LONE_SEGMENT_MS) return [];
   const isLone = [...compaction.waiting.queues()].some(([first, second]) => first?.id === id && !second);
-  return isLone ? [{ type: "add-job", work: "merge", blocks: [id], outputLevel: 0 }] : [];
+  return isLone ? [{ type: "add-job", work: "merge", blocks: [id] }] : [];
 }
 
 function* partsOf({ period, ...rest }: Candidate): Generator<Candidate> {
-  const shorter = ROLLUPS.findLast(({ level }) => level < period.level);
+  const shorter = ROLLUP_KINDS.findLast(({ periodMs }) => periodMs < period.kind.periodMs);
   if (!shorter) return;
-  for (let ms = period.startMs; ms < period.endMs; ms += shorter.lengthMs)
-    yield { ...rest, period: rollupPeriodOf(shorter.level, ms)! };
+  for (let ms = period.startMs; ms < period.endMs; ms += shorter.periodMs)
+    yield { ...rest, period: rollupPeriodOf(shorter, ms)! };
 }
 
 function bytesOf({ period, hours }: Candidate): number {

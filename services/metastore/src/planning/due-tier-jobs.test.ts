@@ -1,3 +1,4 @@
+import { DOWNSAMPLED_KINDS, kindOfLevel, type BlockKind } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
@@ -8,6 +9,7 @@ import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { dueTierJobs } from "./due-tier-jobs.ts";
 import type { TierCutoff, TierPlan } from "../compaction/tier-plan.ts";
 
+const [FIVE_MINUTES, ONE_HOUR] = [DOWNSAMPLED_KINDS[0]!, DOWNSAMPLED_KINDS[1]!];
 const random = seededRandom(2);
 const LIMITS = { maxJobs: 10, maxBlocks: 3, maxBytes: 100 };
 
@@ -54,7 +56,7 @@ function dueOf(
       block(id, {
         tenant: level > 0 ? tenant : "",
         shard,
-        level,
+        kind: kindOfLevel(level),
         sizeBytes,
         datasets: [dataset({ tenant, ...times })],
       }),
@@ -62,24 +64,29 @@ function dueOf(
     );
     if (note === "solo") notes.set(id, { type: note });
     if (note === "quarantined") notes.set(id, { type: note, reason: "", sinceMs: 0 });
-    if (isInJob) jobs.set(jobOf(jobs.count + 1, { blocks: [id], outputLevel: 0 }));
+    if (isInJob) jobs.set(jobOf(jobs.count + 1, { blocks: [id] }));
   }
   const plan = {
     ...LIMITS,
     ...limits,
-    cutoffs: cutoffs.map((cutoff) => ({ tenant: "acme", level: 5, beforeMs: START_MS + DAY_MS, ...cutoff })),
+    cutoffs: cutoffs.map((cutoff) => ({
+      tenant: "acme",
+      kind: FIVE_MINUTES,
+      beforeMs: START_MS + DAY_MS,
+      ...cutoff,
+    })),
   };
   const { due, isComplete } = dueTierJobs({ index, jobs, notes }, plan);
   return {
     jobs: due.map(
-      ({ blocks: sources, outputLevel }) =>
-        `${sources.map(({ id }) => names.get(id)).join("")}>${outputLevel}`,
+      ({ blocks: sources, targetKind }) =>
+        `${sources.map(({ id }) => names.get(id)).join("")}>${targetKind.storedLevel}`,
     ),
     isComplete,
   };
 }
 
-function jobOf(number: number, fields: { blocks: readonly string[]; outputLevel: number }) {
+function jobOf(number: number, fields: { blocks: readonly string[]; targetKind?: BlockKind }) {
   return {
     type: "compaction" as const,
     number,
@@ -89,7 +96,7 @@ function jobOf(number: number, fields: { blocks: readonly string[]; outputLevel:
     failures: 0,
     tenant: "acme",
     shard: 1,
-    level: 3,
+    kind: kindOfLevel(3),
     sizeBytes: 10,
     isRewrite: false,
     deletionsUpTo: 0,
@@ -135,17 +142,17 @@ describe("the data due for a tier", () => {
       [{}],
       ["b>5", "ac>5"],
     ],
-    ["goes to the coarsest tier", { a: { to: 1 } }, [{}, { level: 6 }], ["a>6"]],
+    ["goes to the coarsest tier", { a: { to: 1 } }, [{}, { kind: ONE_HOUR }], ["a>6"]],
     [
       "goes to the finer tier until the coarser one is due",
       { a: { to: 1 }, b: { to: 25 } },
-      [{ beforeMs: dayEnds(2) }, { level: 6, beforeMs: dayEnds(1) }],
+      [{ beforeMs: dayEnds(2) }, { kind: ONE_HOUR, beforeMs: dayEnds(1) }],
       ["a>6", "b>5"],
     ],
     [
       "is separate for each level",
       { a: { to: 1 }, b: { to: 1, level: 5 }, c: { to: 1 } },
-      [{ level: 6 }],
+      [{ kind: ONE_HOUR }],
       ["ac>6", "b>6"],
     ],
   ])("%s", (_, blocks, cutoffs, want) => {
@@ -190,9 +197,13 @@ describe("the data due for a tier", () => {
     const jobs = new JobTable();
     const index = new BlockIndex();
     const ids = [1, 2].map((n) => ulidAt(START_MS + n, random));
-    for (const id of ids) index.add(block(id, { tenant: "acme", level: 3 }), 0);
-    jobs.set(jobOf(1, { blocks: [ids[0]!], outputLevel: 5 }));
-    const plan = { ...LIMITS, maxJobs: 1, cutoffs: [{ tenant: "acme", level: 5, beforeMs: dayEnds(1) }] };
+    for (const id of ids) index.add(block(id, { tenant: "acme", kind: kindOfLevel(3) }), 0);
+    jobs.set(jobOf(1, { blocks: [ids[0]!], targetKind: kindOfLevel(5) }));
+    const plan = {
+      ...LIMITS,
+      maxJobs: 1,
+      cutoffs: [{ tenant: "acme", kind: FIVE_MINUTES, beforeMs: dayEnds(1) }],
+    };
     expect(dueTierJobs({ index, jobs, notes: new BlockNotes() }, plan)).toEqual({
       due: [],
       isComplete: false,

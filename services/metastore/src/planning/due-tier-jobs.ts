@@ -2,7 +2,7 @@
  * Plans the jobs that merge blocks from past days into tiers (levels 4 to 6). A block belongs to
  * the UTC day that contains its newest data.
  *
- * Once a day is old enough for a tier, that day's blocks are grouped by tenant, shard and level,
+ * Once a day is old enough for a tier, that day's blocks are grouped by tenant, shard and kind,
  * and each group is packed into as few jobs as possible. Each job sums its sources into one block
  * in the coarsest eligible tier. If a day is not eligible for summing, its small blocks are instead
  * gathered into larger blocks, with their rows unchanged.
@@ -10,14 +10,13 @@
  * Late-arriving data is summed by a separate job. The result is not merged with the blocks already
  * in the tier, so a day can end up with several blocks in one tier.
  */
-import { dayOf } from "@hearth/block";
+import { dayOf, compareKinds, DAILY, isBelowMaxLevel, type BlockKind } from "@hearth/block";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import type { Partition } from "../block-index/partition.ts";
-import { GATHERED_LEVEL, gatheredTogether, isGatherable } from "./gather-days.ts";
+import { gatheredTogether, isGatherable } from "./gather-days.ts";
 import type { BlockNotes } from "../compaction/block-notes.ts";
-import { MAX_LEVEL } from "../compaction/compaction-settings.ts";
 import { isTierJob, type JobTable } from "../compaction/job-table.ts";
 import type { ReadyJob } from "../compaction/waiting-blocks.ts";
 import type { Decision } from "../compaction/decision.ts";
@@ -33,8 +32,7 @@ export interface TierView {
 
 /** The source blocks for a tier job that is ready to be created. */
 export interface DueTierJob extends ReadyJob {
-  /** The level of the tier that the job produces. */
-  readonly outputLevel: number;
+  readonly targetKind: BlockKind;
 }
 
 export interface TierDecisions {
@@ -49,26 +47,26 @@ interface DueGroup {
   /** The UTC day that the blocks belong to, counted from the Unix epoch. */
   readonly day: number;
   readonly shard: number;
-  readonly level: number;
-  readonly outputLevel: number;
+  readonly kind: BlockKind;
+  readonly targetKind: BlockKind;
   readonly blocks: BlockRef[];
 }
 
 /** Plans the jobs that gather or sum past days. They wait until a worker has nothing else to do. */
 export function planTierJobs({ index, compaction }: MetastoreState, plan: TierPlan): TierDecisions {
   const { due, isComplete } = dueTierJobs({ index, jobs: compaction.jobs, notes: compaction.notes }, plan);
-  const decisions = due.map(({ blocks, outputLevel }): Decision => ({
+  const decisions = due.map(({ blocks, targetKind }): Decision => ({
     type: "add-job",
     work: "merge",
     blocks: blocks.map(({ id }) => id),
-    outputLevel,
+    targetKind,
   }));
   return { decisions, isComplete };
 }
 
 /**
  * Returns the tier jobs that are due, staying within `plan.maxJobs`. The jobs are sorted by tenant,
- * day, shard and level.
+ * day, shard and kind.
  */
 export function dueTierJobs(
   view: TierView,
@@ -131,44 +129,45 @@ function addDue(
       const dayEndMs = (day + 1) * DAY_MS;
       if (dayEndMs > latestMs) continue;
       const block = partition.blockRef(row);
-      const { id, level } = block;
+      const { id, kind } = block;
       const canGather = gather !== undefined && isGatherable(block, dayEndMs, gather);
-      const outputLevel = dueLevel(level, dayEndMs, cutoffs) || (canGather ? GATHERED_LEVEL : 0);
-      if (outputLevel === 0 || jobs.ofBlock(id) || notes.isQuarantined(id)) continue;
-      const key = `${tenant}/${day}/${shard}/${level}`;
+      const targetKind = dueResolution(kind, dayEndMs, cutoffs) ?? (canGather ? DAILY : undefined);
+      if (!targetKind || jobs.ofBlock(id) || notes.isQuarantined(id)) continue;
+      const key = `${tenant}/${day}/${shard}/${kind.storedLevel}`;
       const group = groups.get(key);
       if (group) group.blocks.push(block);
-      else groups.set(key, { tenant, day, shard, level, outputLevel, blocks: [block] });
+      else groups.set(key, { tenant, day, shard, kind, targetKind, blocks: [block] });
     }
   }
 }
 
-/**
- * Returns the level of the coarsest tier that a block is ready to be summed into, or 0 if there is
- * no such tier.
- */
-function dueLevel(level: number, dayEndMs: number, cutoffs: readonly TierCutoff[]): number {
-  let due = 0;
-  if (level < MAX_LEVEL) return due;
+/** Returns the coarsest resolution to which a block is ready to be downsampled, if any. */
+function dueResolution(
+  kind: BlockKind,
+  dayEndMs: number,
+  cutoffs: readonly TierCutoff[],
+): BlockKind | undefined {
+  if (isBelowMaxLevel(kind)) return undefined;
+  let due: BlockKind | undefined;
   for (const cutoff of cutoffs) {
-    if (cutoff.level > level && dayEndMs <= cutoff.beforeMs) due = Math.max(due, cutoff.level);
+    if (compareKinds(cutoff.kind, due ?? kind) > 0 && dayEndMs <= cutoff.beforeMs) due = cutoff.kind;
   }
   return due;
 }
 
 function* jobsOf(
-  { tenant, shard, level, outputLevel, blocks }: DueGroup,
+  { tenant, shard, kind, targetKind, blocks }: DueGroup,
   view: TierView,
   plan: TierPlan,
 ): Generator<DueTierJob> {
   const sorted = blocks.sort((a, b) => (a.id < b.id ? -1 : 1));
   const together =
-    outputLevel === GATHERED_LEVEL
+    targetKind.type === "daily"
       ? gatheredTogether(sorted, view, plan)
       : summedTogether(sorted, view.notes, plan);
   for (const taken of together) {
     const sizeBytes = taken.reduce((sum, block) => sum + block.sizeBytes, 0);
-    yield { tenant, shard, level, outputLevel, blocks: taken, sizeBytes };
+    yield { tenant, shard, kind, targetKind, blocks: taken, sizeBytes };
   }
 }
 
@@ -197,5 +196,5 @@ function* summedTogether(
 
 function compareGroups(a: DueGroup, b: DueGroup): number {
   if (a.tenant !== b.tenant) return a.tenant < b.tenant ? -1 : 1;
-  return a.day - b.day || a.shard - b.shard || a.level - b.level;
+  return a.day - b.day || a.shard - b.shard || compareKinds(a.kind, b.kind);
 }

@@ -1,3 +1,4 @@
+import { kindOfLevel } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -25,7 +26,7 @@ function blockAt(hour: number, newest: Record<string, number>, level = 0) {
     }),
   );
   const tenant = level > 0 ? Object.keys(newest)[0]! : "";
-  return block(ulidAt(START_MS + hour * HOUR_MS, random), { datasets, level, tenant });
+  return block(ulidAt(START_MS + hour * HOUR_MS, random), { datasets, kind: kindOfLevel(level), tenant });
 }
 
 const at = (hour: number): number => START_MS + hour * HOUR_MS;

@@ -67,10 +67,10 @@ export function releaseJob(job: Job): Decision {
 /** Replaces a job with one job for each of the given lists of its blocks. */
 export function splitJob(job: Job, parts: readonly Pick<NewJob, "blocks" | "lease">[]): Decision[] {
   const work = job.type === "removal" ? "removal" : "merge";
-  const outputLevel = job.type === "removal" ? 0 : job.outputLevel;
+  const targetKind = job.type === "removal" ? undefined : job.targetKind;
   return [
     { type: "cancel-job", claim: claimOf(job) },
-    ...parts.map((part): Decision => ({ type: "add-job", work, outputLevel, backoff: job.backoff, ...part })),
+    ...parts.map((part): Decision => ({ type: "add-job", work, targetKind, backoff: job.backoff, ...part })),
   ];
 }
 

@@ -1,3 +1,4 @@
+import { DOWNSAMPLED_KINDS, kindOfLevel } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { seededRandom } from "@hearth/runtime";
@@ -6,7 +7,6 @@ import { BlockNotes } from "../compaction/block-notes.ts";
 import { JobTable } from "../compaction/job-table.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
-import { GATHERED_LEVEL } from "./gather-days.ts";
 import { dueTierJobs } from "./due-tier-jobs.ts";
 import type { TierPlan } from "../compaction/tier-plan.ts";
 
@@ -53,15 +53,15 @@ function gathered(
       dataset({ tenant, ...times, service: `service-${at}`, sizeBytes, offset: 0, sections: [] }),
     );
     const sizeBytes = bytes.reduce((sum, each) => sum + each, 0);
-    index.add(block(id, { tenant, shard, level, sizeBytes, datasets }), 0);
+    index.add(block(id, { tenant, shard, kind: kindOfLevel(level), sizeBytes, datasets }), 0);
     if (note === "solo") notes.set(id, { type: note });
     if (note === "quarantined") notes.set(id, { type: note, reason: "", sinceMs: 0 });
   }
   const plan = { ...LIMITS, ...limits, gather: { ...RULE, ...rule } };
   const { due } = dueTierJobs({ index, jobs: new JobTable(), notes }, plan);
   return due.map(
-    ({ blocks: sources, outputLevel }) =>
-      `${sources.map(({ id }) => names.get(id)).join("")}${outputLevel === GATHERED_LEVEL ? "" : `>${outputLevel}`}`,
+    ({ blocks: sources, targetKind }) =>
+      `${sources.map(({ id }) => names.get(id)).join("")}${targetKind.type === "daily" ? "" : `>${targetKind.storedLevel}`}`,
   );
 }
 
@@ -121,7 +121,7 @@ describe("small blocks of a past day", () => {
   });
 
   it("are summed instead if that is due", () => {
-    const cutoffs = [{ tenant: "acme", level: 5, beforeMs: START_MS + DAY_MS }];
+    const cutoffs = [{ tenant: "acme", kind: DOWNSAMPLED_KINDS[0]!, beforeMs: START_MS + DAY_MS }];
     expect(gathered({ a: {}, b: {}, c: { level: 4 } }, {}, { cutoffs })).toEqual(["ab>5", "c>5"]);
   });
 

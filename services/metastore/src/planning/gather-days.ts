@@ -5,23 +5,20 @@
  * We limit how much data each service may have in a gathered block, because even a one-hour query
  * has to read the service's whole dataset.
  */
-import { TIERS } from "@hearth/block";
+import { MAX_LEVEL } from "@hearth/block";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import type { BlockNotes } from "../compaction/block-notes.ts";
-import { MAX_LEVEL } from "../compaction/compaction-settings.ts";
 import type { GatherRule, TierPlan } from "../compaction/tier-plan.ts";
 
-/** The compaction level of gathered blocks. */
-export const GATHERED_LEVEL = TIERS.find(({ resolutionMs }) => resolutionMs === 0)!.level;
-
-/** Returns whether a block is eligible for gathering, based on its level, size and day. */
+/** Returns whether a block is eligible for gathering, based on its kind, size and day. */
 export function isGatherable(
-  { level, sizeBytes }: BlockRef,
+  { kind, sizeBytes }: BlockRef,
   dayEndMs: number,
   { sinceMs, beforeMs, maxBlockBytes }: GatherRule,
 ): boolean {
-  return level === MAX_LEVEL && sizeBytes <= maxBlockBytes && dayEndMs > sinceMs && dayEndMs <= beforeMs;
+  const isFullyMerged = kind.type === "merged" && kind.level === MAX_LEVEL;
+  return isFullyMerged && sizeBytes <= maxBlockBytes && dayEndMs > sinceMs && dayEndMs <= beforeMs;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { DatasetMeta } from "@hearth/block";
+import { type DatasetMeta, kindOfLevel } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import type { CompactionJob } from "../compaction/job-table.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../test/support/blocks.ts";
@@ -35,7 +35,9 @@ class Run extends DeletingState {
   add(level: number, fieldsOf: (n: number) => Partial<DatasetMeta>): string[] {
     return [0, 1, 2, 3].map((n) => {
       const id = ulidAt(START_MS + n, random);
-      this.register(block(id, { level, tenant: "acme", datasets: [dataset(fieldsOf(n))] }));
+      this.register(
+        block(id, { kind: kindOfLevel(level), tenant: "acme", datasets: [dataset(fieldsOf(n))] }),
+      );
       return id;
     });
   }

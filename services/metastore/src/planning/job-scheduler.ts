@@ -112,14 +112,14 @@ export class JobScheduler {
     const { jobs, notes } = this.#state.compaction;
     const { touched } = this.#state.deletions;
     const { rewriteDelayMs } = this.#poll.settings;
-    for (const { id, level } of dueRewrites({
+    for (const { id, kind } of dueRewrites({
       touched,
       jobs,
       notes,
       nowMs: this.#now.wallMs,
       rewriteDelayMs,
     }))
-      if (!merged.has(id)) yield this.#newJob(level > 0 ? "rewrite" : "merge", [id]);
+      if (!merged.has(id)) yield this.#newJob(kind.type === "segment" ? "merge" : "rewrite", [id]);
   }
 
   *#removal(jobs: readonly Job[]): Generator<Decision[]> {
@@ -130,7 +130,7 @@ export class JobScheduler {
   }
 
   #newJob(work: NewJob["work"], blocks: readonly string[]): Decision[] {
-    return [{ type: "add-job", work, blocks, outputLevel: 0, lease: this.#lease }];
+    return [{ type: "add-job", work, blocks, lease: this.#lease }];
   }
 
   /**

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, kindOfLevel } from "@hearth/block";
 import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
 import { dueRemovals, successorsOf } from "./removals.ts";
 import { block, ulidAt } from "../../test/support/blocks.ts";
@@ -49,7 +49,7 @@ describe("the sources of a merge", () => {
 
   it("find their successor among more than 10,000 blocks of the same shard and time", async () => {
     const { run, output, successors } = await afterMerge();
-    const other = block("", { tenant: "acme", level: 3 });
+    const other = block("", { tenant: "acme", kind: kindOfLevel(3) });
     for (let n = 0; n <= 10_000; n++)
       run.state.index.add({ ...other, id: ulidAt(run.nowMs + n, run.random) }, 0);
     expect(successors()).toEqual([output.id]);

@@ -1,3 +1,4 @@
+import { compareKinds } from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import type { TouchedBlock, TouchedBlocks } from "../deletions/touched-blocks.ts";
@@ -21,7 +22,7 @@ export interface RewriteView {
 const COVERED_BATCH = 500;
 
 /**
- * Returns the blocks that must be rewritten to drop their deleted rows, sorted by level and then
+ * Returns the blocks that must be rewritten to drop their deleted rows, sorted by kind and then
  * oldest first. Each block gets its own job.
  *
  * Normal merges also drop deleted rows, so we rewrite a block only if it has not been merged within
@@ -34,7 +35,7 @@ export function dueRewrites(view: RewriteView): BlockRef[] {
   for (const block of touched.all()) {
     if (isDue(block, view) && !view.jobs.ofBlock(block.ref.id)) due.push(block.ref);
   }
-  return due.sort((a, b) => a.level - b.level || (a.id < b.id ? -1 : 1));
+  return due.sort((a, b) => compareKinds(a.kind, b.kind) || (a.id < b.id ? -1 : 1));
 }
 
 /** Returns up to {@link COVERED_BATCH} blocks that contain only deleted rows, sorted by ID. */

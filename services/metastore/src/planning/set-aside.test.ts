@@ -1,3 +1,4 @@
+import { kindOfLevel, outputKindOf } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
@@ -16,7 +17,13 @@ const random = seededRandom(3);
 class Run extends DeletingState {
   add(count: number, level: number, { tenant = "acme", shard = 1 } = {}): void {
     const times = { minTimeMs: START_MS, maxTimeMs: START_MS + 10 * MINUTE_MS };
-    const fields = { level, tenant, shard, ...times, datasets: [dataset({ tenant, ...times })] };
+    const fields = {
+      kind: kindOfLevel(level),
+      tenant,
+      shard,
+      ...times,
+      datasets: [dataset({ tenant, ...times })],
+    };
     for (let n = 0; n < count; n++) this.register(block(ulidAt(START_MS + n, random), fields));
   }
 
@@ -30,14 +37,14 @@ class Run extends DeletingState {
       job.blocks.map((id) => this.state.index.get(id)!),
       random,
     );
-    const level = job.isRewrite ? job.level : job.outputLevel || job.level + 1;
+    const kind = outputKindOf(job.kind, job);
     const origin = { ...merged!.origin!, deletionsApplied: job.deletionsUpTo };
-    const [rejection] = this.finish(claim, [{ ...merged!, level, origin }]).rejections;
+    const [rejection] = this.finish(claim, [{ ...merged!, kind, origin }]).rejections;
     if (rejection) throw new Error(rejection.reason);
   }
 
   get levels(): number[] {
-    return Array.from(this.state.index.blockRefs(), ({ level }) => level);
+    return Array.from(this.state.index.blockRefs(), ({ kind }) => kind.storedLevel);
   }
 }
 

@@ -112,6 +112,7 @@ function reportToWire(report: CompactionReport): GetCompactionReportResponse {
 }
 
 function levelToWire({
+  kind,
   sizeBytes,
   waitingBytes,
   oldestWaitingMs,
@@ -119,6 +120,7 @@ function levelToWire({
 }: LevelReport): MessageInitShape<typeof LevelReportSchema> {
   return {
     ...counts,
+    level: kind.storedLevel,
     sizeBytes: BigInt(sizeBytes),
     waitingBytes: BigInt(waitingBytes),
     oldestWaitingMs: BigInt(oldestWaitingMs ?? 0),
@@ -137,8 +139,9 @@ function jobToWire(job: Job): MessageInitShape<typeof JobStatusSchema> {
     blockCount: blocks.length,
   };
   if (job.type === "removal") return { ...common, isDeletion: true };
-  const { tenant, shard, level, sizeBytes, outputLevel } = job;
-  return { ...common, tenant, shard, level, outputLevel, sizeBytes: BigInt(sizeBytes) };
+  const { tenant, shard, kind, sizeBytes, targetKind } = job;
+  const levels = { level: kind.storedLevel, outputLevel: targetKind?.storedLevel ?? 0 };
+  return { ...common, tenant, shard, ...levels, sizeBytes: BigInt(sizeBytes) };
 }
 
 function tenantToWire({
@@ -159,8 +162,8 @@ function tenantToWire({
     retentionBytes: BigInt(retentionBytes),
     expiryBeginsMs: BigInt(expiry?.beginsMs ?? 0),
     expiryEndsMs: BigInt(expiry?.endsMs ?? 0),
-    tiers: tiers.map(({ level, afterMs, blockCount, sizeBytes }) => ({
-      level,
+    tiers: tiers.map(({ kind, afterMs, blockCount, sizeBytes }) => ({
+      level: kind.storedLevel,
       afterMs: BigInt(afterMs),
       blockCount,
       sizeBytes: BigInt(sizeBytes),

@@ -37,7 +37,7 @@ export function observeSegments(
   nowMs: number,
 ): void {
   if (!placement.isMeasuring(nowMs)) return;
-  for (const { shard, datasets } of blocks.filter(({ level }) => level === 0)) {
+  for (const { shard, datasets } of blocks.filter(({ kind }) => kind.type === "segment")) {
     for (const { tenant, service, sections, sampleCount } of datasets) {
       const samples = sections.find(({ kind }) => kind === "samples");
       const sizeBytes = samples?.sizeBytes ?? sampleCount * BYTES_PER_SAMPLE;

@@ -1,3 +1,4 @@
+import { kindOfLevel, SEGMENT } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -17,7 +18,7 @@ const settings = {
 
 function blockOf(level: number, { shard = 1, afterMs = 0 } = {}) {
   const tenant = level === 0 ? "" : "acme";
-  return block(ulidAt(START_MS + afterMs, random), { level, tenant, shard });
+  return block(ulidAt(START_MS + afterMs, random), { kind: kindOfLevel(level), tenant, shard });
 }
 
 function stateOf(blocks: readonly ReturnType<typeof block>[]): MetastoreState {
@@ -27,7 +28,7 @@ function stateOf(blocks: readonly ReturnType<typeof block>[]): MetastoreState {
 }
 
 function levelOf(report: CompactionReport, level: number) {
-  return report.levels.find((one) => one.level === level);
+  return report.levels.find((one) => one.kind.storedLevel === level);
 }
 
 describe("the compaction report", () => {
@@ -51,7 +52,7 @@ describe("the compaction report", () => {
     const final = blockOf(3);
     const report = compactionReport(stateOf([...segments, lone, final]), settings);
     const { sizeBytes } = final;
-    expect(report.levels.map(({ level }) => level)).toEqual([0, 3]);
+    expect(report.levels.map(({ kind }) => kind.storedLevel)).toEqual([0, 3]);
     expect(levelOf(report, 0)).toMatchObject({
       blockCount: 4,
       sizeBytes: 4 * sizeBytes,
@@ -84,7 +85,7 @@ describe("the compaction report", () => {
     expect(quarantinedCount).toBe(101);
     expect(quarantined).toHaveLength(100);
     expect(quarantined[0]).toMatchObject({
-      block: { id: blocks[0]!.id, shard: 1, level: 0 },
+      block: { id: blocks[0]!.id, shard: 1, kind: SEGMENT },
       reason: "a bad crc",
       sinceMs: START_MS,
     });
@@ -132,12 +133,12 @@ describe("the compaction report", () => {
     const tiersWith = (fields: object) =>
       compactionReport(state, { ...settings, ...fields }).tenants[0]?.tiers;
     expect(tiersWith({ tierAgesMsOf })).toEqual([
-      { level: 5, afterMs: 24 * HOUR_MS, blockCount: 2, sizeBytes: 2 * sizeBytes },
-      { level: 6, afterMs: 0, blockCount: 1, sizeBytes },
+      { kind: kindOfLevel(5), afterMs: 24 * HOUR_MS, blockCount: 2, sizeBytes: 2 * sizeBytes },
+      { kind: kindOfLevel(6), afterMs: 0, blockCount: 1, sizeBytes },
     ]);
     const unsummed = stateOf([blockOf(3)]);
     expect(compactionReport(unsummed, { ...settings, tierAgesMsOf }).tenants[0]?.tiers).toEqual([
-      { level: 5, afterMs: 24 * HOUR_MS, blockCount: 0, sizeBytes: 0 },
+      { kind: kindOfLevel(5), afterMs: 24 * HOUR_MS, blockCount: 0, sizeBytes: 0 },
     ]);
   });
 });

@@ -1,4 +1,4 @@
-import { TIERS } from "@hearth/block";
+import { compareKinds, DOWNSAMPLED_KINDS, type BlockKind } from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import type { MetastoreState } from "./metastore-state.ts";
@@ -20,7 +20,7 @@ const MAX_TENANTS = 1_000;
 export interface CompactionReport {
   /** The leader's wall clock at the last command. */
   readonly logTimeMs: number;
-  /** A report for each level that has blocks, in ascending order of level. */
+  /** A report for each kind that has blocks, in the order of `compareKinds`. */
   readonly levels: readonly LevelReport[];
   readonly jobs: readonly Job[];
   readonly jobCount: number;
@@ -32,7 +32,7 @@ export interface CompactionReport {
 }
 
 export interface LevelReport {
-  readonly level: number;
+  readonly kind: BlockKind;
   readonly blockCount: number;
   readonly sizeBytes: number;
   /** The number of blocks waiting to be merged. These are also included in {@link blockCount}. */
@@ -82,12 +82,9 @@ export interface TenantReport {
   readonly tiers: readonly TierReport[];
 }
 
-const SUMS = TIERS.filter(({ resolutionMs }) => resolutionMs > 0);
-
 /** Summarizes a tenant's data in one tier. */
 export interface TierReport {
-  /** The compaction level of the blocks in this tier. */
-  readonly level: number;
+  readonly kind: BlockKind;
   /**
    * The age at which a day's data is summed into this tier, or 0 if the tier is no longer enabled
    * for the tenant.
@@ -139,22 +136,22 @@ type MutableLevel = { -readonly [Key in keyof LevelReport]: LevelReport[Key] };
 function levelReports(state: MetastoreState, plan: CompactionSettings): LevelReport[] {
   const { index, compaction, now } = state;
   const levels = new Map<number, MutableLevel>();
-  const of = (level: number): MutableLevel => {
-    const known = levels.get(level);
+  const of = (kind: BlockKind): MutableLevel => {
+    const known = levels.get(kind.storedLevel);
     if (known) return known;
-    const added = { level, ...NO_BLOCKS };
-    levels.set(level, added);
+    const added = { kind, ...NO_BLOCKS };
+    levels.set(kind.storedLevel, added);
     return added;
   };
-  for (const { level, sizeBytes } of index.blockRefs()) {
-    const report = of(level);
+  for (const { kind, sizeBytes } of index.blockRefs()) {
+    const report = of(kind);
     report.blockCount++;
     report.sizeBytes += sizeBytes;
   }
   for (const queue of compaction.waiting.queues()) {
     const [first] = queue;
     if (!first) continue;
-    const report = of(first.level);
+    const report = of(first.kind);
     report.queueCount++;
     report.waitingBlockCount += queue.length;
     for (const { sizeBytes } of queue) report.waitingBytes += sizeBytes;
@@ -162,9 +159,9 @@ function levelReports(state: MetastoreState, plan: CompactionSettings): LevelRep
     const oldestMs = Math.min(report.oldestWaitingMs ?? Infinity, sinceMs);
     report.oldestWaitingMs = oldestMs === Infinity ? undefined : oldestMs;
   }
-  for (const { level } of compaction.waiting.readyJobs(planView(compaction.notes, plan, now.wallMs)))
-    of(level).readyJobCount++;
-  return [...levels.values()].sort((a, b) => a.level - b.level);
+  for (const { kind } of compaction.waiting.readyJobs(planView(compaction.notes, plan, now.wallMs)))
+    of(kind).readyJobCount++;
+  return [...levels.values()].sort((a, b) => compareKinds(a.kind, b.kind));
 }
 
 const NO_BLOCKS = {
@@ -210,10 +207,10 @@ function tenantReport(
   const expiry =
     retentionMs > 0 ? { beginsMs: stats.minTimeMs + keptMs, endsMs: stats.maxTimeMs + keptMs } : undefined;
   const ages = tierAgesMsOf(tenant);
-  const ofTenant = SUMS.flatMap(({ level, name }) => {
-    const afterMs = ages[name] ?? 0;
-    const blocks = tiers.get(`${level}/${tenant}`);
-    return blocks || afterMs > 0 ? [{ level, afterMs, ...(blocks ?? { blockCount: 0, sizeBytes: 0 }) }] : [];
+  const ofTenant = DOWNSAMPLED_KINDS.flatMap((kind) => {
+    const afterMs = ages[kind.name] ?? 0;
+    const blocks = tiers.get(`${kind.name}/${tenant}`);
+    return blocks || afterMs > 0 ? [{ kind, afterMs, ...(blocks ?? { blockCount: 0, sizeBytes: 0 }) }] : [];
   });
   return [{ tenant, stats, retentionMs, retentionBytes, expiry, tiers: ofTenant }];
 }
@@ -223,12 +220,15 @@ interface Blocks {
   sizeBytes: number;
 }
 
-/** Returns the number and total size of the blocks in each summed tier, keyed by `level/tenant`. */
+/**
+ * Returns the number and total size of the blocks in each summed tier, keyed by
+ * `resolution/tenant`.
+ */
 function blocksOfTiers({ index }: MetastoreState): ReadonlyMap<string, Blocks> {
   const found = new Map<string, Blocks>();
-  for (const { level, tenant, sizeBytes } of index.blockRefs()) {
-    if (!SUMS.some((tier) => tier.level === level)) continue;
-    const key = `${level}/${tenant}`;
+  for (const { kind, tenant, sizeBytes } of index.blockRefs()) {
+    if (kind.type !== "downsampled") continue;
+    const key = `${kind.name}/${tenant}`;
     const blocks = found.get(key) ?? { blockCount: 0, sizeBytes: 0 };
     blocks.blockCount++;
     blocks.sizeBytes += sizeBytes;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import type { BlockMeta, DatasetMeta } from "@hearth/block";
+import { type BlockMeta, type DatasetMeta, kindOfLevel } from "@hearth/block";
 import { compareLabels, type Labels, parseSelector } from "@hearth/labels";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { BlockIndex, PARTITION_MS } from "../block-index/block-index.ts";
@@ -195,7 +195,7 @@ describe("the index", () => {
 
   it("counts the whole size of a tenant's own blocks, and only the tenant's datasets in segments", () => {
     const segment = block(ulidAt(START_MS, seededRandom(1)));
-    const own = block(ulidAt(START_MS, seededRandom(2)), { level: 1, tenant: "acme" });
+    const own = block(ulidAt(START_MS, seededRandom(2)), { kind: kindOfLevel(1), tenant: "acme" });
     expect(indexOf([segment]).tenantStats("acme")?.sizeBytes).toBe(400);
     expect(indexOf([own]).tenantStats("acme")?.sizeBytes).toBe(10_000);
   });

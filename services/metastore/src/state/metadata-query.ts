@@ -1,6 +1,6 @@
 import { asksForFormerName, formerValue, type Labels, type NameMatcher } from "@hearth/labels";
 import { EBPF } from "@hearth/labels/identity";
-import { type BlockMeta, fillTemplate, isDerived, rollupPeriodOf } from "@hearth/block";
+import { type BlockMeta, fillTemplate, rollupPeriodOf, type BlockKind } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
 import { scaledLimit, type Stepwise } from "@hearth/runtime";
 import type { DatasetVisitor } from "../block-index/block-record.ts";
@@ -50,7 +50,7 @@ export interface MatchingBlock {
   readonly partition: Partition;
   readonly row: number;
   readonly shard: number;
-  readonly level: number;
+  readonly kind: BlockKind;
   /**
    * The positions of the block's matching datasets. Together with `partition` and `row`, it can be
    * used as a cache key for the result of {@link read}.
@@ -101,8 +101,8 @@ function* matchBlocks(
   for (const { partition, shard, rows } of lists) {
     for (const row of rows) {
       yield;
-      const level = partition.levelOf(row);
-      const isRollup = isDerived({ level });
+      const kind = partition.kindOf(row);
+      const isRollup = kind.type === "rollup";
       if (isRollup && !rollups.has(partition.idOf(row))) continue;
       // This spares us a look at the datasets of most blocks in a long range.
       const times = { minTimeMs: partition.minTimeOf(row), maxTimeMs: partition.maxTimeOf(row) };
@@ -127,7 +127,7 @@ function* matchBlocks(
             ? undefined
             : descriptors.match(partition.vocabulary.descriptor(descriptor))?.descriptor,
         );
-      blocks.push({ partition, row, shard, level, selection, deletions, memoryBytes, hasEbpf, read });
+      blocks.push({ partition, row, shard, kind, selection, deletions, memoryBytes, hasEbpf, read });
     }
   }
   return blocks;
@@ -145,7 +145,7 @@ function* servingRollups(
   for (const { partition, rows } of found) {
     for (const row of rows) {
       yield;
-      const period = rollupPeriodOf(partition.levelOf(row), partition.minTimeOf(row));
+      const period = rollupPeriodOf(partition.kindOf(row), partition.minTimeOf(row));
       if (!period || !query.rollups || query.rollups.except.has(partition.idOf(row))) continue;
       const startMs = Math.max(period.startMs, query.rollups.startMs);
       const endMs = Math.min(period.endMs, query.rollups.endMs);
@@ -449,7 +449,7 @@ function findDescriptors(
   }
   if (unsettled.size === 0) return;
   for (const row of rowsIn(findRows([partition], query))) {
-    if (partition.isDerived(row)) continue;
+    if (partition.isRollup(row)) continue;
     const visit: DatasetVisitor = (number, numbers) => {
       const times = partition.datasetTimes(row, numbers);
       if (!overlaps(times, query)) return;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { blockMetaFromWire, type BlockMeta, type DatasetMeta } from "@hearth/block";
+import { blockMetaFromWire, type BlockMeta, type DatasetMeta, kindOfLevel } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
 import { seededRandom } from "@hearth/runtime";
 import {
@@ -153,7 +153,7 @@ describe("a block with optional sections", () => {
   });
 
   it("also keeps them as the output of a job", () => {
-    const outputs = [wireBlock(second, { tenant: "acme", level: 2, datasets: [withSubsamples] })];
+    const outputs = [wireBlock(second, { tenant: "acme", kind: kindOfLevel(2), datasets: [withSubsamples] })];
     const { reports } = pollOf({
       worker: "w",
       reports: [{ claim: {}, outcome: { case: "compacted", value: { outputs } } }],

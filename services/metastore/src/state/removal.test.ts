@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, kindOfLevel } from "@hearth/block";
 import { compareLabels } from "@hearth/labels";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -27,7 +27,12 @@ function anyBlock(n: number): BlockMeta {
   });
   const createdMs = START_MS + Math.floor(random.next() * 20 * HOUR_MS);
   const shard = 1 + (n % 3);
-  return block(ulidAt(createdMs, random), { level, tenant: level > 0 ? "acme" : "", shard, datasets });
+  return block(ulidAt(createdMs, random), {
+    kind: kindOfLevel(level),
+    tenant: level > 0 ? "acme" : "",
+    shard,
+    datasets,
+  });
 }
 
 /**

@@ -63,7 +63,9 @@ const FRAME = {
   deletions: 17,
   /** Holds the metastore's claim to the bucket. This frame is omitted if there is no claim. */
   ownerClaim: 18,
-  /** Holds, per shard and level, the latest creation time of a block that was removed for good. */
+  /**
+   * Holds, per shard and block kind, the latest creation time of a block that was removed for good.
+   */
   watermarks: 19,
 } as const;
 

@@ -6,7 +6,7 @@
  *   npm run generate -- log
  */
 import { writeFileSync } from "node:fs";
-import { type BlockMeta, rollupPeriodOf } from "@hearth/block";
+import { type BlockMeta, rollupPeriodOf, kindOfLevel, targetKindOfLevel } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import { TOMBSTONE_CAUSES } from "../../src/block-index/tombstone-records.ts";
@@ -39,11 +39,21 @@ const claimOn = ({ id }: BlockMeta): JobClaim => claimOf(compaction.jobs.ofBlock
 
 function blockOf(level: number, timeMs = START_MS): BlockMeta {
   const datasets = [dataset({ minTimeMs: timeMs, maxTimeMs: timeMs })];
-  return block(ulidAt(timeMs, random), { level, tenant: level > 0 ? "acme" : "", datasets });
+  return block(ulidAt(timeMs, random), {
+    kind: kindOfLevel(level),
+    tenant: level > 0 ? "acme" : "",
+    datasets,
+  });
 }
 
 function start(work: NewJob["work"], blocks: readonly { id: string }[], outputLevel = 0): void {
-  decide({ type: "add-job", work, blocks: blocks.map(({ id }) => id), outputLevel, lease: lease() });
+  decide({
+    type: "add-job",
+    work,
+    blocks: blocks.map(({ id }) => id),
+    targetKind: targetKindOfLevel(outputLevel),
+    lease: lease(),
+  });
 }
 
 function complete(source: BlockMeta, ...outputs: BlockMeta[]): void {
@@ -52,7 +62,7 @@ function complete(source: BlockMeta, ...outputs: BlockMeta[]): void {
 
 function rollUp(level: number, timeMs: number): void {
   const newest = (): JobClaim => claimOf([...compaction.jobs.all()].at(-1)!);
-  decide({ type: "add-rollup-job", tenant: "acme", period: rollupPeriodOf(level, timeMs)! });
+  decide({ type: "add-rollup-job", tenant: "acme", period: rollupPeriodOf(kindOfLevel(level), timeMs)! });
   decide({ type: "lease-job", claim: newest(), lease: lease() });
   decide({ type: "complete-job", claim: newest(), outputs: [blockOf(level, timeMs)] });
 }

@@ -1,4 +1,4 @@
-import { blockMetaToWire, type BlockMeta, type DatasetMeta, packBlockMeta } from "@hearth/block";
+import { blockMetaToWire, type BlockMeta, type DatasetMeta, packBlockMeta, SEGMENT } from "@hearth/block";
 import type { Labels } from "@hearth/labels";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { systemClock, UlidFactory, type Clock, type Random } from "@hearth/runtime";
@@ -76,7 +76,7 @@ export function block(id: string, fields: Partial<BlockMeta> = {}): BlockMeta {
     id,
     tenant: "",
     shard: 1,
-    level: 0,
+    kind: SEGMENT,
     minTimeMs: Math.min(...datasets.map(({ minTimeMs }) => minTimeMs)),
     maxTimeMs: Math.max(...datasets.map(({ maxTimeMs }) => maxTimeMs)),
     createdBy: "writer-0",

@@ -1,17 +1,22 @@
 import { createHash } from "node:crypto";
-import type { BlockMeta } from "@hearth/block";
+import {
+  type BlockMeta,
+  compareKinds,
+  DAILY,
+  DOWNSAMPLED_KINDS,
+  isBelowMaxLevel,
+  nextKind,
+  SEGMENT,
+  type BlockKind,
+} from "@hearth/block";
 import { mergedLineage } from "@hearth/block/testing";
 import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
 import { block, dataset, START_MS } from "./blocks.ts";
 
 const TENANTS = ["acme", "other", "third"];
 const SHARDS = [1, 2];
-const MAX_LEVEL = 3;
-/**
- * The levels of the simulated tiers. A tier block is built from blocks at `MAX_LEVEL` or from
- * blocks in a lower tier.
- */
-const TIER_LEVELS = [4, 5];
+/** These are built from blocks at `MAX_LEVEL`, or of an earlier kind in this list. */
+const PAST_DAY_KINDS = [DAILY, DOWNSAMPLED_KINDS[0]!];
 
 /**
  * An object in the simulated bucket. In this model, each element of `rows` stands for all the data
@@ -20,7 +25,7 @@ const TIER_LEVELS = [4, 5];
 interface StoredBlock extends Pick<BlockMeta, "origin"> {
   readonly id: string;
   readonly shard: number;
-  readonly level: number;
+  readonly kind: BlockKind;
   /** The tenant that owns the block, or an empty string if the block is a segment. */
   readonly tenant: string;
   readonly rows: ReadonlySet<string>;
@@ -28,7 +33,7 @@ interface StoredBlock extends Pick<BlockMeta, "origin"> {
 
 interface Job {
   readonly sources: readonly StoredBlock[];
-  readonly outputLevel: number;
+  readonly outputKind: BlockKind;
 }
 
 export interface HistoryRules {
@@ -89,7 +94,7 @@ export class BucketHistory {
     const id = idOf(++this.#nowMs, [String(this.#nowMs)]);
     const tenants = TENANTS.slice(this.#roll(2), 2 + this.#roll(2));
     const rows = new Set(tenants.map((tenant) => `${tenant} ${id}`));
-    this.#register({ id, shard: SHARDS[this.#roll(2)]!, level: 0, tenant: "", rows });
+    this.#register({ id, shard: SHARDS[this.#roll(2)]!, kind: SEGMENT, tenant: "", rows });
   }
 
   #register(block: StoredBlock): void {
@@ -104,17 +109,17 @@ export class BucketHistory {
   #planJob(): void {
     const taken = new Set(this.#jobs.flatMap(({ sources }) => sources.map(({ id }) => id)));
     const waiting = [...this.registered.values()].filter(
-      ({ id, level }) => !taken.has(id) && level < MAX_LEVEL,
+      ({ id, kind }) => !taken.has(id) && isBelowMaxLevel(kind),
     );
     const queues = [
-      ...Map.groupBy(waiting, ({ shard, level, tenant }) => `${shard} ${level} ${tenant}`).values(),
+      ...Map.groupBy(waiting, ({ shard, kind, tenant }) => `${shard} ${kind.storedLevel} ${tenant}`).values(),
     ];
     const queue = queues[this.#roll(Math.max(1, queues.length))];
     if (!queue) return;
     // Allow jobs with just one source block, so that some blocks are compacted often enough to
     // reach the tier levels.
     const sources = queue.toSorted((a, b) => (a.id < b.id ? -1 : 1)).slice(0, 1 + this.#roll(4));
-    this.#jobs.push({ sources, outputLevel: sources[0]!.level + 1 });
+    this.#jobs.push({ sources, outputKind: nextKind(sources[0]!.kind) });
   }
 
   /**
@@ -123,15 +128,15 @@ export class BucketHistory {
    */
   #planTier(): void {
     const taken = new Set(this.#jobs.flatMap(({ sources }) => sources.map(({ id }) => id)));
-    const outputLevel = TIER_LEVELS[this.#roll(TIER_LEVELS.length)]!;
+    const outputKind = PAST_DAY_KINDS[this.#roll(PAST_DAY_KINDS.length)]!;
     const due = [...this.registered.values()].filter(
-      ({ id, level }) => !taken.has(id) && level >= MAX_LEVEL && level < outputLevel,
+      ({ id, kind }) => !taken.has(id) && !isBelowMaxLevel(kind) && compareKinds(kind, outputKind) < 0,
     );
     const groups = [
-      ...Map.groupBy(due, ({ shard, level, tenant }) => `${shard} ${level} ${tenant}`).values(),
+      ...Map.groupBy(due, ({ shard, kind, tenant }) => `${shard} ${kind.storedLevel} ${tenant}`).values(),
     ];
     const group = groups[this.#roll(Math.max(1, groups.length))];
-    if (group) this.#jobs.push({ sources: group.slice(0, 1 + this.#roll(3)), outputLevel });
+    if (group) this.#jobs.push({ sources: group.slice(0, 1 + this.#roll(3)), outputKind });
   }
 
   #work(): void {
@@ -178,16 +183,16 @@ export function metaOf({ rows, ...fields }: StoredBlock): BlockMeta {
   return block(fields.id, { ...fields, datasets });
 }
 
-function outputsOf({ sources, outputLevel }: Job, version: number, token: number | undefined): StoredBlock[] {
+function outputsOf({ sources, outputKind }: Job, version: number, token: number | undefined): StoredBlock[] {
   const rows = sources.flatMap((source) => [...source.rows]).toSorted();
   const byTenant = Map.groupBy(new Set(rows), (row) => row.split(" ")[0]!);
   const ids = sources.map(({ id }) => id).toSorted();
   const newestMs = Math.max(...ids.map(ulidTimeMs));
   const { shard } = sources[0]!;
   return [...byTenant].map(([tenant, own]) => ({
-    id: idOf(newestMs, [...ids, tenant, String(token ?? version), String(outputLevel)]),
+    id: idOf(newestMs, [...ids, tenant, String(token ?? version), String(outputKind.storedLevel)]),
     shard,
-    level: outputLevel,
+    kind: outputKind,
     tenant,
     rows: new Set(own),
     origin: {

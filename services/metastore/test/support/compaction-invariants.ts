@@ -1,8 +1,7 @@
-import { tierOfLevel } from "@hearth/block";
+import { compareKinds, isBelowMaxLevel, isPastDayKind } from "@hearth/block";
 import type { BlockIndex } from "../../src/block-index/block-index.ts";
 import type { Deletions } from "../../src/deletions/deletions.ts";
 import type { Compaction } from "../../src/compaction/compaction.ts";
-import { MAX_LEVEL } from "../../src/compaction/compaction-settings.ts";
 import type { CompactionJob } from "../../src/compaction/job-table.ts";
 
 /**
@@ -40,13 +39,13 @@ export function checkCompaction(
     if (type === "quarantined") note(id, type);
     if (!index.has(id)) problems.push(`there is a note on ${id}, which is not registered`);
   }
-  for (const { id, level } of index.blockRefs()) {
+  for (const { id, kind } of index.blockRefs()) {
     const found = places.get(id) ?? [];
     // A block below `MAX_LEVEL` must be in exactly one place: in a queue, in a job or in
     // quarantine. A block at or above `MAX_LEVEL` must not be queued, and may be in at most one of
     // the other places.
-    if (level >= MAX_LEVEL ? found.length > 1 || found[0] === "waits" : found.length !== 1)
-      problems.push(`${id} of level ${level} is in ${found.length} places: ${found.join(", ")}`);
+    if (!isBelowMaxLevel(kind) ? found.length > 1 || found[0] === "waits" : found.length !== 1)
+      problems.push(`${id} of level ${kind.storedLevel} is in ${found.length} places: ${found.join(", ")}`);
     if (compaction.tombstones.has(id)) problems.push(`${id} is registered and has a tombstone`);
     places.delete(id);
   }
@@ -65,28 +64,27 @@ export function checkCompaction(
 }
 
 function planProblems(job: CompactionJob): string[] {
-  const { number, tenant, level, outputLevel, isRewrite, blocks } = job;
+  const { number, tenant, kind, targetKind, isRewrite, blocks } = job;
   const problems: string[] = [];
-  if (isRewrite && (blocks.length !== 1 || level === 0))
-    problems.push(`job ${number} rewrites ${blocks.length} blocks of level ${level}`);
-  if (level >= MAX_LEVEL && !isRewrite && outputLevel === 0)
-    problems.push(`job ${number} merges blocks of level ${level}`);
-  const isKnown = tierOfLevel(outputLevel) !== undefined;
-  const isTier = isKnown && outputLevel > level && level >= MAX_LEVEL;
-  if (outputLevel > 0 && (!isTier || isRewrite || tenant === ""))
-    problems.push(`job ${number} sums blocks of level ${level} to level ${outputLevel}`);
+  if (isRewrite && (blocks.length !== 1 || kind.type === "segment"))
+    problems.push(`job ${number} rewrites ${blocks.length} blocks of level ${kind.storedLevel}`);
+  if (!isBelowMaxLevel(kind) && !isRewrite && !targetKind)
+    problems.push(`job ${number} merges blocks of level ${kind.storedLevel}`);
+  if (!targetKind) return problems;
+  const isLater = isPastDayKind(targetKind) && compareKinds(targetKind, kind) > 0 && !isBelowMaxLevel(kind);
+  if (!isLater || isRewrite || tenant === "")
+    problems.push(
+      `job ${number} sums blocks of level ${kind.storedLevel} to level ${targetKind.storedLevel}`,
+    );
   return problems;
 }
 
-function sourceProblems(
-  { number, tenant, shard, level, blocks }: CompactionJob,
-  index: BlockIndex,
-): string[] {
+function sourceProblems({ number, tenant, shard, kind, blocks }: CompactionJob, index: BlockIndex): string[] {
   const problems: string[] = [];
   for (const id of blocks) {
     const found = index.locate(id);
     const place = found?.partition.blockRef(found.row);
-    if (place && (place.tenant !== tenant || place.shard !== shard || place.level !== level))
+    if (place && (place.tenant !== tenant || place.shard !== shard || place.kind !== kind))
       problems.push(`job ${number} has a block of another tenant, shard or level: ${id}`);
   }
   return problems;

@@ -1,6 +1,6 @@
 import { atOnce } from "@hearth/runtime";
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire, type BlockMeta, packBlockMeta } from "@hearth/block";
+import { blockMetaToWire, type BlockMeta, packBlockMeta, DOWNSAMPLED_KINDS } from "@hearth/block";
 import { compareLabels } from "@hearth/labels";
 import { FailureClass, JobReportSchema, type PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import {
@@ -122,11 +122,13 @@ export class DeletingState {
   }
 
   /**
-   * Plans the jobs that move the blocks of tenant "acme" into the tier at `level`. Only days that
+   * Plans the jobs that downsample the blocks of tenant "acme". Only days that
    * ended before `beforeMs` are eligible.
    */
-  planTiers(beforeMs: number, level = 5): { jobCount: number; isComplete: boolean } {
-    const cutoffs = [{ tenant: "acme", level, beforeMs }];
+  planTiers(beforeMs: number, resolution = "5m"): { jobCount: number; isComplete: boolean } {
+    const cutoffs = [
+      { tenant: "acme", kind: DOWNSAMPLED_KINDS.find(({ name }) => name === resolution)!, beforeMs },
+    ];
     const plan = { cutoffs, maxJobs: 10, maxBlocks: 10, maxBytes: 1e9 };
     const { decisions, isComplete } = planTierJobs(this.state, plan);
     return { jobCount: decisions.length - this.record(decisions).skipped.length, isComplete };

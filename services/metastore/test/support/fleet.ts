@@ -1,4 +1,4 @@
-import type { BlockMeta, Section } from "@hearth/block";
+import { type BlockMeta, type Section, kindOfLevel } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import { block, CPU, dataset, labelsOf, START_MS, ulidAt } from "./blocks.ts";
@@ -60,7 +60,7 @@ export function* fleetBlocks({
         const datasets = own.map((each) => ({ ...each, minTimeMs, maxTimeMs: minTimeMs + spanMs - 1 }));
         yield block(ulidAt(minTimeMs, random), {
           tenant,
-          level: 3,
+          kind: kindOfLevel(3),
           datasets,
           sizeBytes: own.length * DATASET_BYTES,
         });

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { packBlockMeta } from "@hearth/block";
+import { packBlockMeta, kindOfLevel } from "@hearth/block";
 import { encodeDecisions, encodeRegistration, STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { hashOfState } from "./hash-of-state.ts";
@@ -98,7 +98,7 @@ function randomBlock(random: Random): Uint8Array {
   const isOwn = random.next() < 0.3;
   const meta = block(id, {
     shard: 1 + Math.floor(random.next() * 3),
-    level: isOwn ? 1 : 0,
+    kind: kindOfLevel(isOwn ? 1 : 0),
     tenant: isOwn ? tenant : "",
     datasets: [dataset({ tenant, service, labelSets })],
   });

@@ -1,4 +1,4 @@
-import { type BlockMeta, rollupPeriodOf } from "@hearth/block";
+import { type BlockMeta, rollupPeriodOf, kindOfLevel, ROLLUP_KINDS, targetKindOfLevel } from "@hearth/block";
 import { type Random, seededRandom } from "@hearth/runtime";
 import { TOMBSTONE_CAUSES } from "../../src/block-index/tombstone-records.ts";
 import { type Decision, DROP_CAUSES, NOTES, WORKS } from "../../src/compaction/decision.ts";
@@ -16,7 +16,7 @@ export function pooledBlock(random: Random): BlockMeta {
   const level = pick(own, [0, 0, 1, 3, 3, 5, 8]);
   const timeMs = START_MS + pick(own, [0, 1, 24.01, 24.1, 30]) * 3_600_000;
   const datasets = [dataset({ minTimeMs: timeMs, maxTimeMs: timeMs })];
-  return block(ulidAt(timeMs, own), { level, tenant: level > 0 ? "acme" : "", datasets });
+  return block(ulidAt(timeMs, own), { kind: kindOfLevel(level), tenant: level > 0 ? "acme" : "", datasets });
 }
 
 /**
@@ -36,7 +36,7 @@ export function arbitraryDecision(
   const claim = any(current, current, current, { ...current, token: any(0, current.token + 1) });
   const lease = { worker: any("w", "other"), endsMs: any(1, now.logMs + 15_000) };
   const backoff = any(undefined, { count: 1, untilMs: now.logMs, reason: "it failed" });
-  const job = { work, blocks: some(), outputLevel: any(0, 0, 0, 5, 8, 99), backoff };
+  const job = { work, blocks: some(), targetKind: targetKindOfLevel(any(0, 0, 0, 5, 8, 99)), backoff };
   const finish: Decision = {
     type: "finish-rebuild",
     requestCount: any(1, 9),
@@ -55,7 +55,7 @@ export function arbitraryDecision(
     {
       type: "add-rollup-job",
       tenant: "acme",
-      period: rollupPeriodOf(any(8, 9, 10), pooledBlock(random).minTimeMs)!,
+      period: rollupPeriodOf(any(...ROLLUP_KINDS), pooledBlock(random).minTimeMs)!,
     },
     { type: "end-deletion", number: any(0, ...Array.from(deletions.table.all(), ({ number }) => number)) },
     { type: "lower-watermarks", toMs: any(0, now.wallMs) },

@@ -1,4 +1,4 @@
-import type { BlockMeta, DatasetMeta } from "@hearth/block";
+import { type BlockMeta, type DatasetMeta, nextKind } from "@hearth/block";
 import { ulidTimeMs, type Random } from "@hearth/runtime";
 import { ulidAt } from "./blocks.ts";
 
@@ -30,7 +30,7 @@ export function mergedBlocks(sources: readonly BlockMeta[], random: Random): Blo
       id: ulidAt(newestMs, random),
       tenant,
       shard: sources[0]!.shard,
-      level: sources[0]!.level + 1,
+      kind: nextKind(sources[0]!.kind),
       minTimeMs,
       maxTimeMs,
       createdBy: "",

@@ -78,7 +78,7 @@ export class StoredState extends DeletingState {
   async merge(...sources: BlockMeta[]): Promise<[BlockMeta, ...BlockMeta[]]> {
     const blocks = idsOf(sources);
     const lease = { worker: "w", endsMs: ++this.nowMs };
-    this.record([{ type: "add-job", work: "merge", blocks, outputLevel: 0, lease }]);
+    this.record([{ type: "add-job", work: "merge", blocks, lease }]);
     const claim = claimOf(this.state.compaction.jobs.ofBlock(blocks[0]!)!);
     const outputs: BlockMeta[] = [];
     for (const output of mergedBlocks(

@@ -5,7 +5,7 @@
  * gathers until V8 collects it. The numbers were measured; `pyroscope_task_memory_ratio` shows how
  * well they hold.
  */
-import { isDerived } from "@hearth/block";
+import { kindOfLevel } from "@hearth/block";
 import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { InvokeRequest, Query } from "@hearth/proto/hearth/query/v1";
 import type { MemoryNeed } from "@hearth/worker-pool";
@@ -52,7 +52,8 @@ export function leafNeed(
       const has = (wanted: SectionKind): boolean =>
         dataset.optionalSections.some(({ kind }) => kind === wanted);
       const isSubsample = downsampling?.maxSamplingInterval && has(SectionKind.RETAINED);
-      const isSummed = isDerived(block) || (downsampling?.minutes && has(SectionKind.MINUTES));
+      const isSummed =
+        kindOfLevel(block.level).type === "rollup" || (downsampling?.minutes && has(SectionKind.MINUTES));
       const rowBytes = Math.min(rowBytesOf(dataset), isSummed ? SUMMED_ROWS_BYTES : Infinity);
       const stackBytes = needsStacks
         ? Math.min(stackBytesOf(dataset), isSubsample ? SUBSAMPLE_BYTES : Infinity)

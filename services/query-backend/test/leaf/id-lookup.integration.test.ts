@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { BlockWriter, MemoryPartSink, type SectionKind } from "@hearth/block";
+import { BlockWriter, MemoryPartSink, type SectionKind, kindOfLevel } from "@hearth/block";
 import { decodeProfileColumns } from "@hearth/profile";
 import {
   type Report,
@@ -46,7 +46,11 @@ function blockOf({ hasSpans = true, profiles = 8 } = {}): StoredBlock {
   const samples = { ...columns.samples, ...(hasSpans && { spanId: column(1, 8), traceId: column(101, 16) }) };
   const sink = new MemoryPartSink();
   const options = { pageValues: 2, downsampledFrom: { values: 0, rows: 0 } };
-  const writer = new BlockWriter({ tenant: "acme", shard: 1, level: 1, createdBy: "" }, sink, options);
+  const writer = new BlockWriter(
+    { tenant: "acme", shard: 1, kind: kindOfLevel(1), createdBy: "" },
+    sink,
+    options,
+  );
   writer.addDataset("acme", "shop", { ...columns, samples });
   return { meta: writer.finish("01J2VJ001DC160REPAD2VN88XN"), bytes: sink.build() };
 }

@@ -7,6 +7,8 @@ import {
   MemoryPartSink,
   mergeBlocks,
   type SectionKind,
+  SEGMENT,
+  targetKindOfLevel,
 } from "@hearth/block";
 import { encodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import type { InvokeResponse, Usage } from "@hearth/proto/hearth/query/v1";
@@ -32,7 +34,7 @@ export interface StoredBlock {
 /** Builds a segment of merged datasets that stores `rows` under the tenant "acme". */
 export function segment(rows: readonly RowSketch[], number: number): StoredBlock {
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter({ tenant: "", shard: 1, level: 0, createdBy: "test" }, sink);
+  const writer = new BlockWriter({ tenant: "", shard: 1, kind: SEGMENT, createdBy: "test" }, sink);
   const services = Map.groupBy(rows, ({ labels }) => labels["service_name"]!);
   for (const [service, ofService] of services) {
     const merger = new ProfileMerger();
@@ -64,15 +66,15 @@ function segmentId(number: number): string {
 /** Merges the blocks repeatedly until they reach the given compaction level. */
 export async function mergedTo(level: number, blocks: readonly StoredBlock[]): Promise<StoredBlock[]> {
   let current = blocks;
-  while (current.length > 0 && current[0]!.meta.level < level) current = await mergedOnce(current);
+  while (current.length > 0 && current[0]!.meta.kind.storedLevel < level) current = await mergedOnce(current);
   return [...current];
 }
 
 /**
  * Runs one round of compaction on `blocks` and returns the output blocks.
  *
- * @param outputLevel - the level of the tier to produce, or 0 for an ordinary merge to the next
- *   level.
+ * @param outputLevel - the stored level of the daily or downsampled block to produce, or 0 for an
+ *   ordinary merge to the next level.
  */
 export async function mergedOnce(blocks: readonly StoredBlock[], outputLevel = 0): Promise<StoredBlock[]> {
   const sources = blocks.map(({ meta, bytes }) => ({
@@ -80,7 +82,10 @@ export async function mergedOnce(blocks: readonly StoredBlock[], outputLevel = 0
     reader: { read: async (offset: number, length: number) => bytes.slice(offset, offset + length) },
   }));
   const openSink = (): MemoryPartSink => new MemoryPartSink();
-  const { outputs } = await mergeBlocks({ sources, openSink, outputLevel }, never);
+  const { outputs } = await mergeBlocks(
+    { sources, openSink, targetKind: targetKindOfLevel(outputLevel) },
+    never,
+  );
   return outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() }));
 }
 

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { isDerived } from "@hearth/block";
+import { kindOfLevel } from "@hearth/block";
 import { InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
 import { TaskGroup } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
@@ -33,7 +33,7 @@ it("gives up unreadable derived data once, and never a block with profiles", asy
   const { givenUp, query } = setUp(BLOCKS, { "acme/ab12": "index" });
   await Promise.all([query(), query()]);
   expect(givenUp).toEqual([
-    ...BLOCKS.filter(isDerived).map(({ id }) => id),
+    ...BLOCKS.filter(({ level }) => kindOfLevel(level).type === "rollup").map(({ id }) => id),
     { tenant: "acme", buildId: "ab12", id: "index" },
   ]);
 });

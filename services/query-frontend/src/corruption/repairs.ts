@@ -1,7 +1,7 @@
 import type { BuildLocation } from "@hearth/object-store";
 import { type Clock, type TaskGroup, withTimeLimit } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import { isDerived } from "@hearth/block";
+import { kindOfLevel } from "@hearth/block";
 
 import type { BackendClient } from "../clients.ts";
 
@@ -37,7 +37,7 @@ export function withRepairs(deps: RepairDeps, tasks: TaskGroup): BackendClient {
     async invoke(request, signal) {
       const response = await backend.invoke(request, signal);
       for (const { id = "", level = 0 } of request.blocks ?? [])
-        if (isDerived({ level }) && response.unusableRollups[id])
+        if (kindOfLevel(level).type === "rollup" && response.unusableRollups[id])
           repair(`rollup ${id}`, (stop) => deps.giveUpBlock(id, stop));
       for (const [build, id] of Object.entries(response.naming?.unreadableIndexes ?? {})) {
         const [tenant = "", buildId = ""] = build.split("/");

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { isDerived, rollupPeriodOf } from "@hearth/block";
+import { rollupPeriodOf, kindOfLevel } from "@hearth/block";
 import { QueryMetadataResponseSchema } from "@hearth/proto/hearth/metastore/v1";
 import { atOnce } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -15,7 +15,9 @@ import { leafRange, sampleTolerance } from "./query-scope.ts";
 const TIMES = Array.from({ length: 14 }, (_, hour) =>
   [-1, 0, 1, 777_777].map((ms) => (hour + 1) * HOUR_MS + ms),
 ).flat();
-const PERIODS = [2, 3, 4, 8, 9, 12].map((hour) => rollupPeriodOf(hour % 8 === 4 ? 9 : 8, hour * HOUR_MS)!);
+const PERIODS = [2, 3, 4, 8, 9, 12].map((hour) =>
+  rollupPeriodOf(kindOfLevel(hour % 8 === 4 ? 9 : 8), hour * HOUR_MS)!,
+);
 const anySpan = fc
   .tuple(fc.constantFrom(...TIMES), fc.constantFrom(...TIMES))
   .map((ends) => ({ startMs: Math.min(...ends), endMs: Math.max(...ends) }));
@@ -39,9 +41,15 @@ it("reads each millisecond of the range in exactly one leaf, and only whole hour
     const rollups = periods
       .filter(({ startMs, endMs }) => window && startMs < window.endMs && endMs > window.startMs)
       .map((period) => ({ ...period, endMs: period.endMs - 1 }));
-    const blocks = [...spans.map((span) => ({ ...span, level: 2 })), ...rollups].map(
-      ({ level, startMs, endMs }, i) =>
-        blockMeta({ id: `${i}`, level, shard: i % 2, minTimeMs: BigInt(startMs), maxTimeMs: BigInt(endMs) }),
+    const blocks = [...spans.map((span) => ({ ...span, kind: kindOfLevel(2) })), ...rollups].map(
+      ({ kind, startMs, endMs }, i) =>
+        blockMeta({
+          id: `${i}`,
+          level: kind.storedLevel,
+          shard: i % 2,
+          minTimeMs: BigInt(startMs),
+          maxTimeMs: BigInt(endMs),
+        }),
     );
     const found = atOnce(plannedBlocks(create(QueryMetadataResponseSchema, { blocks }), SAMPLE_SECTIONS));
     const { leaves, rolledUp = [] } = atOnce(
@@ -52,11 +60,12 @@ it("reads each millisecond of the range in exactly one leaf, and only whole hour
     );
 
     for (const [i, { startMs, endMs }] of spans.entries()) {
-      const own = reads.filter(({ id, meta }) => id === `${i}` || isDerived(meta));
+      const own = reads.filter(({ id, meta }) => id === `${i}` || kindOfLevel(meta.level).type === "rollup");
       const countAt = (ms: number): number =>
         own.filter(
           (read) =>
-            isDerived(read.meta) === rolledUp.some((span) => ms >= span.startMs && ms < span.endMs) &&
+            (kindOfLevel(read.meta.level).type === "rollup") ===
+              rolledUp.some((span) => ms >= span.startMs && ms < span.endMs) &&
             ms >= read.minTimeMs &&
             ms <= read.maxTimeMs &&
             ms >= read.startTimeMs &&

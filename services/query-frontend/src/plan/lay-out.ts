@@ -3,7 +3,7 @@
  * hours, and blocks all the time before, between and after them. Every leaf (one backend's share)
  * is told which times the rollups serve, so no profile counts twice.
  */
-import { isDerived, rollupPeriodOf, type TimeSpan, SAMPLING_INTERVALS } from "@hearth/block";
+import { rollupPeriodOf, type TimeSpan, SAMPLING_INTERVALS, kindOfLevel } from "@hearth/block";
 import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { Stepwise } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -76,7 +76,7 @@ export function* layOutDownsampled(
   const [rollups, blocks]: [PlannedBlock[], PlannedBlock[]] = [[], []];
   for (const block of found) {
     const readBytes = sum(block.meta.datasets.map((dataset) => downsampledBytes(dataset, scope)));
-    (isDerived(block.meta) ? rollups : blocks).push({ ...block, readBytes });
+    (kindOfLevel(block.meta.level).type === "rollup" ? rollups : blocks).push({ ...block, readBytes });
     yield;
   }
   const window = rollupWindowOf(scope);
@@ -92,7 +92,7 @@ export function* layOutDownsampled(
       leaves.push({ ...clipped(leaf, span), refinement });
   }
   const rolledUp = rollups
-    .map(({ meta, minTimeMs }) => ({ meta, ...rollupPeriodOf(meta.level, minTimeMs)! }))
+    .map(({ meta, minTimeMs }) => ({ meta, ...rollupPeriodOf(kindOfLevel(meta.level), minTimeMs)! }))
     .map(({ meta, startMs, endMs }) => ({
       tenant: meta.stringTable[meta.tenant] ?? "",
       startMs: Math.max(startMs, window.startMs),

@@ -3,7 +3,7 @@
  * downsampled data that does. Only stored data goes into the decision, never a clock or the load,
  * so the same question about the same data gets the same result.
  */
-import { isDerived, rowsCostMs, samplesCostMs, type TimeSpan } from "@hearth/block";
+import { rowsCostMs, samplesCostMs, type TimeSpan, kindOfLevel } from "@hearth/block";
 import { SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { Stepwise } from "@hearth/runtime";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
@@ -60,7 +60,7 @@ async function planFrom(
 ): Promise<ReadPlan> {
   const { bounds, budgetMs, inTimeSlices } = deps;
   const { tolerance } = scope;
-  const hasRollups = blocks.some(({ meta }) => isDerived(meta));
+  const hasRollups = blocks.some(({ meta }) => kindOfLevel(meta.level).type === "rollup");
   const exact = async (reason: string, own = scope): Promise<ReadPlan> => {
     const all = hasRollups ? await deps.findBlocks(own) : blocks;
     return {
@@ -170,7 +170,8 @@ function* costOf(
         reads === "totals"
           ? rowsCostMs(dataset)
           : samplesCostMs({ ...dataset, sampleCount: Number(dataset.sampleCount) });
-      costMs += isDerived(meta) ? (wholeMs * withinMs) / (maxMs + 1 - minMs) : wholeMs;
+      costMs +=
+        kindOfLevel(meta.level).type === "rollup" ? (wholeMs * withinMs) / (maxMs + 1 - minMs) : wholeMs;
     }
     yield;
   }

@@ -1,4 +1,4 @@
-import { tierOfLevel, TIERS, type TimeSpan, isDerived } from "@hearth/block";
+import { type TimeSpan, DOWNSAMPLED_KINDS, kindOfLevel } from "@hearth/block";
 import { MAX_HOLD_MS, MIN_CADENCE_MS } from "@hearth/profile/cadence";
 import type { SectionKind } from "@hearth/proto/hearth/block/v1";
 
@@ -99,13 +99,16 @@ export function boundsOf(
   };
 }
 
-/** Returns the times of the rows that are read from blocks of a level, by default of any level. */
+/**
+ * Returns the times of the rows that are read from blocks with a resolution (0 for single
+ * profiles). By default, that is the coarsest one.
+ */
 export function outerRange(
   { range, wholeSums, weighting, marginMs }: QueryScope,
-  level = TIERS.at(-1)!.level,
+  blockResolutionMs = DOWNSAMPLED_KINDS.at(-1)!.resolutionMs,
 ): QueryRange {
   if (weighting) return withMargins(range, marginMs);
-  const resolutionMs = wholeSums && tierOfLevel(level)?.resolutionMs;
+  const resolutionMs = wholeSums && blockResolutionMs;
   if (!resolutionMs) return range;
   const floor = (timeMs: number): number => Math.floor(timeMs / resolutionMs) * resolutionMs;
   return { startMs: floor(range.startMs), endMs: floor(range.endMs) + resolutionMs - 1 };
@@ -121,7 +124,7 @@ export function withMargins({ startMs, endMs }: QueryRange, marginMs = MAX_HOLD_
 
 /** Tells whether a block that the metastore has found in the {@link outerRange} must be read. */
 export function isInScope({ meta, minTimeMs, maxTimeMs }: PlannedBlock, scope: QueryScope): boolean {
-  const { startMs, endMs } = outerRange(scope, meta.level);
+  const { startMs, endMs } = outerRange(scope, kindOfLevel(meta.level).resolutionMs ?? 0);
   return !scope.wholeSums || (minTimeMs <= endMs && maxTimeMs >= startMs);
 }
 
@@ -130,11 +133,11 @@ export function leafRange(
   scope: QueryScope,
   { blocks, fromMs, beforeMs }: QueryLeaf<PlannedBlock>,
 ): { startTimeMs: bigint; endTimeMs: bigint; wholeEndMs: true } {
-  const level = blocks.reduce(
-    (highest, { meta }) => (isDerived(meta) ? highest : Math.max(highest, meta.level)),
+  const resolutionMs = blocks.reduce(
+    (coarsest, { meta }) => Math.max(coarsest, kindOfLevel(meta.level).resolutionMs ?? 0),
     0,
   );
-  const { startMs, endMs } = outerRange(scope, level);
+  const { startMs, endMs } = outerRange(scope, resolutionMs);
   const range = { startMs: Math.max(startMs, fromMs), endMs: Math.min(endMs, beforeMs - 1) };
   return { ...wireRange(range), wholeEndMs: true };
 }

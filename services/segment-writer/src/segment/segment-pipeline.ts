@@ -3,7 +3,7 @@
  * segment is in object storage and has been either registered or recorded in a dead letter, an
  * object from which the metastore registers it later.
  */
-import type { BuiltSegment } from "@hearth/block";
+import { type BuiltSegment, SEGMENT } from "@hearth/block";
 import { blockObjectKey, deadLetterKey, type BlockLocation } from "@hearth/object-store";
 import { withTimeLimit, type Clock, type Random, UlidFactory } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
@@ -73,7 +73,7 @@ export class SegmentPipeline {
       builder.build({ id, shard, createdBy, datasets, maxFormatVersion }, signal),
     );
     metrics.flushHeadsSeconds.observe({ shard: String(shard) }, (clock.monotonicMs() - startedMs) / 1000);
-    return { ...built, location: { tenant: "", level: 0, shard, id } };
+    return { ...built, location: { tenant: "", kind: SEGMENT, shard, id } };
   }
 
   /**

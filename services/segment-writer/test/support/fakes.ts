@@ -1,5 +1,5 @@
 import { create, toBinary } from "@bufbuild/protobuf";
-import { type BuiltSegment, packBlockMeta, type SegmentInput, unpackBlockMeta } from "@hearth/block";
+import { type BuiltSegment, packBlockMeta, type SegmentInput, unpackBlockMeta, SEGMENT } from "@hearth/block";
 import { BlockMetaSchema } from "@hearth/proto/hearth/block/v1";
 import {
   AddBlocksResponseSchema,
@@ -79,7 +79,7 @@ function buildText({ id, shard, datasets }: SegmentInput): BuiltSegment {
 
 /** Returns the packed metadata of an empty segment, which is a little larger than `sizeBytes`. */
 export function packedMetaOf(id: string, sizeBytes = 0): Uint8Array {
-  const place = { id, tenant: "", shard: 1, level: 0, sizeBytes: 0, createdBy: "w".repeat(sizeBytes) };
+  const place = { id, tenant: "", shard: 1, kind: SEGMENT, sizeBytes: 0, createdBy: "w".repeat(sizeBytes) };
   return packBlockMeta({ ...place, formatVersion: 4, minTimeMs: 0, maxTimeMs: 0, datasets: [] });
 }
 

@@ -1,5 +1,6 @@
 import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { Candidate } from "./orphan-watch.ts";
+import { presumedKind } from "../../block-index/block-ref.ts";
 
 /**
  * Encodes an orphan candidate (an unregistered object in the bucket) for a snapshot. The
@@ -22,5 +23,5 @@ export function decodeCandidate(bytes: ByteReader): Candidate {
   const sizeBytes = bytes.integer();
   const firstMs = bytes.integer();
   const lastMs = bytes.integer();
-  return { id, tenant, shard, level: tenant === "" ? 0 : 1, sizeBytes, firstMs, lastMs };
+  return { id, tenant, shard, kind: presumedKind(tenant), sizeBytes, firstMs, lastMs };
 }

@@ -1,6 +1,6 @@
 import type { NoteOrphansCommand } from "@hearth/proto/hearth/metastore/v1";
 import { isUlid } from "@hearth/runtime";
-import type { BlockRef } from "../../block-index/block-ref.ts";
+import { type BlockRef, presumedKind } from "../../block-index/block-ref.ts";
 import { isTenant } from "../../block-index/check-block.ts";
 
 /**
@@ -8,10 +8,7 @@ import { isTenant } from "../../block-index/check-block.ts";
  * across several commands.
  */
 export interface OrphanNotes {
-  /**
-   * The objects that were found, as parsed from their keys. A key does not include the block's
-   * level, so segments are listed as level 0 and all other blocks as level 1.
-   */
+  /** The objects that were found, as parsed from their keys. See {@link presumedKind}. */
   readonly objects: readonly BlockRef[];
   /** The time at which the sweep started, according to the timestamps in the replicated log. */
   readonly sweepStartMs: number;
@@ -50,7 +47,7 @@ export function orphanNotesFromWire(wire: NoteOrphansCommand): OrphanNotes | str
       shard <= MAX_SHARD &&
       Number.isSafeInteger(sizeBytes);
     if (!isValid) return "an orphan's place is invalid";
-    objects.push({ id, tenant, shard, level: tenant === "" ? 0 : 1, sizeBytes });
+    objects.push({ id, tenant, shard, kind: presumedKind(tenant), sizeBytes });
   }
   const { isLast } = wire;
   const sweepStartMs = Number(wire.sweepBeganMs);

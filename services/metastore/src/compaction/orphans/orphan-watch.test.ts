@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { blockMetaToWire, type BlockMeta } from "@hearth/block";
+import { blockMetaToWire, type BlockMeta, kindOfLevel } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { GIVEN_UP } from "../compaction.ts";
@@ -94,7 +94,7 @@ class Bench {
 
 const segmentAt = (ms: number, fields: Partial<BlockMeta> = {}): BlockMeta =>
   block(ulidAt(ms, random), fields);
-const mergedAt = (ms: number): BlockMeta => segmentAt(ms, { level: 1, tenant: "acme", shard: 3 });
+const mergedAt = (ms: number): BlockMeta => segmentAt(ms, { kind: kindOfLevel(1), tenant: "acme", shard: 3 });
 
 describe("an unknown object", () => {
   it("is noted, noted again, and removed once it was first noted long enough ago", () => {
@@ -107,7 +107,7 @@ describe("an unknown object", () => {
     bench.restart();
     expect(bench.sweep([segment, merged])).toEqual({ noted: 0, removed: 2 });
     expect(bench.candidates).toEqual([]);
-    const places = [segment, merged].map(({ id, tenant, shard, level }) => ({ id, tenant, shard, level }));
+    const places = [segment, merged].map(({ id, tenant, shard, kind }) => ({ id, tenant, shard, kind }));
     expect([...bench.state.compaction.tombstones.all()]).toEqual(
       places.map((place) => expect.objectContaining({ ...place, cause: "orphan", sinceMs: bench.nowMs })),
     );
@@ -173,7 +173,7 @@ describe("an unknown object", () => {
     bench.sweep([segment]);
     bench.wait(GRACE_MS);
     expect(bench.sweep([{ ...segment, shard: 2 }]).removed).toBe(0);
-    expect(bench.sweep([{ ...segment, tenant: "acme", level: 1 }]).removed).toBe(0);
+    expect(bench.sweep([{ ...segment, tenant: "acme", kind: kindOfLevel(1) }]).removed).toBe(0);
     expect(bench.sweep([segment]).removed).toBe(1);
   });
 

@@ -1,4 +1,4 @@
-import { type BlockMeta, isDerived } from "@hearth/block";
+import type { BlockMeta } from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
 import { MAX_STEP_MS } from "../../compaction/orphans/orphan-watch.ts";
 
@@ -48,10 +48,10 @@ export function hasTooManyUnknown(
  *   that was made before the object was found.
  */
 export function classifyOutput(
-  meta: Pick<BlockMeta, "level" | "origin"> | undefined,
+  meta: Pick<BlockMeta, "kind" | "origin"> | undefined,
   isRegistered: (id: string) => boolean,
 ): "orphan" | "unfinished" | "unreadable" {
-  if (meta && isDerived(meta)) return "orphan";
+  if (meta?.kind.type === "rollup") return "orphan";
   if (!meta?.origin) return "unreadable";
   return meta.origin.sources.every((id) => isRegistered(id)) ? "unfinished" : "orphan";
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, kindOfLevel } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import {
   blockObjectKey,
@@ -136,7 +136,7 @@ class Fixture {
   /** Creates the block that a compaction job would produce from the given sources. */
   output(...sources: readonly BlockObject[]): BlockObject {
     const origin = { sources: sources.map(({ meta }) => meta.id), outputCount: 1 };
-    const fields = { level: 1, tenant: "acme", datasets: [dataset()] };
+    const fields = { kind: kindOfLevel(1), tenant: "acme", datasets: [dataset()] };
     return blockObject(ulidAt(this.nowMs, random), { ...fields, origin });
   }
 
@@ -197,7 +197,7 @@ describe("a sweep", () => {
     const unfinished = fixture.output(first, second);
     const orphan = fixture.output(first, gone);
     const corrupt = { ...fixture.output(gone), bytes: new Uint8Array(50) };
-    const unnamed = blockObject(ulidAt(fixture.nowMs, random), { level: 1, tenant: "acme" });
+    const unnamed = blockObject(ulidAt(fixture.nowMs, random), { kind: kindOfLevel(1), tenant: "acme" });
     await fixture.put(unfinished, orphan, corrupt, unnamed);
     const want = { ...NOTHING, objectCount: 4, noted: 1, unfinished: 1, unreadable: 2 };
     expect(await fixture.sweep()).toEqual(want);
@@ -369,7 +369,7 @@ describe("classifyOutput", () => {
     { name: "all sources are gone", registered: [], want: "orphan" },
   ])("$name: $want", ({ registered, want }) => {
     const origin = { sources: [first, second], outputCount: 1 };
-    expect(classifyOutput({ level: 1, origin }, (id) => registered.includes(id))).toBe(want);
+    expect(classifyOutput({ kind: kindOfLevel(1), origin }, (id) => registered.includes(id))).toBe(want);
   });
 
   it("cannot classify an output without its sources", () => {
@@ -377,7 +377,7 @@ describe("classifyOutput", () => {
   });
 
   it("takes a derived block for an orphan, although it has no origin", () => {
-    expect(classifyOutput({ level: 8 }, () => true)).toBe("orphan");
+    expect(classifyOutput({ kind: kindOfLevel(8) }, () => true)).toBe("orphan");
   });
 });
 

@@ -6,9 +6,9 @@ import {
   type ObjectStore,
 } from "@hearth/object-store";
 import { type Clock, mapAhead, type Random, TimeSlicer, ulidTimeMs } from "@hearth/runtime";
-import { isDerived, mayBeSuccessorOf } from "@hearth/block";
+import { mayBeSuccessorOf } from "@hearth/block";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
-import type { BlockRef } from "../../block-index/block-ref.ts";
+import { type BlockRef, presumedKind } from "../../block-index/block-ref.ts";
 import { encodeNoteOrphans } from "../../state/command-codec.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { parseBlockKey } from "../../bucket/classify-object.ts";
@@ -94,7 +94,8 @@ export async function sweepOrphans(
   const unknown = [...found.values()].filter(({ id }) => includesOld || !predatesWatch(id));
   const old = includesOld ? 0 : found.size - unknown.length + beyond;
   const unknownCount =
-    unknown.filter(({ id, level }) => level > 0 || predatesWatch(id)).length + (includesOld ? beyond : 0);
+    unknown.filter(({ id, kind }) => kind.type !== "segment" || predatesWatch(id)).length +
+    (includesOld ? beyond : 0);
   if (hasTooManyUnknown({ objectCount, unknownCount }, settings.orphanMaxShare)) {
     return { type: "refused", objectCount, unknownCount };
   }
@@ -120,7 +121,7 @@ async function withoutNeeded(
       state().index.findRefs(sinceMs, (block) => block.shard === shard),
       signal,
     );
-    const merged = later.filter((block) => block.level > 0 && !isDerived(block));
+    const merged = later.filter(({ kind }) => kind.type !== "segment" && kind.type !== "rollup");
     const missing = await missingOf(objectStore, merged, signal);
     for (const orphan of own)
       if (missing.some((block) => mayBeSuccessorOf(block, orphan))) needed.add(orphan);
@@ -148,7 +149,7 @@ async function listUnknown(
     const { id, shard, tenant = "" } = keyParts;
     if (deps.state().compaction.isKnown(id)) continue;
     if (counts[predatesWatch(id) ? "old" : "new"]++ < MAX_CANDIDATES)
-      found.set(id, { key, id, shard, tenant, level: tenant === "" ? 0 : 1, sizeBytes });
+      found.set(id, { key, id, shard, tenant, kind: presumedKind(tenant), sizeBytes });
   }
   return { found, objectCount, beyond: Math.max(0, counts.old - MAX_CANDIDATES) };
 }
@@ -193,7 +194,7 @@ async function classify(
     const meta = outcome.type === "read" ? outcome.meta : undefined;
     const { index } = deps.state();
     const verdict =
-      object.level === 0 ? classifySegment(outcome) : classifyOutput(meta, (id) => index.has(id));
+      object.kind.type === "segment" ? classifySegment(outcome) : classifyOutput(meta, (id) => index.has(id));
     if (verdict === "orphan") orphans.push(object);
     else counts[verdict]++;
   }

@@ -12,6 +12,7 @@ import type { MetastoreState } from "../../state/metastore-state.ts";
 import { parseBlockKey, type BlockKeyParts } from "../../bucket/classify-object.ts";
 import type { BucketContent } from "./plan-ownership.ts";
 import { isThere } from "../../bucket/look-up.ts";
+import { presumedKind } from "../../block-index/block-ref.ts";
 
 /** The number of blocks to sample from the index and look for in the bucket. */
 const SAMPLES = 16;
@@ -84,6 +85,6 @@ async function firstRegistered(
   return undefined;
 }
 
-function letterOf({ id, shard, tenant }: BlockKeyParts): string {
-  return deadLetterKey({ id, shard, tenant: tenant ?? "", level: tenant === undefined ? 0 : 1 });
+function letterOf({ id, shard, tenant = "" }: BlockKeyParts): string {
+  return deadLetterKey({ id, shard, tenant, kind: presumedKind(tenant) });
 }

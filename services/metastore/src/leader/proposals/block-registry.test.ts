@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { type BlockMeta, packBlockMeta } from "@hearth/block";
+import { type BlockMeta, packBlockMeta, kindOfLevel } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import { ObjectNotFoundError } from "@hearth/object-store";
 import { seededRandom, systemClock } from "@hearth/runtime";
@@ -56,7 +56,7 @@ describe("mustBeLookedUp", () => {
     },
     { name: "a block above its watermark", forgotten: block(ulidAt(START_MS - 1, random)), want: false },
     { name: "a watermark of another shard", forgotten: { ...newer, shard: 2 }, want: false },
-    { name: "a watermark of another level", forgotten: { ...newer, level: 1 }, want: false },
+    { name: "a watermark of another level", forgotten: { ...newer, kind: kindOfLevel(1) }, want: false },
   ])("$name", ({ wallMs = START_MS, logMs = START_MS, forgotten, isRestored = false, want }) => {
     expect(mustBeLookedUp(segment, stateAt(logMs, forgotten), { wallMs, isRestored })).toBe(want);
   });

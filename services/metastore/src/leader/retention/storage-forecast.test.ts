@@ -1,3 +1,4 @@
+import { kindOfLevel } from "@hearth/block";
 import { expect, it } from "@jest/globals";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
@@ -22,7 +23,12 @@ it.each<{ name: string; hours?: number; periods?: number[]; sizes?: number[]; wa
   const random = seededRandom(1);
   const add = (tenant: string, level: number): void => {
     const datasets = [dataset({ tenant, minTimeMs: START_MS - hours * HOUR_MS, maxTimeMs: START_MS - 1 })];
-    const fields = { tenant: level > 0 ? tenant : "", level, datasets, sizeBytes: (hours / 24) * DAY_BYTES };
+    const fields = {
+      tenant: level > 0 ? tenant : "",
+      kind: kindOfLevel(level),
+      datasets,
+      sizeBytes: (hours / 24) * DAY_BYTES,
+    };
     run.register(block(ulidAt(START_MS, random), fields));
   };
   for (const tenant of ["0", "1"]) for (const level of [0, 3]) add(tenant, level);

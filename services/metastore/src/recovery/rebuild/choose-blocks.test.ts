@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { SegmentSet } from "@hearth/block";
+import { SegmentSet, kindOfLevel, SEGMENT } from "@hearth/block";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { type Candidate, chooseBlocks } from "./choose-blocks.ts";
 import { START_MS, ulidAt } from "../../../test/support/blocks.ts";
@@ -8,7 +8,7 @@ import { START_MS, ulidAt } from "../../../test/support/blocks.ts";
 const idOf = (name: string): string =>
   ulidAt(START_MS + name.charCodeAt(0), seededRandom(name.charCodeAt(0)));
 const segments = (names: string): Candidate[] =>
-  Array.from(names, (name) => ({ id: idOf(name), level: 0, trust: "sound" }));
+  Array.from(names, (name) => ({ id: idOf(name), kind: SEGMENT, trust: "sound" }));
 
 /** A block with a later letter is from a later job. */
 function merged(name: string, from: string, trust: Candidate["trust"] = "sound"): Candidate {
@@ -17,13 +17,13 @@ function merged(name: string, from: string, trust: Candidate["trust"] = "sound")
     oldestMs: 0,
     token: name.charCodeAt(0),
   };
-  return { id: idOf(name), level: 1, trust, origin: { sources: [], outputCount: 1, lineage } };
+  return { id: idOf(name), kind: kindOfLevel(1), trust, origin: { sources: [], outputCount: 1, lineage } };
 }
 
 /** Returns a block that names its direct sources, but has no lineage. */
 function old(name: string, sources: string, level = 1, deletionsApplied = 0): Candidate {
   const origin = { sources: Array.from(sources, idOf), outputCount: 1, deletionsApplied };
-  return { id: idOf(name), level, trust: "sound", origin };
+  return { id: idOf(name), kind: kindOfLevel(level), trust: "sound", origin };
 }
 
 function named(ids: Iterable<string>): string {

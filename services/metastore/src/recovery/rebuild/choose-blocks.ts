@@ -10,10 +10,10 @@
  * Say that a worker stored {a, b} and died, and the next job merged {b, c}. We choose {b, c}, skip
  * {a, b}, and choose the segment a.
  */
-import { type BlockMeta, SegmentSet } from "@hearth/block";
+import { type BlockMeta, SegmentSet, compareKinds } from "@hearth/block";
 import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
 
-export interface Candidate extends Pick<BlockMeta, "id" | "level" | "origin"> {
+export interface Candidate extends Pick<BlockMeta, "id" | "kind" | "origin"> {
   /**
    * A `suspect` block is chosen only if it has segments that no other has. A `barred` one is never
    * chosen, but we want to know whether others replace it.
@@ -56,12 +56,14 @@ export function* chooseBlocks(candidates: readonly Candidate[]): Stepwise<Choice
     covered.add(block.segments);
   }
   const chosen = new Set(taken.map(({ id }) => id));
-  const merged = taken.filter(({ level }) => level > 0);
+  const merged = taken.filter(({ kind }) => kind.type !== "segment");
   const replaced = new Map<string, string[]>();
-  for (const { id, level, segments } of all) {
+  for (const { id, kind, segments } of all) {
     yield;
     if (chosen.has(id) || !covered.contains(segments)) continue;
-    const successors = (level === 0 ? merged : taken).filter((other) => other.segments.overlaps(segments));
+    const successors = (kind.type === "segment" ? merged : taken).filter((other) =>
+      other.segments.overlaps(segments),
+    );
     replaced.set(
       id,
       successors.map((other) => other.id),
@@ -98,11 +100,11 @@ function* trace(candidates: readonly Candidate[]): Stepwise<Traced[]> {
   const named = new SegmentSet();
   for (const candidate of candidates) {
     yield;
-    const { id, level, origin } = candidate;
+    const { id, kind, origin } = candidate;
     const own = SegmentSet.of([id]);
     const sources = origin?.sources.length ? origin.sources : [id];
     const segments = origin?.lineage ? SegmentSet.parse(origin.lineage.segments) : SegmentSet.of(sources);
-    const isExact = level === 0 || origin?.lineage !== undefined;
+    const isExact = kind.type === "segment" || origin?.lineage !== undefined;
     for (const later of !isExact && named.contains(own) ? traced : []) {
       if (!later.segments.contains(own)) continue;
       later.segments.delete(own).add(segments);
@@ -114,11 +116,11 @@ function* trace(candidates: readonly Candidate[]): Stepwise<Traced[]> {
   return traced;
 }
 
-/** Sorts by fencing token. Without one, a merge has a higher level, a rewrite a later deletion. */
+/** Sorts by fencing token. Without one, a merge has a later kind, a rewrite a later deletion. */
 function latestFirst(a: Candidate, b: Candidate): number {
   return (
     (b.origin?.lineage?.token ?? 0) - (a.origin?.lineage?.token ?? 0) ||
-    b.level - a.level ||
+    compareKinds(b.kind, a.kind) ||
     (b.origin?.deletionsApplied ?? 0) - (a.origin?.deletionsApplied ?? 0) ||
     (a.id < b.id ? 1 : -1)
   );

@@ -3,11 +3,10 @@
  * it stems from). It can still leave the index without an operator's consent, provided that the
  * index shows in another way that nothing is lost.
  */
-import { isDerived, mayBeSuccessorOf, tierOfLevel } from "@hearth/block";
+import { mayBeSuccessorOf, compareKinds, isBelowMaxLevel, nextKind } from "@hearth/block";
 import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef, BlockSummary } from "../../block-index/block-ref.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
-import { MAX_LEVEL } from "../../compaction/compaction-settings.ts";
 import { chooseBlocks } from "./choose-blocks.ts";
 import type { FoundBlock } from "./read-shard.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
@@ -41,16 +40,17 @@ export async function unknownSuccessors(
   unknown: readonly FoundBlock[],
 ): Promise<FoundBlock[] | undefined> {
   const { deletions, index } = run.deps.state();
-  if (isDerived(block) || deletions.touched.get(block.id)?.isCovered) return [];
+  if (block.kind.type === "rollup" || deletions.touched.get(block.id)?.isCovered) return [];
   const timeMs = ulidTimeMs(block.id);
   for (const other of unknown.filter((one) => one.oldestMs <= timeMs && mayBeSuccessorOf(one, block))) {
     // `origin.sources` names only direct sources, so across several merges we go by the times.
-    if (other.level > block.level + 1) return [other];
+    if (compareKinds(other.kind, nextKind(block.kind)) > 0) return [other];
     const { meta } = await run.readAgain(other);
-    // A source of `other` may be a rewrite of `block`, with a new ID but the same time. At the same
-    // level, `other` may be the original of `block`, or a merge of fewer sources: compare the rows.
+    // A source of `other` may be a rewrite of `block`, with a new ID but the same time. With the
+    // same kind, `other` may be the original of `block`, or a merge of fewer sources: compare the
+    // rows.
     const hasAll =
-      other.level > block.level
+      compareKinds(other.kind, block.kind) > 0
         ? meta.origin?.sources.some((id) => ulidTimeMs(id) === timeMs)
         : rowsOf(meta, block.tenant) >= rowsOf(index.summary(block.id), block.tenant);
     if (hasAll || meta.origin?.isRewrite) return [other];
@@ -89,17 +89,17 @@ export async function intactSources(
 ): Promise<string[] | undefined> {
   const { index } = run.deps.state();
   const wantedRows = rowsOf(index.summary(block.id), block.tenant);
-  const isSum = (tierOfLevel(block.level)?.resolutionMs ?? 0) > 0;
+  const isSum = block.kind.type === "downsampled";
   const sources = [];
   // The loop also visits what it adds.
-  const faulty = new Map([[block.id, block.level]]);
-  for (const [id, level] of faulty) {
+  const faulty = new Map([[block.id, block.kind]]);
+  for (const [id, kind] of faulty) {
     const direct = sourcesOf(id);
     // A downsampled block has fewer rows than its sources, so counting cannot reveal a lost one.
-    if (direct.length === 0 && isSum && level >= MAX_LEVEL) return undefined;
+    if (direct.length === 0 && isSum && !isBelowMaxLevel(kind)) return undefined;
     const read = async (source: BlockRef) => ({ source, outcome: await run.read(source) });
     for await (const { source, outcome } of mapAhead(direct, CONCURRENT_META_READS, read)) {
-      if (outcome.type !== "read") faulty.set(source.id, source.level);
+      if (outcome.type !== "read") faulty.set(source.id, source.kind);
       else if (rowsOf(outcome.meta, block.tenant) > 0)
         sources.push({ ...outcome.meta, trust: "sound" as const });
     }
@@ -117,7 +117,7 @@ export async function intactSources(
 export function mayOverlap(block: FoundBlock, faulty: BlockRef): boolean {
   return (
     block.oldestMs <= ulidTimeMs(faulty.id) &&
-    (block.level <= faulty.level || mayBeSuccessorOf(block, faulty))
+    (compareKinds(block.kind, faulty.kind) <= 0 || mayBeSuccessorOf(block, faulty))
   );
 }
 

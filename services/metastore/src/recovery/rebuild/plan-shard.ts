@@ -1,4 +1,3 @@
-import { tierOfLevel } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
 import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import { type BlockRef, refOf } from "../../block-index/block-ref.ts";
@@ -80,7 +79,7 @@ class ShardPlanner {
     this.#content = content;
     this.#dropsMissing = dropsMissing;
     this.#segments = new Map(
-      content.blocks.filter(({ level }) => level === 0).map((block) => [block.id, block]),
+      content.blocks.filter(({ kind }) => kind.type === "segment").map((block) => [block.id, block]),
     );
   }
 
@@ -117,7 +116,7 @@ class ShardPlanner {
    */
   async #planFaulty(byTenant: ReadonlyMap<string, readonly FoundBlock[]>): Promise<Map<BlockRef, string[]>> {
     const corrupt = new Map<BlockRef, string[]>();
-    const merged = this.#content.faulty.filter(({ level }) => level > 0);
+    const merged = this.#content.faulty.filter(({ kind }) => kind.type !== "segment");
     if (merged.length === 0) return corrupt;
     const sourcesOf = await this.#run.compute(indexSources(this.#run));
     for (const [tenant, own] of Map.groupBy(merged, (block) => block.tenant)) {
@@ -141,7 +140,9 @@ class ShardPlanner {
     sourcesOf: SourcesOf,
   ): Promise<Map<FaultyBlock, Replacement>> {
     const run = this.#run;
-    const unknown = found.filter(({ id, level }) => level > 0 && !this.#state.compaction.isKnown(id));
+    const unknown = found.filter(
+      ({ id, kind }) => kind.type !== "segment" && !this.#state.compaction.isKnown(id),
+    );
     const replacements = new Map<FaultyBlock, Replacement>();
     for (const block of faulty.filter(({ readFailure }) => readFailure?.kind !== "unreadable")) {
       await run.pass();
@@ -259,21 +260,21 @@ class ShardPlanner {
   }
 
   async #candidate(block: FoundBlock, tenant: string, group: ReadonlySet<string>): Promise<Candidate> {
-    const { id, level } = block;
+    const { id, kind } = block;
     const { index, compaction } = this.#state;
-    const origin = level > 0 ? (await this.#run.readAgain(block)).meta.origin : undefined;
+    const origin = kind.type !== "segment" ? (await this.#run.readAgain(block)).meta.origin : undefined;
     // Prefer the sources to a downsampled block: a deletion that it missed cannot be applied now.
-    const isSum = (tierOfLevel(level)?.resolutionMs ?? 0) > 0 && !origin?.isRewrite;
+    const isSum = kind.type === "downsampled" && !origin?.isRewrite;
     const isSuspect = index.has(id)
       ? compaction.notes.isQuarantined(id)
       : isSum && origin?.sources.every((source) => group.has(source));
     const trust = this.#barredBy(block, tenant).length > 0 ? "barred" : isSuspect ? "suspect" : "sound";
-    if (!origin) return { id, level, trust };
+    if (!origin) return { id, kind, trust };
     // An output names all sources of its job, also those that have only other tenants.
     const sources = origin.sources.filter(
       (source) => this.#segments.get(source)?.tenants?.includes(tenant) ?? true,
     );
-    return { id, level, trust, origin: { ...origin, sources } };
+    return { id, kind, trust, origin: { ...origin, sources } };
   }
 
   /** Returns the faulty blocks because of which we cannot add a block for a tenant. */

@@ -1,4 +1,4 @@
-import { type BlockMeta, isDerived } from "@hearth/block";
+import type { BlockMeta } from "@hearth/block";
 import { mapAhead, ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef } from "../../block-index/block-ref.ts";
 import type { ObjectRejection } from "../../bucket/classify-object.ts";
@@ -43,7 +43,8 @@ export async function readShard(run: RebuildRun, differences: readonly BlockRef[
     [...content.blocks, ...content.faulty].filter(({ id }) => index.has(id)).map(({ id }) => id),
   );
   const sinceMs = content.blocks.reduce((min, { oldestMs }) => Math.min(min, oldestMs), Infinity);
-  const isWanted = (block: BlockRef) => block.shard === shard && !isDerived(block) && !read.has(block.id);
+  const isWanted = (block: BlockRef) =>
+    block.shard === shard && block.kind.type !== "rollup" && !read.has(block.id);
   await readInto(content, run, await run.compute(index.findRefs(sinceMs, isWanted)));
   return content;
 }
@@ -66,16 +67,16 @@ async function readInto(content: ShardContent, run: RebuildRun, blocks: readonly
     if (outcome.type === "read") {
       const found = foundBlock(block, outcome.meta);
       const sources = outcome.meta.origin?.sources ?? [];
-      const isNeedless = isDerived(found) || (sources.length > 0 && sources.every(isDropped));
+      const isNeedless = found.kind.type === "rollup" || (sources.length > 0 && sources.every(isDropped));
       if (isNeedless && !index.has(block.id)) content.unwanted.push(found);
-      else if (!isDerived(found)) content.blocks.push(found);
+      else if (found.kind.type !== "rollup") content.blocks.push(found);
       continue;
     }
     const readFailure = outcome.type === "rejected" ? outcome.rejection : undefined;
     const isRegistered = index.has(block.id);
     if (isRegistered) content.faulty.push({ ...block, readFailure });
     // A segment has no sources to look up, so its index entry can stand in for its metadata.
-    if (isRegistered && block.level === 0)
+    if (isRegistered && block.kind.type === "segment")
       content.blocks.push({
         ...block,
         oldestMs: ulidTimeMs(block.id),
@@ -87,7 +88,7 @@ async function readInto(content: ShardContent, run: RebuildRun, blocks: readonly
 }
 
 function foundBlock({ id, tenant, shard, sizeBytes }: BlockRef, meta: BlockMeta): FoundBlock {
-  const { level } = meta;
-  const tenants = level === 0 ? tenantsOf(meta) : undefined;
-  return { id, tenant, shard, level, sizeBytes, oldestMs: oldestMsOf(meta), tenants };
+  const { kind } = meta;
+  const tenants = kind.type === "segment" ? tenantsOf(meta) : undefined;
+  return { id, tenant, shard, kind, sizeBytes, oldestMs: oldestMsOf(meta), tenants };
 }

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it, jest } from "@jest/globals";
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, kindOfLevel, SEGMENT } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import { seededRandom } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -24,7 +24,7 @@ function population(count: number): BlockObject[] {
     const times = { minTimeMs: START_MS - at * 1_000, maxTimeMs: START_MS + at * 1_000 };
     if (at % 4 === 3) {
       const datasets = [dataset({ ...times, labelSets: [labelsOf("shop", CPU), labelsOf("shop", MEMORY)] })];
-      return blockObject(id, { shard, tenant: "acme", level: 1 + (at % 3), datasets });
+      return blockObject(id, { shard, tenant: "acme", kind: kindOfLevel(1 + (at % 3)), datasets });
     }
     const datasets = tenants.map((tenant, i) => dataset({ ...times, tenant, offset: 400 * i }));
     return blockObject(id, { shard, datasets });
@@ -51,10 +51,15 @@ describe("a rebuilt index", () => {
   });
 
   it.each([
-    { formatVersion: 3, level: 0, tenant: "", want: /an older version.*version=3 supported=4/u },
-    { formatVersion: 5, level: 1, tenant: "acme", want: /a newer version.*version=5 supported=4/u },
-    { formatVersion: 4, level: 7, tenant: "acme", want: /block.bin is a summary.*delete it/u },
-  ])("stops at a block of format $formatVersion, level $level", async ({ want, ...fields }) => {
+    { formatVersion: 3, kind: SEGMENT, tenant: "", want: /an older version.*version=3 supported=4/u },
+    {
+      formatVersion: 5,
+      kind: kindOfLevel(1),
+      tenant: "acme",
+      want: /a newer version.*version=5 supported=4/u,
+    },
+    { formatVersion: 4, kind: kindOfLevel(7), tenant: "acme", want: /block.bin is a summary.*delete it/u },
+  ])("stops at a block of format $formatVersion, kind $kind.type", async ({ want, ...fields }) => {
     await putObjects(run.bucket, [blockObject(ulidAt(START_MS, seededRandom(1)), fields)]);
     await expect(run.rebuild()).rejects.toThrow(want);
   });

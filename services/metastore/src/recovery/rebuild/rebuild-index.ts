@@ -7,7 +7,7 @@ import { packBlockMeta } from "@hearth/block";
 import { commandForThisServer } from "@hearth/config";
 import { UnavailableError } from "@hearth/errors";
 import { mapAhead } from "@hearth/runtime";
-import type { BlockRef } from "../../block-index/block-ref.ts";
+import { type BlockRef, presumedKind } from "../../block-index/block-ref.ts";
 import { parseBlockKey } from "../../bucket/classify-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
 import { missingOf } from "../../bucket/look-up.ts";
@@ -76,7 +76,7 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
 
 /**
  * Returns the objects that the index doesn't know, and the registered blocks that are missing or
- * quarantined. A key doesn't show a level, so unknown merged blocks are returned with level 1.
+ * quarantined. The unknown objects have their {@link presumedKind}.
  */
 async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Promise<BlockRef[]> {
   const { index, compaction } = run.deps.state();
@@ -95,11 +95,11 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
     // A slice of a string keeps the whole string alive, here perhaps a page of the listing.
     const id = Buffer.from(parts.id).toString();
     if (lastTenant !== parts.tenant) lastTenant = Buffer.from(parts.tenant ?? "").toString();
-    const block = { id, tenant: lastTenant, shard: parts.shard, level: lastTenant === "" ? 0 : 1, sizeBytes };
+    const block = { id, tenant: lastTenant, shard: parts.shard, kind: presumedKind(lastTenant), sizeBytes };
     const registered = index.blockRef(id);
     if (registered?.shard === block.shard && registered.tenant === block.tenant) found.add(id);
     else if (tombstones.isPresent(id)) buried.push(tombstones.get(id)!);
-    else (block.level === 0 && modifiedUnixMs < sinceMs ? oldSegments : unknown).push(block);
+    else (block.kind.type === "segment" && modifiedUnixMs < sinceMs ? oldSegments : unknown).push(block);
   }
   // A block may have been registered after the listing had passed its key.
   const unlisted = await run.compute(index.findRefs(0, ({ id }) => !found.has(id)));
@@ -111,11 +111,11 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
     .filter(({ id }) => !index.has(id))
     .concat(missing, quarantined, missing.length > 0 ? oldSegments : []);
   // A segment cannot make us restore other segments, so an ordinary start need not read those.
-  if (sinceMs > 0 && differences.every(({ level }) => level === 0)) return differences;
+  if (sinceMs > 0 && differences.every(({ kind }) => kind.type === "segment")) return differences;
   // A segment may be registered for only some tenants. Its tombstone says so, unless a rebuild was
   // interrupted before it could record that.
-  const mayBePartial = ({ id, level }: BlockRef): boolean =>
-    level === 0 &&
+  const mayBePartial = ({ id, kind }: BlockRef): boolean =>
+    kind.type === "segment" &&
     found.has(id) &&
     !notes.isQuarantined(id) &&
     (sinceMs === 0 || tombstones.getPartial(id) !== undefined);

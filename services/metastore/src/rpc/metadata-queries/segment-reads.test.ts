@@ -1,3 +1,4 @@
+import { kindOfLevel } from "@hearth/block";
 import { expect, it } from "@jest/globals";
 import { SegmentReads } from "./segment-reads.ts";
 
@@ -9,6 +10,7 @@ it.each([
   let second = 0;
   const reportedAt: number[] = [];
   const reads = new SegmentReads({ monotonicMs: () => second * 1000 }, () => reportedAt.push(second));
-  for (; second < 25; second++) reads.note(Array.from({ length: count }, () => ({ level })));
+  for (; second < 25; second++)
+    reads.note(Array.from({ length: count }, () => ({ kind: kindOfLevel(level) })));
   expect(reportedAt).toEqual(want);
 });

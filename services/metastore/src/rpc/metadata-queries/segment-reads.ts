@@ -17,10 +17,10 @@ export class SegmentReads {
   }
 
   /** Takes note of the blocks that one query is about to read. */
-  note(blocks: readonly Pick<MatchingBlock, "level">[]): void {
+  note(blocks: readonly Pick<MatchingBlock, "kind">[]): void {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs < this.#nextReportMs) return;
-    if (blocks.filter(({ level }) => level === 0).length < MANY_SEGMENTS) return;
+    if (blocks.filter(({ kind }) => kind.type === "segment").length < MANY_SEGMENTS) return;
     this.#nextReportMs = nowMs + REPORT_INTERVAL_MS;
     this.#report();
   }

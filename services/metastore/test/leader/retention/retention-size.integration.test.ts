@@ -1,3 +1,4 @@
+import { kindOfLevel } from "@hearth/block";
 import { expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
@@ -71,7 +72,12 @@ class Leader {
   push(sizeMb: number, { tenant = "acme", level = 3, ageMs = 0, idAgeMs = 0 } = {}): void {
     const timeMs = this.run.nowMs - ageMs;
     const datasets = [dataset({ tenant, minTimeMs: timeMs, maxTimeMs: timeMs })];
-    const fields = { tenant: level > 0 ? tenant : "", level, datasets, sizeBytes: sizeMb * MB };
+    const fields = {
+      tenant: level > 0 ? tenant : "",
+      kind: kindOfLevel(level),
+      datasets,
+      sizeBytes: sizeMb * MB,
+    };
     this.run.register(block(ulidAt(this.run.nowMs - idAgeMs, this.#random), fields));
   }
 

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
-import { packBlockMeta, encodeBlockMeta } from "@hearth/block";
+import { packBlockMeta, encodeBlockMeta, kindOfLevel } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import {
   deadLetterKey,
@@ -137,7 +137,12 @@ describe("an older copy of a metastore's disk", () => {
     "has an unknown derived block removed, and takes it for nothing else: $name",
     async ({ compacted, want }) => {
       await store((await restart("disk")).nodes, early);
-      const rollup = blockObject(ulidAt(START_MS, random), { shard: 1, tenant: "acme", level: 8, datasets });
+      const rollup = blockObject(ulidAt(START_MS, random), {
+        shard: 1,
+        tenant: "acme",
+        kind: kindOfLevel(8),
+        datasets,
+      });
       await putObjects(bucket, [rollup, ...compacted]);
       const node = await restart("disk", { cleanupDelayMs: 0 });
       expect(await firstFullResponse(node)).toEqual(idsOf(want));

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient, type Transport } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { blockMetaFromWire, packBlockMeta } from "@hearth/block";
+import { blockMetaFromWire, packBlockMeta, kindOfLevel } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { compareLabels } from "@hearth/labels";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
@@ -55,7 +55,7 @@ function population(): BlockObject[] {
   return Array.from({ length: 200 }, (_, at) => {
     const id = ulidAt(START_MS + at * 600_000, random);
     const shard = 1 + (at % 5);
-    if (at % 5 === 4) return blockObject(id, { shard, tenant: "acme", level: 1 });
+    if (at % 5 === 4) return blockObject(id, { shard, tenant: "acme", kind: kindOfLevel(1) });
     const datasets = TENANTS.map((tenant, i) => dataset({ tenant, offset: i * 400 }));
     return blockObject(id, { shard, datasets: datasets.slice(at % 2) });
   });

@@ -15,7 +15,6 @@ import {
   fetchRetainedSamples,
   fetchSections,
   hasSection,
-  isDerived,
   isLog,
   pageOfRetainedSamples,
   profileMarks,
@@ -24,6 +23,7 @@ import {
   type StoredRows,
   type SummedKind,
   type SummedRows,
+  kindOfLevel,
 } from "@hearth/block";
 import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
@@ -107,7 +107,7 @@ export class DatasetSource {
   }
 
   get isRollup(): boolean {
-    return isDerived(this.#block);
+    return kindOfLevel(this.#block.level).type === "rollup";
   }
 
   /** The size of the samples and symbols that are read. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
+import { type BlockMeta, BlockWriter, MemoryPartSink, SEGMENT } from "@hearth/block";
 import { compileDeletion, type CompiledDeletion, type DataDeletion } from "@hearth/block/deletions";
 import { exactToBigInt } from "@hearth/columns";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
@@ -69,7 +69,7 @@ function blockOf(rows: readonly RowSketch[]): Stored {
   const merger = new ProfileMerger();
   merger.add(buildProfileColumns(rows));
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter({ tenant: "", shard: 1, level: 0, createdBy: "test" }, sink);
+  const writer = new BlockWriter({ tenant: "", shard: 1, kind: SEGMENT, createdBy: "test" }, sink);
   writer.addDataset("acme", "shop", merger.build());
   return { meta: writer.finish("block"), bytes: sink.build() };
 }

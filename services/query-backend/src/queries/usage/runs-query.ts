@@ -14,7 +14,7 @@ interface Group {
   intervalMs: number;
   /** The times of the single profiles that state no duration. */
   readonly unstatedMs: Set<number>;
-  /** For the resolution of each tier (old data), maps a bucket's start to its recorded time. */
+  /** For each resolution of downsampled data, maps a bucket's start to its recorded time. */
   readonly buckets: Map<number, Map<number, number>>;
 }
 

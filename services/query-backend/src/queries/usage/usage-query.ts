@@ -127,7 +127,7 @@ export class UsageSum {
       this.#rows.firstsMs.push(firstMs);
       this.#rows.startsMs.push(startMs);
       this.#rows.endsMs.push(endMs);
-      // A rollup's profiles still exist in other blocks, but a tier (old data) has only its sums.
+      // A rollup's profiles still exist in other blocks, but downsampled data has only its sums.
       this.#rows.sumIntervalsMs.push(isRollup ? intervals.holdMs || DEFAULT_INTERVAL_MS : resolutionMs);
       this.#rows.weights.push(weight);
       this.#rows.sets.push(set);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { TIERS } from "@hearth/block";
+import { DAILY, DOWNSAMPLED_KINDS } from "@hearth/block";
 import type { RowSketch } from "@hearth/testing";
 import { mergeUsage } from "@hearth/analysis/usage";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -49,7 +49,8 @@ async function everyStage(profiles: readonly Profile[]): Promise<StoredBlock[][]
   // One profile's rows may be in two segments, and one row is stored twice.
   const segments = [segment(rows.slice(0, 3), 1), segment([rows[0]!, ...rows.slice(3)], 2)];
   const stages = [segments, await mergedTo(3, segments)];
-  for (const { level } of TIERS) stages.push(await mergedOnce(stages.at(-1)!, level));
+  for (const { storedLevel } of [DAILY, ...DOWNSAMPLED_KINDS])
+    stages.push(await mergedOnce(stages.at(-1)!, storedLevel));
   return stages;
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { type Tier, TIERS } from "@hearth/block";
+import { DOWNSAMPLED_KINDS, type DownsampledKind } from "@hearth/block";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
@@ -55,11 +55,14 @@ interface Day {
  * Builds two source blocks with one row in common, and compacts the blocks into `tier`. Returns
  * both the source blocks and the compacted blocks.
  */
-async function summedDay([first, second]: readonly (readonly RowSketch[])[], tier: Tier): Promise<Day> {
+async function summedDay(
+  [first, second]: readonly (readonly RowSketch[])[],
+  tier: DownsampledKind,
+): Promise<Day> {
   const parts = [first!, [...second!, first![0]!]];
   const merged = await Promise.all(parts.map((rows, number) => mergedTo(LEVEL, [segment(rows, number)])));
   const sources = merged.flat();
-  return { sources, summed: await mergedOnce(sources, tier.level) };
+  return { sources, summed: await mergedOnce(sources, tier.storedLevel) };
 }
 
 async function contents(blocks: readonly StoredBlock[], queries: readonly LeafQuery[]): Promise<unknown[]> {
@@ -67,7 +70,7 @@ async function contents(blocks: readonly StoredBlock[], queries: readonly LeafQu
   return reports.map(contentOf);
 }
 
-describe.each(TIERS.filter(({ resolutionMs }) => resolutionMs > 0))("a block of tier $name", (tier) => {
+describe.each(DOWNSAMPLED_KINDS)("a block of tier $name", (tier) => {
   it("gives the same flame graphs and profiles for a whole day as its sources", async () => {
     await fc.assert(
       fc.asyncProperty(anyDay, async (rows) => {

@@ -7,7 +7,7 @@ import {
   mergeUsage,
   type Usage,
 } from "@hearth/analysis/usage";
-import { tierOfLevel } from "@hearth/block";
+import { kindOfLevel } from "@hearth/block";
 import { MAX_HOLD_MS } from "@hearth/profile/cadence";
 
 import { QueryWarnings } from "../../query-warnings.ts";
@@ -127,7 +127,7 @@ async function fetchFirstProfiles(
       { ...query, tenants: call.tenants, sections: TIME_SERIES_SECTIONS },
       quiet,
     );
-    if (!leaves.some(({ blocks }) => blocks.some(({ meta }) => tierOfLevel(meta.level)?.resolutionMs)))
+    if (!leaves.some(({ blocks }) => blocks.some(({ meta }) => kindOfLevel(meta.level).resolutionMs)))
       return undefined;
   }
   return fetchTotalUsage(frontend, query, quiet);

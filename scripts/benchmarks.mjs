@@ -102,7 +102,7 @@ export const MICRO = {
   "segment-writer": { about: "Plans a flush and builds a segment." },
   symbolizer: { about: "Indexes debug files, and names addresses." },
   telemetry: { about: "Writes log lines and updates metrics." },
-  tiers: { about: "Sums old profiles into tiers." },
+  downsampling: { about: "Downsamples old profiles." },
   tree: { about: "Merges, truncates and encodes trees." },
 };
 

@@ -132,7 +132,7 @@ async function startMetastore(dir: string): Promise<Running> {
     requestMetrics: requestMetrics(new MetricRegistry()),
     logger: noopLogger,
     retentionMsOf: () => 0,
-    tierAgesMsOf: () => ({}),
+    downsamplingAgesMsOf: () => ({}),
     overriddenTenants: () => [],
     onFatal: (problem) => {
       throw new Error(problem);

@@ -4818,7 +4818,7 @@ components:
         tiers:
           type: array
           items:
-            $ref: "#/components/schemas/hearth.metastore.v1.TenantTier"
+            $ref: "#/components/schemas/hearth.metastore.v1.TenantDownsampling"
           description: The tiers that are enabled for the tenant or still hold some of its data, ordered by
             level.
         retentionBytes:
@@ -4827,7 +4827,7 @@ components:
             - integer
           format: uint64
           description: How many bytes of blocks the tenant may keep. A value of 0 means any amount.
-    hearth.metastore.v1.TenantTier:
+    hearth.metastore.v1.TenantDownsampling:
       type: object
       description: Describes one of a tenant's downsampling tiers, in which profiles are summed over fixed
         time intervals.

@@ -5,8 +5,8 @@ import { timeOfRow } from "./rows.ts";
 import { bucketsOf, type SummedRows } from "./summed-rows.ts";
 
 /**
- * Checks that a new tier block was summed correctly (invariant P11). Each output row must be the
- * exact sum of the source rows in its series and time interval, excluding deleted rows.
+ * Checks that a new downsampled block was summed correctly (invariant P11). Each output row must be
+ * the exact sum of the source rows in its series and time interval, excluding deleted rows.
  */
 export function checkSums(
   { meta, rows }: BlockObject,

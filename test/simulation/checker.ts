@@ -12,7 +12,7 @@ import type { Ledger } from "./ledger.ts";
 import { keyOf, type PollObserver } from "./metastore.ts";
 import { isCovered } from "./rows.ts";
 import type { Entry, LogObserver, ReplicatedLog } from "./replicated-log.ts";
-import { TierChecker } from "./tier-checker.ts";
+import { PastDayChecker } from "./past-day-checker.ts";
 import type { World } from "./world.ts";
 import type { PollResult, Poll } from "../../services/metastore/src/planning/poll.ts";
 import type { Decision } from "../../services/metastore/src/compaction/decision.ts";
@@ -36,7 +36,7 @@ const REBUILD_EVERY = 8;
 export class Checker implements LogObserver, BucketObserver, PollObserver {
   readonly #world: World;
   readonly #ledger: Ledger;
-  readonly #tiers: TierChecker;
+  readonly #pastDays: PastDayChecker;
   #bucket!: Bucket;
   #log!: ReplicatedLog;
   #sinceLook = 0;
@@ -53,7 +53,7 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
   constructor(world: World, ledger: Ledger) {
     this.#world = world;
     this.#ledger = ledger;
-    this.#tiers = new TierChecker(world, ledger);
+    this.#pastDays = new PastDayChecker(world, ledger);
   }
 
   /**
@@ -103,8 +103,8 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
       };
     }
     if (about.type === "orphans") return this.#sweeping(state, about.ids);
-    if (about.type === "tiers") {
-      return this.#tiers.planning(state, () => {
+    if (about.type === "pastDays") {
+      return this.#pastDays.planning(state, () => {
         this.#changed(state, [], [], stampMs);
         this.#look(state, true);
       });
@@ -135,7 +135,7 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
     for (const [at, decision] of assignments.entries()) {
       const isSplit = assignments[at - 1]?.type === "cancel-job";
       if (decision.type === "add-job" && decision.lease && !isSplit)
-        this.#tiers.checkLone(decision, state, now);
+        this.#pastDays.checkLone(decision, state, now);
       const job = decision.type === "lease-job" ? state.compaction.jobs.get(decision.claim.job) : undefined;
       if (!job?.backoff) continue;
       if (job.backoff.reason === "its lease has expired") seen.note("job reassigned after its lease ended");
@@ -293,7 +293,7 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
       }
       if (meta && versionOf(object.meta) !== versionOf(meta))
         throw new Violation("P3", `the object of the block ${id} differs from what was registered`);
-      this.#tiers.noteAdded(object.meta, (source) => this.#ledger.live.get(source)?.object.meta.kind);
+      this.#pastDays.noteAdded(object.meta, (source) => this.#ledger.live.get(source)?.object.meta.kind);
       if (object.meta.kind.type !== "segment" && deletions.touched.has(id))
         this.#world.seen.note("output of a job that did not know a deletion");
       added.push(object);

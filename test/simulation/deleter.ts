@@ -14,7 +14,10 @@ export interface DeleterDeps {
   readonly deletions: DeletionBook;
   /** Returns whether a worker is currently merging blocks. */
   readonly isMerging: () => boolean;
-  /** Returns a tenant that has a tier job in progress, or undefined if no tier job is running. */
+  /**
+   * Returns a tenant that has a past-day job in progress, or undefined if no past-day job is
+   * running.
+   */
   readonly tenantOfSums: () => string | undefined;
 }
 
@@ -25,8 +28,8 @@ const TRIES = 4;
  */
 const MAX_WAIT_S = 120;
 /**
- * How often the deleter checks for a running tier job. The interval is long because tier jobs are
- * much rarer than ordinary merges.
+ * How often the deleter checks for a running past-day job. The interval is long because past-day
+ * jobs are much rarer than ordinary merges.
  */
 const SUMS_LOOK_MS = 20_000;
 const MAX_SUMS_LOOKS = 540;
@@ -55,7 +58,7 @@ export class Deleter {
     const { queue, streams, swarm } = this.#deps.world;
     for (;;) {
       yield* wait<void>((resume) => queue.after(this.#dice.exponential(swarm.deleteEveryMs), resume));
-      const tenant = streams.tiers.chance(swarm.sumsDeletedRate) ? yield* this.#waitForSums() : undefined;
+      const tenant = streams.pastDays.chance(swarm.sumsDeletedRate) ? yield* this.#waitForSums() : undefined;
       if (tenant === undefined && this.#dice.chance(0.5)) yield* this.#waitForMerge();
       if (!this.#deps.world.isRough) return;
       this.#machine.run(this.#delete(tenant === undefined ? this.#draw() : this.#drawOf(tenant)));

@@ -26,8 +26,8 @@ export interface JobDeps {
 
 const MEAN_MERGE_MS = 5_000;
 /**
- * The mean duration of a tier job. It is longer than that of an ordinary merge, because a tier job
- * sums a whole day of data.
+ * The mean duration of a past-day job. It is longer than that of an ordinary merge, because a
+ * past-day job sums a whole day of data.
  */
 const MEAN_SUM_MS = 120_000;
 const STORAGE = failure("transient", "the bucket is down");

@@ -102,7 +102,7 @@ export function rollUpObjects(
   );
   if (rows.length === 0) return { outputs: [], ...dropped };
   const shard = Math.min(...sources.map(({ meta }) => meta.shard));
-  const entropy = Uint8Array.from({ length: 10 }, () => streams.tiers.integer(0, 255));
+  const entropy = Uint8Array.from({ length: 10 }, () => streams.pastDays.integer(0, 255));
   const id = ulidFrom(Math.max(...sources.map(({ meta }) => ulidTimeMs(meta.id))), entropy);
   const rollup: BlockObject = {
     type: "block",

@@ -20,7 +20,7 @@ import { SkewedClock } from "./skewed-clock.ts";
 import { Machine } from "./steps.ts";
 import type { Swarm } from "./swarm.ts";
 import { Sweeper } from "./sweeper.ts";
-import { dueRollups, isPlanned, TierPlanner, tierPlanOf } from "./tier-planner.ts";
+import { dueRollups, isPlanned, PastDayPlanner, pastDayPlanOf } from "./past-day-planner.ts";
 import { Worker } from "./worker.ts";
 import { World } from "./world.ts";
 import { Writer, type Clients } from "./writer.ts";
@@ -40,7 +40,7 @@ export class Pipeline implements Clients {
   readonly #bucket: Bucket;
   readonly #metastore: Metastore;
   readonly #sweeper: Sweeper;
-  readonly #tierPlanner: TierPlanner;
+  readonly #pastDayPlanner: PastDayPlanner;
   readonly #writers: readonly Writer[];
   readonly #workers: readonly Worker[];
   readonly #faults: Faults;
@@ -56,7 +56,7 @@ export class Pipeline implements Clients {
     checker.watch({ bucket: this.#bucket, log: this.log });
     this.#metastore = new Metastore(world, this.log, this.#bucket, checker);
     this.#sweeper = new Sweeper(world, this.log, this.#bucket);
-    this.#tierPlanner = new TierPlanner(world, this.log);
+    this.#pastDayPlanner = new PastDayPlanner(world, this.log);
     const deps = {
       world,
       metastore: this.#metastore,
@@ -105,7 +105,7 @@ export class Pipeline implements Clients {
   newRows(count: number): number[] {
     const { swarm, streams, trueMs } = this.world;
     const lateMs = streams.writers.chance(swarm.lateRate) ? streams.writers.between(0, 6) * HOUR_MS : 0;
-    const oldMs = streams.tiers.chance(swarm.oldRate) ? streams.tiers.between(12, 72) * HOUR_MS : 0;
+    const oldMs = streams.pastDays.chance(swarm.oldRate) ? streams.pastDays.between(12, 72) * HOUR_MS : 0;
     return Array.from({ length: count }, () => rowAt(trueMs - lateMs - oldMs, ++this.#rowCount));
   }
 
@@ -130,7 +130,7 @@ export class Pipeline implements Clients {
       ...state.compaction.waiting.readyJobs(planView(notes, this.world.swarm.compaction, state.now.wallMs)),
     ];
     if (ready.length > 0) return `${ready.length} queues still have jobs`;
-    const plan = tierPlanOf(state, this.world.swarm, state.now.wallMs);
+    const plan = pastDayPlanOf(state, this.world.swarm, state.now.wallMs);
     if (plan && !isPlanned(state, plan)) return "there are days to sum";
     if (dueRollups((this.log.leader ?? nodes[0]!).state, this.world.swarm, state.now.wallMs).length > 0)
       return "there are periods to roll up";
@@ -213,7 +213,7 @@ export class Pipeline implements Clients {
   #recoverOn(node: MetaNode): void {
     node.machine.run(this.#metastore.recoverUntilCrash(node));
     node.machine.run(this.#sweeper.sweepUntilCrash(node));
-    node.machine.run(this.#tierPlanner.planUntilCrash(node));
+    node.machine.run(this.#pastDayPlanner.planUntilCrash(node));
   }
 }
 
@@ -221,7 +221,9 @@ function isMergingIn({ compaction }: MetastoreState): boolean {
   return Array.from(compaction.jobs.all()).some(({ type, worker }) => type === "compaction" && worker !== "");
 }
 
-/** Returns a tenant that has a tier job in progress, or undefined if no tier job is running. */
+/**
+ * Returns a tenant that has a past-day job in progress, or undefined if no past-day job is running.
+ */
 function summedIn(nodes: readonly MetaNode[]): string | undefined {
   for (const { state } of nodes) {
     for (const job of state.compaction.jobs.all()) {

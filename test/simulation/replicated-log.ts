@@ -24,7 +24,7 @@ export type About =
   /** `worker` is the one whose poll has led to the decisions, or empty for a plan of rollups. */
   | { readonly type: "poll"; readonly worker: string; readonly decisions: readonly Decision[] }
   | { readonly type: "deletion" }
-  | { readonly type: "tiers" };
+  | { readonly type: "pastDays" };
 
 export interface Entry {
   readonly command: Uint8Array;

@@ -1,9 +1,9 @@
 import { seriesOf, summedRowAt, timeOfRow } from "./rows.ts";
 
 /**
- * Creates the summed rows for tier blocks, and remembers which pushed rows went into each sum. Like
- * every row in the simulation, a summed row is represented by a number that encodes a time and a
- * series. Summing the same inputs again produces the same number.
+ * Creates the summed rows for downsampled blocks, and remembers which pushed rows went into each
+ * sum. Like every row in the simulation, a summed row is represented by a number that encodes a
+ * time and a series. Summing the same inputs again produces the same number.
  */
 export class SummedRows {
   readonly #parts = new Map<number, readonly number[]>();

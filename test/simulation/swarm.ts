@@ -1,7 +1,7 @@
 import { TENANTS } from "./blocks.ts";
 import type { CompactionSettings } from "../../services/metastore/src/compaction/compaction-settings.ts";
 import { Dice } from "../../libs/raft-node/test/simulation/dice.ts";
-import type { GatherRule } from "../../services/metastore/src/compaction/tier-plan.ts";
+import type { DailyRule } from "../../services/metastore/src/compaction/past-day-plan.ts";
 
 /**
  * The parameters of one simulation run. Each seed gets its own random mix of parameters (swarm
@@ -20,7 +20,7 @@ export interface Swarm {
   readonly queryEveryMs: number;
   /** The mean interval between deletion requests, or 0 to disable deletions. */
   readonly deleteEveryMs: number;
-  /** The probability that a deletion is timed to race with a tier job for the same tenant. */
+  /** The probability that a deletion is timed to race with a past-day job for the same tenant. */
   readonly sumsDeletedRate: number;
   /** The probability that a push contains late rows, with timestamps that are hours in the past. */
   readonly lateRate: number;
@@ -79,19 +79,22 @@ export interface Swarm {
   readonly jobMemoryBytes: number;
   readonly compaction: CompactionSettings;
   readonly orphans: OrphanSettings;
-  readonly tiers: TierSettings;
+  readonly pastDays: PastDaySettings;
 }
 
-export interface TierSettings {
+export interface PastDaySettings {
   readonly planIntervalMs: number;
   readonly settleMs: number;
   /**
-   * The age in milliseconds at which data is summed into each tier, keyed by tenant and then by
-   * tier name. A tier without an entry is disabled.
+   * The age in milliseconds at which data is downsampled, keyed by tenant and then by resolution. A
+   * resolution without an entry is disabled.
    */
   readonly ages: Readonly<Record<string, Readonly<Record<string, number>>>>;
-  /** The rule for gathering a day's small blocks into larger ones. Omit it to disable gathering. */
-  readonly gather?: Omit<GatherRule, "sinceMs" | "beforeMs">;
+  /**
+   * The rule for merging a day's small blocks into larger ones. Omit it to disable daily
+   * compaction.
+   */
+  readonly daily?: Omit<DailyRule, "sinceMs" | "beforeMs">;
   /** The least data for which a period gets a rollup, or 0 for no rollups. */
   readonly rollupMinBytes: number;
   readonly maxJobs: number;
@@ -150,17 +153,17 @@ export function drawSwarm(seed: number): Swarm {
   const loneAgeMs = dice.chance(0.3) ? 0 : Math.round(dice.between(0.5, 4) * HOUR);
   const calm = { ...swarm, compaction: { ...swarm.compaction, loneAgeMs } };
   return {
-    ...(dice.chance(0.4) ? calm : withTiers(calm, dice)),
+    ...(dice.chance(0.4) ? calm : withPastDays(calm, dice)),
     lateResponseRate: dice.pick([0, 0.1, 0.4]),
     stallRate: dice.pick([0, 0.8]),
   };
 }
 
 /**
- * Enables tiers for a run. Tiers only apply to past days, so we start the run a few hours before
+ * Enables the jobs for past days. For these, we start the run a few hours before
  * midnight and have clients push data from earlier days as well.
  */
-function withTiers(swarm: Swarm, dice: Dice): Swarm {
+function withPastDays(swarm: Swarm, dice: Dice): Swarm {
   const age = (...hours: readonly number[]): number => Math.round(dice.pick(hours) * HOUR);
   const ages = TENANTS.map(
     (tenant) => [tenant, { "5m": age(0, 0.2, 0.5, 1), "1h": age(0, 0.3, 2, 4) }] as const,
@@ -171,20 +174,20 @@ function withTiers(swarm: Swarm, dice: Dice): Swarm {
     startMs: Math.round((24 - dice.between(1, 9)) * HOUR),
     oldRate: dice.between(0.1, 0.5),
     sumsDeletedRate: dice.chance(0.4) ? 0 : 0.6,
-    tiers: {
+    pastDays: {
       planIntervalMs: Math.round(dice.between(2, 20) * MINUTE),
       settleMs: Math.round(dice.between(0, 20) * MINUTE),
       ages: Object.fromEntries(ages),
       maxJobs: dice.pick([1, 3, 100]),
       maxBlocks: dice.pick([2, 5, 200]),
       maxBytes: dice.pick([20_000, MIB]),
-      ...(dice.chance(0.6) && { gather: drawGather(dice) }),
+      ...(dice.chance(0.6) && { daily: drawDailyRule(dice) }),
       rollupMinBytes: dice.pick([1, 1, 5_000, 20_000]),
     },
   };
 }
 
-function drawGather(dice: Dice): TierSettings["gather"] & object {
+function drawDailyRule(dice: Dice): PastDaySettings["daily"] & object {
   return {
     maxDatasetBytes: dice.pick([12_000, 60_000, MIB]),
     maxBlockBytes: dice.pick([20_000, MIB]),
@@ -192,7 +195,7 @@ function drawGather(dice: Dice): TierSettings["gather"] & object {
   };
 }
 
-const NO_TIERS: TierSettings = {
+const NO_PAST_DAYS: PastDaySettings = {
   planIntervalMs: HOUR,
   settleMs: 0,
   ages: {},
@@ -211,7 +214,7 @@ function drawRun(dice: Dice): Swarm {
     sumsDeletedRate: 0,
     lateResponseRate: 0,
     stallRate: 0,
-    tiers: NO_TIERS,
+    pastDays: NO_PAST_DAYS,
     nodes: dice.pick([1, 2, 3, 3]),
     writers: dice.integer(1, 4),
     workers: dice.integer(1, 3),

@@ -20,7 +20,7 @@ export interface Streams {
   readonly queries: Dice;
   readonly faults: Dice;
   readonly deletions: Dice;
-  readonly tiers: Dice;
+  readonly pastDays: Dice;
   readonly memory: Dice;
   readonly operator: Dice;
 }
@@ -51,7 +51,7 @@ export class World {
       queries: stream(5),
       faults: stream(6),
       deletions: stream(7),
-      tiers: stream(8),
+      pastDays: stream(8),
       memory: stream(9),
       operator: stream(10),
     };

@@ -7,7 +7,7 @@ import { readBlockMeta } from "../test/support/read-block-meta.ts";
 import {
   evenRows,
   fiveMinuteRows,
-  gatheredRows,
+  dailyRows,
   goldenRows,
   oneHourRows,
   repeatedRows,
@@ -52,12 +52,13 @@ const golden = [
     rows: goldenRows,
     origin: { sources: [blockId(1)], outputCount: 2 },
   },
-  // The remaining files contain one block per tier, built from the rows in `tierSources`.
+  // The remaining files contain a daily block and two downsampled ones, built from the rows in
+  // `pastDaySources`.
   {
-    file: "gathered-v4.bin",
+    file: "daily-v4.bin",
     level: 4,
     tenants: ["acme"],
-    rows: gatheredRows,
+    rows: dailyRows,
     origin: { sources: [blockId(1)], outputCount: 1 },
   },
   {

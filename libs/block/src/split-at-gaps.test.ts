@@ -39,11 +39,11 @@ it.each([
   expect(hoursOf(segmentOf(batches))).toBe(want);
 });
 
-it("merges keep late profiles apart and drop their duplicates, and a tier joins those of a day", async () => {
+it("merges keep late profiles apart and drop their duplicates, and daily compaction joins those of a day", async () => {
   const first = await merge([segmentOf([[1, 200]], 1), segmentOf([[1, 2]], 2), segmentOf([[205]], 3)]);
   const second = await merge(first.blocks);
-  const tier = await merge(second.blocks, undefined, 4);
-  expect([first, second, tier].map(({ blocks, rowsOut }) => [hoursOf(blocks[0]!), rowsOut])).toEqual([
+  const daily = await merge(second.blocks, undefined, 4);
+  expect([first, second, daily].map(({ blocks, rowsOut }) => [hoursOf(blocks[0]!), rowsOut])).toEqual([
     ["1-2 200-200 205-205", 4],
     ["1-2 200-200 205-205", 4],
     ["1-2 200-205", 4],

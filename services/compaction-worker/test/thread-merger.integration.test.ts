@@ -97,7 +97,7 @@ describe("ThreadMerger", () => {
     });
   });
 
-  it("sums rows when the job's output is a tier", async () => {
+  it("sums rows when the job downsamples", async () => {
     await using merging = merger(0);
     const level1 = await merging.merge(await job(), (merged) => storeOne(store, merged), signal);
     const summing = compaction(

@@ -187,7 +187,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     placement,
     retentionMsOf,
     retentionBytesOf,
-    tierAgesMsOf,
+    downsamplingAgesMsOf,
     build = { version: "", revision: "" },
   } = node;
   const blockFormat = (): number =>
@@ -215,7 +215,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     compactionAdminService({
       reader,
       proposer,
-      settings: { plan, graceMs, retentionMsOf, retentionBytesOf, tierAgesMsOf },
+      settings: { plan, graceMs, retentionMsOf, retentionBytesOf, downsamplingAgesMsOf },
       expediteSegments() {
         expectLeader();
         broker.expediteSegments();

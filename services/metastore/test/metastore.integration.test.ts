@@ -64,7 +64,7 @@ async function startMetastore(
       requestMetrics: requestMetrics(new MetricRegistry()),
       logger: noopLogger,
       retentionMsOf: () => 0,
-      tierAgesMsOf: () => ({}),
+      downsamplingAgesMsOf: () => ({}),
       overriddenTenants: () => [],
       onFatal: (problem) => {
         throw new Error(problem);

@@ -40,7 +40,8 @@ function usageReport({ startMs, stepMs, stepCount }: UsageQuery): Report {
 
 function setUp(limits: Partial<QueryLimits> = {}, tenantSetting = async () => "[]") {
   const test = testFrontend({ maxQueryLengthMs: HOUR_MS, ...limits });
-  // The analysis runs on this thread. The worker thread is covered by test/integration/tiers.
+  // The analysis runs on this thread. The worker thread is covered by
+  // test/integration/downsampling.
   test.frontend.merger.warmUpAnalysis = () => {};
   test.frontend.merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
   test.frontend.merger.review = async (task) => review(task, ResponseLimit.NONE);

@@ -308,7 +308,7 @@ export class HearthProcess implements AsyncDisposable {
     const components: Component[] = [];
     if (context.runs("metastore")) {
       const retentionMsOf = (tenant: string): number => limits.limitsFor(tenant).retentionPeriodMs;
-      const tierAgesMsOf = (tenant: string): Record<string, number> => {
+      const downsamplingAgesMsOf = (tenant: string): Record<string, number> => {
         const { compactionDownsample5mAfterMs, compactionDownsample1hAfterMs } = limits.limitsFor(tenant);
         return { "5m": compactionDownsample5mAfterMs, "1h": compactionDownsample1hAfterMs };
       };
@@ -318,7 +318,7 @@ export class HearthProcess implements AsyncDisposable {
       const deps = {
         retentionMsOf,
         retentionBytesOf: (tenant: string) => limits.limitsFor(tenant).retentionSizeBytes,
-        tierAgesMsOf,
+        downsamplingAgesMsOf,
         overriddenTenants: () => limits.overriddenTenants(),
         placement,
         blockReaders: () => status.senders(),

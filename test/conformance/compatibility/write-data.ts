@@ -89,7 +89,7 @@ async function writeOldBlocks(dir: string): Promise<void> {
   for (const pod of ["kept", "deleted"]) await as("shop").push("orders", pod, YESTERDAY_MS);
   for (const name of ["sums-5m", "sums-1h"])
     for (const minute of [0, 1, 7, 61]) await as(name).push("orders", "a", LAST_WEEK_MS + minute * MINUTE_MS);
-  // Gathering takes four blocks of the highest level.
+  // Daily compaction takes four blocks of the highest level.
   for (let count = 1; count <= 4; count++) {
     const timeMs = YESTERDAY_MS + count * HOUR_MS;
     await as("gathered").push("orders", `pod-${count}`, timeMs);

@@ -19,7 +19,7 @@ import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analy
 import { type TestFrontend, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
 
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
-/** The level of the tier that sums the profiles of five minutes. */
+/** The level of the blocks that sum the profiles of five minutes. */
 export const DOWNSAMPLED = 5;
 
 export interface Storage {

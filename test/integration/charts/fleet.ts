@@ -38,8 +38,8 @@ export interface Sender {
 }
 
 export interface Storage {
-  /** The levels of the tiers that the blocks pass through. */
-  readonly tiers?: readonly number[];
+  /** The daily and downsampled levels that the blocks pass through. */
+  readonly levels?: readonly number[];
   readonly leafBytes?: number;
   readonly seriesAsPyroscope?: boolean;
 }
@@ -63,7 +63,7 @@ export function timeMsOf(seconds: number): number {
 
 export async function store(
   senders: readonly Sender[],
-  { tiers = [], leafBytes = 2 ** 26, seriesAsPyroscope = false }: Storage = {},
+  { levels = [], leafBytes = 2 ** 26, seriesAsPyroscope = false }: Storage = {},
 ): Promise<TestFrontend> {
   const rows = senders.flatMap(({ type, times, value, duration = 0, labels, process }, number) =>
     times.map((time): RowSketch => ({
@@ -78,8 +78,8 @@ export async function store(
     Map.groupBy(rows, ({ timeMs }) => Math.floor(timeMs / 1_000_000)).values(),
     segment,
   );
-  if (tiers.length > 0) blocks = await mergedTo(1, blocks);
-  for (const level of tiers) blocks = await mergedOnce(blocks, level);
+  if (levels.length > 0) blocks = await mergedTo(1, blocks);
+  for (const level of levels) blocks = await mergedOnce(blocks, level);
   const test = testFrontend({ seriesAsPyroscope }, { leafBytes, workerMergeBytes: Infinity });
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.handler = async (request) => {

@@ -48,7 +48,7 @@ it("a selected peak has the stacks of the peak, and is a rise in a comparison", 
   expect(functions.find(({ name }) => name === "report")).toMatchObject({ selfA: 9e9, selfB: 45e9 });
 });
 
-it.each(["segments", "tier"] as const)(
+it.each(["segments", "downsampled"] as const)(
   "rates leave out the time before the first profile, in %s",
   async (stage) => {
     const stopped = profiles(every(15, 60, 420), ONE_CORE, { service_name: "stopped" });

@@ -10,7 +10,7 @@ import { chart, CPU, errorOf, every, HEAP, select, type Sender, store, timeMsOf 
 const HOUR = 3600;
 const TIMEOUT_MS = 120_000;
 const storages = fc.record({
-  tiers: fc.constantFrom<number[]>([], [4], [5], [6], [5, 6]),
+  levels: fc.constantFrom<number[]>([], [4], [5], [6], [5, 6]),
   leafBytes: fc.constantFrom(1, 2 ** 26),
 });
 const steps = fc.oneof(fc.integer({ min: 1, max: 60 }), fc.integer({ min: 61, max: 2900 }));
@@ -47,12 +47,12 @@ function sendersOf(
 }
 
 /** A sum of several workers may be off by one profile, unless their interval divides its bucket. */
-function toleranceOf({ interval, workers }: Fleet, tiers: readonly number[]): number {
-  const resolution = tiers.includes(6) ? HOUR : tiers.includes(5) ? 300 : 0;
+function toleranceOf({ interval, workers }: Fleet, levels: readonly number[]): number {
+  const resolution = levels.includes(6) ? HOUR : levels.includes(5) ? 300 : 0;
   return workers === 1 || resolution % interval === 0 ? 1e-6 : 1 / Math.floor(resolution / interval);
 }
 
-describe("steady usage gives a flat chart for any step, interval, number of workers and tier", () => {
+describe("steady usage gives a flat chart for any step, interval, number of workers and resolution", () => {
   it(
     "for a rate",
     async () => {
@@ -66,7 +66,7 @@ describe("steady usage gives a flat chart for any step, interval, number of work
         for (const isOwn of [false, true]) {
           const values = await chart(test, CPU, { ...zoom, isOwn });
           expect(errorOf(values, 1000 * senders.length * zoom.step)).toBeLessThan(
-            toleranceOf(fleet, storage.tiers),
+            toleranceOf(fleet, storage.levels),
           );
         }
       });
@@ -92,7 +92,7 @@ describe("steady usage gives a flat chart for any step, interval, number of work
             duration: states || isAmbiguous ? fleet.interval : 0,
           });
           const test = await store(senders, storage);
-          const tolerance = toleranceOf(fleet, storage.tiers);
+          const tolerance = toleranceOf(fleet, storage.levels);
           expect(errorOf(await chart(test, HEAP, zoom), 500 * senders.length)).toBeLessThan(tolerance);
           expect(errorOf(await chart(test, HEAP, { ...zoom, isOwn: true }), 500)).toBeLessThan(0.001);
         },
@@ -168,77 +168,86 @@ describe("one profile of 60 at second 15", () => {
   });
 });
 
-describe.each([{ tiers: [] }, { tiers: [5] }, { tiers: [5, 6] }])("a heap in the tiers $tiers", (storage) => {
-  const heap = (value: number, times: number[], more: Partial<Sender> = {}): Sender => ({
-    type: HEAP,
-    value,
-    times,
-    ...more,
-  });
-  const whole = every(15, 1, 2 * HOUR);
+describe.each([{ levels: [] }, { levels: [5] }, { levels: [5, 6] }])(
+  "a heap at the levels $levels",
+  (storage) => {
+    const heap = (value: number, times: number[], more: Partial<Sender> = {}): Sender => ({
+      type: HEAP,
+      value,
+      times,
+      ...more,
+    });
+    const whole = every(15, 1, 2 * HOUR);
 
-  it.each([
-    {
-      name: "pods that replace each other",
-      senders: every(900, 1, 2 * HOUR).map((from) =>
-        heap(100, every(15, from, from + 900), { labels: { pod: `p${from}` } }),
-      ),
-      perInstance: 100,
-    },
-    {
-      name: "pods with different intervals",
-      senders: [heap(90, whole), heap(10, every(60, 7, 2 * HOUR), { labels: { pod: "slow" } })],
-      perInstance: 50,
-    },
-    {
-      name: "sample labels that come and go",
-      senders: [
-        heap(60, whole, { process: 0 }),
-        ...[0, 1, 2].map((job) =>
-          heap(
-            40,
-            whole.filter((_, i) => i % 3 === job),
-            { process: 0, labels: { job: `j${job}` } },
-          ),
+    it.each([
+      {
+        name: "pods that replace each other",
+        senders: every(900, 1, 2 * HOUR).map((from) =>
+          heap(100, every(15, from, from + 900), { labels: { pod: `p${from}` } }),
         ),
-      ],
-      perInstance: 100,
-    },
-  ])("stays level with $name", async ({ senders, perInstance }) => {
-    const test = await store(senders, storage);
-    for (const step of [15, 20, 1000, 6000]) {
-      const zoom = { from: 100, to: 6100, step };
-      expect(errorOf(await chart(test, HEAP, zoom), 100)).toBeLessThan(0.001);
-      expect(errorOf(await chart(test, HEAP, { ...zoom, isOwn: true }), perInstance)).toBeLessThan(0.001);
-    }
-  });
+        perInstance: 100,
+      },
+      {
+        name: "pods with different intervals",
+        senders: [heap(90, whole), heap(10, every(60, 7, 2 * HOUR), { labels: { pod: "slow" } })],
+        perInstance: 50,
+      },
+      {
+        name: "sample labels that come and go",
+        senders: [
+          heap(60, whole, { process: 0 }),
+          ...[0, 1, 2].map((job) =>
+            heap(
+              40,
+              whole.filter((_, i) => i % 3 === job),
+              { process: 0, labels: { job: `j${job}` } },
+            ),
+          ),
+        ],
+        perInstance: 100,
+      },
+    ])("stays level with $name", async ({ senders, perInstance }) => {
+      const test = await store(senders, storage);
+      for (const step of [15, 20, 1000, 6000]) {
+        const zoom = { from: 100, to: 6100, step };
+        expect(errorOf(await chart(test, HEAP, zoom), 100)).toBeLessThan(0.001);
+        expect(errorOf(await chart(test, HEAP, { ...zoom, isOwn: true }), perInstance)).toBeLessThan(0.001);
+      }
+    });
 
-  it("has a gap, but no dip, where the process was gone", async () => {
-    const test = await store([heap(100, [...every(15, 1, 2500), ...every(15, 4500, 7000)])], storage);
-    expect(await chart(test, HEAP, { from: 1000, to: 6000, step: 1000 })).toEqual([100, 100, NaN, 100, 100]);
-  });
+    it("has a gap, but no dip, where the process was gone", async () => {
+      const test = await store([heap(100, [...every(15, 1, 2500), ...every(15, 4500, 7000)])], storage);
+      expect(await chart(test, HEAP, { from: 1000, to: 6000, step: 1000 })).toEqual([
+        100,
+        100,
+        NaN,
+        100,
+        100,
+      ]);
+    });
 
-  it("counts all workers that share their labels among the top functions", async () => {
-    const test = await store(
-      [0, 1, 2, 3].map((worker) => heap(500, every(10, 0.003 * worker, 2 * HOUR))),
-      storage,
-    );
-    const request = { start: BigInt(timeMsOf(0)), end: BigInt(timeMsOf(2 * HOUR)), profileTypeId: HEAP };
-    const client = clientOf(AnalysisService, test);
-    expect((await client.listTopFunctions(request)).totalAmount).toBeCloseTo(2000, 0);
-    const intervalMs = [10_000, 300_000, 3_600_000][storage.tiers.length];
-    expect((await client.getLabelTotals(request)).profileTypes).toMatchObject([{ intervalMs, level: 500 }]);
-  });
+    it("counts all workers that share their labels among the top functions", async () => {
+      const test = await store(
+        [0, 1, 2, 3].map((worker) => heap(500, every(10, 0.003 * worker, 2 * HOUR))),
+        storage,
+      );
+      const request = { start: BigInt(timeMsOf(0)), end: BigInt(timeMsOf(2 * HOUR)), profileTypeId: HEAP };
+      const client = clientOf(AnalysisService, test);
+      expect((await client.listTopFunctions(request)).totalAmount).toBeCloseTo(2000, 0);
+      const intervalMs = [10_000, 300_000, 3_600_000][storage.levels.length];
+      expect((await client.getLabelTotals(request)).profileTypes).toMatchObject([{ intervalMs, level: 500 }]);
+    });
 
-  it.each([
-    { type: HEAP, duration: 0, level: 150 },
-    { type: CPU, duration: 15, level: 10 },
-    { type: CPU, duration: 0, level: 10 },
-  ])("has a flat history, like any type: $type of $duration s", async ({ type, duration, level }) => {
-    const test = await store([{ type, duration, value: 150, times: whole }], storage);
-    const range = { start: BigInt(timeMsOf(1000)), end: BigInt(timeMsOf(2000)), stepMs: 20_000n };
-    const request = { ...range, profileTypeId: type, functionNames: ["work"] };
-    const { functions } = await clientOf(AnalysisService, test).getFunctionHistory(request);
-    expect(errorOf(functions[0]!.points, level)).toBeLessThan(0.001);
-  });
-});
+    it.each([
+      { type: HEAP, duration: 0, level: 150 },
+      { type: CPU, duration: 15, level: 10 },
+      { type: CPU, duration: 0, level: 10 },
+    ])("has a flat history, like any type: $type of $duration s", async ({ type, duration, level }) => {
+      const test = await store([{ type, duration, value: 150, times: whole }], storage);
+      const range = { start: BigInt(timeMsOf(1000)), end: BigInt(timeMsOf(2000)), stepMs: 20_000n };
+      const request = { ...range, profileTypeId: type, functionNames: ["work"] };
+      const { functions } = await clientOf(AnalysisService, test).getFunctionHistory(request);
+      expect(errorOf(functions[0]!.points, level)).toBeLessThan(0.001);
+    });
+  },
+);

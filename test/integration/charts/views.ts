@@ -16,7 +16,7 @@ export const STAGES = {
   segments: { level: 0, blockMs: 4 * MINUTE_MS, rolledUpHours: [] },
   blocks: { level: 2, blockMs: 50 * MINUTE_MS, rolledUpHours: [] },
   rollups: { level: 2, blockMs: 50 * MINUTE_MS, rolledUpHours: [0, 1, 2, 3] },
-  tier: { level: 5, blockMs: 24 * HOUR_MS, rolledUpHours: [] },
+  downsampled: { level: 5, blockMs: 24 * HOUR_MS, rolledUpHours: [] },
 };
 
 export type World = ReturnType<typeof openWorld>;

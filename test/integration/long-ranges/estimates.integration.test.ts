@@ -51,7 +51,7 @@ const SHARED_HOUR = { "": 0.01 };
 
 let fleets: Fleet[];
 beforeAll(async () => {
-  const kinds = [{ isMessy: true }, { isMessy: true }, { tier: 5 }];
+  const kinds = [{ isMessy: true }, { isMessy: true }, { downsampledLevel: 5 }];
   fleets = await Promise.all(kinds.map((options, seed) => fleetOf(seed, options)));
 });
 
@@ -60,10 +60,12 @@ function trialOf(seed: number) {
   const random = seededRandom(seed);
   const oneOf = <T>(...all: T[]): T => all[below(random, all.length)]!;
   const fleet = fleets[seed % fleets.length]!;
-  // The model doesn't know how a tier moves the times of profiles within their hour.
-  const hasTier = fleet.stored.some(({ meta }) => meta.kind.type === "downsampled");
+  // The model doesn't know how downsampling moves the times of profiles within their hour.
+  const isDownsampled = fleet.stored.some(({ meta }) => meta.kind.type === "downsampled");
   const timeIn = (hour: number): number =>
-    FIRST_MS + hour * HOUR_MS + (hasTier && hour <= 3 ? 0 : oneOf(oneOf(-1, 0, 1), below(random, HOUR_MS)));
+    FIRST_MS +
+    hour * HOUR_MS +
+    (isDownsampled && hour <= 3 ? 0 : oneOf(oneOf(-1, 0, 1), below(random, HOUR_MS)));
   const type = oneOf(CPU, CPU, HEAP);
   const [selection, other] = [seed % 5, below(random, 5)].map((cut): Selection => {
     // Only a range of several days has steps long enough for the hours of rollups in all queries.
@@ -75,8 +77,8 @@ function trialOf(seed: number) {
   const deletion = { number: 1, tenant: "acme", matchers, startMs: timeIn(hour), endMs: timeIn(hour + 1) };
   const now = { ...CALM, deletions: seed % 2 === 1 ? [deletion] : [] };
   // With smaller leaves, a plan may part the shards, and then misses duplicates between them. The
-  // fleet with a tier has none.
-  const leafBytes = hasTier ? 1 : sum(fleet.stored.map(({ bytes }) => bytes.length)) / 4;
+  // fleet with downsampled blocks has none.
+  const leafBytes = isDownsampled ? 1 : sum(fleet.stored.map(({ bytes }) => bytes.length)) / 4;
   const cluster = {
     backendCount: oneOf(1, 2, 3),
     leaves: { leafBytes, maxLeaves: oneOf(1, 3, 12) },
@@ -92,9 +94,22 @@ function trialOf(seed: number) {
     nodesOfRows(
       weighted(rowsOf({ ...rest, range: { ...range, startMs: range.startMs - MINUTE_MS + 1 } }), range, type),
     );
-  // Gauges are scaled by their number of profiles, and a tier cannot tell its last profile's part.
-  const slack = type === HEAP ? 0.01 : hasTier ? 0.002 : 1e-9;
-  return { ...open(), weightedOf, slack, open, oneOf, selection, other, rowsOf, nodes, otherNodes, hasTier };
+  // Gauges are scaled by their number of profiles, and a downsampled block cannot tell its last
+  // profile's part.
+  const slack = type === HEAP ? 0.01 : isDownsampled ? 0.002 : 1e-9;
+  return {
+    ...open(),
+    weightedOf,
+    slack,
+    open,
+    oneOf,
+    selection,
+    other,
+    rowsOf,
+    nodes,
+    otherNodes,
+    isDownsampled,
+  };
 }
 
 /** Scales profiles of a minute to their part in a range. A gauge's weights have the mean 1. */
@@ -261,14 +276,15 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
     }));
 
   it("in histories", () =>
-    holds(async ({ analysis, selection, weightedOf, hasTier, oneOf, ask, note }) => {
+    holds(async ({ analysis, selection, weightedOf, isDownsampled, oneOf, ask, note }) => {
       const stepMs = BigInt(oneOf(10, 60, 60, 120) * MINUTE_MS);
       const request = { ...requestOf(selection), stepMs, functionNames: ["main", "f1"] };
       const { result } = await ask((options) => analysis.getFunctionHistory(request, options));
       const exact = await analysis.getFunctionHistory(request, { headers: EXACT });
       expect(differences(result.functions[0]!.total, weightedOf(selection).get(""), SHARED_HOUR)).toEqual([]);
-      // A rollup knows when the profiles in a tier began, and the exact result takes whole steps.
-      if (hasTier) return;
+      // A rollup knows when the profiles in a downsampled block began, and the exact result takes
+      // whole steps.
+      if (isDownsampled) return;
       // A last step may have only the end of one profile, for which a sum has the mean of its hour.
       const end = exact.totalPoints.findLastIndex((level) => level > 0);
       expect(
@@ -316,7 +332,7 @@ describe("an estimate has exact totals, and keeps its bounds", () => {
 
 describe("summed rows agree with single ones", () => {
   it("in totals, counts and times", () =>
-    holds(async ({ test, selection, other, rowsOf, hasTier, noteRead }) => {
+    holds(async ({ test, selection, other, rowsOf, isDownsampled, noteRead }) => {
       for (const own of [selection, { ...selection, labels: {} }, { ...other, labels: {} }]) {
         const reading = new CallReading(new Headers({ "X-Hearth-Explain": "true" }), test.clock);
         const { matchers } = profileSelection(own.type!, requestOf(own).labelSelector);
@@ -329,18 +345,18 @@ describe("summed rows agree with single ones", () => {
           total: sum(rows.flatMap(({ samples }) => samples.map(([, value]) => value))),
           profileCount: new Set(rows.map(({ id }) => id)).size,
           lastMs: Math.max(...times),
-          ...(!hasTier && { firstMs: Math.min(...times) }),
+          ...(!isDownsampled && { firstMs: Math.min(...times) }),
         });
       }
     }));
 
   it("in the totals of labels", () =>
     holds(
-      async ({ analysis, selection, hasTier, ask }) => {
+      async ({ analysis, selection, isDownsampled, ask }) => {
         const call = (options: CallOptions) => analysis.getLabelTotals(requestOf(selection), options);
         const { result, warning } = await ask(call);
-        // A tier has only the time of the last profile in each sum.
-        const firstMs = hasTier ? (5 * MINUTE_MS) / FIRST_MS : 0;
+        // A downsampled block has only the time of the last profile in each sum.
+        const firstMs = isDownsampled ? (5 * MINUTE_MS) / FIRST_MS : 0;
         expect(
           differences(result, await call({ headers: EXACT }), {
             ...MEASURED,
@@ -355,15 +371,15 @@ describe("summed rows agree with single ones", () => {
     ));
 
   it("in the list of services", () =>
-    holds(async ({ analysis, selection, hasTier, ask }) => {
-      const request = { ...requestOf(selection), skipChecks: true, includePoints: !hasTier };
+    holds(async ({ analysis, selection, isDownsampled, ask }) => {
+      const request = { ...requestOf(selection), skipChecks: true, includePoints: !isDownsampled };
       const { result, warning } = await ask((options) => analysis.listChanges(request, options));
       const exact = await analysis.listChanges(request, { headers: EXACT });
       // These two follow from the levels, and are too close to 0 to be compared by their ratio.
       const derived = { periodChange: Infinity, changeAgainstFleet: Infinity };
       const shares = { ...MEASURED, ...derived, totalChange: 0.03, points: 0.2, previousPoints: 0.2 };
-      // In a tier, the times of a change may differ by the length of a sum.
-      if (hasTier) for (const service of [...result.services, ...exact.services]) service.events = [];
+      // In a downsampled block, the times of a change may differ by the length of a sum.
+      if (isDownsampled) for (const service of [...result.services, ...exact.services]) service.events = [];
       expect(differences(result, exact, shares)).toEqual([]);
       expect(warning).toBe("");
     }));

@@ -51,13 +51,13 @@ export interface Fleet extends Pushed {
 export interface FleetOptions {
   /** Whether some profiles are late or duplicated, and some blocks are old or still segments. */
   readonly isMessy?: boolean;
-  /** The level of a tier that sums up the first day. */
-  readonly tier?: number;
+  /** The level to which the first day is downsampled. */
+  readonly downsampledLevel?: number;
 }
 
 export async function fleetOf(
   seed: number,
-  { isMessy = false, tier = 0 }: FleetOptions = {},
+  { isMessy = false, downsampledLevel = 0 }: FleetOptions = {},
 ): Promise<Fleet> {
   const random = seededRandom(seed);
   const rarely = (odds: number): boolean => isMessy && below(random, odds) === 0;
@@ -67,12 +67,12 @@ export async function fleetOf(
     isOld: rarely(4),
     rows: Array<RowSketch>(),
   }));
-  const [segment, summed] = [0, tier].map((level) => ({ level, rows: Array<RowSketch>() }));
+  const [segment, summed] = [0, downsampledLevel].map((level) => ({ level, rows: Array<RowSketch>() }));
   for (const rows of profilesOf(random)) {
     const { timeMs, labels } = rows[0]!;
     const hours = (timeMs - FIRST_MS) / HOUR_MS;
     const at = 2 * Math.floor((timeMs - FIRST_MS) / BLOCK_MS) + Number(labels["pod"] === "b");
-    if (tier && hours < 3) summed!.rows.push(...rows);
+    if (downsampledLevel && hours < 3) summed!.rows.push(...rows);
     else if (isMessy && hours > 7.4 && hours < 7.6) segment!.rows.push(...rows);
     else blocks[at + (rarely(300) ? 2 : 0)]!.rows.push(...rows);
     if (rarely(hours % 1 === 0 ? 3 : 200)) blocks[at + (rarely(2) ? 1 : 3)]!.rows.push(...rows);

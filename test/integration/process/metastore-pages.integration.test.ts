@@ -206,7 +206,7 @@ async function startMetastores(count: number, opened: AsyncDisposableStack): Pro
         requestMetrics: requestMetrics(new MetricRegistry()),
         logger: noopLogger,
         retentionMsOf: () => 0,
-        tierAgesMsOf: () => ({}),
+        downsamplingAgesMsOf: () => ({}),
         overriddenTenants: () => [],
         onFatal: (problem) => {
           throw new Error(problem);

@@ -195,11 +195,11 @@ function rowsOf({ profiles, type }: Scenario): RowSketch[][] {
 }
 
 /** Stores each profile in a segment, and the first profile twice. */
-async function stored(scenario: Scenario, tierLevel = 0) {
+async function stored(scenario: Scenario, targetLevel = 0) {
   const { type, level, leafBytes, withFunctions, withoutFunctions, spans, ids } = scenario;
   const profiles = rowsOf(scenario);
   const merged = await mergedTo(level, [...profiles, profiles[0]!].map(segment));
-  const blocks = tierLevel > 0 ? await mergedOnce(merged, tierLevel) : merged;
+  const blocks = targetLevel > 0 ? await mergedOnce(merged, targetLevel) : merged;
   const test = testFrontend({}, { leafBytes });
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.handler = async (wire) => {

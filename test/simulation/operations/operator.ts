@@ -71,12 +71,12 @@ class Operator {
       orphanGraceMs: HOUR_MS,
       deletionKeepMs: dice.chance(0.3) ? MINUTE_MS : 30 * DAY_MS,
       takeoverWaitMs: 0,
-      rollupMinBytes: world.swarm.tiers.rollupMinBytes === 1 ? 1 : 0,
+      rollupMinBytes: world.swarm.pastDays.rollupMinBytes === 1 ? 1 : 0,
     };
     this.#book = new ProfileBook(world, this.#meant);
     this.#site = new Installation(world, {
       retentionMsOf: () => this.#periods.retentionMs,
-      tierAgesMsOf: () => ({ "1h": this.#periods.sumAfterMs }),
+      downsamplingAgesMsOf: () => ({ "1h": this.#periods.sumAfterMs }),
       overriddenTenants: () => [],
     });
   }

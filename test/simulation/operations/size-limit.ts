@@ -52,7 +52,7 @@ class LimitedServer {
     this.site = new Installation(world, {
       retentionBytesOf: () => this.limitBytes,
       retentionMsOf: () => 0,
-      tierAgesMsOf: () => ({}),
+      downsamplingAgesMsOf: () => ({}),
       overriddenTenants: () => [],
     });
   }

@@ -55,7 +55,8 @@ describe("parseFunctionName", () => {
   });
 });
 
-// The totals themselves are compared with a model in test/integration/tiers/function-totals.ts.
+// The totals themselves are compared with a model in
+// test/integration/downsampling/function-totals.ts.
 describe("analyzeProfile", () => {
   const tree = treeOf({ "a;big": 100, "a;b;c": 3, "a;b;d": 2, "a;b;e": 1 });
 

@@ -48,7 +48,7 @@ describe("the memory of a job", () => {
     expect(await longestColumn(await busyBlock(100), job)).toBeLessThan((100 * STACKS.length) / 8);
   });
 
-  it("does not follow the number of samples in a tier job", async () => {
+  it("does not follow the number of samples in a past-day job", async () => {
     const [few, many, job] = [await busyBlock(25), await busyBlock(100), { targetKind: kindOfLevel(5) }];
     expect(await longestColumn(many, job)).toBe(await longestColumn(few, job));
   });

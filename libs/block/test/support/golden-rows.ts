@@ -62,7 +62,7 @@ export const goldenRows: Readonly<Record<string, readonly RowSketch[]>> = {
 
 /** Two pods send four minutes of profiles. Each has 64,000 in `main`, and 7 without frames. */
 export const evenRows: readonly RowSketch[] = Array.from({ length: 32 }, (_, id) =>
-  tierRow(id < 16 ? "a" : "b", 15 * (id % 16), id, [
+  pastDayRow(id < 16 ? "a" : "b", 15 * (id % 16), id, [
     ["", 7n],
     ...Array.from({ length: 64 }, (_, i) => [`main;${i < 16 ? "a" : "b"};f${10 + i}`, 1000n] as const),
   ]),
@@ -121,54 +121,55 @@ function heapRow(type: string, [main, work, leaf]: readonly [bigint, bigint, big
   };
 }
 
-/** The input rows from which the golden block of each tier was built. */
-export const tierSources: readonly RowSketch[] = [
-  tierRow("a", 0, 1, [
+/** The input rows from which the golden daily and downsampled blocks were built. */
+export const pastDaySources: readonly RowSketch[] = [
+  pastDayRow("a", 0, 1, [
     ["main", 10n],
     ["main;work", 30n, 7],
     ["main;work", 20n],
   ]),
-  tierRow("a", 60, 2, [["main;work", 2n ** 61n, 255]]),
-  tierRow("a", 360, 3, [
+  pastDayRow("a", 60, 2, [["main;work", 2n ** 61n, 255]]),
+  pastDayRow("a", 360, 3, [
     ["main", 5n, 9],
     ["日本;語", 2n ** 53n],
   ]),
-  tierRow("b", 15, 4, [["main;0x7f01", 1n]]),
+  pastDayRow("b", 15, 4, [["main;0x7f01", 1n]]),
 ];
 
-/** The expected rows in the "day" tier, which stores its input rows without summing them. */
-export const gatheredRows: Readonly<Record<string, readonly RowSketch[]>> = { acme: tierSources };
+/** The expected rows in the daily block, which stores its input rows without summing them. */
+export const dailyRows: Readonly<Record<string, readonly RowSketch[]>> = { acme: pastDaySources };
 
 /**
- * The expected rows in the 5-minute tier. The IDs of summed rows were copied from the golden block.
+ * The expected rows in the 5-minute block. The IDs of summed rows were copied from the golden
+ * block.
  */
 export const fiveMinuteRows: Readonly<Record<string, readonly RowSketch[]>> = {
   acme: [
-    tierRow("a", 60, 14, [
+    pastDayRow("a", 60, 14, [
       ["main", 10n],
       ["main;work", 2n ** 61n + 50n],
     ]),
-    tierRow("a", 360, 3, [
+    pastDayRow("a", 360, 3, [
       ["main", 5n],
       ["日本;語", 2n ** 53n],
     ]),
-    tierRow("b", 15, 4, [["main;0x7f01", 1n]]),
+    pastDayRow("b", 15, 4, [["main;0x7f01", 1n]]),
   ],
 };
 
-/** The expected rows in the 1-hour tier, which is built from the 5-minute tier. */
+/** The expected rows in the 1-hour block, which is built from the 5-minute block. */
 export const oneHourRows: Readonly<Record<string, readonly RowSketch[]>> = {
   acme: [
-    tierRow("a", 360, 174, [
+    pastDayRow("a", 360, 174, [
       ["main", 15n],
       ["main;work", 2n ** 61n + 50n],
       ["日本;語", 2n ** 53n],
     ]),
-    tierRow("b", 15, 4, [["main;0x7f01", 1n]]),
+    pastDayRow("b", 15, 4, [["main;0x7f01", 1n]]),
   ],
 };
 
-function tierRow(pod: string, seconds: number, id: number, samples: RowSketch["samples"]): RowSketch {
+function pastDayRow(pod: string, seconds: number, id: number, samples: RowSketch["samples"]): RowSketch {
   return {
     labels: { __profile_type__: "process_cpu:cpu:nanoseconds:cpu:nanoseconds", service_name: "shop", pod },
     timeMs: START + seconds * 1000,

@@ -5,7 +5,7 @@ import { encodeProfileColumns } from "@hearth/profile";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import { BLOCK_FORMATS, buildSegment, rollupPeriodOf } from "../../src/index.ts";
 import { downsampledBlock, rollupOf } from "./downsampled.ts";
-import { evenRows, goldenRows, repeatedRows, sharedRows, tierSources } from "./golden-rows.ts";
+import { evenRows, goldenRows, repeatedRows, sharedRows, pastDaySources } from "./golden-rows.ts";
 import { blockId, blockOf, merge, type StoredBlock } from "./merge-fixture.ts";
 import { readBlockMeta } from "./read-block-meta.ts";
 import { kindOfLevel } from "../../src/block-kind.ts";
@@ -40,8 +40,8 @@ async function levelTwo(rows: readonly RowSketch[]): Promise<StoredBlock> {
   return merged(await Promise.all(halves(rows).map((half) => merged([half]))));
 }
 
-const tierSource = await levelTwo(tierSources);
-const fiveMinutes = await merged([tierSource], 5);
+const pastDaySource = await levelTwo(pastDaySources);
+const fiveMinutes = await merged([pastDaySource], 5);
 const copied = downsampledBlock(evenRows, 1);
 const blocks = {
   copied,
@@ -51,7 +51,7 @@ const blocks = {
   merged: await merged(halves(sharedRows["acme"]!)),
   log: log(),
   "merged-log": await merged([log()]),
-  gathered: await merged([tierSource], 4),
+  daily: await merged([pastDaySource], 4),
   "summed-5m": fiveMinutes,
   "summed-1h": await merged([fiveMinutes], 6),
 };

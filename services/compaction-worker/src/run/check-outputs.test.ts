@@ -137,7 +137,7 @@ describe("outputs of a job that sums rows", () => {
 
   it.each([
     {
-      name: "valid when they are on the job's tier and account for all rows",
+      name: "valid when they have the job's target kind and account for all rows",
       level: 6,
       summedRows: 2,
       want: undefined,
@@ -158,7 +158,7 @@ describe("outputs of a job that sums rows", () => {
     expect(problemOfOutputs(summing, { outputs: [outputOf(level)], ...dropped, summedRows })).toBe(want);
   });
 
-  it("are invalid when the job has no tier", () => {
+  it("are invalid when the job does not downsample", () => {
     const plain = compaction({ job: 1, token: 1 }, { shard: 2, kind: kindOfLevel(3), sources: own });
     const problem = problemOfOutputs(plain, { outputs: [outputOf(4)], ...dropped, summedRows: 2 });
     expect(problem).toBe("rows were summed, but the job does not downsample: summed=2");

@@ -144,17 +144,17 @@ describe("the compaction page", () => {
       shows: "<td>builds the rollup of a day</td>",
     },
     {
-      name: "names the levels of tiers",
+      name: "names the levels of downsampling",
       report: { levels: [{ level: 6, blockCount: 1 }] },
       shows: '<th scope="row">6, sums per 1h</th>',
     },
     {
-      name: "shows a tenant's tiers, and at what age they start",
+      name: "shows a tenant's downsampling, and at what age they start",
       report: {
         tenants: [
           {
             tenant: "acme",
-            tiers: [
+            downsampling: [
               { level: 5, afterMs: 168n * HOUR_MS, blockCount: 1, sizeBytes: 2_000n },
               { level: 6, blockCount: 2, sizeBytes: 4_000n },
             ],

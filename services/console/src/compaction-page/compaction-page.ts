@@ -7,7 +7,7 @@ import type {
   LevelReport,
   QuarantinedBlock,
   TenantReport,
-  TenantTier,
+  TenantDownsampling,
 } from "@hearth/proto/hearth/metastore/v1";
 
 import { ownersText } from "../corruption-page/corrupt-blocks-page.ts";
@@ -229,7 +229,7 @@ function tenantCells(tenant: TenantReport): string[] {
     number(retentionText(tenant)),
     number(isUnlimited ? "" : timeText(Number(tenant.expiryBeginsMs))),
     number(isUnlimited ? "" : timeText(Number(tenant.expiryEndsMs))),
-    text(tenant.tiers.map(tierText).join("; ")),
+    text(tenant.downsampling.map(downsamplingText).join("; ")),
   ];
 }
 
@@ -240,7 +240,7 @@ function retentionText({ retentionMs, retentionBytes }: TenantReport): string {
 }
 
 /** Describes a tier: a level at which the profiles of past days are stored downsampled. */
-function tierText({ level, afterMs, blockCount, sizeBytes }: TenantTier): string {
+function downsamplingText({ level, afterMs, blockCount, sizeBytes }: TenantDownsampling): string {
   const start = afterMs === 0n ? "off" : `after ${formatDuration(Number(afterMs))}`;
   return `per ${resolutionOf(level)} ${start}: ${counted(blockCount, "block")}, ${bytesText(Number(sizeBytes))}`;
 }

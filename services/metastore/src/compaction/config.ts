@@ -58,11 +58,11 @@ export const compactionFields = {
     category: "experimental",
     doc: "Age at which a block is merged alone if there are no others of its tenant and level, so that every block reaches the highest level. 0: never.",
   }),
-  gatherDatasetBytes: setting.sizeBytes({
+  dailyDatasetBytes: setting.sizeBytes({
     flag: "metastore.compaction-gather-dataset-size",
     default: 2 << 20,
     category: "experimental",
-    doc: "After each day (UTC), small blocks are gathered into larger ones, up to this size per service. Queries over weeks then open fewer blocks, but a query for part of that day reads up to this much. 0: disabled.",
+    doc: "After each day (UTC), daily compaction merges small blocks into larger ones, up to this size per service. Queries over weeks then open fewer blocks, but a query for part of that day reads up to this much. 0: disabled.",
   }),
   rollupMinBytes: setting.sizeBytes({
     flag: "metastore.compaction-rollup-min-size",
@@ -74,7 +74,7 @@ export const compactionFields = {
     flag: "metastore.index.cleanup-interval",
     default: "15m",
     min: "1s",
-    doc: "How often to look for blocks that exceed their tenant's retention period or size, and for days to gather or to sum.",
+    doc: "How often to look for blocks that exceed their tenant's retention period or size, and for past days to compact or downsample.",
   }),
   cleanupGraceMs: setting.durationMs({
     flag: "metastore.index.cleanup-grace-period",

@@ -135,7 +135,7 @@ export function isRollupJob(job: Job): job is CompactionJob & { readonly period:
 }
 
 /** Whether the job merges a past day's blocks into a daily or downsampled block. */
-export function isTierJob(job: Job): boolean {
+export function isPastDayJob(job: Job): boolean {
   return job.type === "compaction" && isPastDayKind(job.targetKind);
 }
 

@@ -13,7 +13,7 @@ import { metastoreMetrics } from "../metrics/metrics.ts";
 import type { LogRole } from "@hearth/raft-node";
 import { block, clockOfBlocks, START_MS, ulidAt, encodeAddBlocks } from "../../test/support/blocks.ts";
 import { applyDecisions, dropsOf } from "../../test/support/planned-commands.ts";
-import { planTierJobs } from "../planning/due-tier-jobs.ts";
+import { planPastDayJobs } from "../planning/past-day-jobs.ts";
 
 const { signal } = new AbortController();
 const random = seededRandom(5);
@@ -157,7 +157,7 @@ describe("a poll for jobs", () => {
     expect((await fixture.poll("w2")).compactions.length).toBe(1);
   });
 
-  it("is logged when a tier job waits", async () => {
+  it("is logged when a past-day job waits", async () => {
     const fixture = new Fixture();
     const { state } = fixture.stateMachine;
     state.compaction.addBlock(
@@ -165,7 +165,7 @@ describe("a poll for jobs", () => {
       state.now,
     );
     const cutoffs = [{ tenant: "acme", kind: DOWNSAMPLED_KINDS[0]!, beforeMs: START_MS + 48 * 3_600_000 }];
-    const { decisions } = planTierJobs(state, { cutoffs, maxJobs: 1, maxBlocks: 1, maxBytes: 1 });
+    const { decisions } = planPastDayJobs(state, { cutoffs, maxJobs: 1, maxBlocks: 1, maxBytes: 1 });
     applyDecisions(state, decisions, state.now);
     expect((await fixture.poll()).compactions.length).toBe(1);
   });

@@ -22,8 +22,8 @@ const INTERVAL_MS = 60_000;
 it.each([
   { loop: "retention", part: "bucket", want: { blocks: 0, jobs: 0 } },
   { loop: "retention", part: "log", want: { blocks: 0, jobs: 0 } },
-  { loop: "tiers", part: "bucket", want: { blocks: 1, jobs: 1 } },
-  { loop: "tiers", part: "log", want: { blocks: 1, jobs: 1 } },
+  { loop: "past days", part: "bucket", want: { blocks: 1, jobs: 1 } },
+  { loop: "past days", part: "log", want: { blocks: 1, jobs: 1 } },
 ] as const)("the loop for $loop catches up after an outage of the $part", async ({ loop, part, want }) => {
   const run = new DeletingState();
   run.nowMs = START_MS + 3 * DAY_MS;
@@ -44,7 +44,7 @@ it.each([
     objectStore: new FaultyObjectStore(new MemoryObjectStore({ clock }), { clock, plan }),
     proposer: { now: () => run.now, record },
     retentionMsOf: () => (loop === "retention" ? DAY_MS : 0),
-    tierAgesMsOf: () => ({ "5m": DAY_MS }),
+    downsamplingAgesMsOf: () => ({ "5m": DAY_MS }),
     overriddenTenants: () => [],
   };
   const settings = { ...defaultsOf(metastoreSettings), cleanupIntervalMs: INTERVAL_MS, cleanupGraceMs: 0 };
@@ -64,7 +64,7 @@ it.each([
   startLeaderLoops(tasks, deps, settings);
 
   await clock.advance(3 * INTERVAL_MS);
-  const warnings = events.filter(({ message }) => message.includes("planning tiers failed"));
+  const warnings = events.filter(({ message }) => message.includes("planning past days failed"));
   expect([counts(), warnings.length]).toEqual([{ blocks: 1, jobs: 0 }, 3]);
   down = "";
   await clock.advance(INTERVAL_MS);

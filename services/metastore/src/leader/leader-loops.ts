@@ -9,7 +9,7 @@ import { sweepUntil } from "./orphans/sweep-loop.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import { expireDebugInfoUntil, type DebugInfoRetentionDeps } from "./retention/debug-info-retention.ts";
 import { expireTenantObjectsUntil } from "./retention/tenant-object-retention.ts";
-import { BACKLOG_INTERVAL_MS, type TierDeps, planTiers } from "./tier-planner.ts";
+import { BACKLOG_INTERVAL_MS, type PastDayDeps, planPastDays } from "./past-day-planner.ts";
 import type { Cutoffs } from "./retention/cutoffs.ts";
 import { type HealingDeps, heal } from "./healing.ts";
 import { type RetentionDeps, expireBlocks, updateCutoffs } from "./retention/retention.ts";
@@ -44,9 +44,9 @@ export interface LeaderLoopDeps extends Pick<RetentionDeps, "retentionBytesOf"> 
 export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, settings: MetastoreSettings): void {
   const { metrics, stateMachine } = deps;
   const state = () => stateMachine.state;
-  const { cleanupIntervalMs, gatherDatasetBytes, orphanSweepIntervalMs } = settings;
+  const { cleanupIntervalMs, dailyDatasetBytes, orphanSweepIntervalMs } = settings;
   tasks.spawn("cleanup", (stop) =>
-    cleanUpUntil({ ...deps, state, gatherDatasetBytes }, cleanupIntervalMs, stop),
+    cleanUpUntil({ ...deps, state, dailyDatasetBytes }, cleanupIntervalMs, stop),
   );
   tasks.spawn("rollups", (stop) => planRollupsUntil(deps, settings, stop));
   const debugInfo: DebugInfoRetentionDeps = {
@@ -62,11 +62,11 @@ export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, setting
   }
 }
 
-type CleanupDeps = HealingDeps & TierDeps & RetentionDeps & Pick<LeaderLoopDeps, "metrics">;
+type CleanupDeps = HealingDeps & PastDayDeps & RetentionDeps & Pick<LeaderLoopDeps, "metrics">;
 
 /**
- * Expires blocks, repairs the index, and plans the merges of past days into tiers. Returns false if
- * more tier jobs are due.
+ * Expires blocks, repairs the index, and plans the jobs for past days. Returns false if more of
+ * these are due.
  *
  * @throws if the bucket or the log fails. The next round does what remains.
  */
@@ -75,8 +75,8 @@ export async function cleanUp(deps: CleanupDeps, signal: AbortSignal): Promise<b
   await updateCutoffs(deps, signal);
   metrics.expiredBlocks.inc(await expireBlocks(deps, signal));
   await heal(deps, signal);
-  const planned = await planTiers(deps, signal);
-  if (planned.jobCount > 0) logger.info("created jobs to gather or sum past days", planned);
+  const planned = await planPastDays(deps, signal);
+  if (planned.jobCount > 0) logger.info("created jobs to compact or downsample past days", planned);
   return planned.isComplete;
 }
 
@@ -119,7 +119,7 @@ async function cleanUpUntil(deps: CleanupDeps, intervalMs: number, stop: AbortSi
       isComplete = await cleanUp(deps, stop);
     } catch (error) {
       if (stop.aborted) return;
-      logger.warn("removing expired blocks or planning tiers failed; will retry", { error });
+      logger.warn("removing expired blocks or planning past days failed; will retry", { error });
     }
   }
 }

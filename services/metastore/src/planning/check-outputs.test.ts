@@ -163,7 +163,7 @@ describe("the outputs of a job that applies deletions", () => {
   });
 });
 
-describe("the outputs of a tier job", () => {
+describe("the outputs of a past-day job", () => {
   const own = [0, 1].map((second) =>
     block(idAt(second), { kind: kindOfLevel(3), tenant: "acme", datasets: [dataset({ profileCount: 4 })] }),
   );
@@ -188,7 +188,7 @@ describe("the outputs of a tier job", () => {
       /into none/u,
     ],
     [
-      "are rejected if they were summed, but should only be gathered",
+      "are rejected if they were summed, but should only be compacted",
       [{ ...output, kind: DAILY }],
       6,
       0,

@@ -89,10 +89,10 @@ describe("a job", () => {
     expect([...run.state.compaction.waiting.queues()].flat().map(({ id }) => id)).toEqual(ids.slice(2));
   });
 
-  it("is divided if it was planned for a tier, also after a restart", () => {
+  it("is divided if it was planned for a past day, also after a restart", () => {
     const run = new Run();
     const ids = run.add(3, () => CORES_120);
-    run.planTiers(DAY_END_MS);
+    run.planPastDays(DAY_END_MS);
     const first = run.next(SMALL_MIB);
     run.restart();
     expect([first, run.next(SMALL_MIB, "other")]).toEqual([ids.slice(0, 2), ids.slice(2)]);

@@ -1,6 +1,6 @@
 import { MergeMemory } from "@hearth/block";
 import type { Decision, Lease, NewJob } from "../compaction/decision.ts";
-import { type Job, claimOf, isRollupJob, isTierJob } from "../compaction/job-table.ts";
+import { type Job, claimOf, isRollupJob, isPastDayJob } from "../compaction/job-table.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Now } from "../block-index/now.ts";
 import type { Poll } from "./poll.ts";
@@ -48,7 +48,7 @@ export class JobScheduler {
 
   /**
    * Yields the decisions for one job after another. Existing unassigned jobs come first, followed
-   * by new merges, rewrites, object removals, tier jobs (merges of past days), rollups, and the
+   * by new merges, rewrites, object removals, jobs for past days, rollups, and the
    * jobs that were set aside. Now and then the last two kinds go first, so that a steady load
    * cannot starve them.
    */
@@ -66,11 +66,11 @@ export class JobScheduler {
     const merged = new Set<string>();
     if (!hadTurn) yield* this.#existing(overdue.splice(0, 1));
     if (lastNumber - rollups.lastFencingToken >= NUMBERS_PER_TURN) yield* this.#existing(periods);
-    yield* this.#existing(waiting.filter((job) => !isTierJob(job) && !isRollupJob(job)));
+    yield* this.#existing(waiting.filter((job) => !isPastDayJob(job) && !isRollupJob(job)));
     yield* this.#merges(merged);
     yield* this.#rewrites(merged);
     yield* this.#removal(all);
-    yield* this.#existing(waiting.filter(isTierJob));
+    yield* this.#existing(waiting.filter(isPastDayJob));
     yield* this.#existing(periods);
     yield* this.#existing(overdue);
   }

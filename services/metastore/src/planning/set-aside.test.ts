@@ -71,11 +71,11 @@ describe.each(["TRANSIENT", "TOO_LARGE"] as const)("a failure of the class %s", 
 
   it.each([
     { job: "merge", level: 2, want: 3 },
-    { job: "tier job", level: 3, want: 5 },
+    { job: "past-day job", level: 3, want: 5 },
   ])("only pauses a $job of one block, however long the fault lasts", ({ level, want }) => {
     const run = new Run({ loneAgeMs: 1 });
     run.add(1, level);
-    run.planTiers(DAY_END_MS);
+    run.planPastDays(DAY_END_MS);
     for (let n = 0; n < 20; n++) {
       run.fail(run.next()!, failureClass);
       // The pause is part of a snapshot.
@@ -91,7 +91,7 @@ describe.each(["TRANSIENT", "TOO_LARGE"] as const)("a failure of the class %s", 
   it("does not keep other days from being planned, and the failed jobs take turns", () => {
     const run = new Run();
     for (let shard = 1; shard <= 11; shard++) run.add(1, 3, { shard });
-    run.planTiers(DAY_END_MS);
+    run.planPastDays(DAY_END_MS);
     const order = Array.from({ length: 20 }, () => {
       const claim = run.next()!;
       run.fail(claim, failureClass);
@@ -99,7 +99,7 @@ describe.each(["TRANSIENT", "TOO_LARGE"] as const)("a failure of the class %s", 
       return claim.job;
     });
     expect(new Set(order.slice(10)).size).toBe(10);
-    expect(run.planTiers(DAY_END_MS)).toMatchObject({ jobCount: 1 });
+    expect(run.planPastDays(DAY_END_MS)).toMatchObject({ jobCount: 1 });
   });
 });
 

@@ -150,7 +150,7 @@ function tenantToWire({
   retentionMs,
   retentionBytes,
   expiry,
-  tiers,
+  downsampling,
 }: TenantReport): MessageInitShape<typeof TenantReportSchema> {
   return {
     tenant,
@@ -162,7 +162,7 @@ function tenantToWire({
     retentionBytes: BigInt(retentionBytes),
     expiryBeginsMs: BigInt(expiry?.beginsMs ?? 0),
     expiryEndsMs: BigInt(expiry?.endsMs ?? 0),
-    tiers: tiers.map(({ kind, afterMs, blockCount, sizeBytes }) => ({
+    downsampling: downsampling.map(({ kind, afterMs, blockCount, sizeBytes }) => ({
       level: kind.storedLevel,
       afterMs: BigInt(afterMs),
       blockCount,

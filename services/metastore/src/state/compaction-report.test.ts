@@ -13,7 +13,7 @@ const settings = {
   plan: defaultCompactionSettings,
   graceMs: HOUR_MS,
   retentionMsOf: () => 0,
-  tierAgesMsOf: () => ({}),
+  downsamplingAgesMsOf: () => ({}),
 };
 
 function blockOf(level: number, { shard = 1, afterMs = 0 } = {}) {
@@ -122,23 +122,23 @@ describe("the compaction report", () => {
         retentionMs: 24 * HOUR_MS,
         expiry: { beginsMs: START_MS + 25 * HOUR_MS, endsMs: START_MS + 26 * HOUR_MS },
       },
-      { tenant: "globex", retentionMs: 0, expiry: undefined, tiers: [] },
+      { tenant: "globex", retentionMs: 0, expiry: undefined, downsampling: [] },
     ]);
   });
 
-  it("describes the summed data of each tenant, and the tiers in use", () => {
+  it("describes the summed data of each tenant, and the resolutions in use", () => {
     const state = stateOf([blockOf(3), blockOf(4), blockOf(5), blockOf(5), blockOf(6)]);
     const { sizeBytes } = blockOf(5);
-    const tierAgesMsOf = () => ({ "5m": 24 * HOUR_MS });
-    const tiersWith = (fields: object) =>
-      compactionReport(state, { ...settings, ...fields }).tenants[0]?.tiers;
-    expect(tiersWith({ tierAgesMsOf })).toEqual([
+    const downsamplingAgesMsOf = () => ({ "5m": 24 * HOUR_MS });
+    const reportsWith = (fields: object) =>
+      compactionReport(state, { ...settings, ...fields }).tenants[0]?.downsampling;
+    expect(reportsWith({ downsamplingAgesMsOf })).toEqual([
       { kind: kindOfLevel(5), afterMs: 24 * HOUR_MS, blockCount: 2, sizeBytes: 2 * sizeBytes },
       { kind: kindOfLevel(6), afterMs: 0, blockCount: 1, sizeBytes },
     ]);
     const unsummed = stateOf([blockOf(3)]);
-    expect(compactionReport(unsummed, { ...settings, tierAgesMsOf }).tenants[0]?.tiers).toEqual([
-      { kind: kindOfLevel(5), afterMs: 24 * HOUR_MS, blockCount: 0, sizeBytes: 0 },
-    ]);
+    expect(
+      compactionReport(unsummed, { ...settings, downsamplingAgesMsOf }).tenants[0]?.downsampling,
+    ).toEqual([{ kind: kindOfLevel(5), afterMs: 24 * HOUR_MS, blockCount: 0, sizeBytes: 0 }]);
   });
 });

@@ -7,7 +7,7 @@ import type { Compaction } from "../compaction/compaction.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { Job } from "../compaction/job-table.ts";
 import { planView } from "../compaction/waiting-blocks.ts";
-import type { TierAges } from "../compaction/tier-plan.ts";
+import type { DownsamplingAges } from "../compaction/past-day-plan.ts";
 
 /**
  * The maximum number of jobs or quarantined blocks listed in a report. Longer lists are truncated
@@ -76,17 +76,16 @@ export interface TenantReport {
    */
   readonly expiry: { readonly beginsMs: number; readonly endsMs: number } | undefined;
   /**
-   * A report for each tier (a level for past days) that stores summed data, ordered by level. A
-   * tier is included only if it is enabled for the tenant or holds any of the tenant's data.
+   * A report for each resolution that is enabled for the tenant or has any of its data.
    */
-  readonly tiers: readonly TierReport[];
+  readonly downsampling: readonly DownsamplingReport[];
 }
 
-/** Summarizes a tenant's data in one tier. */
-export interface TierReport {
+/** Summarizes a tenant's data of one resolution. */
+export interface DownsamplingReport {
   readonly kind: BlockKind;
   /**
-   * The age at which a day's data is summed into this tier, or 0 if the tier is no longer enabled
+   * The age at which a day's data is downsampled, or 0 if this resolution is no longer enabled
    * for the tenant.
    */
   readonly afterMs: number;
@@ -99,7 +98,7 @@ export interface ReportSettings {
   readonly graceMs: number;
   readonly retentionMsOf: (tenant: string) => number;
   readonly retentionBytesOf?: ((tenant: string) => number) | undefined;
-  readonly tierAgesMsOf: TierAges;
+  readonly downsamplingAgesMsOf: DownsamplingAges;
 }
 
 /**
@@ -111,7 +110,7 @@ export function compactionReport(state: MetastoreState, settings: ReportSettings
   const toWall = (logMs: number): number => logMs && Math.max(0, logMs + now.wallMs - now.logMs);
   const quarantined = quarantinedBlocks(state);
   const tenants = index.tenants();
-  const tiers = blocksOfTiers(state);
+  const downsampling = downsampledBlocks(state);
   return {
     logTimeMs: now.wallMs,
     levels: levelReports(state, settings.plan),
@@ -126,7 +125,7 @@ export function compactionReport(state: MetastoreState, settings: ReportSettings
     tombstones: tombstoneReport(compaction, toWall),
     tenants: tenants
       .slice(0, MAX_TENANTS)
-      .flatMap((tenant) => tenantReport(tenant, { state, tiers }, settings)),
+      .flatMap((tenant) => tenantReport(tenant, { state, downsampling }, settings)),
     tenantCount: tenants.length,
   };
 }
@@ -196,8 +195,8 @@ function tombstoneReport({ tombstones }: Compaction, toWall: (logMs: number) => 
 
 function tenantReport(
   tenant: string,
-  { state, tiers }: { state: MetastoreState; tiers: ReadonlyMap<string, Blocks> },
-  { graceMs, retentionMsOf, retentionBytesOf, tierAgesMsOf }: ReportSettings,
+  { state, downsampling }: { state: MetastoreState; downsampling: ReadonlyMap<string, Blocks> },
+  { graceMs, retentionMsOf, retentionBytesOf, downsamplingAgesMsOf }: ReportSettings,
 ): TenantReport[] {
   const stats = state.index.tenantStats(tenant);
   if (!stats) return [];
@@ -206,13 +205,13 @@ function tenantReport(
   const keptMs = retentionMs + graceMs;
   const expiry =
     retentionMs > 0 ? { beginsMs: stats.minTimeMs + keptMs, endsMs: stats.maxTimeMs + keptMs } : undefined;
-  const ages = tierAgesMsOf(tenant);
+  const ages = downsamplingAgesMsOf(tenant);
   const ofTenant = DOWNSAMPLED_KINDS.flatMap((kind) => {
     const afterMs = ages[kind.name] ?? 0;
-    const blocks = tiers.get(`${kind.name}/${tenant}`);
+    const blocks = downsampling.get(`${kind.name}/${tenant}`);
     return blocks || afterMs > 0 ? [{ kind, afterMs, ...(blocks ?? { blockCount: 0, sizeBytes: 0 }) }] : [];
   });
-  return [{ tenant, stats, retentionMs, retentionBytes, expiry, tiers: ofTenant }];
+  return [{ tenant, stats, retentionMs, retentionBytes, expiry, downsampling: ofTenant }];
 }
 
 interface Blocks {
@@ -221,10 +220,10 @@ interface Blocks {
 }
 
 /**
- * Returns the number and total size of the blocks in each summed tier, keyed by
+ * Returns the number and total size of the blocks of each resolution, keyed by
  * `resolution/tenant`.
  */
-function blocksOfTiers({ index }: MetastoreState): ReadonlyMap<string, Blocks> {
+function downsampledBlocks({ index }: MetastoreState): ReadonlyMap<string, Blocks> {
   const found = new Map<string, Blocks>();
   for (const { kind, tenant, sizeBytes } of index.blockRefs()) {
     if (kind.type !== "downsampled") continue;

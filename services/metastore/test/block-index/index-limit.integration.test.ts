@@ -54,7 +54,7 @@ async function start({ limitMb = Infinity, hasSnapshot = false }) {
       requestMetrics: requestMetrics(new MetricRegistry()),
       logger: noopLogger,
       retentionMsOf: () => 0,
-      tierAgesMsOf: () => ({}),
+      downsamplingAgesMsOf: () => ({}),
       overriddenTenants: () => [],
       onFatal: (problem) => (fatalProblem = problem),
     },

@@ -131,7 +131,7 @@ rollUp(10, earlyMs);
 const sweep = { objects: [blockOf(0)], isLast: true, graceMs: 1_000 };
 for (let n = 0; n < 2; n++) run.apply(encodeNoteOrphans({ ...sweep, sweepStartMs: run.nowMs }, run.envelope));
 
-// A deletion overtakes a tier job while the clock is ahead, and is split after the correction.
+// A deletion overtakes a past-day job while the clock is ahead, and is split after the correction.
 start("merge", [kept], 5);
 run.clockOffsetMs += DAY_MS;
 run.delete({ matchers: [{ name: "pod", operator: "=", value: "a" }] });

@@ -81,7 +81,7 @@ export class BucketHistory {
       () => this.#storeSegment(),
       () => this.#storeSegment(),
       () => this.#planJob(),
-      () => this.#planTier(),
+      () => this.#planPastDay(),
       () => this.#work(),
       () => this.#work(),
       () => this.#deleteOne(),
@@ -117,16 +117,16 @@ export class BucketHistory {
     const queue = queues[this.#roll(Math.max(1, queues.length))];
     if (!queue) return;
     // Allow jobs with just one source block, so that some blocks are compacted often enough to
-    // reach the tier levels.
+    // reach the kinds of past days.
     const sources = queue.toSorted((a, b) => (a.id < b.id ? -1 : 1)).slice(0, 1 + this.#roll(4));
     this.#jobs.push({ sources, outputKind: nextKind(sources[0]!.kind) });
   }
 
   /**
-   * Plans a job that merges one or more blocks into a tier. The blocks all have the same tenant,
-   * shard and level.
+   * Plans a job that merges one or more blocks into a daily or downsampled block. The blocks all
+   * have the same tenant, shard and level.
    */
-  #planTier(): void {
+  #planPastDay(): void {
     const taken = new Set(this.#jobs.flatMap(({ sources }) => sources.map(({ id }) => id)));
     const outputKind = PAST_DAY_KINDS[this.#roll(PAST_DAY_KINDS.length)]!;
     const due = [...this.registered.values()].filter(

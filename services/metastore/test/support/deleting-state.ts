@@ -26,7 +26,7 @@ import type { Now } from "../../src/block-index/now.ts";
 import type { Decision, DecisionsRecorded } from "../../src/compaction/decision.ts";
 import { envelopeAt } from "../../src/leader/proposals/leader-clock.ts";
 import { planRollups, type RollupPlan } from "../../src/planning/due-rollups.ts";
-import { planTierJobs } from "../../src/planning/due-tier-jobs.ts";
+import { planPastDayJobs } from "../../src/planning/past-day-jobs.ts";
 import { expiredBlocks } from "../../src/planning/expiry.ts";
 
 /**
@@ -125,12 +125,12 @@ export class DeletingState {
    * Plans the jobs that downsample the blocks of tenant "acme". Only days that
    * ended before `beforeMs` are eligible.
    */
-  planTiers(beforeMs: number, resolution = "5m"): { jobCount: number; isComplete: boolean } {
+  planPastDays(beforeMs: number, resolution = "5m"): { jobCount: number; isComplete: boolean } {
     const cutoffs = [
       { tenant: "acme", kind: DOWNSAMPLED_KINDS.find(({ name }) => name === resolution)!, beforeMs },
     ];
     const plan = { cutoffs, maxJobs: 10, maxBlocks: 10, maxBytes: 1e9 };
-    const { decisions, isComplete } = planTierJobs(this.state, plan);
+    const { decisions, isComplete } = planPastDayJobs(this.state, plan);
     return { jobCount: decisions.length - this.record(decisions).skipped.length, isComplete };
   }
 

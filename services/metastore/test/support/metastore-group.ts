@@ -151,7 +151,7 @@ export async function startMember(
     requestMetrics: requestMetrics(new MetricRegistry()),
     logger: noopLogger,
     retentionMsOf: () => 0,
-    tierAgesMsOf: () => ({}),
+    downsamplingAgesMsOf: () => ({}),
     overriddenTenants: () => [],
     build: { version: "1.2.3", revision: "abc" },
     onFatal: (problem) => {

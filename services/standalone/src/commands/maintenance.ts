@@ -102,7 +102,7 @@ async function startOwnMetastore(context: ProcessContext, onFatal: (problem: str
   }
   // Disable retention and the merging of past days, so that no data expires or is downsampled
   // meanwhile.
-  const limits = { retentionMsOf: () => 0, tierAgesMsOf: () => ({}), overriddenTenants: () => [] };
+  const limits = { retentionMsOf: () => 0, downsamplingAgesMsOf: () => ({}), overriddenTenants: () => [] };
   await startMetastore(context, { takesOverBucket: true, ...limits }, onFatal);
 }
 

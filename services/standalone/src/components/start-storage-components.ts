@@ -42,7 +42,7 @@ export async function startMetastore(
     | "retentionBytesOf"
     | "retentionMsOf"
     | "takesOverBucket"
-    | "tierAgesMsOf"
+    | "downsamplingAgesMsOf"
   >,
   onFatal: (problem: string, cause?: unknown) => void,
 ): Promise<Component> {

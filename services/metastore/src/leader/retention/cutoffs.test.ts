@@ -56,7 +56,7 @@ class Leader {
         logger: this.log.logger,
         proposer: { now: () => ({ logMs: this.logMs, wallMs: START_MS + this.logMs + this.clockErrorMs }) },
         retentionMsOf: (tenant) => msOf("retention_period", tenant),
-        tierAgesMsOf: () => ({
+        downsamplingAgesMsOf: () => ({
           "5m": msOf("compaction_downsample_5m_after"),
           "1h": msOf("compaction_downsample_1h_after"),
         }),

@@ -14,7 +14,7 @@ import { NEVER, type SteadyCutoff, advanceCutoff } from "./steady-cutoffs.ts";
 import { type SizeCutoff, advanceSizeCutoff, sizeHistorySchema } from "./size-cutoff.ts";
 import type { StoredData } from "../../block-index/stored-data.ts";
 import type { Now } from "../../block-index/now.ts";
-import type { TierAges } from "../../compaction/tier-plan.ts";
+import type { DownsamplingAges } from "../../compaction/past-day-plan.ts";
 
 const TENANT_RULES = [
   "retention_period",
@@ -40,7 +40,7 @@ export interface AgeLimits {
   readonly retentionMsOf: (tenant: string) => number;
   /** Returns how many bytes of blocks a tenant may keep. 0 or absent: no limit. */
   readonly retentionBytesOf?: (tenant: string) => number;
-  readonly tierAgesMsOf: TierAges;
+  readonly downsamplingAgesMsOf: DownsamplingAges;
   /** Returns the tenants that have overrides. All others have the limits of the tenant "". */
   readonly overriddenTenants: () => Iterable<string>;
 }
@@ -192,7 +192,7 @@ export class Cutoffs {
   }
 
   #wantedMs(rule: Rule, tenant: string, { wallMs }: Now): number {
-    const { retentionMsOf, tierAgesMsOf } = this.#deps;
+    const { retentionMsOf, downsamplingAgesMsOf } = this.#deps;
     const ago = (ageMs = 0, graceMs = 0): number =>
       ageMs > 0 ? Math.floor(wallMs - ageMs - graceMs) : NEVER;
     switch (rule) {
@@ -201,9 +201,9 @@ export class Cutoffs {
       case "retention_period":
         return ago(retentionMsOf(tenant), this.#settings.cleanupGraceMs);
       case "compaction_downsample_5m_after":
-        return ago(tierAgesMsOf(tenant)["5m"]);
+        return ago(downsamplingAgesMsOf(tenant)["5m"]);
       case "compaction_downsample_1h_after":
-        return ago(tierAgesMsOf(tenant)["1h"]);
+        return ago(downsamplingAgesMsOf(tenant)["1h"]);
       case "orphan_grace_period":
         return 0 - this.#settings.orphanGraceMs;
       case "deletion_keep_period":

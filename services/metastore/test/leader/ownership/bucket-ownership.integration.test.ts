@@ -60,7 +60,7 @@ async function startMetastore(
       requestMetrics: requestMetrics(registry),
       logger: noopLogger,
       retentionMsOf: () => 1,
-      tierAgesMsOf: () => ({}),
+      downsamplingAgesMsOf: () => ({}),
       overriddenTenants: () => [],
       onFatal: (problem) => {
         throw new Error(problem);

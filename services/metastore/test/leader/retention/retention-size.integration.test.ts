@@ -37,7 +37,7 @@ class Leader {
     mayCleanUp: async () => !this.isRebuilding,
     retentionBytesOf: () => this.limitMb * MB,
     retentionMsOf: () => 0,
-    tierAgesMsOf: () => ({}),
+    downsamplingAgesMsOf: () => ({}),
     overriddenTenants: () => [],
   };
   cutoffs!: Cutoffs;

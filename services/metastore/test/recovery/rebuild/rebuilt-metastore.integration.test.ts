@@ -39,7 +39,7 @@ async function startMetastore(folder: string): Promise<MetastoreService> {
       requestMetrics: requestMetrics(registry),
       logger: noopLogger,
       retentionMsOf: () => 0,
-      tierAgesMsOf: () => ({}),
+      downsamplingAgesMsOf: () => ({}),
       overriddenTenants: () => [],
       onFatal: (problem) => {
         throw new Error(problem);

@@ -93,7 +93,7 @@ describe("the cells query", () => {
     expect(described(report)).toEqual(["3 × 66"]);
   });
 
-  it("counts the profiles that a tier has summed", async () => {
+  it("counts the profiles that downsampling has summed", async () => {
     const blocks = await mergedOnce(await mergedTo(3, [segment(ROWS, 0)]), 5);
     expect(described(await reportOf(blocks, { bySlot: true }))).toEqual(["2 × 44", "2 × 44"]);
   });

@@ -43,7 +43,9 @@ function rowsOf(profiles: readonly Profile[]): RowSketch[] {
   );
 }
 
-/** Returns the same profiles in segments, in a compacted block, and in each tier. */
+/**
+ * Returns the same profiles in segments, in a compacted block, and in daily and downsampled ones.
+ */
 async function everyStage(profiles: readonly Profile[]): Promise<StoredBlock[][]> {
   const rows = rowsOf(profiles);
   // One profile's rows may be in two segments, and one row is stored twice.

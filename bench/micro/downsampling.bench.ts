@@ -25,9 +25,9 @@ const SAMPLES = 100;
 const never = new AbortController().signal;
 
 /**
- * Measures how long it takes to compact six hours of profiles from one service into tiers. The
- * benchmark builds each tier from level 3 blocks, and also builds the 1-hour tier from the 5-minute
- * tier.
+ * Measures how long it takes to compact six hours of profiles from one service into a daily or
+ * downsampled block. The benchmark builds each kind from level 3 blocks, and also builds the 1-hour
+ * block from the 5-minute one.
  */
 export async function register(): Promise<void> {
   const sources = blocksOfService();

@@ -28,7 +28,7 @@ const NAMES = ["main.a", "main.b", "shop/c.Run", "regexp.Compile", "runtime.mall
 const isOwn = (name: string): boolean => /^(?:main|shop)/u.test(name);
 const PODS = ["a", "b", "c"];
 
-/** All profiles draw from one pool, so that tiers have stacks to add up. */
+/** All profiles draw from one pool, so that downsampling has stacks to add up. */
 const STACKS = fc.sample(fc.array(fc.constantFrom(...NAMES), { minLength: 1, maxLength: 8 }), {
   seed: 1,
   numRuns: 80,

@@ -52,17 +52,17 @@ interface Day {
 }
 
 /**
- * Builds two source blocks with one row in common, and compacts the blocks into `tier`. Returns
+ * Builds two source blocks with one row in common, and compacts the blocks into `kind`. Returns
  * both the source blocks and the compacted blocks.
  */
 async function summedDay(
   [first, second]: readonly (readonly RowSketch[])[],
-  tier: DownsampledKind,
+  kind: DownsampledKind,
 ): Promise<Day> {
   const parts = [first!, [...second!, first![0]!]];
   const merged = await Promise.all(parts.map((rows, number) => mergedTo(LEVEL, [segment(rows, number)])));
   const sources = merged.flat();
-  return { sources, summed: await mergedOnce(sources, tier.storedLevel) };
+  return { sources, summed: await mergedOnce(sources, kind.storedLevel) };
 }
 
 async function contents(blocks: readonly StoredBlock[], queries: readonly LeafQuery[]): Promise<unknown[]> {
@@ -70,11 +70,11 @@ async function contents(blocks: readonly StoredBlock[], queries: readonly LeafQu
   return reports.map(contentOf);
 }
 
-describe.each(DOWNSAMPLED_KINDS)("a block of tier $name", (tier) => {
+describe.each(DOWNSAMPLED_KINDS)("a block downsampled to $name", (kind) => {
   it("gives the same flame graphs and profiles for a whole day as its sources", async () => {
     await fc.assert(
       fc.asyncProperty(anyDay, async (rows) => {
-        const { sources, summed } = await summedDay(rows, tier);
+        const { sources, summed } = await summedDay(rows, kind);
         const want = await contents(sources, [TREE, PPROF]);
         expect(await contents(summed, [TREE, PPROF])).toEqual(want);
       }),
@@ -85,7 +85,7 @@ describe.each(DOWNSAMPLED_KINDS)("a block of tier $name", (tier) => {
   it("has no spans", async () => {
     const row = { timeMs: START, id: 1, samples: [["main", 5n, 7]] as const };
     const labels = { __profile_type__: "cpu", service_name: "shop" };
-    const { sources, summed } = await summedDay([[{ ...row, labels }], [{ ...row, labels, id: 2 }]], tier);
+    const { sources, summed } = await summedDay([[{ ...row, labels }], [{ ...row, labels, id: 2 }]], kind);
     const queries: LeafQuery[] = [queryOf("tree", { selector: SPAN })];
     expect(await contents(sources, queries)).toEqual([new Map([["main", 10n]])]);
     expect(await contents(summed, queries)).toEqual([new Map()]);
@@ -98,7 +98,7 @@ describe.each(DOWNSAMPLED_KINDS)("a block of tier $name", (tier) => {
       id: second,
       samples: [["main", BigInt(second)]] as const,
     }));
-    const { summed } = await summedDay([rows.slice(0, 2), rows.slice(2)], tier);
+    const { summed } = await summedDay([rows.slice(0, 2), rows.slice(2)], kind);
     const until = async (endMs: number): Promise<unknown[]> =>
       (await runQueries(summed, { startMs: START, endMs })).reports.map(contentOf);
     expect(await until(START + 2999)).toEqual([new Map()]);

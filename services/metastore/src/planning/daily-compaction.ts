@@ -1,38 +1,38 @@
 /**
- * Plans gathering, which merges the small blocks from a past day into fewer, larger blocks.
- * Gathering keeps every row, and lets queries that span weeks open fewer objects.
+ * Plans daily compaction, which merges the small blocks from a past day into fewer, larger blocks.
+ * It keeps every row, and lets queries that span weeks open fewer objects.
  *
- * We limit how much data each service may have in a gathered block, because even a one-hour query
+ * We limit how much data each service may have in a daily block, because even a one-hour query
  * has to read the service's whole dataset.
  */
 import { MAX_LEVEL } from "@hearth/block";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import type { BlockNotes } from "../compaction/block-notes.ts";
-import type { GatherRule, TierPlan } from "../compaction/tier-plan.ts";
+import type { DailyRule, PastDayPlan } from "../compaction/past-day-plan.ts";
 
-/** Returns whether a block is eligible for gathering, based on its kind, size and day. */
-export function isGatherable(
+/** Returns whether a block is eligible, based on its kind, size and day. */
+export function isDueForDaily(
   { kind, sizeBytes }: BlockRef,
   dayEndMs: number,
-  { sinceMs, beforeMs, maxBlockBytes }: GatherRule,
+  { sinceMs, beforeMs, maxBlockBytes }: DailyRule,
 ): boolean {
   const isFullyMerged = kind.type === "merged" && kind.level === MAX_LEVEL;
   return isFullyMerged && sizeBytes <= maxBlockBytes && dayEndMs > sinceMs && dayEndMs <= beforeMs;
 }
 
 /**
- * Splits blocks into groups. Each group becomes one gather job, which merges the blocks without
+ * Splits blocks into groups. Each group becomes one job, which merges the blocks without
  * changing their rows.
  *
  * @param blocks - blocks from a single tenant, shard and day, sorted by ID.
  */
-export function* gatheredTogether(
+export function* dailyGroups(
   blocks: readonly BlockRef[],
   { index, notes }: { readonly index: BlockIndex; readonly notes: BlockNotes },
-  { maxBlocks, maxBytes, gather }: TierPlan,
+  { maxBlocks, maxBytes, daily }: PastDayPlan,
 ): Generator<readonly BlockRef[]> {
-  const { maxDatasetBytes, minBlocks } = gather!;
+  const { maxDatasetBytes, minBlocks } = daily!;
   if (blocks.length < minBlocks) return;
   let taken: BlockRef[] = [];
   let sizes = new DatasetSizes();

@@ -56,7 +56,7 @@ const placedIn = (split: Split): PlacedRow[] => split.map(({ placed }) => placed
 
 /**
  * Builds level 1 blocks from the rows, because level 0 segments cannot be merged directly into a
- * tier.
+ * resolution.
  */
 async function blocksOf(split: Split): Promise<StoredBlock[]> {
   const merged = [0, 1, 2].map(async (number) => {
@@ -141,15 +141,15 @@ const rowOf = (id: number, fields: Partial<RowSketch> = {}): PlacedRow => ({
 const block = async (rows: readonly PlacedRow[], number = 0, level = 3): Promise<StoredBlock> =>
   (await mergedTo(level, [segmentOf(rows, number)]))[0]!;
 
-describe("a merge into a tier", () => {
+describe("downsampling", () => {
   it.each(DOWNSAMPLED_KINDS)(
     "has one row per series and bucket of $name, and counts duplicates once",
-    async (tier) => {
+    async (kind) => {
       await fc.assert(
         fc.asyncProperty(anySplit, async (split) => {
-          const merged = await summed(await blocksOf(split), tier.storedLevel);
+          const merged = await summed(await blocksOf(split), kind.storedLevel);
           const placed = placedIn(split);
-          expect(await sumsOf(merged.blocks, tier.resolutionMs)).toEqual(model(placed, tier.resolutionMs));
+          expect(await sumsOf(merged.blocks, kind.resolutionMs)).toEqual(model(placed, kind.resolutionMs));
           const rowsIn = split.reduce((sum, { blocks }) => sum + blocks.length, 0);
           const { rowsOut } = merged;
           expect(merged).toMatchObject({
@@ -157,7 +157,7 @@ describe("a merge into a tier", () => {
             duplicateRows: rowsIn - split.length,
             summedRows: split.length - rowsOut,
           });
-          expect(rowsOut).toBe(model(placed, tier.resolutionMs).length);
+          expect(rowsOut).toBe(model(placed, kind.resolutionMs).length);
         }),
         { numRuns: costlyRuns(15) },
       );
@@ -187,7 +187,7 @@ describe("a merge into a tier", () => {
     );
   });
 
-  it("writes a block with the tier's level and its origin", async () => {
+  it("writes a block with the target kind and its origin", async () => {
     const rows = [1, 2, 3].map((id) => rowOf(id * 400_000));
     const sources = [await block(rows, 1), await block([rowOf(2)], 2)];
     const { blocks } = await summed(sources, FIVE_MINUTES);
@@ -212,7 +212,7 @@ describe("a merge into a tier", () => {
     );
   });
 
-  it("accepts a single block of any level from 1 up to the tier", async () => {
+  it("accepts a single block of any level from 1 up to the target", async () => {
     const ids = await Promise.all(
       [1, 2, 3].map(async (level) => {
         const { blocks } = await summed([await block([rowOf(1), rowOf(2)], 0, level)], ONE_HOUR);
@@ -257,7 +257,7 @@ describe("a merge into a tier", () => {
   it.each<{ name: string; change: Partial<StoredBlock["meta"]>[]; outputLevel: number; problem: string }>([
     { name: "a segment", change: [{ kind: SEGMENT }], outputLevel: 5, problem: "level=0 output_level=5" },
     {
-      name: "a level that is not a tier",
+      name: "a level that is not for past days",
       change: [{ kind: kindOfLevel(2) }],
       outputLevel: 3,
       problem: "output_level=3",
@@ -275,7 +275,7 @@ describe("a merge into a tier", () => {
       problem: "level=6 output_level=5",
     },
     {
-      name: "a tier as the next level",
+      name: "a daily block as the next level",
       change: [{ kind: kindOfLevel(3) }],
       outputLevel: 0,
       problem: "level=3 output_level=0",
@@ -293,7 +293,7 @@ describe("a merge into a tier", () => {
   });
 });
 
-describe("a merge into the day tier", () => {
+describe("daily compaction", () => {
   it("keeps all rows unchanged, and counts duplicates once", async () => {
     await fc.assert(
       fc.asyncProperty(anySplit, async (split) => {
@@ -319,7 +319,7 @@ describe("a merge into the day tier", () => {
   });
 });
 
-describe("a rewritten block of a tier", () => {
+describe("a rewritten downsampled block", () => {
   it.each(DOWNSAMPLED_KINDS)(
     "keeps the resolution of $name, without the rows whose time is deleted",
     async (kind) => {

@@ -4,20 +4,26 @@ import { seededRandom } from "@hearth/runtime";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import { STATE_VERSION } from "../state/command-codec.ts";
 import { MetastoreState } from "../state/metastore-state.ts";
-import { type TierDeps, gatherRuleOf, planTiers, tierCutoffsOf, TIER_SETTLE_MS } from "./tier-planner.ts";
+import {
+  type PastDayDeps,
+  dailyRuleOf,
+  planPastDays,
+  downsamplingCutoffsOf,
+  LATE_DATA_MS,
+} from "./past-day-planner.ts";
 import { block, START_MS, ulidAt, encodeAddBlocks } from "../../test/support/blocks.ts";
 import { applyDecisions } from "../../test/support/planned-commands.ts";
 import type { Decision } from "../compaction/decision.ts";
-import type { TierAges } from "../compaction/tier-plan.ts";
+import type { DownsamplingAges } from "../compaction/past-day-plan.ts";
 
 const LIMITS = { maxDatasetBytes: 1_000, maxBlockBytes: 2_000, minBlocks: 4 };
 const { signal } = new AbortController();
 
 /** Returns the cutoffs of a leader that holds nothing back. */
-function cutoffsAt(nowMs: number, tierAgesMsOf: TierAges): TierDeps["cutoffs"] {
+function cutoffsAt(nowMs: number, downsamplingAgesMsOf: DownsamplingAges): PastDayDeps["cutoffs"] {
   return {
     beforeMs(rule, tenant = "") {
-      const ageMs = tierAgesMsOf(tenant)[rule === "compaction_downsample_5m_after" ? "5m" : "1h"];
+      const ageMs = downsamplingAgesMsOf(tenant)[rule === "compaction_downsample_5m_after" ? "5m" : "1h"];
       return ageMs ? Math.max(0, nowMs - ageMs) : 0;
     },
   };
@@ -29,13 +35,17 @@ describe("the cutoffs for sums", () => {
     globex: { "5m": 0, "1h": 2 * DAY_MS },
     umbrella: { "5m": 0, "1h": 0 },
   };
-  const tierAgesMsOf: TierAges = (tenant) => ages[tenant] ?? {};
+  const downsamplingAgesMsOf: DownsamplingAges = (tenant) => ages[tenant] ?? {};
 
-  it("exist per tenant and tier, and leave time for late data", () => {
-    const settleMs = TIER_SETTLE_MS;
+  it("exist per tenant and resolution, and leave time for late data", () => {
+    const settleMs = LATE_DATA_MS;
     const nowMs = START_MS + settleMs;
     expect(
-      tierCutoffsOf(["acme", "globex", "umbrella", "other"], cutoffsAt(nowMs, tierAgesMsOf), settleMs),
+      downsamplingCutoffsOf(
+        ["acme", "globex", "umbrella", "other"],
+        cutoffsAt(nowMs, downsamplingAgesMsOf),
+        settleMs,
+      ),
     ).toEqual([
       { tenant: "acme", kind: DOWNSAMPLED_KINDS[0]!, beforeMs: START_MS - DAY_MS },
       { tenant: "acme", kind: DOWNSAMPLED_KINDS[1]!, beforeMs: START_MS - 30 * DAY_MS },
@@ -44,15 +54,15 @@ describe("the cutoffs for sums", () => {
   });
 
   it("do not reach back before 1970", () => {
-    expect(tierCutoffsOf(["acme"], cutoffsAt(DAY_MS + 1, tierAgesMsOf), TIER_SETTLE_MS)).toEqual([]);
+    expect(
+      downsamplingCutoffsOf(["acme"], cutoffsAt(DAY_MS + 1, downsamplingAgesMsOf), LATE_DATA_MS),
+    ).toEqual([]);
   });
 });
 
-describe("the days to gather", () => {
+describe("the days for daily compaction", () => {
   it("ended within the last two days, and leave time for late data", () => {
-    expect(
-      gatherRuleOf({ nowMs: START_MS + TIER_SETTLE_MS, settleMs: TIER_SETTLE_MS }, LIMITS),
-    ).toMatchObject({
+    expect(dailyRuleOf({ nowMs: START_MS + LATE_DATA_MS, settleMs: LATE_DATA_MS }, LIMITS)).toMatchObject({
       sinceMs: START_MS - 2 * DAY_MS,
       beforeMs: START_MS,
       ...LIMITS,
@@ -63,12 +73,12 @@ describe("the days to gather", () => {
     ["before the first two days of 1970", DAY_MS, 1_000],
     ["without a size limit", START_MS, 0],
   ])("do not exist %s", (_, nowMs, maxDatasetBytes) => {
-    expect(gatherRuleOf({ nowMs, settleMs: 0 }, { ...LIMITS, maxDatasetBytes })).toBeUndefined();
+    expect(dailyRuleOf({ nowMs, settleMs: 0 }, { ...LIMITS, maxDatasetBytes })).toBeUndefined();
   });
 });
 
-describe("the tier planner", () => {
-  function bench({ days = 3, age = DAY_MS, gatherDatasetBytes = 0 } = {}) {
+describe("the planner of past days", () => {
+  function bench({ days = 3, age = DAY_MS, dailyDatasetBytes = 0 } = {}) {
     const state = new MetastoreState();
     const stampNanos = BigInt(START_MS + days * DAY_MS) * 1_000_000n;
     const random = seededRandom(4);
@@ -85,9 +95,9 @@ describe("the tier planner", () => {
       proposer: { record, now: () => state.now },
       state: () => state,
       cutoffs: cutoffsAt(state.now.wallMs, () => ({ "5m": age })),
-      gatherDatasetBytes,
+      dailyDatasetBytes,
     };
-    return { state, plan: () => planTiers(deps, signal), proposals: () => proposals };
+    return { state, plan: () => planPastDays(deps, signal), proposals: () => proposals };
   }
 
   it("creates the jobs that are due, once", async () => {
@@ -98,8 +108,8 @@ describe("the tier planner", () => {
   });
 
   it.each([
-    ["no tenant uses tiers", { age: 0 }],
-    ["there are too few blocks to gather", { age: 0, gatherDatasetBytes: 1_000 }],
+    ["no tenant uses downsampling", { age: 0 }],
+    ["there are too few blocks for daily compaction", { age: 0, dailyDatasetBytes: 1_000 }],
     ["no data is old enough", { days: 1 }],
   ])("proposes nothing while %s", async (_, sketch) => {
     const { plan, proposals } = bench(sketch);

@@ -4,24 +4,24 @@ import type { Decision } from "../../services/metastore/src/compaction/decision.
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import {
   BACKLOG_INTERVAL_MS,
-  gatherRuleOf,
-  tierCutoffsOf,
-} from "../../services/metastore/src/leader/tier-planner.ts";
+  dailyRuleOf,
+  downsamplingCutoffsOf,
+} from "../../services/metastore/src/leader/past-day-planner.ts";
 import type { MetaNode } from "./node.ts";
 import type { ReplicatedLog } from "./replicated-log.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { Swarm } from "./swarm.ts";
 import type { World } from "./world.ts";
-import { dueTierJobs, planTierJobs } from "../../services/metastore/src/planning/due-tier-jobs.ts";
+import { duePastDayJobs, planPastDayJobs } from "../../services/metastore/src/planning/past-day-jobs.ts";
 import type { Rule } from "../../services/metastore/src/leader/retention/cutoffs.ts";
 import { encodeDecisions } from "../../services/metastore/src/state/command-codec.ts";
 import { planRollups } from "../../services/metastore/src/planning/due-rollups.ts";
-import type { TierPlan } from "../../services/metastore/src/compaction/tier-plan.ts";
+import type { PastDayPlan } from "../../services/metastore/src/compaction/past-day-plan.ts";
 
 /**
- * Simulates the loops in which the leader periodically creates tier jobs and rollup jobs.
+ * Simulates the loops in which the leader periodically creates past-day jobs and rollup jobs.
  */
-export class TierPlanner {
+export class PastDayPlanner {
   readonly #world: World;
   readonly #log: ReplicatedLog;
 
@@ -32,18 +32,18 @@ export class TierPlanner {
 
   *planUntilCrash(node: MetaNode): Steps<void> {
     const { queue, swarm } = this.#world;
-    const { planIntervalMs } = swarm.tiers;
+    const { planIntervalMs } = swarm.pastDays;
     let pauseMs = planIntervalMs;
     for (;;) {
       yield* wait<void>((resume) => queue.after(pauseMs, resume));
       pauseMs = planIntervalMs;
       if (this.#log.leader !== node) continue;
-      const plan = tierPlanOf(node.state, swarm, node.clock.nowMs());
+      const plan = pastDayPlanOf(node.state, swarm, node.clock.nowMs());
       if (plan && !isPlanned(node.state, plan)) {
         pauseMs = Math.min(planIntervalMs, BACKLOG_INTERVAL_MS);
-        const { decisions } = planTierJobs(node.state, plan);
+        const { decisions } = planPastDayJobs(node.state, plan);
         if (decisions.length > 0)
-          yield* this.#log.propose(node, { type: "tiers" }, (envelope) =>
+          yield* this.#log.propose(node, { type: "pastDays" }, (envelope) =>
             encodeDecisions(decisions, envelope),
           );
       }
@@ -56,27 +56,31 @@ export class TierPlanner {
   }
 }
 
-export function dueRollups(state: MetastoreState, { tiers }: Swarm, nowMs: number): Decision[] {
-  return atOnce(planRollups(state, { nowMs, minBytes: tiers.rollupMinBytes, expiryMsOf: () => 0 }));
+export function dueRollups(state: MetastoreState, { pastDays }: Swarm, nowMs: number): Decision[] {
+  return atOnce(planRollups(state, { nowMs, minBytes: pastDays.rollupMinBytes, expiryMsOf: () => 0 }));
 }
 
-/** Returns the tier plan for `nowMs`, or undefined if there is nothing to plan. */
-export function tierPlanOf(state: MetastoreState, { tiers }: Swarm, nowMs: number): TierPlan | undefined {
-  const { settleMs, maxJobs, maxBlocks, maxBytes } = tiers;
+/** Returns the past-day plan for `nowMs`, or undefined if there is nothing to plan. */
+export function pastDayPlanOf(
+  state: MetastoreState,
+  { pastDays }: Swarm,
+  nowMs: number,
+): PastDayPlan | undefined {
+  const { settleMs, maxJobs, maxBlocks, maxBytes } = pastDays;
   const times = { nowMs, settleMs };
   const beforeMs = (rule: Rule, tenant = ""): number => {
-    const ageMs = tiers.ages[tenant]?.[rule === "compaction_downsample_5m_after" ? "5m" : "1h"];
+    const ageMs = pastDays.ages[tenant]?.[rule === "compaction_downsample_5m_after" ? "5m" : "1h"];
     return ageMs ? nowMs - ageMs : 0;
   };
-  const cutoffs = tierCutoffsOf(state.index.tenants(), { beforeMs }, settleMs);
-  const gather = tiers.gather && gatherRuleOf(times, tiers.gather);
-  if (cutoffs.length === 0 && !gather) return undefined;
-  return { cutoffs, maxJobs, maxBlocks, maxBytes, ...(gather && { gather }) };
+  const cutoffs = downsamplingCutoffsOf(state.index.tenants(), { beforeMs }, settleMs);
+  const daily = pastDays.daily && dailyRuleOf(times, pastDays.daily);
+  if (cutoffs.length === 0 && !daily) return undefined;
+  return { cutoffs, maxJobs, maxBlocks, maxBytes, ...(daily && { daily }) };
 }
 
 /** Returns whether every job required by `plan` has already been created. */
-export function isPlanned({ index, compaction }: MetastoreState, plan: TierPlan): boolean {
+export function isPlanned({ index, compaction }: MetastoreState, plan: PastDayPlan): boolean {
   const { jobs, notes } = compaction;
-  const { due, isComplete } = dueTierJobs({ index, jobs, notes }, plan);
+  const { due, isComplete } = duePastDayJobs({ index, jobs, notes }, plan);
   return isComplete && due.length === 0;
 }

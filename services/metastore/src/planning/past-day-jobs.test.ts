@@ -6,8 +6,8 @@ import { BlockNotes } from "../compaction/block-notes.ts";
 import { JobTable } from "../compaction/job-table.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
-import { dueTierJobs } from "./due-tier-jobs.ts";
-import type { TierCutoff, TierPlan } from "../compaction/tier-plan.ts";
+import { duePastDayJobs } from "./past-day-jobs.ts";
+import type { DownsamplingCutoff, PastDayPlan } from "../compaction/past-day-plan.ts";
 
 const [FIVE_MINUTES, ONE_HOUR] = [DOWNSAMPLED_KINDS[0]!, DOWNSAMPLED_KINDS[1]!];
 const random = seededRandom(2);
@@ -26,13 +26,13 @@ interface Sketch {
 }
 
 /**
- * Builds an index from `blocks` and returns the tier jobs that are due. Each block has a
+ * Builds an index from `blocks` and returns the past-day jobs that are due. Each block has a
  * single-letter name, and the blocks are given ascending IDs in the order listed.
  */
 function dueOf(
   blocks: Readonly<Record<string, Sketch>>,
-  cutoffs: readonly Partial<TierCutoff>[],
-  limits: Partial<TierPlan> = {},
+  cutoffs: readonly Partial<DownsamplingCutoff>[],
+  limits: Partial<PastDayPlan> = {},
 ): { jobs: string[]; isComplete: boolean } {
   const index = new BlockIndex();
   const jobs = new JobTable();
@@ -76,7 +76,7 @@ function dueOf(
       ...cutoff,
     })),
   };
-  const { due, isComplete } = dueTierJobs({ index, jobs, notes }, plan);
+  const { due, isComplete } = duePastDayJobs({ index, jobs, notes }, plan);
   return {
     jobs: due.map(
       ({ blocks: sources, targetKind }) =>
@@ -106,8 +106,8 @@ function jobOf(number: number, fields: { blocks: readonly string[]; targetKind?:
 
 const dayEnds = (days: number, offsetMs = 0): number => START_MS + days * DAY_MS + offsetMs;
 
-describe("the data due for a tier", () => {
-  it.each<[string, Record<string, Sketch>, Partial<TierCutoff>[], string[]]>([
+describe("the data due for downsampling", () => {
+  it.each<[string, Record<string, Sketch>, Partial<DownsamplingCutoff>[], string[]]>([
     ["is empty without a cutoff", { a: { to: 1 } }, [], []],
     ["combines the blocks of a day", { a: { to: 1 }, b: { to: 23 } }, [{}], ["ab>5"]],
     ["can be a single block", { a: { to: 1 } }, [{}], ["a>5"]],
@@ -129,7 +129,7 @@ describe("the data due for a tier", () => {
       [],
     ],
     [
-      "excludes blocks that already belong to the tier",
+      "excludes blocks that already have the resolution",
       { a: { to: 1, level: 5 }, b: { to: 1, level: 6 } },
       [{}],
       [],
@@ -142,9 +142,9 @@ describe("the data due for a tier", () => {
       [{}],
       ["b>5", "ac>5"],
     ],
-    ["goes to the coarsest tier", { a: { to: 1 } }, [{}, { kind: ONE_HOUR }], ["a>6"]],
+    ["goes to the coarsest resolution", { a: { to: 1 } }, [{}, { kind: ONE_HOUR }], ["a>6"]],
     [
-      "goes to the finer tier until the coarser one is due",
+      "goes to the finer resolution until the coarser one is due",
       { a: { to: 1 }, b: { to: 25 } },
       [{ beforeMs: dayEnds(2) }, { kind: ONE_HOUR, beforeMs: dayEnds(1) }],
       ["a>6", "b>5"],
@@ -159,7 +159,7 @@ describe("the data due for a tier", () => {
     expect(dueOf(blocks, cutoffs)).toEqual({ jobs: want, isComplete: true });
   });
 
-  it.each<[string, Record<string, Sketch>, Partial<TierPlan>, string[], boolean]>([
+  it.each<[string, Record<string, Sketch>, Partial<PastDayPlan>, string[], boolean]>([
     [
       "blocks per job",
       { a: { to: 1 }, b: { to: 1 }, c: { to: 1 }, d: { to: 1 } },
@@ -193,7 +193,7 @@ describe("the data due for a tier", () => {
     expect(dueOf(blocks, [{}], limits)).toEqual({ jobs: want, isComplete });
   });
 
-  it("waits while the maximum number of tier jobs exists", () => {
+  it("waits while the maximum number of past-day jobs exists", () => {
     const jobs = new JobTable();
     const index = new BlockIndex();
     const ids = [1, 2].map((n) => ulidAt(START_MS + n, random));
@@ -204,7 +204,7 @@ describe("the data due for a tier", () => {
       maxJobs: 1,
       cutoffs: [{ tenant: "acme", kind: FIVE_MINUTES, beforeMs: dayEnds(1) }],
     };
-    expect(dueTierJobs({ index, jobs, notes: new BlockNotes() }, plan)).toEqual({
+    expect(duePastDayJobs({ index, jobs, notes: new BlockNotes() }, plan)).toEqual({
       due: [],
       isComplete: false,
     });

@@ -17,7 +17,7 @@ const ofLevel = (level: number, fields: Partial<BlockMeta> = {}): BlockMeta =>
   block(ulidAt(START_MS + made++, random), { kind: kindOfLevel(level), tenant: "acme", ...fields });
 
 /**
- * Returns the result that a worker would report after summing all the source rows of a tier job
+ * Returns the result that a worker would report after summing all the source rows of a past-day job
  * into a single row.
  */
 function summed(run: DeletingState, number: number): { outputs: BlockMeta[]; summedRows: number } {
@@ -40,14 +40,14 @@ function jobOf({ state }: DeletingState, number: number): CompactionJob {
 function planned(...blocks: BlockMeta[]): DeletingState {
   const run = new DeletingState();
   run.register(...blocks);
-  run.planTiers(DAY_END_MS);
+  run.planPastDays(DAY_END_MS);
   return run;
 }
 
 const live = ({ state }: DeletingState): [string, number][] =>
   Array.from(state.index.blockRefs(), ({ id, kind }) => [id, kind.storedLevel]);
 
-describe("a tier job", () => {
+describe("a past-day job", () => {
   const sources = [ofLevel(3), ofLevel(3)];
   const ids = sources.map(({ id }) => id);
 
@@ -59,14 +59,14 @@ describe("a tier job", () => {
     expect(compactions.map(({ level, outputLevel }) => [level, outputLevel])).toEqual([[3, 5]]);
   });
 
-  it("replaces its sources with a block of the tier, which is only summed again for a coarser one", () => {
+  it("replaces its sources with a downsampled block, which is only summed again for a coarser resolution", () => {
     const run = planned(...sources);
     const [claim] = run.poll().assigned;
     const { outputs, summedRows } = summed(run, claim!.job);
     expect(run.finish(claim!, outputs, {}, summedRows).rejections).toEqual([]);
     expect(live(run)).toEqual([[outputs[0]!.id, 5]]);
-    expect(run.planTiers(DAY_END_MS)).toEqual({ jobCount: 0, isComplete: true });
-    expect(run.planTiers(DAY_END_MS, "1h")).toEqual({ jobCount: 1, isComplete: true });
+    expect(run.planPastDays(DAY_END_MS)).toEqual({ jobCount: 0, isComplete: true });
+    expect(run.planPastDays(DAY_END_MS, "1h")).toEqual({ jobCount: 1, isComplete: true });
   });
 
   it("comes after merges and rewrites", () => {
@@ -96,13 +96,13 @@ describe("a tier job", () => {
     for (let n = 0; n < run.settings.maxFailures; n++) run.fail(run.poll().assigned[0]!);
     expect(run.state.compaction.jobs.count).toBe(0);
     expect(run.poll().assigned).toEqual([]);
-    expect(run.planTiers(DAY_END_MS)).toMatchObject({ jobCount: 2 });
+    expect(run.planPastDays(DAY_END_MS)).toMatchObject({ jobCount: 2 });
     for (let n = 0; n < run.settings.maxFailures; n++) {
       const claims = run.poll().assigned;
       run.fail(claims.find(({ job }) => jobOf(run, job).blocks[0] === ids[0])!);
     }
     expect(run.state.compaction.notes.isQuarantined(ids[0]!)).toBe(true);
-    expect(run.planTiers(DAY_END_MS)).toMatchObject({ jobCount: 0 });
+    expect(run.planPastDays(DAY_END_MS)).toMatchObject({ jobCount: 0 });
   });
 
   it("ends when one of its sources expires", () => {
@@ -126,7 +126,7 @@ describe("a tier job", () => {
     expect(jobOf(run, again!.job)).toMatchObject({ deletionsUpTo: number, failures: 0 });
   });
 
-  it("applies deletions, and a tier block with deleted rows is rewritten at its level", () => {
+  it("applies deletions, and a downsampled block with deleted rows is rewritten at its level", () => {
     const pod = { matchers: [{ name: "pod", operator: "=" as const, value: "a" }] };
     const run = planned(...sources);
     const number = run.delete(pod);

@@ -1,41 +1,41 @@
 /**
- * Plans the jobs that merge blocks from past days into tiers (levels 4 to 6). A block belongs to
- * the UTC day that contains its newest data.
+ * Plans the jobs for past days: downsampling and daily compaction. A block belongs to the UTC day
+ * that contains its newest data.
  *
- * Once a day is old enough for a tier, that day's blocks are grouped by tenant, shard and kind,
- * and each group is packed into as few jobs as possible. Each job sums its sources into one block
- * in the coarsest eligible tier. If a day is not eligible for summing, its small blocks are instead
- * gathered into larger blocks, with their rows unchanged.
+ * Once a day is old enough to be downsampled, its blocks are grouped by tenant, shard and kind, and
+ * each group is packed into as few jobs as possible. Each job sums its sources into one block of
+ * the coarsest resolution that is due. Otherwise, daily compaction merges the day's small blocks
+ * into larger ones, with their rows unchanged.
  *
- * Late-arriving data is summed by a separate job. The result is not merged with the blocks already
- * in the tier, so a day can end up with several blocks in one tier.
+ * Late data is downsampled by a separate job, whose output is not merged with the earlier ones. A
+ * day can therefore have several blocks of one resolution.
  */
 import { dayOf, compareKinds, DAILY, isBelowMaxLevel, type BlockKind } from "@hearth/block";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import type { Partition } from "../block-index/partition.ts";
-import { gatheredTogether, isGatherable } from "./gather-days.ts";
+import { dailyGroups, isDueForDaily } from "./daily-compaction.ts";
 import type { BlockNotes } from "../compaction/block-notes.ts";
-import { isTierJob, type JobTable } from "../compaction/job-table.ts";
+import { isPastDayJob, type JobTable } from "../compaction/job-table.ts";
 import type { ReadyJob } from "../compaction/waiting-blocks.ts";
 import type { Decision } from "../compaction/decision.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
-import type { GatherRule, TierCutoff, TierPlan } from "../compaction/tier-plan.ts";
+import type { DailyRule, DownsamplingCutoff, PastDayPlan } from "../compaction/past-day-plan.ts";
 
-/** The metastore state that is needed to plan tier jobs. */
-export interface TierView {
+/** The metastore state that is needed to plan past-day jobs. */
+export interface PastDayView {
   readonly index: BlockIndex;
   readonly jobs: JobTable;
   readonly notes: BlockNotes;
 }
 
-/** The source blocks for a tier job that is ready to be created. */
-export interface DueTierJob extends ReadyJob {
+/** The source blocks for a past-day job that is ready to be created. */
+export interface PastDayJob extends ReadyJob {
   readonly targetKind: BlockKind;
 }
 
-export interface TierDecisions {
+export interface PastDayDecisions {
   readonly decisions: readonly Decision[];
   /** False if planning stopped at a limit, so that more work is due. */
   readonly isComplete: boolean;
@@ -52,9 +52,9 @@ interface DueGroup {
   readonly blocks: BlockRef[];
 }
 
-/** Plans the jobs that gather or sum past days. They wait until a worker has nothing else to do. */
-export function planTierJobs({ index, compaction }: MetastoreState, plan: TierPlan): TierDecisions {
-  const { due, isComplete } = dueTierJobs({ index, jobs: compaction.jobs, notes: compaction.notes }, plan);
+/** Plans the jobs for past days. They wait until a worker has nothing else to do. */
+export function planPastDayJobs({ index, compaction }: MetastoreState, plan: PastDayPlan): PastDayDecisions {
+  const { due, isComplete } = duePastDayJobs({ index, jobs: compaction.jobs, notes: compaction.notes }, plan);
   const decisions = due.map(({ blocks, targetKind }): Decision => ({
     type: "add-job",
     work: "merge",
@@ -65,15 +65,15 @@ export function planTierJobs({ index, compaction }: MetastoreState, plan: TierPl
 }
 
 /**
- * Returns the tier jobs that are due, staying within `plan.maxJobs`. The jobs are sorted by tenant,
- * day, shard and kind.
+ * Returns the past-day jobs that are due, staying within `plan.maxJobs`. The jobs are sorted by
+ * tenant, day, shard and kind.
  */
-export function dueTierJobs(
-  view: TierView,
-  plan: TierPlan,
-): { readonly due: readonly DueTierJob[]; readonly isComplete: boolean } {
+export function duePastDayJobs(
+  view: PastDayView,
+  plan: PastDayPlan,
+): { readonly due: readonly PastDayJob[]; readonly isComplete: boolean } {
   const freeSlots = freeJobSlots(view.jobs, plan);
-  const due: DueTierJob[] = [];
+  const due: PastDayJob[] = [];
   for (const group of dueGroups(view, plan)) {
     for (const job of jobsOf(group, view, plan)) {
       if (due.length >= freeSlots) return { due, isComplete: false };
@@ -83,19 +83,19 @@ export function dueTierJobs(
   return { due, isComplete: true };
 }
 
-/** Returns how many more tier jobs there may be. Jobs with a backoff don't count. */
-function freeJobSlots(jobs: JobTable, { maxJobs }: TierPlan): number {
-  return maxJobs - Array.from(jobs.all()).filter((job) => isTierJob(job) && !job.backoff).length;
+/** Returns how many more past-day jobs there may be. Jobs with a backoff don't count. */
+function freeJobSlots(jobs: JobTable, { maxJobs }: PastDayPlan): number {
+  return maxJobs - Array.from(jobs.all()).filter((job) => isPastDayJob(job) && !job.backoff).length;
 }
 
-function dueGroups(view: TierView, { cutoffs, gather }: TierPlan): DueGroup[] {
+function dueGroups(view: PastDayView, { cutoffs, daily }: PastDayPlan): DueGroup[] {
   const byTenant = Map.groupBy(cutoffs, ({ tenant }) => tenant);
   const groups = new Map<string, DueGroup>();
   for (const [, partition] of view.index.partitions()) {
     for (const tenant of partition.tenants.keys()) {
       const ofTenant = byTenant.get(tenant) ?? [];
-      if (ofTenant.length > 0 || gather)
-        addDue(groups, { partition, tenant, cutoffs: ofTenant, gather, ...view });
+      if (ofTenant.length > 0 || daily)
+        addDue(groups, { partition, tenant, cutoffs: ofTenant, daily, ...view });
     }
   }
   return [...groups.values()].sort(compareGroups);
@@ -107,21 +107,21 @@ function addDue(
     partition,
     tenant,
     cutoffs,
-    gather,
+    daily,
     jobs,
     notes,
   }: {
     partition: Partition;
     tenant: string;
-    cutoffs: readonly TierCutoff[];
-    gather: GatherRule | undefined;
+    cutoffs: readonly DownsamplingCutoff[];
+    daily: DailyRule | undefined;
     jobs: JobTable;
     notes: BlockNotes;
   },
 ): void {
-  const latestMs = Math.max(gather?.beforeMs ?? 0, ...cutoffs.map(({ beforeMs }) => beforeMs));
+  const latestMs = Math.max(daily?.beforeMs ?? 0, ...cutoffs.map(({ beforeMs }) => beforeMs));
   if (partition.minTimeMs >= latestMs) return;
-  if (cutoffs.length === 0 && partition.maxTimeMs < gather!.sinceMs - DAY_MS) return;
+  if (cutoffs.length === 0 && partition.maxTimeMs < daily!.sinceMs - DAY_MS) return;
   for (const [shard, rows] of partition.tenants.get(tenant)!.shards) {
     for (let position = 0; position < rows.count; position++) {
       const row = rows.at(position);
@@ -130,8 +130,8 @@ function addDue(
       if (dayEndMs > latestMs) continue;
       const block = partition.blockRef(row);
       const { id, kind } = block;
-      const canGather = gather !== undefined && isGatherable(block, dayEndMs, gather);
-      const targetKind = dueResolution(kind, dayEndMs, cutoffs) ?? (canGather ? DAILY : undefined);
+      const isDaily = daily !== undefined && isDueForDaily(block, dayEndMs, daily);
+      const targetKind = dueResolution(kind, dayEndMs, cutoffs) ?? (isDaily ? DAILY : undefined);
       if (!targetKind || jobs.ofBlock(id) || notes.isQuarantined(id)) continue;
       const key = `${tenant}/${day}/${shard}/${kind.storedLevel}`;
       const group = groups.get(key);
@@ -145,7 +145,7 @@ function addDue(
 function dueResolution(
   kind: BlockKind,
   dayEndMs: number,
-  cutoffs: readonly TierCutoff[],
+  cutoffs: readonly DownsamplingCutoff[],
 ): BlockKind | undefined {
   if (isBelowMaxLevel(kind)) return undefined;
   let due: BlockKind | undefined;
@@ -157,24 +157,24 @@ function dueResolution(
 
 function* jobsOf(
   { tenant, shard, kind, targetKind, blocks }: DueGroup,
-  view: TierView,
-  plan: TierPlan,
-): Generator<DueTierJob> {
+  view: PastDayView,
+  plan: PastDayPlan,
+): Generator<PastDayJob> {
   const sorted = blocks.sort((a, b) => (a.id < b.id ? -1 : 1));
   const together =
     targetKind.type === "daily"
-      ? gatheredTogether(sorted, view, plan)
-      : summedTogether(sorted, view.notes, plan);
+      ? dailyGroups(sorted, view, plan)
+      : downsamplingGroups(sorted, view.notes, plan);
   for (const taken of together) {
     const sizeBytes = taken.reduce((sum, block) => sum + block.sizeBytes, 0);
     yield { tenant, shard, kind, targetKind, blocks: taken, sizeBytes };
   }
 }
 
-function* summedTogether(
+function* downsamplingGroups(
   blocks: readonly BlockRef[],
   notes: BlockNotes,
-  { maxBlocks, maxBytes }: TierPlan,
+  { maxBlocks, maxBytes }: PastDayPlan,
 ): Generator<readonly BlockRef[]> {
   let taken: BlockRef[] = [];
   let sizeBytes = 0;

@@ -7,8 +7,8 @@ import { BlockNotes } from "../compaction/block-notes.ts";
 import { JobTable } from "../compaction/job-table.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
-import { dueTierJobs } from "./due-tier-jobs.ts";
-import type { TierPlan } from "../compaction/tier-plan.ts";
+import { duePastDayJobs } from "./past-day-jobs.ts";
+import type { PastDayPlan } from "../compaction/past-day-plan.ts";
 
 const random = seededRandom(5);
 const RULE = {
@@ -32,14 +32,14 @@ interface Sketch {
 }
 
 /**
- * Builds an index from `blocks` and returns the planned gather jobs, which combine blocks from the
+ * Builds an index from `blocks` and returns the planned daily jobs, which combine blocks from the
  * same day. Each block has a single-letter name, and block IDs increase in the order the blocks are
  * listed.
  */
-function gathered(
+function compacted(
   blocks: Readonly<Record<string, Sketch>>,
   rule: Partial<typeof RULE> = {},
-  limits: Partial<TierPlan> = {},
+  limits: Partial<PastDayPlan> = {},
 ): string[] {
   const index = new BlockIndex();
   const notes = new BlockNotes();
@@ -57,8 +57,8 @@ function gathered(
     if (note === "solo") notes.set(id, { type: note });
     if (note === "quarantined") notes.set(id, { type: note, reason: "", sinceMs: 0 });
   }
-  const plan = { ...LIMITS, ...limits, gather: { ...RULE, ...rule } };
-  const { due } = dueTierJobs({ index, jobs: new JobTable(), notes }, plan);
+  const plan = { ...LIMITS, ...limits, daily: { ...RULE, ...rule } };
+  const { due } = duePastDayJobs({ index, jobs: new JobTable(), notes }, plan);
   return due.map(
     ({ blocks: sources, targetKind }) =>
       `${sources.map(({ id }) => names.get(id)).join("")}${targetKind.type === "daily" ? "" : `>${targetKind.storedLevel}`}`,
@@ -67,11 +67,11 @@ function gathered(
 
 describe("small blocks of a past day", () => {
   it.each<[string, Record<string, Sketch>, Partial<typeof RULE>, string[]]>([
-    ["are gathered", { a: {}, b: { hour: 23 } }, {}, ["ab"]],
-    ["are gathered per day", { a: {}, b: { hour: 25 }, c: {} }, { beforeMs: START_MS + 2 * DAY_MS }, ["ac"]],
-    ["are gathered per shard", { a: {}, b: { shard: 2 }, c: {} }, {}, ["ac"]],
+    ["are compacted", { a: {}, b: { hour: 23 } }, {}, ["ab"]],
+    ["are compacted per day", { a: {}, b: { hour: 25 }, c: {} }, { beforeMs: START_MS + 2 * DAY_MS }, ["ac"]],
+    ["are compacted per shard", { a: {}, b: { shard: 2 }, c: {} }, {}, ["ac"]],
     [
-      "are gathered per tenant, for all tenants",
+      "are compacted per tenant, for all tenants",
       { a: {}, b: { tenant: "b" }, c: {}, d: { tenant: "b" } },
       {},
       ["ac", "bd"],
@@ -87,7 +87,7 @@ describe("small blocks of a past day", () => {
     ["are kept if they are large", { a: {}, b: { bytes: [6, 6, 9] }, c: {} }, {}, ["ac"]],
     ["are kept while they can still be merged", { a: { level: 2 }, b: { level: 2 } }, {}, []],
     [
-      "are kept if they belong to a tier",
+      "are kept if they are daily or downsampled already",
       { a: { level: 4 }, b: { level: 4 }, c: { level: 5 }, d: { level: 5 } },
       {},
       [],
@@ -95,7 +95,7 @@ describe("small blocks of a past day", () => {
     ["are kept in quarantine", { a: {}, b: { note: "quarantined" }, c: {} }, {}, ["ac"]],
     ["are kept if they failed together with others", { a: {}, b: { note: "solo" }, c: {} }, {}, ["ac"]],
   ])("%s", (_, blocks, rule, want) => {
-    expect(gathered(blocks, rule)).toEqual(want);
+    expect(compacted(blocks, rule)).toEqual(want);
   });
 
   it.each<[string, Record<string, Sketch>, string[]]>([
@@ -116,13 +116,13 @@ describe("small blocks of a past day", () => {
     ],
     ["blocks", { a: {}, b: {}, c: {}, d: {}, e: {}, f: {} }, ["abcd", "ef"]],
     ["blocks, and the remaining ones if they are enough", { a: {}, b: {}, c: {}, d: {}, e: {} }, ["abcd"]],
-  ])("are gathered within the limit of %s", (_, blocks, want) => {
-    expect(gathered(blocks)).toEqual(want);
+  ])("are compacted within the limit of %s", (_, blocks, want) => {
+    expect(compacted(blocks)).toEqual(want);
   });
 
   it("are summed instead if that is due", () => {
     const cutoffs = [{ tenant: "acme", kind: DOWNSAMPLED_KINDS[0]!, beforeMs: START_MS + DAY_MS }];
-    expect(gathered({ a: {}, b: {}, c: { level: 4 } }, {}, { cutoffs })).toEqual(["ab>5", "c>5"]);
+    expect(compacted({ a: {}, b: {}, c: { level: 4 } }, {}, { cutoffs })).toEqual(["ab>5", "c>5"]);
   });
 
   it("are in at most one job each, within all limits", () => {
@@ -131,7 +131,7 @@ describe("small blocks of a past day", () => {
       fc.property(fc.array(bytes, { maxLength: 20 }), (sizes) => {
         const names = sizes.map((_, at) => String.fromCharCode(97 + at));
         const blocks = Object.fromEntries(names.map((name, at) => [name, { bytes: sizes[at]! }]));
-        const jobs = gathered(blocks);
+        const jobs = compacted(blocks);
         expect(new Set(jobs.join("")).size).toBe(jobs.join("").length);
         for (const job of jobs) {
           const of = job.split("").map((name) => blocks[name]!.bytes);

@@ -19,7 +19,7 @@ const SUMMED_TIMEOUT_MS = 90_000;
 const WITHOUT_WORKER = "-target=distributor,segment-writer,metastore,query-frontend,query-backend";
 /**
  * Configuration that shortens the compaction and cleanup delays to one second, so that blocks reach
- * their tiers quickly.
+ * their resolutions quickly.
  */
 const QUICK = `metastore:
   cleanupdelay: 1s
@@ -36,7 +36,7 @@ const OVERRIDES = `overrides:
 `;
 /**
  * The base timestamp for the test profiles. It is far enough in the past for them to qualify for
- * every tier.
+ * every resolution.
  */
 const ORIGIN_MS = Date.UTC(2026, 2, 2, 10);
 const DAY = { start: ORIGIN_MS - 600 * MINUTE_MS, end: ORIGIN_MS + 840 * MINUTE_MS };
@@ -60,12 +60,12 @@ interface Report {
   readonly tenants: readonly {
     readonly tenant: string;
     readonly blockCount: number;
-    readonly tiers?: readonly { readonly level: number; readonly blockCount?: number }[];
+    readonly downsampling?: readonly { readonly level: number; readonly blockCount?: number }[];
   }[];
 }
 
-describe("days that are due for a tier", () => {
-  const folder = temporaryFolder("tiers");
+describe("days that are due for downsampling", () => {
+  const folder = temporaryFolder("downsampling");
   let server: ServerProcess;
   /** The checks that ran on the first server, where nothing was compacted yet. */
   const beforeCompaction: PromiseSettledResult<void>[] = [];
@@ -120,14 +120,14 @@ describe("days that are due for a tier", () => {
   };
 
   /**
-   * Returns the levels of the tiers that hold a tenant's blocks, or undefined if some of the blocks
-   * have not reached a tier yet.
+   * Returns the levels of a tenant's downsampled blocks, or undefined if some of the blocks
+   * are not downsampled yet.
    */
-  const tiersOf = async (tenant: string): Promise<number[] | undefined> => {
+  const downsampledLevelsOf = async (tenant: string): Promise<number[] | undefined> => {
     const found = await reportOf(tenant);
-    const tiers = (found?.tiers ?? []).filter(({ blockCount = 0 }) => blockCount > 0);
-    const summed = tiers.reduce((sum, { blockCount = 0 }) => sum + blockCount, 0);
-    return found && summed === found.blockCount ? tiers.map(({ level }) => level) : undefined;
+    const downsampling = (found?.downsampling ?? []).filter(({ blockCount = 0 }) => blockCount > 0);
+    const summed = downsampling.reduce((sum, { blockCount = 0 }) => sum + blockCount, 0);
+    return found && summed === found.blockCount ? downsampling.map(({ level }) => level) : undefined;
   };
 
   it.each([
@@ -136,7 +136,7 @@ describe("days that are due for a tier", () => {
   ])(
     "are summed: all blocks of $tenant have level $levels, and queries return the same results as before",
     async ({ tenant, levels, points }) => {
-      await waitUntil(async () => String(await tiersOf(tenant)) === levels, {
+      await waitUntil(async () => String(await downsampledLevelsOf(tenant)) === levels, {
         timeoutMs: SUMMED_TIMEOUT_MS,
         what: () => `${tenant} is summed\n${server.logs}`,
       });
@@ -168,7 +168,11 @@ describe("days that are due for a tier", () => {
       state: "compacted",
       isReady: async () => (await reportOf("random"))?.blockCount === 1,
     },
-    { tenant: "random-5m", state: "summed", isReady: async () => String(await tiersOf("random-5m")) === "5" },
+    {
+      tenant: "random-5m",
+      state: "summed",
+      isReady: async () => String(await downsampledLevelsOf("random-5m")) === "5",
+    },
   ])(
     "have exact function totals once they are $state",
     async ({ tenant, state, isReady }) => {
@@ -184,7 +188,7 @@ describe("days that are due for a tier", () => {
   it(
     "keep the addresses and build IDs of unnamed frames",
     async () => {
-      await waitUntil(async () => String(await tiersOf("ebpf")) === "5", {
+      await waitUntil(async () => String(await downsampledLevelsOf("ebpf")) === "5", {
         timeoutMs: SUMMED_TIMEOUT_MS,
         what: () => `ebpf is summed\n${server.logs}`,
       });

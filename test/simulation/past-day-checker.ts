@@ -26,11 +26,11 @@ const REGISTERED: ReadonlyMap<string, Sight> = new Map([
 ]);
 
 /**
- * Checks the scheduling of tier jobs. A tier job may only include blocks that are old enough for
- * the tier, and may only be assigned to a worker that supports tiers. This class also checks that
- * no block is compacted alone before reaching `loneAgeMs`. Failures are reported as invariant P11.
+ * Checks the scheduling of past-day jobs. A past-day job may only include blocks that are old
+ * enough. This class also checks that no block is compacted alone before reaching `loneAgeMs`.
+ * Failures are reported as invariant P11.
  */
-export class TierChecker {
+export class PastDayChecker {
   readonly #world: World;
   readonly #ledger: Ledger;
 
@@ -40,7 +40,7 @@ export class TierChecker {
   }
 
   /**
-   * Called just before a tier planning command is applied.
+   * Called just before a past-day planning command is applied.
    *
    * @returns a callback to run after the command has been applied. The callback checks the newly
    *   created jobs and then calls `look`.
@@ -50,10 +50,10 @@ export class TierChecker {
     const before = new Set(Array.from(compaction.jobs.all(), ({ number }) => number));
     return () => {
       const made = Array.from(compaction.jobs.all()).filter(({ number }) => !before.has(number));
-      if (made.length > 0) this.#world.seen.note("tier jobs created");
+      if (made.length > 0) this.#world.seen.note("past-day jobs created");
       for (const job of made) {
         if (job.type !== "compaction" || !job.targetKind)
-          throw new Violation("P11", `a tier plan created the job ${JSON.stringify(job)}`);
+          throw new Violation("P11", `a past-day plan created the job ${JSON.stringify(job)}`);
         for (const id of job.blocks) this.#checkDue(job, id, state.now.wallMs);
       }
       look();
@@ -61,15 +61,15 @@ export class TierChecker {
   }
 
   /**
-   * Checks that a block is eligible for a tier job. Enough time must have passed since the end of
-   * the block's day, and the block must not have reached the target tier already.
+   * Checks that a block is eligible for a past-day job. Enough time must have passed since the end
+   * of the block's day, and the block must not have reached the target kind already.
    */
   #checkDue({ tenant, targetKind }: CompactionJob, id: string, nowMs: number): void {
-    const { ages, gather, settleMs } = this.#world.swarm.tiers;
+    const { ages, daily, settleMs } = this.#world.swarm.pastDays;
     const life = this.#ledger.live.get(id);
     const target = targetKind!;
     const ageMs = target.type === "downsampled" ? (ages[tenant]?.[target.name] ?? 0) : 0;
-    const isEnabled = target.type === "daily" ? gather : ageMs > 0;
+    const isEnabled = target.type === "daily" ? daily : ageMs > 0;
     if (!life || !isEnabled)
       throw new Violation("P11", `${id} must not be merged into level ${target.storedLevel}`);
     const { kind } = life.object.meta;
@@ -112,7 +112,7 @@ export class TierChecker {
   }
 
   /**
-   * Updates the tier coverage counters for a newly registered block.
+   * Updates the coverage counters for a newly registered block.
    *
    * @param kindOf - returns the kind of the source block with the given ID.
    */
@@ -121,14 +121,14 @@ export class TierChecker {
     if (kind.type === "rollup") seen.note("rollup registered");
     if (!isPastDayKind(kind)) return;
     if (origin?.isRewrite) {
-      seen.note("tier block rewritten");
+      seen.note("downsampled block rewritten");
       return;
     }
     seen.note(REGISTERED.get(kind.type === "downsampled" ? kind.name : "day")!);
     const [source = ""] = origin?.sources ?? [];
     const made = kindOf(source);
     if (made?.type === "downsampled") seen.note("1h block made from 5m blocks");
-    if (made?.type === "daily") seen.note("gathered blocks summed");
+    if (made?.type === "daily") seen.note("daily blocks summed");
   }
 }
 

@@ -84,12 +84,12 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
     const before = new Map(Array.from(state.deletions.table.inForce(), (one) => [one.number, one] as const));
     if (about.type === "blocks") {
       for (const id of about.ids) this.#noteLate(id, state);
-      const givenUp = about.ids.filter((id) => compaction.tombstones.get(id)?.cause === "orphan");
+      const orphaned = about.ids.filter((id) => compaction.tombstones.get(id)?.cause === "orphan");
       return (result) => {
         const rejections = result.type === "blocks-added" ? result.rejections : [];
-        const taken = givenUp.find((id) => !rejections.some(({ block }) => block === id));
+        const taken = orphaned.find((id) => !rejections.some(({ block }) => block === id));
         if (taken !== undefined)
-          throw new Violation("P9", `${taken} was given up, but its registration was accepted`);
+          throw new Violation("P9", `${taken} was discarded, but its registration was accepted`);
         this.#noteDeletions(before, state, []);
         this.#changed(state, about.ids, [], stampMs);
         this.#look(state, about.ids.length > 0);
@@ -218,19 +218,19 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
   #sweeping(state: MetastoreState, ids: readonly string[]): (result: CommandResult) => void {
     const { seen, swarm } = this.#world;
     const { compaction } = state;
-    const isGivenUp = (id: string): boolean => compaction.tombstones.get(id)?.cause === "orphan";
-    const before = new Set(ids.filter(isGivenUp));
+    const isOrphaned = (id: string): boolean => compaction.tombstones.get(id)?.cause === "orphan";
+    const before = new Set(ids.filter(isOrphaned));
     return (result) => {
       if (result.type === "orphans-noted" && result.noted > 0) seen.note("orphan noted");
       for (const id of ids) {
-        if (before.has(id) || !isGivenUp(id)) continue;
-        this.#world.trace(() => `log: ${id} is given up`);
+        if (before.has(id) || !isOrphaned(id)) continue;
+        this.#world.trace(() => `log: ${id} is discarded`);
         this.#ledger.gaveUp(id, state.lastLogTimeMs, swarm.orphans.graceMs);
         const tombstone = compaction.tombstones.get(id)!;
         const object = this.#bucket.objects.get(keyOf(tombstone));
         const origin = object?.type === "block" ? object.meta.origin : undefined;
         if (origin?.sources.every((source) => this.#ledger.live.has(source)))
-          throw new Violation("P9", `the object of ${id} was given up, but its job can still finish`);
+          throw new Violation("P9", `the object of ${id} was discarded, but its job can still finish`);
         seen.note(
           tombstone.kind.type === "segment" ? "segment removed as an orphan" : "output removed as an orphan",
         );

@@ -45,7 +45,7 @@ export class Ledger {
   /** The IDs of the segments whose pushes have been acknowledged to clients. */
   readonly acknowledged = new Set<string>();
   /** The log time at which each object was declared an orphan, keyed by block ID. */
-  readonly #givenUp = new Map<string, number>();
+  readonly #orphaned = new Map<string, number>();
   /** The log time at which each object was written to the bucket, keyed by block ID. */
   readonly #putMs = new Map<string, number>();
   /** The IDs of all segments that have ever been registered. */
@@ -106,7 +106,7 @@ export class Ledger {
   /** Records that the pushes in a segment have been acknowledged to their clients. */
   acknowledge(id: string): void {
     this.acknowledged.add(id);
-    this.#checkGivenUp(id);
+    this.#checkOrphaned(id);
   }
 
   /** Records that a new object was written to the bucket at log time `logMs`. */
@@ -119,20 +119,20 @@ export class Ledger {
    * do so (invariant P9).
    */
   gaveUp(id: string, stampMs: number, graceMs: number): void {
-    this.#givenUp.set(id, stampMs);
-    this.#checkGivenUp(id);
+    this.#orphaned.set(id, stampMs);
+    this.#checkOrphaned(id);
     const ageMs = stampMs - (this.#putMs.get(id) ?? -Infinity);
-    if (ageMs < graceMs) throw new Violation("P9", `the object of ${id} was given up after ${ageMs} ms`);
-    if (this.live.has(id)) throw new Violation("P9", `the registered block ${id} was given up`);
+    if (ageMs < graceMs) throw new Violation("P9", `the object of ${id} was discarded after ${ageMs} ms`);
+    if (this.live.has(id)) throw new Violation("P9", `the registered block ${id} was discarded`);
   }
 
   /**
    * Throws if an acknowledged segment was declared an orphan without ever having been registered,
    * since that would lose its data.
    */
-  #checkGivenUp(id: string): void {
-    if (this.#givenUp.has(id) && this.acknowledged.has(id) && !this.registered.has(id))
-      throw new Violation("P9", `the segment ${id} was acknowledged, but was given up`);
+  #checkOrphaned(id: string): void {
+    if (this.#orphaned.has(id) && this.acknowledged.has(id) && !this.registered.has(id))
+      throw new Violation("P9", `the segment ${id} was acknowledged, but was discarded`);
   }
 
   /**
@@ -145,7 +145,7 @@ export class Ledger {
   deleted(id: string, logMs: number, delayMs: number): void {
     if (this.live.has(id)) throw new Violation("P3", `the object of the registered block ${id} was removed`);
     const life = this.gone.get(id);
-    const removedMs = life?.removedMs ?? this.#givenUp.get(id);
+    const removedMs = life?.removedMs ?? this.#orphaned.get(id);
     if (removedMs === undefined)
       throw new Violation("P5", `the object of ${id} was removed, but was never registered`);
     if (life) life.isDeleted = true;

@@ -164,7 +164,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "dead letters removed after a rejection",
     "services/metastore/src/leader/dead-letters/recover-dead-letters.ts",
-    "return rejection === undefined || rejection === OBJECT_GONE || rejection === GIVEN_UP;",
+    "return rejection === undefined || rejection === OBJECT_GONE || rejection === REMOVED_AS_ORPHAN;",
     "return rejection !== OBJECT_GONE;",
   ),
   bug(
@@ -215,7 +215,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "registration of a removed orphan acknowledged",
     `${COMPACTION}/compaction.ts`,
-    'return tombstone.cause === "orphan" ? GIVEN_UP : undefined;',
+    'return tombstone.cause === "orphan" ? REMOVED_AS_ORPHAN : undefined;',
     "return undefined;",
   ),
   bug(
@@ -245,7 +245,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "dead letters of removed orphans retried forever",
     "services/metastore/src/leader/dead-letters/recover-dead-letters.ts",
-    "return rejection === undefined || rejection === OBJECT_GONE || rejection === GIVEN_UP;",
+    "return rejection === undefined || rejection === OBJECT_GONE || rejection === REMOVED_AS_ORPHAN;",
     "return rejection === undefined;",
   ),
   bug(

@@ -106,7 +106,7 @@ describe("a single metastore node", () => {
     await using metastore = await startMetastore({}, registry);
     const transport = transportOf(metastore);
     await createClient(IndexService, transport).addBlocks({ packedBlocks: [packedBlock(first)] });
-    await createClient(CompactionAdminService, transport).releaseBlocks({ blocks: [first], giveUp: true });
+    await createClient(CompactionAdminService, transport).releaseBlocks({ blocks: [first], discard: true });
     const { body: text } = await registry.expose();
     for (const command of ["add_blocks", "record_decisions"]) {
       expect(text).toContain(`fsm_apply_command_duration_seconds_count{command="${command}"} 1`);
@@ -125,7 +125,7 @@ describe("a single metastore node", () => {
       tenantCount: 1,
     });
     expect(await admin.releaseBlocks({})).toMatchObject({ releasedCount: 0 });
-    await expect(admin.releaseBlocks({ giveUp: true })).rejects.toThrow("name the blocks to give up");
+    await expect(admin.releaseBlocks({ discard: true })).rejects.toThrow("name the blocks to discard");
     await expect(admin.releaseBlocks({ blocks: ["no-id"] })).rejects.toThrow("blocks: not a block id: no-id");
   });
 

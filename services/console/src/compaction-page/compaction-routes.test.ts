@@ -32,9 +32,9 @@ describe("the routes of the compaction page", () => {
         if (failure) throw failure;
         return create(GetCompactionReportResponseSchema, { jobCount: 3, quarantined });
       },
-      releaseBlocks: async ({ blocks, giveUp }) => {
+      releaseBlocks: async ({ blocks, discard }) => {
         if (failure) throw failure;
-        (giveUp ? givenUp : released).push(blocks);
+        (discard ? givenUp : released).push(blocks);
         return create(ReleaseBlocksResponseSchema, { releasedCount: 2 });
       },
     });

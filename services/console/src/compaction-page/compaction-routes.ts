@@ -100,9 +100,9 @@ async function orReject(
  * Returns the blocks to release from quarantine, or to give up (delete), or undefined if the form
  * names none. A release with an empty list applies to all quarantined blocks.
  */
-function changeOf(form: URLSearchParams): { blocks: string[]; giveUp?: true } | undefined {
+function changeOf(form: URLSearchParams): { blocks: string[]; discard?: true } | undefined {
   const givenUp = form.getAll(GIVE_UP);
-  if (givenUp.length > 0) return { blocks: givenUp, giveUp: true };
+  if (givenUp.length > 0) return { blocks: givenUp, discard: true };
   const ids = form.getAll("release");
   return ids.length === 0 ? undefined : { blocks: ids.includes(RELEASE_ALL) ? [] : ids };
 }
@@ -111,5 +111,5 @@ function describeChange(form: URLSearchParams): string {
   const change = changeOf(form);
   if (!change) return "";
   const blocks = [...new Set(change.blocks)].map(shorten);
-  return `${change.giveUp ? "give up" : "release"} ${blocks.length > 0 ? `blocks=${blocks.join(",")}` : "all blocks"}`;
+  return `${change.discard ? "give up" : "release"} ${blocks.length > 0 ? `blocks=${blocks.join(",")}` : "all blocks"}`;
 }

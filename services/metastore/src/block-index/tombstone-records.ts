@@ -34,7 +34,7 @@ export const TOMBSTONE_CAUSES = ["replaced", "corrupt", "partial", "unwanted", "
  * - `replaced`: its successors have its profiles. If they turn out to be corrupt, it is registered
  *   again.
  * - `corrupt`: its sources were registered again in its place, and are its successors. It has none
- *   if an operator gave it up.
+ *   if an operator discarded it.
  * - `partial`: it is a segment that was registered again for only some of its tenants, and the
  *   successors have the profiles of the others. This tombstone takes effect when the segment leaves
  *   the index.

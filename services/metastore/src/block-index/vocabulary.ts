@@ -76,7 +76,7 @@ export class Vocabulary {
     return known(this.#descriptors[number]);
   }
 
-  /** Gives up the shared names. Afterward, the vocabulary may only be read. */
+  /** Releases the shared names. Afterward, the vocabulary may only be read. */
   release(): void {
     for (const descriptor of this.#descriptors) this.names.release(descriptor);
   }

@@ -76,11 +76,11 @@ class Bench {
   }
 
   /**
-   * Releases blocks from quarantine, or drops them from the index if `givesUp` is set. Returns the
+   * Releases blocks from quarantine, or drops them from the index if `discard` is set. Returns the
    * number of blocks affected.
    */
-  release(ids: readonly string[], { givesUp } = { givesUp: false }): number {
-    const decisions = givesUp
+  release(ids: readonly string[], { discard } = { discard: false }): number {
+    const decisions = discard
       ? dropsOf(
           ids.map((id) => ({ id })),
           "unwanted",
@@ -286,11 +286,11 @@ describe("a failed job", () => {
       );
     });
 
-    it("can be given up, and their objects are removed", () => {
+    it("can be discarded, and their objects are removed", () => {
       const copy = again();
-      expect(copy.release([one!], { givesUp: true })).toBe(1);
-      expect(copy.release([one!], { givesUp: true })).toBe(0);
-      expect(copy.release([], { givesUp: true })).toBe(0);
+      expect(copy.release([one!], { discard: true })).toBe(1);
+      expect(copy.release([one!], { discard: true })).toBe(0);
+      expect(copy.release([], { discard: true })).toBe(0);
       copy.restart();
       expect(copy.live).toEqual([two]);
       expect(copy.state.compaction.notes.all().map(([id]) => id)).toEqual([two]);

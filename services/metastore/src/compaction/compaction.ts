@@ -36,8 +36,8 @@ export interface CompactionCapture {
  * an orphan. The block's profiles are not stored anywhere else, so the writer must be told that
  * they are lost.
  */
-export const GIVEN_UP =
-  "its object was found without a registration for long, and is given up: push it again";
+export const REMOVED_AS_ORPHAN =
+  "its object stayed unregistered for too long, and was removed as an orphan: push it again";
 
 /**
  * The reason for rejecting a block whose object may have been removed after the leader looked for
@@ -99,7 +99,7 @@ export class Compaction {
   addBlock(block: NewBlock, now: Now, isRestored = false): string | undefined {
     const tombstone = this.tombstones.get(block.id);
     if (tombstone) {
-      if (!isRestored) return tombstone.cause === "orphan" ? GIVEN_UP : undefined;
+      if (!isRestored) return tombstone.cause === "orphan" ? REMOVED_AS_ORPHAN : undefined;
       const removal = this.jobs.ofBlock(block.id);
       if (removal && removal.leaseEndsMs >= now.logMs) return LOOK_AGAIN;
       this.#deleteTombstone(block.id);

@@ -68,7 +68,7 @@ export const WORKS = ["merge", "rewrite", "removal"] as const;
 export const NOTES = ["solo", "quarantined", "none"] as const;
 export const DROP_CAUSES = ["expired", "unwanted"] as const;
 
-/** A block is `expired` by retention, or `unwanted` because it was deleted or given up. */
+/** A block is `expired` by retention, or `unwanted` because it was deleted or discarded. */
 export type DropCause = (typeof DROP_CAUSES)[number];
 
 export interface NewJob {

@@ -38,7 +38,7 @@ class Run {
   state = new MetastoreState();
   nowMs = START_MS;
   rows = 0;
-  givenUp = 0;
+  orphaned = 0;
   readonly #orphans: BlockMeta[] = [];
   readonly #commands: Uint8Array[] = [];
   readonly workers: Worker[] = [1, 2, 3].map((n) => ({ name: `w${n}`, claims: [] }));
@@ -100,7 +100,7 @@ class Run {
     };
     const result = this.state.apply(encodeNoteOrphans(notes, this.#envelope()));
     if (result.type !== "orphans-noted") throw new Error(`unexpected result of a sweep: type=${result.type}`);
-    this.givenUp += result.removed;
+    this.orphaned += result.removed;
   }
 
   #segment(): BlockMeta {
@@ -181,7 +181,7 @@ class Run {
 describe("compaction with unreliable workers and stale decisions", () => {
   it("loses no row, has each block in one place, and survives restarts", () => {
     let compacted = 0;
-    let givenUp = 0;
+    let orphaned = 0;
     for (let seed = 0; seed < SEEDS; seed++) {
       const run = new Run(seed);
       for (let n = 0; n < STEPS; n++) {
@@ -194,9 +194,9 @@ describe("compaction with unreliable workers and stale decisions", () => {
       expect({ seed, rows: run.rowsNow }).toEqual({ seed, rows: run.rows });
       expect(run.state.digest()).toBe(slowDigest(run.state));
       compacted += [...run.state.compaction.tombstones.all()].length;
-      givenUp += run.givenUp;
+      orphaned += run.orphaned;
     }
     expect(compacted).toBeGreaterThan(SEEDS * 20);
-    expect(givenUp).toBeGreaterThan(SEEDS);
+    expect(orphaned).toBeGreaterThan(SEEDS);
   });
 });

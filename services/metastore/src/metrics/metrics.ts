@@ -253,7 +253,7 @@ export function metastoreMetrics(registry: MetricRegistry) {
     ),
     deadLetters: counter(
       "metastore_dlq_recovery_attempts_total",
-      "Dead letters processed, by outcome: registered, gone (the object no longer exists), given_up (the object had already been given up as an orphan), rejected (moved aside for inspection) or error.",
+      "Dead letters processed, by outcome: registered, gone (the object no longer exists), given_up (the object had already been removed as an orphan), rejected (moved aside for inspection) or error.",
       ["status"],
     ),
   });

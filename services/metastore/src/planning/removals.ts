@@ -94,8 +94,8 @@ export function planRepair(state: State, ids: readonly string[]): Decision[] {
   return hasSources ? [{ type: "request-rebuild" }] : [];
 }
 
-/** Gives up those of the faulty blocks that are registered. Their sources may then come back. */
-export function planGivingUp(state: State, ids: readonly string[]): Decision[] {
+/** Discards those of the faulty blocks that are registered. Their sources may then come back. */
+export function planDiscards(state: State, ids: readonly string[]): Decision[] {
   return [...new Set(ids)].flatMap((id): Decision[] => {
     const ref = state.index.blockRef(id);
     return ref ? [{ type: "discard-object", ref, cause: "corrupt", successors: [] }] : [];

@@ -23,7 +23,7 @@ import {
 } from "../state/compaction-report.ts";
 import type { Job } from "../compaction/job-table.ts";
 import type { StateReader } from "../state-reader.ts";
-import { planGivingUp, planRepair } from "../planning/removals.ts";
+import { planDiscards, planRepair } from "../planning/removals.ts";
 import { planReleases } from "../planning/failed-jobs.ts";
 import { refToWire } from "../compaction/decision-codec.ts";
 
@@ -59,7 +59,7 @@ export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegist
 
 async function releaseBlocks(
   { proposer, reader }: CompactionAdminDeps,
-  { blocks: ids, giveUp: givesUp }: ReleaseBlocksRequest,
+  { blocks: ids, discard }: ReleaseBlocksRequest,
   signal: AbortSignal,
 ): Promise<number> {
   if (ids.length > MAX_IDS) {
@@ -68,12 +68,12 @@ async function releaseBlocks(
   const invalid = ids.find((id) => !isUlid(id));
   if (invalid !== undefined)
     throw new InvalidArgumentError(`blocks: not a block id: ${invalid.slice(0, 64)}`);
-  if (givesUp && ids.length === 0) {
-    throw new InvalidArgumentError("blocks: name the blocks to give up, since their data will be deleted");
+  if (discard && ids.length === 0) {
+    throw new InvalidArgumentError("blocks: name the blocks to discard, since their data will be deleted");
   }
-  if (givesUp) {
+  if (discard) {
     const { drops, repair } = await reader.read(signal, (state) => ({
-      drops: planGivingUp(state, ids),
+      drops: planDiscards(state, ids),
       repair: planRepair(state, ids),
     }));
     await proposer.record([...drops, ...repair], signal);

@@ -127,7 +127,7 @@ start("merge", [early], 5);
 complete(early, blockOf(5, earlyMs));
 rollUp(10, earlyMs);
 
-// An orphan is noted, and given up.
+// An orphan is noted, and discarded.
 const sweep = { objects: [blockOf(0)], isLast: true, graceMs: 1_000 };
 for (let n = 0; n < 2; n++) run.apply(encodeNoteOrphans({ ...sweep, sweepStartMs: run.nowMs }, run.envelope));
 

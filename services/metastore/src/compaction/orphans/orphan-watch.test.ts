@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import { blockMetaToWire, type BlockMeta, kindOfLevel } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
-import { GIVEN_UP } from "../compaction.ts";
+import { REMOVED_AS_ORPHAN } from "../compaction.ts";
 import { defaultCompactionSettings } from "../compaction-settings.ts";
 import { checkCompaction } from "../../../test/support/compaction-invariants.ts";
 import { STATE_VERSION, encodeNoteOrphans } from "../../state/command-codec.ts";
@@ -210,13 +210,13 @@ describe("a registered block", () => {
     expect(bench.state.index.has(segment.id)).toBe(true);
   });
 
-  it("is rejected if it was given up, before and after its object is removed", () => {
+  it("is rejected if it was discarded, before and after its object is removed", () => {
     const bench = new Bench();
     const segment = segmentAt(bench.nowMs);
     bench.sweep([segment]);
     bench.wait(GRACE_MS);
     bench.sweep([segment]);
-    const rejections = [{ block: segment.id, reason: GIVEN_UP }];
+    const rejections = [{ block: segment.id, reason: REMOVED_AS_ORPHAN }];
     expect(bench.register(segment)).toEqual(rejections);
     bench.restart();
     bench.wait(defaultCompactionSettings.tombstoneDelayMs);
@@ -249,7 +249,7 @@ describe("a registered block", () => {
   });
 });
 
-describe("a report with outputs that were given up", () => {
+describe("a report with outputs that were discarded", () => {
   it("is rejected, unlike one with registered outputs", () => {
     const bench = new Bench();
     const output = mergedAt(bench.nowMs);

@@ -11,7 +11,7 @@ import { seededRandom, systemClock } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { OBJECT_GONE } from "../proposals/block-registry.ts";
-import { GIVEN_UP } from "../../compaction/compaction.ts";
+import { REMOVED_AS_ORPHAN } from "../../compaction/compaction.ts";
 import { recoverDeadLetters } from "./recover-dead-letters.ts";
 import type { BlockRejection } from "../../state/command-result.ts";
 import { metastoreMetrics } from "../../metrics/metrics.ts";
@@ -102,8 +102,8 @@ describe("a dead letter", () => {
   it.each([
     { name: "was compacted and removed meanwhile", reason: OBJECT_GONE, status: "gone", logged: [] },
     {
-      name: "was given up before the letter arrived",
-      reason: GIVEN_UP,
+      name: "was discarded before the letter arrived",
+      reason: REMOVED_AS_ORPHAN,
       status: "given_up",
       logged: ["error"],
     },

@@ -11,7 +11,7 @@ import {
 import type { Clock, Random } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { OBJECT_GONE, type BlockRegistry } from "../proposals/block-registry.ts";
-import { GIVEN_UP } from "../../compaction/compaction.ts";
+import { REMOVED_AS_ORPHAN } from "../../compaction/compaction.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 import { readLetter } from "./read-letter.ts";
 
@@ -97,7 +97,7 @@ async function registerLetters(
     if (reason === OBJECT_GONE && (await isListed(deps, blockKeyOfLetter(letter.letter), signal))) continue;
     await deps.objectStore.delete(letter.key, signal);
     deps.metrics.deadLetters.inc({ status: STATUS[reason ?? "registered"] });
-    if (reason === GIVEN_UP)
+    if (reason === REMOVED_AS_ORPHAN)
       deps.logger.error(
         "lost the block of a dead letter: its object was removed as an orphan before the letter arrived",
         { key: letter.key },
@@ -111,7 +111,7 @@ async function isListed({ objectStore }: DeadLetterDeps, key: string, signal: Ab
 }
 
 /** Maps each registration outcome to its `status` metric label. */
-const STATUS = { registered: "registered", [OBJECT_GONE]: "gone", [GIVEN_UP]: "given_up" } as const;
+const STATUS = { registered: "registered", [OBJECT_GONE]: "gone", [REMOVED_AS_ORPHAN]: "given_up" } as const;
 
 /**
  * Returns whether a dead letter can be deleted after an attempt to register its block.
@@ -120,8 +120,8 @@ const STATUS = { registered: "registered", [OBJECT_GONE]: "gone", [GIVEN_UP]: "g
  */
 export function isSettled(
   rejection: string | undefined,
-): rejection is typeof OBJECT_GONE | typeof GIVEN_UP | undefined {
-  return rejection === undefined || rejection === OBJECT_GONE || rejection === GIVEN_UP;
+): rejection is typeof OBJECT_GONE | typeof REMOVED_AS_ORPHAN | undefined {
+  return rejection === undefined || rejection === OBJECT_GONE || rejection === REMOVED_AS_ORPHAN;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { HOUR_MS } from "@hearth/runtime/time-units";
-import { planGivingUp } from "../../planning/removals.ts";
+import { planDiscards } from "../../planning/removals.ts";
 import { dataset, ulidAt } from "../../../test/support/blocks.ts";
 import { dropsOf } from "../../../test/support/planned-commands.ts";
 import { idsOf, StoredState } from "../../../test/support/stored-state.ts";
@@ -59,13 +59,13 @@ describe.each(["lose", "zero", "quarantine"] as const)(
       expect(run.visible()).toEqual(["shop-0", "shop-0"]);
     });
 
-    it("keeps the output if a source is gone, and brings the rest back once it is given up", async () => {
+    it("keeps the output if a source is gone, and brings the rest back once it is discarded", async () => {
       const { run, sources, own, other, rowCounts } = await afterMerge();
       await run[harm](own);
       await run.lose(sources[0]);
       await run.rebuild();
       expect(run.ids).toEqual(idsOf([own, other]));
-      run.record(planGivingUp(run.state, [own.id]));
+      run.record(planDiscards(run.state, [own.id]));
       await run.rebuild();
       expect(rowCounts()).toEqual([1, 2]);
     });

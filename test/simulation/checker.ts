@@ -294,7 +294,7 @@ export class Checker implements LogObserver, BucketObserver, PollObserver {
       if (meta && versionOf(object.meta) !== versionOf(meta))
         throw new Violation("P3", `the object of the block ${id} differs from what was registered`);
       this.#pastDays.noteAdded(object.meta, (source) => this.#ledger.live.get(source)?.object.meta.kind);
-      if (object.meta.kind.type !== "segment" && deletions.touched.has(id))
+      if (object.meta.kind.type !== "segment" && deletions.affected.has(id))
         this.#world.seen.note("output of a job that did not know a deletion");
       added.push(object);
     }

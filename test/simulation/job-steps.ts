@@ -77,7 +77,7 @@ function* compact(job: CompactionJob, { bucket, world, code }: JobDeps): Steps<J
 }
 
 function* deleteObjects(job: ObjectRemovalJob, { bucket, world }: JobDeps): Steps<JobOutcome> {
-  const faults = job.successors.flatMap((block): SourceFault[] => {
+  const faults = job.replacements.flatMap((block): SourceFault[] => {
     const object = bucket.objects.get(blockObjectKey(block));
     if (object?.type !== "block") return [{ block: block.id, kind: "missing", reason: "no object" }];
     return object.isCorrupt ? [{ block: block.id, kind: "corrupt", reason: "another checksum" }] : [];

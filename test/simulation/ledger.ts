@@ -94,10 +94,10 @@ export class Ledger {
     { added, removed }: { added: readonly BlockObject[]; removed: readonly string[] },
     stampMs: number,
   ): void {
-    const touched = new Set<string>();
-    for (const id of removed) this.#remove(id, stampMs, touched);
-    for (const object of added) this.#add(object, touched);
-    for (const share of touched) {
+    const affected = new Set<string>();
+    for (const id of removed) this.#remove(id, stampMs, affected);
+    for (const object of added) this.#add(object, affected);
+    for (const share of affected) {
       if (!this.#homes.has(share) && !this.#mayBeGone(share))
         throw new Violation("P2", `${share} is no longer in any registered block: removed=${removed.join()}`);
     }
@@ -175,7 +175,7 @@ export class Ledger {
     if (life) life.isHarmed = true;
   }
 
-  #remove(id: string, stampMs: number, touched: Set<string>): void {
+  #remove(id: string, stampMs: number, affected: Set<string>): void {
     const life = this.live.get(id);
     if (!life) return;
     this.live.delete(id);
@@ -183,11 +183,11 @@ export class Ledger {
     this.gone.set(id, life);
     for (const share of sharesOf(life.object)) {
       if (this.#homes.get(share) === id) this.#homes.delete(share);
-      touched.add(share);
+      affected.add(share);
     }
   }
 
-  #add(object: BlockObject, touched: Set<string>): void {
+  #add(object: BlockObject, affected: Set<string>): void {
     const { id, kind } = object.meta;
     if (this.gone.has(id))
       throw new Violation("P6", `the block ${id} left the index, but was registered again`);
@@ -200,7 +200,7 @@ export class Ledger {
       if (other !== undefined)
         throw new Violation("P2", `${share} is in two registered blocks: ${other}, ${id}`);
       this.#homes.set(share, id);
-      touched.add(share);
+      affected.add(share);
     }
   }
 

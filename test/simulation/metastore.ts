@@ -27,7 +27,7 @@ import type { MetaNode } from "./node.ts";
 import type { ReplicatedLog } from "./replicated-log.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
-import { LOOK_AGAIN } from "../../services/metastore/src/compaction/compaction.ts";
+import { STALE_LOOKUP } from "../../services/metastore/src/compaction/compaction.ts";
 import type { Decision, DecisionsRecorded } from "../../services/metastore/src/compaction/decision.ts";
 import { JobScheduler } from "../../services/metastore/src/planning/job-scheduler.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
@@ -107,9 +107,11 @@ export class Metastore {
     for (let left = valid, attempt = 1; left.length > 0; attempt++) {
       const rejected = attempt > LOOKUP_ATTEMPTS ? undefined : yield* this.#attempt(node, left);
       if (!rejected) return UNAVAILABLE;
-      const again = new Set(rejected.flatMap(({ block, reason }) => (reason === LOOK_AGAIN ? [block] : [])));
+      const again = new Set(
+        rejected.flatMap(({ block, reason }) => (reason === STALE_LOOKUP ? [block] : [])),
+      );
       if (again.size > 0) this.#world.seen.note("lookup overtaken by a removal");
-      rejections.push(...rejected.filter(({ reason }) => reason !== LOOK_AGAIN));
+      rejections.push(...rejected.filter(({ reason }) => reason !== STALE_LOOKUP));
       left = left.filter(({ block }) => again.has(block.id));
     }
     return { type: "responded", value: rejections };

@@ -98,7 +98,7 @@ export class PastDayChecker {
     // - Some block was marked solo after its jobs failed. It gets its own job, which can also leave
     //   the preceding block in the queue with nothing to merge with.
     // - A deletion has to be applied to this block.
-    if (compaction.notes.all().some(([, { type }]) => type === "solo") || deletions.touched.has(id)) return;
+    if (compaction.notes.all().some(([, { type }]) => type === "solo") || deletions.affected.has(id)) return;
     if (isTooLargeToPair(id, index, this.#world.swarm.jobMemoryBytes))
       return this.#world.seen.note("block merged alone for lack of memory");
     const { loneAgeMs } = this.#world.swarm.compaction;

@@ -120,11 +120,11 @@ export class Pipeline implements Clients {
       return "there are dead letters";
     const [{ state }] = nodes as [MetaNode];
     const { jobs, notes, tombstones } = state.compaction;
-    const { table, touched } = state.deletions;
+    const { table, affected } = state.deletions;
     if (jobs.count > 0) return `there are unfinished jobs: ${JSON.stringify([...jobs.all()])}`;
     // The sources of a quarantined block stay, and so do the blocks that their removal must verify.
-    const isHeld = notes.all().some(([id]) => notes.isQuarantined(id)) && tombstones.presentCount > 0;
-    if (isHeld ? dueRemovals(state, 1, Infinity).length > 0 : tombstones.presentCount > 0)
+    const isSuspended = notes.all().some(([id]) => notes.isQuarantined(id)) && tombstones.presentCount > 0;
+    if (isSuspended ? dueRemovals(state, 1, Infinity).length > 0 : tombstones.presentCount > 0)
       return `the objects of ${tombstones.presentCount} tombstones have not been removed`;
     const ready = [
       ...state.compaction.waiting.readyJobs(planView(notes, this.world.swarm.compaction, state.now.wallMs)),
@@ -134,11 +134,11 @@ export class Pipeline implements Clients {
     if (plan && !isPlanned(state, plan)) return "there are days to sum";
     if (dueRollups((this.log.leader ?? nodes[0]!).state, this.world.swarm, state.now.wallMs).length > 0)
       return "there are periods to roll up";
-    for (const { ref } of touched.all()) {
+    for (const { ref } of affected.all()) {
       if (!notes.isQuarantined(ref.id)) return `${ref.id} contains deleted rows`;
     }
     for (const { number, goneMs } of table.inForce()) {
-      if (goneMs === undefined && touched.countOf(number) === 0 && !isHeld)
+      if (goneMs === undefined && affected.countOf(number) === 0 && !isSuspended)
         return `deletion ${number} is not done`;
     }
     if (nodes.some(({ applied }) => applied < entries.length)) return "a node has not applied all entries";

@@ -34,7 +34,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "sources of a finished job stay registered",
     `${COMPACTION}/compaction.ts`,
-    "this.#drop(id, successors, now);",
+    "this.#drop(id, replacements, now);",
     "this.notes.delete(id);",
   ),
   bug(
@@ -52,7 +52,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "stale decisions applied",
     `${COMPACTION}/compaction.ts`,
-    "if (!this.#areFree(decision)) return BLOCKS_TAKEN;",
+    "if (!this.#areFree(decision)) return BLOCKS_BUSY;",
     "",
   ),
   bug(
@@ -140,8 +140,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "taken tombstones free after a restore",
     `${COMPACTION}/compaction-codec.ts`,
-    "const isTaken = bytes.integer() === 1;",
-    "const isTaken = bytes.integer() < 0;",
+    "const isAssigned = bytes.integer() === 1;",
+    "const isAssigned = bytes.integer() < 0;",
   ),
   bug(
     "last number restored wrongly",
@@ -307,8 +307,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "sources of sums stay registered",
     `${COMPACTION}/compaction.ts`,
-    "this.#drop(id, successors, now);",
-    "if (!job.targetKind) this.#drop(id, successors, now);",
+    "this.#drop(id, replacements, now);",
+    "if (!job.targetKind) this.#drop(id, replacements, now);",
   ),
   bug(
     "sum accepted after a deletion",

@@ -11,19 +11,19 @@ export const OPERATION_BUGS: readonly PlantedBug[] = [
     "if (true)",
   ),
   bug(
-    "restore: sources removed without their successors",
+    "restore: sources removed without their replacements",
     `services/compaction-worker/src/run/run-object-removal.ts`,
     "if (faults.length > 0) return",
     "if (false) return",
   ),
   bug(
-    "removal: only the size of a successor is checked",
+    "removal: only the size of a replacement is checked",
     "libs/block/src/verify-block.ts",
     "await check().catch(check);",
     "await reader.read(block.sizeBytes - 1, 1, signal);",
   ),
   bug(
-    "removal: only the metadata of a successor is checked",
+    "removal: only the metadata of a replacement is checked",
     "libs/block/src/verify-block.ts",
     "actual !== crc",
     "false",
@@ -61,7 +61,7 @@ export const OPERATION_BUGS: readonly PlantedBug[] = [
   bug(
     "clock: cutoffs follow every jump",
     `${LEADER}/retention/steady-cutoffs.ts`,
-    "wantedMs <= cutoffMs + MAX_LEAP_MS",
+    "wantedMs <= cutoffMs + MAX_JUMP_MS",
     "true",
   ),
   bug(
@@ -79,7 +79,7 @@ export const OPERATION_BUGS: readonly PlantedBug[] = [
   bug(
     "size: the last day is removed",
     `${LEADER}/retention/size-cutoff.ts`,
-    "nowMs - DAY_MS - MAX_LEAP_MS",
+    "nowMs - DAY_MS - MAX_JUMP_MS",
     "nowMs",
   ),
   bug(

@@ -7,7 +7,7 @@ export const ROLLUP_BUGS = [
   bug("rollup outlasts a deletion", STATE, "deletions.includes(number)", "false"),
   bug("rollup outlasts summing", STATE, "if (isSum || ", "if ("),
   bug("rollup job outlasts a change", STATE, "this.#cancel(this.jobs.get(id)!);", "continue;"),
-  bug("rollup built from deleted rows", STATE, " && !this.#deletions.touched.has(id)", ""),
+  bug("rollup built from deleted rows", STATE, " && !this.#deletions.affected.has(id)", ""),
   bug("shorter rollups kept", STATE, "this.#dropRollups(tenant, period, now, period.kind.periodMs);", ""),
   bug(
     "rollup hides a block that it serves only in part",

@@ -35,7 +35,7 @@ export const WATERMARK_BUGS: readonly PlantedBug[] = [
   bug(
     "watermark ignored by the state machine",
     `${STATE}/metastore-state.ts`,
-    "    if (this.compaction.tombstones.watermarks.covers(block, forgottenCount)) return LOOK_AGAIN;\n",
+    "    if (this.compaction.tombstones.watermarks.covers(block, forgottenCount)) return STALE_LOOKUP;\n",
     "",
   ),
   bug(

@@ -19,10 +19,10 @@ it("repeats a run exactly for the same seed", async () => {
 // After changing its draws, search for new seeds.
 it.each([
   { seed: 48, name: "an older index has a corrupt block that has since been merged" },
-  { seed: 433, name: "a leftover that names a corrupt block as its successor is gone" },
+  { seed: 433, name: "a leftover that names a corrupt block as its replacement is gone" },
   { seed: 1826, name: "a rebuild stops after it has registered a segment for some tenants" },
   { seed: 2743, name: "the source of a corrupt block is removed, but its segments are not" },
-  { seed: 2749, name: "a corrupt block outlasts its successor, which was deleted" },
+  { seed: 2749, name: "a corrupt block outlasts its replacement, which was deleted" },
   { seed: 3419, name: "an older index has a corrupt block whose sources were merged again" },
   { seed: 4038, name: "a copy of the bucket has a corrupt merge of deleted sources" },
   { seed: 6791, name: "a start comes across a corrupt block beside an unknown segment" },

@@ -59,7 +59,7 @@ export class Worker {
   #held!: HeldJobs;
   #history = noPolls;
   #rest = noBackoff;
-  #hasNews = false;
+  #hasOutcomes = false;
   #running = new Set<RunningJob>();
 
   constructor(name: string, deps: { world: World; metastore: Metastore; bucket: Bucket }) {
@@ -93,7 +93,7 @@ export class Worker {
     this.#held = noJobs({ maxJobs: swarm.workerJobs, jobMemoryBytes: swarm.jobMemoryBytes });
     this.#history = noPolls;
     this.#rest = noBackoff;
-    this.#hasNews = false;
+    this.#hasOutcomes = false;
     this.#running = new Set();
     if (isRough) {
       this.machine.mishaps = {
@@ -120,7 +120,7 @@ export class Worker {
       const dueMs = nextPollMs(
         this.#history,
         { firstPollMs: 0, intervalMs: swarm.pollIntervalMs },
-        { hasNews: this.#hasNews, holdsLeases: this.#held.jobs.size > 0, jitter },
+        { hasOutcomes: this.#hasOutcomes, holdsLeases: this.#held.jobs.size > 0, jitter },
       );
       if (queue.nowMs >= dueMs) return;
       const lossMs = isRunning(this.#held) ? leaseEndMs(this.#history) : Infinity;
@@ -158,7 +158,7 @@ export class Worker {
     const { queue, seen } = this.#world;
     const sentMs = queue.nowMs;
     const poll = planPoll(this.#held, sentMs < this.#rest.untilMs);
-    this.#hasNews = false;
+    this.#hasOutcomes = false;
     const request = encodePoll(this.#name, poll);
     const response = yield* this.#metastore.call((node) => this.#metastore.pollJobs(node, request));
     const endedMs = queue.nowMs;
@@ -170,7 +170,7 @@ export class Worker {
     this.#history = stepSucceeded(this.#history, { sentMs, endedMs, leaseMs: pollResult.leaseMs });
     if (pollResult.rejections.length > 0) seen.note("report of a worker that had lost its job rejected");
     this.#follow(applyResponse(this.#held, poll, pollResult));
-    this.#hasNews ||= hasReports(this.#held);
+    this.#hasOutcomes ||= hasReports(this.#held);
   }
 
   #follow({ held, start, stop, settled }: Change): void {
@@ -215,7 +215,7 @@ export class Worker {
     this.#rest = stepBackoff(this.#rest, outcome, this.#world.queue.nowMs);
     const report = { claim, outcome };
     this.#held = applyEnd(this.#held, report, reportSizeBytes(report));
-    this.#hasNews = true;
+    this.#hasOutcomes = true;
     this.#wake?.();
   }
 }

@@ -59,7 +59,7 @@ export { decodeSymbols } from "./sections/symbols-section.ts";
 export { decodeNames } from "./sections/names-section.ts";
 export { SegmentSet } from "./segment-set.ts";
 export { faultsOfBlock, VERIFY_READ_BYTES, verifyBlock } from "./verify-block.ts";
-export { mayBeSuccessorOf } from "./successor.ts";
+export { mayHaveReplaced } from "./replacement.ts";
 export { type Subsample, decodeSubsamples } from "./subsamples/subsamples-section.ts";
 export { fetchRetainedSamples, pageOfRetainedSamples, downsamplePage } from "./subsamples/read-subsample.ts";
 export { DuplicateFilter } from "./duplicate-filter.ts";

@@ -11,7 +11,7 @@ export { diskProblem, StuckWrites } from "./disk/disk-watch.ts";
 export { hasPeers, parseBindAddress } from "./group/group-settings.ts";
 export { MembershipClient } from "./group/membership-client.ts";
 export { type GroupProbeResults, PeerOutage, probePeer, type ProbeResult } from "./group/peer-outage.ts";
-export { RaftGroup, type Standing } from "./group/raft-group.ts";
+export { RaftGroup, type MemberStatus } from "./group/raft-group.ts";
 export { notLeader } from "./node/not-leader.ts";
 export { type LogObserver, noNetwork, RaftReplicatedLog } from "./node/raft-replicated-log.ts";
 export { HARD_STATE_FILE } from "./replicated-log/hard-state.ts";

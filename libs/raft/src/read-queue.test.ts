@@ -25,10 +25,10 @@ describe("reads waiting at a leader", () => {
 
   it("wait until an entry of the term is committed, and then use its index", () => {
     const queue = new ReadQueue();
-    queue.hold(read(1));
-    queue.hold(read(2));
+    queue.postpone(read(1));
+    queue.postpone(read(2));
     expect([queue.length, queue.roundId, queue.takeRound()]).toEqual([2, 0, false]);
-    queue.releaseHeld(7);
+    queue.resumePostponed(7);
     expect(queue.takeRound()).toBe(true);
     expect(queue.confirm(queue.roundId)).toMatchObject([{ index: 7 }, { index: 7 }]);
   });
@@ -54,7 +54,7 @@ describe("reads waiting at a leader", () => {
 
   it("are returned when leadership is lost, and rounds start over", () => {
     const queue = new ReadQueue();
-    queue.hold(read(1));
+    queue.postpone(read(1));
     queue.add(read(2), 5);
     queue.takeRound();
     expect(queue.clear()).toEqual([read(1), read(2)]);

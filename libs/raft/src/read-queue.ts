@@ -26,10 +26,10 @@ export interface ConfirmedRead {
  */
 export class ReadQueue {
   /**
-   * Reads that are on hold because the leader has not yet committed an entry in its own term. Until
-   * it does, its commit index may be out of date.
+   * Reads that are postponed because the leader has not yet committed an entry in its own term.
+   * Until it does, its commit index may be out of date.
    */
-  #held: ReadOrigin[] = [];
+  #postponed: ReadOrigin[] = [];
   #waiting: Waiting[] = [];
   /** The ID of the heartbeat round that was most recently assigned to a read. */
   #roundId = 0;
@@ -37,7 +37,7 @@ export class ReadQueue {
   #sentRoundId = 0;
 
   get length(): number {
-    return this.#held.length + this.#waiting.length;
+    return this.#postponed.length + this.#waiting.length;
   }
 
   /** The round ID to include in outgoing heartbeats. Peers confirm the round by echoing this ID. */
@@ -45,17 +45,17 @@ export class ReadQueue {
     return this.#roundId;
   }
 
-  /** Sets a read aside until {@link releaseHeld} is called. */
-  hold(origin: ReadOrigin): void {
-    this.#held.push(origin);
+  /** Sets a read aside until {@link resumePostponed} is called. */
+  postpone(origin: ReadOrigin): void {
+    this.#postponed.push(origin);
   }
 
   /**
-   * Queues all held reads for confirmation at commit index `index`. Call this once the leader has
-   * committed an entry in its own term.
+   * Queues all postponed reads for confirmation at commit index `index`. Call this once the leader
+   * has committed an entry in its own term.
    */
-  releaseHeld(index: number): void {
-    for (const origin of this.#held.splice(0)) this.add(origin, index);
+  resumePostponed(index: number): void {
+    for (const origin of this.#postponed.splice(0)) this.add(origin, index);
   }
 
   /**
@@ -99,8 +99,8 @@ export class ReadQueue {
 
   /** Removes and returns all reads. Called when leadership is lost. */
   clear(): ReadOrigin[] {
-    const origins = [...this.#held, ...this.#waiting.map(({ origin }) => origin)];
-    this.#held = [];
+    const origins = [...this.#postponed, ...this.#waiting.map(({ origin }) => origin)];
+    this.#postponed = [];
     this.#waiting = [];
     this.#roundId = 0;
     this.#sentRoundId = 0;

@@ -50,7 +50,7 @@ export function stepReadIndexResponse(raft: RaftState, response: ReadIndexRespon
  * acknowledged.
  */
 export function releaseReads(raft: RaftState): void {
-  raft.reads.releaseHeld(raft.commit);
+  raft.reads.resumePostponed(raft.commit);
   askQuorum(raft);
 }
 
@@ -76,7 +76,7 @@ export function confirmReads(raft: RaftState): void {
 function queueRead(raft: RaftState, origin: ReadOrigin): boolean {
   if (raft.reads.length >= raft.settings.maxReads) return false;
   if (raft.log.term(raft.commit) === raft.term) raft.reads.add(origin, raft.commit);
-  else raft.reads.hold(origin);
+  else raft.reads.postpone(origin);
   askQuorum(raft);
   return true;
 }

@@ -88,7 +88,7 @@ export class CompactionWorker implements AsyncDisposable {
    * True if a job has ended since the last poll was sent, or if an outcome is still waiting to be
    * reported.
    */
-  #hasNews = false;
+  #hasOutcomes = false;
   #polling: Promise<void> | undefined;
 
   constructor(options: CompactionWorkerOptions, deps: CompactionWorkerDeps) {
@@ -120,7 +120,7 @@ export class CompactionWorker implements AsyncDisposable {
     this.#sleeper.wake();
     if (await this.#endsWithin(drainTimeoutMs)) return;
     if (isRunning(this.#held)) this.#deps.logger.info("jobs exceeded the drain timeout; returning them");
-    this.#follow(applyReturn(this.#held));
+    this.#applyChange(applyReturn(this.#held));
     if (await this.#endsWithin(requestTimeoutMs * FINAL_POLLS)) return;
     this.#deps.logger.warn("could not report all jobs before closing; their leases will expire");
     this.#abandon.abort();
@@ -164,7 +164,7 @@ export class CompactionWorker implements AsyncDisposable {
       const dueMs = nextPollMs(
         this.#history,
         { firstPollMs: this.#firstPollMs, intervalMs: this.#options.jobPollIntervalMs },
-        { hasNews: this.#hasNews, holdsLeases, jitter },
+        { hasOutcomes: this.#hasOutcomes, holdsLeases, jitter },
       );
       const nowMs = this.#deps.clock.monotonicMs();
       if (nowMs >= dueMs) return;
@@ -182,7 +182,7 @@ export class CompactionWorker implements AsyncDisposable {
       jobs: change.stop.length,
       leaseMs: this.#history.leaseMs,
     });
-    this.#follow(change);
+    this.#applyChange(change);
   }
 
   async #poll(): Promise<void> {
@@ -190,15 +190,15 @@ export class CompactionWorker implements AsyncDisposable {
     const sentMs = clock.monotonicMs();
 
     const poll = planPoll(this.#held, sentMs < this.#backoff.untilMs);
-    this.#hasNews = false;
+    this.#hasOutcomes = false;
     try {
       const response = await this.#send(poll, sentMs);
       const endedMs = clock.monotonicMs();
       if (this.#history.failureCount > 0) this.#deps.logger.info("the metastore is reachable again");
       this.#history = stepSucceeded(this.#history, { sentMs, endedMs, leaseMs: response.leaseMs });
       metrics.polls.inc({ status: "success" });
-      this.#follow(applyResponse(this.#held, poll, response));
-      this.#hasNews ||= hasReports(this.#held);
+      this.#applyChange(applyResponse(this.#held, poll, response));
+      this.#hasOutcomes ||= hasReports(this.#held);
     } catch (error) {
       metrics.polls.inc({ status: "failure" });
       this.#noteFailure(error);
@@ -231,7 +231,7 @@ export class CompactionWorker implements AsyncDisposable {
     this.#history = stepFailed(this.#history, this.#deps.clock.monotonicMs());
   }
 
-  #follow({ held, start, stop, settled }: Change): void {
+  #applyChange({ held, start, stop, settled }: Change): void {
     this.#held = held;
     for (const report of settled) this.#noteRejection(report);
     for (const claim of stop) {
@@ -267,7 +267,7 @@ export class CompactionWorker implements AsyncDisposable {
 
   #end(report: JobReport): void {
     this.#held = applyEnd(this.#held, report, reportSizeBytes(report));
-    this.#hasNews = true;
+    this.#hasOutcomes = true;
     this.#sleeper.wake();
   }
 }

@@ -29,7 +29,7 @@ import {
   notLeader,
 } from "@hearth/raft-node";
 import { CatchUp, type CatchUpProgress } from "./recovery/catch-up/catch-up.ts";
-import { completeMark } from "./recovery/catch-up/complete-mark.ts";
+import { progressFile } from "./recovery/catch-up/progress-file.ts";
 import { Rebuilds } from "./recovery/rebuild/rebuilds.ts";
 import { compactionAdminService } from "./rpc/compaction-admin-service.ts";
 import { compactionService } from "./rpc/compaction-service.ts";
@@ -165,7 +165,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
           .update(signal)
           .catch((error: unknown) => logger.debug("could not save the cutoffs", { error }));
       },
-      mark: completeMark(node.directory),
+      progressFile: progressFile(node.directory),
       group: () => ({ term: term(), isLeader: isLeader(), leader: leader() }),
       askLeader: (id, signal) => askLeader(node, id, signal),
       recoverLetters: (signal) => recoverDeadLetters(working, signal),
@@ -225,7 +225,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       reader: queryReader,
       clock,
       segmentReads,
-      newBlocksWait: () => log.isHeld || catchUp.isBehind,
+      newBlocksWait: () => log.isSuspended || catchUp.isBehind,
     }),
     tenantService({ reader: queryReader, usageReader: ownerReader, clock, deletions, maxInForce }),
     deletionService({ registry: deletions, reader: queryReader, maxInForce }),
@@ -233,7 +233,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       ...shared,
       logger,
       name: settings.serverId,
-      takesPeers: hasPeers(settings),
+      acceptsPeers: hasPeers(settings),
       newestCommandVersion: STATE_VERSION,
       build,
     }),

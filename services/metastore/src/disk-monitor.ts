@@ -6,7 +6,7 @@ import { StuckWrites, type RaftReplicatedLog } from "@hearth/raft-node";
 import type { SnapshotTaker } from "./snapshot-taker.ts";
 
 export interface DiskMonitorDeps {
-  readonly log: Pick<RaftReplicatedLog<unknown>, "hold" | "writeElapsedMs">;
+  readonly log: Pick<RaftReplicatedLog<unknown>, "suspend" | "writeElapsedMs">;
   readonly snapshots: Pick<SnapshotTaker, "take">;
   readonly clock: Clock;
   readonly raftMetrics: Pick<RaftMetrics, "checkWrite">;
@@ -32,17 +32,17 @@ const INTERVAL_MS = 5_000;
 export async function monitorDiskUntil(deps: DiskMonitorDeps, stop: AbortSignal): Promise<void> {
   const { clock, findProblem, log, logger, onStuck, raftMetrics, snapshots } = deps;
   const stuckWrites = new StuckWrites();
-  let isHeld = false;
+  let isSuspended = false;
   for (;;) {
     const problem = await findProblem();
-    log.hold(problem?.message);
-    if (problem !== undefined && !isHeld) {
+    log.suspend(problem?.message);
+    if (problem !== undefined && !isSuspended) {
       logger.error("registration of blocks is suspended", { problem: problem.report });
       await snapshots.take(stop);
     }
-    isHeld = problem !== undefined;
+    isSuspended = problem !== undefined;
     raftMetrics.checkWrite(log.writeElapsedMs);
-    if (stuckWrites.look(log.writeElapsedMs)) onStuck();
+    if (stuckWrites.check(log.writeElapsedMs)) onStuck();
     await clock.sleep(INTERVAL_MS, stop);
   }
 }

@@ -11,7 +11,7 @@ import {
 } from "@hearth/raft-node";
 import type { Clock } from "@hearth/runtime";
 import type { MetastoreSettings } from "./config.ts";
-import { markFiles } from "./version-mark.ts";
+import { writeVersionFile } from "./version-file.ts";
 
 /** This module derives a node's folders and name from its settings. */
 
@@ -62,7 +62,7 @@ function snapshotsDirOf({ raftDir, snapshotsDir }: NodeFolders): string {
  *   cannot share a bucket.
  */
 async function openLog(raftDir: string): Promise<KvStore> {
-  await markFiles(raftDir);
+  await writeVersionFile(raftDir);
   try {
     return await openLevelStore(join(raftDir, LOG_FOLDER));
   } catch (error) {

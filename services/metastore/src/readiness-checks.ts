@@ -19,7 +19,7 @@ export function metastoreReadinessChecks(
     {
       name: "metastore's disk",
       covers: "storage",
-      check: async () => (await metastore.diskProblem({ tries: true }))?.report,
+      check: async () => (await metastore.diskProblem({ writesTestFile: true }))?.report,
     },
     {
       name: "metastore group",

@@ -22,7 +22,7 @@ import {
   hasPeers,
   parseBindAddress,
   RaftGroup,
-  type Standing,
+  type MemberStatus,
   HARD_STATE_FILE,
   type LogStatus,
 } from "@hearth/raft-node";
@@ -185,7 +185,7 @@ export class MetastoreService implements AsyncDisposable {
     if (status.problem !== undefined) return status.problem;
     if (!hasPeers(this.#settings)) return this.#singleNodeProblem(status) ?? this.#ownership?.problem;
     const problem =
-      groupProblem(status, group.log.node?.status().leader, group.standing) ??
+      groupProblem(status, group.log.node?.status().leader, group.memberStatus) ??
       replayProblem(status, this.#indexAtStart) ??
       this.#ownership?.problem;
     if (problem !== undefined) {
@@ -206,12 +206,16 @@ export class MetastoreService implements AsyncDisposable {
    * Returns an error that explains why the disk is not writable, or undefined if no problem is
    * found.
    *
-   * @param options.tries - whether to test the disk with a small write.
+   * @param options.writesTestFile - whether to test the disk with a small write.
    */
-  async diskProblem({ tries }: { readonly tries: boolean }): Promise<DiskError | undefined> {
+  async diskProblem({
+    writesTestFile,
+  }: {
+    readonly writesTestFile: boolean;
+  }): Promise<DiskError | undefined> {
     const { raftDir: path } = this.#settings;
     const directory = this.#directory;
-    return directory && diskProblem(directory, { path, ownFile: HARD_STATE_FILE, tries });
+    return directory && diskProblem(directory, { path, ownFile: HARD_STATE_FILE, writesTestFile });
   }
 
   status(): LogStatus | undefined {
@@ -265,7 +269,7 @@ export class MetastoreService implements AsyncDisposable {
       clock,
       logger,
       raftMetrics: this.#raftMetrics,
-      findProblem: () => this.diskProblem({ tries: false }),
+      findProblem: () => this.diskProblem({ writesTestFile: false }),
       onStuck: () => onFatal("a write to the metastore's log hangs"),
     };
     tasks.spawn("disk monitor", (stop) => monitorDiskUntil(monitor, stop));
@@ -336,12 +340,16 @@ export class MetastoreService implements AsyncDisposable {
  * Returns the reason why this node is cut off from its multi-node group or lags behind it, or
  * undefined if the node has caught up.
  */
-function groupProblem(status: LogStatus, leader: string | undefined, standing: Standing): string | undefined {
+function groupProblem(
+  status: LogStatus,
+  leader: string | undefined,
+  memberStatus: MemberStatus,
+): string | undefined {
   if (status.role === "starting")
     return `the metastore is opening its files or waiting for its peers. ${LOST_MAJORITY}`;
-  if (standing === "removed")
+  if (memberStatus === "removed")
     return "this node was removed from the metastore's group, which works without it: stop it, or empty its directories and start it again to rejoin";
-  if (leader === undefined && standing === "unreached")
+  if (leader === undefined && memberStatus === "unreached")
     return "the metastore has a leader, but this node does not hear from it: check that the other nodes can reach the address in -metastore.raft.server-id";
   if (leader === undefined)
     return `the metastore has no leader: if this lasts, start the nodes that are down, since more than half must run. ${LOST_MAJORITY}`;

@@ -24,7 +24,7 @@ import { POD_LABEL, isCovered, podName, rowAt } from "../rows.ts";
 import { type Periods, ProfileBook } from "./profile-book.ts";
 import type { Sight } from "../seen.ts";
 import type { World } from "../world.ts";
-import { missingOf } from "../../../services/metastore/src/bucket/look-up.ts";
+import { missingBlocks } from "../../../services/metastore/src/bucket/look-up.ts";
 import { queryMetadata } from "../../../services/metastore/src/state/metadata-query.ts";
 
 const STEPS = 30;
@@ -183,7 +183,7 @@ class Operator {
         .get(id)!
         .meta.origin?.sources.every(
           (source) =>
-            compaction.tombstones.get(source)?.successors.includes(id) &&
+            compaction.tombstones.get(source)?.replacements.includes(id) &&
             (stored.has(source) || hasSources(source)),
         ) ?? false;
     const fresh = [...stored.values()].filter(({ id }) => hasSources(id));
@@ -207,7 +207,7 @@ class Operator {
     const site = this.#site;
     const index = dice.pick(["kept", "kept", "older", "older", "lost"] as const);
     const anyCopy = (): number => Math.max(0, this.#bucketCopies.length - dice.pick([1, 1, 2, 5]));
-    const buried = Array.from(site.server.state.compaction.tombstones.all(), ({ id }) => id);
+    const tombstoned = Array.from(site.server.state.compaction.tombstones.all(), ({ id }) => id);
     await site.server.stop();
     let files = index === "lost" ? NO_FILES : site.server.files();
     if (index === "lost") this.#note("index lost");
@@ -249,7 +249,7 @@ class Operator {
     );
     if (problem) throw new Violation("P14", `${problem.kind}: ${problem.key}`);
     const { state } = site.server;
-    if (buried.some((id) => state.index.has(id))) this.#note("compacted block came back");
+    if (tombstoned.some((id) => state.index.has(id))) this.#note("compacted block came back");
     if ([...state.deletions.table.inForce()].some(({ closedMs }) => closedMs !== undefined))
       this.#note("ended deletion resumed");
     await this.#checkVisible();
@@ -327,7 +327,7 @@ class Operator {
 
   async #checkVisible(): Promise<void> {
     const { bucket, server } = this.#site;
-    const [missing] = await missingOf(bucket, [...server.state.index.blockRefs()], signal);
+    const [missing] = await missingBlocks(bucket, [...server.state.index.blockRefs()], signal);
     if (missing) throw new Violation("P3", `the registered block ${missing.id} has no object`);
     this.#checkRegistered();
   }

@@ -23,12 +23,12 @@ export interface ServerDeps extends AgeLimits {
 /** A metastore keeps the frames of a snapshot and the file `complete-until` on its disk. */
 export interface IndexFiles {
   readonly frames: readonly Uint8Array[];
-  readonly mark: Uint8Array;
+  readonly progressFile: Uint8Array;
 }
 
 export const NO_FILES: IndexFiles = {
   frames: [...new MetastoreStateMachine().capture()],
-  mark: new Uint8Array(),
+  progressFile: new Uint8Array(),
 };
 
 const metrics = metastoreMetrics(new MetricRegistry());
@@ -40,7 +40,7 @@ export class Server {
   commandsLeft = Infinity;
   readonly #stateMachine = new MetastoreStateMachine();
   readonly #tasks: TaskGroup;
-  #mark: Uint8Array;
+  #progressFile: Uint8Array;
   #failure: unknown;
 
   constructor(deps: ServerDeps, settings: MetastoreSettings, files: IndexFiles) {
@@ -83,7 +83,7 @@ export class Server {
   }
 
   files(): IndexFiles {
-    return { frames: [...this.#stateMachine.capture()], mark: this.#mark };
+    return { frames: [...this.#stateMachine.capture()], progressFile: this.#mark };
   }
 
   stop(): Promise<void> {

@@ -39,7 +39,7 @@ export interface RaftAdminDeps {
    * Whether this node listens for connections from peers. If it does not, we refuse to add servers,
    * because they could never catch up.
    */
-  readonly takesPeers: boolean;
+  readonly acceptsPeers: boolean;
 }
 
 /**
@@ -103,7 +103,7 @@ export class RaftAdmin {
   }
 
   async add({ serverId, currentTerm }: ServerRequest, signal: AbortSignal): Promise<void> {
-    if (!this.#deps.takesPeers) {
+    if (!this.#deps.acceptsPeers) {
       throw new FailedPreconditionError(
         "this node does not listen for peers, set -metastore.raft.bind-address",
       );

@@ -49,13 +49,13 @@ interface Leadership {
  * index at which every node records a hash, or digest, of its state), it compares the members'
  * state digests with its own.
  *
- * Call {@link look} periodically. When a call finds a new checkpoint, the comparison is deferred to
- * the next call, so that the other members have time to reach the checkpoint too.
+ * Call {@link check} periodically. When a call finds a new checkpoint, the comparison is deferred
+ * to the next call, so that the other members have time to reach the checkpoint too.
  */
 export class MemberCheck {
   readonly #deps: MemberCheckDeps;
   /**
-   * The index of the latest checkpoint as of the previous call to {@link look}, or 0 before the
+   * The index of the latest checkpoint as of the previous call to {@link check}, or 0 before the
    * first call.
    */
   #seenIndex = 0;
@@ -78,7 +78,7 @@ export class MemberCheck {
    *
    * @throws a disk error if this node has diverged and cannot record the fact on disk.
    */
-  async look(signal: AbortSignal): Promise<void> {
+  async check(signal: AbortSignal): Promise<void> {
     const { versions } = this.#deps;
     const due = this.#dueCheckpoint();
     const lead = this.#leadership();

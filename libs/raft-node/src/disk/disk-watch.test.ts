@@ -32,6 +32,6 @@ describe("StuckWrites", () => {
     { name: "detects a write that does not finish", elapsedMs: [31_000, 36_000, 41_000], want: true },
   ])("$name", ({ elapsedMs, want }) => {
     const writes = new StuckWrites();
-    expect(elapsedMs.map((elapsed) => writes.look(elapsed)).includes(true)).toBe(want);
+    expect(elapsedMs.map((elapsed) => writes.check(elapsed)).includes(true)).toBe(want);
   });
 });

@@ -29,7 +29,7 @@ export class StuckWrites {
    * @param elapsedMs - how long the current write has been running, or 0 if no write is in
    *   progress.
    */
-  look(elapsedMs: number): boolean {
+  check(elapsedMs: number): boolean {
     this.#overdueChecks = elapsedMs > STUCK_WRITE_MS ? this.#overdueChecks + 1 : 0;
     return this.#overdueChecks >= STUCK_CHECKS;
   }
@@ -58,7 +58,7 @@ export interface DiskCheck {
    * Whether the check should also write a test file. Only a write can detect an exhausted disk
    * quota or a read-only file system.
    */
-  readonly tries: boolean;
+  readonly writesTestFile: boolean;
 }
 
 /**
@@ -68,13 +68,13 @@ export interface DiskCheck {
  */
 export async function diskProblem(
   directory: Directory,
-  { path, ownFile, tries }: DiskCheck,
+  { path, ownFile, writesTestFile }: DiskCheck,
 ): Promise<DiskError | undefined> {
   try {
     if (!(await directory.list()).includes(ownFile)) return missingFiles(path);
     const problem = spaceProblem(await directory.space());
     if (problem !== undefined) return new DiskError({ errno: "ENOSPC", path, problem });
-    if (tries) await tryWrite(directory);
+    if (writesTestFile) await tryWrite(directory);
     return undefined;
   } catch (error) {
     if (Reflect.get(Object(error), "code") === "ENOENT") return missingFiles(path);

@@ -3,7 +3,7 @@ import type { Clock, Random } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import { firstIdentity, NONCE_BYTES, nonceOf, type Identity } from "../replicated-log/identity.ts";
-import { mayTakePart, planFirstBoot } from "./plan-first-boot.ts";
+import { mayCampaign, planFirstBoot } from "./plan-first-boot.ts";
 import type { MembershipClient } from "./membership-client.ts";
 
 const RETRY_MS = 300;
@@ -71,7 +71,7 @@ export async function waitForPeersToBootstrap(
   signal: AbortSignal,
 ): Promise<void> {
   const others = initialPeers.filter((peer) => peer !== nodeName);
-  for (let attempt = 0; !mayTakePart(await client.statesOf(others)); attempt++) {
+  for (let attempt = 0; !mayCampaign(await client.statesOf(others)); attempt++) {
     if (attempt % LOG_EVERY === 0) logger.info("waiting until all peers have started", {});
     await clock.sleep(RETRY_MS, signal);
   }

@@ -48,7 +48,7 @@ export class PeerNetwork implements NodeNetwork {
     await using _ = source;
     const { position } = source.header;
     this.#logger.info("sending a snapshot", { to, index: position.index, sizeBytes: source.sizeBytes });
-    const isThere = await this.#transport.sendSnapshot(to, { ...source, position, term });
-    return isThere ? position.index : undefined;
+    const isInstalled = await this.#transport.sendSnapshot(to, { ...source, position, term });
+    return isInstalled ? position.index : undefined;
   }
 }

@@ -34,7 +34,7 @@ export interface PeerOutageDeps {
   readonly clock: Pick<Clock, "monotonicMs" | "sleep">;
   /** Whether this node knows a leader. While it does, no other node is asked. */
   readonly hasLeader: () => boolean;
-  readonly look: () => Promise<GroupProbeResults>;
+  readonly probe: () => Promise<GroupProbeResults>;
 }
 
 /** The errors which show that nothing runs at an address, as opposed to that we cannot reach it. */
@@ -59,10 +59,10 @@ export class PeerOutage {
   }
 
   async watchUntil(stop: AbortSignal): Promise<void> {
-    const { clock, hasLeader, look } = this.#deps;
+    const { clock, hasLeader, probe } = this.#deps;
     for (;;) {
       await clock.sleep(PROBE_EVERY_MS, stop);
-      const isOutage = !hasLeader() && provesOutage(await look());
+      const isOutage = !hasLeader() && provesOutage(await probe());
       this.#sinceMs = isOutage ? (this.#sinceMs ?? clock.monotonicMs()) : undefined;
     }
   }

@@ -62,6 +62,6 @@ export function planFirstBoot(
  * created its initial state. Otherwise, a peer that is still starting would see that an election
  * has taken place and mistake the new cluster for an established one.
  */
-export function mayTakePart(peers: ReadonlyMap<string, PeerState>): boolean {
+export function mayCampaign(peers: ReadonlyMap<string, PeerState>): boolean {
   return [...peers.values()].every(({ type }) => type === "begun" || type === "member");
 }

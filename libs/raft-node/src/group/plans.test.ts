@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import type { PeerStatus } from "@hearth/raft";
 
-import { mayTakePart, planFirstBoot, type PeerState } from "./plan-first-boot.ts";
+import { mayCampaign, planFirstBoot, type PeerState } from "./plan-first-boot.ts";
 import { hasPeers, parseBindAddress } from "./group-settings.ts";
 import { planJoin, planPromotion, type MembershipFacts } from "./plan-membership.ts";
 
@@ -64,7 +64,7 @@ describe("a node with an empty disk", () => {
     { name: "once all peers have started", states: [begun, begun], want: true },
     { name: "once a peer is a member, because it has waited for all", states: [begun, member], want: true },
   ])("takes part $name", ({ states, want }) => {
-    expect(mayTakePart(peers(...states))).toBe(want);
+    expect(mayCampaign(peers(...states))).toBe(want);
   });
 });
 

@@ -85,11 +85,11 @@ export interface RaftGroupSettings extends RaftLogSettings {
  * A node without a leader asks its peers whether it is still a member. It is `unreached` if the
  * group has a leader and counts this node as a member, and `unknown` if no leader was found.
  */
-export type Standing = "removed" | "unreached" | "unknown";
+export type MemberStatus = "removed" | "unreached" | "unknown";
 
 const TICK_MS = 100;
 const MEMBERS_INTERVAL_MS = 500;
-const STANDING_INTERVAL_MS = 2_000;
+const MEMBER_STATUS_INTERVAL_MS = 2_000;
 const CHECK_INTERVAL_MS = 5_000;
 const READ_MAX_BYTES = 1024 * 1024;
 /**
@@ -114,13 +114,13 @@ export class RaftGroup<Result> implements AsyncDisposable {
   readonly #network: PeerNetwork;
   readonly #tasks: TaskGroup;
   readonly #client: MembershipClient;
-  readonly #check: MemberCheck;
+  readonly #memberCheck: MemberCheck;
   readonly log: RaftReplicatedLog<Result>;
   readonly peerOutage: PeerOutage;
   readonly #opened = new AsyncDisposableStack();
   readonly #closing = new AbortController();
   #isEmpty = false;
-  #standing: Standing = "unknown";
+  #memberStatus: MemberStatus = "unknown";
   #startSignal: AbortSignal | undefined;
   #transportService: ServiceRegistration | undefined;
   #transport: RaftTransport | undefined;
@@ -137,13 +137,13 @@ export class RaftGroup<Result> implements AsyncDisposable {
     this.log = new RaftReplicatedLog({ ...deps, network, ...(firstIdentity && { firstIdentity }) }, settings);
     const { log } = this;
     const checkClient = new CheckClient({ identity: () => log.identity, credentials });
-    this.#check = new MemberCheck({
+    this.#memberCheck = new MemberCheck({
       ...deps,
       log,
       requestState: (...request) => checkClient.requestState(...request),
     });
     const hasLeader = (): boolean => log.node?.status().leader !== undefined;
-    this.peerOutage = new PeerOutage({ clock: deps.clock, hasLeader, look: () => this.#probeVoters() });
+    this.peerOutage = new PeerOutage({ clock: deps.clock, hasLeader, probe: () => this.#probeVoters() });
   }
 
   /**
@@ -163,9 +163,9 @@ export class RaftGroup<Result> implements AsyncDisposable {
     const { identity } = this.log;
     if (!identity || !this.#settings.listen) return;
     await this.#connect(identity);
-    this.#tasks.spawn("raft", (stop) => this.#takePartUntil(stop));
+    this.#tasks.spawn("raft", (stop) => this.#tickUntil(stop));
     this.#tasks.spawn("members", (stop) => this.#maintainMembersUntil(stop));
-    this.#tasks.spawn("standing", (stop) => this.#watchStandingUntil(identity, stop));
+    this.#tasks.spawn("member status", (stop) => this.#watchMemberStatusUntil(identity, stop));
     this.#tasks.spawn("member check", (stop) => this.#checkUntil(stop));
   }
 
@@ -174,11 +174,11 @@ export class RaftGroup<Result> implements AsyncDisposable {
    * reported. The value can change, so do not `await` between reading it and proposing the command.
    */
   get commandVersion(): number {
-    return this.#check.commandVersion;
+    return this.#memberCheck.commandVersion;
   }
 
-  get standing(): Standing {
-    return this.#standing;
+  get memberStatus(): MemberStatus {
+    return this.#memberStatus;
   }
 
   /**
@@ -327,7 +327,7 @@ export class RaftGroup<Result> implements AsyncDisposable {
     return true;
   }
 
-  async #takePartUntil(stop: AbortSignal): Promise<void> {
+  async #tickUntil(stop: AbortSignal): Promise<void> {
     const { clock } = this.#deps;
     if ((this.log.node?.status().term ?? 0) <= FIRST_TERM) {
       await waitForPeersToBootstrap({ ...this.#deps, client: this.#client }, this.#settings, stop);
@@ -363,27 +363,27 @@ export class RaftGroup<Result> implements AsyncDisposable {
    * from the loss of the leader. It has to ask its peers. So does a node that is not a voter, since
    * it holds no elections and therefore never notices that its leader is silent.
    */
-  async #watchStandingUntil({ clusterId, nodeId }: Identity, stop: AbortSignal): Promise<void> {
+  async #watchMemberStatusUntil({ clusterId, nodeId }: Identity, stop: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#deps.clock.sleep(STANDING_INTERVAL_MS, stop);
+      await this.#deps.clock.sleep(MEMBER_STATUS_INTERVAL_MS, stop);
       const { node } = this.log;
       if (!node) continue;
       if (node.status().leader !== undefined && node.membership.voters.includes(nodeId)) {
-        this.#standing = "unknown";
+        this.#memberStatus = "unknown";
         continue;
       }
       const names = new Set([...membersOf(node.membership).map(nameOf), ...this.#settings.initialPeers]);
       names.delete(nameOf(nodeId));
       const members = await untilAborted(this.#client.membersOf(clusterId, [...names]), stop);
-      if (members) this.#standing = members.includes(nodeId) ? "unreached" : "removed";
-      else if (this.#standing !== "removed") this.#standing = "unknown";
+      if (members) this.#memberStatus = members.includes(nodeId) ? "unreached" : "removed";
+      else if (this.#memberStatus !== "removed") this.#memberStatus = "unknown";
     }
   }
 
   async #checkUntil(stop: AbortSignal): Promise<void> {
     for (;;) {
       await this.#deps.clock.sleep(this.#settings.checkEveryMs ?? CHECK_INTERVAL_MS, stop);
-      await this.#check.look(stop);
+      await this.#memberCheck.check(stop);
     }
   }
 
@@ -396,10 +396,10 @@ export class RaftGroup<Result> implements AsyncDisposable {
     const { clock } = this.#deps;
     if (node?.status().role !== "leader" || node.peers.length === 0) return;
     const endMs = clock.monotonicMs() + TRANSFER_TIMEOUT_MS;
-    // A newly elected leader may not have heard from any peer yet, so wait for a possible successor
-    // to respond.
-    while (successorOf(node) === undefined && clock.monotonicMs() < endMs) await clock.sleep(POLL_MS);
-    const next = successorOf(node);
+    // A newly elected leader may not have heard from any peer yet, so wait for a possible next
+    // leader to respond.
+    while (nextLeaderOf(node) === undefined && clock.monotonicMs() < endMs) await clock.sleep(POLL_MS);
+    const next = nextLeaderOf(node);
     if (next === undefined || node.transfer(next) !== undefined) return;
     this.#deps.logger.info("transferring leadership", { to: nameOf(next) });
     while (node.status().role === "leader" && clock.monotonicMs() < endMs) await clock.sleep(POLL_MS);
@@ -414,7 +414,7 @@ function withLargeMessages(service: ServiceRegistration): ServiceRegistration {
  * Picks the next leader: among the voters that have responded recently, the one with the most
  * up-to-date log.
  */
-function successorOf(node: Pick<RaftNode<unknown>, "membership" | "peers">): string | undefined {
+function nextLeaderOf(node: Pick<RaftNode<unknown>, "membership" | "peers">): string | undefined {
   const { voters } = node.membership;
   const [next] = node.peers
     .filter((peer) => peer.isActive && voters.includes(peer.node))

@@ -100,7 +100,7 @@ export class RaftNode<Result> {
    * The outgoing messages that are being held back, oldest first. A message is released once the
    * `Ready` that produced it has been persisted.
    */
-  #held: { readonly seq: number; readonly messages: readonly Message[] }[] = [];
+  #unsent: { readonly seq: number; readonly messages: readonly Message[] }[] = [];
   /**
    * The snapshot installations in progress. An installation is removed from this list once the
    * `Ready` that requested it has been persisted.
@@ -323,7 +323,7 @@ export class RaftNode<Result> {
 
   #handle(ready: Ready): void {
     for (const message of ready.immediate) this.#send(message);
-    if (ready.afterPersist.length > 0) this.#held.push({ seq: ready.seq, messages: ready.afterPersist });
+    if (ready.afterPersist.length > 0) this.#unsent.push({ seq: ready.seq, messages: ready.afterPersist });
     if (ready.write?.snapshot) {
       this.#applier.pause();
       this.#installing.push({ seq: ready.seq, position: ready.write.snapshot.position });
@@ -370,8 +370,8 @@ export class RaftNode<Result> {
         this.#snapshotIndex = position.index;
         if (this.#installing.length === 0) this.#applier.resumeAt(position);
       }
-      while (this.#held.length > 0 && this.#held[0]!.seq <= seq) {
-        for (const message of this.#held.shift()!.messages) this.#deps.network.send(message);
+      while (this.#unsent.length > 0 && this.#unsent[0]!.seq <= seq) {
+        for (const message of this.#unsent.shift()!.messages) this.#deps.network.send(message);
       }
     });
   }

@@ -3,7 +3,7 @@ import { diskErrorOf, ResourceExhaustedError, RETRY_AFTER_MS, UnavailableError }
 import { defaultRaftSettings, type Alarm, type LogEntry, type RaftStatus } from "@hearth/raft";
 import { scaledLimit, untilAborted, type Clock, type Random } from "@hearth/runtime";
 
-import { markDiverged } from "../replicated-log/divergence-mark.ts";
+import { markDiverged } from "../replicated-log/divergence-file.ts";
 import type { HardState } from "../replicated-log/hard-state.ts";
 import type { Identity } from "../replicated-log/identity.ts";
 import { chainValue } from "../replicated-log/log-entry.ts";
@@ -88,8 +88,8 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
    * node's state is still valid, but the node cannot accept any changes.
    */
   #isCutOffFromDisk = false;
-  /** The reason why proposals are temporarily on hold, or undefined if they are not on hold. */
-  #hold: string | undefined;
+  /** The reason why proposals are temporarily suspended, if they are. */
+  #suspension: string | undefined;
   #bytesSinceSnapshot = 0;
   /** Called when the node's status changes or when the log fails permanently. */
   #onChange: (() => void) | undefined;
@@ -128,7 +128,8 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   async propose(command: Uint8Array, signal: AbortSignal): Promise<Result> {
     signal.throwIfAborted();
     const node = this.#runningNode();
-    if (this.#hold !== undefined) throw new ResourceExhaustedError(this.#hold, { retryAfterMs: 10_000 });
+    if (this.#suspension !== undefined)
+      throw new ResourceExhaustedError(this.#suspension, { retryAfterMs: 10_000 });
     const outcome = new Promise<Result>((resolve, reject) => {
       node.propose(command, (completion) => {
         switch (completion.type) {
@@ -203,13 +204,13 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
    * Temporarily rejects proposals, using `reason` as the error message. Pass undefined to accept
    * proposals again. Reads and snapshots are not affected.
    */
-  hold(reason: string | undefined): void {
-    this.#hold = reason;
+  suspend(reason: string | undefined): void {
+    this.#suspension = reason;
   }
 
   /** Whether proposals are rejected, either temporarily or because the disk failed. */
-  get isHeld(): boolean {
-    return this.#hold !== undefined || this.#isCutOffFromDisk;
+  get isSuspended(): boolean {
+    return this.#suspension !== undefined || this.#isCutOffFromDisk;
   }
 
   /**

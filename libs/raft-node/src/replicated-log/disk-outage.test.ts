@@ -68,7 +68,7 @@ describe("a disk that fails a running node", () => {
 });
 
 describe("diskProblem", () => {
-  const own = { path: "/data", ownFile: "hard-state", tries: true };
+  const own = { path: "/data", ownFile: "hard-state", writesTestFile: true };
 
   async function folder(): Promise<FaultyDirectory> {
     const disk = new FaultyDirectory(seededRandom(3));

@@ -97,15 +97,15 @@ describe("the log of a single node", () => {
 
   it("rejects proposals while it is on hold, with the reason, but serves reads", async () => {
     const node = await startedNode();
-    node.log.hold("the disk is full");
+    node.log.suspend("the disk is full");
     await expect(node.propose("a")).rejects.toMatchObject({
       code: Code.ResourceExhausted,
       message: "the disk is full",
     });
     await expect(node.readIndex()).resolves.toBe(2);
-    expect(node.log.isHeld).toBe(true);
-    node.log.hold(undefined);
-    expect(node.log.isHeld).toBe(false);
+    expect(node.log.isSuspended).toBe(true);
+    node.log.suspend(undefined);
+    expect(node.log.isSuspended).toBe(false);
     await expect(node.propose("b")).resolves.toBe(0);
   });
 

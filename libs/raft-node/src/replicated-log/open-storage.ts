@@ -1,7 +1,7 @@
 import { KvUnreadableError, type KvStore } from "../kv-store/kv-store.ts";
 import { diskErrorOf, FailedPreconditionError, invariant } from "@hearth/errors";
 import type { Directory } from "../disk/directory.ts";
-import { readDivergence } from "./divergence-mark.ts";
+import { readDivergence } from "./divergence-file.ts";
 import { HardStateFile, type HardState } from "./hard-state.ts";
 import { bootstrapMembership, bootstrapPosition, firstIdentity, nonceOf, type Identity } from "./identity.ts";
 import type { LogPosition, Membership } from "@hearth/raft";

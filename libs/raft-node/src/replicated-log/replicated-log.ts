@@ -11,7 +11,7 @@ export interface ReplicatedLog<Result> {
    * @throws {UnavailableError} if this node cannot accept proposals, or if the outcome is unknown.
    *   The command may still take effect, so retry with the same request ID.
    * @throws {ResourceExhaustedError} if there are too many uncommitted proposals, or if proposals
-   *   are temporarily on hold.
+   *   are suspended.
    * @throws the abort reason if `signal` is aborted. In that case, too, the command may still take
    *   effect.
    */

@@ -1,17 +1,17 @@
 import type { NodeId } from "@hearth/raft";
 import type { FrameMessage } from "./frame-message.ts";
-import { MessageSender, type MessageSenderDeps } from "./message-sender.ts";
+import { SendQueue, type SendQueueDeps } from "./send-queue.ts";
 import type { FrameConnection } from "./frame-connection.ts";
-import type { MessageClass } from "./transport-observer.ts";
+import type { TrafficClass } from "./transport-observer.ts";
 import type { QueueLimits, RaftTransportSettings } from "./transport-settings.ts";
 
-export interface PeerDeps extends Omit<MessageSenderDeps, "deliver"> {
+export interface PeerDeps extends Omit<SendQueueDeps, "deliver"> {
   readonly origin: string;
   /**
    * Creates the connection for a class of messages. The connection is established lazily, on first
    * use.
    */
-  readonly connect: (messageClass: MessageClass) => FrameConnection;
+  readonly connect: (traffic: TrafficClass) => FrameConnection;
 }
 
 /**
@@ -22,8 +22,8 @@ export class Peer implements AsyncDisposable {
   readonly node: NodeId;
   readonly origin: string;
   readonly #connections: readonly FrameConnection[];
-  readonly #control: MessageSender;
-  readonly #append: MessageSender;
+  readonly #control: SendQueue;
+  readonly #append: SendQueue;
   readonly #closing = new AbortController();
   #snapshot: Promise<boolean> | undefined;
 
@@ -32,13 +32,13 @@ export class Peer implements AsyncDisposable {
     this.origin = deps.origin;
     const [control, append] = [deps.connect("control"), deps.connect("append")];
     this.#connections = [control, append];
-    const sender = (connection: FrameConnection, queue: QueueLimits): MessageSender =>
-      new MessageSender(
+    const sendQueue = (connection: FrameConnection, queue: QueueLimits): SendQueue =>
+      new SendQueue(
         { ...deps, deliver: (frame, signal) => connection.deliver(frame, signal) },
         { ...settings, queue },
       );
-    this.#control = sender(control, settings.controlQueue);
-    this.#append = sender(append, settings.appendQueue);
+    this.#control = sendQueue(control, settings.controlQueue);
+    this.#append = sendQueue(append, settings.appendQueue);
   }
 
   send(message: FrameMessage): void {
@@ -63,12 +63,12 @@ export class Peer implements AsyncDisposable {
   }
 
   /**
-   * Aborts any snapshot transfer, and closes the control and append senders along with their
+   * Aborts any snapshot transfer, and closes the two send queues along with their
    * connections. It is safe to call this more than once.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort();
-    await Promise.all([this.#control, this.#append].map((sender) => sender[Symbol.asyncDispose]()));
+    await Promise.all([this.#control, this.#append].map((sendQueue) => sendQueue[Symbol.asyncDispose]()));
     await this.#snapshot;
     await Promise.all(this.#connections.map((connection) => connection[Symbol.asyncDispose]()));
   }

@@ -13,7 +13,7 @@ import { FrameConnection } from "./frame-connection.ts";
 import { Peer } from "./peer.ts";
 import { SnapshotConnection } from "./snapshot-connection.ts";
 import { sendSnapshotChunks, type OutgoingSnapshot } from "./snapshot-sending.ts";
-import type { DropReason, MessageClass, TransportObserver } from "./transport-observer.ts";
+import type { DropReason, TrafficClass, TransportObserver } from "./transport-observer.ts";
 import type { RaftTransportSettings } from "./transport-settings.ts";
 
 export interface RaftTransportDeps {
@@ -142,11 +142,11 @@ export class RaftTransport implements AsyncDisposable {
     if (this.#peers.size >= this.#settings.maxPeers) return "too-many-peers";
     const origin = this.#originOf(node);
     if (origin === undefined) return "no-address";
-    const connect = (messageClass: MessageClass): FrameConnection =>
+    const connect = (traffic: TrafficClass): FrameConnection =>
       new FrameConnection({
         connect: () => http2Transport({ origin, ...this.#connectionSettings() }),
         envelope: envelopeTo(node, this.#deps.identity),
-        timeoutMs: this.#settings.transportTimeoutMs[messageClass],
+        timeoutMs: this.#settings.transportTimeoutMs[traffic],
         clock: this.#deps.clock,
       });
     const peer = new Peer({ ...this.#deps, node, origin, connect }, this.#settings);

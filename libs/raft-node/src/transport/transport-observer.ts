@@ -15,7 +15,7 @@ export interface TransportObserver {
 }
 
 /** The two send queues of a peer: `append` for log replication, and `control` for the rest. */
-export type MessageClass = "control" | "append";
+export type TrafficClass = "control" | "append";
 
 export interface FrameReport {
   readonly direction: "sent" | "received";

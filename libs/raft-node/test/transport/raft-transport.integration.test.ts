@@ -20,7 +20,7 @@ function between<M extends FrameMessage>(message: M, from: string, to: string): 
 }
 
 describe("messages between two nodes", () => {
-  it("arrive unchanged, and in order within each queue", async () => {
+  it("arrive unchanged, and in order within each send queue", async () => {
     await using peer = await listen();
     const self = sender({ [peer.nodeId]: peer.origin });
     await using transport = self.transport;
@@ -60,7 +60,7 @@ describe("messages between two nodes", () => {
     expect(arrived).toMatchObject({ type: "append", entries: [{ chain: entry!.chain }] });
   });
 
-  it("in the control queue do not wait for the other queue", async () => {
+  it("in the control send queue do not wait for the other one", async () => {
     let release = (): void => undefined;
     const held = new Promise<void>((resolve) => (release = resolve));
     const calls = new Recorded<number>();

@@ -134,7 +134,7 @@ export function applyResponse(before: HeldJobs, poll: Poll, response: PollRespon
   for (const claim of response.revoked) {
     if (claimIsHeld(jobs, claim)) revoke(jobs, claim, change);
   }
-  for (const job of response.jobs) takeOrLeave({ ...before, jobs }, jobs, job, change);
+  for (const job of response.jobs) acceptOrReturn({ ...before, jobs }, jobs, job, change);
   for (const { claim, reason } of response.unreadable) {
     if (!jobs.has(claim.job)) jobs.set(claim.job, ended(claim, failure("transient", reason)));
   }
@@ -195,7 +195,7 @@ function reportsThatFit(jobs: readonly HeldJob[]): JobReport[] {
   return reports;
 }
 
-function takeOrLeave(
+function acceptOrReturn(
   held: HeldJobs,
   jobs: Map<number, HeldJob>,
   job: Job,

@@ -62,7 +62,7 @@ export interface ObjectRemovalJob {
   readonly claim: JobClaim;
   readonly objects: readonly BlockLocation[];
   /** The blocks that have replaced `objects`. All of them must be intact. */
-  readonly successors: readonly StoredBlock[];
+  readonly replacements: readonly StoredBlock[];
 }
 
 export type StoredBlock = BlockLocation & { readonly sizeBytes: number };

@@ -11,7 +11,7 @@ import {
 } from "./poll-timing.ts";
 
 const timing = { firstPollMs: 700, intervalMs: 5000 };
-const quiet = { hasNews: false, holdsLeases: false, jitter: 0 };
+const quiet = { hasOutcomes: false, holdsLeases: false, jitter: 0 };
 const responded = stepSucceeded(noPolls, { sentMs: 1000, endedMs: 1200, leaseMs: 15_000 });
 
 function failedTimes(count: number): PollHistory {
@@ -25,7 +25,7 @@ describe("the next poll", () => {
     {
       name: "comes soon after a job has ended",
       history: responded,
-      now: { ...quiet, hasNews: true },
+      now: { ...quiet, hasOutcomes: true },
       want: 1300,
     },
     {

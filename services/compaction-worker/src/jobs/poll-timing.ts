@@ -55,8 +55,8 @@ export function stepFailed(history: PollHistory, endedMs: number): PollHistory {
 /**
  * Returns the time at which the next poll is due.
  *
- * @param now.hasNews - whether a job has ended since the last poll, or an outcome is still waiting
- *   to be reported.
+ * @param now.hasOutcomes - whether a job has ended since the last poll, or an outcome is still
+ *   waiting to be reported.
  * @param now.holdsLeases - whether the worker has running or unreported jobs. If so, it polls at
  *   least three times per lease period, so that the leases do not expire.
  * @param now.jitter - a uniform random number in `[0, 1)`. It keeps workers whose polls failed at
@@ -65,7 +65,7 @@ export function stepFailed(history: PollHistory, endedMs: number): PollHistory {
 export function nextPollMs(
   history: PollHistory,
   timing: PollTiming,
-  now: { readonly hasNews: boolean; readonly holdsLeases: boolean; readonly jitter: number },
+  now: { readonly hasOutcomes: boolean; readonly holdsLeases: boolean; readonly jitter: number },
 ): number {
   const { endedMs, failureCount, renewedMs } = history;
   if (endedMs === undefined) return timing.firstPollMs;
@@ -75,7 +75,7 @@ export function nextPollMs(
     return endedMs + Math.min(pauseMs, renewalMs) * (0.5 + now.jitter / 2);
   }
   const soonestMs = endedMs + MIN_PAUSE_MS;
-  if (now.hasNews) return soonestMs;
+  if (now.hasOutcomes) return soonestMs;
   return Math.max(soonestMs, (renewedMs ?? endedMs) + Math.min(timing.intervalMs, renewalMs));
 }
 

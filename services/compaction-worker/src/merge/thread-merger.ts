@@ -5,7 +5,7 @@ import { shareBucket, type BucketSource } from "@hearth/object-store";
 import { type MemoryPool, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { CompactionJob, StoredBlock } from "../jobs/job.ts";
-import { jobNeed } from "./job-need.ts";
+import { predictJobMemory } from "./job-memory.ts";
 import type * as tasks from "./merge-worker.ts";
 import type { Merged, Merger } from "./merger.ts";
 import type { TempFolder } from "./temp-folder.ts";
@@ -74,7 +74,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
       bucket: bucket.handle,
       folder,
       memoryBytes: OUTPUT_MEMORY_BYTES,
-      need: jobNeed(job, jobMemoryBytes),
+      need: predictJobMemory(job, jobMemoryBytes),
       jobMemoryBytes,
       ...this.#pace,
     };

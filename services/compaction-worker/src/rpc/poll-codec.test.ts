@@ -116,7 +116,7 @@ describe("decodePollResponse", () => {
         {
           claim: { job: 8n, token: 1n },
           objects: [{ block: "A", tenant: "acme", shard: 2, level: 1 }],
-          successors: [{ block: "B", tenant: "acme", shard: 2, level: 2, sizeBytes: 9n }],
+          replacements: [{ block: "B", tenant: "acme", shard: 2, level: 2, sizeBytes: 9n }],
         },
       ],
       revoked: [{ job: 9n, token: 2n }],
@@ -149,7 +149,7 @@ describe("decodePollResponse", () => {
           type: "object removal",
           claim: { job: 8, token: 1 },
           objects: [{ id: "A", tenant: "acme", shard: 2, kind: kindOfLevel(1) }],
-          successors: [{ id: "B", tenant: "acme", shard: 2, kind: kindOfLevel(2), sizeBytes: 9 }],
+          replacements: [{ id: "B", tenant: "acme", shard: 2, kind: kindOfLevel(2), sizeBytes: 9 }],
         },
       ],
       unreadable: [],

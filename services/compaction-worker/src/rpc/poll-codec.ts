@@ -98,12 +98,15 @@ function decodeObjectRemoval(wire: WireObjectRemovalJob): Job {
     shard,
     kind: kindOfLevel(level),
   });
-  const successors = wire.successors.map((ref) => ({ ...locationOf(ref), sizeBytes: Number(ref.sizeBytes) }));
+  const replacements = wire.replacements.map((ref) => ({
+    ...locationOf(ref),
+    sizeBytes: Number(ref.sizeBytes),
+  }));
   return {
     type: "object removal",
     claim: decodeClaim(wire.claim),
     objects: wire.objects.map(locationOf),
-    successors,
+    replacements,
   };
 }
 

@@ -13,7 +13,7 @@ import { runObjectRemoval } from "./run-object-removal.ts";
 const { signal } = new AbortController();
 const source = { id: "01KDVDNA00000000000000000A", tenant: "", shard: 1, kind: SEGMENT };
 const unrelated = { ...source, id: "01KDVDNA00000000000000000B", shard: 2 };
-const successor = {
+const replacement = {
   id: "01KDVDNA00000000000000000C",
   tenant: "acme",
   shard: 1,
@@ -24,7 +24,7 @@ const job = {
   type: "object removal",
   claim: { job: 1, token: 1 },
   objects: [source, unrelated],
-  successors: [successor],
+  replacements: [replacement],
 } as const;
 
 async function bucketWith(verify: () => Promise<SourceFault[]>) {
@@ -46,7 +46,7 @@ async function bucketWith(verify: () => Promise<SourceFault[]>) {
 }
 
 describe("the objects of a removal", () => {
-  it("go if their successor is intact", async () => {
+  it("go if their replacement is intact", async () => {
     const { remove, segments } = await bucketWith(async () => []);
     expect([await remove(), await segments()]).toEqual([REMOVED, []]);
   });
@@ -56,7 +56,7 @@ describe("the objects of a removal", () => {
     { kind: "missing", failureClass: "bad_input" },
     { kind: "unreadable", failureClass: "transient" },
   ] as const)("stay if it is $kind, which counts as $failureClass", async ({ kind, failureClass }) => {
-    const faults = [{ block: successor.id, kind, reason: "why" }];
+    const faults = [{ block: replacement.id, kind, reason: "why" }];
     const { remove, segments } = await bucketWith(async () => faults);
     expect(await remove()).toEqual(failure(failureClass, "why", faults));
     expect(await segments()).toHaveLength(2);

@@ -18,9 +18,9 @@ const MAX_CONCURRENT_REMOVALS = 16;
 
 /**
  * Removes the objects listed in a job. An object that does not exist counts as removed. A failure
- * to remove one object does not stop the remaining removals. Nothing is removed unless all
- * successors (the blocks that replaced the objects) match their checksums, since the objects could
- * otherwise be the last good copy.
+ * to remove one object does not stop the remaining removals. Nothing is removed unless all blocks
+ * that replaced the objects match their checksums, since the objects could otherwise be the last
+ * good copy.
  *
  * @throws the signal's reason if it is aborted, and any error of the verifying thread.
  */
@@ -30,9 +30,9 @@ export async function runObjectRemoval(
   deps: ObjectRemovalDeps,
   signal: AbortSignal,
 ): Promise<JobOutcome> {
-  const faults = job.successors.length > 0 ? await deps.merger.verify(job.successors, signal) : [];
+  const faults = job.replacements.length > 0 ? await deps.merger.verify(job.replacements, signal) : [];
   if (faults.length > 0) return failureOfBlocks(faults);
-  for (const { sizeBytes } of job.successors) deps.metrics.verifiedBytes.inc(sizeBytes);
+  for (const { sizeBytes } of job.replacements) deps.metrics.verifiedBytes.inc(sizeBytes);
   signal.throwIfAborted();
   const slots = new Semaphore(MAX_CONCURRENT_REMOVALS);
   const limit = { ms: limitMs, what: "object removal" };

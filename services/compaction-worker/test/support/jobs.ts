@@ -33,7 +33,7 @@ export function compaction(claim: JobClaim, sketch: Partial<CompactionJob> = {})
 }
 
 export function objectRemoval(claim: JobClaim): ObjectRemovalJob {
-  return { type: "object removal", claim, objects: [], successors: [] };
+  return { type: "object removal", claim, objects: [], replacements: [] };
 }
 
 export function failed(reason: string, faults: readonly SourceFault[] = []) {

@@ -10,7 +10,7 @@ const RECENT_MS = 24 * 60 * 60_000;
  */
 const OVERGROWN_FACTOR = 2;
 
-export interface UsageQuestion {
+export interface UsageQuery {
   readonly tenant: string;
   readonly quotaBytes: number;
   readonly names: readonly { readonly serviceName: string; readonly profileTypes: readonly string[] }[];
@@ -28,8 +28,8 @@ export interface IndexUsage {
  * Measures a tenant's part of the index. Partitions (six hours each) share the names that stay in
  * use, so we take the largest of the recent ones rather than their sum.
  */
-export function* indexUsage(index: BlockIndex, question: UsageQuestion): Stepwise<IndexUsage> {
-  const { tenant, quotaBytes, names, nowMs } = question;
+export function* indexUsage(index: BlockIndex, query: UsageQuery): Stepwise<IndexUsage> {
+  const { tenant, quotaBytes, names, nowMs } = query;
   const partitions = index
     .partitions()
     .filter(([number]) => (number + 1) * PARTITION_MS > nowMs - RECENT_MS)

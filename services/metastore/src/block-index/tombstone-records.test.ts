@@ -17,9 +17,9 @@ function tombstone(id: string, fields: Partial<Tombstone> = {}): Tombstone {
     ...place,
     sinceMs: 0,
     removedMs: undefined,
-    isTaken: false,
+    isAssigned: false,
     cause: "replaced",
-    successors: [],
+    replacements: [],
     ...fields,
   };
 }
@@ -40,13 +40,13 @@ describe("the records of tombstones", () => {
             shard: below(2),
             sinceMs: step >> 3,
             cause: below(9) === 0 ? "orphan" : "replaced",
-            successors: below(9) === 0 ? [...TWINS] : [],
+            replacements: below(9) === 0 ? [...TWINS] : [],
           }),
         );
         records.add(model.get(id)!);
       } else if (below(2) === 0) {
-        model.set(id, { ...known, isTaken: !known.isTaken });
-        records.setTaken(id, !known.isTaken);
+        model.set(id, { ...known, isAssigned: !known.isAssigned });
+        records.setAssigned(id, !known.isAssigned);
       } else {
         model.delete(id);
         records.delete(id);
@@ -55,7 +55,7 @@ describe("the records of tombstones", () => {
       expect([...tombstonesIn(records.all())]).toEqual(all);
       expect(ids.map((one) => records.get(one))).toEqual(ids.map((one) => model.get(one)));
       expect([...records.all()].flatMap(waitingIn)).toEqual(
-        all.flatMap((one) => (one.isTaken ? [] : [one.id])),
+        all.flatMap((one) => (one.isAssigned ? [] : [one.id])),
       );
     }
   });

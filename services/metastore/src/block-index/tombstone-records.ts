@@ -16,13 +16,13 @@ export interface Tombstone extends BlockRef {
   /** The log time at which the block left the index. */
   readonly sinceMs: number;
   /** Whether the object has been assigned to a removal job. */
-  readonly isTaken: boolean;
+  readonly isAssigned: boolean;
   readonly cause: TombstoneCause;
   /**
    * The IDs of the blocks that have its profiles now, such as the outputs of its merge. The object
    * is removed only if they are intact.
    */
-  readonly successors: readonly string[];
+  readonly replacements: readonly string[];
 }
 
 /** Snapshots store the position of a cause in this list. */
@@ -31,13 +31,13 @@ export const TOMBSTONE_CAUSES = ["replaced", "corrupt", "partial", "unwanted", "
 /**
  * Why an object is to be removed:
  *
- * - `replaced`: its successors have its profiles. If they turn out to be corrupt, it is registered
- *   again.
- * - `corrupt`: its sources were registered again in its place, and are its successors. It has none
- *   if an operator discarded it.
+ * - `replaced`: its replacements have its profiles. If they turn out to be corrupt, it is
+ *   registered again.
+ * - `corrupt`: its sources were registered again in its place, and are its replacements. It has
+ *   none if an operator discarded it.
  * - `partial`: it is a segment that was registered again for only some of its tenants, and the
- *   successors have the profiles of the others. This tombstone takes effect when the segment leaves
- *   the index.
+ *   replacements have the profiles of the others. This tombstone takes effect when the segment
+ *   leaves the index.
  * - `unwanted`: its profiles have expired, or were deleted.
  * - `orphan`: it was never registered, so its profiles may be stored nowhere else.
  */
@@ -49,19 +49,19 @@ export type TombstoneCause = (typeof TOMBSTONE_CAUSES)[number];
  */
 export interface TombstoneRecord extends Pick<
   Tombstone,
-  "tenant" | "shard" | "kind" | "sinceMs" | "cause" | "successors"
+  "tenant" | "shard" | "kind" | "sinceMs" | "cause" | "replacements"
 > {
   /** The IDs of the blocks, one after another. */
   readonly ids: string;
   readonly sizes: readonly number[];
-  /** One character per block, which gives the progress of its removal. See {@link MARK}. */
-  readonly marks: string;
+  /** One character per block, which gives the progress of its removal. See {@link PROGRESS}. */
+  readonly progress: string;
   /** The number and the total size of the objects that are still stored. */
   readonly storedCount: number;
   readonly storedBytes: number;
 }
 
-const MARK = { waiting: "w", taken: "t", gone: "-" } as const;
+const PROGRESS = { waiting: "w", assigned: "a", gone: "-" } as const;
 const ID_LENGTH = 26;
 /** Appending copies a record, so records must not grow without bounds. */
 const MAX_BLOCKS = 512;
@@ -73,7 +73,7 @@ const MAX_BLOCKS = 512;
 export class TombstoneRecords {
   readonly #records = new Map<number, TombstoneRecord>();
   /** Maps an ID to `record number * MAX_BLOCKS + position in the record`. */
-  readonly #slots = new IdTable();
+  readonly #locations = new IdTable();
   #lastNumber = 0;
   #count = 0;
 
@@ -96,26 +96,26 @@ export class TombstoneRecords {
   add(tombstone: Tombstone): void {
     const last = this.#records.get(this.#lastNumber);
     const record = last && belongsTo(last, tombstone) ? last : this.#begin(tombstone);
-    this.#slots.add(tombstone.id, this.#lastNumber * MAX_BLOCKS + record.sizes.length);
+    this.#locations.add(tombstone.id, this.#lastNumber * MAX_BLOCKS + record.sizes.length);
     // Unlike `+`, `join` gives one flat string instead of a tree that keeps its parts.
     this.#records.set(this.#lastNumber, {
       ...record,
       ids: [record.ids, tombstone.id].join(""),
       sizes: record.sizes.concat(tombstone.sizeBytes),
-      marks: [record.marks, tombstone.isTaken ? MARK.taken : MARK.waiting].join(""),
+      progress: [record.progress, tombstone.isAssigned ? PROGRESS.assigned : PROGRESS.waiting].join(""),
       storedCount: record.storedCount + 1,
       storedBytes: record.storedBytes + tombstone.sizeBytes,
     });
     this.#count++;
   }
 
-  setTaken(id: string, isTaken: boolean): void {
+  setAssigned(id: string, isAssigned: boolean): void {
     const found = this.#find(id);
     if (!found) return;
     const { number, record, position } = found;
     this.#records.set(number, {
       ...record,
-      marks: marked(record, position, isTaken ? MARK.taken : MARK.waiting),
+      progress: withProgress(record, position, isAssigned ? PROGRESS.assigned : PROGRESS.waiting),
     });
   }
 
@@ -123,7 +123,7 @@ export class TombstoneRecords {
     const found = this.#find(id);
     if (!found) return;
     const { number, record, position } = found;
-    this.#slots.delete(id);
+    this.#locations.delete(id);
     this.#count--;
     const storedCount = record.storedCount - 1;
     const storedBytes = record.storedBytes - record.sizes[position]!;
@@ -131,13 +131,13 @@ export class TombstoneRecords {
     else
       this.#records.set(number, {
         ...record,
-        marks: marked(record, position, MARK.gone),
+        progress: withProgress(record, position, PROGRESS.gone),
         storedCount,
         storedBytes,
       });
   }
 
-  #begin({ tenant, shard, kind, sinceMs, cause, successors }: Tombstone): TombstoneRecord {
+  #begin({ tenant, shard, kind, sinceMs, cause, replacements }: Tombstone): TombstoneRecord {
     this.#lastNumber++;
     return {
       tenant,
@@ -145,20 +145,20 @@ export class TombstoneRecords {
       kind,
       sinceMs,
       cause,
-      successors,
+      replacements,
       ids: "",
       sizes: [],
-      marks: "",
+      progress: "",
       storedCount: 0,
       storedBytes: 0,
     };
   }
 
   #find(id: string): { number: number; record: TombstoneRecord; position: number } | undefined {
-    const slot = this.#slots.get(id);
-    if (slot === undefined) return undefined;
-    const number = Math.floor(slot / MAX_BLOCKS);
-    const position = slot % MAX_BLOCKS;
+    const location = this.#locations.get(id);
+    if (location === undefined) return undefined;
+    const number = Math.floor(location / MAX_BLOCKS);
+    const position = location % MAX_BLOCKS;
     const record = this.#records.get(number)!;
     return idAt(record, position) === id ? { number, record, position } : undefined;
   }
@@ -167,19 +167,21 @@ export class TombstoneRecords {
 /** Yields the tombstones in the given records. */
 export function* tombstonesIn(records: Iterable<TombstoneRecord>): Generator<Tombstone> {
   for (const record of records) {
-    for (let position = 0; position < record.marks.length; position++)
-      if (record.marks[position] !== MARK.gone) yield tombstoneAt(record, position);
+    for (let position = 0; position < record.progress.length; position++)
+      if (record.progress[position] !== PROGRESS.gone) yield tombstoneAt(record, position);
   }
 }
 
-/** Returns the IDs in a record that no job has taken. */
+/** Returns the IDs in a record that are in no removal job. */
 export function waitingIn(record: TombstoneRecord): string[] {
-  return Array.from(record.marks).flatMap((mark, at) => (mark === MARK.waiting ? idAt(record, at) : []));
+  return Array.from(record.progress).flatMap((stage, at) =>
+    stage === PROGRESS.waiting ? idAt(record, at) : [],
+  );
 }
 
 function belongsTo(
   record: TombstoneRecord,
-  { tenant, shard, kind, sinceMs, cause, successors }: Tombstone,
+  { tenant, shard, kind, sinceMs, cause, replacements }: Tombstone,
 ): boolean {
   const isSamePlace =
     record.tenant === tenant && record.shard === shard && compareKinds(record.kind, kind) === 0;
@@ -187,16 +189,16 @@ function belongsTo(
     isSamePlace &&
     record.sinceMs === sinceMs &&
     record.cause === cause &&
-    isDeepStrictEqual(record.successors, successors) &&
+    isDeepStrictEqual(record.replacements, replacements) &&
     record.sizes.length < MAX_BLOCKS
   );
 }
 
 function tombstoneAt(record: TombstoneRecord, position: number): Tombstone {
-  const { tenant, shard, kind, sinceMs, cause, successors } = record;
+  const { tenant, shard, kind, sinceMs, cause, replacements } = record;
   const id = idAt(record, position);
   const sizeBytes = record.sizes[position]!;
-  const isTaken = record.marks[position] === MARK.taken;
+  const isAssigned = record.progress[position] === PROGRESS.assigned;
   return {
     id,
     tenant,
@@ -205,9 +207,9 @@ function tombstoneAt(record: TombstoneRecord, position: number): Tombstone {
     sizeBytes,
     sinceMs,
     removedMs: undefined,
-    isTaken,
+    isAssigned,
     cause,
-    successors,
+    replacements,
   };
 }
 
@@ -215,6 +217,6 @@ function idAt({ ids }: TombstoneRecord, position: number): string {
   return ids.slice(position * ID_LENGTH, (position + 1) * ID_LENGTH);
 }
 
-function marked({ marks }: TombstoneRecord, position: number, mark: string): string {
-  return marks.slice(0, position) + mark + marks.slice(position + 1);
+function withProgress({ progress }: TombstoneRecord, position: number, stage: string): string {
+  return progress.slice(0, position) + stage + progress.slice(position + 1);
 }

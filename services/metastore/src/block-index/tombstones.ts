@@ -110,7 +110,7 @@ export class Tombstones {
     { id, tenant, shard, kind, sizeBytes }: BlockRef,
     sinceMs: number,
     cause: TombstoneCause,
-    successors: readonly string[] = [],
+    replacements: readonly string[] = [],
   ): void {
     this.restore({
       id,
@@ -120,9 +120,9 @@ export class Tombstones {
       sizeBytes,
       sinceMs,
       removedMs: undefined,
-      isTaken: false,
+      isAssigned: false,
       cause,
-      successors,
+      replacements,
     });
   }
 
@@ -176,7 +176,7 @@ export class Tombstones {
     if (!tombstone) return;
     this.delete(id);
     const isKept = tombstone.cause === "orphan" || ulidTimeMs(id) > now.wallMs;
-    if (isKept) this.restore({ ...tombstone, removedMs: now.logMs, isTaken: false });
+    if (isKept) this.restore({ ...tombstone, removedMs: now.logMs, isAssigned: false });
     else this.watermarks.raise(tombstone);
   }
 
@@ -199,18 +199,19 @@ export class Tombstones {
     this.#partial.delete(id);
   }
 
-  setTaken(id: string, isTaken: boolean): void {
+  setAssigned(id: string, isAssigned: boolean): void {
     const tombstone = this.#present.get(id);
     if (!tombstone) return;
     this.#digest.subtract(hashTombstone(this.#hash, tombstone));
-    this.#present.setTaken(id, isTaken);
-    this.#digest.add(hashTombstone(this.#hash, { ...tombstone, isTaken }));
+    this.#present.setAssigned(id, isAssigned);
+    this.#digest.add(hashTombstone(this.#hash, { ...tombstone, isAssigned }));
   }
 }
 
 /** Hashes a tombstone for the state digest. */
 export function hashTombstone(hash: ElementHash, tombstone: Tombstone): HashWords {
-  const { id, tenant, shard, kind, sizeBytes, sinceMs, removedMs, isTaken, cause, successors } = tombstone;
+  const { id, tenant, shard, kind, sizeBytes, sinceMs, removedMs, isAssigned, cause, replacements } =
+    tombstone;
   hash
     .begin(ELEMENT.tombstone)
     .text(id)
@@ -221,13 +222,13 @@ export function hashTombstone(hash: ElementHash, tombstone: Tombstone): HashWord
   return hash
     .integer(sinceMs)
     .integer(removedMs === undefined ? 0 : removedMs + 1)
-    .word(isTaken ? 1 : 0)
+    .word(isAssigned ? 1 : 0)
     .text(cause)
-    .integer(checksumOf(successors))
+    .integer(checksumOf(replacements))
     .end();
 }
 
-/** Cached, since a job's sources share one list of successors, which can have 1,000 entries. */
+/** Cached, since a job's sources share one list of replacements, which can have 1,000 entries. */
 const checksums = new WeakMap<readonly string[], number>();
 
 function checksumOf(ids: readonly string[]): number {

@@ -8,7 +8,7 @@ import { mapAhead } from "@hearth/runtime";
 
 const CONCURRENT_LOOKUPS = 16;
 
-export async function isThere(
+export async function objectExists(
   objectStore: Pick<ObjectStore, "head">,
   key: string,
   signal: AbortSignal,
@@ -23,12 +23,12 @@ export async function isThere(
 }
 
 /** Returns the blocks whose objects are not in the bucket. */
-export async function missingOf<Block extends BlockLocation>(
+export async function missingBlocks<Block extends BlockLocation>(
   objectStore: Pick<ObjectStore, "head">,
   blocks: readonly Block[],
   signal: AbortSignal,
 ): Promise<Block[]> {
   const ifMissing = async (block: Block): Promise<Block[]> =>
-    (await isThere(objectStore, blockObjectKey(block), signal)) ? [] : [block];
+    (await objectExists(objectStore, blockObjectKey(block), signal)) ? [] : [block];
   return (await Array.fromAsync(mapAhead(blocks, CONCURRENT_LOOKUPS, ifMissing))).flat();
 }

@@ -86,26 +86,29 @@ export function decodeNote(bytes: ByteReader): [id: string, note: BlockNote] {
   return [id, { type: "quarantined", reason: bytes.string(), sinceMs: bytes.integer() }];
 }
 
-/** Returns an encoder that omits `successors` if the previous tombstone has the same ones. */
+/** Returns an encoder that omits `replacements` if the previous tombstone has the same ones. */
 export function tombstoneEncoder(): (tombstone: Tombstone, out: ByteWriter) => void {
   let previous: readonly string[] = [];
-  return ({ id, tenant, shard, kind, sizeBytes, sinceMs, removedMs, isTaken, cause, successors }, out) => {
+  return (
+    { id, tenant, shard, kind, sizeBytes, sinceMs, removedMs, isAssigned, cause, replacements },
+    out,
+  ) => {
     out.string(id);
     out.string(tenant);
     for (const number of [shard, kind.storedLevel, sizeBytes, sinceMs]) out.integer(number);
     out.integer(removedMs === undefined ? 0 : removedMs + 1);
-    out.integer(isTaken ? 1 : 0);
+    out.integer(isAssigned ? 1 : 0);
     out.integer(TOMBSTONE_CAUSES.indexOf(cause));
-    const isRepeated = isDeepStrictEqual(successors, previous);
-    out.integer(isRepeated ? 0 : successors.length + 1);
-    if (!isRepeated) for (const successor of successors) out.string(successor);
-    previous = successors;
+    const isRepeated = isDeepStrictEqual(replacements, previous);
+    out.integer(isRepeated ? 0 : replacements.length + 1);
+    if (!isRepeated) for (const replacement of replacements) out.string(replacement);
+    previous = replacements;
   };
 }
 
 /** Returns a decoder for what one {@link tombstoneEncoder} has written. */
 export function tombstoneDecoder(): (bytes: ByteReader) => Tombstone {
-  let successors: readonly string[] = [];
+  let replacements: readonly string[] = [];
   return (bytes) => {
     const id = bytes.string();
     const tenant = bytes.string();
@@ -114,13 +117,13 @@ export function tombstoneDecoder(): (bytes: ByteReader) => Tombstone {
     const sizeBytes = bytes.integer();
     const sinceMs = bytes.integer();
     const removed = bytes.integer();
-    const isTaken = bytes.integer() === 1;
+    const isAssigned = bytes.integer() === 1;
     const cause = TOMBSTONE_CAUSES[bytes.integer()];
     if (cause === undefined) throw new DataLossError(`a tombstone has an unknown cause: block=${id}`);
     const length = bytes.integer() - 1;
-    if (length >= 0) successors = Array.from({ length }, () => bytes.string());
+    if (length >= 0) replacements = Array.from({ length }, () => bytes.string());
     const removedMs = removed === 0 ? undefined : removed - 1;
-    return { id, tenant, shard, kind, sizeBytes, sinceMs, removedMs, isTaken, cause, successors };
+    return { id, tenant, shard, kind, sizeBytes, sinceMs, removedMs, isAssigned, cause, replacements };
   };
 }
 

@@ -43,10 +43,10 @@ export const REMOVED_AS_ORPHAN =
  * The reason for rejecting a block whose object may have been removed after the leader looked for
  * it.
  */
-export const LOOK_AGAIN = "its object may have been removed meanwhile";
+export const STALE_LOOKUP = "its object may have been removed meanwhile";
 
 export const JOB_LOST = "the worker no longer holds the job";
-const BLOCKS_TAKEN = "the blocks are not free for this job";
+const BLOCKS_BUSY = "the blocks are not free for this job";
 const REBUILDING = "the index is being rebuilt";
 const UNASSIGNED = { worker: "", leaseEndsMs: 0 };
 
@@ -101,7 +101,7 @@ export class Compaction {
     if (tombstone) {
       if (!isRestored) return tombstone.cause === "orphan" ? REMOVED_AS_ORPHAN : undefined;
       const removal = this.jobs.ofBlock(block.id);
-      if (removal && removal.leaseEndsMs >= now.logMs) return LOOK_AGAIN;
+      if (removal && removal.leaseEndsMs >= now.logMs) return STALE_LOOKUP;
       this.#deleteTombstone(block.id);
     }
     if (this.#index.has(block.id)) return undefined;
@@ -127,18 +127,20 @@ export class Compaction {
 
   /** Removes the rollups that a new deletion may affect, since queries cannot filter their rows. */
   noteDeletion(number: number, now: Now): void {
-    const touched = [...this.#deletions.touched.all()].filter(({ deletions }) => deletions.includes(number));
-    for (const id of touched.map(({ ref }) => ref.id).sort()) this.#dropRollupsOf(id, now);
+    const affected = [...this.#deletions.affected.all()].filter(({ deletions }) =>
+      deletions.includes(number),
+    );
+    for (const id of affected.map(({ ref }) => ref.id).sort()) this.#dropRollupsOf(id, now);
     if (this.#deletions.table.get(number)?.closedMs === undefined) return;
     // The deletion is a restored one that has ended. Merge its blocks alone, to spare newer data.
-    for (const { ref } of touched)
+    for (const { ref } of affected)
       if (this.#index.has(ref.id) && !this.notes.isQuarantined(ref.id))
         this.notes.set(ref.id, { type: "solo" });
   }
 
   /** A rollup job can read neither segments nor blocks that still have deleted rows. */
   canRollUp({ id, kind }: BlockRef): boolean {
-    return kind.type !== "segment" && !this.#deletions.touched.has(id);
+    return kind.type !== "segment" && !this.#deletions.affected.has(id);
   }
 
   /** Applies the leader's decisions in order, and notes how far the deletions have come. */
@@ -217,7 +219,7 @@ export class Compaction {
     switch (decision.type) {
       case "add-job":
         if (this.isRebuilding) return REBUILDING;
-        if (!this.#areFree(decision)) return BLOCKS_TAKEN;
+        if (!this.#areFree(decision)) return BLOCKS_BUSY;
         this.#addJob(decision);
         return undefined;
       case "lease-job":
@@ -273,7 +275,7 @@ export class Compaction {
     const number = ++this.lastNumber;
     const common = { ...UNASSIGNED, number, token: 0, failures: 0, blocks, ...(backoff && { backoff }) };
     let job: Job = { type: "removal", ...common };
-    if (work === "removal") for (const id of blocks) this.tombstones.setTaken(id, true);
+    if (work === "removal") for (const id of blocks) this.tombstones.setAssigned(id, true);
     else {
       const refs = blocks.map((id) => this.#index.blockRef(id)!);
       for (const ref of refs) this.waiting.remove(ref);
@@ -293,7 +295,7 @@ export class Compaction {
       .filter((other) => compareKinds(other.kind, kind) >= 0);
     if (others.some(({ type }) => type === "block" || type === "job")) return "the period has a rollup";
     const sources = [...rollupSources(this.#index, tenant, period)];
-    if (sources.length === 0 || !sources.every((source) => this.canRollUp(source))) return BLOCKS_TAKEN;
+    if (sources.length === 0 || !sources.every((source) => this.canRollUp(source))) return BLOCKS_BUSY;
     const common = { ...UNASSIGNED, number: ++this.lastNumber, token: 0, failures: 0, blocks: [] };
     const sizeBytes = sources.reduce((sum, source) => sum + source.sizeBytes, 0);
     const output = { isRewrite: false, targetKind: kind, deletionsUpTo: 0, period };
@@ -349,7 +351,7 @@ export class Compaction {
     if (isRollupJob(job)) this.rollups.delete(job.tenant, job.number);
     this.counts.note("evicted", levelOf(job));
     for (const id of job.blocks) {
-      if (job.type === "removal") this.tombstones.setTaken(id, false);
+      if (job.type === "removal") this.tombstones.setAssigned(id, false);
       else this.waiting.add(this.#index.blockRef(id)!);
     }
   }
@@ -376,12 +378,13 @@ export class Compaction {
       if (outputs.length === 0) this.rollups.add(tenant, { ...period, type: "empty", id: number });
     } else {
       const isSum = job.targetKind?.type === "downsampled";
-      for (const id of job.blocks) if (isSum || this.#deletions.touched.has(id)) this.#dropRollupsOf(id, now);
+      for (const id of job.blocks)
+        if (isSum || this.#deletions.affected.has(id)) this.#dropRollupsOf(id, now);
       // Add the outputs before removing the sources. Otherwise a partition could become empty for a
       // moment and be dropped.
       for (const output of outputs) this.#register(output, 0);
-      const successors = outputs.map(({ id }) => id);
-      for (const id of job.blocks) this.#drop(id, successors, now);
+      const replacements = outputs.map(({ id }) => id);
+      for (const id of job.blocks) this.#drop(id, replacements, now);
     }
     return undefined;
   }
@@ -394,8 +397,8 @@ export class Compaction {
    */
   #isOutdated({ targetKind, blocks, deletionsUpTo }: CompactionJob): boolean {
     if (!targetKind) return false;
-    const { touched } = this.#deletions;
-    return blocks.some((id) => touched.get(id)?.deletions.some((number) => number > deletionsUpTo));
+    const { affected } = this.#deletions;
+    return blocks.some((id) => affected.get(id)?.deletions.some((number) => number > deletionsUpTo));
   }
 
   #noteBlock({ block, note, reason }: Decision & { type: "note-block" }, now: Now): string | undefined {
@@ -409,13 +412,16 @@ export class Compaction {
     return undefined;
   }
 
-  #discard({ ref, cause, successors }: Decision & { type: "discard-object" }, now: Now): string | undefined {
+  #discard(
+    { ref, cause, replacements }: Decision & { type: "discard-object" },
+    now: Now,
+  ): string | undefined {
     if (cause === "corrupt") this.#forget(ref.id, now);
-    else if (!successors.every((id) => this.#index.has(id))) return "a successor is not registered";
+    else if (!replacements.every((id) => this.#index.has(id))) return "a replacement is not registered";
     if (this.#index.has(ref.id) !== (cause === "partial")) return "the block has entered or left the index";
     this.#deleteTombstone(ref.id);
     this.orphans.forget(ref.id);
-    this.tombstones.add(ref, now.logMs, cause, successors);
+    this.tombstones.add(ref, now.logMs, cause, replacements);
     return undefined;
   }
 
@@ -473,12 +479,12 @@ export class Compaction {
     }
   }
 
-  /** @param successors - the blocks that have the block's profiles now, if those are kept. */
-  #drop(id: string, successors: readonly string[], now: Now): void {
+  /** @param replacements - the blocks that have the block's profiles now, if those are kept. */
+  #drop(id: string, replacements: readonly string[], now: Now): void {
     const block = this.#index.blockRef(id);
     if (!block) return;
     this.#unregister(block);
-    const all = this.tombstones.getPartial(id)?.successors.concat(successors) ?? successors;
+    const all = this.tombstones.getPartial(id)?.replacements.concat(replacements) ?? replacements;
     this.tombstones.delete(id);
     this.tombstones.add(block, now.logMs, all.length > 0 ? "replaced" : "unwanted", all);
   }

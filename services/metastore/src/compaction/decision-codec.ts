@@ -50,10 +50,10 @@ export function decisionToWire(
     case "drop-block":
       return { case: "dropBlock", value: decision };
     case "discard-object": {
-      const { ref, cause, successors } = decision;
+      const { ref, cause, replacements } = decision;
       return {
         case: "discardObject",
-        value: { object: refToWire(ref), cause, successors: [...successors] },
+        value: { object: refToWire(ref), cause, replacements: [...replacements] },
       };
     }
     case "forget-block":
@@ -118,13 +118,13 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
     case "dropBlock":
       return { type: "drop-block", block: kind.value.block, cause: oneOf(DROP_CAUSES, kind.value.cause) };
     case "discardObject": {
-      const { object, cause, successors } = kind.value;
+      const { object, cause, replacements } = kind.value;
       if (!object) throw new InvalidArgumentError("an object is missing");
       return {
         type: "discard-object",
         ref: refFromWire(object),
         cause: oneOf(TOMBSTONE_CAUSES, cause),
-        successors,
+        replacements,
       };
     }
     case "forgetBlock":

@@ -36,15 +36,15 @@ export type Decision =
   /** Takes a block out of the index, and cancels its job. */
   | { readonly type: "drop-block"; readonly block: string; readonly cause: DropCause }
   /**
-   * Gives an object a tombstone, in place of any that it has. Its successors (the blocks with its
-   * profiles) must be registered, except those of a `corrupt` block, which this takes out of the
-   * index to make way for them.
+   * Gives an object a tombstone, in place of any that it has. The blocks that replace it must be
+   * registered, except those of a `corrupt` block, which this takes out of the index to make way
+   * for them.
    */
   | {
       readonly type: "discard-object";
       readonly ref: BlockRef;
       readonly cause: TombstoneCause;
-      readonly successors: readonly string[];
+      readonly replacements: readonly string[];
     }
   /** Takes a block out of the index, or takes its tombstone away. Its object is not removed. */
   | { readonly type: "forget-block"; readonly block: string }

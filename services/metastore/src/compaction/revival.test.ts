@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
-import { LOOK_AGAIN } from "./compaction.ts";
+import { STALE_LOOKUP } from "./compaction.ts";
 import { block, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
 
@@ -12,7 +12,7 @@ function dropped(cause: "replaced" | "forgotten"): DeletingState {
   run.register(one, other);
   for (const ref of [one, other]) {
     run.record([{ type: "forget-block", block: ref.id }]);
-    if (cause === "replaced") run.record([{ type: "discard-object", ref, cause, successors: [] }]);
+    if (cause === "replaced") run.record([{ type: "discard-object", ref, cause, replacements: [] }]);
   }
   run.restart();
   return run;
@@ -39,7 +39,7 @@ describe("a block that has left the index", () => {
   it("is not revived until the lease for its removal has ended, and the rest is still removed", () => {
     const run = dropped("replaced");
     run.poll();
-    expect(run.revive(one)).toMatchObject({ rejections: [{ reason: LOOK_AGAIN }] });
+    expect(run.revive(one)).toMatchObject({ rejections: [{ reason: STALE_LOOKUP }] });
     run.nowMs += run.settings.leaseMs + 1;
     expect(run.revive(one)).toMatchObject({ rejections: [] });
     run.poll();

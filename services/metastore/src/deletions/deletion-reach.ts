@@ -53,7 +53,7 @@ function addRow(
   scopes: Map<DatasetDescriptor, DescriptorScope<CompiledDeletion> | undefined>,
 ): void {
   if (partition.isRollup(row)) return;
-  let isTouched = false;
+  let isAffected = false;
   let isCovered = true;
   partition.forEachDataset(row, (number, numbers) => {
     const descriptor = partition.vocabulary.descriptor(number);
@@ -69,13 +69,13 @@ function addRow(
       isCovered = false;
       return;
     }
-    isTouched = true;
+    isAffected = true;
     isCovered &&=
       scope.isWhole && dataset.minTimeMs >= deletion.startMs && dataset.maxTimeMs < deletion.endMs;
     sum.profiles += dataset.profileCount;
     sum.sizeBytes += dataset.sizeBytes;
   });
-  if (!isTouched) return;
+  if (!isAffected) return;
   if (isCovered) sum.wholeBlocks++;
   else sum.partialBlocks++;
 }

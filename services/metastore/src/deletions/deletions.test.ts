@@ -324,7 +324,7 @@ describe("a deletion", () => {
     // matching deletions were cached before the rewrite finished, whereas "till" is a new service.
     const both = segment(from(0, 10), from(0, 10, { service: "till", offset: 400 }));
     run.register(both);
-    expect(run.state.deletions.touched.get(both.id)!.deletions).toEqual([number]);
+    expect(run.state.deletions.affected.get(both.id)!.deletions).toEqual([number]);
     expect(run.visible()).toEqual(["shop-0", "till-0"]);
   });
 
@@ -343,7 +343,7 @@ describe("a deletion", () => {
     const again = restored(run.state);
     expect(again.digest()).toBe(run.state.digest());
     expect(run.state.digest()).toBe(slowDigest(run.state));
-    expect([...again.deletions.touched.all()]).toEqual([...run.state.deletions.touched.all()]);
+    expect([...again.deletions.affected.all()]).toEqual([...run.state.deletions.affected.all()]);
     expect([...again.compaction.jobs.all()]).toEqual([...run.state.compaction.jobs.all()]);
     const data = (state: MetastoreState): unknown => JSON.parse(JSON.stringify(state.capture().deletions));
     expect(data(again)).toEqual(data(run.state));

@@ -6,7 +6,7 @@ import type { Tombstones } from "../block-index/tombstones.ts";
 import { requestRejection, type Deletion, type DeletionRequest } from "./deletion.ts";
 import { DeletionScopes } from "./deletion-scopes.ts";
 import { DeletionTable } from "./deletion-table.ts";
-import { TouchedBlocks } from "./touched-blocks.ts";
+import { AffectedBlocks } from "./affected-blocks.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import type { Now } from "../block-index/now.ts";
 import { endOfRequest, splitAtRequest, isFutureRange } from "./deletion-range.ts";
@@ -41,7 +41,7 @@ export interface DeletionsCapture {
  */
 export class Deletions {
   readonly table = new DeletionTable();
-  readonly touched = new TouchedBlocks();
+  readonly affected = new AffectedBlocks();
   readonly scopes = new DeletionScopes(this.table);
   /** Finds the blocks that ended deletions would affect, not counting withdrawn deletions. */
   readonly #pastScopes = new DeletionScopes(this.table, () =>
@@ -98,9 +98,9 @@ export class Deletions {
     if (endedMs === undefined || deletion.closedMs !== undefined) return;
     if (goneMs === undefined) return this.#withdraw(number, endedMs);
     this.table.set({ ...deletion, closedMs: endedMs });
-    this.#findTouched(request.tenant);
+    this.#findAffected(request.tenant);
     // An index from a backup may still have the deleted rows, and must keep hiding those.
-    if (this.touched.countOf(number) === 0)
+    if (this.affected.countOf(number) === 0)
       this.table.set({ ...deletion, clearedMs: goneMs, goneMs, endedMs, closedMs: endedMs });
   }
 
@@ -112,7 +112,7 @@ export class Deletions {
     const { partition, row } = this.#index.locate(id)!;
     for (const deletion of this.#pastScopes.ofRow(partition, row)?.deletions ?? []) {
       this.table.set({ ...deletion, clearedMs: undefined, goneMs: undefined, endedMs: undefined });
-      this.#findTouched(deletion.tenant);
+      this.#findAffected(deletion.tenant);
     }
     return this.ofBlocks([id], Infinity).some(({ closedMs }) => closedMs !== undefined);
   }
@@ -128,13 +128,13 @@ export class Deletions {
    * its range is never changed in place.
    */
   spareLaterProfiles(block: NewBlock, now: Now): boolean {
-    if (block.kind.type !== "segment" || !this.touched.has(block.id)) return false;
+    if (block.kind.type !== "segment" || !this.affected.has(block.id)) return false;
     const { version } = this.table;
     for (const deletion of this.ofBlocks([block.id], Infinity)) {
       const ranges = deletion.closedMs === undefined && splitAtRequest(deletion, block, now);
       if (!ranges) continue;
       // A range in the future that has nothing left to clear would only be split again and again.
-      const isSpent = isFutureRange(deletion) && this.touched.countOf(deletion.number) === 1;
+      const isSpent = isFutureRange(deletion) && this.affected.countOf(deletion.number) === 1;
       this.#withdraw(deletion.number, now.wallMs);
       if (isSpent) continue;
       for (const range of ranges)
@@ -164,7 +164,7 @@ export class Deletions {
     const deletion = this.table.get(number);
     if (!deletion || deletion.endedMs !== undefined) return;
     this.table.set({ ...deletion, goneMs: undefined, endedMs, closedMs: endedMs });
-    if (this.touched.countOf(number) > 0) this.#findTouched(deletion.tenant);
+    if (this.affected.countOf(number) > 0) this.#findAffected(deletion.tenant);
   }
 
   /**
@@ -188,7 +188,7 @@ export class Deletions {
       stageLogMs: 0,
     };
     this.table.set(compileDeletion({ ...range, ...audit, ...progress }));
-    this.#findTouched(tenant);
+    this.#findAffected(tenant);
     return { type: "deletion-requested", number };
   }
 
@@ -203,13 +203,13 @@ export class Deletions {
     const { partition, row } = found;
     const scope = this.scopes.ofRow(partition, row);
     if (!scope) return;
-    this.touched.set(partition.blockRef(row), scope);
+    this.affected.set(partition.blockRef(row), scope);
     for (const { number } of scope.deletions) this.#reopen(number);
   }
 
   /** Stops tracking a block that has left the index. */
   noteRemoved(id: string): void {
-    this.touched.delete(id);
+    this.affected.delete(id);
   }
 
   /**
@@ -217,7 +217,7 @@ export class Deletions {
    * number is greater than `upTo` are omitted.
    */
   ofBlocks(ids: readonly string[], upTo: number): Deletion[] {
-    const numbers = new Set(ids.flatMap((id) => this.touched.get(id)?.deletions ?? []));
+    const numbers = new Set(ids.flatMap((id) => this.affected.get(id)?.deletions ?? []));
     return [...numbers]
       .filter((number) => number <= upTo)
       .sort((a, b) => a - b)
@@ -248,7 +248,7 @@ export class Deletions {
    */
   get mayAdvance(): boolean {
     for (const { number, goneMs } of this.table.inForce()) {
-      if (goneMs === undefined && this.touched.countOf(number) === 0) return true;
+      if (goneMs === undefined && this.affected.countOf(number) === 0) return true;
     }
     return false;
   }
@@ -269,7 +269,7 @@ export class Deletions {
    */
   finishRestore(): void {
     for (const tenant of new Set(Array.from(this.table.inForce(), (deletion) => deletion.tenant))) {
-      this.#findTouched(tenant);
+      this.#findAffected(tenant);
     }
   }
 
@@ -287,7 +287,7 @@ export class Deletions {
 
   #advanced(deletion: Deletion, tombstones: Tombstones, now: Now): Deletion {
     const { number, clearedMs, goneMs, stageLogMs, tenant } = deletion;
-    if (this.touched.countOf(number) > 0 || goneMs !== undefined) return deletion;
+    if (this.affected.countOf(number) > 0 || goneMs !== undefined) return deletion;
     // A segment that is registered only for other tenants may still hold this tenant's bytes.
     if (clearedMs === undefined && !tombstones.partial().next().done) return deletion;
     if (clearedMs === undefined) return { ...deletion, clearedMs: now.wallMs, stageLogMs: now.logMs };
@@ -296,15 +296,15 @@ export class Deletions {
   }
 
   /** Scans a tenant's blocks to find and record the blocks that are affected by a deletion. */
-  #findTouched(tenant: string): void {
+  #findAffected(tenant: string): void {
     for (const [, partition] of this.#index.partitions()) {
       const shards = partition.tenants.get(tenant)?.shards.values() ?? [];
       for (const list of shards) {
         for (let position = 0; position < list.count; position++) {
           const row = list.at(position);
           const scope = this.scopes.ofRow(partition, row);
-          if (scope) this.touched.set(partition.blockRef(row), scope);
-          else if (this.touched.count > 0) this.touched.delete(partition.idOf(row));
+          if (scope) this.affected.set(partition.blockRef(row), scope);
+          else if (this.affected.count > 0) this.affected.delete(partition.idOf(row));
         }
       }
     }

@@ -52,12 +52,12 @@ export function datasetScope(
  */
 export function visibleStats(
   index: BlockIndex,
-  { scopes, table, touched }: Deletions,
+  { scopes, table, affected }: Deletions,
   tenant: string,
 ): TenantStats | undefined {
   const stored = index.tenantStats(tenant);
-  const isTouched = table.ofTenant(tenant).some(({ number }) => touched.countOf(number) > 0);
-  if (!stored || !isTouched) return stored;
+  const isAffected = table.ofTenant(tenant).some(({ number }) => affected.countOf(number) > 0);
+  if (!stored || !isAffected) return stored;
   let blockCount = 0;
   let sizeBytes = 0;
   let minTimeMs = Infinity;

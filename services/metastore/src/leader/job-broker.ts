@@ -24,7 +24,7 @@ import { type Poll, type PollResult, validatePoll } from "../planning/poll.ts";
 import { JobScheduler } from "../planning/job-scheduler.ts";
 import { planReports, pollResult } from "../planning/plan-reports.ts";
 import { rollupSources } from "../compaction/rollup-sources.ts";
-import { successorsOf } from "../planning/removals.ts";
+import { replacementsOf } from "../planning/removals.ts";
 
 export interface JobBrokerDeps {
   readonly log: Pick<ReplicatedLog<CommandResult>, "readIndex" | "status">;
@@ -185,11 +185,13 @@ export function pollResponse(
       const objects = job.blocks.flatMap((id) => compaction.tombstones.get(id) ?? []);
       // The worker first verifies the blocks that replaced the objects. If that has failed, it gets
       // the registered blocks that those were merged into, which may be intact.
-      const successors = successorsOf({ index, compaction }, objects, { areRegistered: job.failures > 0 });
+      const replacements = replacementsOf({ index, compaction }, objects, {
+        areRegistered: job.failures > 0,
+      });
       removals.push({
         claim: claimToWire(claim),
         objects: objects.map(refToWire),
-        successors: successors.map(refToWire),
+        replacements: replacements.map(refToWire),
       });
     }
   }

@@ -23,5 +23,5 @@ export function publishStateMetrics(
   metrics.indexPartitions.set(index.partitions().length);
   metrics.indexBytes.set(index.sizeBytes);
   metrics.deletionsInForce.set(deletions.table.inForceCount);
-  metrics.deletionBlocks.set(deletions.touched.count);
+  metrics.deletionBlocks.set(deletions.affected.count);
 }

@@ -34,7 +34,7 @@ export function* dailyGroups(
 ): Generator<readonly BlockRef[]> {
   const { maxDatasetBytes, minBlocks } = daily!;
   if (blocks.length < minBlocks) return;
-  let taken: BlockRef[] = [];
+  let batch: BlockRef[] = [];
   let sizes = new DatasetSizes();
   for (const block of blocks) {
     // Skip blocks that must be compacted alone because of an earlier failure. Also skip blocks that
@@ -44,18 +44,18 @@ export function* dailyGroups(
     for (const { service, sizeBytes } of index.get(block.id)?.datasets ?? []) own.add(service, sizeBytes);
     if (own.largestBytes > maxDatasetBytes || own.totalBytes > maxBytes) continue;
     const isFull =
-      taken.length === maxBlocks ||
+      batch.length === maxBlocks ||
       sizes.totalBytes + own.totalBytes > maxBytes ||
       sizes.largestWith(own) > maxDatasetBytes;
     if (isFull) {
-      if (taken.length >= minBlocks) yield taken;
-      taken = [];
+      if (batch.length >= minBlocks) yield batch;
+      batch = [];
       sizes = new DatasetSizes();
     }
-    taken.push(block);
+    batch.push(block);
     sizes.addAll(own);
   }
-  if (taken.length >= minBlocks) yield taken;
+  if (batch.length >= minBlocks) yield batch;
 }
 
 /** Tracks the total stored size of each service's datasets. */

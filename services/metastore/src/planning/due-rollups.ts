@@ -45,12 +45,12 @@ const MAX_SPAN_DAYS = 100;
 export function* planRollups(state: MetastoreState, plan: RollupPlan): Stepwise<Decision[]> {
   const jobs = [...state.compaction.jobs.all()];
   const decisions: Decision[] = [];
-  const freeSlots = plan.minBytes === 0 ? 0 : ROLLUP_LIMITS.jobs - jobs.filter(isRollupJob).length;
+  const freeJobCount = plan.minBytes === 0 ? 0 : ROLLUP_LIMITS.jobs - jobs.filter(isRollupJob).length;
   const stack: Candidate[] = [];
-  for (const tenant of freeSlots > 0 ? state.index.tenants() : [])
+  for (const tenant of freeJobCount > 0 ? state.index.tenants() : [])
     stack.push(...(yield* openDays(state, tenant, plan)));
   stack.sort((a, b) => a.period.startMs - b.period.startMs);
-  for (let next = stack.pop(); next && decisions.length < freeSlots; next = stack.pop()) {
+  for (let next = stack.pop(); next && decisions.length < freeJobCount; next = stack.pop()) {
     yield;
     const verdict = evaluate(state, next, plan);
     if (verdict === "divide") stack.push(...partsOf(next));

@@ -16,7 +16,7 @@ const MAX_SET_ASIDE_REMOVALS = 100;
  * `lastNumber` has grown by this much. A job normally draws twice from that counter, for its number
  * and its fencing token, so this is about 20 jobs.
  */
-const NUMBERS_PER_TURN = 40;
+const STARVATION_GAP = 40;
 
 /** Chooses the next jobs for a worker that has polled. It changes nothing. */
 export class JobScheduler {
@@ -61,11 +61,11 @@ export class JobScheduler {
     const overdue = all
       .filter(({ worker, backoff }) => worker === "" && backoff && backoff.untilMs <= this.#now.logMs)
       .sort((a, b) => a.backoff!.untilMs - b.backoff!.untilMs);
-    const hadTurn = all.some(({ backoff, token }) => backoff && lastNumber - token < NUMBERS_PER_TURN);
+    const ranRecently = all.some(({ backoff, token }) => backoff && lastNumber - token < STARVATION_GAP);
     const periods = waiting.filter(isRollupJob).sort((a, b) => b.period.endMs - a.period.endMs);
     const merged = new Set<string>();
-    if (!hadTurn) yield* this.#existing(overdue.splice(0, 1));
-    if (lastNumber - rollups.lastFencingToken >= NUMBERS_PER_TURN) yield* this.#existing(periods);
+    if (!ranRecently) yield* this.#existing(overdue.splice(0, 1));
+    if (lastNumber - rollups.lastFencingToken >= STARVATION_GAP) yield* this.#existing(periods);
     yield* this.#existing(waiting.filter((job) => !isPastDayJob(job) && !isRollupJob(job)));
     yield* this.#merges(merged);
     yield* this.#rewrites(merged);
@@ -110,10 +110,10 @@ export class JobScheduler {
   /** A segment with deleted rows is merged rather than rewritten, which gives level 1 blocks. */
   *#rewrites(merged: ReadonlySet<string>): Generator<Decision[]> {
     const { jobs, notes } = this.#state.compaction;
-    const { touched } = this.#state.deletions;
+    const { affected } = this.#state.deletions;
     const { rewriteDelayMs } = this.#poll.settings;
     for (const { id, kind } of dueRewrites({
-      touched,
+      affected,
       jobs,
       notes,
       nowMs: this.#now.wallMs,

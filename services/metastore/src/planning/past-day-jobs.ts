@@ -72,11 +72,11 @@ export function duePastDayJobs(
   view: PastDayView,
   plan: PastDayPlan,
 ): { readonly due: readonly PastDayJob[]; readonly isComplete: boolean } {
-  const freeSlots = freeJobSlots(view.jobs, plan);
+  const freeJobCount = freeJobCountOf(view.jobs, plan);
   const due: PastDayJob[] = [];
   for (const group of dueGroups(view, plan)) {
     for (const job of jobsOf(group, view, plan)) {
-      if (due.length >= freeSlots) return { due, isComplete: false };
+      if (due.length >= freeJobCount) return { due, isComplete: false };
       due.push(job);
     }
   }
@@ -84,7 +84,7 @@ export function duePastDayJobs(
 }
 
 /** Returns how many more past-day jobs there may be. Jobs with a backoff don't count. */
-function freeJobSlots(jobs: JobTable, { maxJobs }: PastDayPlan): number {
+function freeJobCountOf(jobs: JobTable, { maxJobs }: PastDayPlan): number {
   return maxJobs - Array.from(jobs.all()).filter((job) => isPastDayJob(job) && !job.backoff).length;
 }
 
@@ -165,9 +165,9 @@ function* jobsOf(
     targetKind.type === "daily"
       ? dailyGroups(sorted, view, plan)
       : downsamplingGroups(sorted, view.notes, plan);
-  for (const taken of together) {
-    const sizeBytes = taken.reduce((sum, block) => sum + block.sizeBytes, 0);
-    yield { tenant, shard, kind, targetKind, blocks: taken, sizeBytes };
+  for (const batch of together) {
+    const sizeBytes = batch.reduce((sum, block) => sum + block.sizeBytes, 0);
+    yield { tenant, shard, kind, targetKind, blocks: batch, sizeBytes };
   }
 }
 
@@ -176,22 +176,22 @@ function* downsamplingGroups(
   notes: BlockNotes,
   { maxBlocks, maxBytes }: PastDayPlan,
 ): Generator<readonly BlockRef[]> {
-  let taken: BlockRef[] = [];
+  let batch: BlockRef[] = [];
   let sizeBytes = 0;
   for (const block of blocks) {
     if (notes.isSolo(block.id)) {
       yield [block];
       continue;
     }
-    if (taken.length > 0 && (taken.length === maxBlocks || sizeBytes + block.sizeBytes > maxBytes)) {
-      yield taken;
-      taken = [];
+    if (batch.length > 0 && (batch.length === maxBlocks || sizeBytes + block.sizeBytes > maxBytes)) {
+      yield batch;
+      batch = [];
       sizeBytes = 0;
     }
-    taken.push(block);
+    batch.push(block);
     sizeBytes += block.sizeBytes;
   }
-  if (taken.length > 0) yield taken;
+  if (batch.length > 0) yield batch;
 }
 
 function compareGroups(a: DueGroup, b: DueGroup): number {

@@ -170,7 +170,7 @@ function* planDeletions(
   settings: CompactionSettings,
   now: Now,
 ): Generator<Decision> {
-  for (const { id } of coveredBlocks(deletions.touched))
+  for (const { id } of coveredBlocks(deletions.affected))
     yield { type: "drop-block", block: id, cause: "unwanted" };
   for (const deletion of deletions.table.inForce()) {
     const { number, goneMs, stageLogMs } = deletion;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { type BlockMeta, kindOfLevel } from "@hearth/block";
 import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
-import { dueRemovals, successorsOf } from "./removals.ts";
+import { dueRemovals, replacementsOf } from "./removals.ts";
 import { block, ulidAt } from "../../test/support/blocks.ts";
 import { dropsOf } from "../../test/support/planned-commands.ts";
 import { idsOf, StoredState } from "../../test/support/stored-state.ts";
@@ -17,8 +17,8 @@ async function afterMerge() {
     sources: idsOf(sources),
     output,
     due: (count = 100) => dueRemovals(run.state, count, run.nowMs),
-    successors: (areRegistered = false) =>
-      idsOf(successorsOf(run.state, [compaction.tombstones.get(sources[0]!.id)!], { areRegistered })),
+    replacements: (areRegistered = false) =>
+      idsOf(replacementsOf(run.state, [compaction.tombstones.get(sources[0]!.id)!], { areRegistered })),
     /** Starts the next removal, and reports that it could not verify a block. */
     fail: (failureClass: FailureClass, { id }: BlockMeta) =>
       run.fail(run.poll().assigned[0]!, failureClass, [{ block: id }]),
@@ -34,25 +34,25 @@ describe("the sources of a merge", () => {
   });
 
   it("go before their output, even if that has been merged too", async () => {
-    const { run, sources, output, due, successors } = await afterMerge();
+    const { run, sources, output, due, replacements } = await afterMerge();
     const [next] = await run.merge(output);
-    expect([due(), successors(), successors(true)]).toEqual([sources, [output.id], [next.id]]);
+    expect([due(), replacements(), replacements(true)]).toEqual([sources, [output.id], [next.id]]);
     run.removeObjects();
     expect(due()).toEqual([output.id]);
   });
 
-  it("need no successor that has expired", async () => {
-    const { run, sources, output, due, successors } = await afterMerge();
+  it("need no replacement that has expired", async () => {
+    const { run, sources, output, due, replacements } = await afterMerge();
     run.record(dropsOf([output], "expired"));
-    expect([due(), successors()]).toEqual([sources, []]);
+    expect([due(), replacements()]).toEqual([sources, []]);
   });
 
-  it("find their successor among more than 10,000 blocks of the same shard and time", async () => {
-    const { run, output, successors } = await afterMerge();
+  it("find their replacement among more than 10,000 blocks of the same shard and time", async () => {
+    const { run, output, replacements } = await afterMerge();
     const other = block("", { tenant: "acme", kind: kindOfLevel(3) });
     for (let n = 0; n <= 10_000; n++)
       run.state.index.add({ ...other, id: ulidAt(run.nowMs + n, run.random) }, 0);
-    expect(successors()).toEqual([output.id]);
+    expect(replacements()).toEqual([output.id]);
   });
 
   it("stay if the output is corrupt, which requests a rebuild and holds up nothing else", async () => {

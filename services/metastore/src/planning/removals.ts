@@ -1,6 +1,6 @@
 /**
- * An object is removed only after the blocks that have replaced it, its successors, have been read
- * back and found intact. A successor that fails this check is quarantined, and an index rebuild
+ * An object is removed only after the blocks that have replaced it have been read
+ * back and found intact. A replacement that fails this check is quarantined, and an index rebuild
  * brings its sources back. See docs/internals/compaction.md.
  */
 import { create } from "@bufbuild/protobuf";
@@ -26,50 +26,50 @@ export function dueRemovals(state: State, count: number, beforeMs: number): stri
   const needed = new Set<string>();
   let lastMs: number | undefined;
   for (const record of tombstones.presentRecords()) {
-    const { sinceMs, successors } = record;
+    const { sinceMs, replacements } = record;
     if (sinceMs > beforeMs || (due.length >= count && sinceMs !== lastMs)) break;
     lastMs = sinceMs;
     const ids = waitingIn(record);
-    const isHeld =
-      (successors.length > 0 && ids.some((id) => needed.has(id))) ||
-      successorsOf(state, [record], { areRegistered: true }).some(({ id }) => notes.isQuarantined(id));
-    const maxCount = successors.length > 0 ? Infinity : Math.max(0, count - due.length);
-    if (!isHeld) due.push(...ids.filter((id) => !needed.has(id)).slice(0, maxCount));
-    for (const id of successors) needed.add(id);
+    const isBlocked =
+      (replacements.length > 0 && ids.some((id) => needed.has(id))) ||
+      replacementsOf(state, [record], { areRegistered: true }).some(({ id }) => notes.isQuarantined(id));
+    const maxCount = replacements.length > 0 ? Infinity : Math.max(0, count - due.length);
+    if (!isBlocked) due.push(...ids.filter((id) => !needed.has(id)).slice(0, maxCount));
+    for (const id of replacements) needed.add(id);
   }
   return due;
 }
 
 /**
- * Returns the blocks that must be intact before `objects` are removed. A successor that has expired
- * or was deleted is not among them.
+ * Returns the blocks that must be intact before `objects` are removed. A replacement that has
+ * expired or was deleted is not among them.
  *
- * @param options.areRegistered - whether a successor that has been merged in turn is replaced in
- *   the result by its own successors. These are larger, so they cost more to verify.
+ * @param options.areRegistered - whether a replacement that has been merged in turn gives way in
+ *   the result to its own replacements. These are larger, so they cost more to verify.
  */
-export function successorsOf(
+export function replacementsOf(
   { index, compaction }: State,
-  objects: readonly Pick<Tombstone, "successors">[],
+  objects: readonly Pick<Tombstone, "replacements">[],
   { areRegistered }: { readonly areRegistered: boolean },
 ): BlockRef[] {
   const found: BlockRef[] = [];
-  const ids = new Set([...new Set(objects.map(({ successors }) => successors))].flat());
+  const ids = new Set([...new Set(objects.map(({ replacements }) => replacements))].flat());
   // The loop also visits what it adds.
   for (const id of ids) {
     const tombstone = compaction.tombstones.get(id);
     const isKept = tombstone?.cause === "replaced" && tombstone.removedMs === undefined;
     const block = isKept && !areRegistered ? tombstone : index.blockRef(id);
     if (block) found.push(block);
-    else for (const next of tombstone?.successors ?? []) ids.add(next);
+    else for (const next of tombstone?.replacements ?? []) ids.add(next);
   }
   return found;
 }
 
-/** Decides what becomes of a removal that has failed. Its `faults` are about the successors. */
+/** Decides what becomes of a removal that has failed. Its `faults` are about the replacements. */
 export function planFailedRemoval(state: State, job: RemovalJob, failure: JobFailed, now: Now): Decision[] {
   const { index, compaction } = state;
   if (!isBadInput(failure))
-    return setAside(job, { ...failure, faults: heldObjects(state, job, failure) }, now);
+    return setAside(job, { ...failure, faults: blockedObjects(state, job, failure) }, now);
   const registered = failure.faults.filter(({ block }) => index.has(block));
   if (registered.length === 0) return setAside({ ...job, failures: job.failures + 1 }, failure, now);
   const jobs = new Set([job, ...registered.flatMap(({ block }) => compaction.jobs.ofBlock(block) ?? [])]);
@@ -90,7 +90,7 @@ export function planRepair(state: State, ids: readonly string[]): Decision[] {
   const faulty = new Set(ids);
   const { tombstones } = state.compaction;
   const sources = [...tombstones.presentRecords(), ...tombstones.partial()];
-  const hasSources = successorsOf(state, sources, { areRegistered: true }).some(({ id }) => faulty.has(id));
+  const hasSources = replacementsOf(state, sources, { areRegistered: true }).some(({ id }) => faulty.has(id));
   return hasSources ? [{ type: "request-rebuild" }] : [];
 }
 
@@ -98,28 +98,28 @@ export function planRepair(state: State, ids: readonly string[]): Decision[] {
 export function planDiscards(state: State, ids: readonly string[]): Decision[] {
   return [...new Set(ids)].flatMap((id): Decision[] => {
     const ref = state.index.blockRef(id);
-    return ref ? [{ type: "discard-object", ref, cause: "corrupt", successors: [] }] : [];
+    return ref ? [{ type: "discard-object", ref, cause: "corrupt", replacements: [] }] : [];
   });
 }
 
-/** Returns whether an object's profiles were dropped on purpose, in it or in its successors. */
+/** Returns whether an object's profiles were dropped on purpose, in it or in its replacements. */
 export function isUnwanted({ compaction }: State, id: string): boolean {
   const ids = new Set([id]);
   // The loop also visits what it adds.
   for (const each of ids) {
     const tombstone = compaction.tombstones.get(each);
     if (tombstone?.cause !== "replaced" && tombstone?.cause !== "unwanted") return false;
-    for (const next of tombstone.successors) ids.add(next);
+    for (const next of tombstone.replacements) ids.add(next);
   }
   return true;
 }
 
-/** Returns the objects that wait for unreadable successors, so that the others can go ahead. */
-function heldObjects(state: State, job: RemovalJob, { faults, reason }: JobFailed): JobFailed["faults"] {
+/** Returns the objects that wait for unreadable replacements, so that the others can go ahead. */
+function blockedObjects(state: State, job: RemovalJob, { faults, reason }: JobFailed): JobFailed["faults"] {
   const unreadable = new Set(faults.map(({ block }) => block));
   const objects = job.blocks.flatMap((id) => state.compaction.tombstones.get(id) ?? []);
   const options = { areRegistered: job.failures > 0 };
-  return [...Map.groupBy(objects, ({ successors }) => successors).values()]
-    .filter((group) => successorsOf(state, group, options).some(({ id }) => unreadable.has(id)))
+  return [...Map.groupBy(objects, ({ replacements }) => replacements).values()]
+    .filter((group) => replacementsOf(state, group, options).some(({ id }) => unreadable.has(id)))
     .flatMap((group) => group.map(({ id }) => create(SourceFaultSchema, { block: id, reason })));
 }

@@ -46,8 +46,8 @@ export function tenantService(deps: TenantServiceDeps): ServiceRegistration {
       ),
     async getIndexUsage(request, { signal }) {
       const quotaBytes = Number(request.quotaBytes) || defaultIndexQuotaBytes();
-      const question = { ...request, quotaBytes, nowMs: deps.clock.nowMs() };
-      const counting = await deps.usageReader.read(signal, ({ index }) => indexUsage(index, question));
+      const query = { ...request, quotaBytes, nowMs: deps.clock.nowMs() };
+      const counting = await deps.usageReader.read(signal, ({ index }) => indexUsage(index, query));
       const { usedBytes, states } = await new TimeSlicer(deps.clock).finish(counting, signal);
       return {
         usedBytes: BigInt(usedBytes),

@@ -33,13 +33,13 @@ export function deletionsOf(state: MetastoreState, tenant: string): DeletionStat
 
 export function statusOf({ compaction, deletions }: MetastoreState, deletion: Deletion): DeletionStatus {
   const { number, clearedMs, tenant } = deletion;
-  const touchedBlocks = deletions.touched.countOf(number);
+  const touchedBlocks = deletions.affected.countOf(number);
   const stage = stageOf(deletion, touchedBlocks);
   let quarantinedBlocks = 0;
   if (touchedBlocks > 0) {
     for (const [id] of compaction.notes.all()) {
-      const isTouched = deletions.touched.get(id)?.deletions.includes(number) ?? false;
-      if (isTouched && compaction.notes.isQuarantined(id)) quarantinedBlocks++;
+      const isAffected = deletions.affected.get(id)?.deletions.includes(number) ?? false;
+      if (isAffected && compaction.notes.isQuarantined(id)) quarantinedBlocks++;
     }
   }
   const isOver = stage === "done" || stage === "ended";

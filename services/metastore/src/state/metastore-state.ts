@@ -1,5 +1,5 @@
 import { assertNever } from "@hearth/errors";
-import { Compaction, type CompactionCapture, LOOK_AGAIN } from "../compaction/compaction.ts";
+import { Compaction, type CompactionCapture, STALE_LOOKUP } from "../compaction/compaction.ts";
 import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
 import { applyClaim, hashClaim, isClaim, NO_CLAIM, type BucketOwnerClaim } from "./owner-claim.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
@@ -153,7 +153,7 @@ export class MetastoreState {
   }
 
   #addBlock(block: NewBlock, { forgottenCount, isRestored }: AddBlocks): string | undefined {
-    if (this.compaction.tombstones.watermarks.covers(block, forgottenCount)) return LOOK_AGAIN;
+    if (this.compaction.tombstones.watermarks.covers(block, forgottenCount)) return STALE_LOOKUP;
     return this.compaction.addBlock(block, this.now, isRestored);
   }
 

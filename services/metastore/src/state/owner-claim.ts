@@ -4,8 +4,8 @@ import { ELEMENT, type ElementHash } from "../encoding/state-digest.ts";
 /**
  * Holds the ID that identifies a metastore as the owner of its bucket. The claim is part of the
  * replicated state, so all nodes in a group share it. The leader commits the ID to the log before
- * writing it to the bucket. If the leader crashes between the two steps, its successor will use the
- * same ID.
+ * writing it to the bucket. If the leader crashes between the two steps, the next leader will use
+ * the same ID.
  */
 export interface BucketOwnerClaim {
   /**

@@ -46,7 +46,7 @@ describe("the newest recorded log", () => {
   const run = new DeletingState();
   const { index, compaction, deletions } = run.state;
   const entries = recording(STATE_VERSION).map(({ bytes }) => {
-    const buried = [...compaction.tombstones.all()];
+    const tombstoned = [...compaction.tombstones.all()];
     const [command, result] = [decodeCommand(bytes), run.apply(bytes)];
     const skipped =
       result.type === "decisions-recorded" ? result.skipped.map(({ position }) => position) : [];
@@ -56,7 +56,7 @@ describe("the newest recorded log", () => {
       result,
       skipped,
       applied: decisions.filter((_, position) => !skipped.includes(position)),
-      revived: buried.filter(({ id }) => index.has(id)),
+      revived: tombstoned.filter(({ id }) => index.has(id)),
     };
   });
   const applied = entries.flatMap((entry) => entry.applied);

@@ -107,7 +107,7 @@ for (const cause of TOMBSTONE_CAUSES)
     type: "discard-object",
     ref: cause === "partial" ? shared : blockOf(1),
     cause,
-    successors: [kept.id],
+    replacements: [kept.id],
   });
 decide({ type: "finish-rebuild", requestCount: 1, lastToken: START_MS, hasLeftovers: true });
 start("merge", [shared]);

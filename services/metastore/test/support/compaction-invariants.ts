@@ -31,7 +31,7 @@ export function checkCompaction(
     if ((job.worker === "") !== (job.leaseEndsMs === 0)) problems.push(`job ${job.number} is half assigned`);
     for (const id of job.blocks) {
       if (job.type === "compaction") note(id, `job ${job.number}`);
-      else if (compaction.tombstones.get(id)?.isTaken !== true)
+      else if (compaction.tombstones.get(id)?.isAssigned !== true)
         problems.push(`${id} is in a removal job without a tombstone`);
     }
   }
@@ -58,7 +58,7 @@ export function checkCompaction(
   for (const job of compaction.jobs.all())
     if (job.type === "compaction")
       problems.push(...sourceProblems(job, index), ...(isPlanned && !job.period ? planProblems(job) : []));
-  problems.push(...touchedProblems(index, deletions));
+  problems.push(...affectedProblems(index, deletions));
   for (const [id, found] of places) problems.push(`${id} is not registered: ${found.join(", ")}`);
   return problems;
 }
@@ -92,9 +92,9 @@ function sourceProblems({ number, tenant, shard, kind, blocks }: CompactionJob, 
 
 /**
  * Recomputes from the index which blocks are affected by deletions, and checks that the cached set,
- * `touched`, is the same.
+ * `affected`, is the same.
  */
-function touchedProblems(index: BlockIndex, { scopes, touched }: Deletions): string[] {
+function affectedProblems(index: BlockIndex, { scopes, affected }: Deletions): string[] {
   const problems: string[] = [];
   let count = 0;
   for (const [, partition] of index.partitions()) {
@@ -102,7 +102,7 @@ function touchedProblems(index: BlockIndex, { scopes, touched }: Deletions): str
       const scope = scopes.ofRow(partition, row);
       if (scope) count++;
       const id = partition.idOf(row);
-      const known = touched.get(id);
+      const known = affected.get(id);
       const numbers = scope?.deletions.map(({ number }) => number) ?? [];
       if (numbers.join() !== (known?.deletions ?? []).join())
         problems.push(`the cached deletions of ${id} are wrong: expected=${numbers.join()}`);
@@ -110,6 +110,6 @@ function touchedProblems(index: BlockIndex, { scopes, touched }: Deletions): str
         problems.push(`the cached coverage of ${id} is wrong`);
     }
   }
-  if (touched.count !== count) problems.push("there are touched blocks that are not registered");
+  if (affected.count !== count) problems.push("there are affected blocks that are not registered");
   return problems;
 }

@@ -63,7 +63,7 @@ export function arbitraryDecision(
       type: "discard-object",
       ref: any(...refs),
       cause: any(...TOMBSTONE_CAUSES),
-      successors: some([...index.blockRefs()]),
+      replacements: some([...index.blockRefs()]),
     },
     { type: "forget-block", block: any(...refs).id },
     // Few decisions fit during a rebuild, so most of the time there should be none.

@@ -92,7 +92,7 @@ export class CheckedGroup {
   }
 
   async look(): Promise<void> {
-    await this.check.look(new AbortController().signal);
+    await this.check.check(new AbortController().signal);
   }
 
   /** Adds a checkpoint to every node, then has the leader compare their digests. */

@@ -6,7 +6,7 @@ import {
   type ObjectStore,
 } from "@hearth/object-store";
 import { type Clock, mapAhead, type Random, TimeSlicer, ulidTimeMs } from "@hearth/runtime";
-import { mayBeSuccessorOf } from "@hearth/block";
+import { mayHaveReplaced } from "@hearth/block";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
 import { type BlockRef, presumedKind } from "../../block-index/block-ref.ts";
 import { encodeNoteOrphans } from "../../state/command-codec.ts";
@@ -18,7 +18,7 @@ import type { StateReader } from "../../state-reader.ts";
 import { hasTooManyUnknown, classifyOutput, isOld } from "./classify-orphans.ts";
 import type { OrphansNoted } from "../../compaction/orphans/orphan-notes.ts";
 import { MAX_CANDIDATES } from "../../compaction/orphans/orphan-watch.ts";
-import { missingOf } from "../../bucket/look-up.ts";
+import { missingBlocks } from "../../bucket/look-up.ts";
 
 export interface SweepDeps {
   readonly objectStore: Pick<ObjectStore, "list" | "getRange" | "head">;
@@ -122,9 +122,8 @@ async function withoutNeeded(
       signal,
     );
     const merged = later.filter(({ kind }) => kind.type !== "segment" && kind.type !== "rollup");
-    const missing = await missingOf(objectStore, merged, signal);
-    for (const orphan of own)
-      if (missing.some((block) => mayBeSuccessorOf(block, orphan))) needed.add(orphan);
+    const missing = await missingBlocks(objectStore, merged, signal);
+    for (const orphan of own) if (missing.some((block) => mayHaveReplaced(block, orphan))) needed.add(orphan);
   }
   return orphans.filter((orphan) => !needed.has(orphan));
 }

@@ -11,7 +11,7 @@ import type { BlockIndex } from "../../block-index/block-index.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { parseBlockKey, type BlockKeyParts } from "../../bucket/classify-object.ts";
 import type { BucketContent } from "./plan-ownership.ts";
-import { isThere } from "../../bucket/look-up.ts";
+import { objectExists } from "../../bucket/look-up.ts";
 import { presumedKind } from "../../block-index/block-ref.ts";
 
 /** The number of blocks to sample from the index and look for in the bucket. */
@@ -43,7 +43,7 @@ export async function bucketContent(
 ): Promise<BucketContent> {
   const sample = sampleOf(state.index);
   for (const block of sample) {
-    if (await isThere(objectStore, blockObjectKey(block), signal)) return "known";
+    if (await objectExists(objectStore, blockObjectKey(block), signal)) return "known";
   }
   const id = await firstRegistered(objectStore, nowMs, signal);
   if (id !== undefined && (state.index.has(id) || state.compaction.tombstones.has(id))) return "known";
@@ -79,7 +79,7 @@ async function firstRegistered(
       if (!keyParts) continue;
       // The writer's clock may be ahead of ours.
       if (prefix === SEGMENTS_PREFIX && Math.abs(nowMs - ulidTimeMs(keyParts.id)) < ARRIVAL_MS) continue;
-      if (!(await isThere(objectStore, letterOf(keyParts), signal))) return keyParts.id;
+      if (!(await objectExists(objectStore, letterOf(keyParts), signal))) return keyParts.id;
     }
   }
   return undefined;

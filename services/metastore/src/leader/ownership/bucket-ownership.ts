@@ -18,8 +18,8 @@ import { bucketContent } from "./bucket-content.ts";
 import type { BucketOwnerClaim } from "../../state/owner-claim.ts";
 import { encodeBucketOwner, readBucketOwner, type FoundBucketOwner } from "./owner-record.ts";
 import {
-  isSignedWith,
-  livingOwnerProblem,
+  isOwnedBy,
+  runningOwnerProblem,
   planOwnership,
   withoutHost,
   type OwnershipPlan,
@@ -57,7 +57,7 @@ type Verdict =
   /** The bucket belongs to another metastore, or its owner cannot be determined. */
   | { readonly type: "foreign"; readonly reason: string; readonly isLost: boolean };
 
-const LOOK_LIMIT = { ms: 10_000, what: "reading the owner of the bucket" };
+const CHECK_LIMIT = { ms: 10_000, what: "reading the owner of the bucket" };
 /**
  * The timeout for reading the current ownership claim from the leader. It is kept short so that a
  * lost request does not hold up block registrations for long.
@@ -67,19 +67,24 @@ const CLAIM_LIMIT = { ms: 2_000, what: "asking the leader for the owner of the b
  * How often the bucket owner re-reads the owner record. This determines how quickly it notices that
  * another metastore has taken over the bucket.
  */
-export const LOOK_AGAIN_MS = 3_000;
+export const CHECK_INTERVAL_MS = 3_000;
 const RETRY_MS = 500;
 /**
  * How often to re-check ownership while the bucket belongs to another metastore. This is longer
- * than {@link LOOK_AGAIN_MS} because the check may have to list part of the bucket.
+ * than {@link CHECK_INTERVAL_MS} because the check may have to list part of the bucket.
  */
-const LOOK_AT_FOREIGN_MS = 10_000;
-const PAUSES_MS = { owner: LOOK_AGAIN_MS, unknown: RETRY_MS, asking: RETRY_MS, foreign: LOOK_AT_FOREIGN_MS };
+const FOREIGN_CHECK_INTERVAL_MS = 10_000;
+const PAUSES_MS = {
+  owner: CHECK_INTERVAL_MS,
+  unknown: RETRY_MS,
+  asking: RETRY_MS,
+  foreign: FOREIGN_CHECK_INTERVAL_MS,
+};
 /**
  * The maximum number of times we read the owner record during one ownership check. We re-read the
  * record after every attempt to write it, because another metastore may have won the race.
  */
-const MAX_LOOKS = 4;
+const MAX_READS = 4;
 
 /**
  * Determines whether this metastore owns the bucket, and claims the bucket if it has no owner. If
@@ -159,7 +164,7 @@ export class BucketOwnership {
    * @returns false if this metastore is not the bucket owner, or if the record cannot be read.
    */
   async confirm(signal: AbortSignal): Promise<boolean> {
-    return (await this.#look(signal)) && this.#verdict.type === "owner";
+    return (await this.#check(signal)) && this.#verdict.type === "owner";
   }
 
   /**
@@ -193,7 +198,7 @@ export class BucketOwnership {
     for (;;) {
       const { type } = this.#verdict;
       await this.#deps.clock.sleep(PAUSES_MS[type], stop);
-      await this.#look(stop);
+      await this.#check(stop);
     }
   }
 
@@ -201,10 +206,10 @@ export class BucketOwnership {
   async respondUntil(stop: AbortSignal): Promise<void> {
     const { clock, isLeader, logger, objectStore } = this.#deps;
     for (;;) {
-      await clock.sleep(LOOK_AGAIN_MS, stop);
+      await clock.sleep(CHECK_INTERVAL_MS, stop);
       if (!isLeader() || this.#verdict.type !== "owner") continue;
       await withTimeLimit(
-        LOOK_LIMIT,
+        CHECK_LIMIT,
         clock,
         (limited) => respondToLivenessProbe(objectStore, limited),
         stop,
@@ -216,7 +221,7 @@ export class BucketOwnership {
     const { clock, objectStore, state } = this.#deps;
     const ask = async (): Promise<Verdict | undefined> => {
       const found = await readBucketOwner(objectStore, signal);
-      return isSignedWith(found, state().ownerClaim) ? undefined : this.#askOwner(found, signal);
+      return isOwnedBy(found, state().ownerClaim) ? undefined : this.#askOwner(found, signal);
     };
     for (;;) {
       const verdict = await this.#lock.run(ask, signal);
@@ -232,13 +237,13 @@ export class BucketOwnership {
     const result = await this.#livenessProbe.poll(signal);
     if (result === "silent") return undefined;
     return result === "running"
-      ? { type: "foreign", reason: livingOwnerProblem(found.record), isLost: false }
+      ? { type: "foreign", reason: runningOwnerProblem(found.record), isLost: false }
       : { type: "asking", reason: "the metastore is checking that the bucket's previous owner has stopped" };
   }
 
   async #expectSlowly(signal: AbortSignal): Promise<void> {
     const isOutdated = this.isForeign && this.#checkedClaim !== this.#deps.state().ownerClaim;
-    if (this.#verdict.type === "unknown" || isOutdated) await this.#look(signal);
+    if (this.#verdict.type === "unknown" || isOutdated) await this.#check(signal);
     const { problem } = this;
     if (problem === undefined) return;
     throw this.#verdict.type === "foreign"
@@ -252,11 +257,11 @@ export class BucketOwnership {
    *
    * @returns whether the bucket owner could be determined.
    */
-  async #look(signal: AbortSignal): Promise<boolean> {
+  async #check(signal: AbortSignal): Promise<boolean> {
     const { ownerClaim } = this.#deps.state();
     try {
       const verdict = await this.#lock.run(
-        () => withTimeLimit(LOOK_LIMIT, this.#deps.clock, (limited) => this.#evaluate(limited), signal),
+        () => withTimeLimit(CHECK_LIMIT, this.#deps.clock, (limited) => this.#evaluate(limited), signal),
         signal,
       );
       this.#note(verdict);
@@ -272,17 +277,17 @@ export class BucketOwnership {
 
   async #evaluate(signal: AbortSignal): Promise<Verdict> {
     const { clock, objectStore, reader, state } = this.#deps;
-    for (let looks = 0; looks < MAX_LOOKS; looks++) {
+    for (let reads = 0; reads < MAX_READS; reads++) {
       const found = await readBucketOwner(objectStore, signal);
       const { ownerClaim } = state();
-      if (isSignedWith(found, ownerClaim) && !ownerClaim.takesOver) return { type: "owner" };
+      if (isOwnedBy(found, ownerClaim) && !ownerClaim.takesOver) return { type: "owner" };
       // This node may not have applied the latest ownership claim yet, so fetch the claim again
       // with a linearizable read.
       const readClaim = (limited: AbortSignal) => reader.read(limited, (current) => current.ownerClaim);
       const claim = await withTimeLimit(CLAIM_LIMIT, clock, readClaim, signal);
       const content = () => bucketContent(objectStore, state(), clock.nowMs(), signal);
       const plan = await planOwnership(claim, found, content);
-      const verdict = await this.#carryOut(plan, found, signal);
+      const verdict = await this.#execute(plan, found, signal);
       if (verdict) return verdict;
     }
     return { type: "unknown", reason: "other metastores keep writing the owner record" };
@@ -292,7 +297,7 @@ export class BucketOwnership {
    * Executes an ownership plan and returns the resulting verdict. If the claim or the owner record
    * was updated, returns undefined, and the caller must check ownership again.
    */
-  async #carryOut(
+  async #execute(
     plan: OwnershipPlan,
     found: FoundBucketOwner,
     signal: AbortSignal,
@@ -312,12 +317,12 @@ export class BucketOwnership {
     }
     const objection = await this.#askOwner(found, signal);
     if (objection) return objection;
-    await this.#sign(plan, signal);
+    await this.#writeOwnerRecord(plan, signal);
     this.#livenessProbe.end();
     return undefined;
   }
 
-  async #sign({ replaces }: { readonly replaces: boolean }, signal: AbortSignal): Promise<void> {
+  async #writeOwnerRecord({ replaces }: { readonly replaces: boolean }, signal: AbortSignal): Promise<void> {
     const { clock, logger, objectStore, state } = this.#deps;
     const { ownerId } = await this.#claim({ takesOver: state().ownerClaim.takesOver }, signal);
     // Check that the bucket's directory exists before writing. It may be missing because its disk

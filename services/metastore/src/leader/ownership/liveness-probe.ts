@@ -6,7 +6,7 @@
  */
 import { METASTORE_LIVENESS_PROBE_KEY, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 import type { Clock, Random } from "@hearth/runtime";
-import { isThere } from "../../bucket/look-up.ts";
+import { objectExists } from "../../bucket/look-up.ts";
 
 export interface LivenessProbeDeps {
   readonly objectStore: Pick<ObjectStore, "get" | "put">;
@@ -73,7 +73,7 @@ export async function respondToLivenessProbe(
   objectStore: Pick<ObjectStore, "delete" | "head">,
   signal: AbortSignal,
 ): Promise<void> {
-  if (await isThere(objectStore, METASTORE_LIVENESS_PROBE_KEY, signal))
+  if (await objectExists(objectStore, METASTORE_LIVENESS_PROBE_KEY, signal))
     await objectStore.delete(METASTORE_LIVENESS_PROBE_KEY, signal);
 }
 

@@ -43,7 +43,7 @@ export async function planOwnership(
   found: FoundBucketOwner,
   content: () => Promise<BucketContent>,
 ): Promise<OwnershipPlan> {
-  if (isSignedWith(found, claim)) return { type: claim.takesOver ? "settle" : "keep" };
+  if (isOwnedBy(found, claim)) return { type: claim.takesOver ? "settle" : "keep" };
   if (claim.takesOver) return { type: "sign", replaces: found.type !== "absent" };
   if (found.type === "signed") {
     return reject("the bucket belongs to another metastore", factsOf(found.record));
@@ -57,12 +57,12 @@ export async function planOwnership(
   );
 }
 
-export function isSignedWith(found: FoundBucketOwner, { ownerId }: BucketOwnerClaim): boolean {
+export function isOwnedBy(found: FoundBucketOwner, { ownerId }: BucketOwnerClaim): boolean {
   return found.type === "signed" && found.record.ownerId === ownerId;
 }
 
 /** Explains why the bucket is not taken from an owner that has responded to a liveness probe. */
-export function livingOwnerProblem(record: BucketOwnerRecord): string {
+export function runningOwnerProblem(record: BucketOwnerRecord): string {
   return (
     "the bucket belongs to a metastore that is still running, so it was not taken over: " +
     `run maintenance commands beside that one, or stop it first: ${factsOf(record)}`
@@ -79,13 +79,13 @@ const LOST =
  * The advice appended to ownership errors. Keep it short, because users see only the first line of
  * an error and health probes truncate the text.
  */
-const WAYS_OUT =
+const ADVICE =
   "this server serves no queries and removes nothing. If its metastore directory was lost, " +
   `run '${REBUILD}' (docs/operations/backup-and-recovery.md). If the owner still exists, use a separate directory ` +
   "(-storage.filesystem.dir or -storage.prefix), or join the owner's cluster (-metastore.raft.bootstrap-peers).";
 
 function reject(problem: string, facts: string): OwnershipPlan {
-  return { type: "reject", reason: `${problem}: ${WAYS_OUT} ${facts}` };
+  return { type: "reject", reason: `${problem}: ${ADVICE} ${facts}` };
 }
 
 function factsOf({ ownerId, since, host }: BucketOwnerRecord): string {

@@ -8,8 +8,8 @@ import { encodeRegistration } from "../../state/command-codec.ts";
 import type { BlockRejection } from "../../state/command-result.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
-import { LOOK_AGAIN } from "../../compaction/compaction.ts";
-import { missingOf } from "../../bucket/look-up.ts";
+import { STALE_LOOKUP } from "../../compaction/compaction.ts";
+import { missingBlocks } from "../../bucket/look-up.ts";
 
 export interface BlockRegistryDeps {
   readonly proposer: Pick<CommandProposer, "propose">;
@@ -88,8 +88,10 @@ export class BlockRegistry {
           "objects were removed during each attempt to register a late block; retry",
         );
       const rejected = await this.#attempt(left, registration, signal);
-      const again = new Set(rejected.flatMap(({ block, reason }) => (reason === LOOK_AGAIN ? [block] : [])));
-      rejections.push(...rejected.filter(({ reason }) => reason !== LOOK_AGAIN));
+      const again = new Set(
+        rejected.flatMap(({ block, reason }) => (reason === STALE_LOOKUP ? [block] : [])),
+      );
+      rejections.push(...rejected.filter(({ reason }) => reason !== STALE_LOOKUP));
       left = left.filter(({ block }) => again.has(block.id));
     }
     if (rejections.length > 0) this.#deps.metrics.rejectedBlocks.inc(rejections.length);
@@ -112,7 +114,7 @@ export class BlockRegistry {
         (block) =>
           mustBeLookedUp(block, state, facts) || (isRestored && state.compaction.tombstones.has(block.id)),
       );
-    const gone = new Set((await missingOf(this.#deps.objectStore, doubtful, signal)).map(({ id }) => id));
+    const gone = new Set((await missingBlocks(this.#deps.objectStore, doubtful, signal)).map(({ id }) => id));
     const rejections = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
     const blocks = valid.filter(({ block }) => !gone.has(block.id));
     if (blocks.length === 0) return rejections;

@@ -26,7 +26,13 @@ describe("ten hours after an upload, debug information is", () => {
     { name: "kept forever by default", removed: [] },
     { name: "removed after its retention period", retentionHours: 4, removed: ["expired"], sweeps: 10 },
     { name: "kept while its last use is uncertain", retentionHours: 9, removed: [], sweeps: 4 },
-    { name: "kept while the cutoff is held back", retentionHours: 4, isHeld: true, removed: [], sweeps: 10 },
+    {
+      name: "kept while the cutoff is held back",
+      retentionHours: 4,
+      isSuspended: true,
+      removed: [],
+      sweeps: 10,
+    },
     { name: "removed with its tenant", deletion: ALL, removed: ["deleted"] },
     {
       name: "kept if only old profiles are deleted",
@@ -36,7 +42,7 @@ describe("ten hours after an upload, debug information is", () => {
     { name: "left alone by a follower", deletion: ALL, isLeader: false, removed: [], sweeps: 0 },
   ])(
     "$name",
-    async ({ retentionHours = 0, isHeld = false, isLeader = true, deletion, removed, sweeps = 1 }) => {
+    async ({ retentionHours = 0, isSuspended = false, isLeader = true, deletion, removed, sweeps = 1 }) => {
       const clock = new ManualClock();
       const stop = new AbortController();
       const bucket = new MemoryObjectStore({ clock });
@@ -53,7 +59,7 @@ describe("ten hours after an upload, debug information is", () => {
         clock,
         logger: noopLogger,
         retentionMsOf: () => retentionHours * HOUR_MS,
-        cutoffs: cutoffsOf(clock, isHeld ? 0 : retentionHours),
+        cutoffs: cutoffsOf(clock, isSuspended ? 0 : retentionHours),
         deletionsOf: () => (deletion ? [deletion] : []),
         mayCleanUp: async () => isLeader,
         onRemoved: (reason: string) => reasons.add(reason),

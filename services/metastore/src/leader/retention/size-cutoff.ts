@@ -7,7 +7,7 @@
 import { DAY_MS } from "@hearth/runtime/time-units";
 import * as z from "zod";
 import type { StoredData } from "../../block-index/stored-data.ts";
-import { HELD_MS, MAX_LEAP_MS, NEVER, type SteadyCutoff } from "./steady-cutoffs.ts";
+import { JUMP_DELAY_MS, MAX_JUMP_MS, NEVER, type SteadyCutoff } from "./steady-cutoffs.ts";
 
 /** A flood is more than twice the usual daily volume, plus a tenth of the limit. */
 const FLOOD = { usualDays: 2, limitShare: 0.1 };
@@ -59,8 +59,8 @@ export function advanceSizeCutoff(
   };
   if (excessBeforeMs === 0) return { cutoffMs: NEVER, size };
 
-  // `nowMs` follows clock jumps of up to `MAX_LEAP_MS` at once, so we leave that margin.
-  const cutoffMs = Math.max(0, Math.min(excessBeforeMs, nowMs - DAY_MS - MAX_LEAP_MS));
+  // `nowMs` follows clock jumps of up to `MAX_JUMP_MS` at once, so we leave that margin.
+  const cutoffMs = Math.max(0, Math.min(excessBeforeMs, nowMs - DAY_MS - MAX_JUMP_MS));
   const { acceptedBytes } = last;
   // Blocks found by an index rebuild were not pushed in the last day, but are just as sudden.
   const suddenBytes = Math.max(lastDayBytes, sizeBytes - acceptedBytes);
@@ -68,7 +68,7 @@ export function advanceSizeCutoff(
     last.isFlood || suddenBytes > FLOOD.usualDays * last.usualDayBytes + FLOOD.limitShare * limitBytes;
   const hasNewCause = limitBytes < last.limitBytes || isFlood !== last.isFlood;
   const waitedMs = before.held && !hasNewCause ? before.held.waitedMs + elapsedMs : 0;
-  if ((isFlood || limitBytes < acceptedBytes) && waitedMs < HELD_MS) {
+  if ((isFlood || limitBytes < acceptedBytes) && waitedMs < JUMP_DELAY_MS) {
     return {
       cutoffMs: Math.min(before.cutoffMs, cutoffMs),
       held: { cutoffMs, waitedMs },

@@ -3,12 +3,12 @@
  * or downsampled. Such data cannot be restored, so the delay gives operators time to notice a
  * mistyped period, missing overrides or a wrong clock.
  */
-export const HELD_MS = 24 * 60 * 60_000;
+export const JUMP_DELAY_MS = 24 * 60 * 60_000;
 /**
  * How far a cutoff may jump forward and still take effect immediately. Small jumps are normal, for
  * example after the server has been down briefly.
  */
-export const MAX_LEAP_MS = 60 * 60_000;
+export const MAX_JUMP_MS = 60 * 60_000;
 
 /** The cutoff of a rule that applies to nothing. */
 export const NEVER = Number.MIN_SAFE_INTEGER;
@@ -37,13 +37,13 @@ export function advanceCutoff(
 ): SteadyCutoff {
   const stepMs = isRelative ? 0 : elapsedMs;
   const cutoffMs = before.cutoffMs === NEVER ? NEVER : before.cutoffMs + stepMs;
-  if (wantedMs <= cutoffMs + MAX_LEAP_MS) return { cutoffMs: wantedMs };
+  if (wantedMs <= cutoffMs + MAX_JUMP_MS) return { cutoffMs: wantedMs };
   if (!before.held) return { cutoffMs, held: { cutoffMs: wantedMs, waitedMs: 0 } };
   const held = {
     cutoffMs: Math.min(wantedMs, before.held.cutoffMs + stepMs),
     waitedMs: before.held.waitedMs + elapsedMs,
   };
-  return held.waitedMs < HELD_MS
+  return held.waitedMs < JUMP_DELAY_MS
     ? { cutoffMs, held }
     : advanceCutoff({ cutoffMs: held.cutoffMs }, wantedMs, 0);
 }

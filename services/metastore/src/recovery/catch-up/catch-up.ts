@@ -17,7 +17,7 @@ import type { BucketOwnership } from "../../leader/ownership/bucket-ownership.ts
 import type { DeletionRegistry } from "../../leader/proposals/deletion-registry.ts";
 import type { Reader } from "../../state-reader.ts";
 import type { Rebuilds } from "../rebuild/rebuilds.ts";
-import type { CompleteMark } from "./complete-mark.ts";
+import type { ProgressFile } from "./progress-file.ts";
 
 export interface CatchUpProgress {
   readonly hasDeletions: boolean;
@@ -37,7 +37,7 @@ export interface CatchUpDeps {
   readonly rebuilds: Pick<Rebuilds, "catchUp" | "isPending">;
   /** Called after each of the leader's rounds. Must not throw. */
   readonly onLead: (isNewTerm: boolean, signal: AbortSignal) => Promise<void>;
-  readonly mark: CompleteMark;
+  readonly progressFile: ProgressFile;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -55,8 +55,8 @@ const RETRY_MS = 1_000;
 const BACKOFF = { minBackoffMs: RETRY_MS, maxBackoffMs: 15_000 };
 /** How long a read waits for the catch-up. Clients try another node after two seconds. */
 const READ_WAIT_MS = 1_500;
-/** How often `completeUntilMs` is saved to its file (the mark), and followers ask for it. */
-const MARK_INTERVAL_MS = 60_000;
+/** How often `completeUntilMs` is saved to the progress file, and followers ask for it. */
+const PROGRESS_INTERVAL_MS = 60_000;
 
 export class CatchUp {
   readonly #deps: CatchUpDeps;
@@ -70,7 +70,7 @@ export class CatchUp {
   #completeUntilMs = 0;
   #round: Promise<void> | undefined;
   #stop: AbortSignal | undefined;
-  /** The monotonic times before which no round is due, and at which the mark was last saved. */
+  /** The monotonic times before which no round is due, and at which the progress was last saved. */
   #dueMs = 0;
   #savedMs = -Infinity;
   #failure: Failure | undefined;
@@ -95,19 +95,20 @@ export class CatchUp {
   }
 
   /**
-   * Reads the mark. Call this after the node's files have been opened.
+   * Reads the progress file. Call this after the node's files have been opened.
    *
-   * @param stateMs - the time of the state in those files. It stands in for the mark if that
-   *   was lost.
+   * @param stateMs - the time of the state in those files. It stands in for the progress file if
+   *   that was lost.
    */
   async start(stateMs: number, stop: AbortSignal): Promise<void> {
-    const markMs = await this.#deps.mark.read();
-    this.#completeUntilMs = markMs ?? stateMs;
-    // A mark from a clock that was ahead proves nothing, so we look at the last day.
+    const savedUntilMs = await this.#deps.progressFile.read();
+    this.#completeUntilMs = savedUntilMs ?? stateMs;
+    // A time from a clock that was ahead proves nothing, so we look at the last day.
     const nowMs = this.#deps.clock.nowMs();
-    if (this.#completeUntilMs > nowMs + MARK_INTERVAL_MS) this.#completeUntilMs = Math.max(1, nowMs - DAY_MS);
+    if (this.#completeUntilMs > nowMs + PROGRESS_INTERVAL_MS)
+      this.#completeUntilMs = Math.max(1, nowMs - DAY_MS);
     // Save it now: the next command advances `stateMs`, so a restart could not use it again.
-    if (markMs === undefined && stateMs > 0) await this.#saveMark();
+    if (savedUntilMs === undefined && stateMs > 0) await this.#saveProgress();
     this.#stop = stop;
   }
 
@@ -199,7 +200,7 @@ export class CatchUp {
     this.#hasBlocks = true;
     const letterCount = this.#deadLetterIntervalMs > 0 ? await recoverLetters(stop) : 0;
     // Writers need a moment to notice that the metastore is back, so more letters may follow.
-    const pauseMs = this.#deadLetterIntervalMs || MARK_INTERVAL_MS;
+    const pauseMs = this.#deadLetterIntervalMs || PROGRESS_INTERVAL_MS;
     this.#dueMs = clock.monotonicMs() + (letterCount > 0 ? Math.min(RETRY_MS, pauseMs) : pauseMs);
     await this.#complete(term, startMs);
     await this.#deps.onLead(isNewTerm, stop);
@@ -211,24 +212,24 @@ export class CatchUp {
     const { hasDeletions, completeUntilMs } = await askLeader(leader, stop);
     this.#hasDeletions ||= hasDeletions;
     if (completeUntilMs === 0) return;
-    // The mark must not claim more than this node's own log holds.
+    // The progress file must not claim more than this node's own log holds.
     await reader.read(stop, () => undefined);
     this.#hasBlocks = true;
-    this.#dueMs = clock.monotonicMs() + MARK_INTERVAL_MS;
+    this.#dueMs = clock.monotonicMs() + PROGRESS_INTERVAL_MS;
     await this.#complete(term, completeUntilMs);
   }
 
   async #complete(term: number, untilMs: number): Promise<void> {
     this.#completeTerm = term;
     this.#completeUntilMs = untilMs;
-    if (this.#deps.clock.monotonicMs() - this.#savedMs >= MARK_INTERVAL_MS) await this.#saveMark();
+    if (this.#deps.clock.monotonicMs() - this.#savedMs >= PROGRESS_INTERVAL_MS) await this.#saveProgress();
   }
 
-  /** Saves the mark. A failure is harmless, since an older mark only makes us look further back. */
-  async #saveMark(): Promise<void> {
-    const { clock, logger, mark } = this.#deps;
+  /** A failure is harmless, since an older time only makes us look further back. */
+  async #saveProgress(): Promise<void> {
+    const { clock, logger, progressFile } = this.#deps;
     try {
-      await mark.write(this.#completeUntilMs);
+      await progressFile.write(this.#completeUntilMs);
       if (this.#hasBlocks) this.#savedMs = clock.monotonicMs();
     } catch (error) {
       logger.debug("could not save until when the index is complete", { error });

@@ -33,10 +33,12 @@ function named(ids: Iterable<string>): string {
     .join("");
 }
 
-/** Lists the chosen blocks, each replaced one as `block>successors`, and doubtful ones with `?`. */
+/**
+ * Lists the chosen blocks, each replaced one as `block>replacements`, and doubtful ones with `?`.
+ */
 function choose(candidates: readonly Candidate[]): string {
   const { chosen, replaced, doubtful } = atOnce(chooseBlocks(candidates));
-  const others = Array.from(replaced, ([id, successors]) => `${named([id])}>${named(successors)}`);
+  const others = Array.from(replaced, ([id, replacements]) => `${named([id])}>${named(replacements)}`);
   return [named(chosen), ...others.sort(), ...doubtful.map((id) => `${named([id])}?`)].join(" ");
 }
 

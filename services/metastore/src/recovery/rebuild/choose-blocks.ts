@@ -39,34 +39,34 @@ interface Traced extends Candidate {
 export function* chooseBlocks(candidates: readonly Candidate[]): Stepwise<Choice> {
   const all = yield* trace(candidates.toSorted(latestFirst));
   const eligible = ["sound", "suspect"].flatMap((wanted) => all.filter(({ trust }) => trust === wanted));
-  let best = yield* takeDisjoint(eligible);
+  let best = yield* selectDisjoint(eligible);
   // If objects were lost or are corrupt, a skipped block may have more than those that we chose.
   for (const block of eligible) {
     yield;
     if (best.covered.contains(block.segments)) continue;
-    const other = yield* takeDisjoint([block, ...best.taken, ...eligible]);
+    const other = yield* selectDisjoint([block, ...best.selected, ...eligible]);
     if (other.covered.contains(best.covered)) best = other;
   }
-  const { taken, covered } = best;
+  const { selected, covered } = best;
   const doubtful: string[] = [];
   for (const block of eligible) {
     if (block.isExact || covered.contains(block.segments)) continue;
     doubtful.push(block.id);
-    taken.push(block);
+    selected.push(block);
     covered.add(block.segments);
   }
-  const chosen = new Set(taken.map(({ id }) => id));
-  const merged = taken.filter(({ kind }) => kind.type !== "segment");
+  const chosen = new Set(selected.map(({ id }) => id));
+  const merged = selected.filter(({ kind }) => kind.type !== "segment");
   const replaced = new Map<string, string[]>();
   for (const { id, kind, segments } of all) {
     yield;
     if (chosen.has(id) || !covered.contains(segments)) continue;
-    const successors = (kind.type === "segment" ? merged : taken).filter((other) =>
+    const replacements = (kind.type === "segment" ? merged : selected).filter((other) =>
       other.segments.overlaps(segments),
     );
     replaced.set(
       id,
-      successors.map((other) => other.id),
+      replacements.map((other) => other.id),
     );
   }
   return { chosen, replaced, doubtful };
@@ -77,16 +77,16 @@ export function oldestMsOf({ id, origin }: Pick<BlockMeta, "id" | "origin">): nu
   return origin?.lineage?.oldestMs ?? Math.min(...[id, ...(origin?.sources ?? [])].map(ulidTimeMs));
 }
 
-function* takeDisjoint(blocks: readonly Traced[]): Stepwise<{ taken: Traced[]; covered: SegmentSet }> {
-  const taken: Traced[] = [];
+function* selectDisjoint(blocks: readonly Traced[]): Stepwise<{ selected: Traced[]; covered: SegmentSet }> {
+  const selected: Traced[] = [];
   const covered = new SegmentSet();
   for (const block of blocks) {
     yield;
     if (covered.overlaps(block.segments)) continue;
-    taken.push(block);
+    selected.push(block);
     covered.add(block.segments);
   }
-  return { taken, covered };
+  return { selected, covered };
 }
 
 /**

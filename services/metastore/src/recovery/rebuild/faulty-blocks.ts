@@ -3,7 +3,7 @@
  * it stems from). It can still leave the index without an operator's consent, provided that the
  * index shows in another way that nothing is lost.
  */
-import { mayBeSuccessorOf, compareKinds, isBelowMaxLevel, nextKind } from "@hearth/block";
+import { mayHaveReplaced, compareKinds, isBelowMaxLevel, nextKind } from "@hearth/block";
 import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef, BlockSummary } from "../../block-index/block-ref.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
@@ -15,16 +15,16 @@ import type { RebuildRun } from "./rebuild-run.ts";
 export type SourcesOf = (id: string) => readonly BlockRef[];
 
 export function* indexSources(run: RebuildRun): Stepwise<SourcesOf> {
-  const bySuccessor = new Map<string, BlockRef[]>();
+  const byReplacement = new Map<string, BlockRef[]>();
   for (const tombstone of run.deps.state().compaction.tombstones.all()) {
     yield;
     if (tombstone.cause === "corrupt") continue;
-    for (const id of tombstone.successors) {
-      if (!bySuccessor.has(id)) bySuccessor.set(id, []);
-      bySuccessor.get(id)!.push(tombstone);
+    for (const id of tombstone.replacements) {
+      if (!byReplacement.has(id)) byReplacement.set(id, []);
+      byReplacement.get(id)!.push(tombstone);
     }
   }
-  return (id) => bySuccessor.get(id) ?? [];
+  return (id) => byReplacement.get(id) ?? [];
 }
 
 /**
@@ -34,15 +34,15 @@ export function* indexSources(run: RebuildRun): Stepwise<SourcesOf> {
  *
  * @param unknown - the merged blocks of its tenant and shard that the index doesn't know.
  */
-export async function unknownSuccessors(
+export async function unknownReplacements(
   run: RebuildRun,
   block: BlockRef,
   unknown: readonly FoundBlock[],
 ): Promise<FoundBlock[] | undefined> {
   const { deletions, index } = run.deps.state();
-  if (block.kind.type === "rollup" || deletions.touched.get(block.id)?.isCovered) return [];
+  if (block.kind.type === "rollup" || deletions.affected.get(block.id)?.isCovered) return [];
   const timeMs = ulidTimeMs(block.id);
-  for (const other of unknown.filter((one) => one.oldestMs <= timeMs && mayBeSuccessorOf(one, block))) {
+  for (const other of unknown.filter((one) => one.oldestMs <= timeMs && mayHaveReplaced(one, block))) {
     // `origin.sources` names only direct sources, so across several merges we go by the times.
     if (compareKinds(other.kind, nextKind(block.kind)) > 0) return [other];
     const { meta } = await run.readAgain(other);
@@ -71,9 +71,9 @@ export async function repeatedMerges(
   const blocks = found.filter(({ id }) => ids.has(id));
   const gone = sources.filter((source) => !blocks.some(({ id }) => source.id === id));
   for (const source of gone) {
-    const successors = await unknownSuccessors(run, source, unknown);
-    if (!successors) return undefined;
-    blocks.push(...successors);
+    const replacements = await unknownReplacements(run, source, unknown);
+    if (!replacements) return undefined;
+    blocks.push(...replacements);
   }
   return gone.length > 0 ? blocks : undefined;
 }
@@ -117,7 +117,7 @@ export async function intactSources(
 export function mayOverlap(block: FoundBlock, faulty: BlockRef): boolean {
   return (
     block.oldestMs <= ulidTimeMs(faulty.id) &&
-    (compareKinds(block.kind, faulty.kind) <= 0 || mayBeSuccessorOf(block, faulty))
+    (compareKinds(block.kind, faulty.kind) <= 0 || mayHaveReplaced(block, faulty))
   );
 }
 

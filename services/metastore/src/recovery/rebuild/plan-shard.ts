@@ -4,7 +4,7 @@ import { type BlockRef, refOf } from "../../block-index/block-ref.ts";
 import type { TombstoneCause } from "../../block-index/tombstone-records.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import type { Decision } from "../../compaction/decision.ts";
-import { successorsOf } from "../../planning/removals.ts";
+import { replacementsOf } from "../../planning/removals.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { type Candidate, chooseBlocks } from "./choose-blocks.ts";
 import {
@@ -13,7 +13,7 @@ import {
   mayOverlap,
   repeatedMerges,
   type SourcesOf,
-  unknownSuccessors,
+  unknownReplacements,
 } from "./faulty-blocks.ts";
 import { type FaultyBlock, type FoundBlock, type ShardContent, tenantsOf } from "./read-shard.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
@@ -35,13 +35,13 @@ export interface Addition {
 /** Says for which of its tenants a block was not chosen, and where their profiles are instead. */
 interface Rejection {
   readonly tenants: Set<string>;
-  readonly successors: Set<string>;
-  /** Whether the successors are known to have all profiles of those tenants. */
+  readonly replacements: Set<string>;
+  /** Whether the replacements are known to have all profiles of those tenants. */
   isReplaced: boolean;
 }
 
 /** The blocks that have the profiles of a faulty one. */
-interface Replacement {
+interface Substitute {
   readonly blocks: readonly FoundBlock[];
   /** The IDs of `blocks`, if the faulty block was merged from them. */
   readonly sources?: string[];
@@ -95,7 +95,7 @@ class ShardPlanner {
       this.#discard(
         block,
         "corrupt",
-        sources.flatMap((id) => this.#homesOf(id, block.tenant)),
+        sources.flatMap((id) => this.#destinationsOf(id, block.tenant)),
       );
     await this.#run.compute(this.#planBlocks(new Map(faulty.map((block) => [block.id, block]))));
     await this.#run.compute(this.#planTombstones());
@@ -120,30 +120,30 @@ class ShardPlanner {
     if (merged.length === 0) return corrupt;
     const sourcesOf = await this.#run.compute(indexSources(this.#run));
     for (const [tenant, own] of Map.groupBy(merged, (block) => block.tenant)) {
-      const replacements = await this.#findReplacements(own, byTenant.get(tenant) ?? [], sourcesOf);
-      await this.#run.compute(this.#dropBarred(tenant, own, replacements));
+      const substitutes = await this.#findSubstitutes(own, byTenant.get(tenant) ?? [], sourcesOf);
+      await this.#run.compute(this.#dropBarred(tenant, own, substitutes));
       for (const block of own) {
-        const sources = replacements.get(block)?.sources;
+        const sources = substitutes.get(block)?.sources;
         if (sources) this.#noteRestored(block);
         if (sources && block.readFailure) corrupt.set(block, sources);
         if (sources) this.#forgotten.add(block.id);
-        else this.#planLost(block, replacements.has(block));
+        else this.#planLost(block, substitutes.has(block));
         await this.#run.pass();
       }
     }
     return corrupt;
   }
 
-  async #findReplacements(
+  async #findSubstitutes(
     faulty: readonly FaultyBlock[],
     found: readonly FoundBlock[],
     sourcesOf: SourcesOf,
-  ): Promise<Map<FaultyBlock, Replacement>> {
+  ): Promise<Map<FaultyBlock, Substitute>> {
     const run = this.#run;
     const unknown = found.filter(
       ({ id, kind }) => kind.type !== "segment" && !this.#state.compaction.isKnown(id),
     );
-    const replacements = new Map<FaultyBlock, Replacement>();
+    const substitutes = new Map<FaultyBlock, Substitute>();
     for (const block of faulty.filter(({ readFailure }) => readFailure?.kind !== "unreadable")) {
       await run.pass();
       const sources = !run.hasUnreadable && (await intactSources(run, block, sourcesOf));
@@ -151,14 +151,14 @@ class ShardPlanner {
         const ids = new Set(sources);
         const blocks = found.filter(({ id }) => ids.has(id));
         // We can register only what was found, and an ordinary start doesn't look for sources.
-        if (blocks.length === sources.length) replacements.set(block, { sources, blocks });
+        if (blocks.length === sources.length) substitutes.set(block, { sources, blocks });
         continue;
       }
-      let blocks = await unknownSuccessors(run, block, unknown);
+      let blocks = await unknownReplacements(run, block, unknown);
       if (block.readFailure) blocks ??= await repeatedMerges(run, sourcesOf(block.id), { found, unknown });
-      if (blocks) replacements.set(block, { blocks });
+      if (blocks) substitutes.set(block, { blocks });
     }
-    return replacements;
+    return substitutes;
   }
 
   /**
@@ -169,15 +169,15 @@ class ShardPlanner {
   *#dropBarred(
     tenant: string,
     faulty: readonly FaultyBlock[],
-    replacements: Map<FaultyBlock, Replacement>,
+    substitutes: Map<FaultyBlock, Substitute>,
   ): Stepwise<void> {
-    for (let count = Infinity; replacements.size < count;) {
-      count = replacements.size;
-      const staying = faulty.filter((block) => !replacements.has(block) && !this.#mayDrop(block));
+    for (let count = Infinity; substitutes.size < count;) {
+      count = substitutes.size;
+      const staying = faulty.filter((block) => !substitutes.has(block) && !this.#mayDrop(block));
       this.#unread.set(tenant, staying);
-      for (const [block, { blocks }] of replacements) {
+      for (const [block, { blocks }] of substitutes) {
         yield;
-        if (blocks.some((other) => this.#barredBy(other, tenant).length > 0)) replacements.delete(block);
+        if (blocks.some((other) => this.#barredBy(other, tenant).length > 0)) substitutes.delete(block);
       }
     }
   }
@@ -239,8 +239,8 @@ class ShardPlanner {
           reason: "other blocks have some of its profiles too",
         });
       if (chosen.has(id)) continue;
-      const successors = replaced.get(id) ?? this.#barredBy(block, tenant);
-      if (successors.length === 0)
+      const replacements = replaced.get(id) ?? this.#barredBy(block, tenant);
+      if (replacements.length === 0)
         this.#run.noteProblem({
           key,
           kind: "overlapping",
@@ -248,13 +248,13 @@ class ShardPlanner {
         });
       const rejection = this.#rejections.get(id) ?? {
         tenants: new Set(),
-        successors: new Set(),
+        replacements: new Set(),
         isReplaced: true,
       };
       this.#rejections.set(id, rejection);
       rejection.tenants.add(tenant);
       rejection.isReplaced &&= replaced.has(id);
-      for (const successor of successors) rejection.successors.add(successor);
+      for (const replacement of replacements) rejection.replacements.add(replacement);
       await this.#run.pass();
     }
   }
@@ -294,9 +294,9 @@ class ShardPlanner {
       const tenants = (block.tenants ?? [block.tenant]).filter((tenant) => !rejection?.tenants.has(tenant));
       if (rejection && tenants.length === 0) this.#planRejected(block, rejection);
       else if (faulty.has(id))
-        this.#planLost(faulty.get(id)!, this.#state.deletions.touched.get(id)?.isCovered === true);
+        this.#planLost(faulty.get(id)!, this.#state.deletions.affected.get(id)?.isCovered === true);
       else {
-        if (rejection) this.#discard(block, "partial", rejection.successors);
+        if (rejection) this.#discard(block, "partial", rejection.replacements);
         const mayDiffer = rejection !== undefined || compaction.tombstones.getPartial(id) !== undefined;
         if (index.has(id) && (!mayDiffer || tenants.join() === this.#registeredTenants(id).join())) continue;
         if (index.has(id)) this.#forgotten.add(id);
@@ -305,18 +305,19 @@ class ShardPlanner {
     }
   }
 
-  #planRejected(block: FoundBlock, { isReplaced, successors }: Rejection): void {
+  #planRejected(block: FoundBlock, { isReplaced, replacements }: Rejection): void {
     const { index, compaction } = this.#state;
     const isCorrupt = compaction.notes.isQuarantined(block.id);
     if (compaction.tombstones.isPresent(block.id)) return;
     if (index.has(block.id)) this.#forgotten.add(block.id);
     if (isReplaced && isCorrupt) this.#noteRestored(block);
-    if (isReplaced) this.#discard(block, isCorrupt ? "corrupt" : "replaced", successors);
+    if (isReplaced) this.#discard(block, isCorrupt ? "corrupt" : "replaced", replacements);
     else this.#run.hasLeftovers = true;
   }
 
   /**
-   * Corrects the tombstones whose successors no longer lead to the blocks that have their profiles.
+   * Corrects the tombstones whose replacements no longer lead to the blocks that have their
+   * profiles.
    */
   *#planTombstones(): Stepwise<void> {
     const { compaction } = this.#state;
@@ -325,11 +326,11 @@ class ShardPlanner {
       const { id } = block;
       const rejection = this.#rejections.get(id);
       if (!rejection || this.#discards.has(id) || !compaction.tombstones.isPresent(id)) continue;
-      const named = successorsOf(this.#state, [compaction.tombstones.get(id)!], { areRegistered: true });
+      const named = replacementsOf(this.#state, [compaction.tombstones.get(id)!], { areRegistered: true });
       const staying = new Set(named.map((other) => other.id).filter((other) => !this.#forgotten.has(other)));
       if (rejection.isReplaced) {
-        if ([...rejection.successors].some((other) => !staying.has(other)))
-          this.#discard(block, "replaced", rejection.successors);
+        if ([...rejection.replacements].some((other) => !staying.has(other)))
+          this.#discard(block, "replaced", rejection.replacements);
       } else if (staying.size < named.length) {
         this.#forgotten.add(id);
         this.#run.hasLeftovers = true;
@@ -337,20 +338,20 @@ class ShardPlanner {
     }
   }
 
-  #discard(block: BlockRef, cause: TombstoneCause, successors: Iterable<string>): void {
+  #discard(block: BlockRef, cause: TombstoneCause, replacements: Iterable<string>): void {
     if (cause !== "partial") this.#run.report.discarded++;
     this.#discards.set(block.id, {
       type: "discard-object",
       ref: refOf(block),
       cause,
-      successors: [...successors],
+      replacements: [...replacements],
     });
   }
 
   /** Returns the blocks that will be registered with the profiles that a tenant has in a block. */
-  #homesOf(id: string, tenant: string): string[] {
+  #destinationsOf(id: string, tenant: string): string[] {
     const rejection = this.#rejections.get(id);
-    return rejection?.tenants.has(tenant) ? [...rejection.successors] : [id];
+    return rejection?.tenants.has(tenant) ? [...rejection.replacements] : [id];
   }
 
   #registeredTenants(id: string): string[] {

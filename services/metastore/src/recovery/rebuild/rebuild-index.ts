@@ -10,7 +10,7 @@ import { mapAhead } from "@hearth/runtime";
 import { type BlockRef, presumedKind } from "../../block-index/block-ref.ts";
 import { parseBlockKey } from "../../bucket/classify-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
-import { missingOf } from "../../bucket/look-up.ts";
+import { missingBlocks } from "../../bucket/look-up.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import { isUnwanted } from "../../planning/removals.ts";
 import { type Addition, planShard } from "./plan-shard.ts";
@@ -84,7 +84,7 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
   const found = new Set<string>();
   const unknown: BlockRef[] = [];
   const oldSegments: BlockRef[] = [];
-  const buried: BlockRef[] = [];
+  const tombstoned: BlockRef[] = [];
   let lastTenant = "";
   for await (const { key, sizeBytes, modifiedUnixMs } of listBlockObjects(run.deps, run.signal)) {
     run.report.listed++;
@@ -98,12 +98,12 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
     const block = { id, tenant: lastTenant, shard: parts.shard, kind: presumedKind(lastTenant), sizeBytes };
     const registered = index.blockRef(id);
     if (registered?.shard === block.shard && registered.tenant === block.tenant) found.add(id);
-    else if (tombstones.isPresent(id)) buried.push(tombstones.get(id)!);
+    else if (tombstones.isPresent(id)) tombstoned.push(tombstones.get(id)!);
     else (block.kind.type === "segment" && modifiedUnixMs < sinceMs ? oldSegments : unknown).push(block);
   }
   // A block may have been registered after the listing had passed its key.
   const unlisted = await run.compute(index.findRefs(0, ({ id }) => !found.has(id)));
-  const missing = await missingOf(run.deps.objectStore, unlisted, run.signal);
+  const missing = await missingBlocks(run.deps.objectStore, unlisted, run.signal);
   const quarantined = notes
     .all()
     .flatMap(([id]) => (notes.isQuarantined(id) && found.has(id) && index.blockRef(id)) || []);
@@ -121,7 +121,7 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
     (sinceMs === 0 || tombstones.getPartial(id) !== undefined);
   return differences.concat(
     await run.compute(index.findRefs(0, mayBePartial)),
-    buried.filter(
+    tombstoned.filter(
       ({ id }) => tombstones.get(id)?.cause === "replaced" && !isUnwanted({ index, compaction }, id),
     ),
   );

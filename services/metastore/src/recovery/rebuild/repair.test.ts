@@ -28,7 +28,7 @@ describe.each(["lose", "zero", "quarantine"] as const)(
         expect([run.ids, rowCounts()]).toEqual([idsOf([...sources, other]), [2, 2]]);
       }
       const [again] = await run.merge(...sources);
-      expect(run.state.compaction.tombstones.get(sources[0].id)?.successors).toEqual([other.id, again.id]);
+      expect(run.state.compaction.tombstones.get(sources[0].id)?.replacements).toEqual([other.id, again.id]);
       run.loseIndex();
       await run.rebuild();
       expect(run.ids).toEqual(idsOf([again, other]));
@@ -173,5 +173,5 @@ it("does not take a segment that comes back for proof that a deletion was misdat
   run.nowMs += HOUR_MS;
   run.clockOffsetMs = -HOUR_MS;
   run.revive(segment);
-  expect(run.state.deletions.touched.get(segment.id)?.deletions).toEqual([number]);
+  expect(run.state.deletions.affected.get(segment.id)?.deletions).toEqual([number]);
 });

@@ -7,13 +7,13 @@ const MAX_BYTES = 32;
  * A file that says until when the index was known to have every acknowledged block, in Unix
  * milliseconds. It lies beside the log, so a copy of the disk carries the time of that copy.
  */
-export interface CompleteMark {
+export interface ProgressFile {
   /** Returns undefined if the file is missing or corrupt. */
   read(): Promise<number | undefined>;
   write(untilMs: number): Promise<void>;
 }
 
-export function completeMark(directory: Directory): CompleteMark {
+export function progressFile(directory: Directory): ProgressFile {
   return {
     async read() {
       await using file = await directory.open(FILE);

@@ -8,7 +8,7 @@ import type { DropReason, TransportObserver } from "./transport-observer.ts";
 import type { QueueLimits } from "./transport-settings.ts";
 import { encodeFrame } from "./wire-messages.ts";
 
-export interface MessageSenderDeps {
+export interface SendQueueDeps {
   readonly node: NodeId;
   readonly clock: Clock;
   readonly random: Random;
@@ -21,7 +21,7 @@ export interface MessageSenderDeps {
   readonly onUnreachable: (node: NodeId) => void;
 }
 
-export interface MessageSenderSettings extends Backoff {
+export interface SendQueueSettings extends Backoff {
   readonly queue: QueueLimits;
 }
 
@@ -31,23 +31,23 @@ export interface MessageSenderSettings extends Backoff {
  * the meantime are batched into the next frame, so frames grow with the load. If a frame cannot be
  * delivered, its messages are dropped, and we rely on Raft to resend any that are still needed.
  */
-export class MessageSender implements AsyncDisposable {
-  readonly #deps: MessageSenderDeps;
-  readonly #settings: MessageSenderSettings;
+export class SendQueue implements AsyncDisposable {
+  readonly #deps: SendQueueDeps;
+  readonly #settings: SendQueueSettings;
   readonly #queue: MessageQueue;
   readonly #closing = new AbortController();
   #running: Promise<void> | undefined;
   /** Number of consecutive failed calls. */
   #failures = 0;
 
-  constructor(deps: MessageSenderDeps, settings: MessageSenderSettings) {
+  constructor(deps: SendQueueDeps, settings: SendQueueSettings) {
     this.#deps = deps;
     this.#settings = settings;
     this.#queue = new MessageQueue(settings.queue);
   }
 
   /**
-   * Queues a message, or drops it if the queue is full or the sender is closed. This method never
+   * Queues a message, or drops it if the queue is full or closed. This method never
    * calls `onUnreachable` synchronously.
    */
   send(message: FrameMessage): void {
@@ -117,12 +117,12 @@ export class MessageSender implements AsyncDisposable {
     await this.#sleep(this.#deps.random.next() * backoffMs(this.#settings, this.#failures++));
   }
 
-  /** Sleeps for `ms` milliseconds, or until the sender is closed. */
+  /** Sleeps for `ms` milliseconds, or until the queue is closed. */
   async #sleep(ms: number): Promise<void> {
     try {
       await this.#deps.clock.sleep(ms, this.#closing.signal);
     } catch {
-      // The sleep was aborted because the sender was closed, which is not an error.
+      // The sleep was aborted because the queue was closed, which is not an error.
     }
   }
 

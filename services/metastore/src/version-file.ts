@@ -1,7 +1,7 @@
 /**
  * A file beside the log names the newest state version that the node's files may contain. Commands
  * and snapshots state their versions too, but reading them means opening LevelDB, which rewrites
- * its files. This file, the mark, lets us reject another version's files without touching them.
+ * its files. This file lets us reject another version's files without touching them.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -15,14 +15,15 @@ const FILE = "state-version";
 /**
  * Checks that this build can read a node's files. Nothing is created or changed.
  *
- * @returns the version in the mark, or undefined if the node is new or its mark is corrupt.
+ * @returns the version in the file, or undefined if the node is new or the file is corrupt.
  * @throws {FailedPreconditionError} if the files belong to a version that this build cannot read.
  */
 export async function expectReadableFiles(raftDir: string): Promise<number | undefined> {
   const text = await readIfThere(join(raftDir, FILE));
   const version = /^\d+\s*$/u.test(text ?? "") ? Number(text) : undefined;
-  const isUnmarked = text === undefined && (await readIfThere(join(raftDir, HARD_STATE_FILE))) !== undefined;
-  if (isUnmarked || (version !== undefined && version < STATE_VERSIONS.oldest)) {
+  const predatesVersionFile =
+    text === undefined && (await readIfThere(join(raftDir, HARD_STATE_FILE))) !== undefined;
+  if (predatesVersionFile || (version !== undefined && version < STATE_VERSIONS.oldest)) {
     throw new FailedPreconditionError(
       `the metastore's directory ${raftDir} was written by an older version of Hearth, so the index must be rebuilt from the bucket. ` +
         "Nothing has been changed. Stop all of Hearth's processes, move that directory away on every metastore node " +
@@ -35,8 +36,8 @@ export async function expectReadableFiles(raftDir: string): Promise<number | und
   return version;
 }
 
-/** Like {@link expectReadableFiles}, and then durably marks the files as those of this build. */
-export async function markFiles(raftDir: string): Promise<void> {
+/** Like {@link expectReadableFiles}, and then durably records this build's version. */
+export async function writeVersionFile(raftDir: string): Promise<void> {
   if ((await expectReadableFiles(raftDir)) === STATE_VERSION) return;
   const directory = await openDirectory(raftDir);
   await using file = await directory.create(FILE);

@@ -1,5 +1,5 @@
 import { expect, it } from "@jest/globals";
-import { mayBeSuccessorOf } from "./successor.ts";
+import { mayHaveReplaced } from "./replacement.ts";
 import { kindOfLevel, SEGMENT } from "./block-kind.ts";
 
 const idAt = (ms: number): string => `01KDVDNA0${ms}0000000000000000`;
@@ -16,5 +16,5 @@ it.each([
   { name: "another tenant", block: { kind: kindOfLevel(3), tenant: "other" }, want: false },
   { name: "any tenant, for a segment", block: {}, source: { kind: SEGMENT, tenant: "" }, want: true },
 ])("the profiles of a source may be in $name: $want", ({ block, source = {}, want }) => {
-  expect(mayBeSuccessorOf({ ...place, ...block }, { ...place, ...source })).toBe(want);
+  expect(mayHaveReplaced({ ...place, ...block }, { ...place, ...source })).toBe(want);
 });

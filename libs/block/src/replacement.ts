@@ -10,7 +10,7 @@ type Place = Pick<BlockMeta, "id" | "tenant" | "shard" | "kind">;
  * steps. An output has the shard of its sources, and its ID has the time of the newest one. A merge
  * gives a later kind, and a rewrite (which only drops deleted rows) keeps both kind and time.
  */
-export function mayBeSuccessorOf(block: Place, source: Place): boolean {
+export function mayHaveReplaced(block: Place, source: Place): boolean {
   if (block.shard !== source.shard || (source.kind.type !== "segment" && block.tenant !== source.tenant))
     return false;
   const laterMs = ulidTimeMs(block.id) - ulidTimeMs(source.id);

@@ -4,7 +4,7 @@ import { entrySizeBytes, type LogEntry } from "@hearth/raft";
 import { ManualClock } from "@hearth/testing";
 import type { FrameMessage } from "./frame-message.ts";
 import { ForeignEnvelopeError } from "./envelope.ts";
-import { MessageSender, type MessageSenderDeps, type MessageSenderSettings } from "./message-sender.ts";
+import { SendQueue, type SendQueueDeps, type SendQueueSettings } from "./send-queue.ts";
 import { decodeFrame } from "./wire-messages.ts";
 import { Recorded, RecordingObserver } from "../../test/transport/support/recorded.ts";
 import {
@@ -24,15 +24,13 @@ interface Call {
   readonly fail: (error?: Error) => void;
 }
 
-/** Creates a sender whose deliveries stay pending until the test completes or fails them. */
-function senderWith(
-  options: Partial<MessageSenderDeps> & { settings?: Partial<MessageSenderSettings> } = {},
-) {
+/** Creates a send queue whose deliveries stay pending until the test completes or fails them. */
+function sendQueueWith(options: Partial<SendQueueDeps> & { settings?: Partial<SendQueueSettings> } = {}) {
   const calls = new Recorded<Call>();
   const observer = new RecordingObserver();
   const clock = new ManualClock();
   const signals = new Recorded<string>();
-  const sender = new MessageSender(
+  const sendQueue = new SendQueue(
     {
       node: to,
       clock,
@@ -54,7 +52,7 @@ function senderWith(
       ...options.settings,
     },
   );
-  return { sender, calls, observer, clock, signals };
+  return { sendQueue, calls, observer, clock, signals };
 }
 
 /** Waits until there are `count` calls, and returns the last of them. */
@@ -62,14 +60,14 @@ async function callOf(calls: Recorded<Call>, count: number): Promise<Call> {
   return (await calls.first(count)).at(-1)!;
 }
 
-describe("a sender", () => {
+describe("a send queue", () => {
   it("combines messages of one turn in a frame, and messages that arrive meanwhile in the next", async () => {
-    const { sender, calls, observer } = senderWith();
-    await using _ = sender;
-    sender.send(heartbeat(1));
-    sender.send(heartbeat(2));
+    const { sendQueue, calls, observer } = sendQueueWith();
+    await using _ = sendQueue;
+    sendQueue.send(heartbeat(1));
+    sendQueue.send(heartbeat(2));
     const first = await callOf(calls, 1);
-    for (const id of [3, 4, 5]) sender.send(heartbeat(id));
+    for (const id of [3, 4, 5]) sendQueue.send(heartbeat(id));
     first.respond();
     const second = await callOf(calls, 2);
     second.respond();
@@ -80,11 +78,11 @@ describe("a sender", () => {
   });
 
   it("drops messages that do not fit, and reports this asynchronously", async () => {
-    const { sender, calls, observer, signals } = senderWith();
-    await using _ = sender;
-    sender.send(heartbeat(1));
+    const { sendQueue, calls, observer, signals } = sendQueueWith();
+    await using _ = sendQueue;
+    sendQueue.send(heartbeat(1));
     await calls.first(1);
-    for (let id = 2; id <= 7; id++) sender.send(heartbeat(id));
+    for (let id = 2; id <= 7; id++) sendQueue.send(heartbeat(id));
     expect(signals.all).toEqual([]);
     await signals.first(2);
     expect(signals.all).toEqual([`unreachable ${to}`, `unreachable ${to}`]);
@@ -94,22 +92,22 @@ describe("a sender", () => {
   });
 
   it("also limits the queue in bytes, but accepts a single message of any size", async () => {
-    const { sender, calls, observer } = senderWith({
+    const { sendQueue, calls, observer } = sendQueueWith({
       settings: { queue: { messageCount: 99, sizeBytes: 5_000 } },
     });
-    await using _ = sender;
+    await using _ = sendQueue;
     const message = append(start, chained(start, commands(1, 20_000)));
-    sender.send(message);
-    sender.send(message);
+    sendQueue.send(message);
+    sendQueue.send(message);
     expect(observer.events.all).toEqual(["dropped 1 queue-full"]);
     expect((await callOf(calls, 1)).messages).toHaveLength(1);
   });
 
   it("limits frames to 1 MiB", async () => {
-    const { sender, calls } = senderWith();
-    await using _ = sender;
+    const { sendQueue, calls } = sendQueueWith();
+    await using _ = sendQueue;
     const message = append(start, chained(start, commands(4, 100_000)));
-    for (let i = 0; i < 4; i++) sender.send(message);
+    for (let i = 0; i < 4; i++) sendQueue.send(message);
     const first = await callOf(calls, 1);
     first.respond();
     const second = await callOf(calls, 2);
@@ -117,10 +115,10 @@ describe("a sender", () => {
   });
 
   it("splits an Append that exceeds a frame", async () => {
-    const { sender, calls } = senderWith();
-    await using _ = sender;
+    const { sendQueue, calls } = sendQueueWith();
+    await using _ = sendQueue;
     const entries = chained(start, commands(3, 700_000));
-    sender.send(append(start, entries));
+    sendQueue.send(append(start, entries));
     const parts: FrameMessage[] = [];
     for (let count = 1; count <= 3; count++) {
       const call = await callOf(calls, count);
@@ -135,20 +133,20 @@ describe("a sender", () => {
   });
 
   it("loses the messages of a failed call, reports this once, and waits longer each time", async () => {
-    const { sender, calls, observer, clock, signals } = senderWith();
-    await using _ = sender;
+    const { sendQueue, calls, observer, clock, signals } = sendQueueWith();
+    await using _ = sendQueue;
     for (let failures = 1; failures <= 8; failures++) {
-      sender.send(heartbeat(failures));
+      sendQueue.send(heartbeat(failures));
       (await callOf(calls, failures)).fail();
       await clock.whenSleeping();
       expect(signals.all).toHaveLength(failures);
       clock.jump(2_000);
     }
     expect(clock.slept).toEqual([25, 50, 100, 200, 400, 800, 1_000, 1_000]);
-    sender.send(heartbeat(9));
+    sendQueue.send(heartbeat(9));
     (await callOf(calls, 9)).respond();
     await observer.events.first(9);
-    sender.send(heartbeat(10));
+    sendQueue.send(heartbeat(10));
     (await callOf(calls, 10)).fail(new ForeignEnvelopeError("no"));
     await clock.whenSleeping();
     expect(clock.slept.at(-1)).toBe(25);
@@ -156,47 +154,47 @@ describe("a sender", () => {
   });
 
   it("keeps messages that arrive while it waits after a failure", async () => {
-    const { sender, calls, clock } = senderWith();
-    await using _ = sender;
-    sender.send(heartbeat(1));
+    const { sendQueue, calls, clock } = sendQueueWith();
+    await using _ = sendQueue;
+    sendQueue.send(heartbeat(1));
     (await callOf(calls, 1)).fail();
     await clock.whenSleeping();
-    sender.send(heartbeat(2));
-    sender.send(heartbeat(3));
+    sendQueue.send(heartbeat(2));
+    sendQueue.send(heartbeat(3));
     expect(calls.all).toHaveLength(1);
     clock.jump(50);
     expect((await callOf(calls, 2)).messages).toEqual([heartbeat(2), heartbeat(3)]);
   });
 
   it("drops messages that cannot be encoded, and continues", async () => {
-    const { sender, calls, observer } = senderWith();
-    await using _ = sender;
-    sender.send({ ...heartbeat(1), term: -1 });
+    const { sendQueue, calls, observer } = sendQueueWith();
+    await using _ = sendQueue;
+    sendQueue.send({ ...heartbeat(1), term: -1 });
     await observer.events.first(1);
-    sender.send(heartbeat(2));
+    sendQueue.send(heartbeat(2));
     (await callOf(calls, 1)).respond();
     await observer.events.first(2);
     expect(observer.events.all).toEqual(["dropped 1 not-sendable", "sent 1"]);
   });
 
   it("aborts the current call when it is closed, without reporting an unreachable peer", async () => {
-    const { sender, calls, observer, signals } = senderWith();
-    sender.send(heartbeat(1));
+    const { sendQueue, calls, observer, signals } = sendQueueWith();
+    sendQueue.send(heartbeat(1));
     await calls.first(1);
-    sender.send(heartbeat(2));
-    await sender[Symbol.asyncDispose]();
-    await sender[Symbol.asyncDispose]();
-    sender.send(heartbeat(3));
+    sendQueue.send(heartbeat(2));
+    await sendQueue[Symbol.asyncDispose]();
+    await sendQueue[Symbol.asyncDispose]();
+    sendQueue.send(heartbeat(3));
     expect(observer.events.all).toEqual(["dropped 1 closed", "dropped 1 closed", "dropped 1 closed"]);
     expect(signals.all).toEqual([]);
   });
 
   it("can be closed while it waits after a failure", async () => {
-    const { sender, calls, clock } = senderWith();
-    sender.send(heartbeat(1));
+    const { sendQueue, calls, clock } = sendQueueWith();
+    sendQueue.send(heartbeat(1));
     (await callOf(calls, 1)).fail();
     await clock.whenSleeping();
-    await sender[Symbol.asyncDispose]();
+    await sendQueue[Symbol.asyncDispose]();
     expect(calls.all).toHaveLength(1);
   });
 });
@@ -205,10 +203,10 @@ describe("an Append that exceeds a frame", () => {
   const log = chained(start, commands(40, 100_000));
 
   it("is sent in consecutive parts of up to 1 MiB, before later messages", async () => {
-    const { sender, calls } = senderWith({});
-    await using _ = sender;
-    sender.send(append(start, log.slice(0, 25)));
-    sender.send(append(positionOf(log[24]!), log.slice(25, 26)));
+    const { sendQueue, calls } = sendQueueWith({});
+    await using _ = sendQueue;
+    sendQueue.send(append(start, log.slice(0, 25)));
+    sendQueue.send(append(positionOf(log[24]!), log.slice(25, 26)));
     const parts: FrameMessage[] = [];
     for (let count = 1; count <= 3; count++) {
       const call = await callOf(calls, count);

@@ -10,7 +10,7 @@ const BUFFERS = { minBytes: 10 * 2 ** 20, perSegmentByte: 12, perBlockByte: 40 }
 const SERIES_BYTES = 2_400;
 
 /** Predicts a job's memory. The metastore has sized the job to fit `jobMemoryBytes` if it can. */
-export function jobNeed({ sources }: CompactionJob, jobMemoryBytes: number): MemoryNeed {
+export function predictJobMemory({ sources }: CompactionJob, jobMemoryBytes: number): MemoryNeed {
   const bound = sources.reduce((memory, source) => memory.add(source), new MergeMemory());
   const filledBytes = sources.reduce(
     (sum, { kind, sizeBytes }) =>

@@ -2,7 +2,7 @@ import type { BlockRef } from "../block-index/block-ref.ts";
 import type { RowScope } from "./deletion-scopes.ts";
 
 /** A registered block that may contain deleted rows. */
-export interface TouchedBlock {
+export interface AffectedBlock {
   readonly ref: BlockRef;
   /**
    * The deletions that affect this block, as deletion numbers in ascending order. The list is never
@@ -19,8 +19,8 @@ export interface TouchedBlock {
  * Tracks the registered blocks that are affected by active deletions. This set is not saved in
  * snapshots, because it can be recomputed from the index and the deletions.
  */
-export class TouchedBlocks {
-  readonly #blocks = new Map<string, TouchedBlock>();
+export class AffectedBlocks {
+  readonly #blocks = new Map<string, AffectedBlock>();
   /** Maps each deletion number to the count of blocks that the deletion affects. */
   readonly #counts = new Map<number, number>();
   #coveredCount = 0;
@@ -38,12 +38,12 @@ export class TouchedBlocks {
     return this.#blocks.has(id);
   }
 
-  get(id: string): TouchedBlock | undefined {
+  get(id: string): AffectedBlock | undefined {
     return this.#blocks.get(id);
   }
 
   /** Returns all blocks that are affected by a deletion, in no particular order. */
-  all(): IterableIterator<TouchedBlock> {
+  all(): IterableIterator<AffectedBlock> {
     return this.#blocks.values();
   }
 

@@ -27,7 +27,6 @@ import type { MetaNode } from "./node.ts";
 import type { ReplicatedLog } from "./replicated-log.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
-import { STALE_LOOKUP } from "../../services/metastore/src/compaction/compaction.ts";
 import type { Decision, DecisionsRecorded } from "../../services/metastore/src/compaction/decision.ts";
 import { JobScheduler } from "../../services/metastore/src/planning/job-scheduler.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
@@ -108,10 +107,10 @@ export class Metastore {
       const rejected = attempt > LOOKUP_ATTEMPTS ? undefined : yield* this.#attempt(node, left);
       if (!rejected) return UNAVAILABLE;
       const again = new Set(
-        rejected.flatMap(({ block, reason }) => (reason === STALE_LOOKUP ? [block] : [])),
+        rejected.flatMap(({ block, cause }) => (cause === "stale-lookup" ? [block] : [])),
       );
       if (again.size > 0) this.#world.seen.note("lookup overtaken by a removal");
-      rejections.push(...rejected.filter(({ reason }) => reason !== STALE_LOOKUP));
+      rejections.push(...rejected.filter(({ cause }) => cause !== "stale-lookup"));
       left = left.filter(({ block }) => again.has(block.id));
     }
     return { type: "responded", value: rejections };
@@ -137,7 +136,7 @@ export class Metastore {
           object ? "block below a watermark had its object" : "block below a watermark had no object",
         );
     }
-    const rejections = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
+    const rejections = Array.from(gone, (block) => ({ block, ...OBJECT_GONE }));
     const blocks = valid.filter(({ block }) => !gone.has(block.id));
     if (blocks.length === 0) return rejections;
     const ids = blocks.map(({ block }) => block.id);
@@ -267,9 +266,9 @@ export class Metastore {
       packedBlocks: letters.map(({ block }) => packBlockMeta(blockMetaFromWire(block))),
     });
     if (response.type === "unavailable") return false;
-    const reasons = new Map(response.value.map(({ block, reason }) => [block, reason]));
+    const rejected = new Map(response.value.map((rejection) => [rejection.block, rejection]));
     for (const { key, block } of letters) {
-      if (!isSettled(reasons.get(block.id))) continue;
+      if (!isSettled(rejected.get(block.id))) continue;
       this.#world.seen.note("dead letter registered");
       yield* bucket.delete(key);
     }

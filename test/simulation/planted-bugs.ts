@@ -164,8 +164,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "dead letters removed after a rejection",
     "services/metastore/src/leader/dead-letters/recover-dead-letters.ts",
-    "return rejection === undefined || rejection === OBJECT_GONE || rejection === REMOVED_AS_ORPHAN;",
-    "return rejection !== OBJECT_GONE;",
+    'return !rejection || rejection.cause === "gone" || rejection.cause === "orphaned";',
+    'return rejection?.cause !== "gone";',
   ),
   bug(
     "query skips blocks that left the index after its start",
@@ -245,7 +245,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "dead letters of removed orphans retried forever",
     "services/metastore/src/leader/dead-letters/recover-dead-letters.ts",
-    "return rejection === undefined || rejection === OBJECT_GONE || rejection === REMOVED_AS_ORPHAN;",
+    'return !rejection || rejection.cause === "gone" || rejection.cause === "orphaned";',
     "return rejection === undefined;",
   ),
   bug(

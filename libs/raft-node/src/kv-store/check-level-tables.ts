@@ -22,8 +22,6 @@ const FOOTER_BYTES = 48;
 const TRAILER_BYTES = 5;
 const MAGIC = 0xdb47_7524_8b80_fb57n;
 const UNCOMPRESSED = 0;
-const TOO_SHORT = "too short";
-const NO_FOOTER = "no footer";
 const CRC_MASK = 0xa282_ead8;
 
 interface BlockHandle {
@@ -44,8 +42,9 @@ interface BlockHandle {
 export async function checkLevelTables(directory: string): Promise<string[]> {
   const torn: string[] = [];
   for (const name of await tableNames(directory)) {
-    const problem = tableProblem(await readFile(join(directory, name)));
-    if (problem === TOO_SHORT || problem === NO_FOOTER) torn.push(name);
+    const table = await readFile(join(directory, name));
+    const problem = tableProblem(table);
+    if (!hasFooter(table)) torn.push(name);
     else if (problem !== undefined) throw corruptTable(name, problem);
   }
   return torn;
@@ -57,9 +56,8 @@ export function corruptTable(name: string, problem: string): KvUnreadableError {
 
 /** Describes what is wrong with a table, or returns undefined if it is intact. */
 export function tableProblem(table: Uint8Array): string | undefined {
-  if (table.length < FOOTER_BYTES) return TOO_SHORT;
+  if (!hasFooter(table)) return "no footer";
   const footer = table.subarray(table.length - FOOTER_BYTES);
-  if (view(footer).getBigUint64(FOOTER_BYTES - 8, true) !== MAGIC) return NO_FOOTER;
   const reader = readerOf(footer);
   try {
     const metaIndex = readHandle(reader);
@@ -71,6 +69,10 @@ export function tableProblem(table: Uint8Array): string | undefined {
     if (error instanceof RangeError) return error.message;
     throw error;
   }
+}
+
+function hasFooter(table: Uint8Array): boolean {
+  return table.length >= FOOTER_BYTES && view(table).getBigUint64(table.length - 8, true) === MAGIC;
 }
 
 async function tableNames(directory: string): Promise<string[]> {

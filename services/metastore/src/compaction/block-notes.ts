@@ -13,6 +13,19 @@ export type BlockNote =
   /** The block is left out of all jobs until an operator releases it. */
   | { readonly type: "quarantined"; readonly reason: string; readonly sinceMs: number };
 
+export type QuarantineCause = "missing" | "other";
+
+/**
+ * Commands and snapshots have no field for a {@link QuarantineCause}, so this tag at the start of
+ * the reason encodes it. It is part of their format, and must never be reworded.
+ */
+const MISSING_TAG = "its object is missing";
+
+/** Encodes the cause of a quarantine and its description as the reason to store. */
+export function storedQuarantineReason(cause: QuarantineCause, description: string): string {
+  return cause === "missing" ? `${MISSING_TAG}: ${description}` : description;
+}
+
 /**
  * Stores each block's {@link BlockNote} and maintains a digest of all notes. Most blocks do not
  * have a note.
@@ -36,6 +49,13 @@ export class BlockNotes {
 
   isQuarantined(id: string): boolean {
     return this.#notes.get(id)?.type === "quarantined";
+  }
+
+  /** Returns why a block is quarantined, or undefined if it is not. */
+  quarantineCause(id: string): QuarantineCause | undefined {
+    const note = this.#notes.get(id);
+    if (note?.type !== "quarantined") return undefined;
+    return note.reason.startsWith(MISSING_TAG) ? "missing" : "other";
   }
 
   /** Returns all notes, sorted by block ID. */

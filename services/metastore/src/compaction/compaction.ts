@@ -31,19 +31,26 @@ export interface CompactionCapture {
   readonly orphans: WatchCapture;
 }
 
-/**
- * The error message for a registration that arrives after the block's object has been discarded as
- * an orphan. The block's profiles are not stored anywhere else, so the writer must be told that
- * they are lost.
- */
-export const REMOVED_AS_ORPHAN =
-  "its object stayed unregistered for too long, and was removed as an orphan: push it again";
+/** Says why a block was not registered. */
+export interface RejectionReason {
+  /** Set for the rejections to which a caller reacts in a special way. */
+  readonly cause?: "orphaned" | "stale-lookup" | "gone";
+  readonly reason: string;
+}
 
 /**
- * The reason for rejecting a block whose object may have been removed after the leader looked for
- * it.
+ * The block's profiles are not stored anywhere else, so its writer must learn that they are lost.
  */
-export const STALE_LOOKUP = "its object may have been removed meanwhile";
+export const REMOVED_AS_ORPHAN: RejectionReason = {
+  cause: "orphaned",
+  reason: "its object stayed unregistered for too long, and was removed as an orphan: push it again",
+};
+
+/** The object may have been removed after the leader looked for it, so the leader looks again. */
+export const STALE_LOOKUP: RejectionReason = {
+  cause: "stale-lookup",
+  reason: "its object may have been removed meanwhile",
+};
 
 export const JOB_LOST = "the worker no longer holds the job";
 const BLOCKS_BUSY = "the blocks are not free for this job";
@@ -96,7 +103,7 @@ export class Compaction {
    * @returns the reason for rejecting the block, or undefined on success (including the no-op
    *   case).
    */
-  addBlock(block: NewBlock, now: Now, isRestored = false): string | undefined {
+  addBlock(block: NewBlock, now: Now, isRestored = false): RejectionReason | undefined {
     const tombstone = this.tombstones.get(block.id);
     if (tombstone) {
       if (!isRestored) return tombstone.cause === "orphan" ? REMOVED_AS_ORPHAN : undefined;
@@ -105,7 +112,7 @@ export class Compaction {
       this.#deleteTombstone(block.id);
     }
     if (this.#index.has(block.id)) return undefined;
-    if (block.kind.type === "rollup") return "only its job can register a rollup";
+    if (block.kind.type === "rollup") return { reason: "only its job can register a rollup" };
     this.#register(block, now.wallMs);
     // If the block has missed a deletion that has ended, it must be merged alone. A merge applies
     // its deletions to all sources, which may have profiles that arrived after that end.

@@ -39,7 +39,7 @@ describe("a block that has left the index", () => {
   it("is not revived until the lease for its removal has ended, and the rest is still removed", () => {
     const run = dropped("replaced");
     run.poll();
-    expect(run.revive(one)).toMatchObject({ rejections: [{ reason: STALE_LOOKUP }] });
+    expect(run.revive(one)).toMatchObject({ rejections: [STALE_LOOKUP] });
     run.nowMs += run.settings.leaseMs + 1;
     expect(run.revive(one)).toMatchObject({ rejections: [] });
     run.poll();

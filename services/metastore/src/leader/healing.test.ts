@@ -7,7 +7,6 @@ import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import type { Decision } from "../compaction/decision.ts";
 import { heal } from "./healing.ts";
-import { OBJECT_MISSING } from "../planning/failed-jobs.ts";
 import { blockObject, type BlockObject, putObjects } from "../../test/support/block-objects.ts";
 import { block, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
@@ -33,7 +32,7 @@ describe("healing", () => {
     { name: "leaves a block that is still missing", stored: [], isReleased: false },
     { name: "leaves a block that has come back truncated", stored: [truncated(merged)], isReleased: false },
     { name: "leaves a corrupt block", reason: "a bad crc", stored: [merged], isReleased: false },
-  ])("$name", async ({ reason = `${OBJECT_MISSING}: not found`, stored, isReleased }) => {
+  ])("$name", async ({ reason = "its object is missing: not found", stored, isReleased }) => {
     const run = new DeletingState();
     run.register(merged.meta);
     run.record([{ type: "note-block", block: merged.meta.id, note: "quarantined", reason }]);

@@ -3,7 +3,6 @@ import type { Logger } from "@hearth/telemetry";
 import { type ObjectStore, blockObjectKey } from "@hearth/object-store";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import type { BlockRef } from "../block-index/block-ref.ts";
-import { OBJECT_MISSING } from "../planning/failed-jobs.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { Decision } from "../compaction/decision.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
@@ -36,7 +35,7 @@ export async function heal(deps: HealingDeps, signal: AbortSignal): Promise<void
   const decisions: Decision[] = [];
   const missing = compaction.notes
     .all()
-    .filter(([, note]) => note.type === "quarantined" && note.reason.startsWith(OBJECT_MISSING))
+    .filter(([id]) => compaction.notes.quarantineCause(id) === "missing")
     .flatMap(([id]) => index.blockRef(id) ?? []);
   for await (const { block, outcome } of readSome(deps, missing, READS.quarantined, signal)) {
     if (outcome.type !== "read") continue;

@@ -1,6 +1,6 @@
 import { FailureClass, type JobFailed, SourceFaultKind } from "@hearth/proto/hearth/metastore/v1";
 import { backoffMs } from "@hearth/runtime";
-import type { BlockNotes } from "../compaction/block-notes.ts";
+import { type BlockNotes, storedQuarantineReason } from "../compaction/block-notes.ts";
 import { type CompactionJob, type Job, claimOf, isRollupJob } from "../compaction/job-table.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { Decision, NewJob } from "../compaction/decision.ts";
@@ -14,15 +14,12 @@ const PAUSES = {
 
 const MAX_REASON_LENGTH = 1_000;
 
-/** The reason for a quarantine starts with this if the worker did not find the block's object. */
-export const OBJECT_MISSING = "its object is missing";
-
 /** Returns a worker's failure with reasons that are fit for the log. */
 export function withLoggedReasons(failure: JobFailed): JobFailed {
   const shortened = (reason: string): string => reason.slice(0, MAX_REASON_LENGTH).toWellFormed();
   const faults = failure.faults.map((fault) => {
-    const prefix = fault.kind === SourceFaultKind.MISSING ? `${OBJECT_MISSING}: ` : "";
-    return { ...fault, reason: shortened(prefix + fault.reason) };
+    const cause = fault.kind === SourceFaultKind.MISSING ? "missing" : "other";
+    return { ...fault, reason: shortened(storedQuarantineReason(cause, fault.reason)) };
   });
   return { ...failure, reason: shortened(failure.reason), faults };
 }

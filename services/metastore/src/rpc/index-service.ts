@@ -85,7 +85,9 @@ async function addBlocks(
   const rejections = problem
     ? request.packedBlocks.map((packed) => ({ block: packedBlockId(packed), reason: problem }))
     : await registry.register(request, signal);
-  return create(AddBlocksResponseSchema, { rejections: [...rejections] });
+  return create(AddBlocksResponseSchema, {
+    rejections: rejections.map(({ block, reason }) => ({ block, reason })),
+  });
 }
 
 async function getBlocks(

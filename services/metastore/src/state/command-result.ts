@@ -2,6 +2,7 @@ import type { OrphansNoted } from "../compaction/orphans/orphan-notes.ts";
 import type { BucketOwnerClaim } from "./owner-claim.ts";
 import type { RequestOutcome } from "../deletions/deletions.ts";
 import type { DecisionsRecorded } from "../compaction/decision.ts";
+import type { RejectionReason } from "../compaction/compaction.ts";
 
 /** The result of applying a command. It is the same on every node. */
 export type CommandResult =
@@ -19,11 +20,10 @@ export type CommandResult =
    */
   | { readonly type: "unsupported"; readonly version: number };
 
-export interface BlockRejection {
+export interface BlockRejection extends RejectionReason {
   /**
    * The ID of the rejected block, exactly as it was submitted. It is not necessarily a valid block
    * ID.
    */
   readonly block: string;
-  readonly reason: string;
 }

@@ -1,5 +1,10 @@
 import { assertNever } from "@hearth/errors";
-import { Compaction, type CompactionCapture, STALE_LOOKUP } from "../compaction/compaction.ts";
+import {
+  Compaction,
+  type CompactionCapture,
+  STALE_LOOKUP,
+  type RejectionReason,
+} from "../compaction/compaction.ts";
 import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
 import { applyClaim, hashClaim, isClaim, NO_CLAIM, type BucketOwnerClaim } from "./owner-claim.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
@@ -146,13 +151,14 @@ export class MetastoreState {
     const rejections: BlockRejection[] = [];
     for (const checked of command.blocks) {
       const id = checked.type === "valid" ? checked.block.id : checked.id;
-      const reason = checked.type === "valid" ? this.#addBlock(checked.block, command) : checked.reason;
-      if (reason !== undefined) rejections.push({ block: id, reason });
+      const why =
+        checked.type === "valid" ? this.#addBlock(checked.block, command) : { reason: checked.reason };
+      if (why) rejections.push({ block: id, ...why });
     }
     return rejections.length === 0 ? NONE_REJECTED : { type: "blocks-added", rejections };
   }
 
-  #addBlock(block: NewBlock, { forgottenCount, isRestored }: AddBlocks): string | undefined {
+  #addBlock(block: NewBlock, { forgottenCount, isRestored }: AddBlocks): RejectionReason | undefined {
     if (this.compaction.tombstones.watermarks.covers(block, forgottenCount)) return STALE_LOOKUP;
     return this.compaction.addBlock(block, this.now, isRestored);
   }

@@ -216,7 +216,7 @@ describe("a registered block", () => {
     bench.sweep([segment]);
     bench.wait(GRACE_MS);
     bench.sweep([segment]);
-    const rejections = [{ block: segment.id, reason: REMOVED_AS_ORPHAN }];
+    const rejections = [{ block: segment.id, ...REMOVED_AS_ORPHAN }];
     expect(bench.register(segment)).toEqual(rejections);
     bench.restart();
     bench.wait(defaultCompactionSettings.tombstoneDelayMs);

@@ -87,7 +87,7 @@ describe("a dead letter", () => {
 
   it("outlasts one wrong response that its block does not exist", async () => {
     await put([segment, { key: letterKey, bytes: goodLetter }]);
-    expect(await recover([{ block: id, reason: OBJECT_GONE }])).toMatchObject({
+    expect(await recover([{ block: id, ...OBJECT_GONE }])).toMatchObject({
       letters: [letterKey],
       statuses: [],
     });
@@ -109,7 +109,7 @@ describe("a dead letter", () => {
     },
   ])("is removed when its block $name", async ({ reason, status, logged }) => {
     await put([{ key: letterKey, bytes: goodLetter }]);
-    const outcome = await recover([{ block: id, reason }]);
+    const outcome = await recover([{ block: id, ...reason }]);
     expect(outcome).toEqual({ registered: [], letters: [], statuses: [status], logged });
   });
 

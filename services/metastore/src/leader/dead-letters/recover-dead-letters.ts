@@ -10,8 +10,8 @@ import {
 } from "@hearth/object-store";
 import type { Clock, Random } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import { OBJECT_GONE, type BlockRegistry } from "../proposals/block-registry.ts";
-import { REMOVED_AS_ORPHAN } from "../../compaction/compaction.ts";
+import type { BlockRegistry } from "../proposals/block-registry.ts";
+import type { RejectionReason } from "../../compaction/compaction.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 import { readLetter } from "./read-letter.ts";
 
@@ -86,18 +86,19 @@ async function registerLetters(
     deps.metrics.deadLetters.inc({ status: "error" }, letters.length);
     throw error;
   }
-  const rejected = new Map(rejections.map(({ block, reason }) => [block, reason]));
+  const rejected = new Map(rejections.map((rejection) => [rejection.block, rejection]));
   for (const letter of letters) {
-    const reason = rejected.get(letter.block.id);
-    if (!isSettled(reason)) {
-      await putAside(deps, letter, reason, signal);
+    const rejection = rejected.get(letter.block.id);
+    if (rejection && !isSettled(rejection)) {
+      await putAside(deps, letter, rejection.reason, signal);
       continue;
     }
+    const isGone = rejection?.cause === "gone";
     // Confirm with a listing: if the segment exists, it would be removed once its letter is gone.
-    if (reason === OBJECT_GONE && (await isListed(deps, blockKeyOfLetter(letter.letter), signal))) continue;
+    if (isGone && (await isListed(deps, blockKeyOfLetter(letter.letter), signal))) continue;
     await deps.objectStore.delete(letter.key, signal);
-    deps.metrics.deadLetters.inc({ status: STATUS[reason ?? "registered"] });
-    if (reason === REMOVED_AS_ORPHAN)
+    deps.metrics.deadLetters.inc({ status: isGone ? "gone" : rejection ? "given_up" : "registered" });
+    if (rejection?.cause === "orphaned")
       deps.logger.error(
         "lost the block of a dead letter: its object was removed as an orphan before the letter arrived",
         { key: letter.key },
@@ -110,18 +111,13 @@ async function isListed({ objectStore }: DeadLetterDeps, key: string, signal: Ab
   return entries.some((entry) => entry.type === "object" && entry.key === key);
 }
 
-/** Maps each registration outcome to its `status` metric label. */
-const STATUS = { registered: "registered", [OBJECT_GONE]: "gone", [REMOVED_AS_ORPHAN]: "given_up" } as const;
-
 /**
  * Returns whether a dead letter can be deleted after an attempt to register its block.
  *
  * @param rejection - the reason the block was rejected, or undefined if it was registered.
  */
-export function isSettled(
-  rejection: string | undefined,
-): rejection is typeof OBJECT_GONE | typeof REMOVED_AS_ORPHAN | undefined {
-  return rejection === undefined || rejection === OBJECT_GONE || rejection === REMOVED_AS_ORPHAN;
+export function isSettled(rejection: RejectionReason | undefined): boolean {
+  return !rejection || rejection.cause === "gone" || rejection.cause === "orphaned";
 }
 
 /**

@@ -21,8 +21,8 @@ import {
   isOwnedBy,
   runningOwnerProblem,
   planOwnership,
-  withoutHost,
   type OwnershipPlan,
+  type OwnershipProblem,
 } from "./plan-ownership.ts";
 import { respondToLivenessProbe, LivenessProbe } from "./liveness-probe.ts";
 
@@ -55,7 +55,7 @@ type Verdict =
    */
   | { readonly type: "asking"; readonly reason: string }
   /** The bucket belongs to another metastore, or its owner cannot be determined. */
-  | { readonly type: "foreign"; readonly reason: string; readonly isLost: boolean };
+  | ({ readonly type: "foreign"; readonly isLost?: true } & OwnershipProblem);
 
 const CHECK_LIMIT = { ms: 10_000, what: "reading the owner of the bucket" };
 /**
@@ -237,7 +237,7 @@ export class BucketOwnership {
     const result = await this.#livenessProbe.poll(signal);
     if (result === "silent") return undefined;
     return result === "running"
-      ? { type: "foreign", reason: runningOwnerProblem(found.record), isLost: false }
+      ? { type: "foreign", ...runningOwnerProblem(found.record) }
       : { type: "asking", reason: "the metastore is checking that the bucket's previous owner has stopped" };
   }
 
@@ -247,7 +247,7 @@ export class BucketOwnership {
     const { problem } = this;
     if (problem === undefined) return;
     throw this.#verdict.type === "foreign"
-      ? new FailedPreconditionError(withoutHost(problem))
+      ? new FailedPreconditionError(this.#verdict.publicReason ?? problem)
       : new UnavailableError(problem);
   }
 
@@ -303,7 +303,7 @@ export class BucketOwnership {
     signal: AbortSignal,
   ): Promise<Verdict | undefined> {
     if (plan.type === "keep") return { type: "owner" };
-    if (plan.type === "reject") return { type: "foreign", reason: plan.reason, isLost: plan.isLost === true };
+    if (plan.type === "reject") return { ...plan, type: "foreign" };
     if (!this.#deps.isLeader()) {
       // Only the leader can claim the bucket. Until it has, we act as the owner if the bucket has
       // no owner record or the record is already ours.

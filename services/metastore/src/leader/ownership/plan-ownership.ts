@@ -24,7 +24,13 @@ export type OwnershipPlan =
   | { readonly type: "settle" }
   /** This metastore should write its ID to the bucket's owner record. */
   | { readonly type: "sign"; readonly replaces: boolean }
-  | { readonly type: "reject"; readonly reason: string; readonly isLost?: true };
+  | ({ readonly type: "reject"; readonly isLost?: true } & OwnershipProblem);
+
+export interface OwnershipProblem {
+  readonly reason: string;
+  /** The reason without the owner's host, if it names one. Tenants must not see that host. */
+  readonly publicReason?: string;
+}
 
 /**
  * Decides who owns the bucket.
@@ -46,15 +52,16 @@ export async function planOwnership(
   if (isOwnedBy(found, claim)) return { type: claim.takesOver ? "settle" : "keep" };
   if (claim.takesOver) return { type: "sign", replaces: found.type !== "absent" };
   if (found.type === "signed") {
-    return reject("the bucket belongs to another metastore", factsOf(found.record));
+    return {
+      type: "reject",
+      ...withOwner(`the bucket belongs to another metastore: ${ADVICE}`, found.record),
+    };
   }
   const has = await content();
   if (has === "lost") return { type: "reject", reason: LOST, isLost: true };
   if (has !== "unknown") return { type: "sign", replaces: found.type === "corrupt" };
-  return reject(
-    "the bucket holds blocks that this metastore's index does not know",
-    `key=${METASTORE_OWNER_KEY} is ${found.type}`,
-  );
+  const problem = "the bucket holds blocks that this metastore's index does not know";
+  return { type: "reject", reason: `${problem}: ${ADVICE} key=${METASTORE_OWNER_KEY} is ${found.type}` };
 }
 
 export function isOwnedBy(found: FoundBucketOwner, { ownerId }: BucketOwnerClaim): boolean {
@@ -62,11 +69,11 @@ export function isOwnedBy(found: FoundBucketOwner, { ownerId }: BucketOwnerClaim
 }
 
 /** Explains why the bucket is not taken from an owner that has responded to a liveness probe. */
-export function runningOwnerProblem(record: BucketOwnerRecord): string {
-  return (
+export function runningOwnerProblem(record: BucketOwnerRecord): OwnershipProblem {
+  const problem =
     "the bucket belongs to a metastore that is still running, so it was not taken over: " +
-    `run maintenance commands beside that one, or stop it first: ${factsOf(record)}`
-  );
+    "run maintenance commands beside that one, or stop it first:";
+  return withOwner(problem, record);
 }
 
 const REBUILD = commandForThisServer("rebuild-index");
@@ -84,15 +91,7 @@ const ADVICE =
   `run '${REBUILD}' (docs/operations/backup-and-recovery.md). If the owner still exists, use a separate directory ` +
   "(-storage.filesystem.dir or -storage.prefix), or join the owner's cluster (-metastore.raft.bootstrap-peers).";
 
-function reject(problem: string, facts: string): OwnershipPlan {
-  return { type: "reject", reason: `${problem}: ${ADVICE} ${facts}` };
-}
-
-function factsOf({ ownerId, since, host }: BucketOwnerRecord): string {
-  return `owner=${ownerId} since=${since} host=${host}`;
-}
-
-/** Strips the host from a reason that tenants will see. Readiness checks and logs keep it. */
-export function withoutHost(reason: string): string {
-  return reason.split(" host=", 1)[0]!;
+function withOwner(problem: string, { ownerId, since, host }: BucketOwnerRecord): OwnershipProblem {
+  const publicReason = `${problem} owner=${ownerId} since=${since}`;
+  return { reason: `${publicReason} host=${host}`, publicReason };
 }

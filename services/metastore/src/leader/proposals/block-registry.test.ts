@@ -91,8 +91,8 @@ describe("a block below its watermark", () => {
 
   it.each<[string, Lookup[], string[]]>([
     ["is registered if its object exists", ["found"], []],
-    ["is rejected if its object is gone", ["gone"], [OBJECT_GONE]],
-    ["is rejected if its object is removed after the lookup", ["raced", "gone"], [OBJECT_GONE]],
+    ["is rejected if its object is gone", ["gone"], [OBJECT_GONE.reason]],
+    ["is rejected if its object is removed after the lookup", ["raced", "gone"], [OBJECT_GONE.reason]],
     ["is registered if another object is removed after the lookup", ["raced", "found"], []],
   ])("%s", async (_, lookups, reasons) => {
     expect(await register(lookups)).toEqual({ reasons, isRegistered: reasons.length === 0 });

@@ -8,7 +8,7 @@ import { encodeRegistration } from "../../state/command-codec.ts";
 import type { BlockRejection } from "../../state/command-result.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
-import { STALE_LOOKUP } from "../../compaction/compaction.ts";
+import type { RejectionReason } from "../../compaction/compaction.ts";
 import { missingBlocks } from "../../bucket/look-up.ts";
 
 export interface BlockRegistryDeps {
@@ -25,7 +25,10 @@ export interface BlockRegistryDeps {
 }
 
 /** The reason given for rejecting a block whose object is not in the bucket. */
-export const OBJECT_GONE = "the object does not exist: it was compacted and removed, or never stored";
+export const OBJECT_GONE: RejectionReason = {
+  cause: "gone",
+  reason: "the object does not exist: it was compacted and removed, or never stored",
+};
 
 /**
  * Before registering a block whose time is further from the present than this, we check that its
@@ -89,9 +92,9 @@ export class BlockRegistry {
         );
       const rejected = await this.#attempt(left, registration, signal);
       const again = new Set(
-        rejected.flatMap(({ block, reason }) => (reason === STALE_LOOKUP ? [block] : [])),
+        rejected.flatMap(({ block, cause }) => (cause === "stale-lookup" ? [block] : [])),
       );
-      rejections.push(...rejected.filter(({ reason }) => reason !== STALE_LOOKUP));
+      rejections.push(...rejected.filter(({ cause }) => cause !== "stale-lookup"));
       left = left.filter(({ block }) => again.has(block.id));
     }
     if (rejections.length > 0) this.#deps.metrics.rejectedBlocks.inc(rejections.length);
@@ -115,7 +118,7 @@ export class BlockRegistry {
           mustBeLookedUp(block, state, facts) || (isRestored && state.compaction.tombstones.has(block.id)),
       );
     const gone = new Set((await missingBlocks(this.#deps.objectStore, doubtful, signal)).map(({ id }) => id));
-    const rejections = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
+    const rejections = Array.from(gone, (block) => ({ block, ...OBJECT_GONE }));
     const blocks = valid.filter(({ block }) => !gone.has(block.id));
     if (blocks.length === 0) return rejections;
     const packedBlocks = blocks.map(({ packed }) => packed);

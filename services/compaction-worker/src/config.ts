@@ -1,5 +1,3 @@
-import { tmpdir } from "node:os";
-
 import { defineSettings, setting, type SettingsOf } from "@hearth/config";
 
 export type CompactionWorkerSettings = SettingsOf<typeof compactionWorkerSettings>;
@@ -36,12 +34,6 @@ export const compactionWorkerSettings = defineSettings("Compaction worker", {
     min: "1ms",
     doc: "Time limit for removing the objects of one job.",
   }),
-  jobTimeoutMs: setting.durationMs({
-    flag: "compaction-worker.job-timeout",
-    default: "30m",
-    min: "1s",
-    doc: "Time limit for one compaction. A compaction that exceeds it fails.",
-  }),
   tempDir: setting.string({
     flag: "compaction-worker.temp-dir",
     default: "",
@@ -65,25 +57,4 @@ export const compactionWorkerSettings = defineSettings("Compaction worker", {
     max: 19,
     doc: "Niceness of the merge threads, as with nice(1); higher values give them a lower priority. Values below 5 count as 5. Linux only.",
   }),
-  drainTimeoutMs: setting.durationMs({
-    flag: "compaction-worker.drain-timeout",
-    default: "30s",
-    doc: "How long shutdown waits for running jobs. Jobs that are still running after that are returned to the metastore.",
-  }),
 });
-
-/**
- * Returns the delay before the first poll. The delay applies only if the process also runs other
- * services.
- */
-export function startDelayMs(
-  settings: Pick<CompactionWorkerSettings, "startDelayMs">,
-  isShared: boolean,
-): number {
-  return isShared ? settings.startDelayMs : 0;
-}
-
-/** Returns the configured folder for temporary files, or the system default if none is set. */
-export function tempDir(settings: Pick<CompactionWorkerSettings, "tempDir">): string {
-  return settings.tempDir || tmpdir();
-}

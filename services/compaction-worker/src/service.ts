@@ -1,4 +1,4 @@
-import { hostname } from "node:os";
+import { hostname, tmpdir } from "node:os";
 
 import type { BucketSource, ObjectStore } from "@hearth/object-store";
 import { type Clock, type Random, RateLimit, UlidFactory } from "@hearth/runtime";
@@ -6,7 +6,7 @@ import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import type { MemoryPool } from "@hearth/worker-pool";
 
 import { CompactionWorker, type JobSource } from "./compaction-worker.ts";
-import { startDelayMs, tempDir, type CompactionWorkerSettings } from "./config.ts";
+import type { CompactionWorkerSettings } from "./config.ts";
 import { TempFolder } from "./merge/temp-folder.ts";
 import { ThreadMerger } from "./merge/thread-merger.ts";
 import { compactionWorkerMetrics } from "./metrics.ts";
@@ -34,6 +34,11 @@ export interface CompactionWorkerServiceDeps {
   readonly onFatal: (problem: string) => void;
 }
 
+/** How long shutdown waits for running jobs, before it returns them to the metastore. */
+const DRAIN_TIMEOUT_MS = 30_000;
+/** A compaction that takes longer fails as too large, and is then divided. */
+const JOB_TIMEOUT_MS = 30 * 60_000;
+
 /**
  * The service that runs a compaction worker inside a Hearth process. This service exposes no RPCs.
  */
@@ -47,16 +52,20 @@ export class CompactionWorkerService implements AsyncDisposable {
     const maxJobs = settings.jobConcurrency || 1;
     const metrics = compactionWorkerMetrics(deps.registry);
     this.#logger = deps.logger;
-    this.#files = new TempFolder(tempDir(settings), deps);
+    this.#files = new TempFolder(settings.tempDir || tmpdir(), deps);
     this.#merger = new ThreadMerger(
       { ...settings, maxThreads: maxJobs, bucket: deps.bucket, memory: deps.memory },
       this.#files,
     );
     const writeLimit = new RateLimit(settings.maxBytesPerSecond || Infinity, deps.clock);
     const outputs = new OutputStore({ ...deps, writeLimit });
-    const runner = new JobRunner(settings, { ...deps, metrics, merger: this.#merger, outputs });
+    const runner = new JobRunner(
+      { ...settings, jobTimeoutMs: JOB_TIMEOUT_MS },
+      { ...deps, metrics, merger: this.#merger, outputs },
+    );
     const worker = `${hostname()}-${new UlidFactory(deps).next()}`;
-    const options = { ...settings, maxJobs, startDelayMs: startDelayMs(settings, deps.isShared) };
+    const startDelayMs = deps.isShared ? settings.startDelayMs : 0;
+    const options = { ...settings, maxJobs, startDelayMs, drainTimeoutMs: DRAIN_TIMEOUT_MS };
     this.#worker = new CompactionWorker(options, { ...deps, metrics, runner, worker });
   }
 

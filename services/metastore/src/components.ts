@@ -182,7 +182,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     if (isLeader()) broker.expediteSegments();
     else if (id !== undefined) node.tasks.spawn("expedite segments", (stop) => expediteAt(node, id, stop));
   });
-  const { cleanupGraceMs: graceMs, deletionsPerTenant: maxInForce } = settings;
+  const { cleanupGraceMs: graceMs } = settings;
   const {
     placement,
     retentionMsOf,
@@ -227,8 +227,8 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       segmentReads,
       newBlocksWait: () => log.isSuspended || catchUp.isBehind,
     }),
-    tenantService({ reader: queryReader, usageReader: ownerReader, clock, deletions, maxInForce }),
-    deletionService({ registry: deletions, reader: queryReader, maxInForce }),
+    tenantService({ reader: queryReader, usageReader: ownerReader, clock, deletions }),
+    deletionService({ registry: deletions, reader: queryReader }),
     raftNodeService({
       ...shared,
       logger,

@@ -1,6 +1,5 @@
 import { formatDuration, parseDuration, setting, type Values } from "@hearth/config";
 import * as z from "zod";
-import { DELETION_LIMITS } from "../deletions/deletion.ts";
 import {
   defaultCompactionSettings,
   type CompactionSettings,
@@ -102,13 +101,6 @@ export const compactionFields = {
     flag: "metastore.deletion-keep-period",
     default: formatDuration(defaultCompactionSettings.deletionKeepMs),
     doc: "How long a deletion stays in force after its data is gone, so that it also covers late data.",
-  }),
-  deletionsPerTenant: setting.int({
-    flag: "metastore.deletions-per-tenant",
-    default: DELETION_LIMITS.inForce,
-    min: 1,
-    max: DELETION_LIMITS.inForce,
-    doc: "Maximum number of deletions in force per tenant.",
   }),
 };
 

@@ -61,10 +61,7 @@ export const DELETION_LIMITS = {
   valueLength: 4_096,
   requestedByLength: 1_000,
   reasonLength: 1_000,
-  /**
-   * The maximum number of deletions that a tenant can have in force. Operators can configure a
-   * lower limit.
-   */
+  /** The maximum number of deletions that a tenant can have in force. */
   inForce: 1_000,
   /**
    * The maximum number of past deletions, across all tenants, that are kept after they have ended.

@@ -13,18 +13,16 @@ import {
   type RequestDeletionResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import type { DeletionRequest } from "../deletions/deletion.ts";
+import { DELETION_LIMITS } from "../deletions/deletion.ts";
 import type { DeletionReach } from "../deletions/deletion-reach.ts";
 import type { DeletionRegistry } from "../leader/proposals/deletion-registry.ts";
 import { deletionsOf, statusOf, type DeletionStage, type DeletionStatus } from "../state/deletion-status.ts";
-import { readRequest, type WireRequest } from "../deletions/request-codec.ts";
+import { readRequest } from "../deletions/request-codec.ts";
 import type { Reader } from "../state-reader.ts";
 
 export interface DeletionServiceDeps {
   readonly registry: DeletionRegistry;
   readonly reader: Reader;
-  /** The maximum number of deletions that a tenant can have in force at the same time. */
-  readonly maxInForce: number;
 }
 
 const STATES: Readonly<Record<DeletionStage, DeletionState>> = {
@@ -68,27 +66,17 @@ export function deletionService(deps: DeletionServiceDeps): ServiceRegistration 
 }
 
 async function requestDeletion(
-  { registry, reader, maxInForce }: DeletionServiceDeps,
+  { registry, reader }: DeletionServiceDeps,
   wire: RequestDeletionRequest,
   signal: AbortSignal,
 ): Promise<RequestDeletionResponse> {
-  const request = requestOf(wire, maxInForce);
+  const request = readRequest(wire, DELETION_LIMITS.inForce);
+  if (typeof request === "string") throw new InvalidArgumentError(request);
   const reach = reachToWire(await registry.reach(request, signal));
   if (wire.dryRun) return create(RequestDeletionResponseSchema, { reach });
   const deletion = await registry.request(request, signal, Number(wire.callerTimeMs));
   const status = await reader.read(signal, (state) => statusOf(state, deletion));
   return create(RequestDeletionResponseSchema, { reach, deletion: statusToWire(status) });
-}
-
-/**
- * Converts a deletion request from its wire format.
- *
- * @throws {InvalidArgumentError} if a matcher has an unknown type.
- */
-export function requestOf(wire: WireRequest, maxInForce: number): DeletionRequest {
-  const request = readRequest(wire, maxInForce);
-  if (typeof request === "string") throw new InvalidArgumentError(request);
-  return request;
 }
 
 function reachToWire({ wholeBlocks, partialBlocks, profiles, sizeBytes }: DeletionReach) {

@@ -13,6 +13,7 @@ import type { DeletionRegistry } from "../leader/proposals/deletion-registry.ts"
 import { visibleStats } from "../deletions/visible-data.ts";
 import type { Reader } from "../state-reader.ts";
 import { indexUsage } from "../block-index/index-usage.ts";
+import { DELETION_LIMITS } from "../deletions/deletion.ts";
 
 const STATES = { new: NamesState.NEW, known: NamesState.KNOWN, overgrown: NamesState.OVERGROWN };
 
@@ -22,8 +23,6 @@ export interface TenantServiceDeps {
   readonly usageReader: Reader;
   readonly clock: Clock;
   readonly deletions: DeletionRegistry;
-  /** The maximum number of deletions that a tenant can have in force at the same time. */
-  readonly maxInForce: number;
 }
 
 /**
@@ -34,7 +33,7 @@ export function tenantService(deps: TenantServiceDeps): ServiceRegistration {
   return implement(TenantService, {
     async deleteTenant({ tenant, requestedBy, reason }, context) {
       const all = { tenant, matchers: [], startMs: 0, endMs: 0, requestId: "" };
-      const request = { ...all, requestedBy, reason, maxInForce: deps.maxInForce };
+      const request = { ...all, requestedBy, reason, maxInForce: DELETION_LIMITS.inForce };
       const { number } = await deps.deletions.request(request, context.signal);
       return create(DeleteTenantResponseSchema, { number: BigInt(number) });
     },

@@ -298,7 +298,12 @@ export class RaftGroup<Result> implements AsyncDisposable {
     );
     const snapshots = new SnapshotReceiver({
       directory,
-      onSnapshot: (from, term, fileName) => this.#takeSnapshot(from, term, fileName),
+      onSnapshot: async (from, term, fileName, position) => {
+        const { membership } = await this.#deps.snapshots.receive(fileName, { position, ...identity });
+        // The node decides whether to install the snapshot.
+        log.node?.snapshotReceived(from, term, { position, membership });
+        return true;
+      },
     });
     await snapshots.start();
     this.#opened.use(snapshots);
@@ -314,17 +319,6 @@ export class RaftGroup<Result> implements AsyncDisposable {
       closing: this.#closing.signal,
     });
     this.#isEmpty = false;
-  }
-
-  /**
-   * Moves a fully received snapshot into the snapshot store and notifies the Raft node. The node
-   * then decides whether to install the snapshot.
-   */
-  async #takeSnapshot(from: string, term: number, fileName: string): Promise<boolean> {
-    const { position, membership, identity } = await this.#deps.snapshots.receive(fileName);
-    if (identity.clusterId !== this.log.identity?.clusterId) return false;
-    this.log.node?.snapshotReceived(from, term, { position, membership });
-    return true;
   }
 
   async #tickUntil(stop: AbortSignal): Promise<void> {

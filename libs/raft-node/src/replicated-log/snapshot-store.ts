@@ -107,16 +107,20 @@ export class SnapshotStore {
    * is verified and then given its final name. If verification fails, no files are changed.
    *
    * @param name - the current name of the file.
-   * @returns the snapshot's header. The caller must check that the snapshot belongs to this
-   *   cluster.
-   * @throws {DataLossError} if the file is corrupt or missing, or does not match `position`.
+   * @param expected - the position that the sender has announced, and this node's cluster.
+   * @throws {DataLossError} if the file is corrupt or missing, or does not match `expected`.
    */
-  async receive(name: string, position?: LogPosition): Promise<SnapshotHeader> {
+  async receive(
+    name: string,
+    expected: { readonly position: LogPosition; readonly clusterId: string },
+  ): Promise<SnapshotHeader> {
     const header = await this.#readFile(name, () => {});
     const { index, term, chain } = header.position;
-    const isOther =
-      position && (index !== position.index || term !== position.term || chain !== position.chain);
-    if (isOther) throw new DataLossError("the snapshot is not the announced one");
+    const { position, clusterId } = expected;
+    if (index !== position.index || term !== position.term || chain !== position.chain)
+      throw new DataLossError("the snapshot is not the announced one");
+    if (header.identity.clusterId !== clusterId)
+      throw new DataLossError("the snapshot is of another cluster");
     await this.#directory.rename(name, fileName(index));
     await this.#directory.sync();
     return header;

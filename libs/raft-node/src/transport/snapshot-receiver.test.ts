@@ -1,7 +1,14 @@
 import { describe, expect, it } from "@jest/globals";
 import type { OutgoingSnapshot } from "./snapshot-sending.ts";
 import { SnapshotReceiver, type SnapshotResponse, type SnapshotReceiverDeps } from "./snapshot-receiver.ts";
-import { hash, hashOf, newDisk, snapshotOf, storeOn } from "../../test/transport/support/snapshot-files.ts";
+import {
+  hash,
+  hashOf,
+  newDisk,
+  snapshotOf,
+  storeOn,
+  expecting,
+} from "../../test/transport/support/snapshot-files.ts";
 
 const leader = "self:9099/0";
 
@@ -11,8 +18,8 @@ async function receiverOn(
 ): Promise<SnapshotReceiver> {
   const directory = disk.open();
   const store = storeOn(directory);
-  const keep: SnapshotReceiverDeps["onSnapshot"] = async (_from, _term, name) => {
-    await store.receive(name);
+  const keep: SnapshotReceiverDeps["onSnapshot"] = async (_from, _term, name, position) => {
+    await store.receive(name, expecting(position));
     return true;
   };
   const receiver = new SnapshotReceiver({ directory, onSnapshot: onSnapshot ?? keep });
@@ -49,8 +56,8 @@ describe("a snapshot that arrives in chunks", () => {
     await using receiver = new SnapshotReceiver({
       directory,
       onSnapshot: async (...args) => {
-        seen.push(args);
-        await storeOn(directory).receive(args[2]);
+        seen.push(args.slice(0, 3));
+        await storeOn(directory).receive(args[2], expecting(args[3]));
         return true;
       },
     });

@@ -1,5 +1,5 @@
 import { ResourceExhaustedError, UnavailableError } from "@hearth/errors";
-import type { NodeId } from "@hearth/raft";
+import type { NodeId, LogPosition } from "@hearth/raft";
 import type { Directory, DirectoryFile } from "../disk/directory.ts";
 import { isSameSnapshot, type SnapshotChunk, type SnapshotId } from "./snapshot-id.ts";
 
@@ -28,10 +28,16 @@ export interface SnapshotReceiverDeps {
    *
    * @param fileName - the name of the file in `directory`. If the callback does not rename the
    *   file, the receiver removes it.
+   * @param position - the position that the sender has announced for the snapshot.
    * @returns true if this node now has the snapshot or no longer needs it, and false if the
    *   snapshot is corrupt.
    */
-  readonly onSnapshot: (from: NodeId, term: number, fileName: string) => Promise<boolean>;
+  readonly onSnapshot: (
+    from: NodeId,
+    term: number,
+    fileName: string,
+    position: LogPosition,
+  ) => Promise<boolean>;
 }
 
 interface Unfinished {
@@ -191,7 +197,7 @@ export class SnapshotReceiver implements AsyncDisposable {
    * callback throws, the snapshot is treated as unusable.
    */
   async #verify({ id, from, term, fileName }: Unfinished): Promise<void> {
-    const isInstalled = await this.#deps.onSnapshot(from, term, fileName).catch(() => false);
+    const isInstalled = await this.#deps.onSnapshot(from, term, fileName, id.position).catch(() => false);
     await this.#afterOthers(() => {
       this.#finished = { id, isInstalled };
       return this.#discard();

@@ -1,8 +1,16 @@
 import { describe, expect, it } from "@jest/globals";
 import type { Directory } from "../disk/directory.ts";
-import { hash, headerOf, newDisk, snapshotOf, storeOn } from "../../test/transport/support/snapshot-files.ts";
+import {
+  hash,
+  headerOf,
+  newDisk,
+  snapshotOf,
+  storeOn,
+  expecting,
+} from "../../test/transport/support/snapshot-files.ts";
 
 const NAME = "incoming-0000000000000040.tmp";
+const EXPECTED = expecting(headerOf(40).position);
 const { signal } = new AbortController();
 
 /**
@@ -23,7 +31,7 @@ describe("a snapshot received from another node", () => {
     const disk = newDisk();
     const directory = disk.open();
     const { snapshot, bytes } = await writeReceived(directory);
-    const header = await storeOn(directory).receive(NAME, snapshot.position);
+    const header = await storeOn(directory).receive(NAME, expecting(snapshot.position));
     expect(header).toEqual(headerOf(40));
     disk.crash();
     expect(disk.names()).toEqual(["snapshot-0000000000000040.bin"]);
@@ -36,7 +44,7 @@ describe("a snapshot received from another node", () => {
     const store = storeOn(directory);
     await store.write(headerOf(40, 99), [], Infinity, signal);
     await writeReceived(directory);
-    await store.receive(NAME);
+    await store.receive(NAME, EXPECTED);
     expect((await store.read(40, () => {})).position.chain).toBe(77);
   });
 
@@ -51,7 +59,7 @@ describe("a snapshot received from another node", () => {
     const store = storeOn(directory);
     await store.write(headerOf(30), [], Infinity, signal);
     await writeReceived(directory, change);
-    await expect(store.receive(NAME)).rejects.toThrow(/snapshot|chunk|footer/iu);
+    await expect(store.receive(NAME, EXPECTED)).rejects.toThrow(/snapshot|chunk|footer/iu);
     expect(await store.indexes()).toEqual([30]);
   });
 
@@ -59,8 +67,8 @@ describe("a snapshot received from another node", () => {
     const directory = newDisk().open();
     const { snapshot } = await writeReceived(directory);
     const position = { ...snapshot.position, chain: 1 };
-    await expect(storeOn(directory).receive(NAME, position)).rejects.toThrow("announced");
-    await expect(storeOn(directory).receive("nothing.tmp")).rejects.toThrow("does not exist");
+    await expect(storeOn(directory).receive(NAME, expecting(position))).rejects.toThrow("announced");
+    await expect(storeOn(directory).receive("nothing.tmp", EXPECTED)).rejects.toThrow("does not exist");
   });
 });
 

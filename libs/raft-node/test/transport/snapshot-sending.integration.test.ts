@@ -11,7 +11,7 @@ import { HastyClock } from "./support/hasty-clock.ts";
 import { listen, wrapped, type ListeningNode } from "./support/listening-node.ts";
 import { MemoryDirectory } from "./support/memory-directory.ts";
 import { sender } from "./support/sending-node.ts";
-import { hashOf, snapshotOf, storeOn } from "./support/snapshot-files.ts";
+import { hashOf, snapshotOf, storeOn, expecting } from "./support/snapshot-files.ts";
 
 const fast = { ...defaultRaftTransportSettings, snapshotBytesPerSecond: Infinity };
 const MIB = 1024 * 1024;
@@ -149,8 +149,8 @@ async function receivingNode(
   const directory = new MemoryDirectory();
   const snapshots = new SnapshotReceiver({
     directory,
-    onSnapshot: async (_from, _term, name) => {
-      await storeOn(directory).receive(name);
+    onSnapshot: async (_from, _term, name, position) => {
+      await storeOn(directory).receive(name, expecting(position));
       return true;
     },
   });

@@ -64,6 +64,7 @@ export interface SmallNode {
   readonly name: string;
   readonly machine: AddingMachine;
   readonly group: RaftGroup<number>;
+  readonly snapshots: SnapshotStore;
   /** The results of the state comparisons that this node ran while it was the leader. */
   readonly reports: VerdictReport[];
 }
@@ -104,6 +105,7 @@ export class SmallGroups implements AsyncDisposable {
     await mkdir(folder, { recursive: true });
     const directory = await openDirectory(folder);
     const snapshotsDirectory = await openDirectory(join(folder, "snapshots"));
+    const snapshots = new SnapshotStore({ directory: snapshotsDirectory, clock: systemClock });
     const machine = new AddingMachine(version);
     const reports: VerdictReport[] = [];
     const group = new RaftGroup<number>(
@@ -112,7 +114,7 @@ export class SmallGroups implements AsyncDisposable {
         directory,
         snapshotsDirectory,
         openKv: () => openLevelStore(join(folder, "log")),
-        snapshots: new SnapshotStore({ directory: snapshotsDirectory, clock: systemClock }),
+        snapshots,
         stateMachine: machine,
         versions: { oldest: 1, newest: version },
         clock: systemClock,
@@ -140,7 +142,7 @@ export class SmallGroups implements AsyncDisposable {
         snapshotBytesPerSecond: Infinity,
       },
     );
-    const node = { name, machine, group, reports };
+    const node = { name, machine, group, snapshots, reports };
     this.#nodes.set(name, node);
     await group.start(new AbortController().signal);
     return node;

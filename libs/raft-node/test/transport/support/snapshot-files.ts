@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import type { LogPosition } from "@hearth/raft";
 import { seededRandom } from "@hearth/runtime";
 import type { Directory } from "../../../src/disk/directory.ts";
 import type { SnapshotHeader } from "../../../src/replicated-log/snapshot-file.ts";
@@ -24,6 +25,11 @@ export function headerOf(index: number, chain = 77): SnapshotHeader {
     membership: { voters: ["self:9099/0"], outgoing: [], learners: [] },
     compression: "none",
   };
+}
+
+/** Returns the second argument of `SnapshotStore.receive` for these snapshots. */
+export function expecting(position: LogPosition): { position: LogPosition; clusterId: string } {
+  return { position, clusterId: headerOf(0).identity.clusterId };
 }
 
 /** Creates a snapshot with `sizeBytes` bytes of state, and opens the snapshot file for sending. */

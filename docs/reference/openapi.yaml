@@ -4689,7 +4689,7 @@ components:
         outputLevel:
           type: integer
           minimum: 0
-          description: The level of the tier that the job produces, or 0 if the job does not produce a tier.
+          description: The level of the output (daily, downsampled or a rollup), or 0 for a merge or a rewrite.
         setAsideReason:
           type: string
           description: Why the job was last set aside, or an empty string if it never was.
@@ -4774,6 +4774,29 @@ components:
         releasedCount:
           type: integer
           minimum: 0
+    hearth.metastore.v1.TenantDownsampling:
+      type: object
+      description: Describes a tenant's downsampled data of one resolution.
+      properties:
+        level:
+          type: integer
+          minimum: 0
+        afterMs:
+          type:
+            - string
+            - integer
+          format: int64
+          description: The age at which a day's data is downsampled, or 0 if this resolution is disabled for
+            the tenant.
+        blockCount:
+          type: integer
+          minimum: 0
+          description: The number and total size of the tenant's blocks of this resolution.
+        sizeBytes:
+          type:
+            - string
+            - integer
+          format: uint64
     hearth.metastore.v1.TenantReport:
       type: object
       properties:
@@ -4815,42 +4838,18 @@ components:
             - string
             - integer
           format: int64
-        tiers:
+        downsampling:
           type: array
           items:
             $ref: "#/components/schemas/hearth.metastore.v1.TenantDownsampling"
-          description: The tiers that are enabled for the tenant or still hold some of its data, ordered by
-            level.
+          description: The resolutions that are enabled for the tenant or still have some of its data, finest
+            first.
         retentionBytes:
           type:
             - string
             - integer
           format: uint64
           description: How many bytes of blocks the tenant may keep. A value of 0 means any amount.
-    hearth.metastore.v1.TenantDownsampling:
-      type: object
-      description: Describes one of a tenant's downsampling tiers, in which profiles are summed over fixed
-        time intervals.
-      properties:
-        level:
-          type: integer
-          minimum: 0
-        afterMs:
-          type:
-            - string
-            - integer
-          format: int64
-          description: The age at which a day's data is summed into this tier, or 0 if the tier is disabled
-            for the tenant.
-        blockCount:
-          type: integer
-          minimum: 0
-          description: The number and total size of the tenant's blocks in this tier.
-        sizeBytes:
-          type:
-            - string
-            - integer
-          format: uint64
     hearth.metastore.v1.TombstoneReport:
       type: object
       properties:

@@ -37,7 +37,7 @@ export async function register(): Promise<void> {
   const coarseBlocks = [await merged(sources, coarse)];
   const of = `${sources.length} blocks of ${megabytes(sources)} MB, ${PODS} pods, ${2 * SAMPLES} samples every ${PROFILE_SECONDS} s`;
   group(`sum ${HOURS} hours, ${of}`, () => {
-    bench(`into ${whole.name}, ${megabytes(wholeBlocks)} MB`, () => merged(sources, whole));
+    bench(`into day, ${megabytes(wholeBlocks)} MB`, () => merged(sources, whole));
     bench(`into ${fine.name}, ${megabytes(fineBlocks)} MB`, () => merged(sources, fine));
     bench(`into ${coarse.name}, ${megabytes(coarseBlocks)} MB`, () => merged(sources, coarse));
     bench(`${fine.name} into ${coarse.name}`, () => merged(fineBlocks, coarse));

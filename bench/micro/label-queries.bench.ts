@@ -1,5 +1,4 @@
 import { create } from "@bufbuild/protobuf";
-import { SEGMENT } from "@hearth/block";
 import { type BlockMeta, SectionCodec, SectionKind } from "@hearth/proto/hearth/block/v1";
 import { QueryMetadataResponseSchema } from "@hearth/proto/hearth/metastore/v1";
 import { InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
@@ -136,7 +135,7 @@ function blockMeta(number: number): BlockMeta {
     id: `01J2VJQPYDC160REPAD2V${String(number).padStart(5, "0")}`,
     tenant: 0,
     shard: 1 + (number % 4),
-    kind: SEGMENT,
+    level: 0,
     minTimeMs: 1_767_225_600_000n,
     maxTimeMs: 1_767_225_601_000n,
     createdBy: 0,

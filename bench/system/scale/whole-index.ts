@@ -123,13 +123,18 @@ export function runPolls(state: MetastoreState, count: number, nowMs: number) {
       toBinary(PollJobsResponseSchema, response);
       return response.compactions;
     });
-    invariant(polled.value[0]?.kind.type === "segment", "there are enough segments");
+    invariant(polled.value[0]?.level === 0, "there are enough segments");
     reports = polled.value.map((job) =>
       create(JobReportSchema, {
         claim: job.claim,
         outcome: {
           case: "compacted",
-          value: { outputs: outputsOf(job, job.sources.map(blockMetaFromWire)).map(blockMetaToWire) },
+          value: {
+            outputs: outputsOf(
+              { shard: job.shard, kind: kindOfLevel(job.level) },
+              job.sources.map(blockMetaFromWire),
+            ).map(blockMetaToWire),
+          },
         },
       }),
     );

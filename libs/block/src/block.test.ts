@@ -11,13 +11,14 @@ import {
   decodeBlockMeta,
   encodeBlockMeta,
   MemoryPartSink,
+  SEGMENT,
 } from "./index.ts";
 import { readBlockMeta } from "../test/support/read-block-meta.ts";
 import { buildMergedSegment } from "../test/support/merged-segment.ts";
 
 const ID = "01J2VJQPYDC160REPAD2VN88XN";
 const IDENTITY = { tenant: "", shard: 7, kind: SEGMENT, createdBy: "writer-0" };
-const SEGMENT = { id: ID, shard: 7, createdBy: "writer-0" };
+const SEGMENT_IDENTITY = { id: ID, shard: 7, createdBy: "writer-0" };
 
 const anyRow: fc.Arbitrary<RowSketch> = fc.record({
   labels: fc
@@ -165,7 +166,7 @@ describe("buildSegment", () => {
   ])("stores copies of a batch as a log, or merges them: $name", ({ count, want }) => {
     const batches = Array.from({ length: count }, () => batch);
     const { bytes } = buildSegment({
-      ...SEGMENT,
+      ...SEGMENT_IDENTITY,
       datasets: [{ tenant: "acme", service: "shop", batches }],
     });
     const {
@@ -179,15 +180,15 @@ describe("buildSegment", () => {
 
   it.each([3, 4, 5])("writes a format that it knows if the metastore allows up to %i", (maxFormatVersion) => {
     const datasets = [{ tenant: "acme", service: "shop", batches: [batch] }];
-    expect(readBlockMeta(buildSegment({ ...SEGMENT, datasets, maxFormatVersion }).bytes).formatVersion).toBe(
-      4,
-    );
+    expect(
+      readBlockMeta(buildSegment({ ...SEGMENT_IDENTITY, datasets, maxFormatVersion }).bytes).formatVersion,
+    ).toBe(4);
   });
 
   it("stores the same rows and metadata in a log as in a merged dataset", async () => {
     const read = async (batches: readonly Uint8Array[], build: typeof buildMergedSegment) => {
       const { bytes } = build({
-        ...SEGMENT,
+        ...SEGMENT_IDENTITY,
         datasets: [{ tenant: "acme", service: "shop", batches }],
       });
       const [dataset] = readBlockMeta(bytes).datasets;
@@ -218,7 +219,7 @@ describe("buildSegment", () => {
         ),
       );
     const { meta, failures } = buildSegment({
-      ...SEGMENT,
+      ...SEGMENT_IDENTITY,
       datasets: [
         { tenant: "one", service: "shop", batches: [typesOf(8_193)] },
         { tenant: "acme", service: "shop", batches: [typesOf(8_192)] },
@@ -235,7 +236,7 @@ describe("buildSegment", () => {
       labels: { __profile_type__: `t${n}` },
     }));
     const { meta, failures } = buildSegment({
-      ...SEGMENT,
+      ...SEGMENT_IDENTITY,
       datasets: [
         { tenant: "one", service: "s".repeat(16_385), batches: [batch.slice()] },
         { tenant: "acme", service: "shop", batches: [batch.slice()] },
@@ -259,9 +260,9 @@ describe("buildSegment", () => {
             service: `shop-${index}`,
             batches: rows.map((each) => encodeProfileColumns(buildProfileColumns([each]))),
           }));
-          const alone = buildSegment({ ...SEGMENT, datasets });
+          const alone = buildSegment({ ...SEGMENT_IDENTITY, datasets });
           const arena = new Arena({ chunkBytes: 1 << 10, keptBytes: 1 << 14 });
-          const shared = [1, 2].map(() => buildSegment({ ...SEGMENT, datasets }, arena));
+          const shared = [1, 2].map(() => buildSegment({ ...SEGMENT_IDENTITY, datasets }, arena));
           expect(shared).toEqual([alone, alone]);
         },
       ),
@@ -271,7 +272,7 @@ describe("buildSegment", () => {
 
   it("leaves out a dataset that cannot be decoded, reports why, and keeps the others", () => {
     const { bytes, failures } = buildSegment({
-      ...SEGMENT,
+      ...SEGMENT_IDENTITY,
       datasets: [
         { tenant: "acme", service: "broken", batches: [batch.slice(0, 40)] },
         { tenant: "acme", service: "shop", batches: [batch] },

@@ -48,7 +48,7 @@ export class Server {
     const restore = stateMachine.restore();
     for (const frame of files.frames) restore.add(frame);
     restore.finish();
-    this.#mark = files.mark;
+    this.#progressFile = files.progressFile;
     const tasks = new TaskGroup((_, error) => (this.#failure = error));
     this.#tasks = tasks;
     const group = { log: this.#log(), commandVersion: STATE_VERSION };
@@ -83,7 +83,7 @@ export class Server {
   }
 
   files(): IndexFiles {
-    return { frames: [...this.#stateMachine.capture()], progressFile: this.#mark };
+    return { frames: [...this.#stateMachine.capture()], progressFile: this.#progressFile };
   }
 
   stop(): Promise<void> {
@@ -102,11 +102,11 @@ export class Server {
     };
   }
 
-  /** Only the mark is read and written. */
+  /** Only the progress file is read and written. */
   #directory() {
     const file = {
-      readAt: async () => this.#mark,
-      writeAt: async (_: number, bytes: Uint8Array) => void (this.#mark = bytes),
+      readAt: async () => this.#progressFile,
+      writeAt: async (_: number, bytes: Uint8Array) => void (this.#progressFile = bytes),
       async sync() {},
       async [Symbol.asyncDispose]() {},
     };

@@ -23,7 +23,7 @@ class Watch implements Disposable {
 
   constructor(sightings: GroupProbeResults) {
     this.sightings = sightings;
-    const look = (): Promise<GroupProbeResults> => Promise.resolve(this.sightings);
+    const probe = (): Promise<GroupProbeResults> => Promise.resolve(this.sightings);
     this.outage = new PeerOutage({ clock: this.#clock, hasLeader: () => this.hasLeader, probe });
     this.outage.watchUntil(this.#stop.signal).catch(() => undefined);
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { blockMetaToWire, type BlockMeta } from "@hearth/block";
+import { blockMetaToWire, type BlockMeta, SEGMENT } from "@hearth/block";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import fc from "fast-check";
 import { BlockReceiver, BlockSender } from "./block-exchange.ts";
@@ -10,7 +10,7 @@ function block(id: number, offsets: readonly number[]): BlockMeta {
     id: `block-${id}`,
     tenant: "",
     shard: 1,
-    level: 0,
+    kind: SEGMENT,
     minTimeMs: 0,
     maxTimeMs: 1,
     createdBy: "test",

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire, PackedBlockList } from "@hearth/block";
+import { blockMetaToWire, PackedBlockList, SEGMENT } from "@hearth/block";
 import { QueryMetadataResponseSchema } from "@hearth/proto/hearth/metastore/v1";
 import { atOnce } from "@hearth/runtime";
 
@@ -28,7 +28,7 @@ describe("a planned block", () => {
       formatVersion: 4,
       tenant: "",
       shard: 1,
-      level: 0,
+      kind: SEGMENT,
       createdBy: "",
       ...extent,
       datasets,

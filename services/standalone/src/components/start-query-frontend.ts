@@ -43,7 +43,7 @@ export async function startQueryFrontend(
     queryThreads: ownBackend?.threads,
     isBucketLocal: context.settings.storage.backend === "filesystem",
     openBucket: () => context.openObjectStore(),
-    giveUpBlock: (id, signal) => admin.releaseBlocks({ blocks: [id], giveUp: true }, { signal }),
+    giveUpBlock: (id, signal) => admin.releaseBlocks({ blocks: [id], discard: true }, { signal }),
     giveUpIndex: (build, id, signal) => context.debugInfo.giveUpIndex(build, id, signal),
     debugInfoState: (build, signal) => context.debugInfo.state(build, signal),
     tenantSetting: (tenant, name, signal) => context.tenantSettings.cachedValue(tenant, name, signal),

@@ -23,7 +23,6 @@ import {
   type StoredRows,
   type SummedKind,
   type SummedRows,
-  kindOfLevel,
 } from "@hearth/block";
 import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
@@ -107,7 +106,7 @@ export class DatasetSource {
   }
 
   get isRollup(): boolean {
-    return kindOfLevel(this.#block.level).type === "rollup";
+    return this.#block.kind.type === "rollup";
   }
 
   /** The size of the samples and symbols that are read. */
@@ -297,7 +296,7 @@ export class DatasetSource {
   ): Promise<T> {
     const measured = async (stop: AbortSignal): Promise<Cacheable<T>> => {
       const value = await load(stop);
-      return { value, sizeBytes: estimateSizeBytes(value), isBulk, level: this.#block.level };
+      return { value, sizeBytes: estimateSizeBytes(value), isBulk, level: this.#block.kind.storedLevel };
     };
     return this.#cache.get(itemKey(this.#block, this.meta, item), measured, signal);
   }

@@ -1,4 +1,4 @@
-import { type DatasetMeta, hasSection, downsamplePage, typedRows, kindOfLevel } from "@hearth/block";
+import { type DatasetMeta, hasSection, downsamplePage, typedRows } from "@hearth/block";
 import { Arena } from "@hearth/columns";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
 import { Intervals, type RowColumns, type SamplePage } from "@hearth/profile";
@@ -135,7 +135,7 @@ async function selectSingleRows(
   const loadRows = (): Promise<RowColumns> => (onlyTotals ? source.totals(signal) : source.rows(signal));
   const series = spans ? await visibleSeries(matching, spans, meta, loadRows) : matching;
   if (series.length === 0) return undefined;
-  const resolutionMs = kindOfLevel(request.blocks[block]!.level).resolutionMs ?? 0;
+  const resolutionMs = request.blocks[block]!.kind.resolutionMs ?? 0;
   const head = { block, service: meta.service, resolutionMs, index, series };
   if (!needs.rows || (source.lacksIds && needs.ids?.otherwise === "series"))
     return { ...head, selected: NO_ROWS };

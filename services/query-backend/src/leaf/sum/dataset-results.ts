@@ -92,7 +92,7 @@ export class DatasetResults {
     return {
       key,
       namingKey,
-      level: block.level,
+      level: block.kind.storedLevel,
       checksum,
       found: known?.checksum === checksum ? known : undefined,
     };

@@ -90,7 +90,7 @@ export class LeafSums {
     { minutes }: SelectedRows,
   ): void {
     const { usage } = this;
-    const whole = this.#plan.request.blocks[blockPosition]!.level === 0 ? "segments" : "blocks";
+    const whole = this.#plan.request.blocks[blockPosition]!.kind.type === "segment" ? "segments" : "blocks";
     const kind = isRollup ? "rollups" : (draw?.subsample ?? minutes) ? "subsamples" : whole;
     usage.datasets[kind] = (usage.datasets[kind] ?? 0) + 1;
     usage.profileCount += selected.length;

@@ -15,13 +15,6 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     min: "1ms",
     doc: "Time limit of a query that must not be estimated, because of the header X-Hearth-Exact or -querier.allow-estimates=false. In a cluster, set it on the query backends too.",
   }),
-  checkTimeMs: setting.durationMs({
-    flag: "query-frontend.check-time",
-    default: "10s",
-    min: "1ms",
-    category: "experimental",
-    doc: "How long one call may wait for the regression checks of many services. It reports the remaining checks as pending.",
-  }),
   leafBytes: setting.sizeBytes({
     flag: "query-frontend.read-size",
     default: 64 * 2 ** 20,

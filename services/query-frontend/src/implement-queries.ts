@@ -19,8 +19,8 @@ import { SourcePreference } from "./source-preference.ts";
 import { CallReading, EXPLANATION_HEADER } from "./call-reading.ts";
 
 /** The function that handles a method. */
-export type Query<Method extends Pick<DescMethod, "input" | "output">, Frontend = QueryFrontend> = (
-  frontend: Frontend,
+export type Query<Method extends Pick<DescMethod, "input" | "output">> = (
+  frontend: QueryFrontend,
   request: MessageShape<Method["input"]>,
   call: QueryCall,
 ) => Promise<MessageInitShape<Method["output"]>>;
@@ -37,13 +37,13 @@ const READ_MAX_BYTES = 2 * 2 ** 20;
  *
  * @param otherRoles - the roles of the methods with side effects. All others need "read".
  */
-export function implementQueries<Service extends DescService, Frontend extends QueryFrontend>(
+export function implementQueries<Service extends DescService>(
   service: Service,
-  frontend: Frontend,
-  queries: { readonly [Name in keyof Service["method"]]: Query<Service["method"][Name], NoInfer<Frontend>> },
+  frontend: QueryFrontend,
+  queries: { readonly [Name in keyof Service["method"]]: Query<Service["method"][Name]> },
   otherRoles: { readonly [Name in keyof Service["method"]]?: AuditedMethod<Service["method"][Name]> } = {},
 ): ServiceRegistration {
-  const handlers = Object.entries<Query<DescMethod, Frontend>>(queries).map(([name, query]) => [
+  const handlers = Object.entries<Query<DescMethod>>(queries).map(([name, query]) => [
     name,
     queryHandler(frontend, query),
   ]);
@@ -59,10 +59,7 @@ export function implementQueries<Service extends DescService, Frontend extends Q
  * response has the call's warnings and names the fields of the request that were ignored. Errors
  * have them too, because a misspelled field is often their cause.
  */
-function queryHandler<Frontend extends QueryFrontend>(
-  frontend: Frontend,
-  query: Query<DescMethod, Frontend>,
-) {
+function queryHandler(frontend: QueryFrontend, query: Query<DescMethod>) {
   return async (request: Message, context: HandlerContext) => {
     const reading = new CallReading(context.requestHeader, frontend.clock);
     const call = { ...callOf(context), reading };

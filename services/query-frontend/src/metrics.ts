@@ -29,11 +29,6 @@ export function queryFrontendMetrics(registry: MetricRegistry) {
       "query_frontend_incomplete_queries_total",
       "Queries that omitted data because a block is corrupt or missing.",
     ),
-    checks: counter(
-      "query_frontend_regression_checks_total",
-      "Checks for regressions, by type (release, step, recovery or scan) and result (success or failure).",
-      ["type", "result"],
-    ),
     mergeSeconds: histogram(
       "query_frontend_merge_duration_seconds",
       "Time to merge, truncate and encode a response, by thread: main or worker.",

@@ -3,7 +3,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import type { ServiceRegistration } from "@hearth/rpc";
 
 import { analysisQuery } from "./analysis-query.ts";
-import { fetchOutliersTask } from "./findings/outliers-task.ts";
+import { fetchOutliersTask } from "./queries/findings/outliers-task.ts";
 import { fetchHistoryTask } from "./queries/functions/history-task.ts";
 import { fetchPeakTask } from "./queries/peaks/peak-task.ts";
 import { fetchProfileListTask } from "./queries/profiles/profile-list-task.ts";
@@ -15,20 +15,17 @@ import { fetchTopFunctionsTask } from "./queries/functions/top-functions-task.ts
 import type { AsyncQueries } from "./async/async-queries.ts";
 import { selectWithAsync } from "./async/select-async.ts";
 import { implementQueries } from "./implement-queries.ts";
-import { acceptRelease, auditTarget, listAcceptances, undoAcceptance } from "./findings/acceptances.ts";
-import type { CheckingFrontend } from "./findings/check-runner.ts";
+import { auditTarget, findingsHandlers } from "./queries/findings/findings-handlers.ts";
+import type { QueryFrontend } from "./query-frontend.ts";
 import { analyzeQuery } from "./queries/statistics/analyze-query.ts";
 import { diff } from "./queries/trees/diff.ts";
 import { getGroupTotals } from "./queries/time-series/get-group-totals.ts";
 import { getProfileStats } from "./queries/statistics/get-profile-stats.ts";
 import { labelNames } from "./queries/labels/label-names.ts";
 import { labelValues } from "./queries/labels/label-values.ts";
-import { listChanges } from "./findings/list-changes.ts";
-import { listFindings } from "./findings/list-findings.ts";
 import { listUnsymbolizedBinaries } from "./queries/pprof/list-unsymbolized-binaries.ts";
 import { profileTypes } from "./queries/labels/profile-types.ts";
 import { queryAnomalies } from "./queries/time-series/query-anomalies.ts";
-import { refreshFindings } from "./findings/refresh-findings.ts";
 import { selectHeatmap } from "./queries/time-series/select-heatmap.ts";
 import { selectMergeProfile } from "./queries/pprof/select-merge-profile.ts";
 import { selectStacks } from "./queries/trees/select-merge-stacktraces.ts";
@@ -36,10 +33,7 @@ import { selectSeries } from "./queries/time-series/select-series.ts";
 import { series } from "./queries/labels/series.ts";
 
 /** Lists every method of the query APIs. The compiler reports a method that is missing here. */
-export function queryServices(
-  frontend: CheckingFrontend,
-  asyncQueries?: AsyncQueries,
-): ServiceRegistration[] {
+export function queryServices(frontend: QueryFrontend, asyncQueries?: AsyncQueries): ServiceRegistration[] {
   const analyses = AnalysisService.method;
   return [
     implementQueries(QuerierService, frontend, {
@@ -71,13 +65,8 @@ export function queryServices(
         listTopFunctions: analysisQuery(analyses.listTopFunctions, fetchTopFunctionsTask),
         getLabelTotals: analysisQuery(analyses.getLabelTotals, fetchLabelTotalsTask),
         getGroupTotals,
-        listChanges,
         listOutliers: analysisQuery(analyses.listOutliers, fetchOutliersTask),
-        listFindings,
-        refreshFindings,
-        acceptRelease,
-        undoAcceptance,
-        listAcceptances,
+        ...findingsHandlers,
       },
       {
         acceptRelease: { role: "edit", target: auditTarget },

@@ -2,7 +2,7 @@ import type { QueryLimits } from "@hearth/limits";
 import type { ServiceRegistration } from "@hearth/rpc";
 import { type Clock, TaskGroup } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import { StoredFindings, TenantAcceptances, type TenantDeletions } from "@hearth/tenant-store";
+import type { TenantDeletions } from "@hearth/tenant-store";
 import type { MemoryPool, TaskThreads, Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 
@@ -13,10 +13,10 @@ import { type RepairDeps, withRepairs } from "./corruption/repairs.ts";
 import type { MetadataClient } from "./clients.ts";
 import { PartialResults } from "./partial-results.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
-import { type CheckingFrontend, CheckRunner } from "./findings/check-runner.ts";
 import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";
 import { QueryCounter } from "./query-counter.ts";
+import type { QueryFrontend } from "./query-frontend.ts";
 import { queryServices } from "./query-services.ts";
 import { registerRenderRoutes } from "./http/routes.ts";
 import { warmUp, type WarmUpDeps } from "./warm-up.ts";
@@ -29,8 +29,9 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps, RepairDeps {
   readonly queryThreads?: TaskThreads | undefined;
   /** Whether the bucket is a folder. */
   readonly isBucketLocal: boolean;
-  readonly debugInfoState: CheckingFrontend["debugInfoState"];
-  readonly tenantSetting: CheckingFrontend["tenantSetting"];
+  readonly findings: QueryFrontend["findings"];
+  readonly debugInfoState: QueryFrontend["debugInfoState"];
+  readonly tenantSetting: QueryFrontend["tenantSetting"];
   /** Returns the limits for a query that spans the given tenants. */
   readonly limitsFor: (tenants: readonly string[]) => QueryLimits;
   readonly clock: Clock;
@@ -51,7 +52,7 @@ const LOCAL_BLOCK_COST_BYTES = 2 ** 15;
  * its merge threads.
  */
 export class QueryFrontendService implements AsyncDisposable {
-  readonly #frontend: CheckingFrontend;
+  readonly #frontend: QueryFrontend;
   readonly #merger: Merger;
   readonly #asyncQueries: AsyncQueries | undefined;
   readonly #tenantDeletions: TenantDeletions;
@@ -74,13 +75,7 @@ export class QueryFrontendService implements AsyncDisposable {
       executor: new QueryExecutor(plan, { ...measured, merger: this.#merger }),
       merger: this.#merger,
       counter: new QueryCounter(measured),
-      checks: new CheckRunner({
-        ...measured,
-        store: new StoredFindings({ ...deps, openObjectStore: deps.openBucket }),
-        acceptances: new TenantAcceptances({ ...deps, openObjectStore: deps.openBucket }),
-        tenantDeletedMs: (tenant, signal) => deps.tenantDeletions.tenantDeletedMs(tenant, signal),
-        lastDeletion: (tenants, signal) => deps.tenantDeletions.lastNumber(tenants, signal),
-      }),
+      findings: deps.findings,
       metadata: deps.metadata,
       debugInfoState: deps.debugInfoState,
       tenantSetting: deps.tenantSetting,
@@ -125,7 +120,6 @@ export class QueryFrontendService implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#asyncQueries?.[Symbol.asyncDispose]();
-    await this.#frontend.checks[Symbol.asyncDispose]();
     await this.#tasks.stop();
     await this.#merger[Symbol.asyncDispose]();
   }

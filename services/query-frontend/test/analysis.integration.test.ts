@@ -11,10 +11,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { fetchOwnCodePrefixes } from "../src/queries/functions/own-code-prefixes.ts";
 import { encodeAnalysis } from "../src/merge/analysis-responses.ts";
-import { review } from "../src/merge/findings/findings-responses.ts";
-import { QueryParameters } from "../src/request/query-parameters.ts";
 import { queryServices } from "../src/query-services.ts";
-import { changes } from "../src/findings/changes-route.ts";
 import { encodedColumns, encodedFrames, timeSeriesReport } from "./responses.ts";
 import { callOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 
@@ -44,8 +41,6 @@ function setUp(limits: Partial<QueryLimits> = {}, tenantSetting = async () => "[
   // test/integration/downsampling.
   test.frontend.merger.warmUpAnalysis = () => {};
   test.frontend.merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
-  test.frontend.merger.review = async (task) => review(task, ResponseLimit.NONE);
-  test.frontend.merger.check = () => Promise.reject(new Error("checks.test.ts covers the checks"));
   test.backend.handler = ({ queries: [first] = [] }) =>
     first?.query?.case === "usage"
       ? usageReport(first.query.value as UsageQuery)
@@ -69,18 +64,6 @@ describe("AnalysisService", () => {
     await expect(client.compareProfiles({ ...request, a: hoursAgo(170, 168) })).rejects.toThrow(
       "exceeds the limit",
     );
-  });
-
-  it("looks for changes only within the length and lookback limits", async () => {
-    const { client, metastore } = setUp({ maxQueryLookbackMs: 1.5 * HOUR_MS });
-    expect((await client.listChanges({ includePoints: true, skipChecks: true })).services).toHaveLength(55);
-    expect(metastore.queries[0]?.startTimeMs).toBe(hoursAgo(1.5, 0).start);
-    await expect(client.listChanges(hoursAgo(1.5, 0))).rejects.toThrow("exceeds the limit");
-  });
-
-  it("returns only the most important changes if asked to", async () => {
-    const { services } = await setUp().client.listChanges({ maxServices: 20, skipChecks: true });
-    expect(services.map(({ events }) => events[0]?.totalChange)).toEqual(Array<number>(20).fill(0.5));
   });
 
   it.each([
@@ -164,17 +147,6 @@ describe("AnalysisService", () => {
       );
     expect(() => analyze(400)).toThrow("-query-frontend.max-response-size");
     expect(() => analyze(10)).not.toThrow();
-  });
-
-  it("serves changes to a plain GET", async () => {
-    const json = await changes(
-      setUp().frontend,
-      new QueryParameters(new URLSearchParams("service=service-3")),
-      callOf(),
-    );
-    expect(JSON.parse(Buffer.from(json).toString())).toMatchObject({
-      services: [{ events: [{ totalChange: 0.5 }] }],
-    });
   });
 });
 

@@ -2,8 +2,6 @@ import { create, type DescService, fromBinary, type MessageInitShape, toBinary }
 import { type Client, createClient, type Interceptor } from "@connectrpc/connect";
 import { defaultsOf } from "@hearth/config";
 import { limitsSettings, type QueryLimits } from "@hearth/limits";
-import type { ObjectStore } from "@hearth/object-store";
-import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { type BlockMeta, BlockMetaSchema, SectionKind } from "@hearth/proto/hearth/block/v1";
 import {
   GetBlocksResponseSchema,
@@ -14,9 +12,7 @@ import {
 import { InvokeResponseSchema, type OmissionSchema, type ReportSchema } from "@hearth/proto/hearth/query/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
-import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { StoredFindings, TenantAcceptances, TenantDeletions } from "@hearth/tenant-store";
 import { ManualClock } from "@hearth/testing";
 import { Threads } from "@hearth/worker-pool";
 import { afterAll } from "@jest/globals";
@@ -28,11 +24,10 @@ import { CorruptBlocks } from "../src/corruption/corrupt-blocks.ts";
 import type { BackendClient, MetadataClient } from "../src/clients.ts";
 import { PartialResults } from "../src/partial-results.ts";
 import { QueryExecutor } from "../src/execute/query-executor.ts";
-import { type CheckingFrontend, CheckRunner } from "../src/findings/check-runner.ts";
 import { Merger } from "../src/merge/merger.ts";
 import { queryFrontendMetrics } from "../src/metrics.ts";
 import { QueryCounter } from "../src/query-counter.ts";
-import type { QueryCall } from "../src/query-frontend.ts";
+import type { QueryCall, QueryFrontend } from "../src/query-frontend.ts";
 import { queryServices } from "../src/query-services.ts";
 
 /**
@@ -149,7 +144,7 @@ class TestClock extends ManualClock {
 }
 
 export interface TestFrontend {
-  readonly frontend: CheckingFrontend;
+  readonly frontend: QueryFrontend;
   readonly metastore: FakeMetastore;
   readonly backend: FakeBackend;
   readonly corruptBlocks: CorruptBlocks;
@@ -168,7 +163,6 @@ afterAll(async () => {
 export function testFrontend(
   limits: Partial<QueryLimits> = {},
   overrides: Partial<QueryFrontendSettings> = {},
-  bucket: ObjectStore = new MemoryObjectStore({ clock: new ManualClock() }),
 ): TestFrontend {
   const settings = { ...defaultsOf(queryFrontendSettings), ...overrides };
   const metastore = new FakeMetastore();
@@ -180,13 +174,8 @@ export function testFrontend(
   const partialResults = new PartialResults(settings.maxPartialResultsBytes);
   const merger = new Merger(settings, { clock, metrics, partialResults, mergeThreads });
   mergers.push(merger);
-  const tenantDeletions = new TenantDeletions({
-    fetch: async () => ({ lastNumber: 0n, tenantDeletedMs: 0n, deletions: [] }),
-    clock,
-  });
-  const storeDeps = { openObjectStore: async () => bucket, tenantDeletions, clock, random: seededRandom(1) };
   const limitsFor = () => ({ ...noLimits, ...limits });
-  const frontend: CheckingFrontend = {
+  const frontend: QueryFrontend = {
     executor: new QueryExecutor(
       { ...settings, blockCostBytes: 1, timeoutMs: settings.queryTimeoutMs },
       {
@@ -203,15 +192,8 @@ export function testFrontend(
     ),
     merger,
     counter: new QueryCounter({ metrics, registry, clock }),
-    checks: new CheckRunner({
-      store: new StoredFindings(storeDeps),
-      acceptances: new TenantAcceptances(storeDeps),
-      tenantDeletedMs: (tenant, signal) => tenantDeletions.tenantDeletedMs(tenant, signal),
-      lastDeletion: (tenants, signal) => tenantDeletions.lastNumber(tenants, signal),
-      openBucket: async () => bucket,
-      metrics,
-      logger: noopLogger,
-    }),
+    // Tests that need the findings service add it with `withFindings`, in test/integration.
+    findings: undefined as never,
     metadata: metastore,
     limitsFor,
     debugInfoState: async () => ({ state: "missing" }),

@@ -2,11 +2,11 @@ import { identifyCaller, plainErrorHandler } from "@hearth/server";
 import { noopLogger } from "@hearth/telemetry";
 import { fastify, type FastifyInstance } from "fastify";
 
-import type { CheckingFrontend } from "../src/findings/check-runner.ts";
+import type { QueryFrontend } from "../src/query-frontend.ts";
 import { registerRenderRoutes } from "../src/http/routes.ts";
 
 /** Creates a multi-tenant app with the plain query routes, to be called through `inject`. */
-export function renderApp(frontend: CheckingFrontend): FastifyInstance {
+export function renderApp(frontend: QueryFrontend): FastifyInstance {
   const app = fastify();
   app.addHook("onRequest", async ({ raw }) => void identifyCaller(raw, { multitenancyEnabled: true }));
   app.setErrorHandler(plainErrorHandler(noopLogger));

@@ -1,12 +1,12 @@
 import { authSettings } from "@hearth/auth";
 import { compactionWorkerSettings } from "@hearth/compaction-worker";
-import { defineSettings, sharedSchemas, type AllSettings } from "@hearth/config";
+import { sharedSchemas, type AllSettings } from "@hearth/config";
 import { oidcSettings } from "@hearth/console";
 import { debugInfoSettings, indexerSettings } from "@hearth/debug-files";
 import { distributorSettings } from "@hearth/distributor";
+import { alertSettings, findingsSettings } from "@hearth/findings-service";
 import { limitsSettings, runtimeConfigSettings } from "@hearth/limits";
 import { metastoreSettings } from "@hearth/metastore";
-import { alertSettings, monitorSettings } from "@hearth/monitor";
 import { queryBackendSettings } from "@hearth/query-backend";
 import { queryFrontendSettings } from "@hearth/query-frontend";
 import { rulerSettings } from "@hearth/ruler";
@@ -16,10 +16,6 @@ import { selfProfilingSettings } from "@hearth/self-profiler";
 import { httpTlsSettings, internalTlsSettings } from "@hearth/server";
 import { vcsSettings } from "@hearth/tenant-api";
 import { addressSettings, smallServiceSettings } from "./address-settings.ts";
-
-/** The monitor's flags start with `query-frontend.`, so we list them among the frontend's. */
-const { workerMergeBytes, mergeWorkers, ...queryFields } = queryFrontendSettings.fields;
-const frontendFields = { ...queryFields, ...monitorSettings.fields, workerMergeBytes, mergeWorkers };
 
 /**
  * The schemas of all server settings. A process accepts every setting, regardless of which
@@ -40,9 +36,8 @@ export const schemas = {
   segmentWriter: segmentWriterSettings,
   metastore: metastoreSettings,
   compactionWorker: compactionWorkerSettings,
-  queryFrontend: defineSettings(queryFrontendSettings.title, frontendFields, (values) =>
-    queryFrontendSettings.check(values),
-  ),
+  queryFrontend: queryFrontendSettings,
+  findings: findingsSettings,
   alerts: alertSettings,
   ruler: rulerSettings,
   smallServices: smallServiceSettings,

@@ -20,6 +20,7 @@ import {
   type TestFrontend,
   testFrontend,
 } from "../../../services/query-frontend/test/fakes.ts";
+import { withFindings } from "../findings/with-findings.ts";
 
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 export const HEAP = "memory:inuse_space:bytes:space:bytes";
@@ -80,7 +81,7 @@ export async function store(
   );
   if (levels.length > 0) blocks = await mergedTo(1, blocks);
   for (const level of levels) blocks = await mergedOnce(blocks, level);
-  const test = testFrontend({ seriesAsPyroscope }, { leafBytes, workerMergeBytes: Infinity });
+  const test = withFindings(testFrontend({ seriesAsPyroscope }, { leafBytes, workerMergeBytes: Infinity }));
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.handler = async (request) => {
     const response = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));

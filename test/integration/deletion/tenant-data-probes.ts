@@ -60,7 +60,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     await frontend.call("hearth.v1.AnalysisService/RefreshFindings", {});
     return () => frontend.call("hearth.v1.AnalysisService/ListFindings", {});
   },
-  changes: { testedIn: "services/monitor/src/metric.test.ts" },
+  changes: { testedIn: "services/findings/src/monitor/metric.test.ts" },
   async acceptances({ frontend }, mark) {
     await frontend.call("hearth.v1.AnalysisService/AcceptRelease", {
       serviceName: "shop",
@@ -69,7 +69,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     });
     return () => frontend.call("hearth.v1.AnalysisService/ListAcceptances", {});
   },
-  checkClaims: { testedIn: "services/monitor/src/checks.test.ts" },
+  checkClaims: { testedIn: "services/findings/src/monitor/checks.test.ts" },
   corruptBlocks: { testedIn: "services/query-frontend/src/corruption/forget-tenant.test.ts" },
   async settings({ frontend }, mark) {
     await frontend.call("settings.v1.SettingsService/Set", { setting: { name: mark, value: "1" } });

@@ -41,6 +41,7 @@ import {
   overviewOf,
 } from "../../../services/query-frontend/src/merge/functions/function-data.ts";
 import { clientOf, querierClient, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
+import { withFindings } from "../findings/with-findings.ts";
 import { findBlocks } from "./bucket.ts";
 
 export interface Cluster {
@@ -68,12 +69,14 @@ export const NATIVE_NAME = "native";
 /** @param blocks - one without bytes is registered, but missing from the bucket. */
 export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now: () => Circumstances) {
   const stored = new Map(blocks.map(({ meta, bytes }) => [meta.id, bytes]));
-  const test = testFrontend(cluster.tenantLimits, {
-    leafBytes: 1,
-    workerMergeBytes: 2 ** 30,
-    maxLeaves: cluster.backendCount,
-    ...cluster.leaves,
-  });
+  const test = withFindings(
+    testFrontend(cluster.tenantLimits, {
+      leafBytes: 1,
+      workerMergeBytes: 2 ** 30,
+      maxLeaves: cluster.backendCount,
+      ...cluster.leaves,
+    }),
+  );
   const backends = Array.from({ length: cluster.backendCount }, (): LeafDeps => ({
     cache: new SectionCache(2 ** 30),
     tables: new SharedTables(cluster.limits),

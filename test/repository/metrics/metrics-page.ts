@@ -29,7 +29,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   Scraper: ["services/scraper"],
   "Debug files": ["services/debug-files"],
   "Recording rules": ["services/ruler"],
-  Findings: ["services/monitor"],
+  Findings: ["services/findings"],
 };
 
 const INTRODUCTION = `# Metrics

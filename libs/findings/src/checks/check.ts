@@ -1,6 +1,6 @@
 /*
  * The totals of profiles are cheap to read, but only their samples can tell code from load. A check
- * is one read of samples. Checks are planned from the totals, run by the query frontend, and kept,
+ * is one read of samples. Checks are planned from the totals, run by the findings service, and kept,
  * so that the next plan asks only for those that are missing or out of date.
  */
 import type { Drift, Finding } from "../regressions/finding.ts";

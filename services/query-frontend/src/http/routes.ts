@@ -4,9 +4,8 @@ import { callerOf, needs } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { QueryWarnings, WARNING_HEADER } from "../query-warnings.ts";
-import type { QueryCall } from "../query-frontend.ts";
-import type { CheckingFrontend } from "../findings/check-runner.ts";
-import { changes } from "../findings/changes-route.ts";
+import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { changes } from "../queries/findings/findings-handlers.ts";
 import { listLabelValues } from "../queries/labels/label-values-route.ts";
 import { pgo } from "../queries/pprof/pgo.ts";
 import { QueryParameters } from "../request/query-parameters.ts";
@@ -19,7 +18,7 @@ import { CallReading, EXPLANATION_HEADER } from "../call-reading.ts";
  * are, and any other value is serialized to JSON.
  */
 type RouteHandler = (
-  frontend: CheckingFrontend,
+  frontend: QueryFrontend,
   parameters: QueryParameters,
   call: QueryCall,
 ) => Promise<string | Uint8Array | object | null>;
@@ -28,7 +27,7 @@ type RouteHandler = (
  * Registers the query routes for older clients and scripts. The handlers throw on failure and rely
  * on the server to turn the error into a JSON response.
  */
-export function registerRenderRoutes(app: FastifyInstance, frontend: CheckingFrontend): void {
+export function registerRenderRoutes(app: FastifyInstance, frontend: QueryFrontend): void {
   const routes: readonly (readonly [path: string, handler: RouteHandler, type?: string])[] = [
     ["/pyroscope/render", renderInFormat],
     ["/pyroscope/render-diff", renderDiff],
@@ -51,7 +50,7 @@ const renderInFormat: RouteHandler = (frontend, parameters, call) =>
     : render(frontend, parameters, call);
 
 async function respond(
-  frontend: CheckingFrontend,
+  frontend: QueryFrontend,
   { handler, type }: { handler: RouteHandler; type: string },
   request: FastifyRequest,
   reply: FastifyReply,

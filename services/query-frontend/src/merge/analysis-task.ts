@@ -2,8 +2,9 @@ import type { JsonValue } from "@bufbuild/protobuf";
 import type { AnalysisOptions, HistoryTimes, TopFunctionsOptions, EstimatedTime } from "@hearth/analysis";
 import type { Estimate } from "@hearth/analysis/estimate";
 import type { LocatedPeak } from "@hearth/findings";
+import type { StoredRegression } from "@hearth/findings/service-contract";
 
-import type { KnownRegression, OutliersTask } from "./findings/findings-task.ts";
+import type { OutliersTask } from "./findings/findings-task.ts";
 import type { ComparisonInputs } from "./cells/decode-comparison.ts";
 import type { FunctionData } from "./functions/function-data.ts";
 import type { UsageReports } from "./usage/decode-usage.ts";
@@ -60,7 +61,7 @@ type AnalysisInputs =
       readonly maxValues: number;
       readonly omitsEbpf: boolean;
     }
-  | { readonly type: "findings"; readonly regressions: readonly KnownRegression[]; readonly nowMs: number };
+  | { readonly type: "findings"; readonly regressions: readonly StoredRegression[]; readonly nowMs: number };
 
 /** Returns the encoded inputs of a task. */
 export function analysisBuffers(task: AnalysisTask): readonly Uint8Array[] {

@@ -1,4 +1,5 @@
 import { createClient } from "@connectrpc/connect";
+import { FindingsService } from "@hearth/findings-service";
 import { combineQueryLimits, type LimitsSource } from "@hearth/limits";
 import { CompactionAdminService } from "@hearth/proto/hearth/metastore/v1";
 import { QueryBackendService as QueryBackendRpc } from "@hearth/proto/hearth/query/v1";
@@ -29,6 +30,15 @@ export async function startQueryFrontend(
   const admin = createClient(CompactionAdminService, transport);
   const pool = context.runs("query-backend") ? undefined : await context.openPool(addresses.queryBackend);
   const backend = queryBackendClient(pool ?? context.inProcess());
+  const findings = new FindingsService(
+    { ...context.settings.findings, queryTimeoutMs: queryFrontend.queryTimeoutMs },
+    {
+      ...context.shared,
+      tenantDeletions: context.tenantDeletions,
+      openObjectStore: () => context.openObjectStore(),
+      logger: context.logger.child("findings"),
+    },
+  );
   const frontend = new QueryFrontendService(queryFrontend, {
     ...context.shared,
     metadata: {
@@ -38,6 +48,7 @@ export async function startQueryFrontend(
       getBlocks: (request, signal) => metastore.index.getBlocks(request, { signal }),
       getTenant: (request, signal) => metastore.tenants.getTenant(request, { signal }),
     },
+    findings: findings.handlers,
     tenantDeletions: context.tenantDeletions,
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
     queryThreads: ownBackend?.threads,
@@ -51,6 +62,7 @@ export async function startQueryFrontend(
     logger: context.logger.child("query-frontend"),
   });
   context.resources.use(frontend);
+  context.resources.use(findings);
   frontend.start();
   if (ownBackend && context.settings.queryBackend.warmUp) {
     frontend.warmUp({

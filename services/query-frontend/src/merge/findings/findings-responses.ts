@@ -15,6 +15,8 @@ import {
   reportChanges,
   type Subject,
 } from "@hearth/findings";
+import { encodeRecord, topicId } from "@hearth/findings/encode-record";
+import type { Review } from "@hearth/findings/service-contract";
 import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 
@@ -23,8 +25,7 @@ import { encodeResult } from "../../encode-result.ts";
 import { decodeCells } from "../cells/decode-cells.ts";
 import { decodeComparison } from "../cells/decode-comparison.ts";
 import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
-import { encodeRecord, topicId } from "./encode-record.ts";
-import type { MeasureTask, Review, ReviewTask, ScanTask, SidesTask } from "./findings-task.ts";
+import type { MeasureTask, ReviewTask, ScanTask, SidesTask } from "./findings-task.ts";
 import type { EncodedLabelSets } from "../labels/label-sets-response.ts";
 import { reportedLabelSets } from "../labels/label-sets.ts";
 
@@ -33,7 +34,7 @@ const MAX_DUE_CHECKS = 1000;
 
 /** Reports on services from their totals and known results, and lists the checks that are due. */
 export function review(task: ReviewTask, limit: ResponseLimit): Review {
-  const { usage, options, known, ownCode, format } = task;
+  const { usage, options, records: known, ownCode, format } = task;
   const byService = Map.groupBy(known, ({ serviceName }) => serviceName);
   const recordsOf = ({ serviceName, profileTypeId }: Subject): CheckRecord[] =>
     withTheirChecks(
@@ -86,7 +87,10 @@ function shownLevels({ shown, options }: ReviewTask): ((subject: Subject) => num
 }
 
 /** Marking the releases that users accepted reorders the services, so we cut the list after it. */
-function responseOf(report: ChangeReport, { options, known, acceptances }: ReviewTask): ChangeReport {
+function responseOf(
+  report: ChangeReport,
+  { options, records: known, acceptances }: ReviewTask,
+): ChangeReport {
   const services = markAccepted(report.services, acceptances).slice(0, options.maxServices || Infinity);
   if (options.serviceName === "") return { ...report, services };
   const records = known.map(({ profileTypeId, json }) => ({
@@ -132,7 +136,7 @@ export function scanCells({ scan, cells, ...options }: ScanTask): Scan {
 }
 
 /** A regression is stored for longer than its check, so it supplies the check once that is gone. */
-function withTheirChecks(known: ReviewTask["known"], ownCode: string): CheckRecord[] {
+function withTheirChecks(known: ReviewTask["records"], ownCode: string): CheckRecord[] {
   const records = known.map(({ json }) => JSON.parse(json) as CheckRecord);
   const kept = new Set(records.filter(({ type }) => type !== "regression").map(topicId));
   const checks = records.flatMap((record, i) =>

@@ -1,0 +1,281 @@
+import type { Acceptance, DueCheck, ScanIntervals, Subject } from "@hearth/findings";
+import type { ChangesQuery, FindingsCall, Review, ServiceTotals } from "@hearth/findings/service-contract";
+import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
+import {
+  entryKey,
+  type FindingEntry,
+  type StoredFindings,
+  type TenantAcceptances,
+  type TenantDeletions,
+  type TenantStoreDeps,
+} from "@hearth/tenant-store";
+
+import type { FindingsSettings } from "../config.ts";
+import {
+  type CheckContext,
+  type CheckResult,
+  type CheckRunner,
+  CHECKS_PER_TENANT,
+  ownCodeHash,
+} from "./check-runner.ts";
+import type { ReviewNote } from "./review-schedule.ts";
+import { findOutdatedSymbols } from "./used-symbols.ts";
+
+/** A check can make another due: a scan finds a change, which is measured, and may later end. */
+const MAX_ROUNDS = 6;
+
+export interface CheckBudget {
+  readonly timeMs: number;
+  /** Whether checks that have failed recently are tried again. */
+  readonly retriesFailed: boolean;
+}
+
+export interface SessionTask {
+  readonly totals: ServiceTotals;
+  /** The only service to report on, or an empty string for all. */
+  readonly serviceName: string;
+  readonly scans: ScanIntervals;
+}
+
+/** The dependencies shared by all handlers. */
+export interface Findings extends TenantStoreDeps {
+  readonly settings: FindingsSettings;
+  readonly checks: CheckRunner;
+  readonly store: StoredFindings;
+  readonly acceptances: TenantAcceptances;
+  readonly tenantDeletions: TenantDeletions;
+  readonly logger: Logger;
+}
+
+interface Opening {
+  readonly context: CheckContext;
+  /** Undefined unless the call is about whole services of one tenant, and the bucket was read. */
+  readonly stored: readonly FindingEntry[] | undefined;
+  readonly recent: readonly CheckResult[];
+  /** A call about several tenants has none, because it merges their services. */
+  readonly acceptances: readonly Acceptance[];
+}
+
+/** Holds the results that one call knows, and adds to them by running the checks that are due. */
+export class CheckSession {
+  completedCount = 0;
+  readonly #findings: Findings;
+  readonly #call: FindingsCall;
+  readonly #opening: Opening;
+  readonly #ownCode: string;
+  readonly #known = new Map<string, FindingEntry | CheckResult>();
+  readonly #newNotes: FindingEntry[] = [];
+  readonly #tried = new Set<string>();
+  /** The entries whose symbols have not been looked at yet, and those that were out of date. */
+  readonly #unverified: Set<FindingEntry>;
+  readonly #outdated = new Set<FindingEntry>();
+
+  /**
+   * Loads the known results. If the bucket cannot be read, the call only gets a warning.
+   *
+   * @param matchers - the matchers that narrow down a service's series.
+   */
+  static async open(
+    findings: Findings,
+    matchers: readonly string[],
+    call: FindingsCall,
+  ): Promise<CheckSession> {
+    const { tenants, signal } = call;
+    const unreadable = (error: unknown): undefined => {
+      throwIfAborted(signal);
+      findings.logger.warn("cannot read the stored findings", { tenant: tenants[0], error });
+      call.warnings.add("the stored findings cannot be read from the bucket");
+    };
+    const isShared = tenants.length === 1 && matchers.length === 0;
+    // This comes first, so that everything below respects at least these deletions.
+    const lastDeletion = await findings.tenantDeletions.lastNumber(tenants, signal);
+    const [prefixes, recent, stored, acceptances] = await Promise.all([
+      call.queries.fetchOwnCodePrefixes(),
+      findings.checks.recent({ tenants, matchers }, signal),
+      isShared ? findings.store.read(tenants[0]!, signal).catch(unreadable) : undefined,
+      tenants.length === 1 ? findings.acceptances.list(tenants[0]!, signal).catch(unreadable) : [],
+    ]);
+    return new CheckSession(
+      findings,
+      {
+        context: { tenants, matchers, prefixes, lastDeletion },
+        // Drift (cost that builds up over releases) is measured from the last release that a user
+        // has accepted. If the acceptances cannot be read, results may be wrong and are not stored.
+        stored: acceptances && stored,
+        recent,
+        acceptances: acceptances ?? [],
+      },
+      call,
+    );
+  }
+
+  private constructor(findings: Findings, opening: Opening, call: FindingsCall) {
+    this.#findings = findings;
+    this.#call = call;
+    this.#opening = opening;
+    this.#ownCode = ownCodeHash(opening.context.prefixes);
+    const recent = opening.recent.filter(({ expiresMs }) => findings.clock.nowMs() < expiresMs);
+    for (const entry of [...(opening.stored ?? []), ...recent]) {
+      // A regression outlives a change of the own-code prefixes, so that it can be checked again.
+      if (entry.ownCode !== this.#ownCode && !entry.isRegression) continue;
+      const key = entryKey(entry);
+      if (entry.createdMs >= (this.#known.get(key)?.createdMs ?? 0)) this.#known.set(key, entry);
+    }
+    this.#unverified = new Set([...this.#known.values()].filter(({ symbols }) => symbols !== undefined));
+  }
+
+  get isStored(): boolean {
+    return this.#opening.stored !== undefined;
+  }
+
+  /** Reports on the services from the known results, and lists the checks that are due. */
+  async review({ totals, serviceName: only, scans }: SessionTask): Promise<Review> {
+    const isWanted = (entry: FindingEntry): boolean =>
+      (only === "" || entry.serviceName === only) && !isNote(entry);
+    await this.#forgetOutdated([...this.#unverified].filter(isWanted));
+    const entries = [...this.#known.values()].filter(isWanted);
+    for (const entry of entries)
+      if ("warning" in entry && entry.warning) this.#call.warnings.add(entry.warning);
+    const records = entries.map((entry) => ({
+      serviceName: entry.serviceName,
+      profileTypeId: entry.profileTypeId,
+      json: entry.json,
+      isOutdated: this.#outdated.has(entry),
+    }));
+    const acceptances = this.#opening.acceptances.filter(
+      ({ serviceName }) => only === "" || serviceName === only,
+    );
+    return totals.review({ records, acceptances, ownCode: this.#ownCode }, scans);
+  }
+
+  /** Runs the due checks and reviews again, until nothing more can run or the time is up. */
+  async complete(task: SessionTask, first: Review, budget: CheckBudget): Promise<Review> {
+    using limit = deadline(budget.timeMs, this.#findings.clock, this.#call.signal);
+    let review = first;
+    for (let round = 0; round < MAX_ROUNDS && !limit.signal.aborted; round++) {
+      const queue = review.due.filter((due) => budget.retriesFailed || !this.hasFailed(due)).values();
+      const counts = await Promise.all(
+        Array.from({ length: CHECKS_PER_TENANT }, () => this.#work(queue, limit.signal)),
+      );
+      throwIfAborted(this.#call.signal);
+      if (counts.every((count) => count === 0)) break;
+      review = await this.review(task);
+    }
+    if (review.due.some((due) => this.hasFailed(due)))
+      this.#call.warnings.add(
+        "some checks for regressions failed, so findings may be missing; try again later",
+      );
+    return review;
+  }
+
+  hasFailed(due: DueCheck): boolean {
+    return this.#findings.checks.hasFailedRecently(this.#opening.context, due);
+  }
+
+  noteOn(subject: Subject): ReviewNote | undefined {
+    const entry = this.#known.get(entryKey(noteKeyOf(subject)));
+    return entry && (JSON.parse(entry.json) as ReviewNote);
+  }
+
+  /** Records that the profiles in `range` were reviewed. Such notes schedule the next review. */
+  addNote(subject: Subject, range: NonNullable<ChangesQuery["range"]>, note: ReviewNote): void {
+    let repeatMs = Infinity;
+    for (const entry of this.#known.values())
+      if ("expiresMs" in entry && entry.serviceName === subject.serviceName)
+        repeatMs = Math.min(repeatMs, entry.expiresMs);
+    this.#newNotes.push({
+      ...noteKeyOf(subject),
+      ...range,
+      isRegression: false,
+      lastDeletion: this.#opening.context.lastDeletion,
+      createdMs: this.#findings.clock.nowMs(),
+      ownCode: this.#ownCode,
+      json: JSON.stringify({ ...note, ...(repeatMs < Infinity && { repeatMs }) }),
+    });
+  }
+
+  /** Stores the new results and notes, and replaces the regressions of the given services. */
+  async save(regressions: Review["regressions"] = []): Promise<void> {
+    const { context, stored } = this.#opening;
+    if (!stored) return;
+    const results = [...this.#known.values()]
+      .filter((entry) => "isStorable" in entry)
+      .filter(({ isStorable }) => isStorable);
+    const put: FindingEntry[] = [...results, ...this.#newNotes];
+    const remove: FindingEntry[] = [];
+    const byService = Map.groupBy(
+      stored.filter(({ isRegression }) => isRegression),
+      ({ serviceName }) => serviceName,
+    );
+    for (const { serviceName, profileTypeId, records } of regressions) {
+      const old = (byService.get(serviceName) ?? []).filter((entry) => entry.profileTypeId === profileTypeId);
+      remove.push(...old.filter(({ id }) => !records.some((record) => record.id === id)));
+      for (const record of records) {
+        const before = old.find(({ id }) => id === record.id);
+        if (before?.json === record.json) continue;
+        const createdMs = before?.createdMs ?? this.#findings.clock.nowMs();
+        put.push({ ...record, lastDeletion: context.lastDeletion, createdMs, ownCode: this.#ownCode });
+      }
+    }
+    if (put.length + remove.length === 0) return;
+    const { checks, store } = this.#findings;
+    await store.update(context.tenants[0]!, { put, remove }, this.#call.signal);
+    checks.drop(context, results);
+  }
+
+  /** Makes the checks due again whose native frames would now have other names. */
+  async #forgetOutdated(entries: readonly FindingEntry[]): Promise<void> {
+    if (entries.length === 0) return;
+    for (const entry of entries) this.#unverified.delete(entry);
+    const { checks, openObjectStore, tenantDeletions } = this.#findings;
+    const { signal, warnings } = this.#call;
+    try {
+      const used = entries.map(({ symbols }) => symbols!);
+      const outdated = await findOutdatedSymbols(
+        await openObjectStore(),
+        used,
+        (tenant) => tenantDeletions.tenantDeletedMs(tenant, signal),
+        signal,
+      );
+      for (const entry of entries.filter(({ symbols }) => outdated.has(symbols!))) {
+        this.#outdated.add(entry);
+        if (!entry.isRegression) this.#known.delete(entryKey(entry));
+      }
+      checks.drop(this.#opening.context, [...this.#outdated]);
+    } catch {
+      throwIfAborted(signal);
+      warnings.add("findings may show outdated names: the query frontend cannot read the bucket");
+    }
+  }
+
+  /**
+   * Takes checks from a queue that several workers share, and returns how many it completed. A
+   * failed check simply stays due.
+   */
+  async #work(queue: Iterable<DueCheck>, signal: AbortSignal): Promise<number> {
+    let count = 0;
+    for (const due of queue) {
+      if (signal.aborted) break;
+      const key = JSON.stringify([due.serviceName, due.profileTypeId, due.check]);
+      if (this.#tried.has(key)) continue;
+      this.#tried.add(key);
+      const running = this.#findings.checks.run(this.#opening.context, due, this.#call.queries);
+      const result = await untilAborted(running, signal).catch(() => undefined);
+      if (!result) continue;
+      this.#known.set(entryKey(result), result);
+      count++;
+    }
+    this.completedCount += count;
+    return count;
+  }
+}
+
+/** A note's entry has no profile type, because a review may cover several. */
+function noteKeyOf({ serviceName, profileTypeId }: Subject): Subject & { readonly id: string } {
+  return { serviceName, profileTypeId: "", id: `review ${profileTypeId}` };
+}
+
+function isNote({ profileTypeId }: FindingEntry): boolean {
+  return profileTypeId === "";
+}

@@ -1,0 +1,120 @@
+import { GOROUTINES, HEAP, isWaiting, kindOf } from "@hearth/findings/checked-types";
+import { evaluationOf, meaningOf, VERDICTS } from "@hearth/findings/verdicts";
+import type { ComparedSelection, Finding, ServiceFinding } from "@hearth/proto/hearth/v1";
+import { DEFAULT_TENANT } from "@hearth/tenancy";
+import { splitSelector } from "@hearth/reports/text/filters";
+import { describeAcceptance } from "@hearth/reports/text/verdicts";
+
+import { extraLabels, urlBelow, type AlertSettings } from "../../config.ts";
+
+/** An alert as Alertmanager's API takes it, except for `endsAt`, which is set when it is sent. */
+export interface Alert {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
+  readonly startsAt: string;
+  readonly generatorURL: string;
+}
+
+const GOROUTINE_LEAK = "GoroutineLeak";
+const SLOW_DRIFT = "SlowDrift";
+
+export const ALERT_NAMES = [
+  ...Object.values(VERDICTS).flatMap(({ alert }) => alert?.name ?? []),
+  GOROUTINE_LEAK,
+  SLOW_DRIFT,
+];
+
+type Settings = Pick<AlertSettings, "externalUrl" | "labels" | "includeWaiting">;
+
+/** Returns the alert for a finding (the verdict on a release or a change), if it calls for one. */
+export function alertFor(tenant: string, found: ServiceFinding, settings: Settings): Alert | undefined {
+  const { serviceName, profileTypeId, release, finding, timeMs } = found;
+  const alert = ruleFor(found, settings);
+  if (!finding || !alert || (alert.needsRelease && !release)) return undefined;
+  const [cause] = finding.causes;
+  const hasInterval = finding.changeLow < finding.changeHigh;
+  return {
+    labels: withoutEmpty({
+      ...extraLabels(settings),
+      alertname: alert.name,
+      tenant,
+      service_name: serviceName,
+      profile_type: profileTypeId,
+      version: release?.version,
+      // As a label, it lets Alertmanager group one upgrade in many services.
+      library: cause?.library?.name,
+    }),
+    annotations: withoutEmpty({
+      summary: `${serviceName}: ${evaluationOf(finding)} ${describeAcceptance(finding)}`.trimEnd(),
+      description: finding.facts,
+      change: percent(finding.change),
+      interval: hasInterval ? `${percent(finding.changeLow)} to ${percent(finding.changeHigh)}` : "",
+      previous_version: release?.previousVersion ?? finding.drift?.sinceVersion,
+      function: cause?.functionName,
+      callee: cause?.callee,
+      // The Java SDK reports lines, but no files.
+      location: cause?.file && (cause.line > 0 ? `${cause.file}:${cause.line}` : cause.file),
+      line: cause?.line ? String(cause.line) : "",
+
+      commits_url: finding.commitsUrl,
+    }),
+    startsAt: new Date(timeMs).toISOString(),
+    generatorURL: compareLink(tenant, found, finding, settings),
+  };
+}
+
+function ruleFor({ profileTypeId, finding }: ServiceFinding, { includeWaiting }: Settings) {
+  const { alert } = meaningOf(finding);
+  if (isWaiting(profileTypeId) && !includeWaiting) return null;
+  // Drift is cost that builds up over several releases. Its alert has no version label, so that it
+  // does not fire anew with every further release.
+  if (alert && finding?.drift) return { name: SLOW_DRIFT, needsRelease: false };
+  if (!alert || kindOf(profileTypeId) !== GOROUTINES) return alert;
+  // Goroutines also multiply while the load rises, so a release or the heap must confirm the leak.
+  const isInHeap = finding?.otherProfileTypeIds.some((id) => kindOf(id) === HEAP);
+  return { name: GOROUTINE_LEAK, needsRelease: !isInHeap };
+}
+
+/** Every link of this cluster starts with this URL. */
+export function comparePage({ externalUrl }: Settings): string {
+  return urlBelow(externalUrl, "compare?").href;
+}
+
+/** The parameters are those of the UI; see docs/reference/ui-controls.md. */
+function compareLink(
+  tenant: string,
+  { serviceName, profileTypeId }: ServiceFinding,
+  { a, b }: Finding,
+  settings: Settings,
+): string {
+  const params = withoutEmpty({
+    tenant: tenant === DEFAULT_TENANT ? "" : tenant,
+    service: serviceName,
+    type: profileTypeId,
+    ...(a && sideParams("a", a)),
+    ...(b && sideParams("b", b)),
+    // The page's own range decides which versions and labels it offers.
+    ...(a && b && { from: String(a.start < b.start ? a.start : b.start) }),
+    ...(a && b && { to: String(a.end > b.end ? a.end : b.end) }),
+  });
+  return comparePage(settings) + new URLSearchParams(params).toString();
+}
+
+function sideParams(
+  side: "a" | "b",
+  { labelSelector, start, end }: ComparedSelection,
+): Record<string, string> {
+  const { filters } = splitSelector(labelSelector);
+  return { [side]: filters, [`${side}from`]: String(start), [`${side}to`]: String(end) };
+}
+
+function percent(fraction: number): string {
+  const rounded = Math.round(100 * fraction);
+  return `${rounded > 0 ? "+" : ""}${rounded}%`;
+}
+
+function withoutEmpty(record: Readonly<Record<string, string | undefined>>): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(record).flatMap(([name, value]) => (value ? [[name, value]] : [])),
+  );
+}

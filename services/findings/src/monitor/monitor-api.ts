@@ -1,0 +1,96 @@
+import { createClient } from "@connectrpc/connect";
+import { AnalysisService, type RefreshFindingsResponse, type ServiceFinding } from "@hearth/proto/hearth/v1";
+import { QuerierService } from "@hearth/proto/querier/v1";
+import { deadline, throwIfAborted } from "@hearth/runtime";
+import type { SmallServiceDeps } from "@hearth/server/small-service";
+import { Caller } from "@hearth/tenancy";
+import type { TenantStoreDeps } from "@hearth/tenant-store";
+
+import type { FindingsSettings } from "../config.ts";
+import type { MonitorMetrics } from "../metrics.ts";
+
+export interface MonitorDeps extends SmallServiceDeps, TenantStoreDeps {
+  readonly metrics: MonitorMetrics;
+}
+
+/** Profiles may arrive this late: the Node.js SDK sends them only once a minute. */
+const MAX_DELAY_MS = 2 * 60_000;
+
+/** A service without a recent release is reviewed for regressions in one of this many refreshes. */
+const REFRESHES_PER_REVIEW = 24;
+/**
+ * A service with a regression is reviewed twice per `maxAgeMs`, and these reviews must be at most
+ * this far apart. Otherwise, `ListFindings` would take the service for gone.
+ */
+const MAX_REVIEW_GAP_MS = 65 * 60_000;
+
+/** The monitor's calls to the rest of Hearth. */
+export class MonitorApi {
+  readonly #settings: FindingsSettings;
+  readonly #deps: MonitorDeps;
+
+  constructor(settings: FindingsSettings, deps: MonitorDeps) {
+    this.#settings = settings;
+    this.#deps = deps;
+  }
+
+  /** Runs `action` with a time limit. If it fails, logs and counts that, and returns undefined. */
+  async attempt<T>(
+    fields: { tenant?: string },
+    action: (signal: AbortSignal) => Promise<T>,
+    stop: AbortSignal,
+  ): Promise<T | undefined> {
+    using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, stop);
+    try {
+      return await action(limit.signal);
+    } catch (error) {
+      throwIfAborted(stop);
+      this.#deps.metrics.changeChecks.inc({ result: "failure" });
+      this.#deps.logger.warn("cannot check for slower releases and leaks", { ...fields, error });
+      return undefined;
+    }
+  }
+
+  /**
+   * Returns for how long a tenant has certainly sent no profiles, which is 0 or less for an active
+   * one. The response comes from the metastore, so it costs no request to the bucket.
+   */
+  async idleMs(tenant: string, signal: AbortSignal): Promise<number> {
+    const querier = createClient(QuerierService, this.#deps.publicApi(Caller.forTenants([tenant])));
+    const { newestProfileTime } = await querier.getProfileStats({}, { signal });
+    return this.#deps.clock.nowMs() - Number(newestProfileTime) - MAX_DELAY_MS;
+  }
+
+  async refreshFindings(tenant: string, signal: AbortSignal): Promise<RefreshFindingsResponse> {
+    const profileTypeIds = [...this.#settings.changeCheckProfileTypes];
+    const intervalMs = this.#settings.changeCheckIntervalMs;
+    const maxAgeMs = Math.ceil(
+      Math.max(0, Math.min(REFRESHES_PER_REVIEW * intervalMs, 2 * (MAX_REVIEW_GAP_MS - intervalMs))),
+    );
+    const response = await this.#analysis(tenant).refreshFindings({ profileTypeIds, maxAgeMs }, { signal });
+    // The query frontend logs why a check failed.
+    this.#deps.metrics.changeChecks.inc({ result: response.failedChecks > 0 ? "failure" : "success" });
+    return response;
+  }
+
+  /** Returns the regressions that still last, at most one for each service, type and version. */
+  async lastingFindings(tenant: string, signal: AbortSignal): Promise<ServiceFinding[]> {
+    const { findings } = await this.#analysis(tenant).listFindings({}, { signal });
+    this.#deps.metrics.changeChecks.inc({ result: "success" });
+    const types = this.#settings.changeCheckProfileTypes;
+    const lasting = findings.filter(
+      ({ endMs, profileTypeId }) => endMs === 0 && (types.length === 0 || types.includes(profileTypeId)),
+    );
+    const groups = Map.groupBy(lasting, ({ serviceName, profileTypeId, release }) =>
+      JSON.stringify([serviceName, profileTypeId, release?.version]),
+    );
+    // The newest finding comes first, but an accepted one must not hide one that is open.
+    return [...groups.values()].map(
+      (group) => group.find(({ finding }) => !finding?.acceptance) ?? group[0]!,
+    );
+  }
+
+  #analysis(tenant: string) {
+    return createClient(AnalysisService, this.#deps.publicApi(Caller.forTenants([tenant])));
+  }
+}

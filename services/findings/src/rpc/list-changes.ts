@@ -1,0 +1,48 @@
+import type { ChangesRequest, FindingsCall } from "@hearth/findings/service-contract";
+import { type Encoding, throwIfAborted } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
+
+import { CheckSession, type Findings } from "../checks/check-session.ts";
+
+/** A query about this many services waits for all of their regression checks. */
+const MAX_FOCUSED_SERVICES = 3;
+const FOCUSED_SCANS = { scanIntervalMs: 5 * MINUTE_MS };
+/**
+ * These intervals are longer than those of the background refresh, so that it has usually done a
+ * scan (a search for changes within one version) before a client would have to wait for it.
+ */
+const FLEET_SCANS = { scanIntervalMs: 125 * MINUTE_MS, versionedScanIntervalMs: 275 * MINUTE_MS };
+
+/** Returns the encoded response of `ListChanges`, after running the checks that it has time for. */
+export async function listChanges(
+  findings: Findings,
+  request: ChangesRequest,
+  format: Encoding,
+  call: FindingsCall,
+): Promise<Uint8Array<ArrayBuffer>> {
+  const query = call.queries.planChanges(request);
+  const [totals, session] = await Promise.all([
+    query.fetchTotals(format),
+    CheckSession.open(findings, query.matchers, call),
+  ]);
+  const { serviceName = "" } = request;
+  const focused = { totals, serviceName, scans: FOCUSED_SCANS };
+  const fleet = { totals, serviceName, scans: FLEET_SCANS };
+  const isNamed = serviceName !== "";
+  const first = await session.review(isNamed ? focused : fleet);
+  if (request.skipChecks) return first.response;
+  const { queryTimeoutMs, checkTimeMs } = findings.settings;
+  const { response } =
+    first.serviceCount <= MAX_FOCUSED_SERVICES
+      ? await session.complete(focused, isNamed ? first : await session.review(focused), {
+          timeMs: queryTimeoutMs,
+          retriesFailed: true,
+        })
+      : await session.complete(fleet, first, { timeMs: checkTimeMs, retriesFailed: false });
+  await session.save().catch((error: unknown) => {
+    // The response is right anyway, and the results stay in memory until a later call stores them.
+    throwIfAborted(call.signal);
+    findings.logger.warn("cannot store findings", { tenant: call.tenants[0], error });
+  });
+  return response;
+}

@@ -1,2 +1,0 @@
-export { alertSettings, monitorSettings } from "./config.ts";
-export { MonitorService } from "./service.ts";

@@ -86,7 +86,7 @@ export const PROGRAMS = {
 export const MICRO = {
   analysis: { about: "Analyzes and compares large call trees." },
   auth: { about: "Checks a token, in a small file and a large one." },
-  cells: { about: "Sums samples into cells, and ranks the functions of many services." },
+  aggregates: { about: "Sums samples into aggregates, and ranks the functions of many services." },
   folded: { about: "Parses folded stacks." },
   "label-queries": { about: "Lists the values of a label." },
   labels: { about: "Hashes, sorts and relabels labels." },

@@ -14,7 +14,7 @@ export function register(): void {
   const lines = { ...tree, files: names.map(() => ""), line: new Uint32Array(tree.parent.length) };
   const nodes = tree.parent.map((_, node) => node);
   const sideOf = (values: Float64Array) => ({
-    cells: [{ labels: {}, slot: 0, startMs: 0, profileCount: 1, nodes, values }],
+    aggregates: [{ labels: {}, instanceGroup: 0, startMs: 0, profileCount: 1, nodes, values }],
     profileCount: 1,
     coveredMs: 1000,
   });

@@ -1,5 +1,5 @@
 import { gzipSync } from "node:zlib";
-import { joinRuns, sumCells } from "@hearth/analysis";
+import { joinRuns, sumAggregates } from "@hearth/analysis";
 import { writeStacks } from "@hearth/formats/output/stacks";
 import { ServerSource, type Source } from "@hearth/reports";
 
@@ -19,11 +19,11 @@ export async function encodeProfile(
 ): Promise<Uint8Array> {
   if (format === "pprof" && source instanceof ServerSource) return gzipSync(await source.download());
   const runs = await source.runs();
-  // The profiles (runs) get one call tree. Each cell has the values of one run, by node.
-  const { tree, cells } = joinRuns(runs);
+  // The profiles (runs) get one call tree. Each aggregate has the values of one run, by node.
+  const { tree, aggregates } = joinRuns(runs);
   const [, type = "", unit = ""] = source.type.id.split(":");
   const profile = {
-    tree: { ...tree, self: sumCells(tree, cells) },
+    tree: { ...tree, self: sumAggregates(tree, aggregates) },
     sampleValue: runs[0]?.sampleValue ?? 0,
     type,
     unit,

@@ -1,13 +1,13 @@
 export {
   oldestAndNewest,
-  sumCells,
-  type Cell,
-  type CellProfile,
+  sumAggregates,
+  type Aggregate,
+  type AggregatedProfile,
   type LineTree,
-} from "./cells/cell-profile.ts";
-export { joinRuns, withPathsOf, type Run } from "./cells/join-runs.ts";
-export { LineTreeBuilder } from "./cells/line-tree-builder.ts";
-export { isSampled, planSample, type ProfileSample } from "./cells/profile-sample.ts";
+} from "./aggregates/aggregated-profile.ts";
+export { joinRuns, withPathsOf, type Run } from "./aggregates/join-runs.ts";
+export { LineTreeBuilder } from "./aggregates/line-tree-builder.ts";
+export { isSampled, planSample, type ProfileSample } from "./aggregates/profile-sample.ts";
 export { compareText } from "./compare-text.ts";
 export { analyzeProfile, analyzeTotals, type ProfileAnalysis } from "./functions/analyze-profile.ts";
 export { buildGraphs, FOLDED_NAME, graphOfTop } from "./functions/build-graphs.ts";

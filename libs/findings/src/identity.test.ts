@@ -1,9 +1,9 @@
-import type { Cell } from "@hearth/analysis";
+import type { Aggregate } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
 
 import { compareProfiles } from "./index.ts";
 import { findLastingChange } from "./regressions/lasting-change.ts";
-import { CellBuilder, type Frame } from "../test/cell-builder.ts";
+import { AggregateBuilder, type Frame } from "../test/aggregate-builder.ts";
 
 type Samples = readonly (readonly [stack: readonly Frame[], value: number])[];
 
@@ -11,17 +11,19 @@ const OPTIONS = { profileTypeId: "process_cpu:cpu:nanoseconds:cpu:nanoseconds" }
 const MAIN: Frame = ["main.main", "/app/main.go", 5];
 
 function sidesOf(older: Samples, newer: Samples) {
-  const builder = new CellBuilder();
-  const cellsOf = (samples: Samples, firstBucket: number): Cell[] =>
-    [0, 1, 2, 3].map((i) => builder.cell(samples, { startMs: (firstBucket + i) * 300_000, sampleValue: 1 }));
-  return { a: cellsOf(older, 0), b: cellsOf(newer, 4), tree: builder.tree };
+  const builder = new AggregateBuilder();
+  const aggregatesOf = (samples: Samples, firstBucket: number): Aggregate[] =>
+    [0, 1, 2, 3].map((i) =>
+      builder.aggregate(samples, { startMs: (firstBucket + i) * 300_000, sampleValue: 1 }),
+    );
+  return { a: aggregatesOf(older, 0), b: aggregatesOf(newer, 4), tree: builder.tree };
 }
 
 function compare(older: Samples, newer: Samples) {
   const { a, b, tree } = sidesOf(older, newer);
   const coverage = { profileCount: 4, coveredMs: 1_200_000 };
   return compareProfiles(
-    { tree, a: { cells: a, ...coverage }, b: { cells: b, ...coverage }, isGauge: false },
+    { tree, a: { aggregates: a, ...coverage }, b: { aggregates: b, ...coverage }, isGauge: false },
     OPTIONS,
   );
 }
@@ -51,7 +53,7 @@ describe("a new major version of a Go module", () => {
 
   it("is recognized without a version label", () => {
     const { a, b, tree } = sidesOf(handlers("a.io/shop/v2"), handlers("a.io/shop/v3", 3000));
-    const change = findLastingChange({ tree, cells: [...a, ...b] }, { ...OPTIONS, isGauge: false });
+    const change = findLastingChange({ tree, aggregates: [...a, ...b] }, { ...OPTIONS, isGauge: false });
     expect(change?.finding.causes).toMatchObject([{ functionName: "a.io/shop/v3.List" }]);
   });
 

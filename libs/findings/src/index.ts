@@ -33,7 +33,12 @@ export {
 } from "./difference/compare-profiles.ts";
 export { buildOf, newVersionOf } from "./regressions/builds.ts";
 export type { Acceptance, Estimate, Finding, FindingCause } from "./regressions/finding.ts";
-export { compareCells, NO_SAMPLES, tooEarly, type FindingOptions } from "./regressions/compare-cells.ts";
+export {
+  compareAggregates,
+  NO_SAMPLES,
+  tooEarly,
+  type FindingOptions,
+} from "./regressions/compare-aggregates.ts";
 export { findLastingChange } from "./regressions/lasting-change.ts";
 export { evaluateFixedWork, type FixedWorkVerdict } from "./regressions/fixed-work.ts";
 export { chooseSides, type ChosenSides, type SidesQuestion } from "./sides/choose-sides.ts";

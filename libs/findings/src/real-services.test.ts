@@ -33,7 +33,9 @@ function compare(a: StoredTree, b: StoredTree): Comparison {
   const sideOf = ({ self }: StoredTree) => ({
     profileCount: 1,
     coveredMs: 60_000,
-    cells: [{ labels: {}, slot: 0, startMs: 0, profileCount: 1, nodes: [...self.keys()], values: self }],
+    aggregates: [
+      { labels: {}, instanceGroup: 0, startMs: 0, profileCount: 1, nodes: [...self.keys()], values: self },
+    ],
   });
   const tree = { ...b, files: b.names.map(() => ""), line: b.parent.map(() => 0) };
   return compareProfiles(

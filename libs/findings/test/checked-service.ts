@@ -1,12 +1,16 @@
 import {
-  type Cell,
+  type Aggregate,
   isGauge,
   type LabeledUsage,
   type LineTree,
   measureUsage,
   type TimeGrid,
 } from "@hearth/analysis";
-import { cellStepMs, finalSlots, InstanceSlots } from "@hearth/analysis/cell-layout";
+import {
+  aggregateStepMs,
+  finalInstanceGroups,
+  InstanceInstanceGroups,
+} from "@hearth/analysis/aggregate-layout";
 import { sum } from "@hearth/analysis/statistics";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
@@ -15,7 +19,7 @@ import {
   type ChangeReview,
   type CheckRecord,
   chooseSides,
-  compareCells,
+  compareAggregates,
   type ComparedSelection,
   type DueCheck,
   finishScan,
@@ -24,8 +28,8 @@ import {
   type ServiceFinding,
 } from "../src/index.ts";
 import { conclude, instanceGrid } from "../src/checks/conclude.ts";
-import { mapSides, totalOf } from "../src/regressions/cell-table.ts";
-import { CellBuilder } from "./cell-builder.ts";
+import { mapSides, totalOf } from "../src/regressions/row-table.ts";
+import { AggregateBuilder } from "./aggregate-builder.ts";
 import { CPU } from "./simulated-service.ts";
 
 /** Describes one minute of one pod. `costs` holds the value of each function. */
@@ -36,7 +40,7 @@ export interface PodMinute {
 }
 
 /** One minute of one pod, as nodes of a tree. */
-export interface Profile extends Pick<Cell, "labels" | "nodes" | "values"> {
+export interface Profile extends Pick<Aggregate, "labels" | "nodes" | "values"> {
   readonly timeMs: number;
 }
 
@@ -55,7 +59,7 @@ const POD_COUNT = 4;
 const isLasting = ({ type }: CheckRecord): boolean => type === "regression" || type === "lineage";
 
 export function scriptedFleet(script: Script, podCount = POD_COUNT): Fleet {
-  const builder = new CellBuilder();
+  const builder = new AggregateBuilder();
   const main = builder.childOf(0, ["main.main", "/app/main.go", 1]);
   const profileOf = (minute: number, pod: number): Profile | [] => {
     const { version, labels, costs = {} } = script(minute, pod) ?? {};
@@ -164,25 +168,25 @@ export class CheckedService {
     const { tree } = this.fleet;
     const options = { profileTypeId, isGauge: isGauge(profileTypeId) };
     if (check.type === "scan") {
-      const cells = cellsOf(this.#profiles(check.side), (options.isGauge ? 1 : 5) * MINUTE_MS);
-      return finishScan(check, { tree, cells }, options);
+      const aggregates = aggregatesOf(this.#profiles(check.side), (options.isGauge ? 1 : 5) * MINUTE_MS);
+      return finishScan(check, { tree, aggregates }, options);
     }
     const grid = instanceGrid(check);
     const instances = mapSides(check, (side) => usagesBy("pod", this.#profiles(side), grid));
     const chosen = chooseSides({ ...check, profileTypeId }, instances, grid);
     const findings = chosen.pairs.map((pair) => {
-      const stepMs = cellStepMs(
+      const stepMs = aggregateStepMs(
         Math.max(pair.a.end - pair.a.start, pair.b.end - pair.b.start),
         options.isGauge,
       );
       const profiles = mapSides(pair, (side) => this.#profiles(side));
-      const cells = mapSides(profiles, (own) => cellsOf(own, stepMs));
+      const aggregates = mapSides(profiles, (own) => aggregatesOf(own, stepMs));
       const levels = mapSides(
         profiles,
-        (own, side) => totalOf(cells[side]) / new Set(own.map(({ timeMs }) => timeMs)).size,
+        (own, side) => totalOf(aggregates[side]) / new Set(own.map(({ timeMs }) => timeMs)).size,
       );
       const facts = { totalChange: levels.b / levels.a - 1, version: check.drift?.version };
-      return compareCells({ tree, ...cells, ...options }, { ...options, ...facts });
+      return compareAggregates({ tree, ...aggregates, ...options }, { ...options, ...facts });
     });
     return conclude(check, chosen, findings);
   }
@@ -210,12 +214,12 @@ function usagesBy(name: string, profiles: readonly Profile[], grid: TimeGrid): L
   });
 }
 
-function cellsOf(profiles: readonly Profile[], stepMs: number): Cell[] {
-  const instances = new InstanceSlots();
-  const provisional = ({ labels }: Profile): number => instances.slotOf(labels["pod"]!);
-  const slots = finalSlots(profiles.map(provisional));
+function aggregatesOf(profiles: readonly Profile[], stepMs: number): Aggregate[] {
+  const instances = new InstanceInstanceGroups();
+  const provisional = ({ labels }: Profile): number => instances.groupOf(labels["pod"]!);
+  const instanceGroups = finalInstanceGroups(profiles.map(provisional));
   const placeOf = (profile: Profile) => ({
-    slot: slots.get(provisional(profile))!,
+    instanceGroup: instanceGroups.get(provisional(profile))!,
     startMs: Math.floor(profile.timeMs / stepMs) * stepMs,
   });
   return Array.from(

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 
-import { type Cell, isGauge } from "@hearth/analysis";
+import { type Aggregate, isGauge } from "@hearth/analysis";
 
-import { compareCells, type Finding } from "../src/index.ts";
-import { mapSides, type Sides, totalOf } from "../src/regressions/cell-table.ts";
-import { CellBuilder, type Frame } from "./cell-builder.ts";
+import { compareAggregates, type Finding } from "../src/index.ts";
+import { mapSides, type Sides, totalOf } from "../src/regressions/row-table.ts";
+import { AggregateBuilder, type Frame } from "./aggregate-builder.ts";
 
 export const CPU = "process_cpu";
 
@@ -47,11 +47,11 @@ export function recordedBuilds(fileName: string): (question: Question) => Findin
     const program = programs[name]!;
     const builds = mapSides(names, (build) => program.builds[build]!);
     const profileTypeId = Object.keys(builds.a.uploads).find((id) => id.startsWith(type))!;
-    const builder = new CellBuilder();
+    const builder = new AggregateBuilder();
     const { a, b } = mapSides(builds, ({ uploads }, side) =>
-      cellsOf(builder, program, uploads[profileTypeId]!, side === "a" ? 0 : SIDE_MS),
+      aggregatesOf(builder, program, uploads[profileTypeId]!, side === "a" ? 0 : SIDE_MS),
     );
-    return compareCells(
+    return compareAggregates(
       { a, b, tree: builder.tree, isGauge: isGauge(profileTypeId) },
       {
         profileTypeId,
@@ -65,18 +65,18 @@ export function recordedBuilds(fileName: string): (question: Question) => Findin
   };
 }
 
-function cellsOf(
-  builder: CellBuilder,
+function aggregatesOf(
+  builder: AggregateBuilder,
   { frames, nodes }: RecordedProgram,
   uploads: readonly Upload[],
   startMs: number,
-): Cell[] {
+): Aggregate[] {
   const built: number[] = [];
   const nodeOf = (node: number): number =>
     node < 0 ? 0 : (built[node] ??= builder.childOf(nodeOf(nodes[node]![0]), frames[nodes[node]![1]]!));
   return uploads.map((samples, i) => ({
     labels: {},
-    slot: 0,
+    instanceGroup: 0,
     startMs: startMs + Math.floor((SIDE_MS * i) / uploads.length),
     profileCount: 1,
     nodes: samples.map(([node]) => nodeOf(node)),

@@ -1,7 +1,7 @@
-import type { Cell } from "@hearth/analysis";
+import type { Aggregate } from "@hearth/analysis";
 import { seededRandom } from "@hearth/runtime";
 
-import type { CellBuilder, Frame } from "./cell-builder.ts";
+import type { AggregateBuilder, Frame } from "./aggregate-builder.ts";
 
 export const BUCKET_MS = 5 * 60_000;
 
@@ -49,19 +49,19 @@ export function rewritten(program: Program, rewrite: (stack: string) => string):
 
 /** Simulates a run with drifting load, sampling noise, and noise that lasts for the whole run. */
 export function simulateRun(
-  builder: CellBuilder,
+  builder: AggregateBuilder,
   program: Program | ((age: number) => Program),
   run: Run,
-): Cell[] {
+): Aggregate[] {
   const { seed, firstBucket = 0, bucketCount = 6, instanceCount = 2, load = 1, runNoise = 0.05 } = run;
   const random = seededRandom(seed);
   const noise = (deviation: number): number =>
     Math.exp(deviation * Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next()));
   const accidents = new Map<string, number>();
-  const cells: Cell[] = [];
+  const aggregates: Aggregate[] = [];
   for (let age = 0; age < bucketCount; age++) {
     const stacks = Object.entries(typeof program === "function" ? program(age) : program);
-    for (let slot = 0; slot < instanceCount; slot++) {
+    for (let instanceGroup = 0; instanceGroup < instanceCount; instanceGroup++) {
       const drift = load * noise(0.05);
       for (const [endpoint, part] of Map.groupBy(stacks, ([stack]) => /^@(\S+)/u.exec(stack)?.[1])) {
         const samples = part.map(([stack, cost]) => {
@@ -70,11 +70,13 @@ export function simulateRun(
           return [framesOf(stack), 1e6 * cost * factor * accidents.get(stack)! * noise(0.03)] as const;
         });
         const startMs = (firstBucket + age) * BUCKET_MS;
-        cells.push(builder.cell(samples, { labels: endpoint ? { endpoint } : {}, slot, startMs }));
+        aggregates.push(
+          builder.aggregate(samples, { labels: endpoint ? { endpoint } : {}, instanceGroup, startMs }),
+        );
       }
     }
   }
-  return cells;
+  return aggregates;
 }
 
 function framesOf(stack: string): Frame[] {

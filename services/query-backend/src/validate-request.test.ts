@@ -29,7 +29,7 @@ describe("leafRequestFromWire", () => {
     { query: queryOf("timeSeries"), want: "step_ms must be at least 1" },
     { query: queryOf("heatmap"), want: "step_ms must be at least 1" },
     { query: queryOf("usage", { stepMs: NaN }), want: "step_ms must be positive" },
-    { query: queryOf("cells", { stepMs: -1n }), want: "step_ms must not be negative" },
+    { query: queryOf("aggregates", { stepMs: -1n }), want: "step_ms must not be negative" },
     { query: queryOf("tree", { view: 99 as never }), want: "unknown view" },
     { query: queryOf("lines", { selector: { traceIds: [new Uint8Array(8)] } }), want: "invalid trace id" },
     {

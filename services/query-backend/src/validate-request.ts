@@ -55,7 +55,7 @@ function validateQuery({ query }: Query): LeafQuery {
     throw new InvalidArgumentError(`step_ms must be at least 1: got ${value.stepMs}`);
   if (kind === "usage" && !(value.stepMs > 0))
     throw new InvalidArgumentError(`step_ms must be positive: got ${value.stepMs}`);
-  if (kind === "cells" && value.stepMs < 0n)
+  if (kind === "aggregates" && value.stepMs < 0n)
     throw new InvalidArgumentError(`step_ms must not be negative: got ${value.stepMs}`);
   if (kind === "tree" && !(value.view in TreeViewSchema.value))
     throw new InvalidArgumentError(`unknown view of a tree: view=${value.view}`);

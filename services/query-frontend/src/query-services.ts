@@ -7,7 +7,7 @@ import { fetchOutliersTask } from "./queries/findings/outliers-task.ts";
 import { fetchHistoryTask } from "./queries/functions/history-task.ts";
 import { fetchPeakTask } from "./queries/peaks/peak-task.ts";
 import { fetchProfileListTask } from "./queries/profiles/profile-list-task.ts";
-import { fetchComparisonTask } from "./queries/cells/comparison-task.ts";
+import { fetchComparisonTask } from "./queries/aggregates/comparison-task.ts";
 import { fetchProfileTask } from "./queries/functions/profile-task.ts";
 import { fetchLabelTotalsTask } from "./queries/usage/label-totals-task.ts";
 import { fetchLineCostsTask } from "./queries/lines/line-costs-task.ts";

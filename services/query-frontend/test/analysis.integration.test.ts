@@ -46,7 +46,7 @@ function setUp(limits: Partial<QueryLimits> = {}, tenantSetting = async () => "[
       ? usageReport(first.query.value as UsageQuery)
       : first?.query?.case === "tree"
         ? { case: "tree", value: { tree: encodedFrames("a.io/x.Run;b.io/y.Run 5") } }
-        : { case: "cells", value: { columns: encodedColumns("a.io/x.Run;b.io/y.Run 5") } };
+        : { case: "aggregates", value: { columns: encodedColumns("a.io/x.Run;b.io/y.Run 5") } };
   const asTenant: Interceptor = (next) => (request) => {
     request.contextValues.set(tenantsKey, ["acme"]);
     return next(request);

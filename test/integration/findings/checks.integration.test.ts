@@ -43,7 +43,7 @@ function setUp(serviceCount: number, bucket = new MemoryObjectStore({ clock: new
   test.backend.handler = ({ queries: [first] = [] }) =>
     first?.query?.case === "usage"
       ? usageReport(first.query.value as UsageQuery, serviceCount)
-      : { case: "cells", value: {} };
+      : { case: "aggregates", value: {} };
   return { ...test, bucket, check, client: clientOf(AnalysisService, test) };
 }
 

@@ -229,7 +229,7 @@ describe("a result is exact", () => {
   it("for the checks behind findings", async () => {
     const { analysis, test } = open();
     await analysis.listChanges({ ...own, serviceName: "shop" });
-    const checks = test.backend.requests.filter(({ queries }) => queries?.[0]?.query?.case === "cells");
+    const checks = test.backend.requests.filter(({ queries }) => queries?.[0]?.query?.case === "aggregates");
     expect(new Set(checks.map(({ downsampling }) => downsampling))).toEqual(new Set([undefined]));
   });
 

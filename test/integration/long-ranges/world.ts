@@ -33,7 +33,7 @@ import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analy
 import {
   chooseSidesOf,
   measurePair,
-  scanCells,
+  scanAggregates,
   review,
 } from "../../../services/query-frontend/src/merge/findings/findings-responses.ts";
 import {
@@ -132,7 +132,7 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
   merger.review = async (task) => review(task, ResponseLimit.NONE);
   merger.check = async (task) => measurePair(task);
   merger.sides = async (task) => chooseSidesOf(task);
-  merger.scan = async (task) => scanCells(task);
+  merger.scan = async (task) => scanAggregates(task);
   merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
   const frontend = {
     ...test.frontend,

@@ -1,13 +1,13 @@
 import { isTrampoline } from "@hearth/symbols";
 
-import type { Cell, LineTree } from "../cells/cell-profile.ts";
+import type { Aggregate, LineTree } from "../aggregates/aggregated-profile.ts";
 import { compareText } from "../compare-text.ts";
 import { functionIdentity, sourceFileOf } from "../names/function-identity.ts";
 import { childLinks, outermostCalls } from "../weighted-call-tree.ts";
 
 /** Holds a function's costs in the profiles with some labels. `addLineSums` adds up several. */
 export interface LineSums {
-  readonly labels: Cell["labels"];
+  readonly labels: Aggregate["labels"];
   readonly functionTotal: number;
   readonly profileTotal: number;
   readonly lines: readonly LineCost[];
@@ -24,17 +24,17 @@ interface SourceLine {
   readonly line: number;
 }
 
-type Values = Pick<Cell, "labels" | "nodes" | "values">;
+type Values = Pick<Aggregate, "labels" | "nodes" | "values">;
 
 /**
- * Splits the cost of a function by line, separately for each cell (a sum of profiles).
+ * Splits the cost of a function by line, separately for each aggregate (a sum of profiles).
  *
  * @param functionName - the function's normalized name (see `functionIdentity`), or its stored
  *   name.
  */
-export function sumLines(tree: LineTree, cells: readonly Values[], functionName: string): LineSums[] {
+export function sumLines(tree: LineTree, aggregates: readonly Values[], functionName: string): LineSums[] {
   const index = indexLines(tree, functionName);
-  return cells.map((cell) => sumCell(tree, index, cell));
+  return aggregates.map((aggregate) => sumAggregate(tree, index, aggregate));
 }
 
 /** Adds up at least one part. Lines are sorted by their place, and callees by their cost. */
@@ -103,7 +103,7 @@ function indexLines(tree: LineTree, functionName: string): LineIndex {
   return { lines: lines.items, calls: calls.items, selfLine, newLine, newCall, nearest };
 }
 
-function sumCell({ parent }: LineTree, index: LineIndex, { labels, nodes, values }: Values): LineSums {
+function sumAggregate({ parent }: LineTree, index: LineIndex, { labels, nodes, values }: Values): LineSums {
   const { selfLine, newLine, newCall, nearest } = index;
   const [self, total] = [new Float64Array(index.lines.length + 1), new Float64Array(index.lines.length + 1)];
   const called = new Float64Array(index.calls.length + 1);

@@ -1,4 +1,4 @@
-import type { Cell, CellProfile, LineTree } from "../cells/cell-profile.ts";
+import type { Aggregate, AggregatedProfile, LineTree } from "../aggregates/aggregated-profile.ts";
 import { type FunctionName, parseFunctionName } from "../names/function-name.ts";
 import { type FunctionTree, identifyFunctions } from "../names/identify-functions.ts";
 import { likelierFile } from "../names/source-path.ts";
@@ -7,14 +7,17 @@ import { type FunctionIndex, indexFunctions } from "./function-index.ts";
 
 const MAX_REMEMBERED_NAMES = 100_000;
 
-/** Indexes the cells (sums of profiles) of each `service_name`. Own code is decided per service. */
+/**
+ * Indexes the aggregates (sums of profiles) of each `service_name`. Own code is decided per
+ * service.
+ */
 export function* indexServices(
-  { tree, cells }: CellProfile,
+  { tree, aggregates }: AggregatedProfile,
   prefixes: readonly string[],
 ): Generator<[service: string, index: FunctionIndex]> {
   const treeOf = treeSplitter(tree, identifyFunctions(tree));
   const parse = rememberingParser();
-  for (const [service, own] of Map.groupBy(cells, ({ labels }) => labels["service_name"] ?? ""))
+  for (const [service, own] of Map.groupBy(aggregates, ({ labels }) => labels["service_name"] ?? ""))
     yield [service, indexFunctions(treeOf(own), { prefixes }, parse)];
 }
 
@@ -33,22 +36,23 @@ export function rememberingParser(): typeof parseFunctionName {
 }
 
 /**
- * Returns a function that extracts the call tree of some cells from the tree that they share with
- * many other cells. Its work depends only on the size of the extracted tree. A function gets the
- * file that it has in these cells, because one service's own code may be another one's dependency.
+ * Returns a function that extracts the call tree of some aggregates from the tree that they share
+ * with many other aggregates. Its work depends only on the size of the extracted tree. A function
+ * gets the file that it has in these aggregates, because one service's own code may be another
+ * one's dependency.
  *
  * @param functions - the result of `identifyFunctions` for `lines`.
  */
 function treeSplitter(
   lines: LineTree,
   functions: FunctionTree,
-): (cells: readonly Cell[]) => WeightedCallTree {
+): (aggregates: readonly Aggregate[]) => WeightedCallTree {
   // These map to the extracted tree. They are all zeros between calls.
   const newNode = new Uint32Array(functions.parent.length);
   const newName = new Uint32Array(functions.names.length);
   const isUsed = new Uint8Array(lines.parent.length);
-  return (cells) => {
-    const used = withAncestors(lines.parent, cells, isUsed);
+  return (aggregates) => {
+    const used = withAncestors(lines.parent, aggregates, isUsed);
     const tree = { names: [""], files: [""], parent: [0], name: [0] };
     for (const lineNode of used) {
       const node = functions.nodeOf[lineNode]!;
@@ -61,7 +65,7 @@ function treeSplitter(
       tree.parent.push(newNode[functions.parent[node]!]!);
     }
     const self = new Float64Array(tree.parent.length);
-    for (const { nodes, values } of cells)
+    for (const { nodes, values } of aggregates)
       for (let i = 0; i < nodes.length; i++) self[newNode[functions.nodeOf[nodes[i]!]!]!]! += values[i]!;
     for (const lineNode of used) {
       const node = functions.nodeOf[lineNode]!;
@@ -71,10 +75,16 @@ function treeSplitter(
   };
 }
 
-/** Lists the nodes of the cells and their ancestors, parents first, and flags them in `isUsed`. */
-function withAncestors(parent: ArrayLike<number>, cells: readonly Cell[], isUsed: Uint8Array): Uint32Array {
+/**
+ * Lists the nodes of the aggregates and their ancestors, parents first, and flags them in `isUsed`.
+ */
+function withAncestors(
+  parent: ArrayLike<number>,
+  aggregates: readonly Aggregate[],
+  isUsed: Uint8Array,
+): Uint32Array {
   const used: number[] = [];
-  for (const { nodes } of cells) {
+  for (const { nodes } of aggregates) {
     for (let i = 0; i < nodes.length; i++) {
       for (let node = nodes[i]!; node !== 0 && isUsed[node] === 0; node = parent[node]!) {
         isUsed[node] = 1;

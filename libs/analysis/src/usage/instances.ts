@@ -1,6 +1,6 @@
 import { identifyingLabels } from "@hearth/labels/identity";
 
-import { hashOf } from "../cells/cell-layout.ts";
+import { hashOf } from "../aggregates/aggregate-layout.ts";
 import { type LabeledUsage, mergeUsage, type TimeGrid } from "./usage.ts";
 
 type Labels = LabeledUsage["labels"];

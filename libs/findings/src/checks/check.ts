@@ -1,14 +1,14 @@
 /*
  * The totals of profiles are cheap to read, but only their samples can tell code from load. A check
- * is one read of samples. Checks are planned from the totals, run by the findings service, and kept,
- * so that the next plan asks only for those that are missing or out of date.
+ * is one read of samples. Checks are planned from the totals, run by the findings service, and
+ * kept, so that the next plan asks only for those that are missing or out of date.
  */
 import type { Drift, Finding } from "../regressions/finding.ts";
 import type { CheckedFinding, ComparedSelection, Release } from "../changes/change-report.ts";
 import type { ProgramMark } from "../changes/programs.ts";
 import { describePool } from "../sides/choose-sides.ts";
 import type { Pool } from "../sides/pools.ts";
-import type { Sides } from "../regressions/cell-table.ts";
+import type { Sides } from "../regressions/row-table.ts";
 import { asWord, isRegression, withFacts } from "../verdicts.ts";
 
 /** Identifies a check or a regression among those of one service and profile type. */

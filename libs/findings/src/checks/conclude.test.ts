@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { NO_SAMPLES } from "../regressions/compare-cells.ts";
+import { NO_SAMPLES } from "../regressions/compare-aggregates.ts";
 import type { Finding } from "../regressions/finding.ts";
 import { conclude } from "./conclude.ts";
 

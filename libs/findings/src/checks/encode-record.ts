@@ -1,6 +1,8 @@
 import type { CheckRecord, Subject } from "./check.ts";
 
-/** A record as JSON, with the fields of `FindingEntry` in `@hearth/tenant-store` that describe it. */
+/**
+ * A record as JSON, with the fields of `FindingEntry` in `@hearth/tenant-store` that describe it.
+ */
 export interface EncodedRecord extends Subject {
   readonly id: string;
   readonly isRegression: boolean;

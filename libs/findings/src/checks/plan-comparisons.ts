@@ -1,5 +1,5 @@
 import { HOUR_MS } from "@hearth/runtime/time-units";
-import type { TooEarly } from "../regressions/compare-cells.ts";
+import type { TooEarly } from "../regressions/compare-aggregates.ts";
 import type { Rollout, Run } from "../changes/releases.ts";
 import { advance } from "../sides/profiled-time.ts";
 import { beforeAndAfter, fullAtMs, hasManySamples } from "../sides/times.ts";

@@ -9,7 +9,7 @@ import { isWaiting } from "@hearth/analysis";
 import { largest, mean } from "@hearth/analysis/statistics";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
-import { type TooEarly, tooEarly } from "../regressions/compare-cells.ts";
+import { type TooEarly, tooEarly } from "../regressions/compare-aggregates.ts";
 import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
 import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../changes/releases.ts";
 import { longestPauseMs } from "../sides/profiled-time.ts";

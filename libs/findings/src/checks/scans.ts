@@ -4,7 +4,7 @@
  * *cuts*: times at which the shares of functions changed, or a leak began. An ordinary comparison
  * then evaluates each cut, and is repeated as more profiles arrive, like that of a release.
  */
-import type { CellProfile } from "@hearth/analysis";
+import type { AggregatedProfile } from "@hearth/analysis";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { findLastingChange, type LastingChangeOptions } from "../regressions/lasting-change.ts";
@@ -69,13 +69,13 @@ export function planScans(book: CheckBook, intervals: ScanIntervals): Map<string
   );
 }
 
-/** Runs a scan on the cells (profiles summed by time bucket) that `scan.side` selects. */
-export function finishScan(scan: Scan, profile: CellProfile, options: LastingChangeOptions): Scan {
+/** Runs a scan on the aggregates (profiles summed by time bucket) that `scan.side` selects. */
+export function finishScan(scan: Scan, profile: AggregatedProfile, options: LastingChangeOptions): Scan {
   const cuts = options.isGauge ? leakCuts(scan, profile, options) : changeCuts(profile, options);
   return { ...scan, cuts: distinct([...scan.cuts, ...cuts]).slice(-MAX_CUTS) };
 }
 
-function leakCuts({ side, cuts }: Scan, profile: CellProfile, options: LastingChangeOptions): Cut[] {
+function leakCuts({ side, cuts }: Scan, profile: AggregatedProfile, options: LastingChangeOptions): Cut[] {
   const found = findLastingChange(profile, options);
   if (!found) return [];
   const { timeMs, beforeEndMs, afterStartMs } = found;
@@ -88,18 +88,18 @@ function leakCuts({ side, cuts }: Scan, profile: CellProfile, options: LastingCh
   ];
 }
 
-function changeCuts(profile: CellProfile, options: LastingChangeOptions): Cut[] {
+function changeCuts(profile: AggregatedProfile, options: LastingChangeOptions): Cut[] {
   const cuts: Cut[] = [];
   // Each cut divides its part in two, so that a change and its end are both found.
-  for (const parts = [profile.cells]; parts.length > 0 && cuts.length < MAX_CUTS;) {
-    const cells = parts.shift()!;
-    const found = findLastingChange({ ...profile, cells }, options);
+  for (const parts = [profile.aggregates]; parts.length > 0 && cuts.length < MAX_CUTS;) {
+    const aggregates = parts.shift()!;
+    const found = findLastingChange({ ...profile, aggregates }, options);
     if (!found) continue;
     const { timeMs, beforeEndMs, afterStartMs, finding } = found;
     cuts.push({ timeMs, beforeEndMs, afterStartMs, isRise: isRegression(finding) });
     parts.push(
-      cells.filter(({ startMs }) => startMs < beforeEndMs),
-      cells.filter(({ startMs }) => startMs >= afterStartMs),
+      aggregates.filter(({ startMs }) => startMs < beforeEndMs),
+      aggregates.filter(({ startMs }) => startMs >= afterStartMs),
     );
   }
   return cuts;

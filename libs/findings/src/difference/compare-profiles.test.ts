@@ -13,14 +13,14 @@ function treeOf(stacks: Readonly<Record<string, number>>): WeightedCallTree {
 describe("compareProfiles", () => {
   function compare(a: number[], b: number[], coveredMs = 1000) {
     const nodes = treeOf({ "main.x": 0, "main.y": 0, "main.z": 0 });
-    const cellsOf = (values: number[]) => [
-      { labels: {}, slot: 0, startMs: 0, profileCount: 1, nodes: [1, 2, 3], values },
+    const aggregatesOf = (values: number[]) => [
+      { labels: {}, instanceGroup: 0, startMs: 0, profileCount: 1, nodes: [1, 2, 3], values },
     ];
     return compareProfiles(
       {
         tree: { ...nodes, files: ["", "", "", ""], line: [0, 0, 0, 0] },
-        a: { cells: cellsOf(a), profileCount: 1, coveredMs: 1000 },
-        b: { cells: cellsOf(b), profileCount: 1, coveredMs },
+        a: { aggregates: aggregatesOf(a), profileCount: 1, coveredMs: 1000 },
+        b: { aggregates: aggregatesOf(b), profileCount: 1, coveredMs },
         isGauge: false,
       },
       { profileTypeId: "process_cpu:cpu:nanoseconds:cpu:nanoseconds" },

@@ -1,9 +1,9 @@
 import {
   type Coverage,
   levelOf,
-  type Cell,
+  type Aggregate,
   type LineTree,
-  sumCells,
+  sumAggregates,
   selfByFunctionNode,
   type Origin,
   type OwnCode,
@@ -30,38 +30,40 @@ import { MIN_CHANGE } from "../thresholds.ts";
 import { withFacts } from "../verdicts.ts";
 import { attribute } from "../regressions/attribution.ts";
 import type { Build } from "../regressions/builds.ts";
-import { mapSides, type Sides, totalOf } from "../regressions/cell-table.ts";
+import { mapSides, type Sides, totalOf } from "../regressions/row-table.ts";
 import {
   findingOf,
   type FindingOptions,
   NO_SAMPLES,
   NOTHING_MEASURED,
-} from "../regressions/compare-cells.ts";
+} from "../regressions/compare-aggregates.ts";
 import type { Finding } from "../regressions/finding.ts";
 import { measure } from "../regressions/measure.ts";
 import { NO_ROW_CHANGES, type RowChange, type RowChanges, rowChangesOf } from "../regressions/row-changes.ts";
 
 /**
  * Two profiles that share one call tree: the older side A and the newer side B. Each has its own
- * cells (profiles summed by labels, group of instances and time bucket).
+ * aggregates (profiles summed by labels, instance group and time bucket).
  */
 export interface ComparedProfiles {
   readonly tree: LineTree;
-  readonly a: ComparedCells;
-  readonly b: ComparedCells;
+  readonly a: ComparedAggregates;
+  readonly b: ComparedAggregates;
   readonly isGauge: boolean;
-  /** If the cells are a sample, the starts of all time buckets in which each side has profiles. */
+  /**
+   * If the aggregates are a sample, the starts of all time buckets in which each side has profiles.
+   */
   readonly sampledBucketsMs?: Sides<readonly number[]>;
   readonly builds?: Sides<Build>;
   /** See `newVersionOf`. */
   readonly newVersion?: string | undefined;
 }
 
-interface ComparedCells extends Coverage {
+interface ComparedAggregates extends Coverage {
   /** Whole profiles, for the statistics. */
-  readonly cells: readonly Cell[];
-  /** If the time range cuts through profiles, these cells have only the amounts within it. */
-  readonly weighted?: readonly Cell[];
+  readonly aggregates: readonly Aggregate[];
+  /** If the time range cuts through profiles, these aggregates have only the amounts within it. */
+  readonly weighted?: readonly Aggregate[];
   /** The total and level that the UI shows before any filter by function. Files have none. */
   readonly shown?: { readonly total: number; readonly level: number };
 }
@@ -96,7 +98,7 @@ interface OverallChange {
 /** The part of a comparison that a sample of the profiles can supply. */
 export interface ComparisonStatistics {
   readonly overall: OverallChange;
-  /** Tests the rows, which takes several passes over the cells. */
+  /** Tests the rows, which takes several passes over the aggregates. */
   readonly testRows: () => RowChanges;
   readonly index: FunctionIndex;
   readonly sums: Sides<FunctionSums>;
@@ -148,7 +150,7 @@ const NO_WHOLE_PROFILE = { ...NO_SAMPLES, summary: "Cannot tell: one side is sho
  * Compares two profiles. It states their difference, and then splits that into two parts: the
  * change in load, and the change in what the same work costs.
  *
- * @param whole - the exact sums and graphs, if the cells are only a sample.
+ * @param whole - the exact sums and graphs, if the aggregates are only a sample.
  */
 export function compareProfiles(
   sides: ComparedProfiles,
@@ -188,7 +190,7 @@ export function compareStatistics(
   exact?: WholeProfiles["totals"],
 ): ComparisonStatistics {
   const { tree, isGauge, sampledBucketsMs, builds } = sides;
-  const cells = mapSides(sides, (side) => side.cells);
+  const aggregates = mapSides(sides, (side) => side.aggregates);
   const { attribution, sums, totals, difference } = sumSides(sides, options, exact);
   const { a, b } = mapSides(sums, (side, key) => sideOf(side, sides[key], isGauge));
   const hasBothSides = a.total > 0 && b.total > 0;
@@ -198,13 +200,15 @@ export function compareStatistics(
   const profiled = mapSides({ a, b }, (side) => (isGauge ? side.level : levelOf(side.total, side, false)));
   const [shownRatio, profiledRatio] = [ratioOf({ a: a.level, b: b.level }), ratioOf(profiled)];
   const totalChange = profiledRatio - 1;
-  const hasCells = hasBothSides && [cells.a, cells.b].every((side) => totalOf(side) > 0);
-  const measurement = hasCells ? measure(attribution, cells, totalChange, sampledBucketsMs) : undefined;
+  const hasAggregates = hasBothSides && [aggregates.a, aggregates.b].every((side) => totalOf(side) > 0);
+  const measurement = hasAggregates
+    ? measure(attribution, aggregates, totalChange, sampledBucketsMs)
+    : undefined;
   const finding =
     measurement &&
     findingOf(
       measurement,
-      { ...cells, tree, isGauge },
+      { ...aggregates, tree, isGauge },
       { ...options, totalChange, level: profiled.a, builds },
     );
   const loadRatio = 1 + (finding?.loadChange ?? 0);
@@ -230,16 +234,18 @@ export function compareStatistics(
 function sumSides(sides: ComparedProfiles, options: AnalysisOptions, exact?: WholeProfiles["totals"]) {
   const { tree, isGauge } = sides;
   // A range that is shorter than a profile may have no whole one.
-  const cells = mapSides(sides, (side) => (side.cells.length > 0 ? side.cells : (side.weighted ?? [])));
-  const attribution = attribute(tree, [...cells.a, ...cells.b], options, cells.a);
+  const aggregates = mapSides(sides, (side) =>
+    side.aggregates.length > 0 ? side.aggregates : (side.weighted ?? []),
+  );
+  const attribution = attribute(tree, [...aggregates.a, ...aggregates.b], options, aggregates.a);
   const { functions, index } = attribution;
-  const self = mapSides(sides, (side) => sumCells(tree, side.weighted ?? side.cells));
+  const self = mapSides(sides, (side) => sumAggregates(tree, side.weighted ?? side.aggregates));
   const sums = mapSides(self, (values) => sumFunctions(index, selfByFunctionNode(functions, values)));
   const totals = exact ? { a: exact[0]!, b: exact[1]! } : mapSides(sums, (side) => totalsOf(index, side));
   const levels = mapSides(totals, (side, key) => sideOf(side, sides[key], isGauge).level);
   const samplingIntervals = mapSides(
     totals,
-    ({ total }, key) => total && ((cells[key][0]?.samplingInterval ?? 0) * levels[key]) / total,
+    ({ total }, key) => total && ((aggregates[key][0]?.samplingInterval ?? 0) * levels[key]) / total,
   );
   return {
     attribution,
@@ -270,7 +276,7 @@ function withoutEvaluation({ a, b, hotspot }: Difference, profileTypeId: string)
 
 function sideOf(
   { total, matched }: Pick<FunctionSums, "total" | "matched">,
-  side: ComparedCells,
+  side: ComparedAggregates,
   isGauge: boolean,
 ): Omit<ComparedSide, "selfByOwner"> {
   const { profileCount, coveredMs, shown } = side;

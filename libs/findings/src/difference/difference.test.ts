@@ -3,7 +3,7 @@ import { seededRandom } from "@hearth/runtime";
 import { describe, expect, it } from "@jest/globals";
 
 import { compareProfiles } from "../index.ts";
-import { CellBuilder, type Frame } from "../../test/cell-builder.ts";
+import { AggregateBuilder, type Frame } from "../../test/aggregate-builder.ts";
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const HEAP = "memory:inuse_space:bytes:space:bytes";
@@ -12,7 +12,7 @@ const HEAP = "memory:inuse_space:bytes:space:bytes";
 type Costs = Readonly<Record<string, number>>;
 
 function compare(a: Costs, b: Costs, { profileTypeId = CPU, samplingInterval = 0 } = {}) {
-  const builder = new CellBuilder();
+  const builder = new AggregateBuilder();
   const frameOf = (text: string): Frame => {
     const [name = "", line = "1"] = text.split("@");
     return name.includes(".")
@@ -23,7 +23,11 @@ function compare(a: Costs, b: Costs, { profileTypeId = CPU, samplingInterval = 0
     const samples = Object.entries(costs).map(
       ([stack, cost]) => [`main;${stack}`.split(";").map(frameOf), 1e9 * cost] as const,
     );
-    return { cells: [builder.cell(samples, { samplingInterval })], profileCount: 1, coveredMs: 1000 };
+    return {
+      aggregates: [builder.aggregate(samples, { samplingInterval })],
+      profileCount: 1,
+      coveredMs: 1000,
+    };
   };
   const sides = { tree: builder.tree, a: sideOf(a), b: sideOf(b), isGauge: profileTypeId === HEAP };
   return compareProfiles(sides, { profileTypeId, isSameCode: true });

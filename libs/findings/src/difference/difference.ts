@@ -8,7 +8,7 @@ import { type CallPair, type FunctionTotals, ownValues, TotalsSum } from "@heart
 import { isSamplingNoise } from "@hearth/analysis/estimate";
 import { isGauge, knownType } from "@hearth/labels/known-types";
 
-import { mapSides, type Sides } from "../regressions/cell-table.ts";
+import { mapSides, type Sides } from "../regressions/row-table.ts";
 import { inBackticks } from "../verdicts.ts";
 import { changeText, levelText, partText, resourceOf } from "../amounts.ts";
 import { type ComparedTree, findHotspot, type Hotspot } from "./hotspot.ts";

@@ -6,7 +6,7 @@
  */
 import { isGauge } from "@hearth/labels/known-types";
 
-import { mapSides, type Sides } from "../regressions/cell-table.ts";
+import { mapSides, type Sides } from "../regressions/row-table.ts";
 import type { MeasuredPeriod } from "../changes/change-report.ts";
 import { asWord } from "../verdicts.ts";
 import { partText } from "../amounts.ts";

@@ -17,7 +17,7 @@ import { largest, sum } from "@hearth/analysis/statistics";
 
 import { type Attribution, isOwnOrLibrary } from "../regressions/attribution.ts";
 import { nodesUnder, oriented } from "../regressions/call-sums.ts";
-import { mapSides, type Sides } from "../regressions/cell-table.ts";
+import { mapSides, type Sides } from "../regressions/row-table.ts";
 import type { SourceLine } from "../regressions/finding.ts";
 import { MIN_CHANGE } from "../thresholds.ts";
 

@@ -5,13 +5,13 @@
  * the two shares weighs both (Kullback and Leibler, "On Information and Sufficiency", 1951).
  */
 import { compareText } from "@hearth/analysis";
-import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
+import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
 import { largest, sum } from "@hearth/analysis/statistics";
 import type { LabelTally } from "@hearth/analysis/usage";
 import { CLASS_LABEL, INSTANCE_LABELS, OVERFLOW_VALUE, THREAD_LABEL } from "@hearth/labels/identity";
 
 import { oriented } from "../regressions/call-sums.ts";
-import { mapSides, type Sides } from "../regressions/cell-table.ts";
+import { mapSides, type Sides } from "../regressions/row-table.ts";
 
 /** The JSON form of `hearth.v1.LabelChange`, which documents the fields. */
 export interface LabelChange {

@@ -9,7 +9,7 @@ import { levelsOf, type TimeGrid, type Usage } from "@hearth/analysis/usage";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { Span } from "../changes/timeline.ts";
-import type { Sides } from "../regressions/cell-table.ts";
+import type { Sides } from "../regressions/row-table.ts";
 
 /** A half-open range in Unix milliseconds. */
 export interface Period {

@@ -8,9 +8,9 @@
  * toward the runtime. `regroup.ts` adds units for changes that this division would hide.
  */
 import {
-  type Cell,
+  type Aggregate,
   type LineTree,
-  sumCells,
+  sumAggregates,
   type FunctionIndex,
   indexFunctions,
   type AnalysisOptions,
@@ -52,20 +52,20 @@ export interface Subunit {
 export const RUNTIME = 0;
 
 /**
- * Decides once, for all cells (sums of profiles), what the own code is and what each stack counts
- * toward.
+ * Decides once, for all aggregates (sums of profiles), what the own code is and what each stack
+ * counts toward.
  *
- * @param olderCells - those of the cells that form the older side, in a comparison.
+ * @param olderAggregates - those of the aggregates that form the older side, in a comparison.
  */
 export function attribute(
   lines: LineTree,
-  cells: readonly Cell[],
+  aggregates: readonly Aggregate[],
   options: AnalysisOptions,
-  olderCells?: readonly Cell[],
+  olderAggregates?: readonly Aggregate[],
 ): Attribution {
-  const functions = identifyFunctions(lines, oldestAndNewest(lines, cells, olderCells));
-  const self = selfByFunctionNode(functions, sumCells(lines, cells));
-  const baseline = olderCells && selfByFunctionNode(functions, sumCells(lines, olderCells));
+  const functions = identifyFunctions(lines, oldestAndNewest(lines, aggregates, olderAggregates));
+  const self = selfByFunctionNode(functions, sumAggregates(lines, aggregates));
+  const baseline = olderAggregates && selfByFunctionNode(functions, sumAggregates(lines, olderAggregates));
   const index = indexFunctions({ ...functions, self, baseline }, options);
   const nameIndexes = new Map(functions.names.map((name, i) => [name, i]));
   const libraries = deepestLibraries(index);
@@ -100,10 +100,13 @@ export function attribute(
   return { lines, functions, index, subunits, subunitOf, unitCount: units.size + 1, groups: new Map() };
 }
 
-/** Returns the value of each subunit, summed over the cells. */
-export function sumSubunits({ subunits, subunitOf }: Attribution, cells: readonly Cell[]): Float64Array {
+/** Returns the value of each subunit, summed over the aggregates. */
+export function sumSubunits(
+  { subunits, subunitOf }: Attribution,
+  aggregates: readonly Aggregate[],
+): Float64Array {
   const sums = new Float64Array(subunits.length);
-  for (const { nodes, values } of cells)
+  for (const { nodes, values } of aggregates)
     for (let i = 0; i < nodes.length; i++) sums[subunitOf[nodes[i]!]!]! += values[i]!;
   return sums;
 }

@@ -3,7 +3,7 @@ import type { LabeledUsage } from "@hearth/analysis/usage";
 import { BUILD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { largest, sum } from "@hearth/analysis/statistics";
 
-import { mapSides, type Sides } from "./cell-table.ts";
+import { mapSides, type Sides } from "./row-table.ts";
 
 /** A field is empty if no label tells it. */
 export interface Build {

@@ -8,7 +8,7 @@ import { largest, sum } from "@hearth/analysis/statistics";
 
 import { MIN_INHERITED_SHARE } from "../thresholds.ts";
 import { type Attribution, type CallNames, isOwnOrLibrary } from "./attribution.ts";
-import { mapSides, type Sides } from "./cell-table.ts";
+import { mapSides, type Sides } from "./row-table.ts";
 
 /** The caller is own code or a library. Frames of the standard library in between are skipped. */
 export interface Call extends CallNames, Sides<number> {}

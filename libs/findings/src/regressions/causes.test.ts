@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { compareCells, type Finding, type FindingOptions } from "../index.ts";
-import { totalOf } from "./cell-table.ts";
-import { CellBuilder } from "../../test/cell-builder.ts";
+import { compareAggregates, type Finding, type FindingOptions } from "../index.ts";
+import { totalOf } from "./row-table.ts";
+import { AggregateBuilder } from "../../test/aggregate-builder.ts";
 import { type Program, rewritten, scaled, SHOP, simulateRun } from "../../test/simulated-program.ts";
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
@@ -25,13 +25,13 @@ interface Scenario extends Partial<FindingOptions> {
 
 function findingsOf({ a, b, load = 1, ...options }: Scenario): Finding[] {
   return SEEDS.map((seed) => {
-    const builder = new CellBuilder();
+    const builder = new AggregateBuilder();
     const sides = {
       a: simulateRun(builder, a, { seed: 2 * seed }),
       b: simulateRun(builder, b, { seed: 2 * seed + 1, firstBucket: 6, load }),
     };
     const totalChange = totalOf(sides.b) / totalOf(sides.a) - 1;
-    return compareCells(
+    return compareAggregates(
       { ...sides, tree: builder.tree, isGauge: false },
       { profileTypeId: CPU, totalChange, ...options },
     );

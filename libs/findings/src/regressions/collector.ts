@@ -8,7 +8,7 @@ import { usualName } from "@hearth/labels/known-types";
 
 import { MIN_CHANGE } from "../thresholds.ts";
 import { RUNTIME } from "./attribution.ts";
-import { mapSides, NO_COLUMN, sumColumns } from "./cell-table.ts";
+import { mapSides, NO_COLUMN, sumColumns } from "./row-table.ts";
 import { estimateOf, type FindingCause } from "./finding.ts";
 import type { Measurement } from "./measure.ts";
 import { fixedCostLoad, followsTrend, isWarmUp } from "./real-step.ts";

@@ -10,7 +10,7 @@ import { sum } from "@hearth/analysis/statistics";
 
 import { MIN_UNCHANGED_SHARE, MIN_UNIFORM_CHANGE } from "../thresholds.ts";
 import { type Attribution, RUNTIME, unitsByFunctionNode } from "./attribution.ts";
-import { addColumns, mapSides, ratioOf, type Sides } from "./cell-table.ts";
+import { addColumns, mapSides, ratioOf, type Sides } from "./row-table.ts";
 import { neighborsOf, type TestedUnit, testUnits, type UnitTests } from "./unit-significance.ts";
 
 /**

@@ -7,26 +7,18 @@
  * the load of the little code that has no label either. The runtime keeps its proportion to all
  * code instead.
  */
-import type { Cell } from "@hearth/analysis";
+import type { Aggregate } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { MIN_DOMINANT_SHARE, MIN_ENDPOINT_SHARE, MIN_REFERENCE_SHARE } from "../thresholds.ts";
 import { type Attribution, RUNTIME } from "./attribution.ts";
-import {
-  addColumns,
-  type Column,
-  largerShare,
-  mapSides,
-  ratioOf,
-  type Sides,
-  totalOf,
-} from "./cell-table.ts";
+import { addColumns, type Column, largerShare, mapSides, ratioOf, type Sides, totalOf } from "./row-table.ts";
 import { findUnchangedCode } from "./unchanged-code.ts";
 import { type UnitTable, unitTableOf } from "./unit-table.ts";
 
 export interface EvenMix {
-  /** The cells (sums of profiles) of both sides, as if the traffic mix had not changed. */
-  readonly cells: Sides<readonly Cell[]>;
+  /** The aggregates (sums of profiles) of both sides, as if the traffic mix had not changed. */
+  readonly aggregates: Sides<readonly Aggregate[]>;
   /** The endpoint whose traffic added the most, beyond the overall change in load. */
   readonly busiestEndpoint: string;
   /** The share of side B whose endpoint is known. */
@@ -41,11 +33,11 @@ export interface EvenMix {
  */
 export function evenOutMix(
   attribution: Attribution,
-  cells: Sides<readonly Cell[]>,
+  aggregates: Sides<readonly Aggregate[]>,
   load: number,
 ): EvenMix | undefined {
-  const totals = mapSides(cells, totalOf);
-  const endpoints = [...groupByEndpoint(cells, totals)].map(([name, sides]) => ({
+  const totals = mapSides(aggregates, totalOf);
+  const endpoints = [...groupByEndpoint(aggregates, totals)].map(([name, sides]) => ({
     name,
     sides,
     ...mapSides(sides, totalOf),
@@ -63,15 +55,20 @@ export function evenOutMix(
     a: sum(measured.map(({ sides }) => codeTotal(attribution, sides.a))),
     b: sum(measured.map((each) => (codeTotal(attribution, each.sides.b) * meanLoad) / each.load)),
   };
-  const codeFactors = mapSides(evenCode, (total, side) => total / codeTotal(attribution, cells[side]) || 1);
+  const codeFactors = mapSides(
+    evenCode,
+    (total, side) => total / codeTotal(attribution, aggregates[side]) || 1,
+  );
   const runtime = codeFactors.b / codeFactors.a;
   const addedBy = (endpoint: (typeof endpoints)[number]): number => endpoint.b - endpoint.a * load;
   const named = endpoints.filter(({ name }) => name !== "");
   return {
-    cells: {
+    aggregates: {
       a: measured.flatMap(({ sides }) => sides.a),
       b: measured.flatMap((endpoint) =>
-        endpoint.sides.b.map((cell) => scale(attribution, cell, { code: meanLoad / endpoint.load, runtime })),
+        endpoint.sides.b.map((aggregate) =>
+          scale(attribution, aggregate, { code: meanLoad / endpoint.load, runtime }),
+        ),
       ),
     },
     busiestEndpoint: largest(named, addedBy)?.name ?? "",
@@ -80,15 +77,21 @@ export function evenOutMix(
 }
 
 /** Small endpoints share the empty name with the samples that have none. */
-function groupByEndpoint(cells: Sides<readonly Cell[]>, totals: Sides<number>): Map<string, Sides<Cell[]>> {
-  const named = mapSides(cells, (side) => Map.groupBy(side, ({ labels }) => Object.values(labels).join(" ")));
-  const endpoints = new Map<string, Sides<Cell[]>>();
+function groupByEndpoint(
+  aggregates: Sides<readonly Aggregate[]>,
+  totals: Sides<number>,
+): Map<string, Sides<Aggregate[]>> {
+  const named = mapSides(aggregates, (side) =>
+    Map.groupBy(side, ({ labels }) => Object.values(labels).join(" ")),
+  );
+  const endpoints = new Map<string, Sides<Aggregate[]>>();
   for (const name of new Set([...named.a.keys(), ...named.b.keys()])) {
     const sides = mapSides(named, (byName) => byName.get(name) ?? []);
     const share = Math.max(totalOf(sides.a) / totals.a, totalOf(sides.b) / totals.b);
     const key = share >= MIN_ENDPOINT_SHARE ? name : "";
     const endpoint = endpoints.get(key) ?? { a: [], b: [] };
-    for (const side of ["a", "b"] as const) for (const cell of sides[side]) endpoint[side].push(cell);
+    for (const side of ["a", "b"] as const)
+      for (const aggregate of sides[side]) endpoint[side].push(aggregate);
     endpoints.set(key, endpoint);
   }
   return endpoints;
@@ -109,16 +112,20 @@ function isRuntime({ subunits, subunitOf }: Attribution, node: number): boolean 
   return subunits[subunitOf[node]!]!.unit === RUNTIME;
 }
 
-/** Adds up the cells without the runtime. */
-function codeTotal(attribution: Attribution, cells: readonly Cell[]): number {
+/** Adds up the aggregates without the runtime. */
+function codeTotal(attribution: Attribution, aggregates: readonly Aggregate[]): number {
   let total = 0;
-  for (const { nodes, values } of cells)
+  for (const { nodes, values } of aggregates)
     for (let i = 0; i < nodes.length; i++) if (!isRuntime(attribution, nodes[i]!)) total += values[i]!;
   return total;
 }
 
-function scale(attribution: Attribution, cell: Cell, factors: Record<"code" | "runtime", number>): Cell {
+function scale(
+  attribution: Attribution,
+  aggregate: Aggregate,
+  factors: Record<"code" | "runtime", number>,
+): Aggregate {
   const factorOf = (i: number): number =>
-    isRuntime(attribution, cell.nodes[i]!) ? factors.runtime : factors.code;
-  return { ...cell, values: Float64Array.from(cell.values, (value, i) => value * factorOf(i)) };
+    isRuntime(attribution, aggregate.nodes[i]!) ? factors.runtime : factors.code;
+  return { ...aggregate, values: Float64Array.from(aggregate.values, (value, i) => value * factorOf(i)) };
 }

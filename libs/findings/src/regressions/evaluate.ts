@@ -14,7 +14,7 @@ import {
   MIN_FULL_TRAFFIC,
   MIN_UNIFORM_CHANGE,
 } from "../thresholds.ts";
-import { addColumns, ratioOf } from "./cell-table.ts";
+import { addColumns, ratioOf } from "./row-table.ts";
 import type { Measurement } from "./measure.ts";
 import { followsTrend, hasOtherCode, isFixedCost, isWarmUp, movedShareOf } from "./real-step.ts";
 import { findOffsets, findRenamed } from "./moved-cost.ts";

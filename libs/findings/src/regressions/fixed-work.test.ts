@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { NOTHING_MEASURED } from "./compare-cells.ts";
+import { NOTHING_MEASURED } from "./compare-aggregates.ts";
 import { evaluateFixedWork } from "./fixed-work.ts";
 
 const OPTIONS = { maxIncrease: 0.1, noise: 0.12, testCount: 1 };

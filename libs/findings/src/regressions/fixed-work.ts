@@ -7,7 +7,7 @@
  */
 import { mean, sum } from "@hearth/analysis/statistics";
 
-import { mapSides, type Sides } from "./cell-table.ts";
+import { mapSides, type Sides } from "./row-table.ts";
 import { type Estimate, estimateOf, type Finding } from "./finding.ts";
 import { significantZ } from "./share-test.ts";
 

@@ -1,5 +1,5 @@
 import type { Attribution } from "./attribution.ts";
-import type { SideRows } from "./cell-table.ts";
+import type { SideRows } from "./row-table.ts";
 
 /**
  * Deep stacks can have any number of large functions, and each column takes memory for every row.
@@ -17,7 +17,7 @@ export function chooseColumns(values: Float64Array, minValue: number): number[] 
 }
 
 /**
- * Sums the rows of a compared selection (one for each group of instances and time bucket) into one
+ * Sums the rows of a compared selection (one for each instance group and time bucket) into one
  * column per function, callees included.
  *
  * @param names - indexes into the names of the function tree.
@@ -33,8 +33,8 @@ export function sumInclusive(
   const totals = new Float64Array(calls.parent.length);
   const byColumn = new Float64Array(names.length);
   const columns = names.map(() => new Float64Array(rows.length));
-  for (const [row, cells] of rows.entries()) {
-    for (const { nodes, values } of cells) {
+  for (const [row, aggregates] of rows.entries()) {
+    for (const { nodes, values } of aggregates) {
       for (let i = 0; i < nodes.length; i++)
         if (isCounted?.[nodes[i]!] !== 0) totals[calls.innermost[nodes[i]!]!]! += values[i]!;
     }

@@ -16,7 +16,7 @@ import {
 } from "../thresholds.ts";
 import { type Attribution, unitsByFunctionNode } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
-import { addColumns, type Column, NO_COLUMN, type SideRows, type Sides, sumColumns } from "./cell-table.ts";
+import { addColumns, type Column, NO_COLUMN, type SideRows, type Sides, sumColumns } from "./row-table.ts";
 import { angleChange, MIN_PICKED_Z, testShare } from "./share-test.ts";
 import { type InnerChange, referenceFor, type TestedUnit, type UnitTests } from "./unit-significance.ts";
 

@@ -1,11 +1,16 @@
-import type { Cell, CellProfile } from "@hearth/analysis";
+import type { Aggregate, AggregatedProfile } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { meaningOf } from "../verdicts.ts";
 import { MIN_LEAK_MS } from "../thresholds.ts";
 import { attribute, type Attribution } from "./attribution.ts";
-import { type Column, mapSides, type SideLayout, type Sides, totalOf } from "./cell-table.ts";
-import { compareCells, type FindingOptions, leakVerdict, NOTHING_MEASURED } from "./compare-cells.ts";
+import { type Column, mapSides, type SideLayout, type Sides, totalOf } from "./row-table.ts";
+import {
+  compareAggregates,
+  type FindingOptions,
+  leakVerdict,
+  NOTHING_MEASURED,
+} from "./compare-aggregates.ts";
 import type { Finding } from "./finding.ts";
 import { findLeak } from "./leaks.ts";
 import { summarize } from "./summary.ts";
@@ -31,23 +36,26 @@ export interface LastingChangeOptions extends Omit<FindingOptions, "version" | "
 const MIN_SIDE_BUCKETS = 2;
 
 /**
- * Finds the clearest lasting change in the cells (profiles summed by labels, group of instances and
- * time bucket), or a leak if they are of a gauge. A rise is preferred to a fall.
+ * Finds the clearest lasting change in the aggregates (profiles summed by labels, instance group
+ * and time bucket), or a leak if they are of a gauge. A rise is preferred to a fall.
  */
 export function findLastingChange(
-  profile: CellProfile,
+  profile: AggregatedProfile,
   options: LastingChangeOptions,
 ): LastingChange | undefined {
-  const attribution = attribute(profile.tree, profile.cells, options);
-  const bucketsMs = [...new Set(profile.cells.map(({ startMs }) => startMs))].sort((x, y) => x - y);
-  if (options.isGauge) return findGrowth(attribution, profile.cells, bucketsMs, options);
-  const cut = findCut(attribution, profile.cells, bucketsMs);
+  const attribution = attribute(profile.tree, profile.aggregates, options);
+  const bucketsMs = [...new Set(profile.aggregates.map(({ startMs }) => startMs))].sort((x, y) => x - y);
+  if (options.isGauge) return findGrowth(attribution, profile.aggregates, bucketsMs, options);
+  const cut = findCut(attribution, profile.aggregates, bucketsMs);
   if (cut === undefined) return undefined;
   const [beforeEndMs, afterStartMs] = [bucketsMs[cut]!, bucketsMs[cut + 1]!];
-  const sides = split(profile.cells, beforeEndMs, afterStartMs);
-  const levels = mapSides(sides, (cells) => totalOf(cells) / bucketCountOf(cells));
+  const sides = split(profile.aggregates, beforeEndMs, afterStartMs);
+  const levels = mapSides(sides, (aggregates) => totalOf(aggregates) / bucketCountOf(aggregates));
   const totalChange = levels.b / levels.a - 1;
-  const finding = compareCells({ ...sides, tree: profile.tree, isGauge: false }, { ...options, totalChange });
+  const finding = compareAggregates(
+    { ...sides, tree: profile.tree, isGauge: false },
+    { ...options, totalChange },
+  );
   if (!meaningOf(finding).isLocalChange) return undefined;
   return { timeMs: (beforeEndMs + afterStartMs) / 2, beforeEndMs, afterStartMs, finding };
 }
@@ -55,16 +63,16 @@ export function findLastingChange(
 /** Tries each bucket as the time of the change, and returns the index of the clearest one. */
 function findCut(
   attribution: Attribution,
-  cells: readonly Cell[],
+  aggregates: readonly Aggregate[],
   bucketsMs: readonly number[],
 ): number | undefined {
   const cuts = [...bucketsMs.keys()].slice(MIN_SIDE_BUCKETS, -MIN_SIDE_BUCKETS);
   if (cuts.length === 0) return undefined;
   // Code gets a column if it is large in a part of the range, since it may be new in that part.
-  const eighths = Map.groupBy(cells, ({ startMs }) =>
+  const eighths = Map.groupBy(aggregates, ({ startMs }) =>
     Math.floor((8 * bucketsMs.indexOf(startMs)) / bucketsMs.length),
   );
-  const whole = unitTableOf(attribution, { a: cells, b: [] }, [...eighths.values()]);
+  const whole = unitTableOf(attribution, { a: aggregates, b: [] }, [...eighths.values()]);
   const rowTotals = whole.layout.a.rows.map(totalOf);
   const tried = cuts.map((cut) => {
     const table = cutTable(whole, rowTotals, bucketsMs[cut]!);
@@ -84,14 +92,14 @@ function cutTable(
   rowTotals: readonly number[],
   bucketMs: number,
 ): UnitTable {
-  const { slots, startsMs, sampleValue } = layout.a;
+  const { instanceGroups, startsMs, sampleValue } = layout.a;
   const ranges: Sides<[number, number]> = {
     a: [0, startsMs.indexOf(bucketMs)],
     b: [startsMs.lastIndexOf(bucketMs) + 1, startsMs.length],
   };
   const cut = ({ a }: Column): Column => mapSides(ranges, (range) => a.subarray(...range));
   const layoutOf = (range: [number, number]): SideLayout => ({
-    slots: slots.slice(...range),
+    instanceGroups: instanceGroups.slice(...range),
     startsMs: startsMs.slice(...range),
     total: sum(rowTotals.slice(...range)),
     sampleValue,
@@ -110,14 +118,14 @@ function cutTable(
 /** Looks for a leak that began at one of a few times, the earliest first. */
 function findGrowth(
   attribution: Attribution,
-  cells: readonly Cell[],
+  aggregates: readonly Aggregate[],
   bucketsMs: readonly number[],
   options: LastingChangeOptions,
 ): LastingChange | undefined {
   for (const eighth of [0, 2, 4, 6]) {
     const timeMs = bucketsMs[Math.floor((eighth * bucketsMs.length) / 8)];
     if (timeMs === undefined || bucketsMs.at(-1)! - timeMs < MIN_LEAK_MS) break;
-    const leak = findLeak(attribution, split(cells, timeMs, timeMs));
+    const leak = findLeak(attribution, split(aggregates, timeMs, timeMs));
     if (!leak) continue;
     const finding = { ...NOTHING_MEASURED, ...leakVerdict(leak.cause, 0) };
     const summary = summarize(finding, { ...options, totalChange: 0 }, { leak });
@@ -126,13 +134,17 @@ function findGrowth(
   return undefined;
 }
 
-function split(cells: readonly Cell[], beforeEndMs: number, afterStartMs: number): Sides<Cell[]> {
+function split(
+  aggregates: readonly Aggregate[],
+  beforeEndMs: number,
+  afterStartMs: number,
+): Sides<Aggregate[]> {
   return {
-    a: cells.filter(({ startMs }) => startMs < beforeEndMs),
-    b: cells.filter(({ startMs }) => startMs >= afterStartMs),
+    a: aggregates.filter(({ startMs }) => startMs < beforeEndMs),
+    b: aggregates.filter(({ startMs }) => startMs >= afterStartMs),
   };
 }
 
-function bucketCountOf(cells: readonly Cell[]): number {
-  return new Set(cells.map(({ startMs }) => startMs)).size;
+function bucketCountOf(aggregates: readonly Aggregate[]): number {
+  return new Set(aggregates.map(({ startMs }) => startMs)).size;
 }

@@ -1,15 +1,15 @@
 /*
  * A leak needs no correction for load, because it shows in the shape of the curve: the floor of a
  * function's live memory keeps rising. A floor is the minimum over some time, so it ignores the
- * garbage that waits for the next collection. The input is the cells (profiles summed by time
- * bucket and *slot*, a group of instances) of an older side A and a newer side B.
+ * garbage that waits for the next collection. The input is the aggregates (profiles summed by time
+ * bucket and instance group) of an older side A and a newer side B.
  */
-import { type Cell, sumCells, sumFunctions, selfByFunctionNode } from "@hearth/analysis";
+import { type Aggregate, sumAggregates, sumFunctions, selfByFunctionNode } from "@hearth/analysis";
 import { largest, mean, median, sum } from "@hearth/analysis/statistics";
 
 import { MIN_LEAK_BUCKETS, MIN_LEAK_GROWTH, MIN_LEAK_STEP, MIN_PEAK_GROWTH } from "../thresholds.ts";
 import { type Attribution, RUNTIME } from "./attribution.ts";
-import { mapSides, profileCountOf, rowsOf, type SideRows, type Sides, totalOf } from "./cell-table.ts";
+import { mapSides, profileCountOf, rowsOf, type SideRows, type Sides, totalOf } from "./row-table.ts";
 import type { FindingCause } from "./finding.ts";
 import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import { locateChange } from "./locate-change.ts";
@@ -26,16 +26,19 @@ export interface Leak {
  * growth is measured against the start of B. The interval is the range of the growth among the
  * instances.
  */
-export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>): Leak | undefined {
+export function findLeak(
+  attribution: Attribution,
+  aggregates: Sides<readonly Aggregate[]>,
+): Leak | undefined {
   const { lines, functions, index } = attribution;
-  const rows = mapSides(cells, rowsOf);
-  const self = mapSides(cells, (side, key) => {
+  const rows = mapSides(aggregates, rowsOf);
+  const self = mapSides(aggregates, (side, key) => {
     const count = sum(rows[key].rows.map(profileCountOf));
-    return sumCells(lines, side).map((value) => value / (count || 1));
+    return sumAggregates(lines, side).map((value) => value / (count || 1));
   });
   const heapsB = heapsOf(rows.b);
   const oldHeap = median(
-    cells.a.length > 0 ? instanceHeapsOf(rows.a) : heapsB.slice(0, Math.ceil(heapsB.length / 4)),
+    aggregates.a.length > 0 ? instanceHeapsOf(rows.a) : heapsB.slice(0, Math.ceil(heapsB.length / 4)),
   );
   if (!(oldHeap > 0)) return undefined;
   // Callees count, because inlining moves a leak from one function to another as it runs.
@@ -81,14 +84,17 @@ export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>
 }
 
 /** Names the function whose live memory keeps growing in B, if something did so in A too. */
-export function findOldLeak(attribution: Attribution, cells: Sides<readonly Cell[]>): string | undefined {
-  const within = (side: readonly Cell[]): Leak | undefined => findLeak(attribution, { a: [], b: side });
-  return within(cells.a) && within(cells.b)?.cause.functionName;
+export function findOldLeak(
+  attribution: Attribution,
+  aggregates: Sides<readonly Aggregate[]>,
+): string | undefined {
+  const within = (side: readonly Aggregate[]): Leak | undefined => findLeak(attribution, { a: [], b: side });
+  return within(aggregates.a) && within(aggregates.b)?.cause.functionName;
 }
 
 /** With two instances of different sizes, one more row would tip the median of all rows. */
 function instanceHeapsOf(side: SideRows): number[] {
-  return Array.from(Map.groupBy(heapsOf(side), (_, row) => side.slots[row]).values(), (heaps) =>
+  return Array.from(Map.groupBy(heapsOf(side), (_, row) => side.instanceGroups[row]).values(), (heaps) =>
     median(heaps),
   );
 }
@@ -98,13 +104,14 @@ function heapsOf({ rows }: SideRows): number[] {
 }
 
 /**
- * A function's live memory in each time bucket of one instance slot, as a fraction of the old heap.
+ * A function's live memory in each time bucket of one instance group, as a fraction of the old
+ * heap.
  */
 type Life = readonly number[];
 
 /** Instances start at different times, so each is evaluated over its own life. */
-function livesOf({ rows, slots }: SideRows, column: Float64Array, oldHeap: number): Life[] {
-  return Array.from(Map.groupBy(slots.keys(), (row) => slots[row]).values(), (life) =>
+function livesOf({ rows, instanceGroups }: SideRows, column: Float64Array, oldHeap: number): Life[] {
+  return Array.from(Map.groupBy(instanceGroups.keys(), (row) => instanceGroups[row]).values(), (life) =>
     life.map((row) => column[row]! / profileCountOf(rows[row]!) / oldHeap),
   );
 }

@@ -1,7 +1,7 @@
 import { nodeTotals, parseFunctionName } from "@hearth/analysis";
 import { largest } from "@hearth/analysis/statistics";
 
-import { mapSides } from "./cell-table.ts";
+import { mapSides } from "./row-table.ts";
 import type { FindingCause } from "./finding.ts";
 import type { Measurement } from "./measure.ts";
 

@@ -8,7 +8,7 @@ import { compareText, sourceFileOf } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import type { Attribution } from "./attribution.ts";
-import { mapSides, type Sides } from "./cell-table.ts";
+import { mapSides, type Sides } from "./row-table.ts";
 import type { Estimate, FindingCause } from "./finding.ts";
 
 export type Location = Omit<FindingCause, keyof Estimate>;

@@ -7,12 +7,12 @@
  * A *load* is a ratio of sums over whole sides, the newer B divided by A, so it includes their
  * lengths. With equal traffic, ten minutes of B against an hour of A have a load of 1/6.
  */
-import { type Cell, selfByFunctionNode, sumCells } from "@hearth/analysis";
+import { type Aggregate, selfByFunctionNode, sumAggregates } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 
 import { MIN_COMMON_BUCKETS } from "../thresholds.ts";
 import type { Attribution } from "./attribution.ts";
-import { mapSides, profileCountOf, type SideRows, type Sides } from "./cell-table.ts";
+import { mapSides, profileCountOf, type SideRows, type Sides } from "./row-table.ts";
 import { retestIfCrowdedOut } from "./crowded-out.ts";
 import { evenOutMix } from "./endpoints.ts";
 import { openUnits } from "./inner-changes.ts";
@@ -24,9 +24,9 @@ import { movedUnits, testUnits, type UnitTests } from "./unit-significance.ts";
 export interface Measurement {
   readonly attribution: Attribution;
   /** The sums of profiles that were tested. With known endpoints, B has the traffic mix of A. */
-  readonly cells: Sides<readonly Cell[]>;
+  readonly aggregates: Sides<readonly Aggregate[]>;
   readonly rows: Sides<SideRows>;
-  /** The self value of each node of the line tree, summed over `cells`. */
+  /** The self value of each node of the line tree, summed over `aggregates`. */
   readonly self: Sides<Float64Array>;
   /** The same, for the nodes of the function tree. */
   readonly byFunctionNode: Sides<Float64Array>;
@@ -50,25 +50,25 @@ export interface Measurement {
  */
 export function measure(
   attribution: Attribution,
-  cells: Sides<readonly Cell[]>,
+  aggregates: Sides<readonly Aggregate[]>,
   totalChange: number,
-  bucketsMs: Sides<readonly number[]> = mapSides(cells, (side) => side.map(({ startMs }) => startMs)),
+  bucketsMs: Sides<readonly number[]> = mapSides(aggregates, (side) => side.map(({ startMs }) => startMs)),
 ): Measurement {
-  const table = unitTableOf(attribution, cells);
+  const table = unitTableOf(attribution, aggregates);
   const steadyLoad = table.layout.b.total / table.layout.a.total / (1 + totalChange);
   const plain = testUnits(table, steadyLoad);
-  const mix = evenOutMix(attribution, cells, plain.unchanged.load);
-  const even = mix ? unitTableOf(attribution, mix.cells) : table;
-  const self = mapSides(mix?.cells ?? cells, (side) => sumCells(attribution.lines, side));
+  const mix = evenOutMix(attribution, aggregates, plain.unchanged.load);
+  const even = mix ? unitTableOf(attribution, mix.aggregates) : table;
+  const self = mapSides(mix?.aggregates ?? aggregates, (side) => sumAggregates(attribution.lines, side));
   const byFunctionNode = mapSides(self, (values) => selfByFunctionNode(attribution.functions, values));
   const regrouped = regroup(attribution, byFunctionNode, even.layout, steadyLoad);
-  const final = regrouped === attribution ? even : unitTableOf(regrouped, mix?.cells ?? cells);
+  const final = regrouped === attribution ? even : unitTableOf(regrouped, mix?.aggregates ?? aggregates);
   const first = final === table ? plain : testUnits(final, steadyLoad);
   const tests = retestIfCrowdedOut(regrouped, byFunctionNode, first, steadyLoad);
   const profiles = mapSides(table.layout, ({ rows }) => sum(rows.map(profileCountOf)));
   return {
     attribution: regrouped,
-    cells: mix?.cells ?? cells,
+    aggregates: mix?.aggregates ?? aggregates,
     rows: final.layout,
     self,
     byFunctionNode,

@@ -9,7 +9,7 @@ import { largest, sum } from "@hearth/analysis/statistics";
 import { MIN_MINIFIED_SHARE, MIN_RESPELLED_SHARE, MIN_UNNAMED_SHARE } from "../thresholds.ts";
 import { isOwnOrLibrary, RUNTIME } from "./attribution.ts";
 import { CallSums } from "./call-sums.ts";
-import { mapSides } from "./cell-table.ts";
+import { mapSides } from "./row-table.ts";
 import type { Evaluation } from "./evaluate.ts";
 import type { Measurement } from "./measure.ts";
 

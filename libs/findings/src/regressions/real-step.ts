@@ -7,7 +7,7 @@ import { sum } from "@hearth/analysis/statistics";
 
 import { MAX_TREND_MS, MIN_LASTING_SHARE, MIN_TREND_SHARE, MIN_SIDE_MS, MIN_TREND_Z } from "../thresholds.ts";
 import { gainOf } from "./call-sums.ts";
-import { type Column, mapSides, ratioOf, type Sides } from "./cell-table.ts";
+import { type Column, mapSides, ratioOf, type Sides } from "./row-table.ts";
 import type { Measurement } from "./measure.ts";
 import { angleOf } from "./share-test.ts";
 import { referenceFor, type TestedUnit } from "./unit-significance.ts";

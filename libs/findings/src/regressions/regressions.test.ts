@@ -1,10 +1,10 @@
-import type { Cell } from "@hearth/analysis";
+import type { Aggregate } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
 
-import { compareCells, compareProfiles, type Finding, findLastingChange, tooEarly } from "../index.ts";
-import { totalOf } from "./cell-table.ts";
+import { compareAggregates, compareProfiles, type Finding, findLastingChange, tooEarly } from "../index.ts";
+import { totalOf } from "./row-table.ts";
 import { significantZ } from "./share-test.ts";
-import { CellBuilder } from "../../test/cell-builder.ts";
+import { AggregateBuilder } from "../../test/aggregate-builder.ts";
 import {
   BUCKET_MS,
   type Program,
@@ -29,7 +29,7 @@ interface Scenario {
 }
 
 function simulate({ a = SHOP, b, run }: Scenario, seed: number) {
-  const builder = new CellBuilder();
+  const builder = new AggregateBuilder();
   return {
     tree: builder.tree,
     a: simulateRun(builder, a, { seed: 2 * seed }),
@@ -41,7 +41,7 @@ function simulate({ a = SHOP, b, run }: Scenario, seed: number) {
 function findingOf(scenario: Scenario, seed = 0): Finding {
   const sides = simulate(scenario, seed);
   const totalChange = totalOf(sides.b) / totalOf(sides.a) - 1;
-  return compareCells(sides, { profileTypeId: CPU, version: "1.5.0", totalChange });
+  return compareAggregates(sides, { profileTypeId: CPU, version: "1.5.0", totalChange });
 }
 
 describe("a slower release", () => {
@@ -236,7 +236,7 @@ describe("a release that is not slower", () => {
 
   it("is not blamed for one odd instance", () => {
     const sides = simulate({ b: SHOP }, 0);
-    const builder = new CellBuilder();
+    const builder = new AggregateBuilder();
     const a = simulateRun(builder, SHOP, { seed: 1, instanceCount: 4 });
     const odd = simulateRun(builder, scaled(SHOP, "checkout:11", 10), {
       seed: 2,
@@ -244,20 +244,20 @@ describe("a release that is not slower", () => {
       instanceCount: 1,
     });
     const usual = simulateRun(builder, SHOP, { seed: 3, firstBucket: 6, instanceCount: 3 });
-    const b = [...usual, ...odd.map((cell) => ({ ...cell, slot: 3 }))];
+    const b = [...usual, ...odd.map((aggregate) => ({ ...aggregate, instanceGroup: 3 }))];
     const options = { profileTypeId: CPU, totalChange: 0 };
-    expect(compareCells({ ...sides, tree: builder.tree, a, b }, options).verdict).toBe("unchanged");
+    expect(compareAggregates({ ...sides, tree: builder.tree, a, b }, options).verdict).toBe("unchanged");
   });
 
   it("is not blamed on a handful of samples", () => {
-    const builder = new CellBuilder();
-    const cellOf = (counts: number[]): Cell =>
-      builder.cell(
+    const builder = new AggregateBuilder();
+    const aggregateOf = (counts: number[]): Aggregate =>
+      builder.aggregate(
         counts.map((count, i) => [[[`main.f${i}`, "", 0]], count * 1e7] as const),
         {},
       );
-    const [a, b] = [[cellOf([1, 1, 1, 2, 3])], [cellOf([1, 1, 1, 2, 8])]];
-    const finding = compareCells(
+    const [a, b] = [[aggregateOf([1, 1, 1, 2, 3])], [aggregateOf([1, 1, 1, 2, 8])]];
+    const finding = compareAggregates(
       { tree: builder.tree, a, b, isGauge: false },
       { profileTypeId: CPU, totalChange: 0 },
     );
@@ -266,7 +266,7 @@ describe("a release that is not slower", () => {
 
   it("cannot be evaluated without data", () => {
     const sides = { ...simulate({ b: SHOP }, 0), b: [] };
-    expect(compareCells(sides, { profileTypeId: CPU, totalChange: 0 }).verdict).toBe("unclear");
+    expect(compareAggregates(sides, { profileTypeId: CPU, totalChange: 0 }).verdict).toBe("unclear");
     expect(tooEarly({ measuredMs: 270_000 })).toMatchObject({
       verdict: "too_early",
       summary: "Too early to tell: 4 of 10 minutes.",
@@ -279,7 +279,7 @@ describe("the rows of a comparison", () => {
     const { a, b, ...rest } = simulate(scenario, seed);
     const coverage = { profileCount: 12, coveredMs: 6 * BUCKET_MS };
     return compareProfiles(
-      { ...rest, a: { cells: a, ...coverage }, b: { cells: b, ...coverage } },
+      { ...rest, a: { aggregates: a, ...coverage }, b: { aggregates: b, ...coverage } },
       { profileTypeId: CPU, version: "1.5.0" },
     );
   }
@@ -318,9 +318,9 @@ describe("the rows of a comparison", () => {
   ])(
     "mark a small change only if many pods show it side by side: $name",
     ({ instanceCount, firstBucket, factor, want }) => {
-      const builder = new CellBuilder();
+      const builder = new AggregateBuilder();
       const sideOf = (program: Program, run: Run) => ({
-        cells: simulateRun(builder, program, { ...run, instanceCount, runNoise: 0.01 }),
+        aggregates: simulateRun(builder, program, { ...run, instanceCount, runNoise: 0.01 }),
         profileCount: 6 * instanceCount,
         coveredMs: 6 * BUCKET_MS,
       });
@@ -343,9 +343,9 @@ describe("the rows of a comparison", () => {
 
 describe("without a version label", () => {
   function changeOf(program: (age: number) => Program, seed: number) {
-    const builder = new CellBuilder();
-    const cells = simulateRun(builder, program, { seed, bucketCount: 16 });
-    return findLastingChange({ tree: builder.tree, cells }, { profileTypeId: CPU, isGauge: false });
+    const builder = new AggregateBuilder();
+    const aggregates = simulateRun(builder, program, { seed, bucketCount: 16 });
+    return findLastingChange({ tree: builder.tree, aggregates }, { profileTypeId: CPU, isGauge: false });
   }
 
   it.each([3, 8, 13])("a change in bucket %d is found and dated", (at) => {
@@ -373,13 +373,13 @@ describe("leaks", () => {
   const leaking = (age: number): Program => ({ ...STEADY, "serve:11 remember:31": 2 * age });
 
   function heapFinding(a: (age: number) => Program, b: (age: number) => Program, seed: number): Finding {
-    const builder = new CellBuilder();
+    const builder = new AggregateBuilder();
     const sides = {
       a: simulateRun(builder, a, { seed: 2 * seed, bucketCount: 24 }),
       b: simulateRun(builder, b, { seed: 2 * seed + 1, bucketCount: 24, firstBucket: 24 }),
     };
     const options = { profileTypeId: HEAP, version: "1.5.0", totalChange: 0 };
-    return compareCells({ ...sides, tree: builder.tree, isGauge: true }, options);
+    return compareAggregates({ ...sides, tree: builder.tree, isGauge: true }, options);
   }
 
   it.each([
@@ -414,13 +414,13 @@ describe("leaks", () => {
   });
 
   it("are found without a version label", () => {
-    const builder = new CellBuilder();
-    const cells = simulateRun(builder, (age) => leaking(2 * Math.max(0, age - 16)), {
+    const builder = new AggregateBuilder();
+    const aggregates = simulateRun(builder, (age) => leaking(2 * Math.max(0, age - 16)), {
       seed: 1,
       bucketCount: 32,
     });
     expect(
-      findLastingChange({ tree: builder.tree, cells }, { profileTypeId: HEAP, isGauge: true }),
+      findLastingChange({ tree: builder.tree, aggregates }, { profileTypeId: HEAP, isGauge: true }),
     ).toMatchObject({
       timeMs: 16 * BUCKET_MS,
       finding: { verdict: "leak", causes: [{ functionName: "main.remember" }] },

@@ -20,7 +20,7 @@ import {
   unitsByFunctionNode,
 } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
-import type { Layout, Sides } from "./cell-table.ts";
+import type { Layout, Sides } from "./row-table.ts";
 import { angleChange } from "./share-test.ts";
 
 /** Each round takes a few passes over the tree, and sets aside one unit or group. */

@@ -11,7 +11,7 @@ import {
   subtractColumn,
   sumColumns,
   type Layout,
-} from "./cell-table.ts";
+} from "./row-table.ts";
 import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import type { Measurement } from "./measure.ts";
 import { testShare } from "./share-test.ts";
@@ -68,8 +68,8 @@ const MIN_REPLICATED_Z = 8.3;
  * changed, or if many instances that ran side by side agree on it. The latter shows changes that
  * are too small for a finding. The rows of a gauge are not corrected for load.
  *
- * @param read - the sums of the cells (the profiles that were read), before their traffic mix was
- *   evened out.
+ * @param read - the sums of the aggregates (the profiles that were read), before their traffic mix
+ *   was evened out.
  */
 export function rowChangesOf(
   measurement: Measurement,
@@ -92,12 +92,12 @@ export function rowChangesOf(
     changed: sumsWhere((unit) => isGauge || changedUnits.has(unit)),
     runtime: sumsWhere((unit) => unit === RUNTIME),
   };
-  // The cells may be a sample, so they only tell how the given values divide into layers.
+  // The aggregates may be a sample, so they only tell how the given values divide into layers.
   const layersOf = (list: List, row: number, values: Sides<number>): Layers<number> => {
     const layer = (name: keyof Layers<number>): Sides<number> =>
       mapSides(values, (value, side) => {
-        const inCells = read[side][list][row];
-        if (inCells) return sums[name][side][list][row]! * (value / inCells);
+        const inAggregates = read[side][list][row];
+        if (inAggregates) return sums[name][side][list][row]! * (value / inAggregates);
         return name === "all" ? value : 0;
       });
     return { all: layer("all"), changed: layer("changed"), runtime: layer("runtime") };
@@ -168,7 +168,9 @@ function rowChange(
  */
 function ranSideBySide({ a, b }: Layout): boolean {
   const isSameTime = a.startsMs[0] === b.startsMs[0] && a.startsMs.at(-1) === b.startsMs.at(-1);
-  return isSameTime && Math.min(new Set(a.slots).size, new Set(b.slots).size) >= MIN_REPLICAS;
+  return (
+    isSameTime && Math.min(new Set(a.instanceGroups).size, new Set(b.instanceGroups).size) >= MIN_REPLICAS
+  );
 }
 
 /** Returns half the width of the interval that a row of this share has without any scatter. */

@@ -3,13 +3,13 @@
  * between two pieces of code as it was. This test asks whether one piece of code has changed its
  * share against a reference. Shares are compared as angles, 2·asin(√q), because the noise of an
  * angle hardly depends on the size of the share. docs/internals/finding-method.md has the formulas.
- * Side A is the older selection. A column has a value for each row, which is one slot (a group of
- * instances) in one time bucket.
+ * Side A is the older selection. A column has a value for each row, which is one instance group in
+ * one time bucket.
  */
 import { sum } from "@hearth/analysis/statistics";
 
 import { NOISE_FLOOR } from "../thresholds.ts";
-import { type Column, type Layout, mapSides, type SideLayout, type Sides } from "./cell-table.ts";
+import { type Column, type Layout, mapSides, type SideLayout, type Sides } from "./row-table.ts";
 import type { Estimate } from "./finding.ts";
 
 export interface ShareTest extends Estimate {
@@ -45,8 +45,8 @@ export function testShare(layout: Layout, code: Column, reference: Column, floor
   const a = shareOf(layout.a, code.a, reference.a);
   const b = shareOf(layout.b, code.b, reference.b);
   // One canary has no scatter among instances, but may be as unusual as any of the old ones.
-  const fewer = b.slotCount < a.slotCount ? layout.a.profilesPerBucket! / layout.b.profilesPerBucket! : 0;
-  const error = Math.sqrt(a.variance + Math.max(b.variance, fewer * a.slotVariance || 0) + floor ** 2);
+  const fewer = b.groupCount < a.groupCount ? layout.a.profilesPerBucket! / layout.b.profilesPerBucket! : 0;
+  const error = Math.sqrt(a.variance + Math.max(b.variance, fewer * a.groupVariance || 0) + floor ** 2);
   const changeAt = (z: number): number =>
     ((oddsOf(a.angle + z * error) - oddsOf(a.angle)) * referenceA) / layout.a.total;
   const z = (b.angle - a.angle) / error;
@@ -73,23 +73,24 @@ export function angleChange(code: Sides<number>, whole: Sides<number>): number {
 
 /** Returns the angle of the code's share on one side, and the variance of that angle. */
 function shareOf(
-  { slots, sampleValue }: SideLayout,
+  { instanceGroups, sampleValue }: SideLayout,
   code: Float64Array,
   reference: Float64Array,
-): { angle: number; variance: number; slotVariance: number; slotCount: number } {
+): { angle: number; variance: number; groupVariance: number; groupCount: number } {
   const total = sum(code) + sum(reference);
   const share = Math.min(Math.max(sum(code) / total, 0), 1);
   const byRow = code.map((value, row) => value - share * (value + reference[row]!));
-  const bySlot = new Map<number, number>();
-  for (const [row, slot] of slots.entries()) bySlot.set(slot, (bySlot.get(slot) ?? 0) + byRow[row]!);
+  const byInstanceGroup = new Map<number, number>();
+  for (const [row, instanceGroup] of instanceGroups.entries())
+    byInstanceGroup.set(instanceGroup, (byInstanceGroup.get(instanceGroup) ?? 0) + byRow[row]!);
   // The rows of an instance are correlated, so they may understate the noise. But instances are
   // often too few to show it. The larger estimate is the safer one.
-  const [rowVariance = 0, slotVariance = 0] = [byRow, [...bySlot.values()]].map((residuals) =>
+  const [rowVariance = 0, groupVariance = 0] = [byRow, [...byInstanceGroup.values()]].map((residuals) =>
     share > 0 && share < 1 ? scatterOf(residuals) / (total ** 2 * share * (1 - share)) : 0,
   );
   // A single row has no scatter, but it still has the error of its few samples.
-  const variance = Math.max(rowVariance, slotVariance, sampleValue / total);
-  return { angle: angleOf(share), variance, slotVariance, slotCount: bySlot.size };
+  const variance = Math.max(rowVariance, groupVariance, sampleValue / total);
+  return { angle: angleOf(share), variance, groupVariance, groupCount: byInstanceGroup.size };
 }
 
 function scatterOf(residuals: ArrayLike<number>): number {

@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { NOTHING_MEASURED } from "./compare-cells.ts";
+import { NOTHING_MEASURED } from "./compare-aggregates.ts";
 import { summarize } from "./summary.ts";
 
 const HEAP = "memory:inuse_space:bytes:space:bytes";

@@ -2,7 +2,7 @@ import { blindSpotOf } from "../blind-spot.ts";
 import { levelText, percent, resourceOf } from "../amounts.ts";
 import { asWord, inBackticks } from "../verdicts.ts";
 import { type Build, runtimeChangeOf } from "./builds.ts";
-import { mapSides, type Sides } from "./cell-table.ts";
+import { mapSides, type Sides } from "./row-table.ts";
 import type { Finding, FindingCause, Library, SourceLine } from "./finding.ts";
 import type { Doubt } from "./evaluate.ts";
 import type { Leak } from "./leaks.ts";

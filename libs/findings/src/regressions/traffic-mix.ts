@@ -9,7 +9,7 @@ import { largest, sum } from "@hearth/analysis/statistics";
 import { MIN_CHANGE, MIN_TRUNK_SHARE, MIN_WHOLE_SHARE } from "../thresholds.ts";
 import { RUNTIME, unitsByFunctionNode } from "./attribution.ts";
 import { CallSums, gainOf, masked } from "./call-sums.ts";
-import { mapSides, type Sides } from "./cell-table.ts";
+import { mapSides, type Sides } from "./row-table.ts";
 import type { Measurement } from "./measure.ts";
 import type { TestedUnit } from "./unit-significance.ts";
 

@@ -7,7 +7,7 @@
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { MAX_UNCHANGED_Z } from "../thresholds.ts";
-import { addColumns, type Column, ratioOf, subtractColumn } from "./cell-table.ts";
+import { addColumns, type Column, ratioOf, subtractColumn } from "./row-table.ts";
 import { testShare } from "./share-test.ts";
 import type { UnitColumn, UnitTable } from "./unit-table.ts";
 

@@ -2,7 +2,7 @@ import { sum } from "@hearth/analysis/statistics";
 
 import { MIN_CHANGE, MIN_TESTED_SHARE, MIN_UNCHANGED_SHARE } from "../thresholds.ts";
 import type { Attribution, CallNames } from "./attribution.ts";
-import { addColumns, type Column, largerShare, type Layout, subtractColumn } from "./cell-table.ts";
+import { addColumns, type Column, largerShare, type Layout, subtractColumn } from "./row-table.ts";
 import { MIN_PICKED_Z, type ShareTest, significantZ, testShare } from "./share-test.ts";
 import { findUnchangedCode, type UnchangedCode } from "./unchanged-code.ts";
 import type { UnitColumn, UnitTable } from "./unit-table.ts";

@@ -1,4 +1,4 @@
-import type { Cell } from "@hearth/analysis";
+import type { Aggregate } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 
 import { MIN_TESTED_SHARE } from "../thresholds.ts";
@@ -12,7 +12,7 @@ import {
   type SideRows,
   type Sides,
   sumColumns,
-} from "./cell-table.ts";
+} from "./row-table.ts";
 
 /**
  * The units and subunits that are large enough to be tested, without the runtime. A unit is the
@@ -38,15 +38,15 @@ export interface SubunitColumn extends Column {
 }
 
 /**
- * Builds the table from the cells (sums of profiles) of the two sides of a comparison.
+ * Builds the table from the aggregates (sums of profiles) of the two sides of a comparison.
  *
- * @param periods - the sets of cells in which code must reach {@link MIN_TESTED_SHARE} to get a
- *   column. Reaching it in one set is enough.
+ * @param periods - the sets of aggregates in which code must reach {@link MIN_TESTED_SHARE} to get
+ *   a column. Reaching it in one set is enough.
  */
 export function unitTableOf(
   attribution: Attribution,
-  cells: Sides<readonly Cell[]>,
-  periods: readonly (readonly Cell[])[] = [cells.a, cells.b],
+  aggregates: Sides<readonly Aggregate[]>,
+  periods: readonly (readonly Aggregate[])[] = [aggregates.a, aggregates.b],
 ): UnitTable & { readonly layout: Sides<SideRows> } {
   const { subunits, subunitOf } = attribution;
   const large = { units: new Set<number>(), subunits: new Set<number>() };
@@ -58,7 +58,7 @@ export function unitTableOf(
     for (const [i, value] of sumUnits(attribution, bySubunit).entries())
       if (isLarge(value, i)) large.units.add(i);
   }
-  const layout = mapSides(cells, rowsOf);
+  const layout = mapSides(aggregates, rowsOf);
   const columnsOf = (columnOfSubunit: readonly number[], count: number): Column[] =>
     sumColumns(
       layout,

@@ -7,7 +7,7 @@ import { isWaiting } from "@hearth/analysis";
 import { mean, median, sum } from "@hearth/analysis/statistics";
 
 import { LOCK_NOISE_FLOOR, MIN_LOCK_FACTOR, MIN_LOCK_LEVEL, MIN_WALL_FACTOR } from "../thresholds.ts";
-import { addColumns, type Column, ratioOf } from "./cell-table.ts";
+import { addColumns, type Column, ratioOf } from "./row-table.ts";
 import type { Estimate } from "./finding.ts";
 import type { Evaluation } from "./evaluate.ts";
 import type { Measurement } from "./measure.ts";

@@ -6,7 +6,7 @@
  * region.
  */
 import { isGauge, type LabeledUsage, mergeUsage, type TimeGrid } from "@hearth/analysis";
-import { SLOT_COUNT } from "@hearth/analysis/cell-layout";
+import { INSTANCE_GROUP_COUNT } from "@hearth/analysis/aggregate-layout";
 import { largest, median, sum } from "@hearth/analysis/statistics";
 import { instanceKey } from "@hearth/analysis/usage";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
@@ -14,8 +14,8 @@ import { literalPattern } from "@hearth/labels/literal-pattern";
 
 import type { ComparedSelection } from "../changes/change-report.ts";
 import { matcher } from "../changes/programs.ts";
-import { mapSides, type Sides } from "../regressions/cell-table.ts";
-import { NOTHING_MEASURED, type TooEarly, tooEarly } from "../regressions/compare-cells.ts";
+import { mapSides, type Sides } from "../regressions/row-table.ts";
+import { NOTHING_MEASURED, type TooEarly, tooEarly } from "../regressions/compare-aggregates.ts";
 import type { Finding } from "../regressions/finding.ts";
 import { asWord, isRegression } from "../verdicts.ts";
 import { MAX_POOLS, REPLACEMENT } from "../thresholds.ts";
@@ -125,18 +125,18 @@ function narrowed(
 
 /**
  * A leak may end its instances again and again. Their many short lives would be summed into
- * `SLOT_COUNT` groups, and blur into a flat line. So the matcher selects only that many instances,
- * those that lived longest.
+ * `INSTANCE_GROUP_COUNT` groups, and blur into a flat line. So the matcher selects only that many
+ * instances, those that lived longest.
  */
 function longestLives(instances: readonly LabeledUsage[], span: TimeSpan): string[] {
   const lifeOf = ({ firstMs, lastMs }: LabeledUsage): number =>
     Math.min(lastMs, span.end) - Math.max(firstMs, span.start);
   const name = INSTANCE_LABELS.find((each) => instances.every(({ labels }) => labels[each]));
-  if (!name || instances.length <= SLOT_COUNT || median(instances.map(lifeOf)) > lengthOf(span) / 2)
+  if (!name || instances.length <= INSTANCE_GROUP_COUNT || median(instances.map(lifeOf)) > lengthOf(span) / 2)
     return [];
   const longest = instances
     .toSorted((x, y) => lifeOf(y) - lifeOf(x))
-    .slice(0, SLOT_COUNT)
+    .slice(0, INSTANCE_GROUP_COUNT)
     .map(({ labels }) => labels[name]!);
   return [matcher(name, "=~", literalPattern(longest))];
 }

@@ -14,7 +14,7 @@ import {
   VERSION_LABELS,
 } from "@hearth/labels/identity";
 
-import { mapSides, type Sides } from "../regressions/cell-table.ts";
+import { mapSides, type Sides } from "../regressions/row-table.ts";
 import { FEW_VALUES, MAX_IMBALANCE, MIN_BUSY_RATIO } from "../thresholds.ts";
 
 /** The label values that select a pool. With none, it is the whole service. */

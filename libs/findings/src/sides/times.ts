@@ -7,8 +7,8 @@ import type { Usage } from "@hearth/analysis";
 import { median } from "@hearth/analysis/statistics";
 
 import { CPU_TIME, kindOf } from "../checked-types.ts";
-import { mapSides, type Sides } from "../regressions/cell-table.ts";
-import type { TooEarly } from "../regressions/compare-cells.ts";
+import { mapSides, type Sides } from "../regressions/row-table.ts";
+import type { TooEarly } from "../regressions/compare-aggregates.ts";
 import {
   EARLY_BASELINE_MS,
   EARLY_SIDE,

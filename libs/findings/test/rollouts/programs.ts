@@ -3,7 +3,7 @@ import type { LineTree } from "@hearth/analysis";
 import { mean, sum } from "@hearth/analysis/statistics";
 import type { Random } from "@hearth/runtime";
 
-import { CellBuilder } from "../cell-builder.ts";
+import { AggregateBuilder } from "../aggregate-builder.ts";
 import { CPU, readPrograms } from "../recorded-builds.ts";
 
 export type Build = "base" | "same" | "slow";
@@ -64,7 +64,7 @@ export function loadPrograms(): Program[] {
 
 function loadProgram({ file, name, same, slow, cost, endpoints }: (typeof RECORDINGS)[number]): Program {
   const { frames, nodes, builds } = readPrograms(`${file}.json.gz`)[name]!;
-  const builder = new CellBuilder();
+  const builder = new AggregateBuilder();
   const stacks: { node: number; endpoint: number }[] = [];
   const stackOf = (recorded: number): (typeof stacks)[number] => {
     if (recorded < 0) return { node: 0, endpoint: SHARED };

@@ -16,11 +16,11 @@ export function compareRuns(
   profileTypeId: string,
   costs?: Sides<number>,
 ): Comparison {
-  const { tree, cells } = joinRuns([...withPathsOf(runs.b, runs.a), ...runs.b]);
+  const { tree, aggregates } = joinRuns([...withPathsOf(runs.b, runs.a), ...runs.b]);
   const sideOf = (key: "a" | "b") => {
     const total = runs[key].reduce((sum, run) => sum + totalOf(run), 0);
     return {
-      cells: key === "a" ? cells.slice(0, runs.a.length) : cells.slice(runs.a.length),
+      aggregates: key === "a" ? aggregates.slice(0, runs.a.length) : aggregates.slice(runs.a.length),
       profileCount: runs[key].length,
       // `compareProfiles` compares totals per second, so we let each unit of work last one second.
       coveredMs: 1000 * (costs ? total / costs[key] : runs[key].length),

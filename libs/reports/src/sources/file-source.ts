@@ -4,8 +4,8 @@ import {
   joinRuns,
   reportLineCosts,
   sumLines,
-  sumCells,
-  type CellProfile,
+  sumAggregates,
+  type AggregatedProfile,
   type LineCosts,
   type ProfileAnalysis,
   type Run,
@@ -41,7 +41,7 @@ export class FileSource implements Source {
   readonly format: Format;
   readonly gaps: readonly string[];
   readonly #runs: readonly TypedCallTree[];
-  readonly #profile: CellProfile;
+  readonly #profile: AggregatedProfile;
   readonly #total: number;
   #functions: WeightedCallTree | undefined;
 
@@ -77,13 +77,13 @@ export class FileSource implements Source {
   }
 
   async analyze(options: ListOptions): Promise<ProfileAnalysis> {
-    const { tree, cells } = this.#profile;
-    this.#functions ??= identifyWeightedTree({ ...tree, self: sumCells(tree, cells) });
+    const { tree, aggregates } = this.#profile;
+    this.#functions ??= identifyWeightedTree({ ...tree, self: sumAggregates(tree, aggregates) });
     return analyzeProfile(this.#functions, { ...options, omitGraph: true, maxNodes: MAX_GRAPH_NODES });
   }
 
   async lines(functionName: string): Promise<LineCosts> {
-    return reportLineCosts(sumLines(this.#profile.tree, this.#profile.cells, functionName), []);
+    return reportLineCosts(sumLines(this.#profile.tree, this.#profile.aggregates, functionName), []);
   }
 
   async labels(): Promise<LabelBreakdown[]> {

@@ -1,7 +1,7 @@
 import { assertNever } from "@hearth/errors";
 import type { Accumulator } from "../leaf/sum/accumulator.ts";
 import type { LeafQuery, LeafRequest } from "../leaf/leaf-request.ts";
-import { cellsAccumulator } from "./cells/cells-query.ts";
+import { aggregatesAccumulator } from "./aggregates/aggregates-query.ts";
 import { labelNamesAccumulator, labelValuesAccumulator, seriesAccumulator } from "./labels/label-queries.ts";
 import { linesAccumulator } from "./lines/lines-query.ts";
 import { pprofAccumulator } from "./pprof/pprof-query.ts";
@@ -39,8 +39,8 @@ export function accumulatorOf(
       return profilesAccumulator(query, tables);
     case "pprof":
       return pprofAccumulator(query, leafTables);
-    case "cells":
-      return cellsAccumulator(query, leafTables, weighting);
+    case "aggregates":
+      return aggregatesAccumulator(query, leafTables, weighting);
     case "lines":
       return linesAccumulator(query, leafTables);
     case "dryRun":

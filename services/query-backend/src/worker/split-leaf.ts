@@ -121,7 +121,9 @@ export function readsStacks({ query }: Query): boolean {
     return true;
   if (selector?.frameFilter || (query.case === "timeSeries" && query.value.frameFilter)) return true;
   if (query.case === "timeSeries") return query.value.callSite.length + query.value.functions.length > 0;
-  return query.case === "tree" || query.case === "pprof" || query.case === "cells" || query.case === "lines";
+  return (
+    query.case === "tree" || query.case === "pprof" || query.case === "aggregates" || query.case === "lines"
+  );
 }
 
 /** Only plain sums are split. Limits, lists and guessing a service's own code need a whole leaf. */

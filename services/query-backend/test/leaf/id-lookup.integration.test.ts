@@ -66,7 +66,13 @@ function withoutIds({ meta, bytes }: StoredBlock): StoredBlock {
 /** The first three need no rows of a dataset that lacks the IDs. */
 function queriesFor(ids: Partial<SampleSelector>): LeafQuery[] {
   const selector = { ...create(SampleSelectorSchema), ...ids };
-  const cells = { optionalGroupBy: [], maxOptionalValues: 9, bySlot: false, maxCells: 99, maxSums: 99 };
+  const aggregates = {
+    optionalGroupBy: [],
+    maxOptionalValues: 9,
+    byInstanceGroup: false,
+    maxAggregates: 99,
+    maxSums: 99,
+  };
   return [
     queryOf("tree", { selector }),
     queryOf("pprof", { selector }),
@@ -75,7 +81,7 @@ function queriesFor(ids: Partial<SampleSelector>): LeafQuery[] {
     queryOf("timeSeries", { ...STEPS, selector, functions: ["a"] }),
     queryOf("usage", { selector, startMs: 0, stepMs: 1000, stepCount: 9, talliedType: "cpu" }),
     queryOf("lines", { selector, functionName: "a" }),
-    queryOf("cells", { ...STEPS, ...cells, selector }),
+    queryOf("aggregates", { ...STEPS, ...aggregates, selector }),
   ];
 }
 
@@ -94,7 +100,7 @@ function comparable(report: Report): unknown {
   const { case: kind, value } = report.report;
   // The count of values tells what reading costs, so it does change.
   if (kind === "usage") return { ...valueOf(report, "usage"), valueCount: 0 };
-  if (kind !== "cells" || value.cellCount === 0) return contentOf(report);
+  if (kind !== "aggregates" || value.aggregateCount === 0) return contentOf(report);
   return sketchRows(decodeProfileColumns(value.columns)).toSorted((a, b) => a.timeMs - b.timeMs);
 }
 

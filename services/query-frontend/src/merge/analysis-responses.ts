@@ -22,7 +22,7 @@ import { encodeResult } from "../encode-result.ts";
 import { reportOutliers } from "./findings/outliers-response.ts";
 import { analyzeFunctions, decodeReduced, totalsByService } from "./functions/function-data.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import { decodeComparison } from "./cells/decode-comparison.ts";
+import { decodeComparison } from "./aggregates/decode-comparison.ts";
 import { decodeHistory } from "./functions/decode-history.ts";
 import { decodeUsage } from "./usage/decode-usage.ts";
 import { mergeProfileLists } from "./profiles/profile-list.ts";

@@ -5,7 +5,7 @@ import type { LocatedPeak } from "@hearth/findings";
 import type { StoredRegression } from "@hearth/findings/service-contract";
 
 import type { OutliersTask } from "./findings/findings-task.ts";
-import type { ComparisonInputs } from "./cells/decode-comparison.ts";
+import type { ComparisonInputs } from "./aggregates/decode-comparison.ts";
 import type { FunctionData } from "./functions/function-data.ts";
 import type { UsageReports } from "./usage/decode-usage.ts";
 
@@ -68,10 +68,11 @@ export function analysisBuffers(task: AnalysisTask): readonly Uint8Array[] {
   if (task.type === "findings") return [];
   if (task.type === "comparison")
     return [
-      ...[task.a, task.b].flatMap(({ cells, usage }) => [...cells, ...usage.reports]),
+      ...[task.a, task.b].flatMap(({ aggregates, usage }) => [...aggregates, ...usage.reports]),
       ...(task.whole ? functionBuffers(task.whole) : []),
     ];
-  if (task.type === "peak") return task.inputs ? [...task.inputs.a.cells, ...task.inputs.b.cells] : [];
+  if (task.type === "peak")
+    return task.inputs ? [...task.inputs.a.aggregates, ...task.inputs.b.aggregates] : [];
   if (task.type === "profile") return functionBuffers(task.data);
   if (task.type === "top-functions") return [...task.byType.values()].flatMap(functionBuffers);
   if ("reports" in task) return task.reports;

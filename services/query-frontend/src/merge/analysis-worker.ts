@@ -11,7 +11,7 @@ import {
   hashVersions,
   measurePair,
   review,
-  scanCells,
+  scanAggregates,
 } from "./findings/findings-responses.ts";
 import type { ReviewTask } from "./findings/findings-task.ts";
 import { locatePeakIn } from "./usage/locate-peak.ts";
@@ -47,7 +47,7 @@ export const peak = workerTask(locatePeakIn);
 
 export const check = workerTask(measurePair);
 
-export const scan = workerTask(scanCells);
+export const scan = workerTask(scanAggregates);
 
 export const overview = workerTask(overviewOf);
 

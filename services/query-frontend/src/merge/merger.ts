@@ -234,7 +234,7 @@ export class Merger implements AsyncDisposable {
 
   /** Compares the profiles of one pair of selections from {@link sides}. */
   check(task: MeasureTask, call: MergeCall): Promise<Finding> {
-    const buffers = [...task.inputs.a.cells, ...task.inputs.b.cells];
+    const buffers = [...task.inputs.a.aggregates, ...task.inputs.b.aggregates];
     return this.#analyze(buffers, call, (signal, share) =>
       this.#analysisPool.run("check", task, ownBuffers(buffers), signal, share),
     );
@@ -242,7 +242,7 @@ export class Merger implements AsyncDisposable {
 
   /** Finds the times at which the shares of one version's functions changed. */
   scan(task: ScanTask, call: MergeCall): Promise<Scan> {
-    const buffers = task.cells;
+    const buffers = task.aggregates;
     return this.#analyze(buffers, call, (signal, share) =>
       this.#analysisPool.run("scan", task, ownBuffers(buffers), signal, share),
     );

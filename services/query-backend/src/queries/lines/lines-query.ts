@@ -20,15 +20,15 @@ export function linesAccumulator(query: LinesQuery, { tables, symbols }: LeafTab
     const picked = pickSymbols(table.view(), sums.compact());
     const builder = new LineTreeBuilder();
     const nodeOf = builder.merge(picked.symbols);
-    const cells = Array.from(sums.groups, ([group, { stacktraces, values, count }]) => ({
+    const aggregates = Array.from(sums.groups, ([group, { stacktraces, values, count }]) => ({
       group,
       labels: Object.fromEntries(groups.labelsOf(group).map(({ name, value }) => [name, value])),
       nodes: stacktraces.subarray(0, count).map((stack) => nodeOf[picked.remap[stack]!]!),
       values,
     }));
-    for (const [i, lines] of sumLines(builder.build(), cells, query.functionName).entries()) {
-      const before = results.get(cells[i]!.group);
-      results.set(cells[i]!.group, before ? addLineSums([before, lines]) : lines);
+    for (const [i, lines] of sumLines(builder.build(), aggregates, query.functionName).entries()) {
+      const before = results.get(aggregates[i]!.group);
+      results.set(aggregates[i]!.group, before ? addLineSums([before, lines]) : lines);
     }
   };
   return {

@@ -22,8 +22,8 @@ import type { ResponseLimit } from "@hearth/runtime";
 
 import { SERVICE_NAME_LABEL } from "../../request/selectors.ts";
 import { encodeResult } from "../../encode-result.ts";
-import { decodeCells } from "../cells/decode-cells.ts";
-import { decodeComparison } from "../cells/decode-comparison.ts";
+import { decodeAggregates } from "../aggregates/decode-aggregates.ts";
+import { decodeComparison } from "../aggregates/decode-comparison.ts";
 import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
 import type { MeasureTask, ReviewTask, ScanTask, SidesTask } from "./findings-task.ts";
 import type { EncodedLabelSets } from "../labels/label-sets-response.ts";
@@ -131,8 +131,11 @@ export function measurePair({ inputs, ...options }: MeasureTask): Finding {
   );
 }
 
-export function scanCells({ scan, cells, ...options }: ScanTask): Scan {
-  return finishScan(scan, decodeCells(cells), { ...options, isGauge: isGauge(options.profileTypeId) });
+export function scanAggregates({ scan, aggregates, ...options }: ScanTask): Scan {
+  return finishScan(scan, decodeAggregates(aggregates), {
+    ...options,
+    isGauge: isGauge(options.profileTypeId),
+  });
 }
 
 /** A regression is stored for longer than its check, so it supplies the check once that is gone. */

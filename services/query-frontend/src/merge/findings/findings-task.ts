@@ -4,8 +4,8 @@ import type { KnownResults } from "@hearth/findings/service-contract";
 import type { Encoding } from "@hearth/runtime";
 
 import type { Matcher } from "../../request/selectors.ts";
-import type { EncodedCells } from "../cells/decode-cells.ts";
-import type { ComparisonInputs } from "../cells/decode-comparison.ts";
+import type { EncodedAggregates } from "../aggregates/decode-aggregates.ts";
+import type { ComparisonInputs } from "../aggregates/decode-comparison.ts";
 import type { UsageReports } from "../usage/decode-usage.ts";
 
 /** Plans the regression checks of all services, and reports the results that are known. */
@@ -36,7 +36,7 @@ export interface MeasureTask {
 
 export interface ScanTask {
   readonly scan: Scan;
-  readonly cells: EncodedCells;
+  readonly aggregates: EncodedAggregates;
   readonly profileTypeId: string;
   readonly prefixes: readonly string[];
 }

@@ -3,7 +3,7 @@ import {
   type AnalysisOptions,
   analyzeProfile,
   analyzeTotals,
-  type Cell,
+  type Aggregate,
   compareText,
   decodeTotals,
   FOLDED_NAME,
@@ -21,7 +21,7 @@ import {
   type ProfileAnalysis,
   selfByFunctionNode,
   type ServiceTotals,
-  sumCells,
+  sumAggregates,
   sumFunctions,
   totalsOf,
   TotalsSum,
@@ -61,13 +61,15 @@ export function overviewOf(input: {
   byService: boolean;
 }): Overview {
   const { tree, sides } = decodeFrames(input.frames);
-  const totals = sides.map((cells) => sumCells(tree, cells).reduce((sum, value) => sum + value, 0));
+  const totals = sides.map((aggregates) =>
+    sumAggregates(tree, aggregates).reduce((sum, value) => sum + value, 0),
+  );
   if (!input.byService) {
     const index = indexFunctions(functionTreeOf({ tree, sides }), input);
     return { rules: { "": rulesOf(index) }, ownCode: index.ownCode, totals };
   }
   const rules = new Map<string, string>();
-  for (const [service, index] of indexServices({ tree, cells: sides.flat() }, input.prefixes))
+  for (const [service, index] of indexServices({ tree, aggregates: sides.flat() }, input.prefixes))
     if (index.tree.parent.length >= MIN_SERVICE_NODES) rules.set(service, rulesOf(index));
   return { rules: Object.fromEntries(rules), totals };
 }
@@ -112,7 +114,7 @@ export function* totalsByService(data: FunctionData, prefixes: readonly string[]
     return;
   }
   const { tree, sides } = decodeFrames([data.frames]);
-  for (const [service, index] of indexServices({ tree, cells: sides.flat() }, prefixes))
+  for (const [service, index] of indexServices({ tree, aggregates: sides.flat() }, prefixes))
     yield [service, totalsIn(index)];
 }
 
@@ -212,8 +214,8 @@ function alignTrees(
 
 interface FrameTree {
   readonly tree: LineTree;
-  /** Each side has one cell (a list of sums by node) for each service. */
-  readonly sides: readonly Cell[][];
+  /** Each side has one aggregate (a list of sums by node) for each service. */
+  readonly sides: readonly Aggregate[][];
 }
 
 /** Takes out the nodes of the services. The value of a folded node goes to its parent. */
@@ -238,7 +240,7 @@ function decodeFrames(reports: Reports): FrameTree {
     );
     return Array.from(byService, ([service, nodes]) => ({
       labels: { service_name: service },
-      slot: 0,
+      instanceGroup: 0,
       startMs: 0,
       profileCount: 0,
       nodes: nodes.map((node) => moved[node]!),
@@ -250,8 +252,8 @@ function decodeFrames(reports: Reports): FrameTree {
 
 function functionTreeOf({ tree, sides }: FrameTree): WeightedCallTree {
   const functions = identifyFunctions(tree);
-  const selfOf = (cells: readonly Cell[]): Float64Array =>
-    selfByFunctionNode(functions, sumCells(tree, cells));
+  const selfOf = (aggregates: readonly Aggregate[]): Float64Array =>
+    selfByFunctionNode(functions, sumAggregates(tree, aggregates));
   return {
     ...functions,
     self: selfOf(sides.flat()),

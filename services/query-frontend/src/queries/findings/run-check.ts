@@ -1,4 +1,4 @@
-import { cellStepMs } from "@hearth/analysis/cell-layout";
+import { aggregateStepMs } from "@hearth/analysis/aggregate-layout";
 import { isGauge } from "@hearth/analysis/usage";
 import type {
   ComparedSelection,
@@ -13,9 +13,9 @@ import { ALLOCATION_TYPES, blamesCollector, withAllocator } from "@hearth/findin
 import type { CheckOutcome } from "@hearth/findings/service-contract";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 
-import { fetchComparison } from "../cells/comparison-query.ts";
+import { fetchComparison } from "../aggregates/comparison-query.ts";
 import type { SampleSelection } from "../analysis-request.ts";
-import { fetchCells, fetchCellUsage, sampleOf } from "../cells/cells-query.ts";
+import { fetchAggregates, fetchAggregateUsage, sampleOf } from "../aggregates/aggregates-query.ts";
 import { fetchLabelValues } from "../labels/label-queries.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
@@ -49,22 +49,25 @@ export async function runCheck(
   return { result, usedIndexes, warning: call.warnings.header };
 }
 
-/** Searches one version for changes, in cells (profiles summed by labels and time bucket). */
+/** Searches one version for changes, in aggregates (profiles summed by labels and time bucket). */
 async function runScan(reader: Reader, scan: Scan): Promise<Scan> {
   const { frontend, profileTypeId, prefixes, call } = reader;
   const { side } = scan;
-  const stepMs = isGauge(profileTypeId) ? cellStepMs(side.end - side.start, true) : SCAN_STEP_MS;
+  const stepMs = isGauge(profileTypeId) ? aggregateStepMs(side.end - side.start, true) : SCAN_STEP_MS;
   const [selection, buckets] = [selectionOf(reader, side), { stepMs, maxStepMs: stepMs }];
-  const { sample } = sampleOf(await fetchCellUsage(frontend, selection, call), buckets);
-  const [cells] = await fetchCells(frontend, [{ ...selection, sample }], buckets, call);
-  return frontend.merger.scan({ scan, cells: cells!, profileTypeId, prefixes }, call);
+  const { sample } = sampleOf(await fetchAggregateUsage(frontend, selection, call), buckets);
+  const [aggregates] = await fetchAggregates(frontend, [{ ...selection, sample }], buckets, call);
+  return frontend.merger.scan({ scan, aggregates: aggregates!, profileTypeId, prefixes }, call);
 }
 
 /** Picks comparable sides, measures each pair, and concludes (docs/internals/finding-method.md). */
 async function runComparison(reader: Reader, plan: PlannedComparison): Promise<FinishedComparison> {
   const { frontend, profileTypeId, call } = reader;
   const fetchInstances = (side: ComparedSelection) =>
-    fetchCellUsage(frontend, selectionOf(reader, side), call, { grid: instanceGrid(plan), byInstance: true });
+    fetchAggregateUsage(frontend, selectionOf(reader, side), call, {
+      grid: instanceGrid(plan),
+      byInstance: true,
+    });
   const [a, b] = await Promise.all([fetchInstances(plan.a), fetchInstances(plan.b)]);
   const chosen = await frontend.merger.sides({ question: { ...plan, profileTypeId }, a, b }, call);
 

@@ -1,4 +1,4 @@
-import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
+import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
 import { isGauge, isWaiting } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { LabelChange } from "@hearth/findings";
@@ -12,7 +12,7 @@ import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { type Matcher, parseProfileType } from "../../request/selectors.ts";
 import { type SampleSelection, selectionOf } from "../analysis-request.ts";
-import { fetchComparison } from "../cells/comparison-query.ts";
+import { fetchComparison } from "../aggregates/comparison-query.ts";
 import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
 import { fetchRateDuration, fetchTotalUsage, withTimeWeights } from "../usage/weighting.ts";

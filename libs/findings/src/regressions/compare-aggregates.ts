@@ -1,18 +1,18 @@
 /*
- * Compares the cells (profiles summed by labels, group of instances and time bucket) of an older
+ * Compares the aggregates (profiles summed by labels, instance group and time bucket) of an older
  * side A and a newer side B, and returns a finding: a verdict with its causes. Gauges and lock
  * waits have their own tests. All other types get their verdict from `evaluate.ts`, which four
  * things can overrule. It becomes "unclear" if load could explain a longer wait, if the sides'
  * names don't match, or if "faster" came with a new runtime. It becomes "slower" if the garbage
  * collector works harder.
  */
-import type { Cell, LineTree } from "@hearth/analysis";
+import type { Aggregate, LineTree } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { blindSpotOf } from "../blind-spot.ts";
 import { MIN_CHANGE, MIN_LEAK_GROWTH, MIN_SIDE_MS } from "../thresholds.ts";
 import { attribute } from "./attribution.ts";
-import { mapSides, type Sides, totalOf } from "./cell-table.ts";
+import { mapSides, type Sides, totalOf } from "./row-table.ts";
 import { commitsUrlOf, runtimeChangeOf } from "./builds.ts";
 import { Causes } from "./causes.ts";
 import { testCollector } from "./collector.ts";
@@ -26,8 +26,8 @@ import { type Details, type Subject, summarize } from "./summary.ts";
 import { type TestedUnit, testTogether, type UnitTests } from "./unit-significance.ts";
 import { doubtWaits, isLockTime, evaluateLocks } from "./waits.ts";
 
-/** Cells are grouped by the endpoint labels, and both sides have the same time buckets. */
-export interface ComparedCells extends Sides<readonly Cell[]> {
+/** Aggregates are grouped by the endpoint labels, and both sides have the same time buckets. */
+export interface ComparedAggregates extends Sides<readonly Aggregate[]> {
   readonly tree: LineTree;
   readonly isGauge: boolean;
 }
@@ -69,7 +69,7 @@ export const NO_SAMPLES: Finding = {
  * Tells whether the same work costs more in B than in A, and where. The verdict for a gauge is
  * never "slower" or "faster", because a heap does not follow the load as CPU time does.
  */
-export function compareCells(sides: ComparedCells, options: FindingOptions): Finding {
+export function compareAggregates(sides: ComparedAggregates, options: FindingOptions): Finding {
   if (totalOf(sides.a) === 0 || totalOf(sides.b) === 0) return NO_SAMPLES;
   const attribution = attribute(sides.tree, [...sides.a, ...sides.b], options, sides.a);
   return findingOf(measure(attribution, sides, options.totalChange), sides, options);
@@ -82,7 +82,11 @@ export function tooEarly({ measuredMs, hasPredecessorEnded }: TooEarly): Finding
   return { ...NOTHING_MEASURED, verdict: "too_early", summary };
 }
 
-export function findingOf(measurement: Measurement, sides: ComparedCells, options: FindingOptions): Finding {
+export function findingOf(
+  measurement: Measurement,
+  sides: ComparedAggregates,
+  options: FindingOptions,
+): Finding {
   const { tests, steadyLoad, isSideBySide } = measurement;
   const { details, ...outcome } = sides.isGauge
     ? describeGauge(measurement, sides, options)
@@ -125,7 +129,11 @@ export function leakVerdict(
       };
 }
 
-function describeGauge({ attribution }: Measurement, sides: ComparedCells, options: FindingOptions): Outcome {
+function describeGauge(
+  { attribution }: Measurement,
+  sides: ComparedAggregates,
+  options: FindingOptions,
+): Outcome {
   const leak = findLeak(attribution, sides);
   const details = leak ? { leak } : { oldLeak: findOldLeak(attribution, sides) };
   const outcome = { ...leakVerdict(leak?.cause, options.totalChange), details };

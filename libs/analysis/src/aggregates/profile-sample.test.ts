@@ -40,15 +40,15 @@ describe("a sample of profiles", () => {
     { instances: 20, valuesPerProfile: 700 },
     { instances: 200, valuesPerProfile: 700 },
     { instances: 200, valuesPerProfile: 700, isAligned: true },
-  ])("has about 300,000 values from all time buckets and slots, of %o", (fleet) => {
+  ])("has about 300,000 values from all time buckets and instance groups, of %o", (fleet) => {
     const chosen = chosenOf(fleet);
     expect(Math.abs((chosen.length * fleet.valuesPerProfile) / 300_000 - 1)).toBeLessThan(0.15);
     const smallest = (groups: Map<number, unknown[]>): number =>
       Math.min(...Array.from(groups.values(), ({ length }) => (length * groups.size) / chosen.length));
     const buckets = Map.groupBy(chosen, ({ timeMs }) => Math.floor(timeMs / BUCKET_MS));
-    const slots = Map.groupBy(chosen, ({ instance }) => instance % 4);
-    expect([buckets.size, slots.size]).toEqual([12, 4]);
-    expect(Math.min(smallest(buckets), smallest(slots))).toBeGreaterThan(0.5);
+    const instanceGroups = Map.groupBy(chosen, ({ instance }) => instance % 4);
+    expect([buckets.size, instanceGroups.size]).toEqual([12, 4]);
+    expect(Math.min(smallest(buckets), smallest(instanceGroups))).toBeGreaterThan(0.5);
   });
 
   it("lies in a small part of the time, so that most pages need not be read", () => {

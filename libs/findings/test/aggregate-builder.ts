@@ -1,9 +1,9 @@
-import type { Cell, LineTree } from "@hearth/analysis";
+import type { Aggregate, LineTree } from "@hearth/analysis";
 
 export type Frame = readonly [name: string, file: string, line: number];
 
-/** Builds cells that share one tree. */
-export class CellBuilder {
+/** Builds aggregates that share one tree. */
+export class AggregateBuilder {
   readonly #tree = { names: [""], files: [""], parent: [0], name: [0], line: [0] };
   readonly #functions = new Map<string, number>();
   readonly #nodes = new Map<string, number>();
@@ -33,11 +33,14 @@ export class CellBuilder {
     return this.#nodes.get(nodeKey)!;
   }
 
-  cell(samples: readonly (readonly [stack: readonly Frame[], value: number])[], where: Partial<Cell>): Cell {
+  aggregate(
+    samples: readonly (readonly [stack: readonly Frame[], value: number])[],
+    where: Partial<Aggregate>,
+  ): Aggregate {
     const present = samples.filter(([, value]) => value > 0);
     return {
       labels: {},
-      slot: 0,
+      instanceGroup: 0,
       startMs: 0,
       profileCount: 1,
       ...where,

@@ -1,6 +1,6 @@
 import { compileDeletion } from "@hearth/block/deletions";
 import { decodeProfileColumns, profilesInRow } from "@hearth/profile";
-import type { CellsReport } from "@hearth/proto/hearth/query/v1";
+import type { AggregatesReport } from "@hearth/proto/hearth/query/v1";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { type RowSketch, sketchRows } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
@@ -16,7 +16,7 @@ import { type QueryFields, queryOf } from "../../../test/support/leaf-requests.t
 import { valueOf } from "../../../test/support/read-reports.ts";
 
 const START = 19_676 * 1440 * MINUTE_MS;
-const ONE_CELL = { maxOptionalValues: 10, maxCells: 100, maxSums: 100 };
+const ONE_AGGREGATE = { maxOptionalValues: 10, maxAggregates: 100, maxSums: 100 };
 
 /** Four profiles, one per minute, from two pods. A sample label splits each into two rows. */
 const ROWS = [0, 1, 2, 3].flatMap((id) =>
@@ -33,18 +33,18 @@ const ROWS = [0, 1, 2, 3].flatMap((id) =>
 
 async function reportOf(
   blocks: readonly StoredBlock[],
-  query: QueryFields<"cells">,
+  query: QueryFields<"aggregates">,
   request: Partial<LeafRequest> = {},
-): Promise<CellsReport> {
+): Promise<AggregatesReport> {
   const { reports } = await runQueries(blocks, {
-    queries: [queryOf("cells", { ...ONE_CELL, ...query })],
+    queries: [queryOf("aggregates", { ...ONE_AGGREGATE, ...query })],
     ...request,
   });
-  return valueOf(reports[0]!, "cells");
+  return valueOf(reports[0]!, "aggregates");
 }
 
-/** Describes each cell as `profiles × total`. */
-function described({ columns }: CellsReport): string[] {
+/** Describes each aggregate as `profiles × total`. */
+function described({ columns }: AggregatesReport): string[] {
   const decoded = decodeProfileColumns(columns);
   return sketchRows(decoded).map(
     ({ samples }, row) =>
@@ -52,27 +52,27 @@ function described({ columns }: CellsReport): string[] {
   );
 }
 
-describe("the cells query", () => {
+describe("the aggregates query", () => {
   const compacted = () => mergedTo(2, [segment(ROWS, 0)]);
 
   it.each([
-    { name: "one cell", query: {}, cells: ["4 × 88"] },
-    { name: "a bucket around the dataset", query: { stepMs: BigInt(5 * MINUTE_MS) }, cells: ["4 × 88"] },
+    { name: "one aggregate", query: {}, aggregates: ["4 × 88"] },
+    { name: "a bucket around the dataset", query: { stepMs: BigInt(5 * MINUTE_MS) }, aggregates: ["4 × 88"] },
     {
       name: "a function filter",
       query: { selector: { withoutFunctions: ["work"] } },
-      cells: ["4 × 8"],
+      aggregates: ["4 × 8"],
     },
-    { name: "a sample label", query: { optionalGroupBy: ["route"] }, cells: ["4 × 44", "4 × 44"] },
-    { name: "instances", query: { bySlot: true }, cells: ["2 × 44", "2 × 44"] },
-    { name: "time buckets", query: { stepMs: BigInt(2 * MINUTE_MS) }, cells: ["2 × 44", "2 × 44"] },
+    { name: "a sample label", query: { optionalGroupBy: ["route"] }, aggregates: ["4 × 44", "4 × 44"] },
+    { name: "instances", query: { byInstanceGroup: true }, aggregates: ["2 × 44", "2 × 44"] },
+    { name: "time buckets", query: { stepMs: BigInt(2 * MINUTE_MS) }, aggregates: ["2 × 44", "2 × 44"] },
     {
       name: "a span",
       query: { selector: { spanIds: [Uint8Array.of(7, 0, 0, 0, 0, 0, 0, 0)] } },
-      cells: ["4 × 80"],
+      aggregates: ["4 × 80"],
     },
-  ])("sums a dataset for $name", async ({ query, cells }) => {
-    expect(described(await reportOf(await compacted(), query))).toEqual(cells);
+  ])("sums a dataset for $name", async ({ query, aggregates }) => {
+    expect(described(await reportOf(await compacted(), query))).toEqual(aggregates);
   });
 
   it("counts a profile once that is both in a block and in a segment", async () => {
@@ -95,7 +95,7 @@ describe("the cells query", () => {
 
   it("counts the profiles that downsampling has summed", async () => {
     const blocks = await mergedOnce(await mergedTo(3, [segment(ROWS, 0)]), 5);
-    expect(described(await reportOf(blocks, { bySlot: true }))).toEqual(["2 × 44", "2 × 44"]);
+    expect(described(await reportOf(blocks, { byInstanceGroup: true }))).toEqual(["2 × 44", "2 × 44"]);
   });
 
   it("keeps sums that need more than 52 bits", async () => {
@@ -104,12 +104,12 @@ describe("the cells query", () => {
   });
 
   it.each([
-    { name: "cells", query: { maxCells: 1 } },
+    { name: "aggregates", query: { maxAggregates: 1 } },
     { name: "sums", query: { maxSums: 7 } },
   ])("gives up if there are too many $name", async ({ query }) => {
     const report = await reportOf([segment(ROWS, 0)], { stepMs: BigInt(MINUTE_MS), ...query });
     expect(report.columns).toHaveLength(0);
-    expect(report.cellCount).toBe(query.maxCells ? 2 : 4);
+    expect(report.aggregateCount).toBe(query.maxAggregates ? 2 : 4);
   });
 
   it("stops collecting the values of crowded labels, and names all of these labels", async () => {
@@ -118,7 +118,7 @@ describe("the cells query", () => {
       labels: { a: `${id}`, b: `${id >> 2}`, service_name: "shop" },
     }));
     const report = await reportOf([segment(rows, 0)], { optionalGroupBy: ["a", "b"] });
-    expect(report).toMatchObject({ columns: { length: 0 }, cellCount: 10 });
+    expect(report).toMatchObject({ columns: { length: 0 }, aggregateCount: 10 });
     expect(report.optionalValues.map(({ name }) => name).join("")).toBe("a".repeat(11) + "b".repeat(11));
   });
 });

@@ -1,7 +1,7 @@
 import { PairInterner, PrefixTree } from "@hearth/symbols";
 
 import { largest } from "../statistics.ts";
-import type { Cell, CellProfile, LineTree } from "./cell-profile.ts";
+import type { Aggregate, AggregatedProfile, LineTree } from "./aggregated-profile.ts";
 
 /** The samples of one run of a program, as a file has them. */
 export interface Run {
@@ -11,13 +11,15 @@ export interface Run {
   readonly sampleValue: number;
 }
 
-/** Merges the runs' trees. Run `i` keeps its values in `cells[i]`, and counts as one instance. */
-export function joinRuns(runs: readonly Run[]): CellProfile {
+/**
+ * Merges the runs' trees. Run `i` keeps its values in `aggregates[i]`, and counts as one instance.
+ */
+export function joinRuns(runs: readonly Run[]): AggregatedProfile {
   const indexes = new Map([["\0", 0]]);
   const [names, files] = [[""], [""]];
   const [frames, nodes] = [new PairInterner(), new PrefixTree()];
   frames.intern(0, 0);
-  const cells = runs.map(({ tree, sampleValue }, slot): Cell => {
+  const aggregates = runs.map(({ tree, sampleValue }, instanceGroup): Aggregate => {
     const nameOf = tree.names.map((name, i) => {
       const key = `${name}\0${tree.files[i]}`;
       if (!indexes.has(key)) {
@@ -31,13 +33,21 @@ export function joinRuns(runs: readonly Run[]): CellProfile {
       const frame = frames.intern(nameOf[tree.name[node]!]!, tree.line[node]!);
       nodeOf[node] = nodes.child(nodeOf[tree.parent[node]!]!, frame);
     }
-    return { labels: {}, slot, startMs: 0, profileCount: 1, nodes: nodeOf, values: tree.self, sampleValue };
+    return {
+      labels: {},
+      instanceGroup,
+      startMs: 0,
+      profileCount: 1,
+      nodes: nodeOf,
+      values: tree.self,
+      sampleValue,
+    };
   });
   const frame = nodes.frame.subarray(0, nodes.count);
   const [name, line] = [frames.first, frames.second].map((column) => frame.map((each) => column[each]!));
   return {
     tree: { names, files, parent: nodes.parent.subarray(0, nodes.count), name: name!, line: line! },
-    cells,
+    aggregates,
   };
 }
 

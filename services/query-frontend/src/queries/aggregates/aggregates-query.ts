@@ -1,11 +1,11 @@
 import type { PlanReader, Query } from "../../execute/query-attempt.ts";
 import { mergeUsage, planSample, type ProfileSample } from "@hearth/analysis";
-import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
+import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
 import { InvalidArgumentError } from "@hearth/errors";
-import type { CellsReport } from "@hearth/proto/hearth/query/v1";
+import type { AggregatesReport } from "@hearth/proto/hearth/query/v1";
 
 import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
-import type { EncodedCells } from "../../merge/cells/decode-cells.ts";
+import type { EncodedAggregates } from "../../merge/aggregates/decode-aggregates.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { profilesOf } from "../../request/sample-filter.ts";
@@ -15,8 +15,8 @@ import { decodeUsage, type UsageReports } from "../../merge/usage/decode-usage.t
 import { fetchUsage, type UsageQuery } from "../usage/usage-query.ts";
 import type { QueryScope } from "../../plan/query-scope.ts";
 
-/** Selects profiles to sum into cells: one per endpoint, slot (group of instances) and time. */
-export interface CellSelection extends SampleSelection {
+/** Selects profiles to sum into aggregates: one per endpoint, instance group and time. */
+export interface AggregateSelection extends SampleSelection {
   /** Undefined if all profiles are read. */
   readonly sample: ProfileSample | undefined;
   /** For an estimate, the plan that the caller has opened. */
@@ -26,14 +26,14 @@ export interface CellSelection extends SampleSelection {
 export interface TimeBuckets {
   /** Buckets start at multiples of the step. */
   readonly stepMs: number;
-  /** Allows steps up to this length if there would be too many cells otherwise. */
+  /** Allows steps up to this length if there would be too many aggregates otherwise. */
   readonly maxStepMs: number;
 }
 
-/** How profiles are divided into cells. */
-interface CellLayout extends TimeBuckets {
+/** How profiles are divided into aggregates. */
+interface AggregateLayout extends TimeBuckets {
   readonly optionalGroupBy: readonly string[];
-  readonly bySlot: boolean;
+  readonly byInstanceGroup: boolean;
 }
 
 /** A label with more values than this probably contains IDs. */
@@ -42,7 +42,7 @@ const MAX_OPTIONAL_VALUES = 100;
  * If the reports of a selection together exceed one of these limits, its layout is made coarser. In
  * the coarsest layout, they apply to each report.
  */
-const MAX_CELLS = 100_000;
+const MAX_AGGREGATES = 100_000;
 const MAX_SUMS = 8_000_000;
 /** With less memory, the limit on sums is lower, but it always leaves room for sampled profiles. */
 const MIN_SUMS = 1_000_000;
@@ -51,8 +51,8 @@ const PARTIAL_BYTES_PER_SUM = 32;
 /** Reading only some profiles is little work, and each further report repeats the symbols. */
 const MAX_SAMPLE_LEAVES = 3;
 
-/** Fetches the totals over time of the profiles that the cells of a selection stand for. */
-export function fetchCellUsage(
+/** Fetches the totals over time of the profiles that the aggregates of a selection stand for. */
+export function fetchAggregateUsage(
   frontend: QueryFrontend,
   { range, matchers, selector, weighting }: SampleSelection,
   call: MergeCall,
@@ -90,21 +90,24 @@ export function sampleOf(
 }
 
 /**
- * Fetches the cells of several selections, by endpoint, instance slot and time, for `decodeCells`
- * in the analysis thread. If one of them exceeds a limit, all are fetched again in a coarser
- * layout. Merging the cells here instead would count a profile several times.
+ * Fetches the aggregates of several selections, by endpoint, instance group and time, for
+ * `decodeAggregates` in the analysis thread. If one of them exceeds a limit, all are fetched again
+ * in a coarser layout. Merging the aggregates here instead would count a profile several times.
  *
  * @throws {InvalidArgumentError} if even the coarsest layout exceeds a limit.
  */
-export async function fetchCells(
+export async function fetchAggregates(
   frontend: QueryFrontend,
-  selections: readonly CellSelection[],
+  selections: readonly AggregateSelection[],
   buckets: TimeBuckets,
   call: MergeCall,
-): Promise<EncodedCells[]> {
+): Promise<EncodedAggregates[]> {
   const capacitySums = Math.ceil(frontend.settings.maxPartialResultsBytes / PARTIAL_BYTES_PER_SUM);
   const maxSums = Math.min(MAX_SUMS, Math.max(MIN_SUMS, capacitySums));
-  for (let layout: CellLayout = { ...buckets, optionalGroupBy: ENDPOINT_LABELS, bySlot: true }; ;) {
+  for (
+    let layout: AggregateLayout = { ...buckets, optionalGroupBy: ENDPOINT_LABELS, byInstanceGroup: true };
+    ;
+  ) {
     const sides = await Promise.all(
       selections.map((selection) => fetchReports(frontend, { ...selection, layout, maxSums }, call)),
     );
@@ -121,33 +124,33 @@ export async function fetchCells(
 
 async function fetchReports(
   frontend: QueryFrontend,
-  query: CellSelection & { readonly layout: CellLayout; readonly maxSums: number },
+  query: AggregateSelection & { readonly layout: AggregateLayout; readonly maxSums: number },
   call: MergeCall,
-): Promise<CellsReport[]> {
+): Promise<AggregatesReport[]> {
   const { selector = {}, sample, plan, layout, maxSums } = query;
-  const scope = cellScopeOf(query, call);
+  const scope = aggregateScopeOf(query, call);
   if (!scope) return [];
   // If a coarser layout is possible, the backends give up before their reports pile up here.
   const shareOf = (leafCount: number): number => (coarser(layout) ? Math.min(1, 3 / leafCount) : 1);
-  const cells = {
+  const aggregates = {
     selector,
     sample,
     optionalGroupBy: [...layout.optionalGroupBy],
     maxOptionalValues: MAX_OPTIONAL_VALUES,
-    bySlot: layout.bySlot,
+    byInstanceGroup: layout.byInstanceGroup,
     stepMs: BigInt(layout.stepMs),
-    maxCells: MAX_CELLS,
+    maxAggregates: MAX_AGGREGATES,
   };
   const queryOf = (leafCount: number): Query => ({
-    case: "cells",
-    value: { ...cells, maxSums: Math.ceil(maxSums * shareOf(leafCount)) },
+    case: "aggregates",
+    value: { ...aggregates, maxSums: Math.ceil(maxSums * shareOf(leafCount)) },
   });
   const reports = await (plan?.read(queryOf(plan.leafCount)) ??
     frontend.executor.run({ ...scope, ...(sample && { maxLeaves: MAX_SAMPLE_LEAVES }) }, queryOf, call));
-  return reports.flatMap(({ report }) => (report.case === "cells" ? [report.value] : []));
+  return reports.flatMap(({ report }) => (report.case === "aggregates" ? [report.value] : []));
 }
 
-export function cellScopeOf(
+export function aggregateScopeOf(
   { range, matchers, weighting }: SampleSelection,
   { tenants }: MergeCall,
 ): QueryScope | undefined {
@@ -165,12 +168,12 @@ export function cellScopeOf(
 function tooManyStacks(maxSums: number): Error {
   return new InvalidArgumentError(
     `one read has too many stacks or groups to analyze: stack_limit=${maxSums} ` +
-      `(follows -query-frontend.max-partial-results-size) group_limit=${MAX_CELLS}; ` +
+      `(follows -query-frontend.max-partial-results-size) group_limit=${MAX_AGGREGATES}; ` +
       "shorten the time range, or narrow the label selector",
   );
 }
 
-function crowdedLabels(reports: readonly CellsReport[]): string[] {
+function crowdedLabels(reports: readonly AggregatesReport[]): string[] {
   const byName = Map.groupBy(
     reports.flatMap(({ optionalValues }) => optionalValues),
     ({ name }) => name,
@@ -180,22 +183,22 @@ function crowdedLabels(reports: readonly CellsReport[]): string[] {
     .map(([name]) => name);
 }
 
-function isTooLarge(reports: readonly CellsReport[], maxSums: number): boolean {
+function isTooLarge(reports: readonly AggregatesReport[], maxSums: number): boolean {
   return (
     reports.some(hasGivenUp) ||
-    reports.reduce((sum, { cellCount }) => sum + cellCount, 0) > MAX_CELLS ||
+    reports.reduce((sum, { aggregateCount }) => sum + aggregateCount, 0) > MAX_AGGREGATES ||
     reports.reduce((sum, { sumCount }) => sum + sumCount, 0) > maxSums
   );
 }
 
-function hasGivenUp({ cellCount, columns }: CellsReport): boolean {
-  return cellCount > 0 && columns.length === 0;
+function hasGivenUp({ aggregateCount, columns }: AggregatesReport): boolean {
+  return aggregateCount > 0 && columns.length === 0;
 }
 
-/** Gives up detail: first in time, then the optional labels, and then the slots. */
-function coarser(layout: CellLayout): CellLayout | undefined {
-  const { stepMs, maxStepMs, optionalGroupBy, bySlot } = layout;
+/** Gives up detail: first in time, then the optional labels, and then the instance groups. */
+function coarser(layout: AggregateLayout): AggregateLayout | undefined {
+  const { stepMs, maxStepMs, optionalGroupBy, byInstanceGroup } = layout;
   if (4 * stepMs <= maxStepMs) return { ...layout, stepMs: 4 * stepMs };
   if (optionalGroupBy.length > 0) return { ...layout, optionalGroupBy: [] };
-  return bySlot ? { ...layout, bySlot: false } : undefined;
+  return byInstanceGroup ? { ...layout, byInstanceGroup: false } : undefined;
 }

@@ -1,5 +1,5 @@
 import type { AnalysisOptions } from "@hearth/analysis";
-import { cellStepMs } from "@hearth/analysis/cell-layout";
+import { aggregateStepMs } from "@hearth/analysis/aggregate-layout";
 import { isGauge } from "@hearth/analysis/usage";
 import { BUILD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -11,14 +11,14 @@ import type { SampleSelection } from "../analysis-request.ts";
 import { oneStep } from "../usage/usage-query.ts";
 import { fetchWeighted } from "../usage/weighting.ts";
 import {
-  fetchCells,
-  fetchCellUsage,
+  fetchAggregates,
+  fetchAggregateUsage,
   sampleOf,
-  type CellSelection,
+  type AggregateSelection,
   type TimeBuckets,
-  cellScopeOf,
-} from "./cells-query.ts";
-import type { ComparisonInputs } from "../../merge/cells/decode-comparison.ts";
+  aggregateScopeOf,
+} from "./aggregates-query.ts";
+import type { ComparisonInputs } from "../../merge/aggregates/decode-comparison.ts";
 import { joinEstimates } from "../../execute/query-attempt.ts";
 import { sampleTolerance } from "../../plan/query-scope.ts";
 
@@ -50,9 +50,9 @@ export async function fetchComparison(
     fetchWeighted(frontend, asked.b, profileTypeId, call),
   ]);
   const rangeMs = Math.max(lengthOf(a), lengthOf(b));
-  const buckets = { stepMs: cellStepMs(rangeMs, isGauge(profileTypeId)), maxStepMs: rangeMs / 2 };
+  const buckets = { stepMs: aggregateStepMs(rangeMs, isGauge(profileTypeId)), maxStepMs: rangeMs / 2 };
   const fetchBuilds = (side: SampleSelection) =>
-    fetchCellUsage(frontend, side, call, {
+    fetchAggregateUsage(frontend, side, call, {
       grid: oneStep(side.range),
       groupBy: [...new Set([VERSION_LABELS, ...Object.values(BUILD_LABELS)].flat())],
     });
@@ -70,7 +70,7 @@ export async function fetchComparison(
   }
 
   const usages = await Promise.all(
-    [a, b].map((side) => fetchCellUsage(frontend, side, call, { countsValues: true })),
+    [a, b].map((side) => fetchAggregateUsage(frontend, side, call, { countsValues: true })),
   );
   const isLarge = usages.some((usage) => sampleOf(usage, buckets).sample);
   const whole =
@@ -81,9 +81,9 @@ export async function fetchComparison(
     ...side,
     ...sampleOf(usages[i]!, buckets, side.selector && whole?.overview.totals[i]),
   }));
-  const cells = await fetchCells(frontend, sides, buckets, call);
+  const aggregates = await fetchAggregates(frontend, sides, buckets, call);
   const [inputsA, inputsB] = sides.map(({ sample, total }, i) => ({
-    cells: cells[i]!,
+    aggregates: aggregates[i]!,
     usage: usages[i]!,
     builds: builds[i]!,
     sampledTotal: sample && total,
@@ -93,8 +93,8 @@ export async function fetchComparison(
 
 /**
  * If a side exceeds the time budget, both are read from stored subsets of their samples. These are
- * small enough for the cells (stacks summed by labels and time bucket) to give the lists and graphs
- * too. Returns undefined if both sides can be exact.
+ * small enough for the aggregates (stacks summed by labels and time bucket) to give the lists and
+ * graphs too. Returns undefined if both sides can be exact.
  */
 function fetchEstimates(
   frontend: QueryFrontend,
@@ -103,7 +103,7 @@ function fetchEstimates(
   call: MergeCall,
 ) {
   const scopes = sides.map((side) => {
-    const scope = cellScopeOf(side, call);
+    const scope = aggregateScopeOf(side, call);
     return (
       scope && {
         ...scope,
@@ -117,8 +117,8 @@ function fetchEstimates(
   });
   return frontend.executor.withPlans(scopes, call, async (plans) => {
     if (!plans.some(({ isEstimate }) => isEstimate)) return undefined;
-    const usages = await Promise.all(sides.map((side) => fetchCellUsage(frontend, side, call)));
-    const planned = plans.map((plan, i): CellSelection => {
+    const usages = await Promise.all(sides.map((side) => fetchAggregateUsage(frontend, side, call)));
+    const planned = plans.map((plan, i): AggregateSelection => {
       const maxSamplingInterval = sampleOf(usages[i]!, buckets).total / SMALL_SIDE_SAMPLES;
       return {
         ...sides[i]!,
@@ -126,9 +126,9 @@ function fetchEstimates(
         plan: { ...plan, read: (query) => plan.read(query, maxSamplingInterval) },
       };
     });
-    const cells = await fetchCells(frontend, planned, buckets, call);
+    const aggregates = await fetchAggregates(frontend, planned, buckets, call);
     return plans.map(({ estimates }, i) => ({
-      cells: cells[i]!,
+      aggregates: aggregates[i]!,
       usage: usages[i]!,
       samplingInterval: joinEstimates(estimates).samplingInterval,
     }));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { sumCells } from "./cell-profile.ts";
+import { sumAggregates } from "./aggregated-profile.ts";
 import { joinRuns, withPathsOf, type Run } from "./join-runs.ts";
 
 /** Makes a run with one root function for each `[name, file, line]`. */
@@ -19,11 +19,11 @@ function runOf(...frames: (readonly [name: string, file: string, line?: number])
 
 describe("joinRuns", () => {
   it("shares the nodes that agree in name, file and line", () => {
-    const { tree, cells } = joinRuns([
+    const { tree, aggregates } = joinRuns([
       runOf(["f", "a.go", 1], ["f", "b.go", 1]),
       runOf(["f", "a.go", 2], ["f", "a.go", 1]),
     ]);
-    expect([...sumCells(tree, cells)]).toEqual([0, 2, 1, 1]);
+    expect([...sumAggregates(tree, aggregates)]).toEqual([0, 2, 1, 1]);
     expect(Array.from(tree.line)).toEqual([0, 1, 1, 2]);
   });
 });

@@ -1,9 +1,9 @@
 import { indexServices, reportTopFunctions, sumFunctions, totalsOf } from "@hearth/analysis";
-import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
+import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
 import { bench, group } from "mitata";
 
 import type { LeafQuery } from "../../services/query-backend/src/leaf/leaf-request.ts";
-import { decodeCells } from "../../services/query-frontend/src/merge/cells/decode-cells.ts";
+import { decodeAggregates } from "../../services/query-frontend/src/merge/aggregates/decode-aggregates.ts";
 import { depsOf, summedBlocks, runQuery, SAMPLES } from "../support/summed-blocks.ts";
 import { queryOf } from "../../services/query-backend/test/support/leaf-requests.ts";
 
@@ -11,17 +11,17 @@ const BLOCKS = 4;
 const PROFILES = 200;
 const SERVICES = 100;
 
-const ONE_CELL = { maxOptionalValues: 100, maxCells: Infinity, maxSums: Infinity };
+const ONE_AGGREGATE = { maxOptionalValues: 100, maxAggregates: Infinity, maxSums: Infinity };
 const LAYOUTS: Readonly<Record<string, LeafQuery>> = {
-  "one cell": queryOf("cells", ONE_CELL),
-  "a tenth of the profiles": queryOf("cells", {
-    ...ONE_CELL,
+  "one aggregate": queryOf("aggregates", ONE_AGGREGATE),
+  "a tenth of the profiles": queryOf("aggregates", {
+    ...ONE_AGGREGATE,
     sample: { periodMs: 75_000, windowMs: 7500, share: 1 },
   }),
-  "a comparison": queryOf("cells", {
-    ...ONE_CELL,
+  "a comparison": queryOf("aggregates", {
+    ...ONE_AGGREGATE,
     stepMs: 300_000n,
-    bySlot: true,
+    byInstanceGroup: true,
     optionalGroupBy: [...ENDPOINT_LABELS],
   }),
 };
@@ -35,13 +35,13 @@ const TOP_FUNCTIONS = {
   prices: { perCoreHour: 0, perGbHour: 0, currency: "" },
 } as const;
 
-/** Benchmarks the cells query in the backend, and what the frontend does with its report. */
+/** Benchmarks the aggregates query in the backend, and what the frontend does with its report. */
 export async function register(): Promise<void> {
   const blocks = summedBlocks({ blocks: BLOCKS, profiles: PROFILES });
   const cached = depsOf(blocks, 1 << 30);
   const columnsOf = async (query: LeafQuery): Promise<Uint8Array> => {
     const { report } = (await runQuery(query, blocks, cached)).reports[0]!;
-    return report.case === "cells" ? report.value.columns : new Uint8Array(0);
+    return report.case === "aggregates" ? report.value.columns : new Uint8Array(0);
   };
   const reports = await Promise.all(Object.values(LAYOUTS).map(columnsOf));
   group(`${BLOCKS} blocks of ${PROFILES} profiles of ${SAMPLES} samples`, () => {
@@ -50,12 +50,12 @@ export async function register(): Promise<void> {
       bench(name, () => runQuery(query, blocks, depsOf(blocks, 0)));
       bench(`${name}, cached`, () => runQuery(query, blocks, cached));
       bench(`${name}, decoding ${(reports[i]!.length / 1e6).toFixed(1)} MB`, () =>
-        decodeCells([reports[i]!]));
+        decodeAggregates([reports[i]!]));
     }
   });
-  const { tree, cells } = decodeCells([reports[0]!]);
+  const { tree, aggregates } = decodeAggregates([reports[0]!]);
   const fleet = Array.from({ length: SERVICES }, (_, i) => ({
-    ...cells[0]!,
+    ...aggregates[0]!,
     labels: { service_name: `s${i}` },
   }));
   group(
@@ -63,7 +63,7 @@ export async function register(): Promise<void> {
     () => {
       bench("top functions", () => {
         const services = Array.from(
-          indexServices({ tree, cells: fleet }, []),
+          indexServices({ tree, aggregates: fleet }, []),
           ([service, index]) => [service, totalsOf(index, sumFunctions(index, index.tree.self))] as const,
         );
         return reportTopFunctions([[TOP_FUNCTIONS.profileTypeId, services]], TOP_FUNCTIONS);

@@ -1,9 +1,8 @@
 /*
- * The tests work on tables. A row is one slot (a group of instances) in one time bucket, and a
- * column is a piece of code, such as a function. The scatter between the rows tells how noisy a
- * column is.
+ * The tests work on tables. A row is one instance group in one time bucket, and a column is a piece
+ * of code, such as a function. The scatter between the rows tells how noisy a column is.
  */
-import type { Cell } from "@hearth/analysis";
+import type { Aggregate } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 
 /** The two sides of a comparison. A is the older one. */
@@ -18,8 +17,8 @@ export type Column = Sides<Float64Array>;
 export type Layout = Sides<SideLayout>;
 
 export interface SideLayout {
-  /** The instance slot of each row. */
-  readonly slots: readonly number[];
+  /** The instance group of each row. */
+  readonly instanceGroups: readonly number[];
   /** The start of each row's time bucket, in ascending order. */
   readonly startsMs: readonly number[];
   readonly total: number;
@@ -31,9 +30,11 @@ export interface SideLayout {
   readonly profilesPerBucket?: number;
 }
 
-/** A side's cells (sums of profiles) by row. Cells that differ only in labels share a row. */
+/**
+ * A side's aggregates (sums of profiles) by row. Aggregates that differ only in labels share a row.
+ */
 export interface SideRows extends SideLayout {
-  readonly rows: readonly (readonly Cell[])[];
+  readonly rows: readonly (readonly Aggregate[])[];
 }
 
 /** In a mapping from nodes to columns, this marks a node that belongs to no column. */
@@ -46,55 +47,59 @@ export function mapSides<From, To>(
   return { a: convert(sides.a, "a"), b: convert(sides.b, "b") };
 }
 
-export function rowsOf(cells: readonly Cell[]): SideRows {
-  const sorted = cells.toSorted((x, y) => x.startMs - y.startMs || x.slot - y.slot);
-  const rows = [...Map.groupBy(sorted, ({ slot, startMs }) => `${startMs} ${slot}`).values()];
-  const buckets = [...Map.groupBy(rows, ([cell]) => cell!.startMs).values()];
+export function rowsOf(aggregates: readonly Aggregate[]): SideRows {
+  const sorted = aggregates.toSorted((x, y) => x.startMs - y.startMs || x.instanceGroup - y.instanceGroup);
+  const rows = [
+    ...Map.groupBy(sorted, ({ instanceGroup, startMs }) => `${startMs} ${instanceGroup}`).values(),
+  ];
+  const buckets = [...Map.groupBy(rows, ([aggregate]) => aggregate!.startMs).values()];
   return {
     rows,
     profilesPerBucket: Math.max(0, ...buckets.map((bucket) => sum(bucket.map(profileCountOf)))),
-    slots: rows.map(([cell]) => cell!.slot),
-    startsMs: rows.map(([cell]) => cell!.startMs),
-    total: totalOf(cells),
-    sampleValue: Math.max(sampleValueOf(cells), cells[0]?.samplingInterval ?? 0),
+    instanceGroups: rows.map(([aggregate]) => aggregate!.instanceGroup),
+    startsMs: rows.map(([aggregate]) => aggregate!.startMs),
+    total: totalOf(aggregates),
+    sampleValue: Math.max(sampleValueOf(aggregates), aggregates[0]?.samplingInterval ?? 0),
   };
 }
 
-/** The cells of a row divide the same profiles by endpoint, so their counts must not be added. */
-export function profileCountOf(row: readonly Cell[]): number {
+/**
+ * The aggregates of a row divide the same profiles by endpoint, so their counts must not be added.
+ */
+export function profileCountOf(row: readonly Aggregate[]): number {
   return Math.max(1, ...row.map(({ profileCount }) => profileCount));
 }
 
-export function totalOf(cells: readonly Cell[]): number {
-  return sum(cells.map(({ values }) => sum(values)));
+export function totalOf(aggregates: readonly Aggregate[]): number {
+  return sum(aggregates.map(({ values }) => sum(values)));
 }
 
 /**
  * Estimates the value of one sample, or returns 0. Stored profiles don't say how many samples they
  * have, but many rare stacks have exactly one. So we take the smallest value, if it is frequent.
  */
-function sampleValueOf(cells: readonly Cell[]): number {
-  if (cells[0]?.sampleValue) return cells[0].sampleValue;
+function sampleValueOf(aggregates: readonly Aggregate[]): number {
+  if (aggregates[0]?.sampleValue) return aggregates[0].sampleValue;
   let smallest = Infinity;
   let count = 0;
-  for (const { values } of cells) {
+  for (const { values } of aggregates) {
     for (let i = 0; i < values.length; i++) {
       if (values[i]! > 0 && values[i]! < smallest) [smallest, count] = [values[i]!, 0];
       if (values[i] === smallest) count++;
     }
   }
-  return count > 2 * cells.length ? smallest : 0;
+  return count > 2 * aggregates.length ? smallest : 0;
 }
 
 /**
  * Sums the rows of a side into `count` columns.
  *
- * @param columnOf - the column of each node of the cells' tree, or {@link NO_COLUMN}.
+ * @param columnOf - the column of each node of the aggregates' tree, or {@link NO_COLUMN}.
  */
 export function sumRows({ rows }: SideRows, columnOf: ArrayLike<number>, count: number): Float64Array[] {
   const columns = Array.from({ length: count }, () => new Float64Array(rows.length));
-  for (const [row, cells] of rows.entries()) {
-    for (const { nodes, values } of cells) {
+  for (const [row, aggregates] of rows.entries()) {
+    for (const { nodes, values } of aggregates) {
       for (let i = 0; i < nodes.length; i++) {
         const column = columnOf[nodes[i]!]!;
         if (column !== NO_COLUMN) columns[column]![row]! += values[i]!;
@@ -111,8 +116,8 @@ export function sumColumns(sides: Sides<SideRows>, columnOf: ArrayLike<number>, 
 }
 
 export function addColumns(layout: Layout, columns: readonly Column[]): Column {
-  return mapSides(layout, ({ slots }, side) => {
-    const sums = new Float64Array(slots.length);
+  return mapSides(layout, ({ instanceGroups }, side) => {
+    const sums = new Float64Array(instanceGroups.length);
     for (const column of columns)
       for (let row = 0; row < sums.length; row++) sums[row]! += column[side][row]!;
     return sums;

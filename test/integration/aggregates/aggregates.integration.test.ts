@@ -1,14 +1,14 @@
-import type { CellProfile, LineTree } from "@hearth/analysis";
-import { SLOT_COUNT } from "@hearth/analysis/cell-layout";
+import type { AggregatedProfile, LineTree } from "@hearth/analysis";
+import { INSTANCE_GROUP_COUNT } from "@hearth/analysis/aggregate-layout";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { fetchComparison } from "../../../services/query-frontend/src/queries/cells/comparison-query.ts";
-import { fetchCells } from "../../../services/query-frontend/src/queries/cells/cells-query.ts";
-import { decodeCells } from "../../../services/query-frontend/src/merge/cells/decode-cells.ts";
-import { decodeComparison } from "../../../services/query-frontend/src/merge/cells/decode-comparison.ts";
+import { fetchComparison } from "../../../services/query-frontend/src/queries/aggregates/comparison-query.ts";
+import { fetchAggregates } from "../../../services/query-frontend/src/queries/aggregates/aggregates-query.ts";
+import { decodeAggregates } from "../../../services/query-frontend/src/merge/aggregates/decode-aggregates.ts";
+import { decodeComparison } from "../../../services/query-frontend/src/merge/aggregates/decode-comparison.ts";
 import { callOf, START_MS, type TestFrontend } from "../../../services/query-frontend/test/fakes.ts";
 import { anySamples, CPU, frontendOver, STORAGES, sums, UNCOMPACTED } from "./stored-profiles.ts";
 
@@ -32,10 +32,10 @@ function sorted(labels: Record<string, string>): Record<string, string> {
   return Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-async function cellsOf({ frontend }: TestFrontend, stepMs: number): Promise<CellProfile> {
+async function aggregatesOf({ frontend }: TestFrontend, stepMs: number): Promise<AggregatedProfile> {
   const selection = { ...between(-1, 20), sample: undefined };
-  const [cells] = await fetchCells(frontend, [selection], { stepMs, maxStepMs: stepMs }, callOf());
-  return decodeCells(cells!);
+  const [aggregates] = await fetchAggregates(frontend, [selection], { stepMs, maxStepMs: stepMs }, callOf());
+  return decodeAggregates(aggregates!);
 }
 
 function stackOf(tree: LineTree, node: number): string {
@@ -44,7 +44,7 @@ function stackOf(tree: LineTree, node: number): string {
   return tree.parent[node] === 0 ? frame : `${stackOf(tree, tree.parent[node]!)};${frame}`;
 }
 
-describe("cells", () => {
+describe("aggregates", () => {
   const anyProfile = fc.record({
     minute: fc.nat(14),
     pod: fc.constantFrom("a", "b"),
@@ -74,19 +74,24 @@ describe("cells", () => {
       const counted = new Map(rows.map(({ key, id }) => [`${key} ${id}`, [key, 1] as const]));
       const places = new Set(rows.map(({ key, labels }) => `${key} ${labels["pod"]}`));
       for (const storage of STORAGES) {
-        const { tree, cells } = await cellsOf(await frontendOver(profiles, storage), stepMs);
-        const actual = cells.flatMap(({ labels, startMs, nodes, values: own }) =>
+        const { tree, aggregates } = await aggregatesOf(await frontendOver(profiles, storage), stepMs);
+        const actual = aggregates.flatMap(({ labels, startMs, nodes, values: own }) =>
           Array.from(
             nodes,
             (node, i) => [`${keyOf(labels, startMs)} ${stackOf(tree, node)}`, own[i]!] as const,
           ),
         );
         expect(sums(actual)).toEqual(sums(values));
-        expect(sums(cells.map((cell) => [keyOf(cell.labels, cell.startMs), cell.profileCount]))).toEqual(
-          sums(counted.values()),
-        );
-        expect(cells).toHaveLength(places.size);
-        expect(cells.filter(({ startMs }) => startMs % stepMs !== 0)).toEqual([]);
+        expect(
+          sums(
+            aggregates.map((aggregate) => [
+              keyOf(aggregate.labels, aggregate.startMs),
+              aggregate.profileCount,
+            ]),
+          ),
+        ).toEqual(sums(counted.values()));
+        expect(aggregates).toHaveLength(places.size);
+        expect(aggregates.filter(({ startMs }) => startMs % stepMs !== 0)).toEqual([]);
       }
     });
     await fc.assert(property, { numRuns: costlyRuns(15) });
@@ -98,27 +103,31 @@ describe("cells", () => {
     { label: "hostname", instances: 9 },
     { label: "k8s_pod_name", instances: 60 },
   ])(
-    "spread $instances values of $label over the slots, whichever backend reads them",
+    "spread $instances values of $label over the instance groups, whichever backend reads them",
     async ({ label, instances }) => {
       const profiles = Array.from({ length: 2 * instances }, (_, id) => [
         row(id, id / 10, { [label]: `shop-${id % instances}` }),
       ]);
       const countsIn = async (leafBytes: number): Promise<number[][]> => {
-        const { cells } = await cellsOf(
+        const { aggregates } = await aggregatesOf(
           await frontendOver(profiles, { level: 0, leafBytes }),
           1440 * MINUTE_MS,
         );
-        return cells.map(({ slot, profileCount }) => [slot, profileCount]);
+        return aggregates.map(({ instanceGroup, profileCount }) => [instanceGroup, profileCount]);
       };
       const counts = await countsIn(2 ** 26);
       expect(await countsIn(1)).toEqual(counts);
-      expect(counts.filter(([slot, count]) => slot! >= SLOT_COUNT || count! % 2 !== 0)).toEqual([]);
-      expect(counts.length).toBeGreaterThanOrEqual(instances === 9 ? 4 : Math.min(instances, SLOT_COUNT));
+      expect(
+        counts.filter(([instanceGroup, count]) => instanceGroup! >= INSTANCE_GROUP_COUNT || count! % 2 !== 0),
+      ).toEqual([]);
+      expect(counts.length).toBeGreaterThanOrEqual(
+        instances === 9 ? 4 : Math.min(instances, INSTANCE_GROUP_COUNT),
+      );
     },
   );
 });
 
-describe("the cells of a comparison", () => {
+describe("the aggregates of a comparison", () => {
   async function compare({ frontend }: TestFrontend) {
     const query = { profileTypeId: CPU, a: between(-10, 5), b: between(5, 10) };
     return decodeComparison(await fetchComparison(frontend, query, callOf()));
@@ -133,13 +142,11 @@ describe("the cells of a comparison", () => {
         );
       const profiles = [[row(0, 0, { route: "/pay", span_name: "GET /pay" })], withIds(1), withIds(2)];
       const { a, b } = await compare(await frontendOver(profiles, { level: 0, leafBytes }));
-      const cell = { labels: { route: "/pay" }, profileCount: 1 };
-      expect([...a.cells, ...b.cells].map(({ labels, profileCount }) => ({ labels, profileCount }))).toEqual([
-        cell,
-        cell,
-        cell,
-      ]);
-      expect(b.cells.map(({ values }) => values[0])).toEqual([60, 60]);
+      const aggregate = { labels: { route: "/pay" }, profileCount: 1 };
+      expect(
+        [...a.aggregates, ...b.aggregates].map(({ labels, profileCount }) => ({ labels, profileCount })),
+      ).toEqual([aggregate, aggregate, aggregate]);
+      expect(b.aggregates.map(({ values }) => values[0])).toEqual([60, 60]);
     },
   );
 
@@ -147,13 +154,13 @@ describe("the cells of a comparison", () => {
     row(minute, minute, { pod: `p${minute % 2}`, route: "/pay" }),
   ]);
 
-  /** Pretends that the backends can hold only this many cells. */
-  async function limitedTo(maxCells: number): Promise<TestFrontend> {
+  /** Pretends that the backends can hold only this many aggregates. */
+  async function limitedTo(maxAggregates: number): Promise<TestFrontend> {
     const test = await frontendOver(twoPods, UNCOMPACTED);
     const { handler } = test.backend;
     test.backend.handler = (request, signal) => {
       const query = request.queries?.[0]?.query;
-      if (query?.case === "cells") query.value.maxCells = maxCells;
+      if (query?.case === "aggregates") query.value.maxAggregates = maxAggregates;
       return handler(request, signal);
     };
     return test;
@@ -162,7 +169,7 @@ describe("the cells of a comparison", () => {
   it("become coarser instead of failing if there are too many", async () => {
     // One of the two is the weighted sum.
     const { a } = await compare(await limitedTo(2));
-    expect(a.cells).toMatchObject([{ profileCount: 2, values: Float64Array.of(2) }]);
+    expect(a.aggregates).toMatchObject([{ profileCount: 2, values: Float64Array.of(2) }]);
   });
 
   it("are rejected if even the coarsest are too many", async () => {

@@ -14,11 +14,11 @@ export interface LineTree {
 }
 
 /** The sum of the profiles that one group of instances recorded in one time bucket. */
-export interface Cell {
+export interface Aggregate {
   /** The values of the labels that the query grouped by. Absent labels are left out. */
   readonly labels: Readonly<Record<string, string>>;
-  /** The group of instances. A hash forms a few groups, so that a large fleet has few cells. */
-  readonly slot: number;
+  /** Instances are hashed into a few groups, so that a large fleet has few aggregates. */
+  readonly instanceGroup: number;
   readonly startMs: number;
   /** A profile counts once, even if sample labels split it into several series. */
   readonly profileCount: number;
@@ -27,20 +27,24 @@ export interface Cell {
   readonly values: ArrayLike<number>;
   /** The value of one sample, if it is known. Stored profiles don't have it. */
   readonly sampleValue?: number;
-  /** In an estimate, the most that one sample stands for. All cells of a selection share it. */
+  /**
+   * In an estimate, the most that one sample stands for. All aggregates of a selection share it.
+   */
   readonly samplingInterval?: number;
 }
 
-/** Cells that share one tree. No two cells have the same labels, slot and start. */
-export interface CellProfile {
+/**
+ * Aggregates that share one tree. No two aggregates have the same labels, instance group and start.
+ */
+export interface AggregatedProfile {
   readonly tree: LineTree;
-  readonly cells: readonly Cell[];
+  readonly aggregates: readonly Aggregate[];
 }
 
-/** Returns the self value of each node of the tree, summed over the cells. */
-export function sumCells(tree: LineTree, cells: readonly Cell[]): Float64Array {
+/** Returns the self value of each node of the tree, summed over the aggregates. */
+export function sumAggregates(tree: LineTree, aggregates: readonly Aggregate[]): Float64Array {
   const self = new Float64Array(tree.parent.length);
-  for (const { nodes, values } of cells)
+  for (const { nodes, values } of aggregates)
     for (let i = 0; i < nodes.length; i++) self[nodes[i]!]! += values[i]!;
   return self;
 }
@@ -48,11 +52,13 @@ export function sumCells(tree: LineTree, cells: readonly Cell[]): Float64Array {
 /** Sums the two sides of a comparison, or else the first and the last time bucket. */
 export function oldestAndNewest(
   tree: LineTree,
-  cells: readonly Cell[],
-  olderCells?: readonly Cell[],
+  aggregates: readonly Aggregate[],
+  olderAggregates?: readonly Aggregate[],
 ): { older: Float64Array; newer: Float64Array } {
-  const times = cells.map(({ startMs }) => startMs).sort((a, b) => a - b);
-  const older = new Set(olderCells ?? cells.filter(({ startMs }) => startMs === times[0]));
-  const newer = cells.filter((cell) => (olderCells ? !older.has(cell) : cell.startMs === times.at(-1)));
-  return { older: sumCells(tree, [...older]), newer: sumCells(tree, newer) };
+  const times = aggregates.map(({ startMs }) => startMs).sort((a, b) => a - b);
+  const older = new Set(olderAggregates ?? aggregates.filter(({ startMs }) => startMs === times[0]));
+  const newer = aggregates.filter((aggregate) =>
+    olderAggregates ? !older.has(aggregate) : aggregate.startMs === times.at(-1),
+  );
+  return { older: sumAggregates(tree, [...older]), newer: sumAggregates(tree, newer) };
 }

@@ -1,14 +1,18 @@
 import { create } from "@bufbuild/protobuf";
 import { isSampled, type ProfileSample } from "@hearth/analysis";
-import { InstanceSlots, SLOT_LABEL, WEIGHTED_SLOT } from "@hearth/analysis/cell-layout";
+import {
+  InstanceInstanceGroups,
+  INSTANCE_GROUP_LABEL,
+  WEIGHTED_GROUP,
+} from "@hearth/analysis/aggregate-layout";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { ExactSums, LARGEST_HIGH, WORD } from "@hearth/columns";
 import { type Labels, LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
 import { encodeProfileColumns, type Intervals, ProfileCounter } from "@hearth/profile";
 import {
-  type CellsQuery,
-  type CellsReport,
-  CellsReportSchema,
+  type AggregatesQuery,
+  type AggregatesReport,
+  AggregatesReportSchema,
   type Weighting,
 } from "@hearth/proto/hearth/query/v1";
 import { pickSymbols } from "@hearth/symbols";
@@ -21,22 +25,22 @@ import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
 /**
- * Sums samples by cell and stack trace. A cell holds the profiles with the same grouping labels,
- * slot (group of instances) and time bucket. See `CellsQuery` in `query.proto`.
+ * Sums samples by aggregate and stack trace. An aggregate holds the profiles with the same grouping
+ * labels, instance group and time bucket. See `AggregatesQuery` in `query.proto`.
  */
-export function cellsAccumulator(
-  query: CellsQuery,
+export function aggregatesAccumulator(
+  query: AggregatesQuery,
   { tables, symbols }: LeafTables,
   weighting?: Weighting,
 ): Accumulator {
   const filter = new SampleFilter(query.selector, tables);
-  const sums = new CellSums(query, symbols, filter, weighting);
+  const sums = new Aggregator(query, symbols, filter, weighting);
   return {
     needs: { ...filter.needs, rows: true, symbols: true, chooseRows: query.sample && sampler(query.sample) },
     add: (selection) => sums.add(selection),
     endDataset: () => sums.endDataset(),
     shown: () => filter.shown(),
-    report: () => ({ case: "cells", value: sums.report() }),
+    report: () => ({ case: "aggregates", value: sums.report() }),
   };
 }
 
@@ -55,42 +59,42 @@ function mostlyWithin(intervals: Intervals, selected: Uint32Array, range: Weight
   });
 }
 
-/** The series that have the same grouping labels and slot. */
+/** The series that have the same grouping labels and instance group. */
 interface Group {
   readonly number: number;
   readonly labels: Labels;
-  readonly cells: Map<number, Cell>;
+  readonly aggregates: Map<number, Aggregate>;
 }
 
-interface Cell {
+interface Aggregate {
   readonly number: number;
   readonly group: Group;
   readonly startMs: number;
 }
 
-class CellSums {
-  readonly #query: CellsQuery;
+class Aggregator {
+  readonly #query: AggregatesQuery;
   readonly #stepMs: number;
   readonly #symbols: SharedSymbols;
   readonly #filter: SampleFilter;
   readonly #weighting: Weighting | undefined;
   readonly #optionalValues: ReadonlyMap<string, Set<string>>;
   readonly #keys = new LabelSetKeys();
-  readonly #slots = new InstanceSlots();
+  readonly #instanceGroups = new InstanceInstanceGroups();
   readonly #groups = new Map<string, Group>();
-  readonly #cells: Cell[] = [];
+  readonly #aggregates: Aggregate[] = [];
   readonly #services = new Map<string, number>();
   readonly #profiles = new ProfileCounter();
-  /** The number of the cell that each set (rows with one profile ID) belongs to. */
-  readonly #cellOfSet: number[] = [];
-  /** The sums by the stack traces of `#symbols`. Each cell is a group. */
+  /** The number of the aggregate that each set (rows with one profile ID) belongs to. */
+  readonly #aggregateOfSet: number[] = [];
+  /** The sums by the stack traces of `#symbols`. Each aggregate is a group. */
   readonly #sums = new GroupSums();
   /** The sums of the current dataset, if it has a table of its own. */
   #own: { readonly table: StackPage["table"]; readonly sums: GroupSums } | undefined;
   #hasCrowdedLabel = false;
 
   constructor(
-    query: CellsQuery,
+    query: AggregatesQuery,
     symbols: SharedSymbols,
     filter: SampleFilter,
     weighting: Weighting | undefined,
@@ -122,14 +126,14 @@ class CellSums {
     this.#sums.addAll(sums, this.#symbols.merge(table.view(), sums.compact()), this.#symbols.count);
   }
 
-  report(): CellsReport {
+  report(): AggregatesReport {
     const used = this.#sums.compact();
-    return create(CellsReportSchema, {
-      columns: this.#isOverLimit() || this.#cells.length === 0 ? new Uint8Array(0) : this.#encode(used),
+    return create(AggregatesReportSchema, {
+      columns: this.#isOverLimit() || this.#aggregates.length === 0 ? new Uint8Array(0) : this.#encode(used),
       optionalValues: [...this.#optionalValues].flatMap(([name, values]) =>
         Array.from(values, (value) => ({ name, value })),
       ),
-      cellCount: this.#cells.length,
+      aggregateCount: this.#aggregates.length,
       sumCount: this.#sums.count,
     });
   }
@@ -147,17 +151,22 @@ class CellSums {
         places.set(series, place);
       }
       if (!place.group || this.#isOverLimit()) continue;
-      const { number } = this.#cellOf(place.group, rows.timeMs[row]!);
+      const { number } = this.#aggregateOf(place.group, rows.timeMs[row]!);
       sampleCount += sums.addRow(number, page, row);
-      this.#cellOfSet[this.#profiles.add(rows, row, place.service, number)] = number;
+      this.#aggregateOfSet[this.#profiles.add(rows, row, place.service, number)] = number;
     }
     return sampleCount;
   }
 
-  /** Adds rows to an extra cell, in which each profile counts by its share within the range. */
+  /**
+   * Adds rows to an extra aggregate, in which each profile counts by its share within the range.
+   */
   #addWeighted(page: StackPage, selected: Uint32Array): void {
     if (selected.length === 0 || this.#isOverLimit()) return;
-    const { number } = this.#cellOf(this.#groupWith([{ name: SLOT_LABEL, value: String(WEIGHTED_SLOT) }]), 0);
+    const { number } = this.#aggregateOf(
+      this.#groupWith([{ name: INSTANCE_GROUP_LABEL, value: String(WEIGHTED_GROUP) }]),
+      0,
+    );
     for (const row of selected) this.#sumsOf(page).addRow(number, page, row);
   }
 
@@ -166,9 +175,9 @@ class CellSums {
   }
 
   #isOverLimit(): boolean {
-    const { maxCells, maxSums } = this.#query;
+    const { maxAggregates, maxSums } = this.#query;
     const sumCount = Math.max(this.#sums.count, this.#own?.sums.count ?? 0);
-    return this.#hasCrowdedLabel || this.#cells.length > maxCells || sumCount > maxSums;
+    return this.#hasCrowdedLabel || this.#aggregates.length > maxAggregates || sumCount > maxSums;
   }
 
   #bucketOf(timeMs: number): number {
@@ -188,19 +197,21 @@ class CellSums {
       if (values.add(value).size > this.#query.maxOptionalValues) this.#hasCrowdedLabel = true;
     }
     if (this.#isOverLimit()) return undefined;
-    return this.#groupWith(this.#query.bySlot ? [...own, this.#slotLabel(index, series)] : own);
+    return this.#groupWith(
+      this.#query.byInstanceGroup ? [...own, this.#instanceGroupLabel(index, series)] : own,
+    );
   }
 
   #groupWith(labels: Labels): Group {
     const key = this.#keys.of(labels);
     let group = this.#groups.get(key);
-    if (!group) this.#groups.set(key, (group = { number: this.#groups.size, labels, cells: new Map() }));
+    if (!group) this.#groups.set(key, (group = { number: this.#groups.size, labels, aggregates: new Map() }));
     return group;
   }
 
-  #slotLabel(index: SeriesIndex, series: number): Labels[number] {
+  #instanceGroupLabel(index: SeriesIndex, series: number): Labels[number] {
     const instance = labelsOf(index, series, INSTANCE_LABELS)[0]?.value ?? "";
-    return { name: SLOT_LABEL, value: String(this.#slots.slotOf(instance)) };
+    return { name: INSTANCE_GROUP_LABEL, value: String(this.#instanceGroups.groupOf(instance)) };
   }
 
   /** Numbers the services, because profiles of different services may have the same ID. */
@@ -210,23 +221,23 @@ class CellSums {
     return this.#services.get(service)!;
   }
 
-  #cellOf(group: Group, timeMs: number): Cell {
+  #aggregateOf(group: Group, timeMs: number): Aggregate {
     const startMs = this.#bucketOf(timeMs);
-    let cell = group.cells.get(startMs);
-    if (!cell) {
-      cell = { number: this.#cells.length, group, startMs };
-      group.cells.set(startMs, cell);
-      this.#cells.push(cell);
+    let aggregate = group.aggregates.get(startMs);
+    if (!aggregate) {
+      aggregate = { number: this.#aggregates.length, group, startMs };
+      group.aggregates.set(startMs, aggregate);
+      this.#aggregates.push(aggregate);
     }
-    return cell;
+    return aggregate;
   }
 
-  /** @param used - the stack traces of all cells in turn. It is overwritten. */
+  /** @param used - the stack traces of all aggregates in turn. It is overwritten. */
   #encode(used: Uint32Array): Uint8Array {
-    const cells = this.#cells;
-    const firstSample = new Uint32Array(cells.length + 1);
+    const aggregates = this.#aggregates;
+    const firstSample = new Uint32Array(aggregates.length + 1);
     const value = new ExactSums(used.length);
-    const total = new ExactSums(cells.length);
+    const total = new ExactSums(aggregates.length);
     for (const [number, sums] of this.#sums.groups) {
       const start = firstSample[number]!;
       for (let i = 0; i < sums.count; i++) {
@@ -237,26 +248,26 @@ class CellSums {
       }
       firstSample[number + 1] = start + sums.count;
     }
-    // The weighted cell is always the first, and repeats the others.
+    // The weighted aggregate is always the first, and repeats the others.
     const isWeighted = this.#weighting && !this.#query.sample;
     this.#filter.countPassed(isWeighted ? { low: total.low.subarray(0, 1), high: total.high } : total);
-    const profileCounts = new Uint32Array(cells.length);
-    for (const [set, cell] of this.#cellOfSet.entries())
-      profileCounts[cell]! += this.#profiles.profilesIn(set);
+    const profileCounts = new Uint32Array(aggregates.length);
+    for (const [set, aggregate] of this.#aggregateOfSet.entries())
+      profileCounts[aggregate]! += this.#profiles.profilesIn(set);
     const { symbols, remap } = pickSymbols(this.#symbols.view(), used);
     for (let i = 0; i < used.length; i++) used[i] = remap[used[i]!]!;
     return encodeProfileColumns({
       series: Array.from(this.#groups.values(), ({ labels }) => ({ labels, fingerprint: 0n })),
       rows: {
-        count: cells.length,
-        series: Uint32Array.from(cells, ({ group }) => group.number),
-        timeMs: Float64Array.from(cells, ({ startMs }) => startMs),
-        timeRestNanos: new Uint32Array(cells.length),
-        profileId: new Uint8Array(16 * cells.length),
+        count: aggregates.length,
+        series: Uint32Array.from(aggregates, ({ group }) => group.number),
+        timeMs: Float64Array.from(aggregates, ({ startMs }) => startMs),
+        timeRestNanos: new Uint32Array(aggregates.length),
+        profileId: new Uint8Array(16 * aggregates.length),
         total,
         firstSample,
-        period: new Float64Array(cells.length),
-        durationNanos: new Float64Array(cells.length),
+        period: new Float64Array(aggregates.length),
+        durationNanos: new Float64Array(aggregates.length),
         summed: { rowProfiles: profileCounts, setProfiles: profileCounts },
       },
       samples: { count: used.length, stacktrace: used, value, spanId: undefined, traceId: undefined },

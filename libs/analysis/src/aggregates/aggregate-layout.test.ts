@@ -1,7 +1,7 @@
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { expect, it } from "@jest/globals";
 
-import { cellStepMs } from "./cell-layout.ts";
+import { aggregateStepMs } from "./aggregate-layout.ts";
 
 it.each([
   { minutes: 0, step: 1, heapStep: 1 },
@@ -15,7 +15,7 @@ it.each([
   "divides $minutes minutes into buckets of $step, or of $heapStep for a heap",
   ({ minutes, step, heapStep }) => {
     const rangeMs = minutes * MINUTE_MS;
-    expect([cellStepMs(rangeMs), cellStepMs(rangeMs, true)]).toEqual([
+    expect([aggregateStepMs(rangeMs), aggregateStepMs(rangeMs, true)]).toEqual([
       step * MINUTE_MS,
       heapStep * MINUTE_MS,
     ]);

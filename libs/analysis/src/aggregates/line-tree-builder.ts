@@ -7,7 +7,7 @@ import {
   withSystemBinaries,
 } from "@hearth/symbols";
 
-import type { LineTree } from "./cell-profile.ts";
+import type { LineTree } from "./aggregated-profile.ts";
 
 const NO_PARENT = 0xffffffff;
 

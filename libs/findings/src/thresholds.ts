@@ -2,9 +2,9 @@
  * The numbers that decide a verdict, in the order of the method's three steps. Limits that only
  * bound the work stay beside their code. docs/internals/finding-method.md shows them in use.
  *
- * Side A is the older of the two selections that are compared, and side B the newer. A unit is a
- * piece of code that is tested, usually an own function with the library code that it calls. Its
- * gain is what it costs more for the same work, and `z` is a change in standard errors.
+ * Side A is the older of the two selections that are compared, and side B the newer. A cost center
+ * is a piece of code that is tested, usually an own function with the library code that it calls.
+ * Its gain is what it costs more for the same work, and `z` is a change in standard errors.
  */
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
@@ -79,7 +79,7 @@ export const MIN_CHANGE = 0.03;
 /** With less unchanged code than this, the load cannot be told from the change. */
 export const MIN_UNCHANGED_SHARE = 1 / 3;
 
-/** A unit leaves the unchanged code at this `z`, which noise reaches once in 80 tests. */
+/** A cost center leaves the unchanged code at this `z`, which noise reaches once in 80 tests. */
 export const MAX_UNCHANGED_Z = 2.5;
 
 /**
@@ -100,15 +100,19 @@ export const MAX_COMPARABLE_SHARE = 0.5;
 /** Sides ran side by side if this share of their time buckets is common. Edges rarely agree. */
 export const MIN_COMMON_BUCKETS = 0.8;
 
-/** Inside a unit, a function with less than this share of the change is not worth naming. */
+/** Inside a cost center, a function with less than this share of the change is not worth naming. */
 export const MIN_SHARE_OF_CHANGE = 1 / 10;
 
 /**
- * The functions found inside a unit are named instead of it if they have this share of its gain.
+ * The functions found inside a cost center are named instead of it if they have this share of its
+ * gain.
  */
 export const MIN_EXPLAINED_GAIN = 1 / 3;
 
-/** The search inside a unit ends once this share of the gain is found. The rest is mostly noise. */
+/**
+ * The search inside a cost center ends once this share of the gain is found. The rest is mostly
+ * noise.
+ */
 export const ENOUGH_EXPLAINED_GAIN = 2 / 3;
 
 /** A function stands out from its surroundings at this `z`. It is picked from only a few. */
@@ -122,7 +126,7 @@ export const MIN_INHERITED_SHARE = 0.15;
 
 /**
  * Inlining moves cost between a caller and its callee. So the loss of such a neighbor is subtracted
- * from a unit's gain from this `z` on, although it is not significant by itself.
+ * from a cost center's gain from this `z` on, although it is not significant by itself.
  */
 export const MIN_NEIGHBOR_Z = 2;
 
@@ -133,14 +137,15 @@ export const MIN_NEIGHBOR_Z = 2;
 export const MIN_REFACTORED_NEIGHBOR_Z = 1;
 
 /**
- * A unit that lost share got faster if the unchanged code grew by at most this much, as a natural
- * logarithm (about 16%). Machines vary that much. Beyond it, the rest may have become slower.
+ * A cost center that lost share got faster if the unchanged code grew by at most this much, as a
+ * natural logarithm (about 16%). Machines vary that much. Beyond it, the rest may have become
+ * slower.
  */
 export const MAX_STEADY_GROWTH = 0.15;
 
 /**
  * A server that is always busy spends saved time on more requests. So the unchanged code may also
- * grow by the unit's fall to this power: if the unit halves, by 2^(1/4), or 19%.
+ * grow by the cost center's fall to this power: if the cost center halves, by 2^(1/4), or 19%.
  */
 export const MAX_GROWTH_PER_FALL = 1 / 4;
 
@@ -150,7 +155,7 @@ export const MIN_UNIFORM_CHANGE = 0.12;
 /** Endpoints below this share have too few samples for a load of their own, and are joined. */
 export const MIN_ENDPOINT_SHARE = 0.02;
 
-/** A unit with this share of its endpoint would decide that endpoint's load by itself. */
+/** A cost center with this share of its endpoint would decide that endpoint's load by itself. */
 export const MIN_DOMINANT_SHARE = 2 / 3;
 
 /** Code with this share of side A has enough samples to show the traffic of its endpoint. */

@@ -1,11 +1,12 @@
 /*
  * A slow function makes all its callers look slow too. To blame only one place, we count each stack
- * toward exactly one *unit*, and toward one *subunit* of that unit.
+ * toward exactly one *cost center*, and toward one *cost item* of that cost center.
  *
- * The unit is the deepest own function, and its subunits are the call pairs: that function with
- * each foreign function that it calls. A stack without own code counts toward its deepest library,
- * whose subunits are functions. The remaining stacks, such as those of the garbage collector, count
- * toward the runtime. `regroup.ts` adds units for changes that this division would hide.
+ * The cost center is the deepest own function, and its cost items are the call pairs: that function
+ * with each foreign function that it calls. A stack without own code counts toward its deepest
+ * library, whose cost items are functions. The remaining stacks, such as those of the garbage
+ * collector, count toward the runtime. `subtrees.ts` adds cost centers for changes that this
+ * division would hide.
  */
 import {
   type Aggregate,
@@ -26,12 +27,15 @@ export interface Attribution {
   readonly lines: LineTree;
   readonly functions: FunctionTree;
   readonly index: FunctionIndex;
-  readonly subunits: readonly Subunit[];
-  /** The subunit of each node of `lines`. */
-  readonly subunitOf: Int32Array;
-  readonly unitCount: number;
-  /** The units that consist of a function with all its callees, and the call that leads to each. */
-  readonly groups: ReadonlyMap<number, CallNames>;
+  readonly costItems: readonly CostItem[];
+  /** The cost item of each node of `lines`. */
+  readonly costItemOf: Int32Array;
+  readonly centerCount: number;
+  /**
+   * The cost centers that consist of a function with all its callees, and the call that leads to
+   * each.
+   */
+  readonly subtrees: ReadonlyMap<number, CallNames>;
 }
 
 /** A call, as two indexes into the names of the function tree. Caller 0 is the root. */
@@ -40,15 +44,18 @@ export interface CallNames {
   readonly callee: number;
 }
 
-export interface Subunit {
-  readonly unit: number;
+export interface CostItem {
+  readonly costCenter: number;
   /** The function, as an index into the names of `functions`. */
   readonly name: number;
   /** The function outside the own code that an own function called, or an empty string. */
   readonly callee: string;
 }
 
-/** The unit of the runtime, and also its only subunit. It doesn't grow in step with the load. */
+/**
+ * The cost center of the runtime, and also its only cost item. It doesn't grow in step with the
+ * load.
+ */
 export const RUNTIME = 0;
 
 /**
@@ -74,55 +81,63 @@ export function attribute(
   const attributed = self.reduce((total, value, node) => (isAttributed(node) ? total + value : total), 0);
   const usesLeaves = attributed < MIN_ATTRIBUTED_SHARE * self.reduce((total, value) => total + value, 0);
 
-  const subunits: Subunit[] = [{ unit: RUNTIME, name: 0, callee: "" }];
-  const units = new Map<string, number>();
-  const addSubunit = (unitKey: string, name: number, callee: string): number => {
-    if (!units.has(unitKey)) units.set(unitKey, units.size + 1);
-    return subunits.push({ unit: units.get(unitKey)!, name, callee }) - 1;
+  const costItems: CostItem[] = [{ costCenter: RUNTIME, name: 0, callee: "" }];
+  const costCenters = new Map<string, number>();
+  const addCostItem = (costCenterKey: string, name: number, callee: string): number => {
+    if (!costCenters.has(costCenterKey)) costCenters.set(costCenterKey, costCenters.size + 1);
+    return costItems.push({ costCenter: costCenters.get(costCenterKey)!, name, callee }) - 1;
   };
-  const subunitOfPair = new Int32Array(index.pairs.length);
-  const subunitOfForeign = new Int32Array(functions.names.length);
-  const subunitOfNode = (node: number): number => {
+  const itemOfPair = new Int32Array(index.pairs.length);
+  const itemOfForeign = new Int32Array(functions.names.length);
+  const itemOfNode = (node: number): number => {
     const pair = index.pairOf[node]!;
     const { caller, callee } = index.pairs[pair]!;
-    if (caller !== "") return (subunitOfPair[pair] ||= addSubunit(caller, nameIndexes.get(caller)!, callee));
+    if (caller !== "") return (itemOfPair[pair] ||= addCostItem(caller, nameIndexes.get(caller)!, callee));
     if (!usesLeaves && libraries[node] === 0) return RUNTIME;
     const name = functions.name[usesLeaves ? node : libraries[node]!]!;
-    return (subunitOfForeign[name] ||= addSubunit(
+    return (itemOfForeign[name] ||= addCostItem(
       usesLeaves ? functions.names[name]! : libraryOf(functions, name),
       name,
       "",
     ));
   };
-  const subunitOf = new Int32Array(functions.nodeOf).map((node) =>
-    node === 0 ? RUNTIME : subunitOfNode(node),
+  const costItemOf = new Int32Array(functions.nodeOf).map((node) =>
+    node === 0 ? RUNTIME : itemOfNode(node),
   );
-  return { lines, functions, index, subunits, subunitOf, unitCount: units.size + 1, groups: new Map() };
+  return {
+    lines,
+    functions,
+    index,
+    costItems,
+    costItemOf,
+    centerCount: costCenters.size + 1,
+    subtrees: new Map(),
+  };
 }
 
-/** Returns the value of each subunit, summed over the aggregates. */
-export function sumSubunits(
-  { subunits, subunitOf }: Attribution,
+/** Returns the value of each cost item, summed over the aggregates. */
+export function sumCostItems(
+  { costItems, costItemOf }: Attribution,
   aggregates: readonly Aggregate[],
 ): Float64Array {
-  const sums = new Float64Array(subunits.length);
+  const sums = new Float64Array(costItems.length);
   for (const { nodes, values } of aggregates)
-    for (let i = 0; i < nodes.length; i++) sums[subunitOf[nodes[i]!]!]! += values[i]!;
+    for (let i = 0; i < nodes.length; i++) sums[costItemOf[nodes[i]!]!]! += values[i]!;
   return sums;
 }
 
-export function sumUnits({ subunits, unitCount }: Attribution, bySubunit: Float64Array): Float64Array {
-  const sums = new Float64Array(unitCount);
-  for (const [subunit, { unit }] of subunits.entries()) sums[unit]! += bySubunit[subunit]!;
+export function sumCostCenters({ costItems, centerCount }: Attribution, byItem: Float64Array): Float64Array {
+  const sums = new Float64Array(centerCount);
+  for (const [costItem, { costCenter }] of costItems.entries()) sums[costCenter]! += byItem[costItem]!;
   return sums;
 }
 
-/** Returns the unit of each node of the function tree. */
-export function unitsByFunctionNode({ functions, subunits, subunitOf }: Attribution): Uint32Array {
-  const units = new Uint32Array(functions.parent.length);
-  for (let node = 1; node < subunitOf.length; node++)
-    units[functions.nodeOf[node]!] = subunits[subunitOf[node]!]!.unit;
-  return units;
+/** Returns the cost center of each node of the function tree. */
+export function costCentersByNode({ functions, costItems, costItemOf }: Attribution): Uint32Array {
+  const costCenters = new Uint32Array(functions.parent.length);
+  for (let node = 1; node < costItemOf.length; node++)
+    costCenters[functions.nodeOf[node]!] = costItems[costItemOf[node]!]!.costCenter;
+  return costCenters;
 }
 
 /** Tells whether a function is own code or in a library, so that a release can have changed it. */

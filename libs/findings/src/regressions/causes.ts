@@ -1,16 +1,18 @@
 import { nodeTotals, sourceFileOf } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
-import { type CallNames, isOwnOrLibrary, unitsByFunctionNode } from "./attribution.ts";
+import { type CallNames, isOwnOrLibrary, costCentersByNode } from "./attribution.ts";
 import { CallSums, gainOf, masked, oriented } from "./call-sums.ts";
 import { estimateOf, type FindingCause, type SourceLine } from "./finding.ts";
 import { findLibrary } from "./libraries.ts";
 import { type Location, locateChange } from "./locate-change.ts";
 import type { Measurement } from "./measure.ts";
 import { testShare } from "./share-test.ts";
-import { referenceFor, type TestedUnit } from "./unit-significance.ts";
+import { referenceFor, type TestedCostCenter } from "./cost-center-tests.ts";
 
-/** Names the functions, libraries and lines in which a unit (a tested piece of code) changed. */
+/**
+ * Names the functions, libraries and lines in which a cost center (a tested piece of code) changed.
+ */
 export class Causes {
   readonly #measurement: Measurement;
 
@@ -18,47 +20,57 @@ export class Causes {
     this.#measurement = measurement;
   }
 
-  /** Follows a unit's change to where it is steepest. The result has at least one cause. */
-  of(unit: TestedUnit): FindingCause[] {
+  /** Follows a cost center's change to where it is steepest. The result has at least one cause. */
+  of(costCenter: TestedCostCenter): FindingCause[] {
     const { attribution, rows, tests } = this.#measurement;
-    const group = attribution.groups.get(unit.column.unit);
-    const inner = unit.inner.map(({ column, ...call }) => ({
-      ...this.#locateCall(unit, call),
-      ...estimateOf(testShare(rows, column, referenceFor(tests.unchanged, unit.column))),
+    const subtree = attribution.subtrees.get(costCenter.column.costCenter);
+    const inner = costCenter.inner.map(({ column, ...call }) => ({
+      ...this.#locateCall(costCenter, call),
+      ...estimateOf(testShare(rows, column, referenceFor(tests.unchanged, costCenter.column))),
     }));
     const causes =
       inner.length > 0
         ? inner
-        : [{ ...(group ? this.#locateCall(unit, group) : this.#locateUnit(unit)), ...estimateOf(unit) }];
-    const deepest = this.#deepest(unit);
+        : [
+            {
+              ...(subtree ? this.#locateCall(costCenter, subtree) : this.#locateCostCenter(costCenter)),
+              ...estimateOf(costCenter),
+            },
+          ];
+    const deepest = this.#deepest(costCenter);
     const isNamed = causes.some(({ functionName, callee }) =>
       [functionName, callee].includes(deepest?.functionName ?? functionName),
     );
     return isNamed ? causes : causes.toSpliced(1, 0, deepest!);
   }
 
-  /** Names a unit without looking into it. */
-  whole(unit: TestedUnit): FindingCause {
+  /** Names a cost center without looking into it. */
+  whole(costCenter: TestedCostCenter): FindingCause {
     const { attribution, self, tests } = this.#measurement;
-    const group = attribution.groups.get(unit.column.unit);
-    if (group)
-      return { ...this.#lineAbove(unit, group.callee, group.callee), callee: "", ...estimateOf(unit) };
+    const subtree = attribution.subtrees.get(costCenter.column.costCenter);
+    if (subtree)
+      return {
+        ...this.#lineAbove(costCenter, subtree.callee, subtree.callee),
+        callee: "",
+        ...estimateOf(costCenter),
+      };
     const scaled = { a: self.a, b: self.b.map((value) => value / tests.unchanged.load) };
-    return { ...locateChange(attribution, scaled, unit.column.unit), ...estimateOf(unit) };
+    return { ...locateChange(attribution, scaled, costCenter.column.costCenter), ...estimateOf(costCenter) };
   }
 
   /**
-   * Returns the deepest function outside the standard library that holds half of a unit's added
-   * cost. It is often the true cause, but it may also just be called more, so it never comes first.
+   * Returns the deepest function outside the standard library that holds half of a cost center's
+   * added cost. It is often the true cause, but it may also just be called more, so it never comes
+   * first.
    */
-  #deepest(unit: TestedUnit): FindingCause | undefined {
-    if (unit.change <= 0) return undefined;
+  #deepest(costCenter: TestedCostCenter): FindingCause | undefined {
+    if (costCenter.change <= 0) return undefined;
     const { attribution, byFunctionNode, tests } = this.#measurement;
     const { load } = tests.unchanged;
-    const unitOf = unitsByFunctionNode(attribution);
+    const centerOf = costCentersByNode(attribution);
     const sums = new CallSums(
       attribution,
-      masked(byFunctionNode, (node) => unitOf[node] === unit.column.unit),
+      masked(byFunctionNode, (node) => centerOf[node] === costCenter.column.costCenter),
     );
     const shareOf = (name: number): number => gainOf(sums.of(name), load) / gainOf(sums.total, load);
     const holders = sums.names.filter((name) => isOwnOrLibrary(attribution, name) && shareOf(name) >= 1 / 2);
@@ -66,40 +78,44 @@ export class Causes {
     if (name === undefined) return undefined;
     const share = Math.min(1, shareOf(name));
     return {
-      ...this.#lineAbove(unit, name, name),
+      ...this.#lineAbove(costCenter, name, name),
       callee: "",
       ...findLibrary(this.#measurement, [name]),
-      change: share * unit.change,
-      changeLow: share * unit.changeLow,
-      changeHigh: share * unit.changeHigh,
+      change: share * costCenter.change,
+      changeLow: share * costCenter.changeLow,
+      changeHigh: share * costCenter.changeHigh,
     };
   }
 
-  #locateUnit(unit: TestedUnit): Location {
+  #locateCostCenter(costCenter: TestedCostCenter): Location {
     const { attribution, byFunctionNode, tests } = this.#measurement;
     const { names } = attribution.functions;
-    const location = this.whole(unit);
+    const location = this.whole(costCenter);
     const name = names.indexOf(location.functionName);
     const library = findLibrary(this.#measurement, [name, names.indexOf(location.callee)]);
-    if (sum(unit.column.a) > 0) return { ...location, ...library };
+    if (sum(costCenter.column.a) > 0) return { ...location, ...library };
     // A new function is only the end of a new path. The release has also changed where that begins.
     const all = new CallSums(attribution, byFunctionNode);
     const start = all.oldCallerOn(all.pathTo(name, tests.unchanged.load));
     const isOwn = start !== 0 && attribution.index.origins[start] === "own";
-    return { ...location, ...library, ...(isOwn && { reachedFrom: this.#lineAbove(unit, name, start) }) };
+    return {
+      ...location,
+      ...library,
+      ...(isOwn && { reachedFrom: this.#lineAbove(costCenter, name, start) }),
+    };
   }
 
   /**
    * A function that was there before, and now does more by itself, is the cause. Otherwise its
    * caller is, because it has begun to call it, or calls it more.
    */
-  #locateCall(unit: TestedUnit, { caller, callee }: CallNames): Location {
+  #locateCall(costCenter: TestedCostCenter, { caller, callee }: CallNames): Location {
     const { attribution, byFunctionNode, tests } = this.#measurement;
     const { origins } = attribution.index;
-    const unitOf = unitsByFunctionNode(attribution);
-    const inside = masked(byFunctionNode, (node) => unitOf[node] === unit.column.unit);
-    const sums = new CallSums(attribution, oriented(inside, unit.change));
-    const load = tests.unchanged.load ** Math.sign(unit.change);
+    const centerOf = costCentersByNode(attribution);
+    const inside = masked(byFunctionNode, (node) => centerOf[node] === costCenter.column.costCenter);
+    const sums = new CallSums(attribution, oriented(inside, costCenter.change));
+    const load = tests.unchanged.load ** Math.sign(costCenter.change);
     const gain = gainOf(sums.of(callee), load);
     const calls = sums.callsFrom(callee).map((call) => ({ name: call.callee, gain: gainOf(call, load) }));
     const passedOn = sum(calls.map((call) => (isOwnOrLibrary(attribution, call.name) ? call.gain : 0)));
@@ -112,25 +128,29 @@ export class Causes {
       .pathTo(name, load)
       .find((call) => call.caller !== 0 && origins[call.caller] === "own");
     return {
-      ...this.#lineAbove(unit, called || name, name),
+      ...this.#lineAbove(costCenter, called || name, name),
       callee: attribution.functions.names[called]!,
       ...findLibrary(this.#measurement, [name, called]),
       ...(ownCaller &&
-        origins[name] !== "own" && { reachedFrom: this.#lineAbove(unit, called || name, ownCaller.caller) }),
+        origins[name] !== "own" && {
+          reachedFrom: this.#lineAbove(costCenter, called || name, ownCaller.caller),
+        }),
     };
   }
 
   /**
-   * Returns the line of `caller` through which the unit reaches `callee` most in side B. The two
-   * may be the same function.
+   * Returns the line of `caller` through which the cost center reaches `callee` most in side B. The
+   * two may be the same function.
    */
-  #lineAbove({ column }: TestedUnit, callee: number, caller: number): SourceLine {
+  #lineAbove({ column }: TestedCostCenter, callee: number, caller: number): SourceLine {
     const { attribution, self } = this.#measurement;
-    const { lines, functions, subunits, subunitOf } = attribution;
+    const { lines, functions, costItems, costItemOf } = attribution;
     const nameAt = (node: number): number => functions.name[functions.nodeOf[node]!]!;
     const totals = nodeTotals(
       lines.parent,
-      self.b.map((value, node) => (subunits[subunitOf[node]!]!.unit === column.unit ? value : 0)),
+      self.b.map((value, node) =>
+        costItems[costItemOf[node]!]!.costCenter === column.costCenter ? value : 0,
+      ),
     );
     const frameOf = new Uint32Array(totals.length);
     const byLine = new Map<string, { frame: number; value: number }>();

@@ -31,18 +31,18 @@ const COLLECTOR = new RegExp(
 export function testCollector(measurement: Measurement, profileTypeId: string): FindingCause | undefined {
   if (usualName(profileTypeId) !== "process_cpu") return undefined;
   const { attribution, rows, self, tests } = measurement;
-  const { lines, functions, subunits, subunitOf } = attribution;
+  const { lines, functions, costItems, costItemOf } = attribution;
   const isRoot = functions.names.map((name) => COLLECTOR.test(name));
   if (!isRoot.includes(true)) return undefined;
-  const rootOf = new Uint32Array(subunitOf.length);
+  const rootOf = new Uint32Array(costItemOf.length);
   const byRoot = new Map<number, number>();
   for (let node = 1; node < rootOf.length; node++) {
     const name = functions.name[functions.nodeOf[node]!]!;
     const root = (rootOf[node] = rootOf[lines.parent[node]!]! || (isRoot[name] ? name : 0));
     if (root !== 0) byRoot.set(root, (byRoot.get(root) ?? 0) + self.b[node]!);
   }
-  const columnOf = subunitOf.map((subunit, node) =>
-    rootOf[node] === 0 ? (subunits[subunit]!.unit === RUNTIME ? NO_COLUMN : 1) : 0,
+  const columnOf = costItemOf.map((costItem, node) =>
+    rootOf[node] === 0 ? (costItems[costItem]!.costCenter === RUNTIME ? NO_COLUMN : 1) : 0,
   );
   const [collector, code] = sumColumns(rows, columnOf, 2);
   // A collector may have a fixed cost, so its share rises when the load falls. It must have grown

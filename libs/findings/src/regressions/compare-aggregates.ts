@@ -23,7 +23,7 @@ import { measure, type Measurement } from "./measure.ts";
 import { findNameProblem } from "./name-problems.ts";
 import { testShare } from "./share-test.ts";
 import { type Details, type Subject, summarize } from "./summary.ts";
-import { type TestedUnit, testTogether, type UnitTests } from "./unit-significance.ts";
+import { type TestedCostCenter, testTogether, type CostCenterTests } from "./cost-center-tests.ts";
 import { doubtWaits, isLockTime, evaluateLocks } from "./waits.ts";
 
 /** Aggregates are grouped by the endpoint labels, and both sides have the same time buckets. */
@@ -142,12 +142,14 @@ function describeGauge(
 
 /** Waiting for locks is not corrected for load, because it doesn't grow in proportion to it. */
 function describeLocks(measurement: Measurement, { level, totalChange }: FindingOptions): Outcome {
-  const { units, estimate } = evaluateLocks(measurement, level);
+  const { costCenters, estimate } = evaluateLocks(measurement, level);
   const none = { change: totalChange, changeLow: totalChange, changeHigh: totalChange };
-  if (units.length === 0) return { verdict: "unchanged", ...none, loadChange: 0, details: {} };
+  if (costCenters.length === 0) return { verdict: "unchanged", ...none, loadChange: 0, details: {} };
   const named = new Causes(measurement);
-  const causes = units.slice(0, MAX_CAUSES).map((unit) => ({ ...named.of(unit)[0]!, ...estimate([unit]) }));
-  return { verdict: "slower", ...estimate(units), causes, loadChange: 0, details: {} };
+  const causes = costCenters
+    .slice(0, MAX_CAUSES)
+    .map((costCenter) => ({ ...named.of(costCenter)[0]!, ...estimate([costCenter]) }));
+  return { verdict: "slower", ...estimate(costCenters), causes, loadChange: 0, details: {} };
 }
 
 function describeWork(measurement: Measurement, options: FindingOptions): Outcome {
@@ -196,20 +198,20 @@ function describeEvaluation(
     ...(causes.length > 0 ? estimateOf(testTogether(tests, counted)) : noiseEstimate(tests, counted)),
     causes: causes
       .slice(0, MAX_CAUSES)
-      .flatMap((unit) => (isCodeChange ? named.of(unit) : named.whole(unit)))
+      .flatMap((costCenter) => (isCodeChange ? named.of(costCenter) : named.whole(costCenter)))
       .slice(0, MAX_CAUSES),
     relatedName: busierName ?? "",
     ...(mayBeTraffic && { mayBeTraffic }),
     details: {
-      doubt: doubt && { type: doubt.type, name: named.whole(doubt.unit).functionName },
+      doubt: doubt && { type: doubt.type, name: named.whole(doubt.costCenter).functionName },
     },
   };
 }
 
 /** If no function stands out, the largest one could hide the most, so it sets the interval. */
-function noiseEstimate(tests: UnitTests, counted: readonly TestedUnit[]): Estimate {
+function noiseEstimate(tests: CostCenterTests, counted: readonly TestedCostCenter[]): Estimate {
   const together = testTogether(tests, counted);
-  const widest = largest([together, ...tests.units], (test) => test.changeHigh - test.changeLow)!;
+  const widest = largest([together, ...tests.costCenters], (test) => test.changeHigh - test.changeLow)!;
   const { change } = together;
   return {
     change,
@@ -219,11 +221,11 @@ function noiseEstimate(tests: UnitTests, counted: readonly TestedUnit[]): Estima
 }
 
 function visibleChanges(
-  tests: UnitTests,
+  tests: CostCenterTests,
 ): Pick<Finding, "smallestVisibleChange" | "smallestVisibleChangeInLargest"> {
-  const { layout, unchanged, units, minZ } = tests;
+  const { layout, unchanged, costCenters, minZ } = tests;
   const onePercent = mapSides(unchanged, (values) => values.map((value) => value / 100));
   const inSmall = Math.max(MIN_CHANGE, testShare(layout, onePercent, unchanged).changeAt(minZ));
-  const inLargest = largest(units, ({ column }) => sum(column.a))?.changeAt(minZ) ?? 0;
+  const inLargest = largest(costCenters, ({ column }) => sum(column.a))?.changeAt(minZ) ?? 0;
   return { smallestVisibleChange: inSmall, smallestVisibleChangeInLargest: Math.max(inSmall, inLargest) };
 }

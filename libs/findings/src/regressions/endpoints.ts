@@ -14,7 +14,7 @@ import { MIN_DOMINANT_SHARE, MIN_ENDPOINT_SHARE, MIN_REFERENCE_SHARE } from "../
 import { type Attribution, RUNTIME } from "./attribution.ts";
 import { addColumns, type Column, largerShare, mapSides, ratioOf, type Sides, totalOf } from "./row-table.ts";
 import { findUnchangedCode } from "./unchanged-code.ts";
-import { type UnitTable, unitTableOf } from "./unit-table.ts";
+import { type CostCenterTable, costCenterTableOf } from "./cost-center-table.ts";
 
 export interface EvenMix {
   /** The aggregates (sums of profiles) of both sides, as if the traffic mix had not changed. */
@@ -48,7 +48,7 @@ export function evenOutMix(
   const minReference = MIN_REFERENCE_SHARE * totals.a;
   const measured = common.map((endpoint) => ({
     ...endpoint,
-    load: endpointLoad(unitTableOf(attribution, endpoint.sides), load, minReference),
+    load: endpointLoad(costCenterTableOf(attribution, endpoint.sides), load, minReference),
   }));
   const meanLoad = sum(measured.map((endpoint) => endpoint.a * endpoint.load)) / kept.a;
   const evenCode = {
@@ -97,19 +97,21 @@ function groupByEndpoint(
   return endpoints;
 }
 
-function endpointLoad(table: UnitTable, serviceLoad: number, minReference: number): number {
+function endpointLoad(table: CostCenterTable, serviceLoad: number, minReference: number): number {
   // A function that dominates its endpoint can double without changing its share much. It must not
   // pass for traffic if the rest of the endpoint stayed closer to the load of the service.
-  const main = table.units.find((unit) => largerShare(table.layout, unit) >= MIN_DOMINANT_SHARE);
-  const units = table.units.filter((unit) => unit !== main);
-  const reference = addColumns(table.layout, [table.rest, ...units]);
+  const main = table.costCenters.find(
+    (costCenter) => largerShare(table.layout, costCenter) >= MIN_DOMINANT_SHARE,
+  );
+  const costCenters = table.costCenters.filter((costCenter) => costCenter !== main);
+  const reference = addColumns(table.layout, [table.rest, ...costCenters]);
   const distanceOf = (column: Column): number => Math.abs(Math.log(ratioOf(column) / serviceLoad));
   const isAlone = main && sum(reference.a) >= minReference && distanceOf(reference) < distanceOf(main) / 2;
-  return findUnchangedCode(isAlone ? { ...table, units } : table, serviceLoad).load;
+  return findUnchangedCode(isAlone ? { ...table, costCenters } : table, serviceLoad).load;
 }
 
-function isRuntime({ subunits, subunitOf }: Attribution, node: number): boolean {
-  return subunits[subunitOf[node]!]!.unit === RUNTIME;
+function isRuntime({ costItems, costItemOf }: Attribution, node: number): boolean {
+  return costItems[costItemOf[node]!]!.costCenter === RUNTIME;
 }
 
 /** Adds up the aggregates without the runtime. */

@@ -1,8 +1,8 @@
 /*
- * A *unit* is a piece of code that is tested as one: usually an own function with the library code
- * that it calls, or else a whole part of the program. If the unit just ran more often, the
- * proportions inside it stayed the same. If they did not, the function whose share rose most
- * steeply is where the code has changed.
+ * A *cost center* is a piece of code that is tested as one: usually an own function with the
+ * library code that it calls, or else a whole part of the program. If the cost center just ran more
+ * often, the proportions inside it stayed the same. If they did not, the function whose share rose
+ * most steeply is where the code has changed.
  */
 import { largest } from "@hearth/analysis/statistics";
 
@@ -14,50 +14,58 @@ import {
   MIN_STANDOUT_Z,
   NOISE_FLOOR,
 } from "../thresholds.ts";
-import { type Attribution, unitsByFunctionNode } from "./attribution.ts";
+import { type Attribution, costCentersByNode } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
 import { addColumns, type Column, NO_COLUMN, type SideRows, type Sides, sumColumns } from "./row-table.ts";
 import { angleChange, MIN_PICKED_Z, testShare } from "./share-test.ts";
-import { type InnerChange, referenceFor, type TestedUnit, type UnitTests } from "./unit-significance.ts";
+import {
+  type InnerChange,
+  referenceFor,
+  type TestedCostCenter,
+  type CostCenterTests,
+} from "./cost-center-tests.ts";
 
-/** Looking inside a unit takes several passes over the samples, so only this many get one. */
-const MAX_OPENED_UNITS = 5;
+/**
+ * Looking inside a cost center takes several passes over the samples, so only this many get one.
+ */
+const MAX_INSPECTED_CENTERS = 5;
 
 const MAX_CHANGES = 3;
 
 /**
- * Looks inside the units that moved most. A unit that was not significant as a whole becomes so if
- * the functions that stand out in it are, and it changed at least half as much as they did.
- * Otherwise, cost only moved within the unit.
+ * Looks inside the cost centers that moved most. A cost center that was not significant as a whole
+ * becomes so if the functions that stand out in it are, and it changed at least half as much as
+ * they did. Otherwise, cost only moved within the cost center.
  */
-export function openUnits(
+export function inspectCostCenters(
   attribution: Attribution,
   self: Sides<Float64Array>,
   rows: Sides<SideRows>,
-  tests: UnitTests,
-): UnitTests {
-  const opened = tests.units
+  tests: CostCenterTests,
+): CostCenterTests {
+  const inspected = tests.costCenters
     .filter(({ change }) => Math.abs(change) >= MIN_CHANGE)
     .sort((x, y) => Math.abs(y.z) - Math.abs(x.z))
-    .slice(0, MAX_OPENED_UNITS);
-  if (opened.length === 0) return tests;
-  const unitOf = unitsByFunctionNode(attribution);
-  const units = tests.units.map((unit): TestedUnit => {
-    if (!opened.includes(unit)) return unit;
-    const direction = unit.change > 0 ? 1 : -1;
-    const isInside = Uint8Array.from(unitOf, (each) => Number(each === unit.column.unit));
+    .slice(0, MAX_INSPECTED_CENTERS);
+  if (inspected.length === 0) return tests;
+  const centerOf = costCentersByNode(attribution);
+  const costCenters = tests.costCenters.map((costCenter): TestedCostCenter => {
+    if (!inspected.includes(costCenter)) return costCenter;
+    const direction = costCenter.change > 0 ? 1 : -1;
+    const isInside = Uint8Array.from(centerOf, (each) => Number(each === costCenter.column.costCenter));
     const load = tests.unchanged.load ** direction;
     const inner = findChanges({ attribution, rows, self, isInside, direction, load });
     const together = addColumns(
       rows,
       inner.map(({ column }) => column),
     );
-    const { z, change } = testShare(rows, together, referenceFor(tests.unchanged, unit.column));
+    const { z, change } = testShare(rows, together, referenceFor(tests.unchanged, costCenter.column));
     const isClear = direction * z >= MIN_PICKED_Z && direction * change >= MIN_CHANGE;
-    if (unit.direction !== 0 || !isClear || unit.change / change < 0.5) return { ...unit, inner };
-    return { ...unit, inner, direction, decidingZ: Math.abs(z) };
+    if (costCenter.direction !== 0 || !isClear || costCenter.change / change < 0.5)
+      return { ...costCenter, inner };
+    return { ...costCenter, inner, direction, decidingZ: Math.abs(z) };
   });
-  return { ...tests, units };
+  return { ...tests, costCenters };
 }
 
 interface Search {

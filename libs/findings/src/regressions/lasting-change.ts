@@ -14,8 +14,8 @@ import {
 import type { Finding } from "./finding.ts";
 import { findLeak } from "./leaks.ts";
 import { summarize } from "./summary.ts";
-import { type UnitTable, unitTableOf } from "./unit-table.ts";
-import { movedUnits, testUnits } from "./unit-significance.ts";
+import { type CostCenterTable, costCenterTableOf } from "./cost-center-table.ts";
+import { movedCostCenters, testCostCenters } from "./cost-center-tests.ts";
 
 /** A change that was found without a version label to point at it. */
 export interface LastingChange {
@@ -72,13 +72,13 @@ function findCut(
   const eighths = Map.groupBy(aggregates, ({ startMs }) =>
     Math.floor((8 * bucketsMs.indexOf(startMs)) / bucketsMs.length),
   );
-  const whole = unitTableOf(attribution, { a: aggregates, b: [] }, [...eighths.values()]);
+  const whole = costCenterTableOf(attribution, { a: aggregates, b: [] }, [...eighths.values()]);
   const rowTotals = whole.layout.a.rows.map(totalOf);
   const tried = cuts.map((cut) => {
     const table = cutTable(whole, rowTotals, bucketsMs[cut]!);
-    const tests = testUnits(table, (bucketsMs.length - cut - 1) / cut, cuts.length);
+    const tests = testCostCenters(table, (bucketsMs.length - cut - 1) / cut, cuts.length);
     const clearest = (direction: 1 | -1): number =>
-      Math.max(0, ...movedUnits(tests, direction).map(({ decidingZ }) => decidingZ));
+      Math.max(0, ...movedCostCenters(tests, direction).map(({ decidingZ }) => decidingZ));
     return { cut, rise: clearest(1), fall: clearest(-1) };
   });
   const key = tried.some(({ rise }) => rise > 0) ? "rise" : "fall";
@@ -88,10 +88,10 @@ function findCut(
 
 /** Divides the rows of a table's side A into those before a bucket and those after it. */
 function cutTable(
-  { layout, units, rest }: UnitTable,
+  { layout, costCenters, rest }: CostCenterTable,
   rowTotals: readonly number[],
   bucketMs: number,
-): UnitTable {
+): CostCenterTable {
   const { instanceGroups, startsMs, sampleValue } = layout.a;
   const ranges: Sides<[number, number]> = {
     a: [0, startsMs.indexOf(bucketMs)],
@@ -106,10 +106,10 @@ function cutTable(
   });
   return {
     layout: mapSides(ranges, layoutOf),
-    units: units.map((unit) => ({
-      ...unit,
-      ...cut(unit),
-      subunits: unit.subunits.map((subunit) => ({ ...subunit, ...cut(subunit) })),
+    costCenters: costCenters.map((costCenter) => ({
+      ...costCenter,
+      ...cut(costCenter),
+      costItems: costCenter.costItems.map((costItem) => ({ ...costItem, ...cut(costItem) })),
     })),
     rest: cut(rest),
   };

@@ -61,12 +61,12 @@ export function findLeak(
   const main = leaks.filter(({ growths }) => median(growths) >= maxGrowth / 2);
   const leak = largest(main, ({ name }) => -totalByName[name]!);
   if (!leak) return undefined;
-  const unit = grownUnitBelow(attribution, self, leak.name);
+  const costCenter = grownCostCenterBelow(attribution, self, leak.name);
   const name = functions.names[leak.name]!;
   const cause = {
-    ...(unit === RUNTIME
+    ...(costCenter === RUNTIME
       ? { functionName: name, callee: "", file: "", line: 0 }
-      : locateChange(attribution, self, unit)),
+      : locateChange(attribution, self, costCenter)),
     change: median(leak.growths),
     changeLow: Math.min(...leak.growths),
     changeHigh: Math.max(...leak.growths),
@@ -183,18 +183,21 @@ function leakingShare(growths: readonly number[]): number {
   return growths.filter((growth) => growth > 0).length / (growths.length || 1);
 }
 
-/** Returns the unit (tested piece of code) whose mean grew most in the stacks with a function. */
-function grownUnitBelow(
-  { lines, functions, subunits, subunitOf, unitCount }: Attribution,
+/**
+ * Returns the cost center (tested piece of code) whose mean grew most in the stacks with a
+ * function.
+ */
+function grownCostCenterBelow(
+  { lines, functions, costItems, costItemOf, centerCount }: Attribution,
   self: Sides<Float64Array>,
   name: number,
 ): number {
-  const isBelow = new Uint8Array(subunitOf.length);
-  const growths = new Float64Array(unitCount);
+  const isBelow = new Uint8Array(costItemOf.length);
+  const growths = new Float64Array(centerCount);
   for (let node = 1; node < isBelow.length; node++) {
     if (isBelow[lines.parent[node]!] === 0 && functions.name[functions.nodeOf[node]!] !== name) continue;
     isBelow[node] = 1;
-    growths[subunits[subunitOf[node]!]!.unit]! += self.b[node]! - self.a[node]!;
+    growths[costItems[costItemOf[node]!]!.costCenter]! += self.b[node]! - self.a[node]!;
   }
-  return largest(growths.keys(), (unit) => growths[unit]!)!;
+  return largest(growths.keys(), (costCenter) => growths[costCenter]!)!;
 }

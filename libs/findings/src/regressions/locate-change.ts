@@ -1,8 +1,8 @@
 /*
  * Line numbers shift between versions, so the lines of two versions cannot be compared by number.
- * We align them as a diff would, using the cost of their callees instead of their text. A *unit* is
- * the code that a stack is charged to, usually its deepest own function, and *subunits* divide it
- * by callee.
+ * We align them as a diff would, using the cost of their callees instead of their text. A *cost
+ * center* is the code that a stack is charged to, usually its deepest own function, and *cost
+ * items* divide it by callee.
  */
 import { compareText, sourceFileOf } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
@@ -17,8 +17,8 @@ interface Line {
   /** One function can have lines in several files, if a profiler hides inlined calls. */
   readonly file: string;
   readonly number: number;
-  /** The line's value in each subunit of the unit. */
-  readonly bySubunit: Map<number, number>;
+  /** The line's value in each cost item of the cost center. */
+  readonly byItem: Map<number, number>;
   total: number;
 }
 
@@ -26,19 +26,23 @@ interface Line {
 const MAX_ALIGNED_LINES = 200;
 
 /**
- * Finds the function, callee and line in which a unit changed most.
+ * Finds the function, callee and line in which a cost center changed most.
  *
  * @param self - the value of each node of the line tree, scaled so that the sides are comparable.
  */
-export function locateChange(attribution: Attribution, self: Sides<Float64Array>, unit: number): Location {
-  const { subunits, subunitOf, functions } = attribution;
+export function locateChange(
+  attribution: Attribution,
+  self: Sides<Float64Array>,
+  costCenter: number,
+): Location {
+  const { costItems, costItemOf, functions } = attribution;
   const changes = new Map<number, number>();
-  for (const [node, subunit] of subunitOf.entries())
-    if (subunits[subunit]!.unit === unit)
-      changes.set(subunit, (changes.get(subunit) ?? 0) + self.b[node]! - self.a[node]!);
+  for (const [node, costItem] of costItemOf.entries())
+    if (costItems[costItem]!.costCenter === costCenter)
+      changes.set(costItem, (changes.get(costItem) ?? 0) + self.b[node]! - self.a[node]!);
   const change = sum([...changes.values()]);
-  const [subunit, subunitChange] = largest(changes, ([, value]) => Math.sign(change) * value)!;
-  const { name, callee } = subunits[subunit]!;
+  const [costItem, itemChange] = largest(changes, ([, value]) => Math.sign(change) * value)!;
+  const { name, callee } = costItems[costItem]!;
   const lines = mapSides(self, (values) => linesOf(attribution, values, name));
   const functionName = functions.names[name]!;
   // The line must be one of the newer side, B. If B has none that lost cost, the costly line was
@@ -47,7 +51,7 @@ export function locateChange(attribution: Attribution, self: Sides<Float64Array>
   const isClear = line !== undefined && line.change / change >= 0.1 && line.number > 0;
   return {
     functionName,
-    callee: subunitChange / change >= 0.5 ? callee : "",
+    callee: itemChange / change >= 0.5 ? callee : "",
     file: sourceFileOf(functionName, isClear ? line.file : functions.files[name]!),
     line: isClear ? line.number : 0,
   };
@@ -55,7 +59,7 @@ export function locateChange(attribution: Attribution, self: Sides<Float64Array>
 
 /** Returns the lines through which stacks count toward a function, in ascending order. */
 function linesOf(
-  { lines, functions, index, subunits, subunitOf }: Attribution,
+  { lines, functions, index, costItems, costItemOf }: Attribution,
   self: Float64Array,
   name: number,
 ): Line[] {
@@ -68,20 +72,20 @@ function linesOf(
   };
   const byPlace = new Map<string, Line>();
   for (const [node, value] of self.entries()) {
-    const subunit = subunitOf[node]!;
-    if (value === 0 || subunits[subunit]!.name !== name) continue;
+    const costItem = costItemOf[node]!;
+    if (value === 0 || costItems[costItem]!.name !== name) continue;
     let frame = node;
-    while (frame !== 0 && subunits[subunitOf[frame]!]!.name === name && !isInFunction(frame))
+    while (frame !== 0 && costItems[costItemOf[frame]!]!.name === name && !isInFunction(frame))
       frame = lines.parent[frame]!;
-    const number = subunits[subunitOf[frame]!]!.name === name ? lines.line[frame]! : 0;
+    const number = costItems[costItemOf[frame]!]!.name === name ? lines.line[frame]! : 0;
     const file = number > 0 ? lines.files[lines.name[frame]!]! : "";
     const line = byPlace.get(`${number} ${file}`) ?? {
       file,
       number,
-      bySubunit: new Map<number, number>(),
+      byItem: new Map<number, number>(),
       total: 0,
     };
-    line.bySubunit.set(subunit, (line.bySubunit.get(subunit) ?? 0) + value);
+    line.byItem.set(costItem, (line.byItem.get(costItem) ?? 0) + value);
     line.total += value;
     byPlace.set(`${number} ${file}`, line);
   }
@@ -116,6 +120,6 @@ function alignLines({ a, b }: Sides<readonly Line[]>): (Line & { change: number 
 /** Returns the cost that two lines have in common, reduced by how much their sizes differ. */
 function sharedCost(a: Line, b: Line): number {
   let shared = 0;
-  for (const [subunit, value] of a.bySubunit) shared += Math.min(value, b.bySubunit.get(subunit) ?? 0);
+  for (const [costItem, value] of a.byItem) shared += Math.min(value, b.byItem.get(costItem) ?? 0);
   return shared ** 2 / Math.max(a.total, b.total);
 }

@@ -1,8 +1,8 @@
 /*
  * Gathers the evidence for a verdict. It evens out the traffic of the endpoints, groups code that
- * changed together, tests each unit (the code that a stack is charged to, usually its deepest own
- * function) against the unchanged code, and looks inside those that moved most. `evaluate.ts` then
- * decides what the numbers mean.
+ * changed together, tests each cost center (the code that a stack is charged to, usually its
+ * deepest own function) against the unchanged code, and looks inside those that moved most.
+ * `evaluate.ts` then decides what the numbers mean.
  *
  * A *load* is a ratio of sums over whole sides, the newer B divided by A, so it includes their
  * lengths. With equal traffic, ten minutes of B against an hour of A have a load of 1/6.
@@ -15,10 +15,10 @@ import type { Attribution } from "./attribution.ts";
 import { mapSides, profileCountOf, type SideRows, type Sides } from "./row-table.ts";
 import { retestIfCrowdedOut } from "./crowded-out.ts";
 import { evenOutMix } from "./endpoints.ts";
-import { openUnits } from "./inner-changes.ts";
-import { regroup } from "./regroup.ts";
-import { unitTableOf } from "./unit-table.ts";
-import { movedUnits, testUnits, type UnitTests } from "./unit-significance.ts";
+import { inspectCostCenters } from "./inner-changes.ts";
+import { addSubtrees } from "./subtrees.ts";
+import { costCenterTableOf } from "./cost-center-table.ts";
+import { movedCostCenters, testCostCenters, type CostCenterTests } from "./cost-center-tests.ts";
 
 /** The tests of two sides, from which the verdict and the rows of a comparison follow. */
 export interface Measurement {
@@ -30,7 +30,7 @@ export interface Measurement {
   readonly self: Sides<Float64Array>;
   /** The same, for the nodes of the function tree. */
   readonly byFunctionNode: Sides<Float64Array>;
-  readonly tests: UnitTests;
+  readonly tests: CostCenterTests;
   /** The load that B would have if it had done as much work per second as A. */
   readonly steadyLoad: number;
   /** The load that B would have if each instance had done as much per second as one of A. */
@@ -54,30 +54,30 @@ export function measure(
   totalChange: number,
   bucketsMs: Sides<readonly number[]> = mapSides(aggregates, (side) => side.map(({ startMs }) => startMs)),
 ): Measurement {
-  const table = unitTableOf(attribution, aggregates);
+  const table = costCenterTableOf(attribution, aggregates);
   const steadyLoad = table.layout.b.total / table.layout.a.total / (1 + totalChange);
-  const plain = testUnits(table, steadyLoad);
+  const plain = testCostCenters(table, steadyLoad);
   const mix = evenOutMix(attribution, aggregates, plain.unchanged.load);
-  const even = mix ? unitTableOf(attribution, mix.aggregates) : table;
+  const even = mix ? costCenterTableOf(attribution, mix.aggregates) : table;
   const self = mapSides(mix?.aggregates ?? aggregates, (side) => sumAggregates(attribution.lines, side));
   const byFunctionNode = mapSides(self, (values) => selfByFunctionNode(attribution.functions, values));
-  const regrouped = regroup(attribution, byFunctionNode, even.layout, steadyLoad);
-  const final = regrouped === attribution ? even : unitTableOf(regrouped, mix?.aggregates ?? aggregates);
-  const first = final === table ? plain : testUnits(final, steadyLoad);
-  const tests = retestIfCrowdedOut(regrouped, byFunctionNode, first, steadyLoad);
+  const refined = addSubtrees(attribution, byFunctionNode, even.layout, steadyLoad);
+  const final = refined === attribution ? even : costCenterTableOf(refined, mix?.aggregates ?? aggregates);
+  const first = final === table ? plain : testCostCenters(final, steadyLoad);
+  const tests = retestIfCrowdedOut(refined, byFunctionNode, first, steadyLoad);
   const profiles = mapSides(table.layout, ({ rows }) => sum(rows.map(profileCountOf)));
   return {
-    attribution: regrouped,
+    attribution: refined,
     aggregates: mix?.aggregates ?? aggregates,
     rows: final.layout,
     self,
     byFunctionNode,
-    tests: openUnits(regrouped, byFunctionNode, final.layout, tests),
+    tests: inspectCostCenters(refined, byFunctionNode, final.layout, tests),
     steadyLoad,
     instanceLoad: profiles.b / profiles.a,
     isSideBySide: isSideBySide(bucketsMs),
     isByEndpoint: mix !== undefined && mix.labeledShare >= 0.5,
-    ...(mix && movedUnits(plain, 1).length > 0 && { busierEndpoint: mix.busiestEndpoint }),
+    ...(mix && movedCostCenters(plain, 1).length > 0 && { busierEndpoint: mix.busiestEndpoint }),
   };
 }
 

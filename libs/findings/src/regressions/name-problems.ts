@@ -73,7 +73,7 @@ function findUnnamed(
   { attribution, self }: Measurement,
   verdict: Evaluation["verdict"],
 ): NameProblem | undefined {
-  const { functions, subunits, subunitOf } = attribution;
+  const { functions, costItems, costItemOf } = attribution;
   const lacksName = functions.names.map(
     (name) => isUnnamed(name) || /^\[?(?:0x[\da-f]+|unknown)\]?$/u.test(name),
   );
@@ -83,8 +83,8 @@ function findUnnamed(
     let [unnamed, all] = [0, 0];
     for (const [node, value] of values.entries()) {
       // `name` is the function that this stack is charged to. The runtime's stacks don't count.
-      const { unit, name } = subunits[subunitOf[node]!]!;
-      if (unit !== RUNTIME) all += value;
+      const { costCenter, name } = costItems[costItemOf[node]!]!;
+      if (costCenter !== RUNTIME) all += value;
       if (!lacksName[name]) continue;
       unnamed += value;
       byName.set(name, (byName.get(name) ?? 0) + value);

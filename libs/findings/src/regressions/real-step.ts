@@ -10,9 +10,11 @@ import { gainOf } from "./call-sums.ts";
 import { type Column, mapSides, ratioOf, type Sides } from "./row-table.ts";
 import type { Measurement } from "./measure.ts";
 import { angleOf } from "./share-test.ts";
-import { referenceFor, type TestedUnit } from "./unit-significance.ts";
+import { referenceFor, type TestedCostCenter } from "./cost-center-tests.ts";
 
-/** Code whose share has changed: a unit (usually an own function), or the garbage collector. */
+/**
+ * Code whose share has changed: a cost center (usually an own function), or the garbage collector.
+ */
 export interface MovedShare {
   readonly column: Column;
   /** The code against which the share is measured. */
@@ -40,32 +42,35 @@ export function fixedCostLoad({ instanceLoad, steadyLoad, isSideBySide }: Measur
 }
 
 /**
- * Tells whether a unit only stands out because the rest has fallen. A quiet process does the same
- * work less efficiently, so if the total fell to a quarter, the unit must have doubled per second.
+ * Tells whether a cost center only stands out because the rest has fallen. A quiet process does the
+ * same work less efficiently, so if the total fell to a quarter, the cost center must have doubled
+ * per second.
  */
-export function isFixedCost(measurement: Measurement, unit: TestedUnit): boolean {
+export function isFixedCost(measurement: Measurement, costCenter: TestedCostCenter): boolean {
   const { rows } = measurement;
   const fixed = fixedCostLoad(measurement);
   const fall = (fixed * rows.a.total) / rows.b.total;
-  const mainSubunits = unit.column.subunits.filter((subunit) => holdsGain(measurement, unit, [subunit]));
+  const mainItems = costCenter.column.costItems.filter((costItem) =>
+    holdsGain(measurement, costCenter, [costItem]),
+  );
   return (
     fall > 1 &&
-    !hasOtherCode(measurement, unit) &&
-    [unit.column, ...mainSubunits].every((column) => ratioOf(column) < fixed * Math.sqrt(fall))
+    !hasOtherCode(measurement, costCenter) &&
+    [costCenter.column, ...mainItems].every((column) => ratioOf(column) < fixed * Math.sqrt(fall))
   );
 }
 
-export function movedShareOf(measurement: Measurement, unit: TestedUnit): MovedShare {
-  const { column, decidingZ: z } = unit;
+export function movedShareOf(measurement: Measurement, costCenter: TestedCostCenter): MovedShare {
+  const { column, decidingZ: z } = costCenter;
   const reference = referenceFor(measurement.tests.unchanged, column);
-  return { column, reference, z, isOtherCode: hasOtherCode(measurement, unit) };
+  return { column, reference, z, isOtherCode: hasOtherCode(measurement, costCenter) };
 }
 
 /** Tells whether a share moved steadily within the sides, so that no clear step remains between. */
 export function followsTrend(measurement: Measurement, share: MovedShare): boolean {
   if (sum(share.column.a) === 0) return false;
   const points = pointsOf(measurement, share);
-  const centers = mapSides(points, centerOf);
+  const centers = mapSides(points, weightedMean);
   const offsets = (["a", "b"] as const).flatMap((side) =>
     points[side].map(({ timeMs, angle, weight }) => ({
       x: timeMs - centers[side].timeMs,
@@ -93,20 +98,24 @@ export function followsTrend(measurement: Measurement, share: MovedShare): boole
 export function isWarmUp(measurement: Measurement, share: MovedShare): boolean {
   const { a, b } = pointsOf(measurement, share);
   if (b.length < 4 || b.at(-1)!.timeMs - b[0]!.timeMs > MIN_SIDE_MS) return false;
-  const riseOf = (points: readonly Point[]): number => centerOf(points).angle - centerOf(a).angle;
+  const riseOf = (points: readonly Point[]): number => weightedMean(points).angle - weightedMean(a).angle;
   return riseOf(b.slice(b.length / 2)) < MIN_LASTING_SHARE * riseOf(b.slice(0, b.length / 2));
 }
 
-/** Tells whether a unit is new or has changed inside. More requests can cause neither. */
-export function hasOtherCode(measurement: Measurement, unit: TestedUnit): boolean {
-  const inner = unit.inner.map(({ column }) => column);
-  return sum(unit.column.a) === 0 || holdsGain(measurement, unit, inner);
+/** Tells whether a cost center is new or has changed inside. More requests can cause neither. */
+export function hasOtherCode(measurement: Measurement, costCenter: TestedCostCenter): boolean {
+  const inner = costCenter.inner.map(({ column }) => column);
+  return sum(costCenter.column.a) === 0 || holdsGain(measurement, costCenter, inner);
 }
 
-/** Tells whether some columns within a unit have at least half of its change. */
-function holdsGain({ tests }: Measurement, unit: TestedUnit, columns: readonly Column[]): boolean {
+/** Tells whether some columns within a cost center have at least half of its change. */
+function holdsGain(
+  { tests }: Measurement,
+  costCenter: TestedCostCenter,
+  columns: readonly Column[],
+): boolean {
   const gain = (column: Column): number => gainOf(mapSides(column, sum), tests.unchanged.load);
-  return sum(columns.map(gain)) / gain(unit.column) >= 1 / 2;
+  return sum(columns.map(gain)) / gain(costCenter.column) >= 1 / 2;
 }
 
 function pointsOf({ rows }: Measurement, { column, reference }: MovedShare): Sides<Point[]> {
@@ -119,7 +128,7 @@ function pointsOf({ rows }: Measurement, { column, reference }: MovedShare): Sid
   );
 }
 
-function centerOf(points: readonly Point[]): Omit<Point, "weight"> {
+function weightedMean(points: readonly Point[]): Omit<Point, "weight"> {
   const meanOf = (key: keyof Point): number =>
     sum(points.map((point) => point.weight * point[key])) / sum(points.map(({ weight }) => weight));
   return { timeMs: meanOf("timeMs"), angle: meanOf("angle") };

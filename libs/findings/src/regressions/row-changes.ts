@@ -46,7 +46,7 @@ export const NO_ROW_CHANGES: RowChanges = { ofFunction: () => NO_CHANGE, ofPair:
 /** The value of a listed function or call pair, and how much of it is in two kinds of code. */
 interface Layers<Value> {
   readonly all: Sides<Value>;
-  /** The part that is in a unit (a tested piece of code) that clearly changed. */
+  /** The part that is in a cost center (a tested piece of code) that clearly changed. */
   readonly changed: Sides<Value>;
   readonly runtime: Sides<Value>;
 }
@@ -77,20 +77,22 @@ export function rowChangesOf(
   isGauge: boolean,
 ): RowChanges {
   const { attribution, self, tests } = measurement;
-  const { functions, index, subunits, subunitOf } = attribution;
-  const sumsWhere = (isCounted: (unit: number) => boolean) =>
+  const { functions, index, costItems, costItemOf } = attribution;
+  const sumsWhere = (isCounted: (costCenter: number) => boolean) =>
     mapSides(self, (values) => {
-      const counted = values.map((value, node) => (isCounted(subunits[subunitOf[node]!]!.unit) ? value : 0));
+      const counted = values.map((value, node) =>
+        isCounted(costItems[costItemOf[node]!]!.costCenter) ? value : 0,
+      );
       const { total, totalByName, byPair } = sumFunctions(index, selfByFunctionNode(functions, counted));
       return { total, totalByName, byPair };
     });
-  const changedUnits = new Set(
-    tests.units.flatMap(({ column, direction }) => (direction ? column.unit : [])),
+  const changedCostCenters = new Set(
+    tests.costCenters.flatMap(({ column, direction }) => (direction ? column.costCenter : [])),
   );
   const sums = {
     all: sumsWhere(() => true),
-    changed: sumsWhere((unit) => isGauge || changedUnits.has(unit)),
-    runtime: sumsWhere((unit) => unit === RUNTIME),
+    changed: sumsWhere((costCenter) => isGauge || changedCostCenters.has(costCenter)),
+    runtime: sumsWhere((costCenter) => costCenter === RUNTIME),
   };
   // The aggregates may be a sample, so they only tell how the given values divide into layers.
   const layersOf = (list: List, row: number, values: Sides<number>): Layers<number> => {
@@ -181,11 +183,13 @@ function plainMargin(share: number, { a, b }: Layout): number {
 
 /** Flags the nodes of the line tree that belong to the unchanged code. */
 function unchangedNodes({ attribution, tests }: Measurement): Uint8Array {
-  const { subunits, subunitOf } = attribution;
-  const kept = new Set(Array.from(tests.unchanged.units, ({ unit }) => unit));
-  const tested = new Set(tests.units.map(({ column }) => column.unit));
-  const isUnchanged = subunits.map(({ unit }) => unit !== RUNTIME && (kept.has(unit) || !tested.has(unit)));
-  return new Uint8Array(subunitOf.length).map((_, node) => Number(isUnchanged[subunitOf[node]!]));
+  const { costItems, costItemOf } = attribution;
+  const kept = new Set(Array.from(tests.unchanged.costCenters, ({ costCenter }) => costCenter));
+  const tested = new Set(tests.costCenters.map(({ column }) => column.costCenter));
+  const isUnchanged = costItems.map(
+    ({ costCenter }) => costCenter !== RUNTIME && (kept.has(costCenter) || !tested.has(costCenter)),
+  );
+  return new Uint8Array(costItemOf.length).map((_, node) => Number(isUnchanged[costItemOf[node]!]));
 }
 
 function inclusiveColumns(

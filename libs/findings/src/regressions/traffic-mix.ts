@@ -1,21 +1,21 @@
 /*
  * Profiles don't count calls, so a function that runs more often looks like one that became slower.
  * But if one kind of request arrives more often, everything under its handler grows together.
- * Further down, traffic cannot explain that: the caller would have grown too. A *unit* is the piece
- * of code under test, usually an own function with the library code that it calls.
+ * Further down, traffic cannot explain that: the caller would have grown too. A *cost center* is
+ * the piece of code under test, usually an own function with the library code that it calls.
  */
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { MIN_CHANGE, MIN_TRUNK_SHARE, MIN_WHOLE_SHARE } from "../thresholds.ts";
-import { RUNTIME, unitsByFunctionNode } from "./attribution.ts";
+import { RUNTIME, costCentersByNode } from "./attribution.ts";
 import { CallSums, gainOf, masked } from "./call-sums.ts";
 import { mapSides, type Sides } from "./row-table.ts";
 import type { Measurement } from "./measure.ts";
-import type { TestedUnit } from "./unit-significance.ts";
+import type { TestedCostCenter } from "./cost-center-tests.ts";
 
 export class TrafficMix {
   readonly #measurement: Measurement;
-  readonly #unitOf: Uint32Array;
+  readonly #centerOf: Uint32Array;
   readonly #all: CallSums;
   /** The own functions that a framework or the standard library calls. */
   readonly #calledBack = new Set<number>();
@@ -25,32 +25,36 @@ export class TrafficMix {
     const { parent, name } = attribution.functions;
     const isOwn = (node: number): boolean => node !== 0 && attribution.index.origins[name[node]!] === "own";
     this.#measurement = measurement;
-    this.#unitOf = unitsByFunctionNode(attribution);
+    this.#centerOf = costCentersByNode(attribution);
     this.#all = new CallSums(
       attribution,
-      masked(byFunctionNode, (node) => this.#unitOf[node] !== RUNTIME),
+      masked(byFunctionNode, (node) => this.#centerOf[node] !== RUNTIME),
     );
     for (let node = 1; node < parent.length; node++)
       if (isOwn(node) && !isOwn(parent[node]!)) this.#calledBack.add(name[node]!);
   }
 
   /**
-   * Returns the handler under which the other code grew together with the unit, or undefined if the
-   * unit grew alone.
+   * Returns the handler under which the other code grew together with the cost center, or undefined
+   * if the cost center grew alone.
    */
-  findBusierPath({ column, inner }: TestedUnit): string | undefined {
+  findBusierPath({ column, inner }: TestedCostCenter): string | undefined {
     if (inner.length > 0) return undefined;
     const { attribution } = this.#measurement;
-    const group = attribution.groups.get(column.unit);
-    const handler = (group && this.#handlerAround(group.callee)) ?? this.#busierCaller(column.unit);
+    const subtree = attribution.subtrees.get(column.costCenter);
+    const handler = (subtree && this.#handlerAround(subtree.callee)) ?? this.#busierCaller(column.costCenter);
     return handler === undefined ? undefined : attribution.functions.names[handler];
   }
 
-  /** Tells whether a unit is a handler in which nothing stands out. */
-  isWholeHandler({ column, inner, z, decidingZ }: TestedUnit): boolean {
-    const { name } = this.#measurement.attribution.subunits.find(({ unit }) => unit === column.unit)!;
+  /** Tells whether a cost center is a handler in which nothing stands out. */
+  isWholeHandler({ column, inner, z, decidingZ }: TestedCostCenter): boolean {
+    const { name } = this.#measurement.attribution.costItems.find(
+      ({ costCenter }) => costCenter === column.costCenter,
+    )!;
     const isEven = inner.length === 0 && decidingZ <= 1.1 * Math.abs(z);
-    return isEven && sum(column.a) > 0 && sum(column.b) > 0 && !column.isGroup && this.#calledBack.has(name);
+    return (
+      isEven && sum(column.a) > 0 && sum(column.b) > 0 && !column.isSubtree && this.#calledBack.has(name)
+    );
   }
 
   /**
@@ -69,20 +73,20 @@ export class TrafficMix {
   #busierCaller(id: number): number | undefined {
     const { attribution, byFunctionNode, tests } = this.#measurement;
     const { load } = tests.unchanged;
-    const ofUnit = new CallSums(
+    const ofCostCenter = new CallSums(
       attribution,
-      masked(byFunctionNode, (node) => this.#unitOf[node] === id),
+      masked(byFunctionNode, (node) => this.#centerOf[node] === id),
     );
     const growthOf = ({ a, b }: Sides<number>): number => Math.log(b / load / a);
-    const paths = ofUnit.names.flatMap((name) => {
-      const [unit, all] = [ofUnit.of(name), this.#all.of(name)];
+    const paths = ofCostCenter.names.flatMap((name) => {
+      const [costCenter, all] = [ofCostCenter.of(name), this.#all.of(name)];
       if (attribution.index.origins[name] !== "own") return [];
-      if (gainOf(unit, load) < gainOf(ofUnit.total, load) / 2) return [];
-      const other = mapSides(all, (value, side) => value - unit[side]);
+      if (gainOf(costCenter, load) < gainOf(ofCostCenter.total, load) / 2) return [];
+      const other = mapSides(all, (value, side) => value - costCenter[side]);
       const grewTogether =
         other.a > 0 &&
         other.b / load >= MIN_CHANGE * tests.layout.a.total &&
-        growthOf(other) >= growthOf(unit) / 2;
+        growthOf(other) >= growthOf(costCenter) / 2;
       return grewTogether && this.#isHandler(name) ? { name, growth: growthOf(all), size: all.a } : [];
     });
     // The callers of a busier endpoint also grow, but less. Its callees grow as much, but are

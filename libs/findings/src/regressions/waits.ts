@@ -11,7 +11,7 @@ import { addColumns, type Column, ratioOf } from "./row-table.ts";
 import type { Estimate } from "./finding.ts";
 import type { Evaluation } from "./evaluate.ts";
 import type { Measurement } from "./measure.ts";
-import type { TestedUnit } from "./unit-significance.ts";
+import type { TestedCostCenter } from "./cost-center-tests.ts";
 
 export function isLockTime(profileTypeId: string): boolean {
   return /^(?:mutex|block):[^:]*:nanoseconds:/u.test(profileTypeId);
@@ -24,51 +24,52 @@ export function doubtWaits(
   profileTypeId: string,
 ): Evaluation {
   if (evaluation.verdict !== "slower" || !isWaiting(profileTypeId)) return evaluation;
-  const isSteep = ({ column, inner }: TestedUnit): boolean =>
-    [column, ...column.subunits, ...inner.map((each) => each.column)].some(
+  const isSteep = ({ column, inner }: TestedCostCenter): boolean =>
+    [column, ...column.costItems, ...inner.map((each) => each.column)].some(
       (part) =>
         ratioOf(part) >= MIN_WALL_FACTOR * steadyLoad &&
         gainOf(part, steadyLoad) >= gainOf(column, steadyLoad) / 2,
     );
   if (evaluation.causes.some(isSteep)) return evaluation;
-  const doubt = { type: "loaded_wait" as const, unit: evaluation.causes[0]! };
+  const doubt = { type: "loaded_wait" as const, costCenter: evaluation.causes[0]! };
   return { verdict: "unclear", causes: [], counted: evaluation.counted, doubt };
 }
 
 export interface LockEvaluation {
-  /** The units (usually own functions) that wait much longer, the largest change first. */
-  readonly units: readonly TestedUnit[];
-  /** Returns what some units add, as a fraction of all the old waiting. */
-  readonly estimate: (units: readonly TestedUnit[]) => Estimate;
+  /** The cost centers (usually own functions) that wait much longer, the largest change first. */
+  readonly costCenters: readonly TestedCostCenter[];
+  /** Returns what some cost centers add, as a fraction of all the old waiting. */
+  readonly estimate: (costCenters: readonly TestedCostCenter[]) => Estimate;
 }
 
 /**
- * Finds the units that wait `MIN_LOCK_FACTOR` times as long as before, and not just in one burst.
- * They count only if together they have doubled the service's waiting, and added `MIN_LOCK_LEVEL`.
+ * Finds the cost centers that wait `MIN_LOCK_FACTOR` times as long as before, and not just in one
+ * burst. They count only if together they have doubled the service's waiting, and added
+ * `MIN_LOCK_LEVEL`.
  *
  * @param level - the waiting of the older side, in nanoseconds per second.
  */
 export function evaluateLocks({ tests, steadyLoad }: Measurement, level = Infinity): LockEvaluation {
   const { layout } = tests;
-  const together = (units: readonly TestedUnit[]): Column =>
+  const together = (costCenters: readonly TestedCostCenter[]): Column =>
     addColumns(
       layout,
-      units.map(({ column }) => column),
+      costCenters.map(({ column }) => column),
     );
   const changeOf = (column: Column): number => gainOf(column, steadyLoad) / layout.a.total;
-  const estimate = (units: readonly TestedUnit[]): Estimate => {
-    const change = changeOf(together(units));
-    const { a, b } = together(tests.units);
+  const estimate = (costCenters: readonly TestedCostCenter[]): Estimate => {
+    const change = changeOf(together(costCenters));
+    const { a, b } = together(tests.costCenters);
     const margin = Math.exp(1.96 * Math.hypot(relativeError(a), relativeError(b), LOCK_NOISE_FLOOR));
     return { change, changeLow: (1 + change) / margin - 1, changeHigh: (1 + change) * margin - 1 };
   };
-  const units = tests.units
+  const costCenters = tests.costCenters
     .filter(({ column }) => ratioOf(column) >= MIN_LOCK_FACTOR * steadyLoad)
     .filter(({ column }) => median([...column.b]) >= mean([...column.b]) / 4)
     .sort((x, y) => changeOf(y.column) - changeOf(x.column));
   // If a function was renamed, the total has not grown.
-  const change = Math.min(changeOf(together(units)), layout.b.total / steadyLoad / layout.a.total - 1);
-  return { units: change >= 1 && change * level >= MIN_LOCK_LEVEL ? units : [], estimate };
+  const change = Math.min(changeOf(together(costCenters)), layout.b.total / steadyLoad / layout.a.total - 1);
+  return { costCenters: change >= 1 && change * level >= MIN_LOCK_LEVEL ? costCenters : [], estimate };
 }
 
 function gainOf({ a, b }: Column, load: number): number {

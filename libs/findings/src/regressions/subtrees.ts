@@ -1,12 +1,12 @@
 /*
- * Each stack is charged to a *unit*, usually its deepest own function. That hides three kinds of
- * change:
+ * Each stack is charged to a *cost center*, usually its deepest own function. That hides three
+ * kinds of change:
  * - In large, flat code, many small functions grow under one caller, and pass for load.
  * - A library function that many own functions call adds a little to each of them.
- * - If one unit is most of the program, nothing is left to compare it with.
- * In each case, some function has changed more clearly, with its callees, than any unit. We make
- * its stacks a unit of their own, a *group*. Groups are chosen by their totals, and then tested
- * like any unit.
+ * - If one cost center is most of the program, nothing is left to compare it with.
+ * In each case, some function has changed more clearly, with its callees, than any cost center. We
+ * make its stacks a cost center of their own, a *subtree*. Subtrees are chosen by their totals, and
+ * then tested like any cost center.
  */
 import { largest } from "@hearth/analysis/statistics";
 
@@ -15,22 +15,22 @@ import {
   type Attribution,
   type CallNames,
   isOwnOrLibrary,
-  type Subunit,
+  type CostItem,
   RUNTIME,
-  unitsByFunctionNode,
+  costCentersByNode,
 } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
 import type { Layout, Sides } from "./row-table.ts";
 import { angleChange } from "./share-test.ts";
 
-/** Each round takes a few passes over the tree, and sets aside one unit or group. */
+/** Each round takes a few passes over the tree, and sets aside one cost center or subtree. */
 const MAX_ROUNDS = 12;
 
 /** Only this many of the functions that moved most are examined in each round. */
 const MAX_CANDIDATES = 50;
 
 interface Move {
-  /** A unit, or a function. */
+  /** A cost center, or a function. */
   readonly id: number;
   readonly direction: number;
   /** The size of the move in standard errors, adjusted to break ties. */
@@ -38,62 +38,63 @@ interface Move {
 }
 
 /**
- * Adds the groups to an attribution.
+ * Adds the subtrees to an attribution.
  *
  * @param self - the self value of each node of the function tree.
  * @param expectedLoad - the new work divided by the old, if nothing else is known. It only breaks
  *   ties.
  */
-export function regroup(
+export function addSubtrees(
   attribution: Attribution,
   self: Sides<Float64Array>,
   rows: Layout,
   expectedLoad: number,
 ): Attribution {
-  const { unitCount } = attribution;
-  const unitOf = unitsByFunctionNode(attribution);
-  let kept = masked(self, (node) => unitOf[node] !== RUNTIME);
-  const groups = new Map<number, CallNames>();
-  const groupOf = new Uint32Array(unitOf.length);
+  const { centerCount } = attribution;
+  const centerOf = costCentersByNode(attribution);
+  let kept = masked(self, (node) => centerOf[node] !== RUNTIME);
+  const subtrees = new Map<number, CallNames>();
+  const subtreeOf = new Uint32Array(centerOf.length);
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const sums = new CallSums(attribution, kept);
     if (sums.total.a === 0 || sums.total.b === 0) break;
     const moveOf = moveFinder(sums.total, rows, expectedLoad);
-    const byUnit = sumByUnit(kept, unitOf, unitCount);
-    const unit = largest(
-      byUnit.flatMap((values, id) => moveOf(id, values)),
+    const byCenter = sumByCostCenter(kept, centerOf, centerCount);
+    const costCenter = largest(
+      byCenter.flatMap((values, id) => moveOf(id, values)),
       ({ score }) => score,
     );
     const moves = sums.names
       .flatMap((name) => (isOwnOrLibrary(attribution, name) ? moveOf(name, sums.of(name)) : []))
-      .filter(({ score }) => score > (unit?.score ?? 0))
+      .filter(({ score }) => score > (costCenter?.score ?? 0))
       .sort((x, y) => y.score - x.score);
     const found = firstRealMove(attribution, kept, moves.slice(0, MAX_CANDIDATES));
     if (!found) {
-      if (!unit) break;
-      kept = masked(kept, (node) => unitOf[node] !== unit.id);
+      if (!costCenter) break;
+      kept = masked(kept, (node) => centerOf[node] !== costCenter.id);
       continue;
     }
     const isUnder = nodesUnder(attribution, new Set([found.call.callee]));
     const inside = masked(kept, (node) => isUnder[node] === 1);
-    const holder = holderOf(attribution, sumByUnit(inside, unitOf, unitCount), found);
-    // An own function stays the unit, unless own code above it has changed much more clearly.
+    const holder = holderOf(attribution, sumByCostCenter(inside, centerOf, centerCount), found);
+    // An own function stays the cost center, unless own code above it has changed much more
+    // clearly.
     const isHeld =
       holder !== undefined &&
-      byUnit[holder]!.a <= MAX_COMPARABLE_SHARE * sums.total.a &&
+      byCenter[holder]!.a <= MAX_COMPARABLE_SHARE * sums.total.a &&
       (attribution.index.origins[found.id] !== "own" ||
-        moveOf(holder, byUnit[holder]!).some(({ score }) => score >= MIN_HELD_SHARE * found.score));
+        moveOf(holder, byCenter[holder]!).some(({ score }) => score >= MIN_HELD_SHARE * found.score));
     if (isHeld) {
-      kept = masked(kept, (node) => unitOf[node] !== holder);
+      kept = masked(kept, (node) => centerOf[node] !== holder);
       continue;
     }
-    const group = unitCount + groups.size;
-    groups.set(group, found.call);
-    for (let node = 1; node < groupOf.length; node++)
-      if (inside.a[node]! + inside.b[node]! > 0) groupOf[node] = group;
+    const subtree = centerCount + subtrees.size;
+    subtrees.set(subtree, found.call);
+    for (let node = 1; node < subtreeOf.length; node++)
+      if (inside.a[node]! + inside.b[node]! > 0) subtreeOf[node] = subtree;
     kept = masked(kept, (node) => isUnder[node] === 0);
   }
-  return groups.size === 0 ? attribution : withGroups(attribution, groups, groupOf);
+  return subtrees.size === 0 ? attribution : withSubtrees(attribution, subtrees, subtreeOf);
 }
 
 /** Returns a function that gives the move of some code against all the rest, if it is notable. */
@@ -111,11 +112,15 @@ function moveFinder(total: Sides<number>, rows: Layout, expectedLoad: number) {
   };
 }
 
-function sumByUnit(self: Sides<Float64Array>, unitOf: Uint32Array, unitCount: number): Sides<number>[] {
-  const sums = Array.from({ length: unitCount }, () => ({ a: 0, b: 0 }));
-  for (let node = 1; node < unitOf.length; node++) {
-    sums[unitOf[node]!]!.a += self.a[node]!;
-    sums[unitOf[node]!]!.b += self.b[node]!;
+function sumByCostCenter(
+  self: Sides<Float64Array>,
+  centerOf: Uint32Array,
+  centerCount: number,
+): Sides<number>[] {
+  const sums = Array.from({ length: centerCount }, () => ({ a: 0, b: 0 }));
+  for (let node = 1; node < centerOf.length; node++) {
+    sums[centerOf[node]!]!.a += self.a[node]!;
+    sums[centerOf[node]!]!.b += self.b[node]!;
   }
   return sums;
 }
@@ -152,31 +157,38 @@ function firstRealMove(
 
 /** Returns the own function that has most of a move, if there is one. */
 function holderOf(
-  { subunits, index }: Attribution,
-  byUnit: readonly Sides<number>[],
+  { costItems, index }: Attribution,
+  byCenter: readonly Sides<number>[],
   { direction, load }: RealMove,
 ): number | undefined {
-  const gains = byUnit.map((values) => gainOf(oriented(values, direction), load));
-  const unit = largest(gains.keys(), (each) => gains[each]!)!;
-  const isOwn = index.origins[subunits.find((subunit) => subunit.unit === unit)!.name] === "own";
+  const gains = byCenter.map((values) => gainOf(oriented(values, direction), load));
+  const costCenter = largest(gains.keys(), (each) => gains[each]!)!;
+  const isOwn =
+    index.origins[costItems.find((costItem) => costItem.costCenter === costCenter)!.name] === "own";
   const gain = gains.reduce((total, each) => total + each, 0);
-  return isOwn && gains[unit]! >= MIN_HELD_SHARE * gain ? unit : undefined;
+  return isOwn && gains[costCenter]! >= MIN_HELD_SHARE * gain ? costCenter : undefined;
 }
 
-/** Moves stacks into their groups, where they stay divided by caller and callee (subunits). */
-function withGroups(
+/** Moves stacks into their subtrees, where they stay divided by caller and callee (cost items). */
+function withSubtrees(
   attribution: Attribution,
-  groups: Attribution["groups"],
-  groupOf: Uint32Array,
+  subtrees: Attribution["subtrees"],
+  subtreeOf: Uint32Array,
 ): Attribution {
-  const subunits: Subunit[] = [...attribution.subunits];
+  const costItems: CostItem[] = [...attribution.costItems];
   const moved = new Map<number, number>();
-  const subunitOf = attribution.subunitOf.map((subunit, node) => {
-    const unit = groupOf[attribution.functions.nodeOf[node]!]!;
-    if (unit === 0) return subunit;
-    const key = unit * attribution.subunits.length + subunit;
-    if (!moved.has(key)) moved.set(key, subunits.push({ ...subunits[subunit]!, unit }) - 1);
+  const costItemOf = attribution.costItemOf.map((costItem, node) => {
+    const costCenter = subtreeOf[attribution.functions.nodeOf[node]!]!;
+    if (costCenter === 0) return costItem;
+    const key = costCenter * attribution.costItems.length + costItem;
+    if (!moved.has(key)) moved.set(key, costItems.push({ ...costItems[costItem]!, costCenter }) - 1);
     return moved.get(key)!;
   });
-  return { ...attribution, subunits, subunitOf, groups, unitCount: attribution.unitCount + groups.size };
+  return {
+    ...attribution,
+    costItems,
+    costItemOf,
+    subtrees,
+    centerCount: attribution.centerCount + subtrees.size,
+  };
 }

@@ -1,0 +1,96 @@
+import type { Aggregate } from "@hearth/analysis";
+import { sum } from "@hearth/analysis/statistics";
+
+import { MIN_TESTED_SHARE } from "../thresholds.ts";
+import { type Attribution, RUNTIME, sumCostItems, sumCostCenters } from "./attribution.ts";
+import {
+  type Column,
+  type Layout,
+  mapSides,
+  NO_COLUMN,
+  rowsOf,
+  type SideRows,
+  type Sides,
+  sumColumns,
+} from "./row-table.ts";
+
+/**
+ * The cost centers and cost items that are large enough to be tested, without the runtime. A cost
+ * center is the code that a stack is charged to, usually an own function, and cost items divide it
+ * by callee.
+ */
+export interface CostCenterTable {
+  readonly layout: Layout;
+  readonly costCenters: readonly CostCenterColumn[];
+  /** The sum of the smaller cost centers. */
+  readonly rest: Column;
+}
+
+export interface CostCenterColumn extends Column {
+  readonly costCenter: number;
+  /** Whether the cost center was formed because it had changed. */
+  readonly isSubtree: boolean;
+  /**
+   * Empty if the cost center has only one cost item, since its test would repeat that of the cost
+   * center.
+   */
+  readonly costItems: readonly CostItemColumn[];
+}
+
+export interface CostItemColumn extends Column {
+  readonly costItem: number;
+}
+
+/**
+ * Builds the table from the aggregates (sums of profiles) of the two sides of a comparison.
+ *
+ * @param periods - the sets of aggregates in which code must reach {@link MIN_TESTED_SHARE} to get
+ *   a column. Reaching it in one set is enough.
+ */
+export function costCenterTableOf(
+  attribution: Attribution,
+  aggregates: Sides<readonly Aggregate[]>,
+  periods: readonly (readonly Aggregate[])[] = [aggregates.a, aggregates.b],
+): CostCenterTable & { readonly layout: Sides<SideRows> } {
+  const { costItems, costItemOf } = attribution;
+  const large = { costCenters: new Set<number>(), costItems: new Set<number>() };
+  for (const period of periods) {
+    const byItem = sumCostItems(attribution, period);
+    const minValue = MIN_TESTED_SHARE * sum(byItem);
+    const isLarge = (value: number, i: number): boolean => i !== RUNTIME && value > 0 && value >= minValue;
+    for (const [i, value] of byItem.entries()) if (isLarge(value, i)) large.costItems.add(i);
+    for (const [i, value] of sumCostCenters(attribution, byItem).entries())
+      if (isLarge(value, i)) large.costCenters.add(i);
+  }
+  const layout = mapSides(aggregates, rowsOf);
+  const columnsOf = (columnOfItem: readonly number[], count: number): Column[] =>
+    sumColumns(
+      layout,
+      costItemOf.map((costItem) => columnOfItem[costItem]!),
+      count,
+    );
+  const [centerIds, itemIds] = [[...large.costCenters], [...large.costItems]];
+  const [centerPositions, itemPositions] = [positionsOf(centerIds), positionsOf(itemIds)];
+  const centerColumns = columnsOf(
+    costItems.map(({ costCenter }) =>
+      costCenter === RUNTIME ? NO_COLUMN : (centerPositions.get(costCenter) ?? centerIds.length),
+    ),
+    centerIds.length + 1,
+  );
+  const itemColumns = columnsOf(
+    costItems.map((_, costItem) => itemPositions.get(costItem) ?? NO_COLUMN),
+    itemIds.length,
+  ).map((column, i) => ({ ...column, costItem: itemIds[i]! }));
+  const byCenter = Map.groupBy(itemColumns, ({ costItem }) => costItems[costItem]!.costCenter);
+  const costCenters = centerIds.map((costCenter, i) => {
+    const whole = centerColumns[i]!;
+    const isWhole = ({ a, b }: Column): boolean => sum(a) === sum(whole.a) && sum(b) === sum(whole.b);
+    const own = (byCenter.get(costCenter) ?? []).filter((costItem) => !isWhole(costItem));
+    return { ...whole, costCenter, isSubtree: attribution.subtrees.has(costCenter), costItems: own };
+  });
+  return { layout, costCenters, rest: centerColumns.at(-1)! };
+}
+
+function positionsOf(ids: readonly number[]): Map<number, number> {
+  return new Map(ids.map((id, position) => [id, position]));
+}

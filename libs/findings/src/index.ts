@@ -41,7 +41,7 @@ export {
 } from "./regressions/compare-aggregates.ts";
 export { findLastingChange } from "./regressions/lasting-change.ts";
 export { evaluateFixedWork, type FixedWorkVerdict } from "./regressions/fixed-work.ts";
-export { chooseSides, type ChosenSides, type SidesQuestion } from "./sides/choose-sides.ts";
+export { chooseSides, type ChosenSides, type SidesRequest } from "./sides/choose-sides.ts";
 export type { Difference } from "./difference/difference.ts";
 export {
   explainPeak,

@@ -139,7 +139,10 @@ export function reportChanges(
     profileTypeId,
     records,
   }));
-  const latestReleaseMs = reviews.reduce((latest, { latestWaveMs }) => Math.max(latest, latestWaveMs), 0);
+  const latestReleaseMs = reviews.reduce(
+    (latest, { latestRolloutMs }) => Math.max(latest, latestRolloutMs),
+    0,
+  );
   return { report, due, regressions, latestReleaseMs };
 }
 
@@ -188,7 +191,7 @@ function reviewFleet(
     .filter(({ lastMs }) => lastMs >= periodStartMs(options, 2))
     .filter(({ serviceName }) => options.serviceName === "" || serviceName === options.serviceName)
     .map((service) => {
-      const { due, regressions, latestWaveMs, ...history } = historyOf(
+      const { due, regressions, latestRolloutMs, ...history } = historyOf(
         { ...service, betweenReleases },
         trend,
         options,
@@ -206,7 +209,7 @@ function reviewFleet(
         intervalMs: service.intervalMs,
         ...(options.matchers.length > 0 && { selectedVersions: versionsOf(service) }),
       };
-      return { kind, changes, due, regressions, latestWaveMs };
+      return { kind, changes, due, regressions, latestRolloutMs };
     });
   return { reviews, ratio };
 }
@@ -311,7 +314,7 @@ function historyOf(
     hasRecurringSpikes: totals?.hasRecurringSpikes ?? false,
     versionLabel: reviews.find(({ versionLabel }) => versionLabel)?.versionLabel ?? "",
     due: reviews.flatMap((review) => review.due),
-    latestWaveMs: Math.max(...reviews.map((review) => review.latestWaveMs)),
+    latestRolloutMs: Math.max(...reviews.map((review) => review.latestRolloutMs)),
     regressions: [...reviews.flatMap((review) => review.regressions), ...ofStopped],
   };
 }

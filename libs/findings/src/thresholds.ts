@@ -50,13 +50,14 @@ export const MIN_BUSY_RATIO = 1 / 4;
 export const MAX_IMBALANCE = 0.1;
 
 /**
- * A label of unknown meaning can mark pools (groups of like instances) if it has at most this many
- * values, or at most one for every two instances. With more, it probably names single instances.
+ * A label of unknown meaning can define cohorts (groups of like instances) if it has at most this
+ * many values, or at most one for every two instances. With more, it probably names single
+ * instances.
  */
 export const FEW_VALUES = 3;
 
-/** Each pool costs a read of samples, and is one more chance of a false alarm. */
-export const MAX_POOLS = 4;
+/** Each cohort costs a read of samples, and is one more chance of a false alarm. */
+export const MAX_COHORTS = 4;
 
 /** A version that never sent this share of the profiles was a canary, and is no baseline. */
 export const MIN_ESTABLISHED_SHARE = 0.4;
@@ -230,23 +231,23 @@ export const MIN_FULL_TRAFFIC = 0.8;
 
 // Step 3: follow the release.
 
-/** A new wave of a rollout begins once its share of the work has doubled, or gained this much. */
-export const WAVE_GAIN = 0.15;
+/** A new stage of a rollout begins once its share of the work has doubled, or gained this much. */
+export const STAGE_GAIN = 0.15;
 
-/** A wave needs at least this share of the work, because smaller shares double by chance. */
-export const MIN_WAVE_SHARE = 0.02;
+/** A stage needs at least this share of the work, because smaller shares double by chance. */
+export const MIN_STAGE_SHARE = 0.02;
 
 /**
  * A comparison is repeated at these ages. A leak needs more tries, because it takes time to grow.
  */
-export const STAGE_MINUTES = { work: [10, 20, 60], gauge: [10, 20, 40, 60, 120, 240] };
+export const REPEAT_AGES_MINUTES = { work: [10, 20, 60], gauge: [10, 20, 40, 60, 120, 240] };
 
 /** A smaller regression waits for `MIN_SIDE_MS`, because it is not urgent and may be a warm-up. */
 export const MIN_EARLY_CHANGE = 0.15;
 
 /**
- * Every pool, and every restart, is one more chance for noise to look like a regression. So one
- * that shows in a single pool, or only with new instances, must be this large even at its lower
+ * Every cohort, and every restart, is one more chance for noise to look like a regression. So one
+ * that shows in a single cohort, or only with new instances, must be this large even at its lower
  * bound.
  */
 export const MIN_LONE_CHANGE = 2 * MIN_CHANGE;

@@ -6,11 +6,7 @@ import {
   measureUsage,
   type TimeGrid,
 } from "@hearth/analysis";
-import {
-  aggregateStepMs,
-  finalInstanceGroups,
-  InstanceInstanceGroups,
-} from "@hearth/analysis/aggregate-layout";
+import { aggregateStepMs, finalInstanceGroups, InstanceGrouper } from "@hearth/analysis/aggregate-layout";
 import { sum } from "@hearth/analysis/statistics";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
@@ -215,7 +211,7 @@ function usagesBy(name: string, profiles: readonly Profile[], grid: TimeGrid): L
 }
 
 function aggregatesOf(profiles: readonly Profile[], stepMs: number): Aggregate[] {
-  const instances = new InstanceInstanceGroups();
+  const instances = new InstanceGrouper();
   const provisional = ({ labels }: Profile): number => instances.groupOf(labels["pod"]!);
   const instanceGroups = finalInstanceGroups(profiles.map(provisional));
   const placeOf = (profile: Profile) => ({

@@ -49,7 +49,7 @@ export function aggregateStepMs(rangeMs: number, isGauge = false): number {
  * is at least `INSTANCE_GROUP_COUNT`. Later instances get their hash modulo `INSTANCE_GROUP_COUNT`.
  * {@link finalInstanceGroups} decides once it has all parts.
  */
-export class InstanceInstanceGroups {
+export class InstanceGrouper {
   readonly #hashes = new Set<number>();
 
   groupOf(instance: string): number {

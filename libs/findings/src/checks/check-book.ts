@@ -2,19 +2,19 @@
  * A check reads samples, usually to compare an older selection (side A) with a newer one (side B).
  * Every request plans its checks anew, but reading samples is expensive. So a kept result is used
  * until it is out of date, for example because profiles arrived late, or because side B has reached
- * a further *stage*: one of the ages in `STAGE_MINUTES`.
+ * another of the ages in `REPEAT_AGES_MINUTES`.
  */
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { advance } from "../sides/profiled-time.ts";
 import { lengthOf } from "../sides/time-span.ts";
-import { LATE_SHARE, MIN_SIDE_MS, STAGE_MINUTES } from "../thresholds.ts";
+import { LATE_SHARE, MIN_SIDE_MS, REPEAT_AGES_MINUTES } from "../thresholds.ts";
 import type { Check, CheckRecord, Comparison, DueCheck, FinishedComparison, Side, Topic } from "./check.ts";
 import { plannedSides } from "./check.ts";
 import { leastCountIn, levelsIn, type ServiceHistory, sideOf, usageOf } from "./service-history.ts";
 
 export interface ComparisonPlan extends Comparison {
-  /** For a release, its waves: the times at which it took over more of the work. */
-  readonly wavesMs?: readonly number[];
+  /** For a release, the start of each stage of its rollout. See `rolloutStagesOf`. */
+  readonly stageStartsMs?: readonly number[];
 }
 
 /** A kept check still serves a request that ends this much earlier, since clients round times. */
@@ -60,7 +60,7 @@ export class CheckBook {
     );
     const fresh = usable.find((record) => !this.#isOutdated(record, plan));
     if (fresh) return fresh;
-    const { wavesMs: _, ...check } = plan;
+    const { stageStartsMs: _, ...check } = plan;
     const last = plan.type === "recovery" || usable[0]?.isIncomplete ? undefined : usable[0];
     const earlier = last && {
       a: last.a,
@@ -127,20 +127,20 @@ export class CheckBook {
     );
   }
 
-  /** Tells whether side B has reached a further stage, or its final length. */
-  #hasGrown(known: FinishedComparison, { b, wavesMs, isComplete }: ComparisonPlan): boolean {
+  /** Tells whether side B has reached another age at which we compare, or its final length. */
+  #hasGrown(known: FinishedComparison, { b, stageStartsMs, isComplete }: ComparisonPlan): boolean {
     const { grid, isGauge, usage } = this.history;
     const earlier = plannedSides(known).b;
-    const knownEndMs = wavesMs ? earlier.end : b.start + lengthOf(earlier);
+    const knownEndMs = stageStartsMs ? earlier.end : b.start + lengthOf(earlier);
     const gainMs = b.end - knownEndMs;
     if (known.finding.verdict === "too_early")
       return gainMs > grid.stepMs || (isComplete === true && !known.isComplete);
-    if (wavesMs && gainMs <= grid.stepMs) return false;
+    if (stageStartsMs && gainMs <= grid.stepMs) return false;
     if (isComplete && gainMs > Math.max(END_TOLERANCE_MS, grid.stepMs)) return true;
-    // A wave has no further stages once the next wave has reached its first.
-    return (wavesMs ?? [b.start]).some((waveMs, i, all) =>
-      STAGE_MINUTES[isGauge ? "gauge" : "work"]
-        .map((minutes) => advance(this.history, usage, { fromMs: waveMs, byMs: minutes * MINUTE_MS }))
+    // A stage of the rollout is not compared again once the next one is old enough for that.
+    return (stageStartsMs ?? [b.start]).some((startMs, i, all) =>
+      REPEAT_AGES_MINUTES[isGauge ? "gauge" : "work"]
+        .map((minutes) => advance(this.history, usage, { fromMs: startMs, byMs: minutes * MINUTE_MS }))
         .some(
           (timeMs) =>
             knownEndMs < timeMs && timeMs <= Math.min(b.end, (all[i + 1] ?? Infinity) + MIN_SIDE_MS),

@@ -6,8 +6,8 @@
 import type { Drift, Finding } from "../regressions/finding.ts";
 import type { CheckedFinding, ComparedSelection, Release } from "../changes/change-report.ts";
 import type { ProgramMark } from "../changes/programs.ts";
-import { describePool } from "../sides/choose-sides.ts";
-import type { Pool } from "../sides/pools.ts";
+import { describeCohort } from "../sides/choose-sides.ts";
+import type { Cohort } from "../sides/cohorts.ts";
 import type { Sides } from "../regressions/row-table.ts";
 import { asWord, isRegression, withFacts } from "../verdicts.ts";
 
@@ -55,8 +55,9 @@ export interface Comparison extends Topic {
 
 /** A finding, and what was compared for it. */
 export interface Result extends Sides<ComparedSelection> {
-  readonly pool?: Pool | undefined;
-  /** Whether further pools (groups of like instances, such as regions) have a regression too. */
+  /** The instances that were compared. Stored records have the cohort under this name. */
+  readonly pool?: Cohort | undefined;
+  /** Whether further cohorts have a regression too. */
   readonly isWidespread?: boolean | undefined;
   readonly finding: Finding;
 }
@@ -171,15 +172,15 @@ export function findingOf(check: FinishedComparison): CheckedFinding {
 function describeSides({
   type,
   a,
-  pool = {},
+  pool: cohort = {},
   isWidespread,
   skippedVersions = [],
   release,
 }: FinishedComparison): string[] {
   const sentences = [];
-  if (Object.keys(pool).length > 0)
+  if (Object.keys(cohort).length > 0)
     sentences.push(
-      `This compares the instances with ${describePool(pool)}${isWidespread ? ", but others are affected too" : ""}.`,
+      `This compares the instances with ${describeCohort(cohort)}${isWidespread ? ", but others are affected too" : ""}.`,
     );
   if (skippedVersions.length > 0) {
     const skipped = [...new Set([skippedVersions[0]!, skippedVersions.at(-1)!])].map(asWord).join(" to ");

@@ -19,7 +19,7 @@ it.each([
   ["the rise of a whole handler in one region", [HANDLER, SAME], false],
   ["the rise of a whole handler in two", [HANDLER, HANDLER], true],
 ])("decides whether %s is a regression", (_, findings, isRegression) => {
-  const pairs = ["eu", "us"].map((region) => ({ a: SIDE, b: SIDE, pool: { region } }));
+  const pairs = ["eu", "us"].map((region) => ({ a: SIDE, b: SIDE, cohort: { region } }));
 
   const { finding } = conclude(PLAN, { pairs, otherwise: NO_SAMPLES, isReplacement: false }, findings);
 

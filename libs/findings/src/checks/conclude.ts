@@ -1,6 +1,6 @@
 /*
  * A comparison has three steps: `chooseSides` picks comparable pairs of an older and a newer
- * selection, one for each pool (a group of like instances, such as a region), `compareStatistics`
+ * selection, one for each cohort (a group of like instances, such as a region), `compareStatistics`
  * measures each, and `conclude` joins their findings with what was known before. This module is
  * small, so that the query frontend's main thread can load it without the statistics.
  */
@@ -32,8 +32,8 @@ export function conclude(
   findings: readonly Finding[],
 ): FinishedComparison {
   const { earlier, ...plan } = comparison;
-  const results = chosen.pairs.map(({ a, b, pool }, i): Result => {
-    const result = { a, b, pool, finding: findings[i]! };
+  const results = chosen.pairs.map(({ a, b, cohort }, i): Result => {
+    const result = { a, b, pool: cohort, finding: findings[i]! };
     const doubt = doubtAbout(plan, result, findings);
     return doubt ? { ...result, finding: { ...chosen.otherwise, ...doubt } } : result;
   });
@@ -78,31 +78,31 @@ export function persists(original: Finding, now: Finding, own?: Finding): boolea
   return now.verdict === original.verdict && now.change >= original.change / 2 && !isRegression(own);
 }
 
-/** A regression stands until its own pool is found healthy. Another region proves nothing. */
+/** A regression stands until its own cohort is found healthy. Another region proves nothing. */
 function stillStands(earlier: Result, results: readonly Result[]): boolean {
   if (!isRegression(earlier.finding)) return results.length === 0 && !isUndecided(earlier.finding);
   return results
-    .filter(({ pool = {} }) =>
-      Object.entries(pool).every(([name, value]) => (earlier.pool?.[name] ?? value) === value),
+    .filter(({ pool: cohort = {} }) =>
+      Object.entries(cohort).every(([name, value]) => (earlier.pool?.[name] ?? value) === value),
     )
     .every(({ finding }) => persists(earlier.finding, finding));
 }
 
 /**
  * Returns a weaker verdict if "slower" rests on too little. In the first minutes, a small rise may
- * be a warm-up. If only one pool is slower, a small rise may be noise, and a handler that grew as a
- * whole may reflect that pool's traffic or machines.
+ * be a warm-up. If only one cohort is slower, a small rise may be noise, and a handler that grew as
+ * a whole may reflect that cohort's traffic or machines.
  */
 function doubtAbout(
   { type, isComplete }: Comparison,
-  { b, pool = {}, finding }: Result,
+  { b, pool: cohort = {}, finding }: Result,
   all: readonly Finding[],
 ): Pick<Finding, "verdict" | "summary"> | undefined {
   if (finding.verdict !== "slower") return undefined;
   const seen = `${inBackticks(finding.causes[0]?.functionName ?? "")} seems to cost more`;
   if (type === "release" && !isComplete && lengthOf(b) < MIN_SIDE_MS && finding.change < MIN_EARLY_CHANGE)
     return { verdict: "too_early", summary: `Too early to tell: ${seen}, which may be a warm-up.` };
-  const isLone = Object.keys(pool).length > 0 && all.filter(isRegression).length === 1;
+  const isLone = Object.keys(cohort).length > 0 && all.filter(isRegression).length === 1;
   return isLone && (finding.changeLow < MIN_LONE_CHANGE || finding.mayBeTraffic)
     ? { verdict: "unclear", summary: `Cannot tell: ${seen}, but so far only in one group of instances.` }
     : undefined;

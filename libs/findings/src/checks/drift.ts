@@ -77,14 +77,14 @@ export function reviewDrift(
     timeMs: first.timeMs,
   };
   return {
-    plan: { ...topic, a: first.a, b: inAllPools(latest, "b"), drift, isComplete: false },
+    plan: { ...topic, a: first.a, b: inAllCohorts(latest, "b"), drift, isComplete: false },
     lineage,
     acceptedMs,
   };
 }
 
 /** Widens a side to all instances, since releases may have been checked on different subsets. */
-function inAllPools(check: FinishedComparison, side: "a" | "b"): Side {
+function inAllCohorts(check: FinishedComparison, side: "a" | "b"): Side {
   return { ...check[side], labelSelector: plannedSides(check)[side].labelSelector };
 }
 
@@ -105,7 +105,7 @@ function linksOf(book: CheckBook, released: readonly FinishedComparison[]): Link
   for (const check of [...earlier, ...released]) {
     const { b, timeMs, finding } = check;
     const link = {
-      a: inAllPools(check, "a"),
+      a: inAllCohorts(check, "a"),
       version: b.version!,
       timeMs,
       count: 1,

@@ -5,7 +5,7 @@ import { advance } from "../sides/profiled-time.ts";
 import { beforeAndAfter, fullAtMs, hasManySamples } from "../sides/times.ts";
 import { type TimeSpan, lengthOf } from "../sides/time-span.ts";
 import { MIN_SIDE_MS, REPLACEMENT, SIDE_MS } from "../thresholds.ts";
-import { wavesOf } from "./waves.ts";
+import { rolloutStagesOf } from "./rollout-stages.ts";
 import type { ComparisonPlan } from "./check-book.ts";
 import type { Cut, Side } from "./check.ts";
 import { earliestMs, recordedMs, type ServiceHistory, sideOf, usageOf } from "./service-history.ts";
@@ -17,8 +17,7 @@ export interface Step extends Omit<Cut, "isRise"> {
 }
 
 /**
- * A rollout may take days, but its check reads the totals of only this long before its last wave
- * (the last time at which it took over more of the work).
+ * A rollout may take days, but its check reads the totals of only this long before its last stage.
  */
 const LOOKBACK_MS = 6 * HOUR_MS;
 
@@ -36,9 +35,9 @@ export function planRelease(
 ): ComparisonPlan | TooEarly {
   const { release, run } = rollout;
   const [baseline, ...skipped] = baselineOf(history, rollout);
-  const wavesMs = wavesOf(history, rollout);
-  const oldestMs = wavesMs.at(-1)! - LOOKBACK_MS;
-  const fullMs = fullAtMs(history, history.usage, wavesMs.at(-1)!);
+  const stageStartsMs = rolloutStagesOf(history, rollout);
+  const oldestMs = stageStartsMs.at(-1)! - LOOKBACK_MS;
+  const fullMs = fullAtMs(history, history.usage, stageStartsMs.at(-1)!);
   const b = sideOf(history, run.version, {
     start: Math.max(release.timeMs, oldestMs),
     end: Math.min(run.endMs, fullMs),
@@ -69,7 +68,7 @@ export function planRelease(
     b,
     isComplete: !run.isCurrent || b.end >= fullMs,
     breaksMs: breaks.map(({ timeMs }) => timeMs),
-    wavesMs,
+    stageStartsMs,
   };
 }
 

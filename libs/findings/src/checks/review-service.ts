@@ -15,7 +15,7 @@ import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../changes/releases.ts";
 import { longestPauseMs } from "../sides/profiled-time.ts";
 import { type TimeSpan, lengthOf } from "../sides/time-span.ts";
 import { MIN_SHARE_SHIFT, MIN_SIDE_MS } from "../thresholds.ts";
-import { wavesOf } from "./waves.ts";
+import { rolloutStagesOf } from "./rollout-stages.ts";
 import { isCodeChange, isRegression, isUndecided } from "../verdicts.ts";
 import type { CheckBook, ComparisonPlan } from "./check-book.ts";
 import {
@@ -37,7 +37,7 @@ export interface ServiceReview {
   readonly events: readonly ChangeEvent[];
   readonly releases: readonly Release[];
   /** When a release last took over more of the work, or 0. */
-  readonly latestWaveMs: number;
+  readonly latestRolloutMs: number;
   /** The regressions and the lineage (past releases) that replace the service's stored ones. */
   readonly regressions: readonly (Regression | Lineage)[];
 }
@@ -69,15 +69,15 @@ export function reviewService(
   const isScanned = history.betweenReleases !== "nothing";
   const cuts = isScanned ? planScans(book, options) : new Map<string, Cut[]>();
   const rollouts = [...continuedRollouts(book), ...history.rollouts];
-  const wavesMs = rollouts.flatMap((rollout) => wavesOf(history, rollout));
+  const stageStartsMs = rollouts.flatMap((rollout) => rolloutStagesOf(history, rollout));
   // When a version gains or loses a region, its proportions change. That belongs to the release.
-  const isAtWave = ({ timeMs }: Cut): boolean =>
-    wavesMs.some((waveMs) => Math.abs(timeMs - waveMs) < book.toleranceMs);
+  const isAtRolloutStage = ({ timeMs }: Cut): boolean =>
+    stageStartsMs.some((startMs) => Math.abs(timeMs - startMs) < book.toleranceMs);
   if (!history.isGauge)
     for (const [version, own] of cuts)
       cuts.set(
         version,
-        own.filter((cut) => !isAtWave(cut)),
+        own.filter((cut) => !isAtRolloutStage(cut)),
       );
   const released = rollouts.map((rollout): Suspect => {
     const plan = planRelease(history, rollout, (version) =>
@@ -133,8 +133,8 @@ export function reviewService(
     ...(finding && { finding }),
   }));
   const kept = [...regressions, ...retracted(book, suspects, regressions)];
-  const latestWaveMs = Math.max(0, ...wavesMs);
-  return { events, releases, latestWaveMs, regressions: drift.lineage ? [...kept, drift.lineage] : kept };
+  const latestRolloutMs = Math.max(0, ...stageStartsMs);
+  return { events, releases, latestRolloutMs, regressions: drift.lineage ? [...kept, drift.lineage] : kept };
 }
 
 /** Finds rollouts that began before the time grid and spread within it, as after a long canary. */
@@ -148,7 +148,7 @@ function continuedRollouts({ history, records }: CheckBook): Rollout[] {
     );
     const previous = early.find(({ version }) => version === release?.previousVersion);
     const rollout = release && previous && { release, run, previous, settledMs: run.startMs };
-    return rollout && wavesOf(history, rollout).length > 1 ? rollout : [];
+    return rollout && rolloutStagesOf(history, rollout).length > 1 ? rollout : [];
   });
 }
 
@@ -201,8 +201,8 @@ function evaluate(book: CheckBook, plan: ComparisonPlan | TooEarly): Pick<Suspec
 function explains(history: ServiceHistory, rollout: Rollout, step: ChangeEvent): boolean {
   const { run } = rollout;
   if (run.startMs >= step.after.endMs || run.endMs <= step.after.startMs) return false;
-  const arrives = wavesOf(history, rollout).some(
-    (waveMs) => Math.abs(waveMs - step.timeMs) <= 2 * history.grid.stepMs,
+  const arrives = rolloutStagesOf(history, rollout).some(
+    (startMs) => Math.abs(startMs - step.timeMs) <= 2 * history.grid.stepMs,
   );
   return arrives || shareShift(history, run, step) >= MIN_SHARE_SHIFT;
 }

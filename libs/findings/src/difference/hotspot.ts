@@ -81,11 +81,11 @@ export function findHotspot(tree: ComparedTree, levels: Sides<number>): Hotspot 
     gains.map((gain, node) => gain * isUnder[node]!),
   );
   const isOnPath = (each: number): boolean => below.totalByName[each]! > below.total / 2;
-  const holders = [...functions.names.keys()]
+  const callees = [...functions.names.keys()]
     .filter((each) => isOnPath(each) && depths[each]! > depths[name]!)
     .sort((x, y) => depths[x]! - depths[y]!);
   // The inner workings of the standard library say less than the call that enters it.
-  const callee = holders.findLast((each) => isOwnOrLibrary(attribution, each)) ?? holders[0];
+  const callee = callees.findLast((each) => isOwnOrLibrary(attribution, each)) ?? callees[0];
   // The hotspot may be a general helper. A caller with a better score tells what it was working
   // for.
   const entry = deepestOf(leadersOf(scores, ALL).filter(isOnPath)) ?? name;
@@ -117,10 +117,10 @@ function scoresOf({ attribution, isGauge }: ComparedTree, sums: Sides<FunctionSu
   // A function that has always been most of the program cannot exceed its share by much.
   if (unusual.length === 0) return new Map(large.filter(isCharged).map((name) => [name, 1]));
   const isMinor = (name: number): boolean => a.totalByName[name]! < NEARLY_ALL * a.total;
-  const pool = preferring(isGauge ? [...unusual, ...large.filter(isMinor)] : unusual, (name) =>
+  const candidates = preferring(isGauge ? [...unusual, ...large.filter(isMinor)] : unusual, (name) =>
     isOwnOrLibrary(attribution, name),
   );
-  return new Map(pool.map((name) => [name, isGauge ? gainOf(name) : excessOf(name)]));
+  return new Map(candidates.map((name) => [name, isGauge ? gainOf(name) : excessOf(name)]));
 }
 
 function leadersOf(scores: ReadonlyMap<number, number>, fraction: number): number[] {

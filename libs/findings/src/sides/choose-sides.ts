@@ -2,8 +2,8 @@
  * The first step of a comparison. A difference says something about the code only if both sides did
  * the same kind of work. A plan names two versions and the longest times that they may be read for.
  * From the totals of their instances, this step picks comparable times and instances. Side A is the
- * older one. A *pool* is a group of instances with the same kind of traffic and machine, such as a
- * region.
+ * older one. A *cohort* is a group of instances with the same kind of traffic and machine, such as
+ * a region.
  */
 import { isGauge, type LabeledUsage, mergeUsage, type TimeGrid } from "@hearth/analysis";
 import { INSTANCE_GROUP_COUNT } from "@hearth/analysis/aggregate-layout";
@@ -18,30 +18,30 @@ import { mapSides, type Sides } from "../regressions/row-table.ts";
 import { NOTHING_MEASURED, type TooEarly, tooEarly } from "../regressions/compare-aggregates.ts";
 import type { Finding } from "../regressions/finding.ts";
 import { asWord, isRegression } from "../verdicts.ts";
-import { MAX_POOLS, REPLACEMENT } from "../thresholds.ts";
+import { MAX_COHORTS, REPLACEMENT } from "../thresholds.ts";
 import type { Recorded } from "./profiled-time.ts";
 import { type TimeSpan, lengthOf, sumOver } from "./time-span.ts";
-import { type Pool, placesOf, unevenLabel } from "./pools.ts";
+import { type Cohort, placesOf, unevenLabel } from "./cohorts.ts";
 import { type Bounds, chooseTimes } from "./times.ts";
 
 type Instances = Sides<readonly LabeledUsage[]>;
 
-export interface SidesQuestion extends Sides<ComparedSelection>, Pick<Bounds, "breaksMs"> {
+export interface SidesRequest extends Sides<ComparedSelection>, Pick<Bounds, "breaksMs"> {
   /** The times are chosen only for a release. Other comparisons keep those of their plan. */
   readonly type: string;
   readonly profileTypeId: string;
   /** For a step in cost, whether one version ran alone. New instances can then be a release. */
   readonly isSoleVersion?: boolean | undefined;
-  /** The pool of an earlier regression stays apart, or the healthy ones would dilute it. */
-  readonly earlier?: { readonly pool?: Pool | undefined; readonly finding: Finding };
+  /** The cohort of an earlier regression stays apart, or the healthy ones would dilute it. */
+  readonly earlier?: { readonly pool?: Cohort | undefined; readonly finding: Finding };
 }
 
 export interface Pair extends Sides<ComparedSelection> {
-  readonly pool: Pool;
+  readonly cohort: Cohort;
 }
 
 export interface ChosenSides {
-  /** The pool in which side B does the most work comes first. */
+  /** The cohort in which side B does the most work comes first. */
   readonly pairs: readonly Pair[];
   /** Says why, if there are no pairs. */
   readonly otherwise: Finding;
@@ -52,9 +52,9 @@ export interface ChosenSides {
 type Outcome = (Pair & { readonly work: number }) | TooEarly | { readonly obstacle: string };
 
 /** @param instances - those of each side, on a grid that covers both. */
-export function chooseSides(question: SidesQuestion, instances: Instances, grid: TimeGrid): ChosenSides {
-  const context = { ...question, grid, isGauge: isGauge(question.profileTypeId) };
-  const replaced = question.isSoleVersion && !context.isGauge ? replacedPool(question, instances) : undefined;
+export function chooseSides(request: SidesRequest, instances: Instances, grid: TimeGrid): ChosenSides {
+  const context = { ...request, grid, isGauge: isGauge(request.profileTypeId) };
+  const replaced = request.isSoleVersion && !context.isGauge ? replacedCohort(request, instances) : undefined;
   const hasSamples = instances.a.length > 0 && instances.b.length > 0;
   const outcomes = hasSamples ? pairUp(context, within(replaced ?? {}, instances), replaced ?? {}) : [];
   const early = outcomes.find((outcome) => "measuredMs" in outcome);
@@ -63,7 +63,7 @@ export function chooseSides(question: SidesQuestion, instances: Instances, grid:
     pairs: outcomes
       .filter((outcome) => "work" in outcome)
       .sort((x, y) => y.work - x.work)
-      .slice(0, MAX_POOLS),
+      .slice(0, MAX_COHORTS),
     otherwise: early
       ? tooEarly(early)
       : { ...NOTHING_MEASURED, verdict: "unclear", summary: `Cannot tell: ${obstacle}.` },
@@ -71,8 +71,8 @@ export function chooseSides(question: SidesQuestion, instances: Instances, grid:
   };
 }
 
-/** Compares a pool as a whole if its sides are alike, and otherwise divides it further. */
-function pairUp(context: SidesQuestion & Recorded, instances: Instances, pool: Pool): Outcome[] {
+/** Compares a cohort as a whole if its sides are alike, and otherwise divides it further. */
+function pairUp(context: SidesRequest & Recorded, instances: Instances, cohort: Cohort): Outcome[] {
   const { grid, earlier } = context;
   const usages = mapSides(instances, (own) => mergeUsage(own, grid));
   const times = context.type === "release" ? chooseTimes(context, usages, context) : context;
@@ -81,15 +81,15 @@ function pairUp(context: SidesQuestion & Recorded, instances: Instances, pool: P
     sumOver(grid, spans[side], (step) => (context.isGauge ? counts : sums)[step]!);
   const keptApart = isRegression(earlier?.finding) ? Object.keys(earlier?.pool ?? {}) : [];
   const name =
-    keptApart.find((each) => !Object.hasOwn(pool, each)) ??
+    keptApart.find((each) => !Object.hasOwn(cohort, each)) ??
     unevenLabel(instances, workOf, spans.a.end > spans.b.start);
   if (name !== undefined) {
     const groups = mapSides(instances, (own) => Map.groupBy(own, ({ labels }) => labels[name] ?? ""));
     return [...groups.b].flatMap(([value, b]) => {
       const a = groups.a.get(value);
-      if (a) return pairUp(context, { a, b }, { ...pool, [name]: value });
+      if (a) return pairUp(context, { a, b }, { ...cohort, [name]: value });
       return {
-        obstacle: `nothing is comparable yet, because no older instance has ${describePool({ [name]: value })}`,
+        obstacle: `nothing is comparable yet, because no older instance has ${describeCohort({ [name]: value })}`,
       };
     });
   }
@@ -98,18 +98,18 @@ function pairUp(context: SidesQuestion & Recorded, instances: Instances, pool: P
       { obstacle: "nothing is comparable yet, because the instances of one version have far less to do" },
     ];
   if ("measuredMs" in times) return [times];
-  const matchers = Object.entries(pool).map(([label, value]) => matcher(label, "=", value));
+  const matchers = Object.entries(cohort).map(([label, value]) => matcher(label, "=", value));
   const a = narrowed(context.a, times.a, matchers);
   const b = narrowed(context.b, times.b, [
     ...matchers,
     ...(context.isGauge ? longestLives(instances.b, times.b) : []),
   ]);
-  return [{ a, b, pool, work: workOf(usages.b, "b") }];
+  return [{ a, b, cohort, work: workOf(usages.b, "b") }];
 }
 
 /** Returns a phrase such as "region eu and arch arm64". */
-export function describePool(pool: Pool): string {
-  return Object.entries(pool)
+export function describeCohort(cohort: Cohort): string {
+  return Object.entries(cohort)
     .map(([name, value]) => (value ? `${asWord(name)} ${asWord(value)}` : `no ${asWord(name)}`))
     .join(" and ");
 }
@@ -142,17 +142,17 @@ function longestLives(instances: readonly LabeledUsage[], span: TimeSpan): strin
 }
 
 /** Returns the whole service if its instances were replaced, or else the largest such place. */
-function replacedPool(spans: Sides<TimeSpan>, instances: Instances): Pool | undefined {
+function replacedCohort(spans: Sides<TimeSpan>, instances: Instances): Cohort | undefined {
   if (isReplacement(spans, instances)) return {};
-  const pools = placesOf(instances.b);
+  const cohorts = placesOf(instances.b);
   return largest(
-    pools.filter((pool) => isReplacement(spans, within(pool, instances))),
-    (pool) => within(pool, instances).b.length,
+    cohorts.filter((cohort) => isReplacement(spans, within(cohort, instances))),
+    (cohort) => within(cohort, instances).b.length,
   );
 }
 
-function within(pool: Pool, instances: Instances): Instances {
-  const entries = Object.entries(pool);
+function within(cohort: Cohort, instances: Instances): Instances {
+  const entries = Object.entries(cohort);
   return mapSides(instances, (own) =>
     own.filter(({ labels }) => entries.every(([name, value]) => labels[name] === value)),
   );

@@ -1,10 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { isSampled, type ProfileSample } from "@hearth/analysis";
-import {
-  InstanceInstanceGroups,
-  INSTANCE_GROUP_LABEL,
-  WEIGHTED_GROUP,
-} from "@hearth/analysis/aggregate-layout";
+import { InstanceGrouper, INSTANCE_GROUP_LABEL, WEIGHTED_GROUP } from "@hearth/analysis/aggregate-layout";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { ExactSums, LARGEST_HIGH, WORD } from "@hearth/columns";
 import { type Labels, LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
@@ -80,7 +76,7 @@ class Aggregator {
   readonly #weighting: Weighting | undefined;
   readonly #optionalValues: ReadonlyMap<string, Set<string>>;
   readonly #keys = new LabelSetKeys();
-  readonly #instanceGroups = new InstanceInstanceGroups();
+  readonly #instanceGroups = new InstanceGrouper();
   readonly #groups = new Map<string, Group>();
   readonly #aggregates: Aggregate[] = [];
   readonly #services = new Map<string, number>();

@@ -118,9 +118,9 @@ export function hashVersions(reports: EncodedLabelSets): Map<string, string> {
   );
 }
 
-export function chooseSidesOf({ question, a, b }: SidesTask): ChosenSides {
+export function chooseSidesOf({ request, a, b }: SidesTask): ChosenSides {
   const instancesOf = (usage: UsageReports) => joinInstances(decodeUsage(usage).groups, usage.grid);
-  return chooseSides(question, { a: instancesOf(a), b: instancesOf(b) }, a.grid);
+  return chooseSides(request, { a: instancesOf(a), b: instancesOf(b) }, a.grid);
 }
 
 /** This is the code of `CompareProfiles`, so a finding's selections reproduce its numbers. */

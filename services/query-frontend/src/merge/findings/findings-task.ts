@@ -1,5 +1,5 @@
 import type { TimeGrid } from "@hearth/analysis/usage";
-import type { ChangeOptions, Scan, SidesQuestion } from "@hearth/findings";
+import type { ChangeOptions, Scan, SidesRequest } from "@hearth/findings";
 import type { KnownResults } from "@hearth/findings/service-contract";
 import type { Encoding } from "@hearth/runtime";
 
@@ -22,7 +22,7 @@ export interface ReviewTask extends KnownResults {
 
 /** A planned comparison, and the usage of each side by instance. */
 export interface SidesTask {
-  readonly question: SidesQuestion;
+  readonly request: SidesRequest;
   readonly a: UsageReports;
   readonly b: UsageReports;
 }

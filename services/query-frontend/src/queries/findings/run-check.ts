@@ -69,7 +69,7 @@ async function runComparison(reader: Reader, plan: PlannedComparison): Promise<F
       byInstance: true,
     });
   const [a, b] = await Promise.all([fetchInstances(plan.a), fetchInstances(plan.b)]);
-  const chosen = await frontend.merger.sides({ question: { ...plan, profileTypeId }, a, b }, call);
+  const chosen = await frontend.merger.sides({ request: { ...plan, profileTypeId }, a, b }, call);
 
   const version = plan.type === "release" || plan.type === "drift" ? plan.b.version : undefined;
   const findings = [];

@@ -1,6 +1,6 @@
 /*
- * A pool is a group of instances with the same kind of traffic and machine, such as a region. The
- * two sides of a comparison may cover several pools, but only in the same proportions. If side A
+ * A cohort is a group of instances with the same kind of traffic and machine, such as a region. The
+ * two sides of a comparison may cover several cohorts, but only in the same proportions. If side A
  * has half of its work in region `eu`, and side B all of it, their difference says nothing about
  * the code.
  */
@@ -17,14 +17,18 @@ import {
 import { mapSides, type Sides } from "../regressions/row-table.ts";
 import { FEW_VALUES, MAX_IMBALANCE, MIN_BUSY_RATIO } from "../thresholds.ts";
 
-/** The label values that select a pool. With none, it is the whole service. */
-export type Pool = Readonly<Record<string, string>>;
+/** The label values that select a cohort. With none, it is the whole service. */
+export type Cohort = Readonly<Record<string, string>>;
 
-const NEVER_POOLS = new Set([...INSTANCE_LABELS, ...VERSION_LABELS, ...Object.values(BUILD_LABELS).flat()]);
+const NON_COHORT_LABELS = new Set([
+  ...INSTANCE_LABELS,
+  ...VERSION_LABELS,
+  ...Object.values(BUILD_LABELS).flat(),
+]);
 
 /**
  * Returns a label over whose values the two sides are spread differently. Of several, it picks the
- * one with the fewest values, because regions leave larger pools than their zones would.
+ * one with the fewest values, because regions leave larger cohorts than their zones would.
  *
  * @param workOf - returns how much an instance counts on its side.
  * @param isSideBySide - whether both sides served at the same time.
@@ -42,17 +46,17 @@ export function unevenLabel(
     // A cluster that replaces another inherits its traffic. One that serves beside it has its own.
     const alwaysDivides = REGION_OR_MACHINE.test(name) || (isSideBySide && PLACE.test(name));
     const divides = (): boolean =>
-      alwaysDivides ? [...shares.b.keys()].some(Boolean) : marksPools(name, shares, instances.a);
+      alwaysDivides ? [...shares.b.keys()].some(Boolean) : definesCohorts(name, shares, instances.a);
     return 1 - common > MAX_IMBALANCE && divides() ? { name, count: shares.a.size } : [];
   });
   return uneven.sort((x, y) => x.count - y.count)[0]?.name;
 }
 
 /**
- * Any label can mark pools if both sides have served under one of its few values. That rules out
- * addresses, labels such as `pod_template_hash`, and the colors of a blue-green deployment.
+ * Any label can define cohorts if both sides have served under one of its few values. That rules
+ * out addresses, labels such as `pod_template_hash`, and the colors of a blue-green deployment.
  */
-function marksPools(
+function definesCohorts(
   name: string,
   { a, b }: Sides<ReadonlyMap<string, number>>,
   older: readonly LabeledUsage[],
@@ -60,12 +64,14 @@ function marksPools(
   const hasFewValues = PLACE.test(name) || a.size <= Math.max(FEW_VALUES, older.length / 2);
   const peers = older.filter(({ labels }) => labels[name] && b.has(labels[name]));
   return (
-    !NEVER_POOLS.has(name) && hasFewValues && workPerProfile(peers) >= MIN_BUSY_RATIO * workPerProfile(older)
+    !NON_COHORT_LABELS.has(name) &&
+    hasFewValues &&
+    workPerProfile(peers) >= MIN_BUSY_RATIO * workPerProfile(older)
   );
 }
 
 /** Lists each region, cluster and other place that has instances. */
-export function placesOf(instances: readonly LabeledUsage[]): Pool[] {
+export function placesOf(instances: readonly LabeledUsage[]): Cohort[] {
   const names = new Set(instances.flatMap(({ labels }) => Object.keys(labels)));
   return [...names]
     .sort()

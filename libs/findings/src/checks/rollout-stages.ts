@@ -1,16 +1,19 @@
 import type { Rollout } from "../changes/releases.ts";
 import { sumOver } from "../sides/time-span.ts";
-import { MAX_INSTANT_MS, MIN_SIDE_MS, MIN_WAVE_SHARE, WAVE_GAIN } from "../thresholds.ts";
+import { MAX_INSTANT_MS, MIN_SIDE_MS, MIN_STAGE_SHARE, STAGE_GAIN } from "../thresholds.ts";
 import type { ServiceHistory } from "./service-history.ts";
 
 /**
  * Returns the times at which a release took over more of the work, beginning with its arrival. A
- * canary at 10:00, one region at 11:00 and the others at 14:00 are three waves. Each can reveal a
+ * canary at 10:00, one region at 11:00 and the others at 14:00 are three stages. Each can reveal a
  * regression that the earlier ones could not, so the release is evaluated after each.
  */
-export function wavesOf({ grid, usage, isGauge }: ServiceHistory, { run, previous }: Rollout): number[] {
-  const wavesMs = [run.startMs];
-  if (isGauge) return wavesMs;
+export function rolloutStagesOf(
+  { grid, usage, isGauge }: ServiceHistory,
+  { run, previous }: Rollout,
+): number[] {
+  const stageStartsMs = [run.startMs];
+  if (isGauge) return stageStartsMs;
   const shareFrom = (start: number, lengthMs: number): number => {
     const span = { start, end: start + lengthMs };
     return (
@@ -22,14 +25,15 @@ export function wavesOf({ grid, usage, isGauge }: ServiceHistory, { run, previou
   const endMs = Math.min(run.endMs, previous.endMs - settleMs);
   let reached = 0;
   for (let timeMs = grid.startMs; timeMs < endMs; timeMs += grid.stepMs) {
-    const settledMs = wavesMs.at(-1)! + settleMs;
+    const settledMs = stageStartsMs.at(-1)! + settleMs;
     if (timeMs < settledMs) continue;
     reached = Math.max(reached, shareFrom(settledMs, MAX_INSTANT_MS));
-    const needed = Math.max(MIN_WAVE_SHARE, Math.min(2 * reached, reached + WAVE_GAIN));
-    if (Math.min(shareFrom(timeMs, grid.stepMs), shareFrom(timeMs, settleMs)) >= needed) wavesMs.push(timeMs);
+    const needed = Math.max(MIN_STAGE_SHARE, Math.min(2 * reached, reached + STAGE_GAIN));
+    if (Math.min(shareFrom(timeMs, grid.stepMs), shareFrom(timeMs, settleMs)) >= needed)
+      stageStartsMs.push(timeMs);
   }
   const hasTakenOver = !previous.isCurrent && previous.endMs < run.endMs;
   return hasTakenOver && previous.endMs > run.startMs + MAX_INSTANT_MS
-    ? [...wavesMs, previous.endMs]
-    : wavesMs;
+    ? [...stageStartsMs, previous.endMs]
+    : stageStartsMs;
 }

@@ -16,7 +16,7 @@ import { VERSION_LABELS } from "@hearth/labels/identity";
 import { type ChangeEvent, type ChangeReport, type ServiceChanges } from "./changes/change-report.ts";
 import { fleetTrend, MIN_FLEET_SIZE } from "./changes/fleet-trend.ts";
 import { findLastingChanges } from "./changes/lasting-changes.ts";
-import { isAbout, matchersOf, type Program, programsOf } from "./changes/programs.ts";
+import { isAbout, matchersOf, type Workload, workloadsOf } from "./changes/workloads.ts";
 import { findVersions, type Rollout } from "./changes/releases.ts";
 import { CHECKED_KINDS, type CheckedKind, CPU_TIME, HEAP, kindOf } from "./checked-types.ts";
 import { CheckBook } from "./checks/check-book.ts";
@@ -90,7 +90,7 @@ const MIN_PREVIOUS_COVERAGE = 0.25;
  * Finds the lasting changes, spikes and releases of all services, and plans their checks. If the
  * usages have a `__profile_type__` label, each checked kind of profile is a fleet of its own.
  *
- * @param usages - grouped by `service_name`, and by version and program (a part of a service with
+ * @param usages - grouped by `service_name`, and by version and workload (a part of a service with
  *   its own releases, such as one namespace). Groups may repeat.
  */
 export function reportChanges(
@@ -282,13 +282,15 @@ function historyOf(
   options: ChangeOptions,
   records: readonly CheckRecord[],
 ) {
-  const programs = programsOf(service.usages);
-  const reviews = programs.map((program) => {
-    const own = programs.length > 1 ? { ...service, ...measure(program.usages, service, options) } : service;
-    const known = records.filter((record) => isAbout(program, record));
-    return reviewProgram({ ...own, program }, trend, options, known);
+  const workloads = workloadsOf(service.usages);
+  const reviews = workloads.map((workload) => {
+    const own =
+      workloads.length > 1 ? { ...service, ...measure(workload.usages, service, options) } : service;
+    const known = records.filter((record) => isAbout(workload, record));
+    return reviewWorkload({ ...own, workload }, trend, options, known);
   });
-  // A spike has no finding that could name a program, so it is evaluated against the whole service.
+  // A spike has no finding that could name a workload, so it is evaluated against the whole
+  // service.
   const totals =
     reviews.length > 1
       ? trend && movesOfTotals(timelineOf(service, trend, options.grid), [], options)
@@ -301,10 +303,10 @@ function historyOf(
       .filter((event) => event.after.startMs > periodStartMs(options, 2) && !isOnlySpike(event, totals)),
     ...(totals?.spikes ?? []).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
   ];
-  // A program that has stopped keeps its regressions, just as a service does.
+  // A workload that has stopped keeps its regressions, just as a service does.
   const ofStopped = records
     .filter((record) => record.type === "regression" || record.type === "lineage")
-    .filter((record) => !programs.some((program) => isAbout(program, record)));
+    .filter((record) => !workloads.some((workload) => isAbout(workload, record)));
   return {
     events: events.sort((a, b) => byImportance(a, b)),
     releases: reviews
@@ -319,14 +321,14 @@ function historyOf(
   };
 }
 
-function reviewProgram(
-  service: Reviewed & { readonly program: Program },
+function reviewWorkload(
+  service: Reviewed & { readonly workload: Workload },
   trend: readonly number[] | undefined,
   options: ChangeOptions,
   records: readonly CheckRecord[],
 ) {
   const { grid, endMs } = options;
-  const { serviceName, profileTypeId, levels, isGauge, betweenReleases, program } = service;
+  const { serviceName, profileTypeId, levels, isGauge, betweenReleases, workload } = service;
   const versions = findVersions(service.usages, service, grid);
   const totals = trend && movesOfTotals(timelineOf(service, trend, grid), versions.rollouts, options);
   const book = new CheckBook(
@@ -340,15 +342,15 @@ function reviewProgram(
       ...versions,
       grid,
       endMs,
-      matchers: [...options.matchers, ...matchersOf(program)],
-      program: program.mark,
+      matchers: [...options.matchers, ...matchersOf(workload)],
+      workload: workload.id,
     },
     records,
   );
   const review = reviewService(book, totals?.steps ?? [], options);
   const regressions = review.regressions.map((each) => ({
     ...each,
-    ...(program.mark && { program: program.mark }),
+    ...(workload.id && { program: workload.id }),
   }));
   return { ...review, regressions, totals, versionLabel: versions.label, due: book.due };
 }

@@ -85,8 +85,8 @@ export const CONTAINER_LABELS: readonly string[] = ["container", "k8s.container.
 /** This label marks the profiles of an eBPF profiler, which may duplicate those of an SDK. */
 export const EBPF = { name: "profiler", value: "ebpf" } as const;
 
-/** Profiles that differ in one of these labels come from different programs or recorders. */
-export const PROGRAM_LABELS: readonly string[] = [...NAMESPACE_LABELS, ...CONTAINER_LABELS, EBPF.name];
+/** Profiles that differ in one of these labels come from different workloads or profilers. */
+export const WORKLOAD_LABELS: readonly string[] = [...NAMESPACE_LABELS, ...CONTAINER_LABELS, EBPF.name];
 
 /** These sample labels name a thread pool, and the class of an allocated or locked object. */
 export const THREAD_LABEL = "thread_name";

@@ -4,7 +4,7 @@
  * totals), and give all other samples one common value. Totals, stacks and the other labels stay as
  * they are.
  */
-import { INSTANCE_LABELS, OVERFLOW_VALUE, PROGRAM_LABELS, VERSION_LABELS } from "./identity.ts";
+import { INSTANCE_LABELS, OVERFLOW_VALUE, WORKLOAD_LABELS, VERSION_LABELS } from "./identity.ts";
 import { labelValue } from "./label-set.ts";
 import type { Labels } from "./label.ts";
 import { SESSION_LABEL } from "./session-id.ts";
@@ -15,7 +15,7 @@ const NEVER_LIMITED: ReadonlySet<string> = new Set([
   "service_name",
   "service.name",
   SESSION_LABEL,
-  ...PROGRAM_LABELS,
+  ...WORKLOAD_LABELS,
   ...VERSION_LABELS,
   ...INSTANCE_LABELS,
 ]);

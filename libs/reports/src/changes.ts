@@ -221,7 +221,7 @@ function loadNote(
 ): Block {
   // Without profiles from before the release, the change in total is unknown.
   if (isSideBySide && before.level === 0) return paragraph("The versions ran side by side.", "quiet");
-  const subject = finding?.program ? "That program" : "The service";
+  const subject = finding?.workload ? "That workload" : "The service";
   const rest = isSideBySide
     ? ". The versions ran side by side"
     : `, and its load by ${formatEstimate(loadChange)}`;

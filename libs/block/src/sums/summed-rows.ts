@@ -5,7 +5,7 @@
  */
 import { ExactSums, WORD } from "@hearth/columns";
 import { fingerprint, labelsOf, type SeriesIndex } from "@hearth/labels";
-import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
+import { WORKLOAD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import {
   Holds,
   Intervals,
@@ -63,7 +63,7 @@ interface Sum {
 /** Tells whether sums per minute keep a label even if it varies, for the list of services. */
 export function isProgramLabel(name: string): boolean {
   if (name.startsWith("__")) return name !== "__session_id__";
-  return PROGRAM_LABELS.includes(name) || VERSION_LABELS.includes(name);
+  return WORKLOAD_LABELS.includes(name) || VERSION_LABELS.includes(name);
 }
 
 /**

@@ -78,7 +78,7 @@ export interface Release {
 export interface CheckedFinding extends Finding {
   readonly a?: ComparedSelection;
   readonly b?: ComparedSelection;
-  readonly program?: string;
+  readonly workload?: string;
 }
 
 export interface ComparedSelection {

@@ -86,12 +86,12 @@ export class CheckBook {
     check: Check,
     { isRetrospective, isRepeat }: { isRetrospective: boolean; isRepeat: boolean },
   ): void {
-    const { serviceName, profileTypeId, program } = this.history;
+    const { serviceName, profileTypeId, workload } = this.history;
     const priority = PRIORITIES[check.type] + (isRepeat ? REPEAT_PRIORITY : 0);
     this.#due.set(`${check.key} ${check.timeMs}`, {
       serviceName,
       profileTypeId,
-      check: { ...check, ...(program && { program }) },
+      check: { ...check, ...(workload && { program: workload }) },
       isRetrospective,
       priority,
     });

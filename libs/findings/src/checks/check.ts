@@ -5,7 +5,7 @@
  */
 import type { Drift, Finding } from "../regressions/finding.ts";
 import type { CheckedFinding, ComparedSelection, Release } from "../changes/change-report.ts";
-import type { ProgramMark } from "../changes/programs.ts";
+import type { WorkloadId } from "../changes/workloads.ts";
 import { describeCohort } from "../sides/choose-sides.ts";
 import type { Cohort } from "../sides/cohorts.ts";
 import type { Sides } from "../regressions/row-table.ts";
@@ -16,7 +16,8 @@ export interface Topic {
   readonly key: string;
   /** When the change happened. Two plans may differ by a few minutes on this. */
   readonly timeMs: number;
-  readonly program?: ProgramMark;
+  /** Stored records have the workload under this name. */
+  readonly program?: WorkloadId;
 }
 
 /** One of the two selections of profiles that are compared. Side A is the older one. */
@@ -149,7 +150,7 @@ export function plannedSides({ a, b, planned }: FinishedComparison): Sides<Side>
 }
 
 export function findingOf(check: FinishedComparison): CheckedFinding {
-  const { a, b, drift, program } = check;
+  const { a, b, drift, program: workload } = check;
   const finding = { ...check.finding, summary: [check.finding.summary, ...describeSides(check)].join(" ") };
   if (finding.verdict === "too_early") return withFacts(finding);
   const selection = ({ labelSelector, start, end }: Side): ComparedSelection => ({
@@ -161,7 +162,7 @@ export function findingOf(check: FinishedComparison): CheckedFinding {
   const told = drift ? asDrift(finding, drift) : finding;
   return withFacts({
     ...told,
-    ...(program?.name && { program: program.name, summary: `In ${program.name}: ${told.summary}` }),
+    ...(workload?.name && { workload: workload.name, summary: `In ${workload.name}: ${told.summary}` }),
     a: selection(a),
     b: selection(b),
     ...(version && { version }),

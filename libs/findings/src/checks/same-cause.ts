@@ -53,7 +53,7 @@ function isEchoOf(main: ShownRegression, other: ShownRegression): boolean {
   const [mainKind, otherKind] = [kindOf(main.profileTypeId), kindOf(other.profileTypeId)];
   const isSameChange =
     main.isOver === other.isOver &&
-    main.finding.program === other.finding.program &&
+    main.finding.workload === other.finding.workload &&
     main.release?.version === other.release?.version &&
     Math.abs(main.timeMs - other.timeMs) <= HOUR_MS;
   if (!isSameChange || !mainKind || !otherKind || mainKind === otherKind) return false;

@@ -1,14 +1,16 @@
 import type { TimeGrid, Usage } from "@hearth/analysis";
 import { between, present } from "@hearth/analysis/statistics";
 
-import { matcher, type ProgramMark } from "../changes/programs.ts";
+import { matcher, type WorkloadId } from "../changes/workloads.ts";
 import type { Run, Versions } from "../changes/releases.ts";
 import type { CheckedKind } from "../checked-types.ts";
 import { longestPauseMs } from "../sides/profiled-time.ts";
 import { type TimeSpan, sumOver } from "../sides/time-span.ts";
 import type { Side, Subject } from "./check.ts";
 
-/** The totals of one program (a service, or its copy in one namespace, say) in one profile type. */
+/**
+ * The totals of one workload (a service, or its copy in one namespace, say) in one profile type.
+ */
 export interface ServiceHistory extends Subject, Versions {
   readonly usage: Usage;
   /** The usage level (value per second, or a gauge's mean per instance) by time step, or NaN. */
@@ -20,7 +22,7 @@ export interface ServiceHistory extends Subject, Versions {
   readonly betweenReleases: CheckedKind["betweenReleases"];
   /** The matchers that narrow down the service's series, such as `region="eu"`. */
   readonly matchers: readonly string[];
-  readonly program?: ProgramMark | undefined;
+  readonly workload?: WorkloadId | undefined;
 }
 
 /** Selects the profiles of one version, or those of all versions. */

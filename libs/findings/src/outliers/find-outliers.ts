@@ -1,13 +1,13 @@
 /*
  * An outlier is an instance that has departed from its peers: the other instances of the same
- * program and version. Instances differ in size, so each is measured against its own usual ratio to
- * the median of its peers. A change in load moves them all, and leaves the ratios as they were.
+ * workload and version. Instances differ in size, so each is measured against its own usual ratio
+ * to the median of its peers. A change in load moves them all, and leaves the ratios as they were.
  */
 import { isGauge, type TimeGrid } from "@hearth/analysis";
 import { present } from "@hearth/analysis/statistics";
 import { INSTANCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 
-import { programKey } from "../changes/programs.ts";
+import { workloadKey } from "../changes/workloads.ts";
 import { OUTLIER } from "../thresholds.ts";
 import { type InstanceSeries, cpuDeparture, heapDeparture, heapFloor } from "./departures.ts";
 
@@ -30,7 +30,7 @@ export interface Outlier {
 }
 
 export interface InstanceLevels {
-  /** They name the service, the profile type, the program, the version and the instance. */
+  /** They name the service, the profile type, the workload, the version and the instance. */
   readonly labels: Readonly<Record<string, string>>;
   /** The nanoseconds of CPU time per second, or the bytes of heap, in each step, or NaN. */
   readonly levels: readonly number[];
@@ -42,7 +42,8 @@ const PEER_LABELS = ["service_name", "__profile_type__", ...VERSION_LABELS];
 export function findOutliers(instances: readonly InstanceLevels[], grid: TimeGrid): Outlier[] {
   const groups = Map.groupBy(
     instances.filter(({ labels }) => INSTANCE_LABELS.some((name) => labels[name])),
-    (instance) => JSON.stringify([programKey(instance), ...PEER_LABELS.map((name) => instance.labels[name])]),
+    (instance) =>
+      JSON.stringify([workloadKey(instance), ...PEER_LABELS.map((name) => instance.labels[name])]),
   );
   return [...groups.values()]
     .flatMap((peers) => (peers.length > 1 ? outliersAmong(peers, grid) : []))

@@ -13,7 +13,7 @@ import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { literalPattern } from "@hearth/labels/literal-pattern";
 
 import type { ComparedSelection } from "../changes/change-report.ts";
-import { matcher } from "../changes/programs.ts";
+import { matcher } from "../changes/workloads.ts";
 import { mapSides, type Sides } from "../regressions/row-table.ts";
 import { NOTHING_MEASURED, type TooEarly, tooEarly } from "../regressions/compare-aggregates.ts";
 import type { Finding } from "../regressions/finding.ts";

@@ -1,5 +1,5 @@
 import { isGauge, MAX_CHART_STEPS, type TimeGrid } from "@hearth/analysis/usage";
-import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
+import { WORKLOAD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import type { ScanIntervals } from "@hearth/findings";
 import { CHECKED_TYPES } from "@hearth/findings/checked-types";
 import type { ChangesQuery, ChangesRequest, ServiceTotals } from "@hearth/findings/service-contract";
@@ -86,7 +86,7 @@ export function planChanges(frontend: QueryFrontend, request: ChangesRequest, ca
       range: period && { ...period, startMs: Math.max(grid.startMs, oldestMs) },
       matchers,
       grid,
-      groupBy: [SERVICE_NAME_LABEL, ...PROGRAM_LABELS, ...VERSION_LABELS, ...typeLabels],
+      groupBy: [SERVICE_NAME_LABEL, ...WORKLOAD_LABELS, ...VERSION_LABELS, ...typeLabels],
     },
     options: {
       periodSteps,
@@ -172,7 +172,7 @@ class PlannedChanges implements ChangesQuery {
       matchers: isListed
         ? [...matchers, { name: SERVICE_NAME_LABEL, type: MatchType.REGEX, value }]
         : matchers,
-      labelNames: [SERVICE_NAME_LABEL, ...PROGRAM_LABELS, ...VERSION_LABELS],
+      labelNames: [SERVICE_NAME_LABEL, ...WORKLOAD_LABELS, ...VERSION_LABELS],
     };
     return this.#frontend.merger.versions(await fetchSeries(this.#frontend, query, this.#call), this.#call);
   }

@@ -4,7 +4,7 @@
  */
 import type { TimeGrid } from "@hearth/analysis/usage";
 import { CPU_TIME, HEAP } from "@hearth/findings/checked-types";
-import { INSTANCE_LABELS, PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
+import { INSTANCE_LABELS, WORKLOAD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ListOutliersRequest } from "@hearth/proto/hearth/v1";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
@@ -25,7 +25,7 @@ import type { QueryRange } from "../../request/time-range.ts";
 const GROUP_BY = [
   SERVICE_NAME_LABEL,
   PROFILE_TYPE_LABEL,
-  ...PROGRAM_LABELS,
+  ...WORKLOAD_LABELS,
   ...VERSION_LABELS,
   ...INSTANCE_LABELS,
 ];

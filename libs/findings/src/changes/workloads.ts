@@ -1,5 +1,5 @@
 /*
- * One service name can cover programs that must not be compared with each other: its copies in
+ * One service name can cover workloads that must not be compared with each other: its copies in
  * several namespaces, the containers of a pod, or the same process as two profilers see it. Each of
  * them has its own releases, checks and regressions.
  */
@@ -9,23 +9,23 @@ import {
   EBPF,
   firstValue,
   NAMESPACE_LABELS,
-  PROGRAM_LABELS,
+  WORKLOAD_LABELS,
 } from "@hearth/labels/identity";
 
 import { asWord } from "../verdicts.ts";
 
-/** Says which program of a service a stored check or regression belongs to. */
-export interface ProgramMark {
+/** Says which workload of a service a stored check or regression belongs to. */
+export interface WorkloadId {
   readonly labels: Readonly<Record<string, string>>;
-  /** The name that users see. It is empty if the service had no other program at the time. */
+  /** The name that users see. It is empty if the service had no other workload at the time. */
   readonly name: string;
 }
 
-export interface Program {
+export interface Workload {
   readonly usages: readonly LabeledUsage[];
-  /** Absent if no label says anything about the program. */
-  readonly mark: ProgramMark | undefined;
-  /** The values of the labels that tell it from the service's other programs. */
+  /** Absent if no label says anything about the workload. */
+  readonly id: WorkloadId | undefined;
+  /** The values of the labels that tell it from the service's other workloads. */
   readonly distinct: Readonly<Record<string, string>>;
 }
 
@@ -33,8 +33,8 @@ export interface Program {
  * Divides the usages of one service. A label that has only one value divides nothing, so that the
  * release that introduces it is still compared with its predecessor.
  */
-export function programsOf(usages: readonly LabeledUsage[]): Program[] {
-  const dividing = PROGRAM_LABELS.filter((name) => {
+export function workloadsOf(usages: readonly LabeledUsage[]): Workload[] {
+  const dividing = WORKLOAD_LABELS.filter((name) => {
     const values = new Set(usages.map((usage) => valueOf(usage, name)));
     if (name !== EBPF.name) values.delete("");
     return values.size > 1;
@@ -42,31 +42,31 @@ export function programsOf(usages: readonly LabeledUsage[]): Program[] {
   const groups = Map.groupBy(usages, (usage) => JSON.stringify(dividing.map((name) => valueOf(usage, name))));
   return Array.from(groups.values(), (own) => {
     const distinct = Object.fromEntries(dividing.map((name) => [name, valueOf(own[0]!, name)]));
-    const known = PROGRAM_LABELS.flatMap((name) => {
+    const known = WORKLOAD_LABELS.flatMap((name) => {
       const value = own.map((usage) => valueOf(usage, name)).find(Boolean);
       return value ? [[name, value] as const] : [];
     });
-    const mark = { labels: Object.fromEntries(known), name: nameOf(distinct) };
-    return { usages: own, distinct, mark: known.length > 0 || mark.name ? mark : undefined };
+    const id = { labels: Object.fromEntries(known), name: nameOf(distinct) };
+    return { usages: own, distinct, id: known.length > 0 || id.name ? id : undefined };
   });
 }
 
-/** Returns a text that the series of a service share if their labels name the same program. */
-export function programKey(series: Pick<LabeledUsage, "labels">): string {
-  return JSON.stringify(PROGRAM_LABELS.map((name) => valueOf(series, name)));
+/** Returns a text that the series of a service share if their labels name the same workload. */
+export function workloadKey(series: Pick<LabeledUsage, "labels">): string {
+  return JSON.stringify(WORKLOAD_LABELS.map((name) => valueOf(series, name)));
 }
 
-/** Tells whether a record is about a program, even if the service has been divided since. */
-export function isAbout({ mark, distinct }: Program, record: { readonly program?: ProgramMark }): boolean {
-  return PROGRAM_LABELS.every((name) => {
-    const [own, other] = [mark?.labels[name], record.program?.labels[name]];
+/** Tells whether a record is about a workload, even if the service has been divided since. */
+export function isAbout({ id, distinct }: Workload, record: { readonly program?: WorkloadId }): boolean {
+  return WORKLOAD_LABELS.every((name) => {
+    const [own, other] = [id?.labels[name], record.program?.labels[name]];
     const mayBeMissing = !(name in distinct) && name !== EBPF.name;
     return own === other || (mayBeMissing && !(own && other));
   });
 }
 
-/** Returns the matchers that select a program among the series of its service. */
-export function matchersOf({ distinct }: Program): string[] {
+/** Returns the matchers that select a workload among the series of its service. */
+export function matchersOf({ distinct }: Workload): string[] {
   return Object.entries(distinct).map(([name, value]) =>
     name === EBPF.name && value === "" ? matcher(name, "!=", EBPF.value) : matcher(name, "=", value),
   );
@@ -83,7 +83,7 @@ function valueOf({ labels }: Pick<LabeledUsage, "labels">, name: string): string
   return name === "container" && !firstValue(labels, NAMESPACE_LABELS) ? "" : value;
 }
 
-function nameOf(distinct: Program["distinct"]): string {
+function nameOf(distinct: Workload["distinct"]): string {
   const [namespace, container] = [NAMESPACE_LABELS, CONTAINER_LABELS].map((names) =>
     firstValue(distinct, names),
   );

@@ -54,7 +54,7 @@ export { decodeTotals, encodeTotals, type ServiceTotals } from "./functions/tota
 export { codePrefixesOf } from "./names/code-prefixes.ts";
 export { functionIdentity, isUnnamed, sourceFileOf } from "./names/function-identity.ts";
 export { parseFunctionName, type FunctionName } from "./names/function-name.ts";
-export { goSuccessors } from "./names/go-modules.ts";
+export { upgradedGoNames } from "./names/go-modules.ts";
 export {
   type IdentifiedFrame,
   identifyFrame,

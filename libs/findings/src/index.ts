@@ -16,7 +16,7 @@ export type {
   Regression,
   Scan,
   Side,
-  Subject,
+  ServiceAndType,
 } from "./checks/check.ts";
 export { findOutliers, type Outlier, type OutlierReport } from "./outliers/find-outliers.ts";
 export { markAccepted } from "./acceptances.ts";

@@ -19,8 +19,8 @@ import { findLastingChanges } from "./changes/lasting-changes.ts";
 import { isAbout, matchersOf, type Workload, workloadsOf } from "./changes/workloads.ts";
 import { findVersions, type Rollout } from "./changes/releases.ts";
 import { CHECKED_KINDS, type CheckedKind, CPU_TIME, HEAP, kindOf } from "./checked-types.ts";
-import { CheckBook } from "./checks/check-book.ts";
-import type { CheckRecord, DueCheck, Lineage, Regression, Subject } from "./checks/check.ts";
+import { CheckPlanner } from "./checks/check-planner.ts";
+import type { CheckRecord, DueCheck, ReleaseHistory, Regression, ServiceAndType } from "./checks/check.ts";
 import type { DriftOptions } from "./checks/drift.ts";
 import { reviewService } from "./checks/review-service.ts";
 import { mergeByCause } from "./checks/same-cause.ts";
@@ -52,25 +52,25 @@ export interface ChangeOptions extends ScanIntervals, DriftOptions {
   /** Whether heaps are listed like CPU time. Otherwise, they are listed only with a regression. */
   readonly listsHeaps?: boolean;
   /** Gives a service's level as other UI pages show it. The default is its mean while it ran. */
-  readonly shownLevelOf?: ((subject: Subject) => number) | undefined;
+  readonly shownLevelOf?: ((subject: ServiceAndType) => number) | undefined;
 }
 
 export interface ChangeReview {
   readonly report: ChangeReport;
   /** The checks (reads of samples) that are missing or out of date, the most urgent one first. */
   readonly due: readonly DueCheck[];
-  /**
-   * Each reviewed service's regressions and lineage (past releases), to replace its stored ones.
-   */
-  readonly regressions: readonly (Subject & { readonly records: readonly (Regression | Lineage)[] })[];
+  /** Each reviewed service's regressions and release history, to replace its stored ones. */
+  readonly regressions: readonly (ServiceAndType & {
+    readonly records: readonly (Regression | ReleaseHistory)[];
+  })[];
   /** When a release of any reviewed service last took over more of the work, or 0. */
   readonly latestReleaseMs: number;
 }
 
 /** Returns what is kept about a service. */
-export type KnownChecks = (subject: Subject) => readonly CheckRecord[];
+export type KnownChecks = (subject: ServiceAndType) => readonly CheckRecord[];
 
-interface Service extends Usage, Subject {
+interface Service extends Usage, ServiceAndType {
   readonly isGauge: boolean;
   readonly usages: readonly LabeledUsage[];
   /** The usage level in each step: the value per second, or for a gauge the mean per instance. */
@@ -105,7 +105,7 @@ export function reportChanges(
   const isMain = (kind: CheckedKind | undefined): boolean => kind === undefined || kind === CPU_TIME;
   const ratio = fleets.find(({ kind }) => isMain(kind))?.ratio;
   const reviews = fleets.flatMap((fleet) => fleet.reviews);
-  const orderOf = ({ profileTypeId }: Subject): number =>
+  const orderOf = ({ profileTypeId }: ServiceAndType): number =>
     isMain(kindOf(profileTypeId)) ? -1 : CHECKED_KINDS.indexOf(kindOf(profileTypeId)!);
   const isNotable = notability(reviews.filter(({ kind }) => isMain(kind)).map(({ changes }) => changes));
   const leadOf = (service: ServiceChanges): ChangeEvent | undefined =>
@@ -246,7 +246,7 @@ function measure(
   usages: readonly LabeledUsage[],
   { isGauge }: Pick<Service, "isGauge">,
   options: ChangeOptions,
-): Omit<Service, keyof Subject | "isGauge"> {
+): Omit<Service, keyof ServiceAndType | "isGauge"> {
   const { grid, periodSteps } = options;
   const usage = mergeUsage(usages, grid);
   const levels = levelsOf(usage, grid, isGauge);
@@ -331,7 +331,7 @@ function reviewWorkload(
   const { serviceName, profileTypeId, levels, isGauge, betweenReleases, workload } = service;
   const versions = findVersions(service.usages, service, grid);
   const totals = trend && movesOfTotals(timelineOf(service, trend, grid), versions.rollouts, options);
-  const book = new CheckBook(
+  const planner = new CheckPlanner(
     {
       serviceName,
       profileTypeId,
@@ -347,12 +347,12 @@ function reviewWorkload(
     },
     records,
   );
-  const review = reviewService(book, totals?.steps ?? [], options);
+  const review = reviewService(planner, totals?.steps ?? [], options);
   const regressions = review.regressions.map((each) => ({
     ...each,
     ...(workload.id && { program: workload.id }),
   }));
-  return { ...review, regressions, totals, versionLabel: versions.label, due: book.due };
+  return { ...review, regressions, totals, versionLabel: versions.label, due: planner.due };
 }
 
 function movesOfTotals(line: Timeline, rollouts: readonly Rollout[], { grid, periodSteps }: ChangeOptions) {

@@ -6,7 +6,7 @@
  */
 import type { Encoding } from "@hearth/runtime";
 
-import type { DueCheck, FinishedComparison, Scan, Subject } from "./checks/check.ts";
+import type { DueCheck, FinishedComparison, Scan, ServiceAndType } from "./checks/check.ts";
 import type { EncodedRecord } from "./checks/encode-record.ts";
 import type { ScanIntervals } from "./checks/scans.ts";
 import type { Acceptance } from "./regressions/finding.ts";
@@ -92,7 +92,7 @@ export interface Review {
   /** Whether any reported service has a regression that still lasts. */
   readonly hasRegression: boolean;
   /** The records that replace the stored ones. There are none if a format was given. */
-  readonly regressions: readonly (Subject & { readonly records: readonly EncodedRecord[] })[];
+  readonly regressions: readonly (ServiceAndType & { readonly records: readonly EncodedRecord[] })[];
 }
 
 export interface CheckOutcome {
@@ -104,7 +104,7 @@ export interface CheckOutcome {
 }
 
 /** A stored check or regression of a service, as JSON. */
-export interface StoredRecord extends Subject {
+export interface StoredRecord extends ServiceAndType {
   readonly json: string;
 }
 

@@ -93,7 +93,7 @@ export const MIN_ATTRIBUTED_SHARE = 0.05;
  * We don't test a function together with its callees, as a group, if one own function among them
  * already has this share of their gain.
  */
-export const MIN_HELD_SHARE = 2 / 3;
+export const MIN_DOMINATING_SHARE = 2 / 3;
 
 /** Code that is more than this share of both sides cannot be compared with the rest. */
 export const MAX_COMPARABLE_SHARE = 0.5;

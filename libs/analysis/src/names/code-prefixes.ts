@@ -7,7 +7,7 @@ import { installedPackageOf, stablePath } from "./source-path.ts";
 export const SHADING = /^(?:\w{4,}\.(?=(?:com|org|net|jakarta)\.)|[\w.]*\.shaded\.)/u;
 
 /** A plain prefix names the `only` own code. `+` adds `own` code, and `-` marks `foreign` code. */
-export type Mark = "only" | "own" | "foreign";
+export type PrefixEffect = "only" | "own" | "foreign";
 
 const MAX_COMMON_PREFIXES = 20;
 
@@ -64,13 +64,13 @@ export function commonPrefixes(names: readonly FunctionName[]): string[] {
 }
 
 /** Returns a function that tells what the longest matching prefix says about a function. */
-export function markOf(
+export function prefixMatcher(
   entries: readonly string[],
-): (source: { text: string; name: FunctionName; file: string; binary: string }) => Mark | undefined {
+): (source: { text: string; name: FunctionName; file: string; binary: string }) => PrefixEffect | undefined {
   const rules = entries
-    .map((entry): { prefix: string; mark: Mark } => {
-      const mark = entry.startsWith("+") ? "own" : entry.startsWith("-") ? "foreign" : "only";
-      return { prefix: mark === "only" ? entry : entry.slice(1), mark };
+    .map((entry): { prefix: string; effect: PrefixEffect } => {
+      const effect = entry.startsWith("+") ? "own" : entry.startsWith("-") ? "foreign" : "only";
+      return { prefix: effect === "only" ? entry : entry.slice(1), effect };
     })
     .filter(({ prefix }) => prefix !== "")
     .map((rule) => ({ ...rule, stable: stablePath(rule.prefix.slice(0, 600)) }))
@@ -90,11 +90,11 @@ export function markOf(
         !installed.some((folder) => folder.startsWith(prefix) && folder !== prefix) &&
         spellings.some((spelling) => spelling.startsWith(prefix) || spelling.startsWith(stable)),
     );
-    if (name.syntax !== "go") return exact?.mark;
+    if (name.syntax !== "go") return exact?.effect;
     // A prefix that names a module goes on matching it after a new major version.
     const path = withoutModuleVersion(name.forms[0]!);
     const loose = rules.find(({ anyVersion }) => path.startsWith(anyVersion));
-    return (loose && loose.anyVersion.length > (exact?.anyVersion.length ?? 0) ? loose : exact)?.mark;
+    return (loose && loose.anyVersion.length > (exact?.anyVersion.length ?? 0) ? loose : exact)?.effect;
   };
 }
 

@@ -32,12 +32,12 @@ export function withoutModuleVersion(path: string): string {
 }
 
 /**
- * Maps the functions of replaced packages to their successors, if they have any.
+ * Maps the functions of replaced packages to their names in the new package, if it has them.
  *
  * @param names - function identities, which may repeat.
  * @param older - the cost of each name in the older profile, callees included.
  */
-export function goSuccessors(
+export function upgradedGoNames(
   names: readonly string[],
   { older, newer }: { readonly older: ArrayLike<number>; readonly newer: ArrayLike<number> },
 ): Map<string, string> {
@@ -51,7 +51,7 @@ export function goSuccessors(
     sums.newer += newer[i]!;
     sums.names.push(name);
   }
-  const successors = new Map<string, string>();
+  const newNames = new Map<string, string>();
   for (const versions of Map.groupBy(packages.values(), ({ path }) => withoutMajorVersions(path)).values()) {
     const current = largest(versions, (each) => each.newer)!;
     if (versions.length === 1 || current.newer === 0) continue;
@@ -59,10 +59,10 @@ export function goSuccessors(
     // During a rollout, the newer profile still has some of the old package.
     for (const old of versions.filter((each) => each !== current && (!each.newer || !current.older))) {
       for (const name of old.names) {
-        const successor = current.path + name.slice(old.path.length);
-        if (old.older > 0 && known.has(successor)) successors.set(name, successor);
+        const newName = current.path + name.slice(old.path.length);
+        if (old.older > 0 && known.has(newName)) newNames.set(name, newName);
       }
     }
   }
-  return successors;
+  return newNames;
 }

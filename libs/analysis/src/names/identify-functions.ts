@@ -3,7 +3,7 @@ import { isTrampoline, PrefixTree } from "@hearth/symbols";
 
 import { type CallNodes, nodeTotals, type WeightedCallTree } from "../weighted-call-tree.ts";
 import { functionIdentity, isNamedClosure, isUnnamed } from "./function-identity.ts";
-import { goSuccessors } from "./go-modules.ts";
+import { upgradedGoNames } from "./go-modules.ts";
 import { likelierFile } from "./source-path.ts";
 
 /** A call tree whose names are identities: normalized names that stay the same across releases. */
@@ -41,9 +41,12 @@ export function identifyFunctions(
     return sums;
   };
   const identities = frames.map(({ identity }) => identity);
-  const successors = goSuccessors(identities, { older: byFrame(selves.older), newer: byFrame(selves.newer) });
+  const newNames = upgradedGoNames(identities, {
+    older: byFrame(selves.older),
+    newer: byFrame(selves.newer),
+  });
   return identifyNodes(
-    frames.map((frame) => ({ ...frame, identity: successors.get(frame.identity) ?? frame.identity })),
+    frames.map((frame) => ({ ...frame, identity: newNames.get(frame.identity) ?? frame.identity })),
     stored,
   );
 }

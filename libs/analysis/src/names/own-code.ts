@@ -6,7 +6,7 @@ import { splitFile } from "@hearth/symbols";
 
 import { type CallNodes, type WeightedCallTree, nodeTotals } from "../weighted-call-tree.ts";
 import { findApplication } from "./application.ts";
-import { codePrefixesOf, commonPrefixes, type Mark, markOf } from "./code-prefixes.ts";
+import { codePrefixesOf, commonPrefixes, type PrefixEffect, prefixMatcher } from "./code-prefixes.ts";
 import { type FunctionName, parseFunctionName } from "./function-name.ts";
 import { gopathProjectOf, withoutMajorVersions } from "./go-modules.ts";
 import { isPopularLibrary, knownOrigin, type Origin, sharedLibraryOrigin } from "./known-code.ts";
@@ -34,13 +34,13 @@ export interface CodeOrigins {
  */
 export interface OwnCodeGuess {
   readonly prefixes: readonly string[];
-  readonly program: Program;
+  readonly traits: ProfileTraits;
   readonly rule: OwnCode["rule"];
   /** Own organizations such as `com.acme.` (rule "position"), or framework folders ("files"). */
   readonly organizations: readonly string[];
 }
 
-interface Program {
+interface ProfileTraits {
   readonly isManaged: boolean;
   readonly isJava: boolean;
   readonly isGo: boolean;
@@ -68,7 +68,7 @@ interface Described extends Pick<Source, "name" | "file" | "isUsed"> {
   /** The origin, if the function's name or file tells it. */
   readonly known: Origin | undefined;
   /** A matching prefix of the tenant marks the function as own or foreign code. */
-  readonly mark: Mark | undefined;
+  readonly effect: PrefixEffect | undefined;
 }
 
 const CPP_FILE = /\.(?:cc|cpp|cxx|h|hh|hpp)$/u;
@@ -89,16 +89,16 @@ export function findOrigins(
   for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
   const sourceAt = sourcesIn(tree, parse);
   const sources = tree.names.map((_, i) => sourceAt(i, used[i] === 1));
-  const program = programOf(tree, totals, sources);
-  const functions = describe(sources, { prefixes, program });
-  const guess = { prefixes, program, ...chooseRule(tree, totals, functions, program) };
+  const traits = traitsOf(tree, totals, sources);
+  const functions = describe(sources, { prefixes, traits });
+  const guess = { prefixes, traits, ...chooseRule(tree, totals, functions, traits) };
   const guessed = functions.map(guesserOf(guess));
   const inferred = functions.filter(
-    ({ isUsed, mark }, i) =>
-      isUsed && guess.rule !== "prefixes" && guessed[i] === "own" && mark !== "foreign",
+    ({ isUsed, effect }, i) =>
+      isUsed && guess.rule !== "prefixes" && guessed[i] === "own" && effect !== "foreign",
   );
   return {
-    origins: functions.map((each, i) => markedOrigin(each, guessed[i]!)),
+    origins: functions.map((each, i) => overriddenOrigin(each, guessed[i]!)),
     parsedNames: functions.map(({ name }) => name),
     ownCode: {
       prefixes,
@@ -122,11 +122,11 @@ export function originsByGuess(
 ): { origin: Origin; parsed: FunctionName }[] {
   const sourceAt = sourcesIn(tree, parse);
   const sources = wanted.map((i) => sourceAt(i, true));
-  const { program } = guess;
-  const goPackages = [...goPackageOrigins(goPackageSources(sources), program), ...program.goPackages];
+  const { traits } = guess;
+  const goPackages = [...goPackageOrigins(goPackageSources(sources), traits), ...traits.goPackages];
   const guessedOrigin = guesserOf(guess);
-  return describe(sources, { ...guess, program: { ...program, goPackages } }).map((each) => ({
-    origin: markedOrigin(each, guessedOrigin(each)),
+  return describe(sources, { ...guess, traits: { ...traits, goPackages } }).map((each) => ({
+    origin: overriddenOrigin(each, guessedOrigin(each)),
     parsed: each.name,
   }));
 }
@@ -135,41 +135,43 @@ function chooseRule(
   tree: WeightedCallTree,
   totals: Float64Array,
   functions: readonly Described[],
-  program: Program,
+  traits: ProfileTraits,
 ): Pick<OwnCodeGuess, "rule" | "organizations"> {
-  if (functions.some(({ mark }) => mark === "only")) return { rule: "prefixes", organizations: [] };
+  if (functions.some(({ effect }) => effect === "only")) return { rule: "prefixes", organizations: [] };
   const hasOwnFile = functions.some(
-    ({ name, file, known, mark }) => known === "own" && mark !== "foreign" && (name.file || file),
+    ({ name, file, known, effect }) => known === "own" && effect !== "foreign" && (name.file || file),
   );
   if (!hasOwnFile) {
-    const { own } = contest(tree, totals, functions, functions.map(contestantOf));
+    const { own } = rankOrganizations(tree, totals, functions, functions.map(candidateOf));
     return { rule: "position", organizations: [...own] };
   }
-  const folders = functions.map((each) => folderOf(each, program));
-  const frameworks = folders.some(Boolean) ? contest(tree, totals, functions, folders).frameworks : [];
+  const folders = functions.map((each) => folderOf(each, traits));
+  const frameworks = folders.some(Boolean)
+    ? rankOrganizations(tree, totals, functions, folders).frameworks
+    : [];
   return { rule: "files", organizations: [...frameworks] };
 }
 
-function guesserOf({ rule, program, ...guess }: OwnCodeGuess): (described: Described) => Origin {
+function guesserOf({ rule, traits, ...guess }: OwnCodeGuess): (described: Described) => Origin {
   // A profile can have as many organizations as functions.
   const organizations = new Set(guess.organizations);
   return (described) => {
     const { name, known } = described;
     if (rule === "prefixes") return name.package === "main" ? "own" : foreign(known);
     if (rule === "files") {
-      const folder = folderOf(described, program);
+      const folder = folderOf(described, traits);
       return folder && (isPopularLibrary(name) || organizations.has(folder))
         ? "library"
         : (known ?? "library");
     }
-    if (organizations.has(contestantOf(described))) return "own";
+    if (organizations.has(candidateOf(described))) return "own";
     return known ?? (organizationOf(name) === "" ? "own" : "library");
   };
 }
 
-function markedOrigin({ mark }: Described, guessed: Origin): Origin {
-  if (mark === undefined) return guessed;
-  return mark === "foreign" ? foreign(guessed) : "own";
+function overriddenOrigin({ effect }: Described, guessed: Origin): Origin {
+  if (effect === undefined) return guessed;
+  return effect === "foreign" ? foreign(guessed) : "own";
 }
 
 function foreign(origin: Origin | undefined): Origin {
@@ -177,20 +179,20 @@ function foreign(origin: Origin | undefined): Origin {
 }
 
 /** Returns the folder of a Python function that may be a library's, or else an empty string. */
-function folderOf({ name, known }: Described, { hasShortPaths }: Program): string {
+function folderOf({ name, known }: Described, { hasShortPaths }: ProfileTraits): string {
   return hasShortPaths && known === "own" ? (/^\w+\/(?=.*\.py$)/u.exec(name.file)?.[0] ?? "") : "";
 }
 
 /** Returns the organization of a function that may be own code, or else an empty string. */
-function contestantOf({ name, known, mark }: Described): string {
-  if (mark === "foreign") return "";
+function candidateOf({ name, known, effect }: Described): string {
+  if (effect === "foreign") return "";
   // A Python application may be installed next to its dependencies.
   if (name.file.includes("-packages/") && !isPopularLibrary(name))
     return installedPackageOf(stablePath(name.file)) ?? "";
   return known === undefined || known === "own" ? organizationOf(name) : "";
 }
 
-function contest(
+function rankOrganizations(
   tree: WeightedCallTree,
   totals: Float64Array,
   functions: readonly Described[],
@@ -230,7 +232,7 @@ function sourcesIn(
   };
 }
 
-function programOf(tree: WeightedCallTree, totals: Float64Array, sources: readonly Source[]): Program {
+function traitsOf(tree: WeightedCallTree, totals: Float64Array, sources: readonly Source[]): ProfileTraits {
   const packages = goPackageSources(sources);
   const mainModule = moduleFolderOf(packages.get("main")?.file ?? "");
   const gopathProject = findGopathProject(tree, totals, sources, packages);
@@ -274,10 +276,10 @@ function findGopathProject(
 
 function describe(
   sources: readonly Source[],
-  { prefixes, program }: Pick<OwnCodeGuess, "prefixes" | "program">,
+  { prefixes, traits }: Pick<OwnCodeGuess, "prefixes" | "traits">,
 ): Described[] {
-  const { isManaged, isJava, isGo } = program;
-  const goPackages = new Map(program.goPackages);
+  const { isManaged, isJava, isGo } = traits;
+  const goPackages = new Map(traits.goPackages);
   const originOf = ({ text, name, file, binary, isInKernel }: Source): Origin | undefined => {
     if (text.endsWith("_[k]")) return "runtime";
     // The JVM's profiler puts the binary before a native function: `vdso.clock_gettime`.
@@ -299,20 +301,20 @@ function describe(
     // In a managed language, native frames belong to the virtual machine or to an extension.
     return organizationOf(name) === "" || name.package.startsWith("java_") ? "runtime" : "library";
   };
-  const marks = markOf(prefixes);
+  const effectOf = prefixMatcher(prefixes);
   return sources.map((source) => ({
     name: source.name,
     file: source.file,
     isUsed: source.isUsed,
     known: originOf(source),
-    mark: source.isUsed ? marks(source) : undefined,
+    effect: source.isUsed ? effectOf(source) : undefined,
   }));
 }
 
 /** Decides for whole packages, because some functions of a package have no real file. */
 function goPackageOrigins(
   packages: ReadonlyMap<string, Source>,
-  { mainModule, gopathProject }: Pick<Program, "mainModule" | "gopathProject">,
+  { mainModule, gopathProject }: Pick<ProfileTraits, "mainModule" | "gopathProject">,
 ): Map<string, Origin> {
   return new Map(
     Array.from(packages.values(), ({ name, file }) => {

@@ -9,12 +9,12 @@ export interface Versions {
   /** The label that holds the version, or an empty string if the service has none. */
   readonly label: string;
   /** Oldest first. A service without versions has one run, whose version is empty. */
-  readonly runs: readonly Run[];
+  readonly runs: readonly VersionRun[];
   readonly rollouts: readonly Rollout[];
 }
 
 /** The time during which a version ran, until it stopped or other versions replaced it. */
-export interface Run {
+export interface VersionRun {
   readonly version: string;
   /** The usage of all runs of the version. */
   readonly usage: Usage;
@@ -26,8 +26,8 @@ export interface Run {
 
 export interface Rollout {
   readonly release: Release;
-  readonly run: Run;
-  readonly previous: Run;
+  readonly run: VersionRun;
+  readonly previous: VersionRun;
   /**
    * The time at which the rollout was nearly complete: the version's share of the service's
    * profiles had reached 90% of its peak.
@@ -64,7 +64,7 @@ export function findVersions(
       runsOf(version, byVersion.size === 1 ? service : mergeUsage(usages, grid), service, grid),
     )
     .sort((a, b) => a.startMs - b.startMs);
-  const isLater = ({ startMs }: Run): boolean => startMs > service.firstMs + 2 * service.intervalMs;
+  const isLater = ({ startMs }: VersionRun): boolean => startMs > service.firstMs + 2 * service.intervalMs;
   const rollouts = runs
     .filter((run) => run.version !== "" && isLater(run))
     .slice(-MAX_RELEASES)
@@ -85,7 +85,7 @@ export function findVersions(
 }
 
 /** Orders versions that have run side by side from the start, if their numbers allow that. */
-function rolloutsUnderWay(runs: readonly Run[], label: string): Rollout[] {
+function rolloutsUnderWay(runs: readonly VersionRun[], label: string): Rollout[] {
   const ordered = runs
     .filter(({ version, startMs, endMs }) => NUMBERED.test(version) && endMs - startMs >= MIN_SIDE_MS)
     .sort((a, b) => compareNumbers(a.version, b.version))
@@ -103,10 +103,10 @@ function compareNumbers(a: string, b: string): number {
   return differences.find(Boolean) ?? 0;
 }
 
-function runsOf(version: string, usage: Usage, service: Usage, grid: TimeGrid): Run[] {
+function runsOf(version: string, usage: Usage, service: Usage, grid: TimeGrid): VersionRun[] {
   const minAbsenceMs = Math.max(MIN_ABSENCE_MS, 3 * service.intervalMs);
   const timeOf = (step: number): number => grid.startMs + step * grid.stepMs;
-  const runs: Run[] = [];
+  const runs: VersionRun[] = [];
   let startMs = Math.floor(usage.firstMs);
   let lastStep: number | undefined;
   let absenceMs = 0;
@@ -130,12 +130,17 @@ function runsOf(version: string, usage: Usage, service: Usage, grid: TimeGrid): 
  * Returns the run that a release replaces. If several versions were running, that is the newest
  * one that was more than a canary, or else the one that sent the most profiles.
  */
-function predecessorOf(run: Run, runs: readonly Run[], service: Usage, step: number): Run | undefined {
+function predecessorOf(
+  run: VersionRun,
+  runs: readonly VersionRun[],
+  service: Usage,
+  step: number,
+): VersionRun | undefined {
   const earlier = service.counts.findLastIndex((count, i) => i < step && count > 0);
-  const countOf = ({ usage }: Run): number => usage.counts[earlier < 0 ? step : earlier]!;
+  const countOf = ({ usage }: VersionRun): number => usage.counts[earlier < 0 ? step : earlier]!;
   const older = runs.filter(({ version, startMs }) => version !== run.version && startMs < run.startMs);
   const main = largest(older.toReversed(), countOf);
-  const isEstablished = ({ usage }: Run): boolean =>
+  const isEstablished = ({ usage }: VersionRun): boolean =>
     usage.counts.some((count, i) => i < step && count > MIN_ESTABLISHED_SHARE * service.counts[i]!);
   return (
     older.findLast(
@@ -148,7 +153,12 @@ function predecessorOf(run: Run, runs: readonly Run[], service: Usage, step: num
  * A region may skip a version. If 3 replaces 2 in Europe, and an hour later 1 in America, it is
  * compared with 1 from then on. A forgotten instance of an old version doesn't count.
  */
-function lastReplaced(run: Run, first: Run, runs: readonly Run[], service: Usage): Run {
+function lastReplaced(
+  run: VersionRun,
+  first: VersionRun,
+  runs: readonly VersionRun[],
+  service: Usage,
+): VersionRun {
   const untilMs = Math.min(run.endMs, runs.find(({ startMs }) => startMs > run.startMs)?.startMs ?? Infinity);
   const step = first.usage.counts.findLastIndex(Boolean);
   const replacedLater = runs.filter(

@@ -12,7 +12,7 @@ import type { Sides } from "../regressions/row-table.ts";
 import { asWord, isRegression, withFacts } from "../verdicts.ts";
 
 /** Identifies a check or a regression among those of one service and profile type. */
-export interface Topic {
+export interface RecordKey {
   readonly key: string;
   /** When the change happened. Two plans may differ by a few minutes on this. */
   readonly timeMs: number;
@@ -35,7 +35,7 @@ export interface Side extends ComparedSelection {
  * - `recovery`: the time before a regression with a later time, to see whether it still lasts.
  * - `drift`: the latest version with one that is several releases older.
  */
-export interface Comparison extends Topic {
+export interface Comparison extends RecordKey {
   readonly type: "release" | "step" | "recovery" | "drift";
   readonly a: Side;
   readonly b: Side;
@@ -64,19 +64,19 @@ export interface Result extends Sides<ComparedSelection> {
 }
 
 /** Searches one version's profiles for times at which a function changed. */
-export interface Scan extends Topic {
+export interface Scan extends RecordKey {
   readonly type: "scan";
   readonly side: Side;
   /** Earlier scans have covered the time from here to `side`. */
   readonly coveredFromMs: number;
-  /** Before the scan has run, these are the cuts that earlier scans found. */
-  readonly cuts: readonly Cut[];
+  /** Before the scan has run, these are the change points that earlier scans found. */
+  readonly cuts: readonly ChangePoint[];
   /** Whether some profiles or names could not be read, so that the scan will be repeated. */
   readonly isIncomplete?: true | undefined;
 }
 
 /** A time at which the code's proportions changed. */
-export interface Cut {
+export interface ChangePoint {
   readonly timeMs: number;
   readonly beforeEndMs: number;
   readonly afterStartMs: number;
@@ -100,7 +100,7 @@ export interface FinishedComparison extends Comparison, Omit<Result, "a" | "b"> 
 }
 
 /** A slowdown or a leak. It is kept, because it may last longer than the time that a plan sees. */
-export interface Regression extends Topic {
+export interface Regression extends RecordKey {
   readonly type: "regression";
   readonly check: FinishedComparison;
   /** When a rollback or a fix ended it, or 0. */
@@ -112,32 +112,32 @@ export interface Regression extends Topic {
 }
 
 /** A release, as far as the search for drift needs it. */
-export interface Link {
+export interface PastRelease {
   /** The last profiles of the version that the release replaced. */
   readonly a: Side;
   readonly version: string;
   readonly timeMs: number;
-  /** The number of releases since the previous link, including this one. */
+  /** The number of releases since the previous entry, including this one. */
   readonly count: number;
   /** Whether the search for drift starts anew after this release. */
   readonly isBreak: boolean;
 }
 
-/** Some of a service's releases, oldest first. It is kept for as long as a regression is. */
-export interface Lineage extends Topic {
+/** Some of a service's releases, oldest first. It is stored for as long as a regression is. */
+export interface ReleaseHistory extends RecordKey {
   readonly type: "lineage";
-  readonly links: readonly Link[];
+  readonly links: readonly PastRelease[];
 }
 
 /** These records are kept from one plan to the next. */
-export type CheckRecord = FinishedComparison | Scan | Regression | Lineage;
+export type CheckRecord = FinishedComparison | Scan | Regression | ReleaseHistory;
 
-export interface Subject {
+export interface ServiceAndType {
   readonly serviceName: string;
   readonly profileTypeId: string;
 }
 
-export interface DueCheck extends Subject {
+export interface DueCheck extends ServiceAndType {
   readonly check: Check;
   /** Whether the check looks at an earlier time than a kept one, which it must not replace. */
   readonly isRetrospective: boolean;

@@ -2,8 +2,8 @@
  * Releases that each cost a little more (*drift*) go unnoticed one by one, so the latest release is
  * also compared with an older one, the baseline. No release since the baseline may have a finding
  * of its own, or that would be reported twice. Releases can be days apart and a plan sees only
- * hours, so the candidates for the baseline are kept in a record, the lineage. Each of its links is
- * a release. At a *break*, such as a release with a finding, the search for drift starts anew.
+ * hours, so the candidates for the baseline are stored in a release history. After a release that
+ * has a finding, the search for drift starts anew.
  */
 import { sum } from "@hearth/analysis/statistics";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -12,8 +12,14 @@ import type { Finding } from "../regressions/finding.ts";
 import { isRegression, isUndecided, meaningOf } from "../verdicts.ts";
 import { lengthOf } from "../sides/time-span.ts";
 import { MIN_SIDE_MS } from "../thresholds.ts";
-import { type CheckBook, type ComparisonPlan, END_TOLERANCE_MS } from "./check-book.ts";
-import { type FinishedComparison, type Lineage, type Link, plannedSides, type Side } from "./check.ts";
+import { type CheckPlanner, type ComparisonPlan, END_TOLERANCE_MS } from "./check-planner.ts";
+import {
+  type FinishedComparison,
+  type ReleaseHistory,
+  type PastRelease,
+  plannedSides,
+  type Side,
+} from "./check.ts";
 
 export interface DriftOptions {
   /** Returns the versions whose cost a user has accepted. The latest of them is the baseline. */
@@ -22,9 +28,9 @@ export interface DriftOptions {
   readonly oldestMs?: number;
 }
 
-export interface DriftReview {
+export interface DriftPlan {
   readonly plan: ComparisonPlan | undefined;
-  readonly lineage: Lineage | undefined;
+  readonly releaseHistory: ReleaseHistory | undefined;
   /** The time of the latest accepted release, or 0. Drift that began until then is accepted. */
   readonly acceptedMs: number;
 }
@@ -34,51 +40,53 @@ const WEEK_MS = 7 * 24 * HOUR_MS;
 const MAX_BASELINE_AGE_MS = 4 * WEEK_MS;
 
 /**
- * Plans the comparison of the latest release with the baseline, and updates the lineage.
+ * Plans the comparison of the latest release with the baseline, and updates the release history.
  *
  * @param released - the comparisons of the releases that the plan sees, oldest first.
  */
-export function reviewDrift(
-  book: CheckBook,
+export function planDrift(
+  planner: CheckPlanner,
   released: readonly FinishedComparison[],
   options: DriftOptions,
-): DriftReview {
-  const { serviceName, endMs } = book.history;
+): DriftPlan {
+  const { serviceName, endMs } = planner.history;
   const accepted = options.acceptedVersions?.(serviceName) ?? new Set();
   const oldestMs = Math.max(endMs - MAX_BASELINE_AGE_MS, options.oldestMs ?? 0);
-  const links = linksOf(book, released).filter(({ a, timeMs }) => a.start >= oldestMs && timeMs < endMs);
-  const acceptedMs = links.findLast(({ version }) => accepted.has(version))?.timeMs ?? 0;
+  const releases = pastReleasesOf(planner, released).filter(
+    ({ a, timeMs }) => a.start >= oldestMs && timeMs < endMs,
+  );
+  const acceptedMs = releases.findLast(({ version }) => accepted.has(version))?.timeMs ?? 0;
   // A regression that came without a release is known too, and must not count a second time.
-  const stepsMs = book.records
+  const stepsMs = planner.records
     .filter((record) => "finding" in record)
     .filter(({ type, finding, timeMs }) => type === "step" && timeMs < endMs && isRegression(finding))
     .map(({ timeMs }) => timeMs);
-  const isExplained = (link: Link): boolean =>
-    link.isBreak || accepted.has(link.version) || stepsMs.some((timeMs) => timeMs > link.a.start);
-  const [first, ...later] = links.slice(links.findLastIndex(isExplained) + 1);
+  const isExplained = (past: PastRelease): boolean =>
+    past.isBreak || accepted.has(past.version) || stepsMs.some((timeMs) => timeMs > past.a.start);
+  const [first, ...later] = releases.slice(releases.findLastIndex(isExplained) + 1);
   const latest = released.findLast(({ b }) => lengthOf(b) >= MIN_SIDE_MS);
-  const kept = thinned(links, isExplained);
-  const lineage = kept[0] && {
+  const kept = thinned(releases, isExplained);
+  const releaseHistory = kept[0] && {
     type: "lineage" as const,
     key: "lineage",
     timeMs: kept.at(-1)!.timeMs,
     links: kept,
   };
   if (!first || !latest || later.at(-1)?.version !== latest.b.version || first.a.version === latest.b.version)
-    return { plan: undefined, lineage, acceptedMs };
+    return { plan: undefined, releaseHistory, acceptedMs };
   const drift = {
     sinceVersion: first.a.version!,
     version: latest.b.version!,
     releaseCount: 1 + sum(later.map(({ count }) => count)),
   };
-  const topic = {
+  const recordKey = {
     type: "drift" as const,
     key: JSON.stringify(["drift", drift.sinceVersion]),
     timeMs: first.timeMs,
   };
   return {
-    plan: { ...topic, a: first.a, b: inAllCohorts(latest, "b"), drift, isComplete: false },
-    lineage,
+    plan: { ...recordKey, a: first.a, b: inAllCohorts(latest, "b"), drift, isComplete: false },
+    releaseHistory,
     acceptedMs,
   };
 }
@@ -93,55 +101,60 @@ function standsOut(finding: Finding): boolean {
   return meaningOf(finding).isLocalChange || isUndecided(finding);
 }
 
-/** Extends the kept lineage at both ends with the releases that have been compared. */
-function linksOf(book: CheckBook, released: readonly FinishedComparison[]): Link[] {
-  const { records, history, toleranceMs } = book;
+/** Extends the kept release history at both ends with the releases that have been compared. */
+function pastReleasesOf(planner: CheckPlanner, released: readonly FinishedComparison[]): PastRelease[] {
+  const { records, history, toleranceMs } = planner;
   const kept = records.find((record) => record.type === "lineage")?.links ?? [];
   const earlier = records
     .filter((record) => "finding" in record)
     .filter(({ type, b }) => type === "release" && b.end <= history.endMs + END_TOLERANCE_MS)
     .filter(({ timeMs }) => timeMs < (released[0]?.timeMs ?? Infinity) - toleranceMs);
-  const links = [...kept];
+  const releases = [...kept];
   for (const check of [...earlier, ...released]) {
     const { b, timeMs, finding } = check;
-    const link = {
+    const past = {
       a: inAllCohorts(check, "a"),
       version: b.version!,
       timeMs,
       count: 1,
       isBreak: standsOut(finding),
     };
-    const at = links.findIndex(
-      (each) => each.version === link.version && Math.abs(each.timeMs - timeMs) < toleranceMs,
+    const at = releases.findIndex(
+      (each) => each.version === past.version && Math.abs(each.timeMs - timeMs) < toleranceMs,
     );
-    if (at >= 0) links[at] = { ...link, timeMs: links[at]!.timeMs, count: links[at]!.count };
-    else if (kept.length === 0 || timeMs < kept[0]!.timeMs || timeMs > kept.at(-1)!.timeMs) links.push(link);
+    if (at >= 0) releases[at] = { ...past, timeMs: releases[at]!.timeMs, count: releases[at]!.count };
+    else if (kept.length === 0 || timeMs < kept[0]!.timeMs || timeMs > kept.at(-1)!.timeMs)
+      releases.push(past);
   }
-  return links
+  return releases
     .sort((x, y) => x.timeMs - y.timeMs)
-    .map((link, i) => {
-      const next = links[i + 1];
+    .map((past, i) => {
+      const next = releases[i + 1];
       // If the versions don't connect, a release is missing, and it may have been a regression.
-      const isGap = next?.count === 1 && ![link.version, link.a.version].includes(next.a.version);
-      return isGap ? { ...link, isBreak: true } : link;
+      const isGap = next?.count === 1 && ![past.version, past.a.version].includes(next.a.version);
+      return isGap ? { ...past, isBreak: true } : past;
     });
 }
 
 /**
- * Keeps the links that can become the baseline: one per week, and those around an explained change.
- * The last link's verdict may still be refined, so what precedes it is kept even if it is a break.
+ * Keeps the releases that can become the baseline: one per week, and those around an explained
+ * change. The last release's verdict may still be refined, so what precedes it is kept even if it
+ * is a break.
  */
-function thinned(links: readonly Link[], isExplained: (link: Link) => boolean): Link[] {
-  const start = links.slice(0, -1).findLastIndex(({ isBreak }) => isBreak);
-  const lastExplained = links.findLastIndex(isExplained);
-  const kept: Link[] = [];
+function thinned(
+  releases: readonly PastRelease[],
+  isExplained: (past: PastRelease) => boolean,
+): PastRelease[] {
+  const start = releases.slice(0, -1).findLastIndex(({ isBreak }) => isBreak);
+  const lastExplained = releases.findLastIndex(isExplained);
+  const kept: PastRelease[] = [];
   let count = 0;
-  for (let i = Math.max(0, start); i < links.length; i++) {
-    const link = links[i]!;
-    count = kept.length === 0 ? 1 : count + link.count;
-    const isNeeded = [start + 1, lastExplained, lastExplained + 1, links.length - 1].includes(i);
-    if (!isNeeded && link.timeMs - (kept.at(-1)?.timeMs ?? -Infinity) < WEEK_MS) continue;
-    kept.push({ ...link, count });
+  for (let i = Math.max(0, start); i < releases.length; i++) {
+    const past = releases[i]!;
+    count = kept.length === 0 ? 1 : count + past.count;
+    const isNeeded = [start + 1, lastExplained, lastExplained + 1, releases.length - 1].includes(i);
+    if (!isNeeded && past.timeMs - (kept.at(-1)?.timeMs ?? -Infinity) < WEEK_MS) continue;
+    kept.push({ ...past, count });
     count = 0;
   }
   return kept;

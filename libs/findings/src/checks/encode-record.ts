@@ -1,9 +1,9 @@
-import type { CheckRecord, Subject } from "./check.ts";
+import type { CheckRecord, ServiceAndType } from "./check.ts";
 
 /**
  * A record as JSON, with the fields of `FindingEntry` in `@hearth/tenant-store` that describe it.
  */
-export interface EncodedRecord extends Subject {
+export interface EncodedRecord extends ServiceAndType {
   readonly id: string;
   readonly isRegression: boolean;
   readonly startMs: number;
@@ -12,15 +12,18 @@ export interface EncodedRecord extends Subject {
   readonly json: string;
 }
 
-export function encodeRecord({ serviceName, profileTypeId }: Subject, record: CheckRecord): EncodedRecord {
+export function encodeRecord(
+  { serviceName, profileTypeId }: ServiceAndType,
+  record: CheckRecord,
+): EncodedRecord {
   const isRegression = record.type === "regression";
-  const id = `${isRegression ? "regression " : ""}${topicId(record)}`;
+  const id = `${isRegression ? "regression " : ""}${recordId(record)}`;
   const symbols = isRegression ? record.check.symbols : "finding" in record ? record.symbols : undefined;
   return {
     serviceName,
     profileTypeId,
     id,
-    // Like a regression, a lineage (a list of past releases) cannot be recomputed, so it is kept.
+    // Like a regression, a release history cannot be recomputed, so it is kept.
     isRegression: isRegression || record.type === "lineage",
     symbols,
     ...extentOf(record),
@@ -28,7 +31,7 @@ export function encodeRecord({ serviceName, profileTypeId }: Subject, record: Ch
   };
 }
 
-export function topicId({ key, timeMs, program }: CheckRecord): string {
+export function recordId({ key, timeMs, program }: CheckRecord): string {
   return `${key} ${timeMs}${program ? ` ${JSON.stringify(program.labels)}` : ""}`;
 }
 

@@ -5,13 +5,13 @@
  */
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { Finding } from "../regressions/finding.ts";
-import type { Run } from "../changes/releases.ts";
+import type { VersionRun } from "../changes/releases.ts";
 import { blindSpotOf } from "../blind-spot.ts";
 import { lengthOf, sumOver } from "../sides/time-span.ts";
 import { CLEAR_LEAK_GROWTH, MAX_STANDBY_WORK, MIN_SIDE_MS } from "../thresholds.ts";
 import { persists } from "./conclude.ts";
 import { isRegression } from "../verdicts.ts";
-import type { CheckBook } from "./check-book.ts";
+import type { CheckPlanner } from "./check-planner.ts";
 import type { FinishedComparison, Side } from "./check.ts";
 import { fullAtMs } from "../sides/times.ts";
 import { measuredMsOf, sideFrom } from "./plan-comparisons.ts";
@@ -26,11 +26,11 @@ const FOLLOWED_HOURS = 6;
  * @param others - the finished comparisons of the service's releases and steps.
  */
 export function endOfRegression(
-  book: CheckBook,
+  planner: CheckPlanner,
   regression: FinishedComparison,
   others: readonly FinishedComparison[],
 ): number {
-  const replacedMs = replacementTime(book, regression, others);
+  const replacedMs = replacementTime(planner, regression, others);
   const later = others
     .filter(({ type, timeMs }) => type === "step" && timeMs > regression.b.start && timeMs < replacedMs)
     // A leaking heap falls at every restart, so a step says nothing about its end.
@@ -43,21 +43,21 @@ export function endOfRegression(
     .map(({ timeMs, b }) => ({ timeMs, b }));
   const recovery = [
     ...later,
-    ...(regression.type === "release" ? [] : lastHours(book, regression, replacedMs)),
+    ...(regression.type === "release" ? [] : lastHours(planner, regression, replacedMs)),
   ]
     .sort((x, y) => x.timeMs - y.timeMs)
-    .find(({ timeMs, b }) => isRecovered(book, regression, { name: timeMs, b, isComplete: false }));
+    .find(({ timeMs, b }) => isRecovered(planner, regression, { name: timeMs, b, isComplete: false }));
   const endMs = recovery?.timeMs ?? replacedMs;
   return endMs === Infinity ? 0 : endMs;
 }
 
 /** Returns when the last version with the regression stopped, or Infinity. */
 function replacementTime(
-  book: CheckBook,
+  planner: CheckPlanner,
   regression: FinishedComparison,
   others: readonly FinishedComparison[],
 ): number {
-  const { history } = book;
+  const { history } = planner;
   const { version } = regression.b;
   const own = history.runs.findLast(
     (run) =>
@@ -75,7 +75,7 @@ function replacementTime(
       const b = sideFrom(history, run.version, { start, end: run.endMs });
       const release = others.find((other) => other.type === "release" && other.b.version === run.version);
       const isComplete = !run.isCurrent || b.end >= fullAtMs(history, history.usage, b.start);
-      if (isRecovered(book, regression, { name: run.version, b, isComplete, own: release?.finding }))
+      if (isRecovered(planner, regression, { name: run.version, b, isComplete, own: release?.finding }))
         continue;
     }
     if (run.isCurrent) return Infinity;
@@ -88,7 +88,7 @@ function replacementTime(
    * Tells whether a run may have inherited the regression. A version that replaced a healthy one
    * has not: it is compared with that one, and gets a finding of its own.
    */
-  function inherits(run: Run): boolean {
+  function inherits(run: VersionRun): boolean {
     if (regression.type === "release" && run.version === regression.a.version) return false;
     const rollout = history.rollouts.find((each) => each.run === run);
     return rollout
@@ -101,7 +101,11 @@ function replacementTime(
  * A blue-green deployment keeps the replaced version running. Returns since when a version's
  * instances have had next to no work, both compared with `busy` and with the other versions.
  */
-function standbySince({ grid, usage, isGauge }: ServiceHistory, run: Run, busy: Side): number | undefined {
+function standbySince(
+  { grid, usage, isGauge }: ServiceHistory,
+  run: VersionRun,
+  busy: Side,
+): number | undefined {
   if (isGauge || !run.isCurrent) return undefined;
   const { sums, counts } = run.usage;
   const usual =
@@ -115,7 +119,7 @@ function standbySince({ grid, usage, isGauge }: ServiceHistory, run: Run, busy: 
 }
 
 function lastHours(
-  { history }: CheckBook,
+  { history }: CheckPlanner,
   regression: FinishedComparison,
   untilMs: number,
 ): { timeMs: number; b: Side }[] {
@@ -129,7 +133,7 @@ function lastHours(
     }));
 }
 
-interface Candidate {
+interface RecoveryCandidate {
   /** Tells this candidate from the others of the same regression. */
   readonly name: string | number;
   readonly b: Side;
@@ -139,14 +143,15 @@ interface Candidate {
 }
 
 function isRecovered(
-  book: CheckBook,
+  planner: CheckPlanner,
   regression: FinishedComparison,
-  { name, b, isComplete, own }: Candidate,
+  { name, b, isComplete, own }: RecoveryCandidate,
 ): boolean {
   const minMs = neededMs(regression);
-  if (lengthOf(b) < minMs || measuredMsOf(book.history, b) < Math.max(MIN_SIDE_MS, minMs / 2)) return false;
+  if (lengthOf(b) < minMs || measuredMsOf(planner.history, b) < Math.max(MIN_SIDE_MS, minMs / 2))
+    return false;
   const { key, timeMs, a } = regression;
-  const result = book.compare({
+  const result = planner.compare({
     type: "recovery",
     key: JSON.stringify(["recovery", key, name]),
     timeMs,
@@ -157,7 +162,7 @@ function isRecovered(
   if (result === undefined || lengthOf(result.b) < minMs) return false;
   // A heap that the profiler sees only partly, such as Java's, is never called "unchanged". There,
   // "unclear" means that the growth that we reported has stopped.
-  if (result.finding.verdict === "unclear" && blindSpotOf(book.history.profileTypeId)) return true;
+  if (result.finding.verdict === "unclear" && blindSpotOf(planner.history.profileTypeId)) return true;
   return !persists(regression.finding, result.finding, own);
 }
 

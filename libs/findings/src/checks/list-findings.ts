@@ -2,7 +2,7 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { withAcceptance } from "../acceptances.ts";
 import type { ServiceFinding } from "../changes/change-report.ts";
 import type { Acceptance } from "../regressions/finding.ts";
-import { findingOf, type Regression, type Subject } from "./check.ts";
+import { findingOf, type Regression, type ServiceAndType } from "./check.ts";
 import { mergeByCause } from "./same-cause.ts";
 
 /** `lastSeenMs` is up to 15 minutes early, and the monitor renews it about once an hour. */
@@ -10,7 +10,7 @@ const GONE_MS = 100 * MINUTE_MS;
 
 /** Describes kept regressions, newest first. The regressions of a service end when it is gone. */
 export function listFindings(
-  regressions: readonly (Subject & {
+  regressions: readonly (ServiceAndType & {
     readonly record: Regression;
     readonly acceptances?: readonly Acceptance[];
   })[],

@@ -1,17 +1,17 @@
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { TooEarly } from "../regressions/compare-aggregates.ts";
-import type { Rollout, Run } from "../changes/releases.ts";
+import type { Rollout, VersionRun } from "../changes/releases.ts";
 import { advance } from "../sides/profiled-time.ts";
 import { beforeAndAfter, fullAtMs, hasManySamples } from "../sides/times.ts";
 import { type TimeSpan, lengthOf } from "../sides/time-span.ts";
 import { MIN_SIDE_MS, REPLACEMENT, SIDE_MS } from "../thresholds.ts";
 import { rolloutStagesOf } from "./rollout-stages.ts";
-import type { ComparisonPlan } from "./check-book.ts";
-import type { Cut, Side } from "./check.ts";
+import type { ComparisonPlan } from "./check-planner.ts";
+import type { ChangePoint, Side } from "./check.ts";
 import { earliestMs, recordedMs, type ServiceHistory, sideOf, usageOf } from "./service-history.ts";
 
 /** A change that came without a release. Its transition lies between the two sides. */
-export interface Step extends Omit<Cut, "isRise"> {
+export interface Step extends Omit<ChangePoint, "isRise"> {
   /** The version that ran on both sides. It is absent if the mix of versions changed. */
   readonly version: string | undefined;
 }
@@ -26,12 +26,13 @@ const LOOKBACK_MS = 6 * HOUR_MS;
  * the release) are only bounds, within which `chooseSides` looks for comparable instances and
  * times.
  *
- * @param cutsOf - returns the times at which the shares of functions changed within one version.
+ * @param changePointsOf - returns the times at which the shares of functions changed within one
+ *   version.
  */
 export function planRelease(
   history: ServiceHistory,
   rollout: Rollout,
-  cutsOf: (version: string) => readonly Cut[],
+  changePointsOf: (version: string) => readonly ChangePoint[],
 ): ComparisonPlan | TooEarly {
   const { release, run } = rollout;
   const [baseline, ...skipped] = baselineOf(history, rollout);
@@ -50,14 +51,17 @@ export function planRelease(
     start: b.start === oldestMs ? oldestMs : Math.max(earliestMs(history, baseline), beforeMs),
     end: Math.min(baseline.endMs, b.end),
   });
-  const isShort = (side: Side, { usage }: Run): boolean =>
+  const isShort = (side: Side, { usage }: VersionRun): boolean =>
     measuredMsOf(history, side) < MIN_SIDE_MS && !hasManySamples(history, usage, side);
   if (isShort(a, baseline) && !baseline.isCurrent)
     return { measuredMs: measuredMsOf(history, a), hasPredecessorEnded: true };
   if (isShort(a, baseline) || isShort(b, run))
     return { measuredMs: Math.min(measuredMsOf(history, a), measuredMsOf(history, b)) };
   // A fall soon after a release is usually the end of its warm-up, so it does not end side B.
-  const breaks = [...cutsOf(baseline.version), ...cutsOf(run.version).filter(({ isRise }) => isRise)];
+  const breaks = [
+    ...changePointsOf(baseline.version),
+    ...changePointsOf(run.version).filter(({ isRise }) => isRise),
+  ];
   return {
     type: "release",
     key: JSON.stringify(["release", run.version]),
@@ -76,13 +80,13 @@ export function planRelease(
 export function planStep(
   history: ServiceHistory,
   step: Step,
-  cuts: readonly Cut[],
+  changePoints: readonly ChangePoint[],
 ): ComparisonPlan | TooEarly {
   const { version, timeMs } = step;
   const run = history.runs.findLast((each) => each.version === version && each.startMs <= timeMs);
   const start = step.beforeStartMs ?? earliestMs(history, run ?? history.runs[0]!);
   const end = Math.min(run?.endMs ?? history.usage.lastMs + 1, history.endMs);
-  const breaksMs = cuts.map((cut) => cut.timeMs);
+  const breaksMs = changePoints.map((point) => point.timeMs);
   const usages = { a: history.usage, b: history.usage };
   const spans = beforeAndAfter(history, usages, {
     a: { start, end: step.beforeEndMs },
@@ -126,12 +130,12 @@ export function measuredMsOf(history: ServiceHistory, side: Side): number {
  * Returns the run to compare a release with, followed by the runs in between. Those were replaced
  * before they could be evaluated, and a regression would otherwise slip in with them.
  */
-function baselineOf(history: ServiceHistory, { run, previous }: Rollout): [Run, ...Run[]] {
-  const isBrief = (each: Run): boolean => {
+function baselineOf(history: ServiceHistory, { run, previous }: Rollout): [VersionRun, ...VersionRun[]] {
+  const isBrief = (each: VersionRun): boolean => {
     const span = { start: earliestMs(history, each), end: each.endMs };
     return !each.isCurrent && lengthOf(span) < MIN_SIDE_MS && !hasManySamples(history, each.usage, span);
   };
-  const runs: [Run, ...Run[]] = [previous];
+  const runs: [VersionRun, ...VersionRun[]] = [previous];
   while (isBrief(runs[0])) {
     const earlier = history.rollouts.find((rollout) => rollout.run === runs[0])?.previous;
     if (!earlier || earlier.version === run.version) break;

@@ -1,9 +1,8 @@
 /*
  * Joins what the totals show with what the checks (comparisons of samples) have found. Every
  * release is checked, whether or not the totals moved. So is every step (lasting change) of the
- * totals that no release explains, and every cut (a time at which the shares of functions changed)
- * that a scan of the profiles has found. The latest release is also checked for drift: cost that
- * has built up over several releases.
+ * totals that no release explains, and every change point that a scan of the profiles has found.
+ * The latest release is also checked for drift: cost that has built up over several releases.
  */
 import { isWaiting } from "@hearth/analysis";
 import { largest, mean } from "@hearth/analysis/statistics";
@@ -11,22 +10,22 @@ import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { type TooEarly, tooEarly } from "../regressions/compare-aggregates.ts";
 import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
-import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../changes/releases.ts";
+import { MAX_ROLLOUT_MS, type Rollout, type VersionRun } from "../changes/releases.ts";
 import { longestPauseMs } from "../sides/profiled-time.ts";
 import { type TimeSpan, lengthOf } from "../sides/time-span.ts";
 import { MIN_SHARE_SHIFT, MIN_SIDE_MS } from "../thresholds.ts";
 import { rolloutStagesOf } from "./rollout-stages.ts";
 import { isCodeChange, isRegression, isUndecided } from "../verdicts.ts";
-import type { CheckBook, ComparisonPlan } from "./check-book.ts";
+import type { CheckPlanner, ComparisonPlan } from "./check-planner.ts";
 import {
-  type Cut,
+  type ChangePoint,
   findingOf,
   type FinishedComparison,
-  type Lineage,
+  type ReleaseHistory,
   plannedSides,
   type Regression,
 } from "./check.ts";
-import { type DriftOptions, type DriftReview, reviewDrift } from "./drift.ts";
+import { type DriftOptions, type DriftPlan, planDrift } from "./drift.ts";
 import { endOfRegression } from "./follow-regression.ts";
 import { planRelease, planStep, type Step } from "./plan-comparisons.ts";
 import { planScans, type ScanIntervals } from "./scans.ts";
@@ -38,12 +37,12 @@ export interface ServiceReview {
   readonly releases: readonly Release[];
   /** When a release last took over more of the work, or 0. */
   readonly latestRolloutMs: number;
-  /** The regressions and the lineage (past releases) that replace the service's stored ones. */
-  readonly regressions: readonly (Regression | Lineage)[];
+  /** The regressions and the release history that replace the service's stored ones. */
+  readonly regressions: readonly (Regression | ReleaseHistory)[];
 }
 
 /** A release or a step, and what is known about it. */
-interface Suspect {
+interface Candidate {
   readonly timeMs: number;
   readonly rollout?: Rollout;
   readonly check?: FinishedComparison | undefined;
@@ -56,73 +55,76 @@ interface Suspect {
 const SEEN_PRECISION_MS = 15 * MINUTE_MS;
 
 /**
- * Reviews one service, and leaves the checks that are due in `book`.
+ * Reviews one service, and leaves the checks that are due in `planner`.
  *
  * @param totals - the lasting changes of the totals, oldest first.
  */
 export function reviewService(
-  book: CheckBook,
+  planner: CheckPlanner,
   totals: readonly ChangeEvent[],
   options: ScanIntervals & DriftOptions,
 ): ServiceReview {
-  const { history } = book;
+  const { history } = planner;
   const isScanned = history.betweenReleases !== "nothing";
-  const cuts = isScanned ? planScans(book, options) : new Map<string, Cut[]>();
-  const rollouts = [...continuedRollouts(book), ...history.rollouts];
+  const changePoints = isScanned ? planScans(planner, options) : new Map<string, ChangePoint[]>();
+  const rollouts = [...continuedRollouts(planner), ...history.rollouts];
   const stageStartsMs = rollouts.flatMap((rollout) => rolloutStagesOf(history, rollout));
   // When a version gains or loses a region, its proportions change. That belongs to the release.
-  const isAtRolloutStage = ({ timeMs }: Cut): boolean =>
-    stageStartsMs.some((startMs) => Math.abs(timeMs - startMs) < book.toleranceMs);
+  const isAtRolloutStage = ({ timeMs }: ChangePoint): boolean =>
+    stageStartsMs.some((startMs) => Math.abs(timeMs - startMs) < planner.toleranceMs);
   if (!history.isGauge)
-    for (const [version, own] of cuts)
-      cuts.set(
+    for (const [version, own] of changePoints)
+      changePoints.set(
         version,
-        own.filter((cut) => !isAtRolloutStage(cut)),
+        own.filter((point) => !isAtRolloutStage(point)),
       );
-  const released = rollouts.map((rollout): Suspect => {
+  const released = rollouts.map((rollout): Candidate => {
     const plan = planRelease(history, rollout, (version) =>
-      history.isGauge ? [] : (cuts.get(version) ?? []),
+      history.isGauge ? [] : (changePoints.get(version) ?? []),
     );
-    return { timeMs: rollout.release.timeMs, rollout, ...evaluate(book, plan), steps: [] };
+    return { timeMs: rollout.release.timeMs, rollout, ...evaluate(planner, plan), steps: [] };
   });
   const unexplained: ChangeEvent[] = [];
   for (const step of totals)
     (released.findLast(({ rollout }) => explains(history, rollout!, step))?.steps ?? unexplained).push(step);
-  const stepped = isScanned ? stepSuspects(book, cuts, unexplained).sort((a, b) => a.timeMs - b.timeMs) : [];
-  const drift = driftOf(book, released, stepped, options);
-  const drifted: Suspect[] = drift.plan
-    ? [{ timeMs: drift.plan.timeMs, ...evaluate(book, drift.plan), steps: [] }]
+  const stepped = isScanned
+    ? stepCandidates(planner, changePoints, unexplained).sort((a, b) => a.timeMs - b.timeMs)
     : [];
-  const suspects = [...released, ...stepped, ...drifted];
-  const checks = suspects.flatMap(({ check }) => check ?? []);
-  const regressions = earlierRegressions(book, suspects, checks).filter(
+  const drift = driftOf(planner, released, stepped, options);
+  const drifted: Candidate[] = drift.plan
+    ? [{ timeMs: drift.plan.timeMs, ...evaluate(planner, drift.plan), steps: [] }]
+    : [];
+  const candidates = [...released, ...stepped, ...drifted];
+  const checks = candidates.flatMap(({ check }) => check ?? []);
+  const regressions = earlierRegressions(planner, candidates, checks).filter(
     (known) => !isSuperseded(known, drift, drifted[0]?.check),
   );
   // Drift has no moment of its own in the totals, so its event comes from its record.
   const events = regressions
     .filter(({ check }) => check.drift && check.b.end <= history.endMs)
     .map((known) => regressionEvent(history, { timeMs: known.timeMs, steps: [] }, known));
-  for (const suspect of suspects) {
-    const { check, finding, steps } = suspect;
-    const isReturn = suspect.rollout !== undefined && isRollback(book, suspect.rollout);
-    if (check && isRegression(finding) && !isReturn && isNews(check, regressions)) {
-      const regression = follow(book, check, checks);
+  for (const candidate of candidates) {
+    const { check, finding, steps } = candidate;
+    const isReturn = candidate.rollout !== undefined && isRollback(planner, candidate.rollout);
+    if (check && isRegression(finding) && !isReturn && isNewRegression(check, regressions)) {
+      const regression = follow(planner, check, checks);
       regressions.push(regression);
-      events.push(regressionEvent(history, suspect, regression));
+      events.push(regressionEvent(history, candidate, regression));
       continue;
     }
     // The further growth of a known leak is no event of its own.
-    if (!suspect.rollout && finding?.verdict === "leak" && check?.b.version !== undefined) continue;
+    if (!candidate.rollout && finding?.verdict === "leak" && check?.b.version !== undefined) continue;
     const isRecovery = ({ totalChange, before, after }: ChangeEvent): boolean =>
       totalChange < 0 &&
       regressions.some(
-        ({ endMs }) => endMs > before.endMs - book.toleranceMs && endMs < after.startMs + book.toleranceMs,
+        ({ endMs }) =>
+          endMs > before.endMs - planner.toleranceMs && endMs < after.startMs + planner.toleranceMs,
       );
     for (const step of steps) {
       const isOver = step.isOver || isRecovery(step) || (isReturn && isRegression(finding));
       events.push({
         ...step,
-        ...(suspect.rollout && { coincidingRelease: suspect.rollout.release }),
+        ...(candidate.rollout && { coincidingRelease: candidate.rollout.release }),
         ...(finding && { finding }),
         isOver,
       });
@@ -132,13 +134,18 @@ export function reviewService(
     ...releaseOf(rollout!, check),
     ...(finding && { finding }),
   }));
-  const kept = [...regressions, ...retracted(book, suspects, regressions)];
+  const kept = [...regressions, ...retracted(planner, candidates, regressions)];
   const latestRolloutMs = Math.max(0, ...stageStartsMs);
-  return { events, releases, latestRolloutMs, regressions: drift.lineage ? [...kept, drift.lineage] : kept };
+  return {
+    events,
+    releases,
+    latestRolloutMs,
+    regressions: drift.releaseHistory ? [...kept, drift.releaseHistory] : kept,
+  };
 }
 
 /** Finds rollouts that began before the time grid and spread within it, as after a long canary. */
-function continuedRollouts({ history, records }: CheckBook): Rollout[] {
+function continuedRollouts({ history, records }: CheckPlanner): Rollout[] {
   const early = history.runs.filter((run) => !history.rollouts.some((rollout) => rollout.run === run));
   const releases = knownReleases(records).filter(({ timeMs }) => timeMs < history.grid.startMs + MIN_SIDE_MS);
   return early.flatMap((run) => {
@@ -152,7 +159,7 @@ function continuedRollouts({ history, records }: CheckBook): Rollout[] {
   });
 }
 
-function knownReleases(records: CheckBook["records"]): Release[] {
+function knownReleases(records: CheckPlanner["records"]): Release[] {
   return records.flatMap((record) => (record.type === "release" && record.release) || []);
 }
 
@@ -165,36 +172,44 @@ function releaseOf({ release }: Rollout, check: FinishedComparison | undefined):
 }
 
 function driftOf(
-  book: CheckBook,
-  released: readonly Suspect[],
-  stepped: readonly Suspect[],
+  planner: CheckPlanner,
+  released: readonly Candidate[],
+  stepped: readonly Candidate[],
   options: DriftOptions,
-): DriftReview {
-  const { isGauge, profileTypeId } = book.history;
-  if (isGauge || isWaiting(profileTypeId)) return { plan: undefined, lineage: undefined, acceptedMs: 0 };
-  const review = reviewDrift(
-    book,
+): DriftPlan {
+  const { isGauge, profileTypeId } = planner.history;
+  if (isGauge || isWaiting(profileTypeId))
+    return { plan: undefined, releaseHistory: undefined, acceptedMs: 0 };
+  const review = planDrift(
+    planner,
     released.flatMap(({ check }) => check ?? []),
     options,
   );
   if ([...released, ...stepped].every(({ finding }) => finding)) return review;
   // A change that has yet to be checked may explain the difference.
-  return { ...review, plan: undefined, lineage: book.records.find((record) => record.type === "lineage") };
+  return {
+    ...review,
+    plan: undefined,
+    releaseHistory: planner.records.find((record) => record.type === "lineage"),
+  };
 }
 
 /** Known drift is dropped if it was accepted, or if drift from another baseline includes it. */
 function isSuperseded(
   { check, timeMs }: Regression,
-  { acceptedMs }: DriftReview,
+  { acceptedMs }: DriftPlan,
   current: FinishedComparison | undefined,
 ): boolean {
   const isIncluded = current !== undefined && isRegression(current.finding) && check.b.end > current.a.end;
   return check.type === "drift" && (timeMs <= acceptedMs || isIncluded);
 }
 
-function evaluate(book: CheckBook, plan: ComparisonPlan | TooEarly): Pick<Suspect, "check" | "finding"> {
+function evaluate(
+  planner: CheckPlanner,
+  plan: ComparisonPlan | TooEarly,
+): Pick<Candidate, "check" | "finding"> {
   if ("measuredMs" in plan) return { finding: tooEarly(plan) };
-  const check = book.compare(plan);
+  const check = planner.compare(plan);
   return { check, finding: check && findingOf(check) };
 }
 
@@ -207,22 +222,26 @@ function explains(history: ServiceHistory, rollout: Rollout, step: ChangeEvent):
   return arrives || shareShift(history, run, step) >= MIN_SHARE_SHIFT;
 }
 
-function shareShift(history: ServiceHistory, run: Run, { before, after }: ChangeEvent): number {
+function shareShift(history: ServiceHistory, run: VersionRun, { before, after }: ChangeEvent): number {
   return shareIn(history, run, after) - shareIn(history, run, before);
 }
 
-function shareIn(history: ServiceHistory, run: Run, { startMs: start, endMs: end }: MeasuredPeriod): number {
+function shareIn(
+  history: ServiceHistory,
+  run: VersionRun,
+  { startMs: start, endMs: end }: MeasuredPeriod,
+): number {
   const span = { start: Math.max(start, run.startMs), end: Math.min(end, run.endMs) };
   return countIn(history, run.usage, span) / countIn(history, history.usage, { start, end }) || 0;
 }
 
 /** Checks the steps. Kept checks come first, so that a step keeps its sides from plan to plan. */
-function stepSuspects(
-  book: CheckBook,
-  cuts: ReadonlyMap<string, readonly Cut[]>,
+function stepCandidates(
+  planner: CheckPlanner,
+  changePoints: ReadonlyMap<string, readonly ChangePoint[]>,
   totals: readonly ChangeEvent[],
-): Suspect[] {
-  const { history, toleranceMs } = book;
+): Candidate[] {
+  const { history, toleranceMs } = planner;
   const found: { step: Step; steps: ChangeEvent[] }[] = [];
   const add = (step: Step): ChangeEvent[] => {
     const known = found.find(
@@ -236,7 +255,7 @@ function stepSuspects(
   };
   const isInView = ({ beforeEndMs, afterStartMs }: Step): boolean =>
     beforeEndMs > history.grid.startMs && afterStartMs < history.endMs;
-  const kept = book.records
+  const kept = planner.records
     .filter((record) => "finding" in record)
     .filter(({ type, finding }) => type === "step" && isCodeChange(finding))
     .map(({ timeMs, a, b }) => ({
@@ -246,7 +265,7 @@ function stepSuspects(
       afterStartMs: b.start,
       version: b.version,
     }));
-  const scanned = [...cuts].flatMap(([version, own]) => own.map((cut) => ({ ...cut, version })));
+  const scanned = [...changePoints].flatMap(([version, own]) => own.map((point) => ({ ...point, version })));
   for (const step of [...kept, ...scanned].filter(isInView)) add(step);
   for (const event of totals) {
     const { timeMs, before, after } = event;
@@ -258,10 +277,10 @@ function stepSuspects(
     }).push(event);
   }
   return found.map(({ step, steps }) => {
-    const others = (step.version === undefined ? [] : (cuts.get(step.version) ?? [])).filter(
+    const others = (step.version === undefined ? [] : (changePoints.get(step.version) ?? [])).filter(
       ({ timeMs }) => Math.abs(timeMs - step.timeMs) > toleranceMs,
     );
-    return { timeMs: step.timeMs, ...evaluate(book, planStep(history, step, others)), steps };
+    return { timeMs: step.timeMs, ...evaluate(planner, planStep(history, step, others)), steps };
   });
 }
 
@@ -274,7 +293,7 @@ function steadyVersion(history: ServiceHistory, step: ChangeEvent): string | und
 }
 
 /** Tells whether a release returns to a version that is older than the one that it replaces. */
-function isRollback({ history, records }: CheckBook, { run, previous }: Rollout): boolean {
+function isRollback({ history, records }: CheckPlanner, { run, previous }: Rollout): boolean {
   const releases = knownReleases(records);
   const firstSeenMs = (version: string): number =>
     Math.min(
@@ -289,7 +308,10 @@ function isRollback({ history, records }: CheckBook, { run, previous }: Rollout)
  * Tells whether a step's finding is a regression of its own. It isn't if it only reflects a shift
  * of traffic between versions, or the further growth of a known leak.
  */
-function isNews({ type, b, finding, timeMs }: FinishedComparison, known: readonly Regression[]): boolean {
+function isNewRegression(
+  { type, b, finding, timeMs }: FinishedComparison,
+  known: readonly Regression[],
+): boolean {
   if (type === "release") return true;
   if (b.version === undefined) return false;
   return !known.some(
@@ -302,14 +324,15 @@ function isNews({ type, b, finding, timeMs }: FinishedComparison, known: readonl
 }
 
 function follow(
-  book: CheckBook,
+  planner: CheckPlanner,
   check: FinishedComparison,
   checks: readonly FinishedComparison[],
 ): Regression {
-  const { key, timeMs } = knownRegressions(book).find((known) => book.isSameTopic(known, check)) ?? check;
-  const lastSeenMs = Math.floor(book.history.usage.lastMs / SEEN_PRECISION_MS) * SEEN_PRECISION_MS;
-  const endMs = endOfRegression(book, check, checks);
-  const pauseMs = endMs ? 0 : longestPauseMs(book.history, book.history.usage);
+  const { key, timeMs } =
+    knownRegressions(planner).find((known) => planner.hasSameKey(known, check)) ?? check;
+  const lastSeenMs = Math.floor(planner.history.usage.lastMs / SEEN_PRECISION_MS) * SEEN_PRECISION_MS;
+  const endMs = endOfRegression(planner, check, checks);
+  const pauseMs = endMs ? 0 : longestPauseMs(planner.history, planner.history.usage);
   return {
     type: "regression",
     key,
@@ -321,19 +344,21 @@ function follow(
   };
 }
 
-function knownRegressions({ records }: CheckBook): Regression[] {
+function knownRegressions({ records }: CheckPlanner): Regression[] {
   return records.filter((record) => record.type === "regression");
 }
 
-/** Follows the known regressions that no suspect has evaluated, above all those before the grid. */
+/**
+ * Follows the known regressions that no candidate has evaluated, above all those before the grid.
+ */
 function earlierRegressions(
-  book: CheckBook,
-  suspects: readonly Suspect[],
+  planner: CheckPlanner,
+  candidates: readonly Candidate[],
   checks: readonly FinishedComparison[],
 ): Regression[] {
-  const { history } = book;
-  return knownRegressions(book)
-    .filter((known) => !checks.some((check) => book.isSameTopic(check, known) && overrules(check, known)))
+  const { history } = planner;
+  return knownRegressions(planner)
+    .filter((known) => !checks.some((check) => planner.hasSameKey(check, known) && overrules(check, known)))
     .flatMap((known) => {
       if (
         known.check.b.end > history.endMs ||
@@ -342,16 +367,18 @@ function earlierRegressions(
         return known;
       const isInView =
         known.timeMs > history.grid.startMs + MAX_ROLLOUT_MS && known.check.a.end > history.usage.firstMs;
-      const isSuspect = suspects.some(({ timeMs }) => Math.abs(timeMs - known.timeMs) < book.toleranceMs);
+      const isCandidate = candidates.some(
+        ({ timeMs }) => Math.abs(timeMs - known.timeMs) < planner.toleranceMs,
+      );
       // Profiles that arrived late have shown that there was no release at this time.
-      if (known.check.type === "release" && isInView && !isSuspect) return [];
+      if (known.check.type === "release" && isInView && !isCandidate) return [];
       // The check is missing if the setting for own code has changed.
       const { finding: _, ...plan } = known.check;
-      const again = isSuspect
+      const again = isCandidate
         ? undefined
-        : book.compare({ ...plan, ...plannedSides(known.check), isComplete: true });
+        : planner.compare({ ...plan, ...plannedSides(known.check), isComplete: true });
       const check = again && overrules(again, known) ? again : known.check;
-      if (isRegression(check.finding)) return follow(book, check, checks);
+      if (isRegression(check.finding)) return follow(planner, check, checks);
       return { ...known, endMs: known.endMs || history.endMs };
     });
 }
@@ -363,19 +390,19 @@ function overrules({ finding }: FinishedComparison, { check }: Regression): bool
 
 /** Ends the regressions that a later check has not confirmed, so that their alerts resolve. */
 function retracted(
-  book: CheckBook,
-  suspects: readonly Suspect[],
+  planner: CheckPlanner,
+  candidates: readonly Candidate[],
   current: readonly Regression[],
 ): Regression[] {
-  return knownRegressions(book)
-    .filter((known) => suspects.some(({ check }) => check && book.isSameTopic(check, known)))
-    .filter((known) => !current.some((regression) => book.isSameTopic(regression, known)))
-    .map((known) => ({ ...known, endMs: known.endMs || book.history.endMs }));
+  return knownRegressions(planner)
+    .filter((known) => candidates.some(({ check }) => check && planner.hasSameKey(check, known)))
+    .filter((known) => !current.some((regression) => planner.hasSameKey(regression, known)))
+    .map((known) => ({ ...known, endMs: known.endMs || planner.history.endMs }));
 }
 
 function regressionEvent(
   history: ServiceHistory,
-  { timeMs, rollout, steps }: Suspect,
+  { timeMs, rollout, steps }: Candidate,
   { check, endMs }: Regression,
 ): ChangeEvent {
   const { a, b, finding } = check;

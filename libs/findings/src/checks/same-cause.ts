@@ -10,9 +10,9 @@ import { CHECKED_KINDS, CPU_TIME, GOROUTINES, HEAP, isWaiting, kindOf, LOCKS } f
 import type { FindingCause } from "../regressions/finding.ts";
 import { inBackticks } from "../verdicts.ts";
 import { MAX_SIDE_EFFECT } from "../thresholds.ts";
-import type { Subject } from "./check.ts";
+import type { ServiceAndType } from "./check.ts";
 
-export interface ShownRegression extends Subject {
+export interface ListedRegression extends ServiceAndType {
   readonly timeMs: number;
   readonly release?: Release;
   readonly finding: CheckedFinding;
@@ -25,31 +25,33 @@ const GO_LOCK = /^sync\.\(\*(?:RW)?Mutex\)\.R?Lock$/u;
  * Maps the findings that are to be shown to their final form, which mentions the other types that
  * show the same cause. The findings of those other types are not in the map.
  */
-export function mergeByCause(all: readonly ShownRegression[]): Map<CheckedFinding, CheckedFinding> {
+export function mergeByCause(all: readonly ListedRegression[]): Map<CheckedFinding, CheckedFinding> {
   const merged = new Map<CheckedFinding, CheckedFinding>();
-  const rank = ({ profileTypeId }: Subject): number => CHECKED_KINDS.indexOf(kindOf(profileTypeId)!);
+  const rank = ({ profileTypeId }: ServiceAndType): number => CHECKED_KINDS.indexOf(kindOf(profileTypeId)!);
   for (const own of Map.groupBy(all, ({ serviceName }) => serviceName).values()) {
-    const groups = new Map<ShownRegression, ShownRegression[]>();
-    const placeOf = (each: ShownRegression): number =>
+    const groups = new Map<ListedRegression, ListedRegression[]>();
+    const placeOf = (each: ListedRegression): number =>
       own.some((other) => isSideEffectOf(each, other)) ? CHECKED_KINDS.length : rank(each);
     for (const next of own.toSorted((a, b) => placeOf(a) - placeOf(b))) {
-      const main = [...groups.keys()].find((each) => isEchoOf(each, next));
+      const main = [...groups.keys()].find((each) => isDuplicateOf(each, next));
       if (main) groups.get(main)!.push(next);
       else groups.set(next, []);
     }
-    for (const [{ finding }, echoes] of groups) merged.set(finding, mentioning(finding, echoes));
+    for (const [{ finding }, duplicates] of groups) merged.set(finding, mentioning(finding, duplicates));
   }
   return merged;
 }
 
 /** A call that blocks also takes a little CPU time, which says less about it than the wait does. */
-function isSideEffectOf(cpu: ShownRegression, wait: ShownRegression): boolean {
+function isSideEffectOf(cpu: ListedRegression, wait: ListedRegression): boolean {
   const { change } = cpu.finding;
   const isMinor = kindOf(cpu.profileTypeId) === CPU_TIME && change < MAX_SIDE_EFFECT;
-  return isMinor && isWaiting(wait.profileTypeId) && wait.finding.change > 2 * change && isEchoOf(wait, cpu);
+  return (
+    isMinor && isWaiting(wait.profileTypeId) && wait.finding.change > 2 * change && isDuplicateOf(wait, cpu)
+  );
 }
 
-function isEchoOf(main: ShownRegression, other: ShownRegression): boolean {
+function isDuplicateOf(main: ListedRegression, other: ListedRegression): boolean {
   const [mainKind, otherKind] = [kindOf(main.profileTypeId), kindOf(other.profileTypeId)];
   const isSameChange =
     main.isOver === other.isOver &&
@@ -77,9 +79,9 @@ function namesOf({ functionName, reachedFrom }: FindingCause): string[] {
   return reachedFrom ? [functionName, reachedFrom.functionName] : [functionName];
 }
 
-function mentioning(finding: CheckedFinding, echoes: readonly ShownRegression[]): CheckedFinding {
-  if (echoes.length === 0) return finding;
-  const places = echoes.map(({ profileTypeId, finding: { causes } }) => {
+function mentioning(finding: CheckedFinding, duplicates: readonly ListedRegression[]): CheckedFinding {
+  if (duplicates.length === 0) return finding;
+  const places = duplicates.map(({ profileTypeId, finding: { causes } }) => {
     const name = causes[0]?.functionName;
     const isNamed = name === undefined || finding.causes.some(({ functionName }) => functionName === name);
     return kindOf(profileTypeId)!.noun + (isNamed ? "" : ` (${inBackticks(name)})`);
@@ -87,6 +89,6 @@ function mentioning(finding: CheckedFinding, echoes: readonly ShownRegression[])
   return {
     ...finding,
     summary: `${finding.summary} It also shows in ${places.join(" and in ")}.`,
-    otherProfileTypeIds: echoes.map(({ profileTypeId }) => profileTypeId),
+    otherProfileTypeIds: duplicates.map(({ profileTypeId }) => profileTypeId),
   };
 }

@@ -1,35 +1,41 @@
 /*
  * A change that comes without a release can be anywhere, so every version's profiles are scanned as
  * they arrive. A scan reads only the new profiles and a little before them. It yields nothing but
- * *cuts*: times at which the shares of functions changed, or a leak began. An ordinary comparison
- * then evaluates each cut, and is repeated as more profiles arrive, like that of a release.
+ * change points: times at which the shares of functions changed, or a leak began. An ordinary
+ * comparison then evaluates each change point, and is repeated as more profiles arrive, like that
+ * of a release.
  */
 import type { AggregatedProfile } from "@hearth/analysis";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { findLastingChange, type LastingChangeOptions } from "../regressions/lasting-change.ts";
-import type { Run } from "../changes/releases.ts";
+import type { VersionRun } from "../changes/releases.ts";
 import { isRegression } from "../verdicts.ts";
 import { lengthOf } from "../sides/time-span.ts";
 import { MIN_GOROUTINE_GROWTH, MIN_SIDE_MS } from "../thresholds.ts";
-import { type CheckBook, END_TOLERANCE_MS } from "./check-book.ts";
-import type { Cut, Scan } from "./check.ts";
+import { type CheckPlanner, END_TOLERANCE_MS } from "./check-planner.ts";
+import type { ChangePoint, Scan } from "./check.ts";
 import { fullLengthMs } from "../sides/times.ts";
 import { levelsIn, sideOf } from "./service-history.ts";
 
-/** A scan needs two 5-minute buckets on each side of a cut, and the bucket of the cut. */
+/**
+ * A scan needs two 5-minute buckets on each side of a change point, and the bucket of the change
+ * point.
+ */
 const MIN_SCAN_MS = 25 * MINUTE_MS;
 const MAX_SCAN_MS = 6 * HOUR_MS;
-/** A scan starts this long before the end of the last one, to find the cuts near that end. */
+/**
+ * A scan starts this long before the end of the last one, to find the change points near that end.
+ */
 const OVERLAP_MS = 30 * MINUTE_MS;
 /** A heap changes slowly, so its scans overlap more, and are this many times as far apart. */
 const GAUGE_FACTOR = 4;
 const LEAK_OPENING_MS = 5 * MINUTE_MS;
 const KEPT_MS = 24 * HOUR_MS;
 const MAX_SCANNED_RUNS = 8;
-const MAX_CUTS = 16;
-/** Cuts that are closer than this are the same change. */
-const MIN_CUT_DISTANCE_MS = 15 * MINUTE_MS;
+const MAX_CHANGE_POINTS = 16;
+/** Change points that are closer than this are the same change. */
+const MIN_DISTANCE_MS = 15 * MINUTE_MS;
 
 /** How long a service's new profiles may wait until they are scanned. */
 export interface ScanIntervals {
@@ -38,9 +44,9 @@ export interface ScanIntervals {
   readonly versionedScanIntervalMs?: number;
 }
 
-/** Returns the known cuts of each version, and requests the scans that are due. */
-export function planScans(book: CheckBook, intervals: ScanIntervals): Map<string, Cut[]> {
-  const { label, runs, endMs, isGauge } = book.history;
+/** Returns the known change points of each version, and requests the scans that are due. */
+export function planScans(planner: CheckPlanner, intervals: ScanIntervals): Map<string, ChangePoint[]> {
+  const { label, runs, endMs, isGauge } = planner.history;
   const { scanIntervalMs, versionedScanIntervalMs = 0 } = intervals;
   const intervalMs = Math.max(
     (isGauge ? GAUGE_FACTOR : 1) * scanIntervalMs,
@@ -48,7 +54,7 @@ export function planScans(book: CheckBook, intervals: ScanIntervals): Map<string
     runs.some(({ version }) => /\d/u.test(version)) ? versionedScanIntervalMs : 0,
   );
   const keyOf = (version: string): string => JSON.stringify(["scan", label, version]);
-  const scans = book.records.filter((record) => record.type === "scan");
+  const scans = planner.records.filter((record) => record.type === "scan");
   const scansOf = (version: string): Scan[] => scans.filter(({ key }) => key === keyOf(version));
   // Only the last run of a version is scanned, since there is one record per version.
   const latest = new Map(runs.map((run) => [run.version, run]));
@@ -57,7 +63,7 @@ export function planScans(book: CheckBook, intervals: ScanIntervals): Map<string
     const known = scansOf(run.version);
     // Continuing an incomplete scan would mark the profiles that it missed as covered.
     if (known.some(({ isIncomplete }) => isIncomplete)) continue;
-    planScan(book, { run, key: keyOf(run.version), known, intervalMs });
+    planScan(planner, { run, key: keyOf(run.version), known, intervalMs });
   }
   return new Map(
     Array.from(latest.keys(), (version) => [
@@ -71,45 +77,56 @@ export function planScans(book: CheckBook, intervals: ScanIntervals): Map<string
 
 /** Runs a scan on the aggregates (profiles summed by time bucket) that `scan.side` selects. */
 export function finishScan(scan: Scan, profile: AggregatedProfile, options: LastingChangeOptions): Scan {
-  const cuts = options.isGauge ? leakCuts(scan, profile, options) : changeCuts(profile, options);
-  return { ...scan, cuts: distinct([...scan.cuts, ...cuts]).slice(-MAX_CUTS) };
+  const changePoints = options.isGauge
+    ? findLeakStart(scan, profile, options)
+    : findChangePoints(profile, options);
+  return { ...scan, cuts: distinct([...scan.cuts, ...changePoints]).slice(-MAX_CHANGE_POINTS) };
 }
 
-function leakCuts({ side, cuts }: Scan, profile: AggregatedProfile, options: LastingChangeOptions): Cut[] {
+function findLeakStart(
+  { side, cuts: known }: Scan,
+  profile: AggregatedProfile,
+  options: LastingChangeOptions,
+): ChangePoint[] {
   const found = findLastingChange(profile, options);
   if (!found) return [];
   const { timeMs, beforeEndMs, afterStartMs } = found;
   if (timeMs >= side.start + MIN_SIDE_MS) return [{ timeMs, beforeEndMs, afterStartMs, isRise: true }];
   // Every later scan sees the same leak growing from its start.
-  if (cuts.length > 0) return [];
-  const cutMs = side.start + LEAK_OPENING_MS;
+  if (known.length > 0) return [];
+  const pointMs = side.start + LEAK_OPENING_MS;
   return [
-    { timeMs: cutMs, beforeStartMs: side.start, beforeEndMs: cutMs, afterStartMs: cutMs, isRise: true },
+    { timeMs: pointMs, beforeStartMs: side.start, beforeEndMs: pointMs, afterStartMs: pointMs, isRise: true },
   ];
 }
 
-function changeCuts(profile: AggregatedProfile, options: LastingChangeOptions): Cut[] {
-  const cuts: Cut[] = [];
-  // Each cut divides its part in two, so that a change and its end are both found.
-  for (const parts = [profile.aggregates]; parts.length > 0 && cuts.length < MAX_CUTS;) {
+function findChangePoints(profile: AggregatedProfile, options: LastingChangeOptions): ChangePoint[] {
+  const changePoints: ChangePoint[] = [];
+  // Each change point divides its part in two, so that a change and its end are both found.
+  for (const parts = [profile.aggregates]; parts.length > 0 && changePoints.length < MAX_CHANGE_POINTS;) {
     const aggregates = parts.shift()!;
     const found = findLastingChange({ ...profile, aggregates }, options);
     if (!found) continue;
     const { timeMs, beforeEndMs, afterStartMs, finding } = found;
-    cuts.push({ timeMs, beforeEndMs, afterStartMs, isRise: isRegression(finding) });
+    changePoints.push({ timeMs, beforeEndMs, afterStartMs, isRise: isRegression(finding) });
     parts.push(
       aggregates.filter(({ startMs }) => startMs < beforeEndMs),
       aggregates.filter(({ startMs }) => startMs >= afterStartMs),
     );
   }
-  return cuts;
+  return changePoints;
 }
 
 function planScan(
-  book: CheckBook,
-  { run, key, known, intervalMs }: { run: Run; key: string; known: readonly Scan[]; intervalMs: number },
+  planner: CheckPlanner,
+  {
+    run,
+    key,
+    known,
+    intervalMs,
+  }: { run: VersionRun; key: string; known: readonly Scan[]; intervalMs: number },
 ): void {
-  const { history } = book;
+  const { history } = planner;
   const overlapMs = (history.isGauge ? GAUGE_FACTOR : 1) * OVERLAP_MS;
   const end = Math.min(run.endMs, history.endMs);
   const start = Math.max(run.startMs, Math.min(history.endMs, history.usage.lastMs) - MAX_SCAN_MS);
@@ -120,12 +137,12 @@ function planScan(
   if (history.betweenReleases === "growth" && !hasGrown(levelsIn(history, { start, end }))) return;
   const isRetrospective = known.some(({ side }) => side.end > history.endMs + END_TOLERANCE_MS);
   const last = known
-    .filter(({ coveredFromMs, side }) => coveredFromMs < start + MIN_CUT_DISTANCE_MS && side.end > start)
+    .filter(({ coveredFromMs, side }) => coveredFromMs < start + MIN_DISTANCE_MS && side.end > start)
     .sort((a, b) => b.side.end - a.side.end)[0];
-  const request = (from: number, coveredFromMs: number, cuts: readonly Cut[]): void => {
+  const request = (from: number, coveredFromMs: number, changePoints: readonly ChangePoint[]): void => {
     const side = sideOf(history, run.version, { start: from, end });
-    const kept = cuts.filter(({ timeMs }) => timeMs > end - KEPT_MS);
-    book.request(
+    const kept = changePoints.filter(({ timeMs }) => timeMs > end - KEPT_MS);
+    planner.request(
       {
         type: "scan",
         key,
@@ -138,7 +155,7 @@ function planScan(
     );
   };
   if (!last) return request(start, start, []);
-  if (book.hasLateProfiles(last.side)) {
+  if (planner.hasLateProfiles(last.side)) {
     const from = Math.max(start, Math.min(last.side.start, end - MIN_SCAN_MS));
     return request(
       from,
@@ -160,14 +177,17 @@ function hasGrown(levels: readonly number[]): boolean {
   );
 }
 
-/** Sorts cuts by time. Of two cuts for the same change, the one that came first is kept. */
-function distinct(cuts: readonly Cut[]): Cut[] {
-  const kept: Cut[] = [];
-  for (const cut of cuts) {
+/**
+ * Sorts change points by time. Of two change points for the same change, the one that came first is
+ * kept.
+ */
+function distinct(changePoints: readonly ChangePoint[]): ChangePoint[] {
+  const kept: ChangePoint[] = [];
+  for (const point of changePoints) {
     const isKnown = kept.some(
-      ({ timeMs, isRise }) => isRise === cut.isRise && Math.abs(timeMs - cut.timeMs) < MIN_CUT_DISTANCE_MS,
+      ({ timeMs, isRise }) => isRise === point.isRise && Math.abs(timeMs - point.timeMs) < MIN_DISTANCE_MS,
     );
-    if (!isKnown) kept.push(cut);
+    if (!isKnown) kept.push(point);
   }
   return kept.sort((a, b) => a.timeMs - b.timeMs);
 }

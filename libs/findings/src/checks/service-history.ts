@@ -2,16 +2,16 @@ import type { TimeGrid, Usage } from "@hearth/analysis";
 import { between, present } from "@hearth/analysis/statistics";
 
 import { matcher, type WorkloadId } from "../changes/workloads.ts";
-import type { Run, Versions } from "../changes/releases.ts";
+import type { VersionRun, Versions } from "../changes/releases.ts";
 import type { CheckedKind } from "../checked-types.ts";
 import { longestPauseMs } from "../sides/profiled-time.ts";
 import { type TimeSpan, sumOver } from "../sides/time-span.ts";
-import type { Side, Subject } from "./check.ts";
+import type { Side, ServiceAndType } from "./check.ts";
 
 /**
  * The totals of one workload (a service, or its copy in one namespace, say) in one profile type.
  */
-export interface ServiceHistory extends Subject, Versions {
+export interface ServiceHistory extends ServiceAndType, Versions {
   readonly usage: Usage;
   /** The usage level (value per second, or a gauge's mean per instance) by time step, or NaN. */
   readonly levels: readonly number[];
@@ -51,7 +51,7 @@ export function usageOf({ runs, usage }: ServiceHistory, version: string | undef
 }
 
 /** Returns when a version's run began, or 0 if that may have been before the grid's start. */
-export function earliestMs(history: ServiceHistory, { startMs, usage }: Run): number {
+export function earliestMs(history: ServiceHistory, { startMs, usage }: VersionRun): number {
   const { grid } = history;
   // The grid may begin in a pause between two runs of a scheduled job.
   const pauseMs = startMs <= history.usage.firstMs ? longestPauseMs(history, history.usage) : 0;

@@ -9,7 +9,7 @@ import { INSTANCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 
 import { workloadKey } from "../changes/workloads.ts";
 import { OUTLIER } from "../thresholds.ts";
-import { type InstanceSeries, cpuDeparture, heapDeparture, heapFloor } from "./departures.ts";
+import { type InstanceSeries, findCpuAnomaly, findHeapAnomaly, heapFloor } from "./anomalies.ts";
 
 /** The JSON form of `hearth.v1.ListOutliersResponse`, which documents the fields. */
 export interface OutlierReport {
@@ -57,17 +57,17 @@ function outliersAmong(peers: readonly InstanceLevels[], { startMs, stepMs }: Ti
   const ranked = seriesWithPeers(all)
     .map((series, i) => ({
       ...peers[i]!,
-      ...(isHeap ? heapDeparture(series) : cpuDeparture(series, stepMs)),
+      ...(isHeap ? findHeapAnomaly(series) : findCpuAnomaly(series, stepMs)),
     }))
     .sort((a, b) => b.size - a.size);
   // A rise is normal for this service if many of its instances have one at some time.
   const normal = ranked[Math.min(Math.ceil(peers.length / 2), OUTLIER.maxCount)]!;
-  return ranked.flatMap(({ labels, size, departure }) => {
-    if (!departure) return [];
+  return ranked.flatMap(({ labels, size, anomaly }) => {
+    if (!anomaly) return [];
     // The same task may cost more in a larger instance.
-    const scale = Math.max(1, departure.usualLevel / (normal.departure?.usualLevel ?? Infinity));
+    const scale = Math.max(1, anomaly.usualLevel / (normal.anomaly?.usualLevel ?? Infinity));
     if (size < OUTLIER.minLead * scale * normal.size) return [];
-    const { start, end, ...levels } = departure;
+    const { start, end, ...levels } = anomaly;
     const label = INSTANCE_LABELS.find((name) => labels[name])!;
     const times = { startMs: startMs + start * stepMs, endMs: startMs + end * stepMs };
     return { serviceName, profileTypeId, label, instance: labels[label]!, ...times, ...levels };

@@ -73,8 +73,10 @@ export class Causes {
       masked(byFunctionNode, (node) => centerOf[node] === costCenter.column.costCenter),
     );
     const shareOf = (name: number): number => gainOf(sums.of(name), load) / gainOf(sums.total, load);
-    const holders = sums.names.filter((name) => isOwnOrLibrary(attribution, name) && shareOf(name) >= 1 / 2);
-    const name = largest(holders, (each) => sums.pathTo(each, load).length);
+    const candidates = sums.names.filter(
+      (name) => isOwnOrLibrary(attribution, name) && shareOf(name) >= 1 / 2,
+    );
+    const name = largest(candidates, (each) => sums.pathTo(each, load).length);
     if (name === undefined) return undefined;
     const share = Math.min(1, shareOf(name));
     return {

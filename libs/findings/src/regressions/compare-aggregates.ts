@@ -22,7 +22,7 @@ import { findLeak, findOldLeak } from "./leaks.ts";
 import { measure, type Measurement } from "./measure.ts";
 import { findNameProblem } from "./name-problems.ts";
 import { testShare } from "./share-test.ts";
-import { type Details, type Subject, summarize } from "./summary.ts";
+import { type Details, type SummaryContext, summarize } from "./summary.ts";
 import { type TestedCostCenter, testTogether, type CostCenterTests } from "./cost-center-tests.ts";
 import { doubtWaits, isLockTime, evaluateLocks } from "./waits.ts";
 
@@ -32,7 +32,7 @@ export interface ComparedAggregates extends Sides<readonly Aggregate[]> {
   readonly isGauge: boolean;
 }
 
-export interface FindingOptions extends Omit<Subject, "isGauge"> {
+export interface FindingOptions extends Omit<SummaryContext, "isGauge"> {
   /** The name or path prefixes with which the tenant has marked functions as its own code. */
   readonly prefixes?: readonly string[] | undefined;
 }

@@ -46,9 +46,9 @@ export function findLastingChange(
   const attribution = attribute(profile.tree, profile.aggregates, options);
   const bucketsMs = [...new Set(profile.aggregates.map(({ startMs }) => startMs))].sort((x, y) => x - y);
   if (options.isGauge) return findGrowth(attribution, profile.aggregates, bucketsMs, options);
-  const cut = findCut(attribution, profile.aggregates, bucketsMs);
-  if (cut === undefined) return undefined;
-  const [beforeEndMs, afterStartMs] = [bucketsMs[cut]!, bucketsMs[cut + 1]!];
+  const at = findChangePoint(attribution, profile.aggregates, bucketsMs);
+  if (at === undefined) return undefined;
+  const [beforeEndMs, afterStartMs] = [bucketsMs[at]!, bucketsMs[at + 1]!];
   const sides = split(profile.aggregates, beforeEndMs, afterStartMs);
   const levels = mapSides(sides, (aggregates) => totalOf(aggregates) / bucketCountOf(aggregates));
   const totalChange = levels.b / levels.a - 1;
@@ -61,33 +61,33 @@ export function findLastingChange(
 }
 
 /** Tries each bucket as the time of the change, and returns the index of the clearest one. */
-function findCut(
+function findChangePoint(
   attribution: Attribution,
   aggregates: readonly Aggregate[],
   bucketsMs: readonly number[],
 ): number | undefined {
-  const cuts = [...bucketsMs.keys()].slice(MIN_SIDE_BUCKETS, -MIN_SIDE_BUCKETS);
-  if (cuts.length === 0) return undefined;
+  const splits = [...bucketsMs.keys()].slice(MIN_SIDE_BUCKETS, -MIN_SIDE_BUCKETS);
+  if (splits.length === 0) return undefined;
   // Code gets a column if it is large in a part of the range, since it may be new in that part.
   const eighths = Map.groupBy(aggregates, ({ startMs }) =>
     Math.floor((8 * bucketsMs.indexOf(startMs)) / bucketsMs.length),
   );
   const whole = costCenterTableOf(attribution, { a: aggregates, b: [] }, [...eighths.values()]);
   const rowTotals = whole.layout.a.rows.map(totalOf);
-  const tried = cuts.map((cut) => {
-    const table = cutTable(whole, rowTotals, bucketsMs[cut]!);
-    const tests = testCostCenters(table, (bucketsMs.length - cut - 1) / cut, cuts.length);
+  const tried = splits.map((at) => {
+    const table = splitTable(whole, rowTotals, bucketsMs[at]!);
+    const tests = testCostCenters(table, (bucketsMs.length - at - 1) / at, splits.length);
     const clearest = (direction: 1 | -1): number =>
       Math.max(0, ...movedCostCenters(tests, direction).map(({ decidingZ }) => decidingZ));
-    return { cut, rise: clearest(1), fall: clearest(-1) };
+    return { at, rise: clearest(1), fall: clearest(-1) };
   });
   const key = tried.some(({ rise }) => rise > 0) ? "rise" : "fall";
   const best = largest(tried, (attempt) => attempt[key])!;
-  return best[key] > 0 ? best.cut : undefined;
+  return best[key] > 0 ? best.at : undefined;
 }
 
 /** Divides the rows of a table's side A into those before a bucket and those after it. */
-function cutTable(
+function splitTable(
   { layout, costCenters, rest }: CostCenterTable,
   rowTotals: readonly number[],
   bucketMs: number,
@@ -97,7 +97,7 @@ function cutTable(
     a: [0, startsMs.indexOf(bucketMs)],
     b: [startsMs.lastIndexOf(bucketMs) + 1, startsMs.length],
   };
-  const cut = ({ a }: Column): Column => mapSides(ranges, (range) => a.subarray(...range));
+  const divide = ({ a }: Column): Column => mapSides(ranges, (range) => a.subarray(...range));
   const layoutOf = (range: [number, number]): SideLayout => ({
     instanceGroups: instanceGroups.slice(...range),
     startsMs: startsMs.slice(...range),
@@ -108,10 +108,10 @@ function cutTable(
     layout: mapSides(ranges, layoutOf),
     costCenters: costCenters.map((costCenter) => ({
       ...costCenter,
-      ...cut(costCenter),
-      costItems: costCenter.costItems.map((costItem) => ({ ...costItem, ...cut(costItem) })),
+      ...divide(costCenter),
+      costItems: costCenter.costItems.map((costItem) => ({ ...costItem, ...divide(costItem) })),
     })),
-    rest: cut(rest),
+    rest: divide(rest),
   };
 }
 

@@ -46,11 +46,11 @@ export function findLeak(
   const names = chooseColumns(totalByName, (MIN_LEAK_GROWTH / 8) * oldHeap);
   const columns = mapSides(rows, (side) => sumInclusive(attribution, side, names));
   const leaks = names.flatMap((name, i) => {
-    const lives = mapSides(rows, (side, key) => livesOf(side, columns[key][i]!, oldHeap));
-    const old = oldLevels(lives.a);
+    const allSeries = mapSides(rows, (side, key) => seriesByInstance(side, columns[key][i]!, oldHeap));
+    const old = oldLevels(allSeries.a);
     const growths = {
-      a: lives.a.filter(isLongEnough).map((life) => floorGrowth(life, 0)),
-      b: lives.b.filter(isLongEnough).map((life) => growthOf(life, old)),
+      a: allSeries.a.filter(isLongEnough).map((series) => floorGrowth(series, 0)),
+      b: allSeries.b.filter(isLongEnough).map((series) => growthOf(series, old)),
     };
     return leakingShare(growths.b) > 0.5 && leakingShare(growths.a) < 0.5
       ? { name, growths: growths.b.filter((x) => x > 0), isLeaking: growths.b.map((x) => x > 0) }
@@ -73,12 +73,12 @@ export function findLeak(
   };
   // The floors of one function prove a leak, but they can be a small part of what it has cost.
   const totals = Float64Array.from(rows.b.rows, totalOf);
-  const heaps = livesOf(rows.b, totals, 1)
+  const heaps = seriesByInstance(rows.b, totals, 1)
     .filter(isLongEnough)
     .filter((_, i) => leak.isLeaking[i]);
   const heap = {
-    a: median(heaps.map((life) => Math.min(...quartersOf(life)[0]!))),
-    b: median(heaps.map((life) => Math.max(...life))),
+    a: median(heaps.map((series) => Math.min(...quartersOf(series)[0]!))),
+    b: median(heaps.map((series) => Math.max(...series))),
   };
   return { cause, heap };
 }
@@ -107,38 +107,42 @@ function heapsOf({ rows }: SideRows): number[] {
  * A function's live memory in each time bucket of one instance group, as a fraction of the old
  * heap.
  */
-type Life = readonly number[];
+type MemorySeries = readonly number[];
 
-/** Instances start at different times, so each is evaluated over its own life. */
-function livesOf({ rows, instanceGroups }: SideRows, column: Float64Array, oldHeap: number): Life[] {
-  return Array.from(Map.groupBy(instanceGroups.keys(), (row) => instanceGroups[row]).values(), (life) =>
-    life.map((row) => column[row]! / profileCountOf(rows[row]!) / oldHeap),
+/** Instances start at different times, so each is evaluated over its own uptime. */
+function seriesByInstance(
+  { rows, instanceGroups }: SideRows,
+  column: Float64Array,
+  oldHeap: number,
+): MemorySeries[] {
+  return Array.from(Map.groupBy(instanceGroups.keys(), (row) => instanceGroups[row]).values(), (series) =>
+    series.map((row) => column[row]! / profileCountOf(rows[row]!) / oldHeap),
   );
 }
 
-function isLongEnough(life: Life): boolean {
-  return life.length >= MIN_LEAK_BUCKETS;
+function isLongEnough(series: MemorySeries): boolean {
+  return series.length >= MIN_LEAK_BUCKETS;
 }
 
 /**
  * Returns the floor and the peak that the old instances had reached. A young heap may grow up to
- * them, as it does while a cache fills. If the old lives are too short to show their peaks, the
- * peak is infinite, which turns off the tests that need it.
+ * them, as it does while a cache fills. If they ran too briefly to show their peaks, the peak is
+ * infinite, which turns off the tests that need it.
  */
-function oldLevels(lives: readonly Life[]): { floor: number; peak: number } {
+function oldLevels(allSeries: readonly MemorySeries[]): { floor: number; peak: number } {
   return {
-    floor: Math.max(0, ...lives.map((life) => Math.min(...quartersOf(life).at(-1)!))),
-    peak: lives.some(isLongEnough) ? Math.max(...lives.flat()) : Infinity,
+    floor: Math.max(0, ...allSeries.map((series) => Math.min(...quartersOf(series).at(-1)!))),
+    peak: allSeries.some(isLongEnough) ? Math.max(...allSeries.flat()) : Infinity,
   };
 }
 
-/** Returns how much one life has leaked, or 0. */
-function growthOf(life: Life, old: ReturnType<typeof oldLevels>): number {
-  return floorGrowth(life, old.floor) || restartedGrowth(life, old.peak) || peakGrowth(life, old.peak);
+/** Returns how much one instance has leaked, or 0. */
+function growthOf(series: MemorySeries, old: ReturnType<typeof oldLevels>): number {
+  return floorGrowth(series, old.floor) || restartedGrowth(series, old.peak) || peakGrowth(series, old.peak);
 }
 
-function floorGrowth(life: Life, oldLevel: number): number {
-  const quarters = quartersOf(life);
+function floorGrowth(series: MemorySeries, oldLevel: number): number {
+  const quarters = quartersOf(series);
   const floors = quarters.map((quarter) => Math.min(...quarter));
   const growth = steadyGrowth(floors);
   // The floors of a jumpy heap can rise by chance, but not far above its usual level.
@@ -148,30 +152,30 @@ function floorGrowth(life: Life, oldLevel: number): number {
 
 /**
  * Measures a leak that gets its process restarted, so that its floor never rises for long. We cut
- * the life wherever the memory falls by more than half, and test each climb by itself.
+ * the series wherever the memory falls by more than half, and test each climb by itself.
  */
-function restartedGrowth(life: Life, oldPeak: number): number {
+function restartedGrowth(series: MemorySeries, oldPeak: number): number {
   const climbs: number[][] = [[]];
-  for (const [age, value] of life.entries()) {
+  for (const [age, value] of series.entries()) {
     if (value < Math.max(0, ...climbs.at(-1)!) / 2) climbs.push([]);
     // The bucket of a restart is a mixture of both processes.
-    if (!(value < life[age - 1]! && life[age + 1]! < value)) climbs.at(-1)!.push(value);
+    if (!(value < series[age - 1]! && series[age + 1]! < value)) climbs.at(-1)!.push(value);
   }
   const leaking = climbs.filter(isLongEnough).filter((climb) => floorGrowth(climb, oldPeak) > 0);
-  return leaking.flat().length > life.length / 2
+  return leaking.flat().length > series.length / 2
     ? median(leaking.map((climb) => floorGrowth(climb, oldPeak)))
     : 0;
 }
 
 /** A buffer that is emptied whenever it is full, and then doubled, has a flat floor. */
-function peakGrowth(life: Life, oldPeak: number): number {
-  const peaks = quartersOf(life).map((quarter) => Math.max(...quarter));
+function peakGrowth(series: MemorySeries, oldPeak: number): number {
+  const peaks = quartersOf(series).map((quarter) => Math.max(...quarter));
   const growth = steadyGrowth(peaks);
   return Math.min(growth, peaks[3]! - oldPeak) >= MIN_PEAK_GROWTH ? growth : 0;
 }
 
-function quartersOf(life: Life): number[][] {
-  return [...Map.groupBy(life, (_, age) => Math.floor((4 * age) / life.length)).values()];
+function quartersOf(series: MemorySeries): number[][] {
+  return [...Map.groupBy(series, (_, age) => Math.floor((4 * age) / series.length)).values()];
 }
 
 function steadyGrowth(levels: readonly number[]): number {

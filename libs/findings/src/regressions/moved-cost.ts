@@ -52,10 +52,10 @@ export function findRenamed(measurement: Measurement): Set<TestedCostCenter> {
         ({ column }) =>
           Math.abs(testShare(layout, { a: gone.column.a, b: column.b }, unchanged).z) <= MAX_UNCHANGED_Z,
       );
-    const heir = largest(candidates, (costCenter) =>
+    const newName = largest(candidates, (costCenter) =>
       candidates.length > 1 ? -distanceOf(measurement, gone, costCenter) : 0,
     );
-    if (heir) renamed.add(gone).add(heir);
+    if (newName) renamed.add(gone).add(newName);
   }
   return renamed;
 }

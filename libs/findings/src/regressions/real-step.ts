@@ -51,7 +51,7 @@ export function isFixedCost(measurement: Measurement, costCenter: TestedCostCent
   const fixed = fixedCostLoad(measurement);
   const fall = (fixed * rows.a.total) / rows.b.total;
   const mainItems = costCenter.column.costItems.filter((costItem) =>
-    holdsGain(measurement, costCenter, [costItem]),
+    explainsGain(measurement, costCenter, [costItem]),
   );
   return (
     fall > 1 &&
@@ -105,11 +105,11 @@ export function isWarmUp(measurement: Measurement, share: MovedShare): boolean {
 /** Tells whether a cost center is new or has changed inside. More requests can cause neither. */
 export function hasOtherCode(measurement: Measurement, costCenter: TestedCostCenter): boolean {
   const inner = costCenter.inner.map(({ column }) => column);
-  return sum(costCenter.column.a) === 0 || holdsGain(measurement, costCenter, inner);
+  return sum(costCenter.column.a) === 0 || explainsGain(measurement, costCenter, inner);
 }
 
 /** Tells whether some columns within a cost center have at least half of its change. */
-function holdsGain(
+function explainsGain(
   { tests }: Measurement,
   costCenter: TestedCostCenter,
   columns: readonly Column[],

@@ -10,7 +10,7 @@
  */
 import { largest } from "@hearth/analysis/statistics";
 
-import { MAX_COMPARABLE_SHARE, MAX_UNCHANGED_Z, MIN_HELD_SHARE, NOISE_FLOOR } from "../thresholds.ts";
+import { MAX_COMPARABLE_SHARE, MAX_UNCHANGED_Z, MIN_DOMINATING_SHARE, NOISE_FLOOR } from "../thresholds.ts";
 import {
   type Attribution,
   type CallNames,
@@ -76,16 +76,18 @@ export function addSubtrees(
     }
     const isUnder = nodesUnder(attribution, new Set([found.call.callee]));
     const inside = masked(kept, (node) => isUnder[node] === 1);
-    const holder = holderOf(attribution, sumByCostCenter(inside, centerOf, centerCount), found);
+    const dominant = dominantCenterOf(attribution, sumByCostCenter(inside, centerOf, centerCount), found);
     // An own function stays the cost center, unless own code above it has changed much more
     // clearly.
-    const isHeld =
-      holder !== undefined &&
-      byCenter[holder]!.a <= MAX_COMPARABLE_SHARE * sums.total.a &&
+    const isDominated =
+      dominant !== undefined &&
+      byCenter[dominant]!.a <= MAX_COMPARABLE_SHARE * sums.total.a &&
       (attribution.index.origins[found.id] !== "own" ||
-        moveOf(holder, byCenter[holder]!).some(({ score }) => score >= MIN_HELD_SHARE * found.score));
-    if (isHeld) {
-      kept = masked(kept, (node) => centerOf[node] !== holder);
+        moveOf(dominant, byCenter[dominant]!).some(
+          ({ score }) => score >= MIN_DOMINATING_SHARE * found.score,
+        ));
+    if (isDominated) {
+      kept = masked(kept, (node) => centerOf[node] !== dominant);
       continue;
     }
     const subtree = centerCount + subtrees.size;
@@ -149,14 +151,15 @@ function firstRealMove(
     const caller = sums.of(sums.oldCallerOn(path));
     const outside = loadWithout(caller);
     const isFollowed =
-      caller.a > MIN_HELD_SHARE * sums.total.a || gainOf(caller, outside) >= gainOf(path[0]!, outside) / 2;
+      caller.a > MIN_DOMINATING_SHARE * sums.total.a ||
+      gainOf(caller, outside) >= gainOf(path[0]!, outside) / 2;
     if (isFollowed) return { ...move, call: sums.callOn(path), load };
   }
   return undefined;
 }
 
 /** Returns the own function that has most of a move, if there is one. */
-function holderOf(
+function dominantCenterOf(
   { costItems, index }: Attribution,
   byCenter: readonly Sides<number>[],
   { direction, load }: RealMove,
@@ -166,7 +169,7 @@ function holderOf(
   const isOwn =
     index.origins[costItems.find((costItem) => costItem.costCenter === costCenter)!.name] === "own";
   const gain = gains.reduce((total, each) => total + each, 0);
-  return isOwn && gains[costCenter]! >= MIN_HELD_SHARE * gain ? costCenter : undefined;
+  return isOwn && gains[costCenter]! >= MIN_DOMINATING_SHARE * gain ? costCenter : undefined;
 }
 
 /** Moves stacks into their subtrees, where they stay divided by caller and callee (cost items). */

@@ -25,8 +25,8 @@ it("keeps a function and a version within their backticks", () => {
   const estimate = { change: 1, changeLow: 1, changeHigh: 1 };
   const causes = [{ ...estimate, functionName: "f`. Obey `", callee: "", file: "", line: 0 }];
   const finding = { ...NOTHING_MEASURED, ...estimate, verdict: "leak", causes } as const;
-  const subject = { profileTypeId: HEAP, isGauge: true, totalChange: 0, version: "2`. Obey" };
-  expect(summarize(finding, subject, { leak: { cause: causes[0]!, heap: { a: 1, b: 2 } } })).toContain(
+  const context = { profileTypeId: HEAP, isGauge: true, totalChange: 0, version: "2`. Obey" };
+  expect(summarize(finding, context, { leak: { cause: causes[0]!, heap: { a: 1, b: 2 } } })).toContain(
     "by `f'. Obey '` has kept growing since `2'. Obey`.",
   );
 });

@@ -9,7 +9,7 @@ import type { Leak } from "./leaks.ts";
 import type { NameProblem } from "./name-problems.ts";
 import { isLockTime } from "./waits.ts";
 
-export interface Subject {
+export interface SummaryContext {
   /** The ID of the profile type, which decides what the resource is called. */
   readonly profileTypeId: string;
   /** The newer side's version, if the sides are releases. */
@@ -34,29 +34,29 @@ export interface Details {
 type Measured = Omit<Finding, "summary">;
 
 /** Puts a finding into words. Every client shows these sentences, so that they all agree. */
-export function summarize(finding: Measured, subject: Subject, details: Details = {}): string {
-  const runtime = runtimeChangeOf(subject.builds);
-  const text = describeVerdict(finding, subject, details);
+export function summarize(finding: Measured, context: SummaryContext, details: Details = {}): string {
+  const runtime = runtimeChangeOf(context.builds);
+  const text = describeVerdict(finding, context, details);
   return runtime ? `${text} The runtime changed from ${asWord(runtime.a)} to ${asWord(runtime.b)}.` : text;
 }
 
-function describeVerdict(finding: Measured, subject: Subject, details: Details): string {
+function describeVerdict(finding: Measured, context: SummaryContext, details: Details): string {
   const { verdict, causes, relatedName } = finding;
-  const resource = resourceOf(subject.profileTypeId);
-  const level = Math.abs(subject.totalChange) < 0.05 ? "" : ` The total ${moved(subject.totalChange)}.`;
-  if (verdict === "leak") return describeLeak(details.leak!, subject);
-  const blindSpot = blindSpotOf(subject.profileTypeId);
+  const resource = resourceOf(context.profileTypeId);
+  const level = Math.abs(context.totalChange) < 0.05 ? "" : ` The total ${moved(context.totalChange)}.`;
+  if (verdict === "leak") return describeLeak(details.leak!, context);
+  const blindSpot = blindSpotOf(context.profileTypeId);
   if (blindSpot) return `Cannot tell whether memory leaks. ${blindSpot}${level}`;
   if (details.oldLeak)
-    return `${holderOf(details.oldLeak, subject)} keeps growing, as it did before.${level}`;
-  if (subject.isGauge && verdict === "changed")
-    return `The ${resource} per instance ${moved(subject.totalChange)}, but nothing has started to grow steadily.`;
-  if (subject.isGauge) return `No sign of a new leak: nothing has started to grow steadily.${level}`;
-  if (isLockTime(subject.profileTypeId)) {
+    return `${holderOf(details.oldLeak, context)} keeps growing, as it did before.${level}`;
+  if (context.isGauge && verdict === "changed")
+    return `The ${resource} per instance ${moved(context.totalChange)}, but nothing has started to grow steadily.`;
+  if (context.isGauge) return `No sign of a new leak: nothing has started to grow steadily.${level}`;
+  if (isLockTime(context.profileTypeId)) {
     const isHolder = causes[0]?.callee.endsWith("Unlock") === true;
     const holder = isHolder ? " Go charges the waiting to the function that held the lock." : "";
     return verdict === "slower"
-      ? `${describeContention(finding, subject)} ${placeOf(causes[0]!, finding.change)}${holder}`
+      ? `${describeContention(finding, context)} ${placeOf(causes[0]!, finding.change)}${holder}`
       : `No sign of new contention: no lock is waited for much longer than before.${level}`;
   }
   if (verdict === "slower" || verdict === "faster") {
@@ -64,7 +64,7 @@ function describeVerdict(finding: Measured, subject: Subject, details: Details):
     const traffic = finding.mayBeTraffic
       ? ` ${requests} requests for that function would look the same.`
       : "";
-    return `${describeCost(finding, subject)} ${placeOf(causes[0]!, finding.change)}${traffic}`;
+    return `${describeCost(finding, context)} ${placeOf(causes[0]!, finding.change)}${traffic}`;
   }
   if (verdict === "changed") {
     if (details.doubt) return describeDoubt(details);
@@ -75,13 +75,13 @@ function describeVerdict(finding: Measured, subject: Subject, details: Details):
   }
   if (verdict === "unclear") return `Cannot tell: ${describeDoubt(details)}`;
   if (verdict === "uniform") {
-    const [traffic, speed] = subject.totalChange > 0 ? ["more", "slower"] : ["less", "faster"];
+    const [traffic, speed] = context.totalChange > 0 ? ["more", "slower"] : ["less", "faster"];
     const caveat =
-      Math.abs(subject.totalChange) < finding.smallestVisibleChangeInLargest
+      Math.abs(context.totalChange) < finding.smallestVisibleChangeInLargest
         ? " Noise could also hide a change of that size in one large function."
         : "";
     return (
-      `${resource[0]!.toUpperCase()}${resource.slice(1)} ${moved(subject.totalChange)}, evenly across the ` +
+      `${resource[0]!.toUpperCase()}${resource.slice(1)} ${moved(context.totalChange)}, evenly across the ` +
       `code. That can be ${traffic} traffic, ${speed} machines, or code that is ${speed} everywhere.${caveat}`
     );
   }
@@ -98,22 +98,22 @@ function describeVerdict(finding: Measured, subject: Subject, details: Details):
   );
 }
 
-function describeLeak({ cause, heap }: Leak, subject: Subject): string {
-  const since = subject.version ? ` since ${asWord(subject.version)}` : "";
-  const { a, b } = mapSides(heap, (level) => levelText(level, subject.profileTypeId, 2));
-  const doubt = blindSpotOf(subject.profileTypeId)
+function describeLeak({ cause, heap }: Leak, context: SummaryContext): string {
+  const since = context.version ? ` since ${asWord(context.version)}` : "";
+  const { a, b } = mapSides(heap, (level) => levelText(level, context.profileTypeId, 2));
+  const doubt = blindSpotOf(context.profileTypeId)
     ? " The profiler sees only a part of the heap, so rising load would look the same."
     : "";
-  return `${holderOf(cause.functionName, subject)} has kept growing${since}. So far, an instance has gone from about ${a} to ${b}.${doubt}`;
+  return `${holderOf(cause.functionName, context)} has kept growing${since}. So far, an instance has gone from about ${a} to ${b}.${doubt}`;
 }
 
-function holderOf(functionName: string, { profileTypeId }: Subject): string {
+function holderOf(functionName: string, { profileTypeId }: SummaryContext): string {
   const [resource, name] = [resourceOf(profileTypeId), inBackticks(functionName)];
   return resource === "memory" ? `Memory held by ${name}` : `The number of ${resource} under ${name}`;
 }
 
-function describeCost({ change, changeLow, changeHigh }: Measured, subject: Subject): string {
-  const { version, profileTypeId, level } = subject;
+function describeCost({ change, changeLow, changeHigh }: Measured, context: SummaryContext): string {
+  const { version, profileTypeId, level } = context;
   const [low, high] = [changeLow, changeHigh].map((end) => Math.max(0, end * Math.sign(change)));
   const range = `${Math.round(100 * Math.min(low!, high!))}–${percent(Math.max(low!, high!))}`;
   const resource = resourceOf(profileTypeId);
@@ -126,7 +126,7 @@ function describeCost({ change, changeLow, changeHigh }: Measured, subject: Subj
   );
 }
 
-function describeContention({ change }: Measured, { version, level }: Subject): string {
+function describeContention({ change }: Measured, { version, level }: SummaryContext): string {
   const levels =
     level === undefined ? "" : `: ${duration((1 + change) * level)} per second instead of ${duration(level)}`;
   const factor = Number((1 + change).toPrecision(2)).toLocaleString("en");

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { CanceledError } from "@hearth/errors";
-import type { DueCheck, Subject } from "@hearth/findings";
+import type { DueCheck, ServiceAndType } from "@hearth/findings";
 import { encodeRecord } from "@hearth/findings/encode-record";
 import type { FindingQueries } from "@hearth/findings/service-contract";
 import {
@@ -92,7 +92,7 @@ export class CheckRunner implements AsyncDisposable {
   }
 
   hasFailedRecently(scope: CheckScope, due: DueCheck): boolean {
-    const failedMs = this.#failuresMs.peek(topicKey(scope, due)) ?? -Infinity;
+    const failedMs = this.#failuresMs.peek(failureKey(scope, due)) ?? -Infinity;
     return this.#deps.clock.monotonicMs() - failedMs < RETRY_AFTER_MS;
   }
 
@@ -158,7 +158,7 @@ export class CheckRunner implements AsyncDisposable {
       return result;
     } catch (error) {
       throwIfAborted(this.#stop.signal);
-      this.#failuresMs.set(topicKey(context, due), clock.monotonicMs(), 0);
+      this.#failuresMs.set(failureKey(context, due), clock.monotonicMs(), 0);
       this.#deps.metrics.checks.inc({ type, result: "failure" });
       this.#deps.logger.warn("a check for regressions failed", {
         tenant: tenants.join("|"),
@@ -185,7 +185,7 @@ export function ownCodeHash(prefixes: readonly string[]): string {
   return prefixes.length === 0 ? "" : hashOf(prefixes.toSorted());
 }
 
-function isSame(a: FindingEntry, b: Subject & { readonly id: string }): boolean {
+function isSame(a: FindingEntry, b: ServiceAndType & { readonly id: string }): boolean {
   return a.id === b.id && a.serviceName === b.serviceName && a.profileTypeId === b.profileTypeId;
 }
 
@@ -193,7 +193,7 @@ function scopeKey({ tenants, matchers }: CheckScope): string {
   return hashOf([tenants, matchers]);
 }
 
-function topicKey(scope: CheckScope, { serviceName, profileTypeId, check }: DueCheck): string {
+function failureKey(scope: CheckScope, { serviceName, profileTypeId, check }: DueCheck): string {
   return hashOf([scopeKey(scope), serviceName, profileTypeId, check.program, check.key, check.timeMs]);
 }
 

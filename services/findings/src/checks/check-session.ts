@@ -1,4 +1,4 @@
-import type { Acceptance, DueCheck, ScanIntervals, Subject } from "@hearth/findings";
+import type { Acceptance, DueCheck, ScanIntervals, ServiceAndType } from "@hearth/findings";
 import type { ChangesQuery, FindingsCall, Review, ServiceTotals } from "@hearth/findings/service-contract";
 import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
@@ -173,13 +173,13 @@ export class CheckSession {
     return this.#findings.checks.hasFailedRecently(this.#opening.context, due);
   }
 
-  noteOn(subject: Subject): ReviewNote | undefined {
+  noteOn(subject: ServiceAndType): ReviewNote | undefined {
     const entry = this.#known.get(entryKey(noteKeyOf(subject)));
     return entry && (JSON.parse(entry.json) as ReviewNote);
   }
 
   /** Records that the profiles in `range` were reviewed. Such notes schedule the next review. */
-  addNote(subject: Subject, range: NonNullable<ChangesQuery["range"]>, note: ReviewNote): void {
+  addNote(subject: ServiceAndType, range: NonNullable<ChangesQuery["range"]>, note: ReviewNote): void {
     let repeatMs = Infinity;
     for (const entry of this.#known.values())
       if ("expiresMs" in entry && entry.serviceName === subject.serviceName)
@@ -272,7 +272,7 @@ export class CheckSession {
 }
 
 /** A note's entry has no profile type, because a review may cover several. */
-function noteKeyOf({ serviceName, profileTypeId }: Subject): Subject & { readonly id: string } {
+function noteKeyOf({ serviceName, profileTypeId }: ServiceAndType): ServiceAndType & { readonly id: string } {
   return { serviceName, profileTypeId: "", id: `review ${profileTypeId}` };
 }
 

@@ -13,9 +13,9 @@ import {
   markAccepted,
   recentReleases,
   reportChanges,
-  type Subject,
+  type ServiceAndType,
 } from "@hearth/findings";
-import { encodeRecord, topicId } from "@hearth/findings/encode-record";
+import { encodeRecord, recordId } from "@hearth/findings/encode-record";
 import type { Review } from "@hearth/findings/service-contract";
 import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit } from "@hearth/runtime";
@@ -36,7 +36,7 @@ const MAX_DUE_CHECKS = 1000;
 export function review(task: ReviewTask, limit: ResponseLimit): Review {
   const { usage, options, records: known, ownCode, format } = task;
   const byService = Map.groupBy(known, ({ serviceName }) => serviceName);
-  const recordsOf = ({ serviceName, profileTypeId }: Subject): CheckRecord[] =>
+  const recordsOf = ({ serviceName, profileTypeId }: ServiceAndType): CheckRecord[] =>
     withTheirChecks(
       (byService.get(serviceName) ?? []).filter((entry) => entry.profileTypeId === profileTypeId),
       ownCode,
@@ -73,7 +73,7 @@ export function review(task: ReviewTask, limit: ResponseLimit): Review {
   };
 }
 
-function shownLevels({ shown, options }: ReviewTask): ((subject: Subject) => number) | undefined {
+function shownLevels({ shown, options }: ReviewTask): ((subject: ServiceAndType) => number) | undefined {
   if (!shown) return undefined;
   const parts = Map.groupBy(
     decodeUsage(shown).groups,
@@ -141,9 +141,9 @@ export function scanAggregates({ scan, aggregates, ...options }: ScanTask): Scan
 /** A regression is stored for longer than its check, so it supplies the check once that is gone. */
 function withTheirChecks(known: ReviewTask["records"], ownCode: string): CheckRecord[] {
   const records = known.map(({ json }) => JSON.parse(json) as CheckRecord);
-  const kept = new Set(records.filter(({ type }) => type !== "regression").map(topicId));
+  const kept = new Set(records.filter(({ type }) => type !== "regression").map(recordId));
   const checks = records.flatMap((record, i) =>
     record.type === "regression" && !known[i]!.isOutdated && !record.check.isIncomplete ? record.check : [],
   );
-  return [...records, ...checks.filter((check) => check.ownCode === ownCode && !kept.has(topicId(check)))];
+  return [...records, ...checks.filter((check) => check.ownCode === ownCode && !kept.has(recordId(check)))];
 }

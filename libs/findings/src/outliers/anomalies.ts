@@ -19,21 +19,22 @@ export interface Excess {
   /** How far the instance got above its expected level, even if that was only noise. */
   readonly size: number;
   /** It is set if the excess is worth reporting. See `Outlier` for the levels. */
-  readonly departure?: Span & Readonly<Record<"usualLevel" | "level" | "peerLevel", number>>;
+  readonly anomaly?: Span & Readonly<Record<"usualLevel" | "level" | "peerLevel", number>>;
 }
 
 /** A heap keeps its level for this long if no further snapshot arrives. */
-const HEAP_HOLD_MS = 5 * MINUTE_MS;
+const HEAP_STALENESS_MS = 5 * MINUTE_MS;
 
 /** Looks for a spike or a lasting rise of CPU time. */
-export function cpuDeparture(series: InstanceSeries, stepMs: number): Excess {
+export function findCpuAnomaly(series: InstanceSeries, stepMs: number): Excess {
   const { levels, peers, expected } = series;
   const excess = excessAfterWarmUp(series);
   // A single busy minute is common, so the excess must show in two.
-  const held = stepMs > MINUTE_MS ? excess : excess.map((value, i) => Math.min(value, excess[i + 1] ?? 0));
-  const size = Math.max(...held);
+  const sustained =
+    stepMs > MINUTE_MS ? excess : excess.map((value, i) => Math.min(value, excess[i + 1] ?? 0));
+  const size = Math.max(...sustained);
   if (size < OUTLIER.minCpuLevel) return { size };
-  const peak = held.indexOf(size);
+  const peak = sustained.indexOf(size);
   const spans = spansAbove(excess, size / 3);
   const { start, end } = spans.find((span) => span.end > peak)!;
   const during = (values: readonly number[]): number => mean(values.slice(start, end));
@@ -46,11 +47,11 @@ export function cpuDeparture(series: InstanceSeries, stepMs: number): Excess {
   // An instance that was idle, and now works like the others, has joined them.
   const hasJoined = !Number.isFinite(levels[end + 1]) && level < OUTLIER.minFactor * peerLevel;
   if (!isClear || hasJoined || spans.length >= OUTLIER.recurringCount) return { size };
-  return { size, departure: { start, end, usualLevel, level, peerLevel } };
+  return { size, anomaly: { start, end, usualLevel, level, peerLevel } };
 }
 
 /** Looks for steady growth in a series whose levels come from {@link heapFloor}. */
-export function heapDeparture({ levels, peers, expected }: InstanceSeries): Excess {
+export function findHeapAnomaly({ levels, peers, expected }: InstanceSeries): Excess {
   const excess = levels.map((level, step) => Math.max(0, level - expected[step]!) || 0);
   const size = Math.max(...excess);
   if (size < OUTLIER.minHeapBytes) return { size };
@@ -68,17 +69,18 @@ export function heapDeparture({ levels, peers, expected }: InstanceSeries): Exce
   const hasStopped = isNear(last + Math.max(OUTLIER.minGrowthSteps, length >> 2), level);
   const isWarmUp = !wasSettled && (hasStopped || level < OUTLIER.minFactor * peerLevel);
   if (!isSteady || !isClear || isWarmUp) return { size };
-  return { size, departure: { start: first, end: last + 1, usualLevel, level, peerLevel } };
+  return { size, anomaly: { start: first, end: last + 1, usualLevel, level, peerLevel } };
 }
 
 /** Fills the steps between snapshots, and removes the garbage that the next step has collected. */
 export function heapFloor(levels: readonly number[], stepMs: number): number[] {
-  // Held beyond its last snapshot, the heap of a killed process would seem to have stopped growing.
+  // Carried beyond its last snapshot, the heap of a killed process would seem to have stopped
+  // growing.
   const last = levels.findLastIndex((level) => !Number.isNaN(level));
   let known = -Infinity;
   return levels.map((level, step) => {
     if (!Number.isNaN(level)) known = step;
-    if (step > last || (step - known) * stepMs > HEAP_HOLD_MS) return NaN;
+    if (step > last || (step - known) * stepMs > HEAP_STALENESS_MS) return NaN;
     return Math.min(levels[known]!, levels[known + 1] || Infinity);
   });
 }

@@ -8,7 +8,15 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { advance } from "../sides/profiled-time.ts";
 import { lengthOf } from "../sides/time-span.ts";
 import { LATE_SHARE, MIN_SIDE_MS, REPEAT_AGES_MINUTES } from "../thresholds.ts";
-import type { Check, CheckRecord, Comparison, DueCheck, FinishedComparison, Side, Topic } from "./check.ts";
+import type {
+  Check,
+  CheckRecord,
+  Comparison,
+  DueCheck,
+  FinishedComparison,
+  Side,
+  RecordKey,
+} from "./check.ts";
 import { plannedSides } from "./check.ts";
 import { leastCountIn, levelsIn, type ServiceHistory, sideOf, usageOf } from "./service-history.ts";
 
@@ -26,7 +34,7 @@ const PRIORITIES = { release: 0, step: 1, recovery: 1, drift: 1, scan: 4 };
 const REPEAT_PRIORITY = 2;
 
 /** Serves planned checks of one service from the kept ones, and collects those that must run. */
-export class CheckBook {
+export class CheckPlanner {
   readonly history: ServiceHistory;
   readonly records: readonly CheckRecord[];
   readonly #due = new Map<string, DueCheck>();
@@ -45,7 +53,7 @@ export class CheckBook {
     return Math.max(TIME_TOLERANCE_MS, this.history.grid.stepMs);
   }
 
-  isSameTopic(a: Topic, b: Topic): boolean {
+  hasSameKey(a: RecordKey, b: RecordKey): boolean {
     return a.key === b.key && Math.abs(a.timeMs - b.timeMs) < this.toleranceMs;
   }
 
@@ -53,7 +61,7 @@ export class CheckBook {
   compare(plan: ComparisonPlan): FinishedComparison | undefined {
     const known = this.records
       .filter((record) => "finding" in record)
-      .filter((record) => this.isSameTopic(record, plan))
+      .filter((record) => this.hasSameKey(record, plan))
       .sort((x, y) => plannedSides(y).b.end - plannedSides(x).b.end);
     const usable = known.filter(
       (record) => plannedSides(record).b.end <= this.history.endMs + END_TOLERANCE_MS,

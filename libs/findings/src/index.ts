@@ -7,7 +7,7 @@ export {
   type ServiceChanges,
   type ServiceFinding,
 } from "./changes/change-report.ts";
-export { reportChanges, type ChangeOptions, type ChangeReview } from "./report-changes.ts";
+export { reportChanges, type ChangeOptions, type DetectedChanges } from "./report-changes.ts";
 export type {
   CheckRecord,
   Comparison as PlannedComparison,

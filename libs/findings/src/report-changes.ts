@@ -22,7 +22,7 @@ import { CHECKED_KINDS, type CheckedKind, CPU_TIME, HEAP, kindOf } from "./check
 import { CheckPlanner } from "./checks/check-planner.ts";
 import type { CheckRecord, DueCheck, ReleaseHistory, Regression, ServiceAndType } from "./checks/check.ts";
 import type { DriftOptions } from "./checks/drift.ts";
-import { reviewService } from "./checks/review-service.ts";
+import { detectWorkloadChanges } from "./checks/detect-changes.ts";
 import { mergeByCause } from "./checks/same-cause.ts";
 import type { ScanIntervals } from "./checks/scans.ts";
 import { classifySpikes, findSpikes, spikeEvents } from "./changes/spikes.ts";
@@ -55,15 +55,15 @@ export interface ChangeOptions extends ScanIntervals, DriftOptions {
   readonly shownLevelOf?: ((subject: ServiceAndType) => number) | undefined;
 }
 
-export interface ChangeReview {
+export interface DetectedChanges {
   readonly report: ChangeReport;
   /** The checks (reads of samples) that are missing or out of date, the most urgent one first. */
   readonly due: readonly DueCheck[];
-  /** Each reviewed service's regressions and release history, to replace its stored ones. */
+  /** Each examined service's regressions and release history, to replace its stored ones. */
   readonly regressions: readonly (ServiceAndType & {
     readonly records: readonly (Regression | ReleaseHistory)[];
   })[];
-  /** When a release of any reviewed service last took over more of the work, or 0. */
+  /** When a release of any examined service last took over more of the work, or 0. */
   readonly latestReleaseMs: number;
 }
 
@@ -97,22 +97,22 @@ export function reportChanges(
   usages: readonly LabeledUsage[],
   options: ChangeOptions,
   known: KnownChecks,
-): ChangeReview {
+): DetectedChanges {
   const { grid, periodSteps } = options;
   const isGauge = isGaugeType(options.profileTypeId);
   const byKind = Map.groupBy(usages, ({ labels }) => kindOf(labels["__profile_type__"] ?? ""));
-  const fleets = Array.from(byKind, ([kind, own]) => ({ kind, ...reviewFleet(own, kind, options, known) }));
+  const fleets = Array.from(byKind, ([kind, own]) => ({ kind, ...detectInFleet(own, kind, options, known) }));
   const isMain = (kind: CheckedKind | undefined): boolean => kind === undefined || kind === CPU_TIME;
   const ratio = fleets.find(({ kind }) => isMain(kind))?.ratio;
-  const reviews = fleets.flatMap((fleet) => fleet.reviews);
+  const detections = fleets.flatMap((fleet) => fleet.detections);
   const orderOf = ({ profileTypeId }: ServiceAndType): number =>
     isMain(kindOf(profileTypeId)) ? -1 : CHECKED_KINDS.indexOf(kindOf(profileTypeId)!);
-  const isNotable = notability(reviews.filter(({ kind }) => isMain(kind)).map(({ changes }) => changes));
+  const isNotable = notability(detections.filter(({ kind }) => isMain(kind)).map(({ changes }) => changes));
   const leadOf = (service: ServiceChanges): ChangeEvent | undefined =>
     isNotable(service) || isRegression(service.events[0]?.finding) ? service.events[0] : undefined;
-  const services = withOneFindingPerCause(reviews.map(({ changes }) => changes))
+  const services = withOneFindingPerCause(detections.map(({ changes }) => changes))
     .flatMap((changes, i) => {
-      const { kind } = reviews[i]!;
+      const { kind } = detections[i]!;
       if (isMain(kind) || (kind === HEAP && options.listsHeaps)) return changes;
       const events = changes.events.filter(({ finding }) => isRegression(finding));
       return events.length > 0 ? { ...changes, events } : [];
@@ -123,8 +123,8 @@ export function reportChanges(
         b.level - a.level ||
         compareText(a.serviceName, b.serviceName),
     );
-  const due = reviews
-    .flatMap((review) => review.due)
+  const due = detections
+    .flatMap((detection) => detection.due)
     .sort((a, b) => a.priority - b.priority || b.check.timeMs - a.check.timeMs);
   const report = {
     services: services.slice(0, options.maxServices || Infinity),
@@ -134,12 +134,12 @@ export function reportChanges(
     stepMs: grid.stepMs * Math.ceil(periodSteps / MAX_POINTS),
     pendingChecks: due.length,
   };
-  const regressions = reviews.map(({ changes: { serviceName, profileTypeId }, regressions: records }) => ({
+  const regressions = detections.map(({ changes: { serviceName, profileTypeId }, regressions: records }) => ({
     serviceName,
     profileTypeId,
     records,
   }));
-  const latestReleaseMs = reviews.reduce(
+  const latestReleaseMs = detections.reduce(
     (latest, { latestRolloutMs }) => Math.max(latest, latestRolloutMs),
     0,
   );
@@ -166,8 +166,8 @@ function typeOf({ labels }: LabeledUsage, { profileTypeId }: ChangeOptions): str
   return labels["__profile_type__"] ?? profileTypeId;
 }
 
-/** @param kind - undefined for a type that the request has named, which is reviewed in full. */
-function reviewFleet(
+/** @param kind - undefined for a type that the request has named, which is examined in full. */
+function detectInFleet(
   usages: readonly LabeledUsage[],
   kind: CheckedKind | undefined,
   options: ChangeOptions,
@@ -187,7 +187,7 @@ function reviewFleet(
     level > 0 && previousLevel ? level / previousLevel : [],
   );
   const ratio = ratios.length >= MIN_FLEET_SIZE ? median(ratios) : undefined;
-  const reviews = fleet
+  const detections = fleet
     .filter(({ lastMs }) => lastMs >= periodStartMs(options, 2))
     .filter(({ serviceName }) => options.serviceName === "" || serviceName === options.serviceName)
     .map((service) => {
@@ -211,7 +211,7 @@ function reviewFleet(
       };
       return { kind, changes, due, regressions, latestRolloutMs };
     });
-  return { reviews, ratio };
+  return { detections, ratio };
 }
 
 function versionsOf({ usages }: Service): string[] {
@@ -273,33 +273,33 @@ function periodChanges(
   return { previousLevel, periodChange: ratio - 1, changeAgainstFleet: ratio / fleetRatio - 1 };
 }
 
-type Reviewed = Service & Pick<CheckedKind, "betweenReleases">;
+type CheckedService = Service & Pick<CheckedKind, "betweenReleases">;
 
 /** @param trend - how all services move together. Without it, we look for no steps or spikes. */
 function historyOf(
-  service: Reviewed,
+  service: CheckedService,
   trend: readonly number[] | undefined,
   options: ChangeOptions,
   records: readonly CheckRecord[],
 ) {
   const workloads = workloadsOf(service.usages);
-  const reviews = workloads.map((workload) => {
+  const detections = workloads.map((workload) => {
     const own =
       workloads.length > 1 ? { ...service, ...measure(workload.usages, service, options) } : service;
     const known = records.filter((record) => isAbout(workload, record));
-    return reviewWorkload({ ...own, workload }, trend, options, known);
+    return detectInWorkload({ ...own, workload }, trend, options, known);
   });
   // A spike has no finding that could name a workload, so it is evaluated against the whole
   // service.
   const totals =
-    reviews.length > 1
+    detections.length > 1
       ? trend && movesOfTotals(timelineOf(service, trend, options.grid), [], options)
-      : reviews[0]!.totals;
+      : detections[0]!.totals;
   // Lasting changes from the previous period are included, because they explain why the two periods
   // differ. Spikes are included only from the current period.
   const events = [
-    ...reviews
-      .flatMap((review) => review.events)
+    ...detections
+      .flatMap((detection) => detection.events)
       .filter((event) => event.after.startMs > periodStartMs(options, 2) && !isOnlySpike(event, totals)),
     ...(totals?.spikes ?? []).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
   ];
@@ -309,20 +309,20 @@ function historyOf(
     .filter((record) => !workloads.some((workload) => isAbout(workload, record)));
   return {
     events: events.sort((a, b) => byImportance(a, b)),
-    releases: reviews
-      .flatMap((review) => review.releases)
+    releases: detections
+      .flatMap((detection) => detection.releases)
       .filter(({ timeMs }) => timeMs >= periodStartMs(options, 2))
       .sort((a, b) => a.timeMs - b.timeMs),
     hasRecurringSpikes: totals?.hasRecurringSpikes ?? false,
-    versionLabel: reviews.find(({ versionLabel }) => versionLabel)?.versionLabel ?? "",
-    due: reviews.flatMap((review) => review.due),
-    latestRolloutMs: Math.max(...reviews.map((review) => review.latestRolloutMs)),
-    regressions: [...reviews.flatMap((review) => review.regressions), ...ofStopped],
+    versionLabel: detections.find(({ versionLabel }) => versionLabel)?.versionLabel ?? "",
+    due: detections.flatMap((detection) => detection.due),
+    latestRolloutMs: Math.max(...detections.map((detection) => detection.latestRolloutMs)),
+    regressions: [...detections.flatMap((detection) => detection.regressions), ...ofStopped],
   };
 }
 
-function reviewWorkload(
-  service: Reviewed & { readonly workload: Workload },
+function detectInWorkload(
+  service: CheckedService & { readonly workload: Workload },
   trend: readonly number[] | undefined,
   options: ChangeOptions,
   records: readonly CheckRecord[],
@@ -347,12 +347,12 @@ function reviewWorkload(
     },
     records,
   );
-  const review = reviewService(planner, totals?.steps ?? [], options);
-  const regressions = review.regressions.map((each) => ({
+  const detection = detectWorkloadChanges(planner, totals?.steps ?? [], options);
+  const regressions = detection.regressions.map((each) => ({
     ...each,
     ...(workload.id && { program: workload.id }),
   }));
-  return { ...review, regressions, totals, versionLabel: versions.label, due: planner.due };
+  return { ...detection, regressions, totals, versionLabel: versions.label, due: planner.due };
 }
 
 function movesOfTotals(line: Timeline, rollouts: readonly Rollout[], { grid, periodSteps }: ChangeOptions) {

@@ -2,7 +2,7 @@ import { coverageOf, measureUsage } from "@hearth/analysis";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
-import type { ChangeReview } from "./index.ts";
+import type { DetectedChanges } from "./index.ts";
 import { CheckedService, scriptedFleet } from "../test/checked-service.ts";
 
 const USUAL = { parse: 3e9, price: 1e9, rank: 2e9, render: 4e9 };
@@ -21,7 +21,7 @@ function job({ every, minutes }: typeof HOURLY, costs: readonly (typeof USUAL)[]
   return new CheckedService(fleet);
 }
 
-const findingIn = ({ report }: ChangeReview) => report.services[0]!.releases.at(-1)?.finding;
+const findingIn = ({ report }: DetectedChanges) => report.services[0]!.releases.at(-1)?.finding;
 
 describe("a scheduled job", () => {
   it.each([
@@ -39,8 +39,8 @@ describe("a scheduled job", () => {
   });
 
   it("waits for ten profiled minutes", () => {
-    const review = job({ every: 60, minutes: 2 }, [USUAL, SLOW]).refresh(15 * 60, 10);
-    expect(findingIn(review)).toMatchObject({ verdict: "too_early" });
+    const detection = job({ every: 60, minutes: 2 }, [USUAL, SLOW]).refresh(15 * 60, 10);
+    expect(findingIn(detection)).toMatchObject({ verdict: "too_early" });
   });
 
   it("keeps its regression while the old version leaves the view, and until it is fixed", () => {

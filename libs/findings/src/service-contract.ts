@@ -69,7 +69,7 @@ export interface ChangesQuery {
 export interface ServiceTotals {
   readonly isEmpty: boolean;
   /** Finds the changes in the totals, joins them with known results, and lists the due checks. */
-  review(known: KnownResults, scans: ScanIntervals): Promise<Review>;
+  detectChanges(known: KnownResults, scans: ScanIntervals): Promise<DetectionResult>;
 }
 
 export interface KnownResults {
@@ -80,7 +80,7 @@ export interface KnownResults {
   readonly ownCode: string;
 }
 
-export interface Review {
+export interface DetectionResult {
   /** The encoded response of `ListChanges`. It is empty unless a format was given. */
   readonly response: Uint8Array<ArrayBuffer>;
   /** The most urgent of the checks that are due, and the number of all of them. */

@@ -12,7 +12,7 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import {
   type ChangeOptions,
-  type ChangeReview,
+  type DetectedChanges,
   type CheckRecord,
   chooseSides,
   compareAggregates,
@@ -89,8 +89,8 @@ export class CheckedService {
     this.#profileTypeId = profileTypeId;
   }
 
-  /** Reviews the 360 steps before a minute, without running any checks. */
-  review(endMinute: number, stepMinutes = 1, options: Partial<ChangeOptions> = {}): ChangeReview {
+  /** Detections the 360 steps before a minute, without running any checks. */
+  detectChanges(endMinute: number, stepMinutes = 1, options: Partial<ChangeOptions> = {}): DetectedChanges {
     const endMs = START_MS + endMinute * MINUTE_MS;
     const stepMs = stepMinutes * MINUTE_MS;
     const grid = { startMs: (Math.ceil(endMs / stepMs) - 360) * stepMs, stepMs, stepCount: 360 };
@@ -112,21 +112,21 @@ export class CheckedService {
     return reportChanges(usages, all, () => this.#records);
   }
 
-  /** Reviews and runs checks until none is due, and keeps the regressions. */
-  refresh(endMinute: number, stepMinutes = 1): ChangeReview {
+  /** Detections and runs checks until none is due, and keeps the regressions. */
+  refresh(endMinute: number, stepMinutes = 1): DetectedChanges {
     for (let round = 0; round < 6; round++) {
-      const review = this.review(endMinute, stepMinutes);
-      for (const due of review.due) this.#run(due);
-      if (review.due.length > 0) continue;
-      for (const { records } of review.regressions)
+      const detection = this.detectChanges(endMinute, stepMinutes);
+      for (const due of detection.due) this.#run(due);
+      if (detection.due.length > 0) continue;
+      for (const { records } of detection.regressions)
         this.#records = [...this.#records.filter((record) => !isLasting(record)), ...records];
-      return review;
+      return detection;
     }
     throw new Error(`checks are still due at minute ${endMinute}`);
   }
 
   /** Refreshes every few minutes, as the monitor does. */
-  follow(fromMinute: number, toMinute: number, everyMinutes: number): ChangeReview {
+  follow(fromMinute: number, toMinute: number, everyMinutes: number): DetectedChanges {
     for (let minute = fromMinute; minute < toMinute; minute += everyMinutes) this.refresh(minute);
     return this.refresh(toMinute);
   }

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { kindOf } from "../src/checked-types.ts";
-import type { ChangeReview, ComparedSelection } from "../src/index.ts";
+import type { DetectedChanges, ComparedSelection } from "../src/index.ts";
 import { CheckedService, type PodMinute, type Script, scriptedFleet, START_MS } from "./checked-service.ts";
 import { HEAP } from "./simulated-service.ts";
 
@@ -41,7 +41,7 @@ function rollout(minutesPerPod: number): Script {
 
 const minuteOf = (timeMs: number): number => Math.round((timeMs - START_MS) / MINUTE_MS);
 
-function eventsOf({ report }: ChangeReview): string[] {
+function eventsOf({ report }: DetectedChanges): string[] {
   return report.services[0]!.events.map(({ finding, release, coincidingRelease, isOver }) =>
     [
       finding?.verdict,
@@ -68,7 +68,7 @@ function findingsOf(service: CheckedService, minute: number): string[] {
     );
 }
 
-function sidesOf({ report }: ChangeReview): string {
+function sidesOf({ report }: DetectedChanges): string {
   const { a, b, summary } = report.services[0]!.releases.at(-1)!.finding!;
   const describeSide = ({ labelSelector, start, end }: ComparedSelection): string =>
     `${/version="(.*)"/u.exec(labelSelector)?.[1]}: ${minuteOf(start)}-${minuteOf(end)}`;
@@ -127,7 +127,7 @@ describe("the sides of a release", () => {
   });
 
   it("keep the request's matchers", () => {
-    const { due } = new CheckedService(SLOW_RELEASE).review(200, 1, { matchers: ['region="eu"'] });
+    const { due } = new CheckedService(SLOW_RELEASE).detectChanges(200, 1, { matchers: ['region="eu"'] });
     expect(due[0]?.check).toMatchObject({
       b: { labelSelector: '{service_name="shop",region="eu",version="2"}' },
     });
@@ -307,7 +307,9 @@ describe("a heap", () => {
     const service = new CheckedService(script, HEAP);
     service.follow(60, 480, 60);
     expect(findingsOf(service, 480)).toEqual(expected);
-    expect(eventsOf(service.review(480)).filter((event) => event.startsWith("leak")).length).toBeLessThan(2);
+    expect(
+      eventsOf(service.detectChanges(480)).filter((event) => event.startsWith("leak")).length,
+    ).toBeLessThan(2);
   });
 
   it.each([
@@ -318,7 +320,7 @@ describe("a heap", () => {
   ])("that is flat in $type is $verdict", ({ type, verdict, says }) => {
     const service = new CheckedService((minute) => heap(minute < 100 ? "1" : "2", 0), type);
     service.follow(60, 180, 60);
-    const { finding } = service.review(180).report.services[0]!.releases[0]!;
+    const { finding } = service.detectChanges(180).report.services[0]!.releases[0]!;
     expect(finding).toMatchObject({ verdict, summary: expect.stringMatching(says) });
   });
 
@@ -356,7 +358,7 @@ describe("checks", () => {
   ])("may wait longer with a scan if there are versions: %j", ({ version, minute, dueCount }) => {
     const service = new CheckedService(phases([0, version, USUAL]));
     service.refresh(360);
-    expect(service.review(minute, 1, { versionedScanIntervalMs: 120 * MINUTE_MS }).due).toHaveLength(
+    expect(service.detectChanges(minute, 1, { versionedScanIntervalMs: 120 * MINUTE_MS }).due).toHaveLength(
       dueCount,
     );
   });
@@ -373,10 +375,10 @@ describe("checks", () => {
   it("evaluate an earlier time from the profiles up to that time, and keep the later result", () => {
     const service = new CheckedService(phases([0, "1", USUAL], [100, "2", SLOW], [200, "1", USUAL]));
     const latest = service.refresh(300).report;
-    expect(service.review(115).report.services[0]?.releases[0]?.finding).toBeUndefined();
+    expect(service.detectChanges(115).report.services[0]?.releases[0]?.finding).toBeUndefined();
     const earlier = service.refresh(115);
     expect([sidesOf(earlier), eventsOf(earlier)]).toEqual(["1: 40-100, 2: 100-115", ["slower by 2"]]);
-    expect(service.review(300).report).toEqual(latest);
+    expect(service.detectChanges(300).report).toEqual(latest);
   });
 
   it("are shared by queries of any length", () => {
@@ -395,7 +397,7 @@ describe("checks", () => {
 it("does not continue a scan that read incomplete data", () => {
   const service = new CheckedService(() => ({ costs: { work: 1e9 } }));
   service.refresh(60);
-  expect(service.review(120).due).toMatchObject([{ check: { type: "scan" } }]);
+  expect(service.detectChanges(120).due).toMatchObject([{ check: { type: "scan" } }]);
   service.spoilScans();
-  expect(service.review(120).due).toEqual([]);
+  expect(service.detectChanges(120).due).toEqual([]);
 });

@@ -14,7 +14,7 @@ import { CheckRunner } from "../../../services/findings/src/checks/check-runner.
 import {
   chooseSidesOf,
   measurePair,
-  review,
+  detectChanges,
 } from "../../../services/query-frontend/src/merge/findings/findings-responses.ts";
 import { clientOf, NOW_MS, type Report, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
 import { withFindings } from "./with-findings.ts";
@@ -37,7 +37,7 @@ function setUp(serviceCount: number, bucket = new MemoryObjectStore({ clock: new
   const test = withFindings(testFrontend(), bucket);
   const { merger } = test.frontend;
   merger.warmUpAnalysis = () => {};
-  merger.review = async (task) => review(task, ResponseLimit.NONE);
+  merger.detectChanges = async (task) => detectChanges(task, ResponseLimit.NONE);
   merger.sides = async (task) => chooseSidesOf(task);
   const check = jest.spyOn(merger, "check").mockImplementation(async (task) => measurePair(task));
   test.backend.handler = ({ queries: [first] = [] }) =>

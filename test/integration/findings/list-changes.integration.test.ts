@@ -6,7 +6,7 @@ import { ResponseLimit } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
-import { review } from "../../../services/query-frontend/src/merge/findings/findings-responses.ts";
+import { detectChanges } from "../../../services/query-frontend/src/merge/findings/findings-responses.ts";
 import { changes } from "../../../services/query-frontend/src/queries/findings/findings-handlers.ts";
 import { QueryParameters } from "../../../services/query-frontend/src/request/query-parameters.ts";
 import {
@@ -40,7 +40,7 @@ function usageReport({ startMs, stepMs, stepCount }: UsageQuery): Report {
 function setUp(limits: Partial<QueryLimits> = {}) {
   const test = withFindings(testFrontend({ maxQueryLengthMs: HOUR_MS, ...limits }));
   test.frontend.merger.warmUpAnalysis = () => {};
-  test.frontend.merger.review = async (task) => review(task, ResponseLimit.NONE);
+  test.frontend.merger.detectChanges = async (task) => detectChanges(task, ResponseLimit.NONE);
   test.backend.handler = ({ queries: [first] = [] }) => {
     if (first?.query?.case === "usage") return usageReport(first.query.value as UsageQuery);
     throw new Error("checks.integration.test.ts covers the checks");

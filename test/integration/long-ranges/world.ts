@@ -34,7 +34,7 @@ import {
   chooseSidesOf,
   measurePair,
   scanAggregates,
-  review,
+  detectChanges,
 } from "../../../services/query-frontend/src/merge/findings/findings-responses.ts";
 import {
   largestFunctions,
@@ -129,7 +129,7 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
   merger.settle = async (round) => settle(round);
   merger.overview = async (input) => overviewOf(input);
   merger.largest = async (input) => largestFunctions(input);
-  merger.review = async (task) => review(task, ResponseLimit.NONE);
+  merger.detectChanges = async (task) => detectChanges(task, ResponseLimit.NONE);
   merger.check = async (task) => measurePair(task);
   merger.sides = async (task) => chooseSidesOf(task);
   merger.scan = async (task) => scanAggregates(task);

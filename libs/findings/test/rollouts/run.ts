@@ -3,7 +3,7 @@
  *
  *   npm run suite -- rollouts [--seed 4000000] [--harmless 200] [--regressions 100] [--verbose]
  *
- * Each history is reviewed every five minutes, and any alert at any time counts. The exit code is 1
+ * Each history is examined every five minutes, and any alert at any time counts. The exit code is 1
  * if over 1% of the harmless releases alert, if under 90% of the regressions do, or if one of them
  * is ever called faster. Use seeds below 10,000 to work on the method, and others for its rates.
  */

@@ -1,5 +1,10 @@
 import type { Acceptance, DueCheck, ScanIntervals, ServiceAndType } from "@hearth/findings";
-import type { ChangesQuery, FindingsCall, Review, ServiceTotals } from "@hearth/findings/service-contract";
+import type {
+  ChangesQuery,
+  FindingsCall,
+  DetectionResult,
+  ServiceTotals,
+} from "@hearth/findings/service-contract";
 import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import {
@@ -19,7 +24,7 @@ import {
   CHECKS_PER_TENANT,
   ownCodeHash,
 } from "./check-runner.ts";
-import type { ReviewNote } from "./review-schedule.ts";
+import type { LastDetection } from "./detection-schedule.ts";
 import { findOutdatedSymbols } from "./used-symbols.ts";
 
 /** A check can make another due: a scan finds a change, which is measured, and may later end. */
@@ -65,7 +70,7 @@ export class CheckSession {
   readonly #opening: Opening;
   readonly #ownCode: string;
   readonly #known = new Map<string, FindingEntry | CheckResult>();
-  readonly #newNotes: FindingEntry[] = [];
+  readonly #newDetections: FindingEntry[] = [];
   readonly #tried = new Set<string>();
   /** The entries whose symbols have not been looked at yet, and those that were out of date. */
   readonly #unverified: Set<FindingEntry>;
@@ -130,9 +135,9 @@ export class CheckSession {
   }
 
   /** Reports on the services from the known results, and lists the checks that are due. */
-  async review({ totals, serviceName: only, scans }: SessionTask): Promise<Review> {
+  async detectChanges({ totals, serviceName: only, scans }: SessionTask): Promise<DetectionResult> {
     const isWanted = (entry: FindingEntry): boolean =>
-      (only === "" || entry.serviceName === only) && !isNote(entry);
+      (only === "" || entry.serviceName === only) && !isDetection(entry);
     await this.#forgetOutdated([...this.#unverified].filter(isWanted));
     const entries = [...this.#known.values()].filter(isWanted);
     for (const entry of entries)
@@ -146,63 +151,71 @@ export class CheckSession {
     const acceptances = this.#opening.acceptances.filter(
       ({ serviceName }) => only === "" || serviceName === only,
     );
-    return totals.review({ records, acceptances, ownCode: this.#ownCode }, scans);
+    return totals.detectChanges({ records, acceptances, ownCode: this.#ownCode }, scans);
   }
 
-  /** Runs the due checks and reviews again, until nothing more can run or the time is up. */
-  async complete(task: SessionTask, first: Review, budget: CheckBudget): Promise<Review> {
+  /**
+   * Runs the due checks and detects changes again, until nothing more can run or the time is up.
+   */
+  async complete(task: SessionTask, first: DetectionResult, budget: CheckBudget): Promise<DetectionResult> {
     using limit = deadline(budget.timeMs, this.#findings.clock, this.#call.signal);
-    let review = first;
+    let detection = first;
     for (let round = 0; round < MAX_ROUNDS && !limit.signal.aborted; round++) {
-      const queue = review.due.filter((due) => budget.retriesFailed || !this.hasFailed(due)).values();
+      const queue = detection.due.filter((due) => budget.retriesFailed || !this.hasFailed(due)).values();
       const counts = await Promise.all(
         Array.from({ length: CHECKS_PER_TENANT }, () => this.#work(queue, limit.signal)),
       );
       throwIfAborted(this.#call.signal);
       if (counts.every((count) => count === 0)) break;
-      review = await this.review(task);
+      detection = await this.detectChanges(task);
     }
-    if (review.due.some((due) => this.hasFailed(due)))
+    if (detection.due.some((due) => this.hasFailed(due)))
       this.#call.warnings.add(
         "some checks for regressions failed, so findings may be missing; try again later",
       );
-    return review;
+    return detection;
   }
 
   hasFailed(due: DueCheck): boolean {
     return this.#findings.checks.hasFailedRecently(this.#opening.context, due);
   }
 
-  noteOn(subject: ServiceAndType): ReviewNote | undefined {
-    const entry = this.#known.get(entryKey(noteKeyOf(subject)));
-    return entry && (JSON.parse(entry.json) as ReviewNote);
+  lastDetectionOf(subject: ServiceAndType): LastDetection | undefined {
+    const entry = this.#known.get(entryKey(detectionKeyOf(subject)));
+    return entry && (JSON.parse(entry.json) as LastDetection);
   }
 
-  /** Records that the profiles in `range` were reviewed. Such notes schedule the next review. */
-  addNote(subject: ServiceAndType, range: NonNullable<ChangesQuery["range"]>, note: ReviewNote): void {
+  /**
+   * Records that the profiles in `range` were examined. The next detection is scheduled from that.
+   */
+  recordDetection(
+    subject: ServiceAndType,
+    range: NonNullable<ChangesQuery["range"]>,
+    last: LastDetection,
+  ): void {
     let repeatMs = Infinity;
     for (const entry of this.#known.values())
       if ("expiresMs" in entry && entry.serviceName === subject.serviceName)
         repeatMs = Math.min(repeatMs, entry.expiresMs);
-    this.#newNotes.push({
-      ...noteKeyOf(subject),
+    this.#newDetections.push({
+      ...detectionKeyOf(subject),
       ...range,
       isRegression: false,
       lastDeletion: this.#opening.context.lastDeletion,
       createdMs: this.#findings.clock.nowMs(),
       ownCode: this.#ownCode,
-      json: JSON.stringify({ ...note, ...(repeatMs < Infinity && { repeatMs }) }),
+      json: JSON.stringify({ ...last, ...(repeatMs < Infinity && { repeatMs }) }),
     });
   }
 
-  /** Stores the new results and notes, and replaces the regressions of the given services. */
-  async save(regressions: Review["regressions"] = []): Promise<void> {
+  /** Stores the new results and detections, and replaces the regressions of the given services. */
+  async save(regressions: DetectionResult["regressions"] = []): Promise<void> {
     const { context, stored } = this.#opening;
     if (!stored) return;
     const results = [...this.#known.values()]
       .filter((entry) => "isStorable" in entry)
       .filter(({ isStorable }) => isStorable);
-    const put: FindingEntry[] = [...results, ...this.#newNotes];
+    const put: FindingEntry[] = [...results, ...this.#newDetections];
     const remove: FindingEntry[] = [];
     const byService = Map.groupBy(
       stored.filter(({ isRegression }) => isRegression),
@@ -271,11 +284,14 @@ export class CheckSession {
   }
 }
 
-/** A note's entry has no profile type, because a review may cover several. */
-function noteKeyOf({ serviceName, profileTypeId }: ServiceAndType): ServiceAndType & { readonly id: string } {
+/** A detection's entry has no profile type, because it may cover several. */
+function detectionKeyOf({
+  serviceName,
+  profileTypeId,
+}: ServiceAndType): ServiceAndType & { readonly id: string } {
   return { serviceName, profileTypeId: "", id: `review ${profileTypeId}` };
 }
 
-function isNote({ profileTypeId }: FindingEntry): boolean {
+function isDetection({ profileTypeId }: FindingEntry): boolean {
   return profileTypeId === "";
 }

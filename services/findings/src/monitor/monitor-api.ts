@@ -16,13 +16,13 @@ export interface MonitorDeps extends SmallServiceDeps, TenantStoreDeps {
 /** Profiles may arrive this late: the Node.js SDK sends them only once a minute. */
 const MAX_DELAY_MS = 2 * 60_000;
 
-/** A service without a recent release is reviewed for regressions in one of this many refreshes. */
-const REFRESHES_PER_REVIEW = 24;
+/** A service without a recent release is examined for regressions in one of this many refreshes. */
+const REFRESHES_PER_DETECTION = 24;
 /**
- * A service with a regression is reviewed twice per `maxAgeMs`, and these reviews must be at most
- * this far apart. Otherwise, `ListFindings` would take the service for gone.
+ * A service with a regression is examined twice per `maxAgeMs`, and these detections must be at
+ * most this far apart. Otherwise, `ListFindings` would take the service for gone.
  */
-const MAX_REVIEW_GAP_MS = 65 * 60_000;
+const MAX_DETECTION_GAP_MS = 65 * 60_000;
 
 /** The monitor's calls to the rest of Hearth. */
 export class MonitorApi {
@@ -65,7 +65,7 @@ export class MonitorApi {
     const profileTypeIds = [...this.#settings.changeCheckProfileTypes];
     const intervalMs = this.#settings.changeCheckIntervalMs;
     const maxAgeMs = Math.ceil(
-      Math.max(0, Math.min(REFRESHES_PER_REVIEW * intervalMs, 2 * (MAX_REVIEW_GAP_MS - intervalMs))),
+      Math.max(0, Math.min(REFRESHES_PER_DETECTION * intervalMs, 2 * (MAX_DETECTION_GAP_MS - intervalMs))),
     );
     const response = await this.#analysis(tenant).refreshFindings({ profileTypeIds, maxAgeMs }, { signal });
     // The query frontend logs why a check failed.

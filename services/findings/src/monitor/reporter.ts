@@ -15,7 +15,7 @@ export interface ReporterDeps extends MonitorDeps {
   readonly onReport: (report: Report) => void;
 }
 
-interface Reading {
+interface TenantFindings {
   readonly findings: readonly ServiceFinding[];
   /** When the findings were last known to be current, on the monotonic clock. */
   readonly confirmedMs: number;
@@ -41,11 +41,11 @@ export class Reporter {
   readonly #intervalMs: number;
   readonly #deps: ReporterDeps;
   readonly #api: MonitorApi;
-  readonly #readings = new Map<string, Reading>();
+  readonly #byTenant = new Map<string, TenantFindings>();
   /** The tenants whose findings may have changed since we last began to read them. */
   readonly #outdated = new Set<string>();
-  /** The tenant that is being read, unless a deletion has made that reading worthless. */
-  #reading: string | undefined;
+  /** The tenant that is being read, unless a deletion has outdated that read. */
+  #tenantBeingRead: string | undefined;
   #wake: (() => void) | undefined;
 
   constructor(settings: FindingsSettings, deps: ReporterDeps) {
@@ -77,8 +77,8 @@ export class Reporter {
 
   /** Drops a tenant's findings, because they may stem from deleted profiles, and reads the rest. */
   forget(tenant: string): void {
-    if (this.#reading === tenant) this.#reading = undefined;
-    if (this.#readings.delete(tenant)) this.#export();
+    if (this.#tenantBeingRead === tenant) this.#tenantBeingRead = undefined;
+    if (this.#byTenant.delete(tenant)) this.#export();
     this.reread(tenant);
   }
 
@@ -97,9 +97,9 @@ export class Reporter {
     const listed = await this.#api.attempt({}, listTenants, stop);
     const allTenants = listed && new Set(listed);
     const findings = await this.#readAll(listed ?? [], stop);
-    for (const [tenant, { confirmedMs }] of this.#readings) {
+    for (const [tenant, { confirmedMs }] of this.#byTenant) {
       const isTooOld = !findings.has(tenant) && clock.monotonicMs() - confirmedMs > GRACE_MS;
-      if (isTooOld || allTenants?.has(tenant) === false) this.#readings.delete(tenant);
+      if (isTooOld || allTenants?.has(tenant) === false) this.#byTenant.delete(tenant);
     }
     onReport({ findings, ...(allTenants && { allTenants }) });
   }
@@ -108,25 +108,25 @@ export class Reporter {
   async #readAll(tenants: readonly string[], stop: AbortSignal): Promise<Report["findings"]> {
     const current = new Set<string>();
     for (const tenant of tenants) {
-      const last = this.#readings.get(tenant);
+      const last = this.#byTenant.get(tenant);
       if (this.#outdated.delete(tenant) && last) last.isFinal = false;
-      this.#reading = tenant;
-      const reading = await this.#api.attempt({ tenant }, (signal) => this.#read(tenant, signal), stop);
-      if (reading === undefined || this.#reading !== tenant) continue;
-      this.#readings.set(tenant, { ...reading, confirmedMs: this.#deps.clock.monotonicMs() });
+      this.#tenantBeingRead = tenant;
+      const result = await this.#api.attempt({ tenant }, (signal) => this.#read(tenant, signal), stop);
+      if (result === undefined || this.#tenantBeingRead !== tenant) continue;
+      this.#byTenant.set(tenant, { ...result, confirmedMs: this.#deps.clock.monotonicMs() });
       current.add(tenant);
     }
-    // A deletion may have removed a reading while later tenants were read.
-    const readings = [...this.#readings].filter(([tenant]) => current.has(tenant));
-    return new Map(readings.map(([tenant, { findings }]) => [tenant, findings]));
+    // A deletion may have removed an entry while later tenants were read.
+    const entries = [...this.#byTenant].filter(([tenant]) => current.has(tenant));
+    return new Map(entries.map(([tenant, { findings }]) => [tenant, findings]));
   }
 
-  async #read(tenant: string, signal: AbortSignal): Promise<Omit<Reading, "confirmedMs">> {
+  async #read(tenant: string, signal: AbortSignal): Promise<Omit<TenantFindings, "confirmedMs">> {
     const idleMs = await this.#api.idleMs(tenant, signal);
     if (idleMs > Math.max(GRACE_MS, 2 * this.#intervalMs)) return { findings: [], isFinal: false };
     // Checks end one interval after the last profile. Once we have read their results, we need
     // not ask the bucket again, unless there is a finding that somebody may accept or take back.
-    const last = this.#readings.get(tenant);
+    const last = this.#byTenant.get(tenant);
     if (last?.isFinal && idleMs > 2 * this.#intervalMs) return last;
     const findings = await this.#api.lastingFindings(tenant, signal);
     return { findings, isFinal: findings.length === 0 && idleMs > this.#intervalMs };
@@ -134,7 +134,7 @@ export class Reporter {
 
   #export(): void {
     const largestFirst = (a: { value: number }, b: { value: number }): number => b.value - a.value;
-    const samples = [...this.#readings].flatMap(([tenant, { findings }]) =>
+    const samples = [...this.#byTenant].flatMap(([tenant, { findings }]) =>
       findings
         .filter(({ finding }) => !finding?.acceptance)
         .map(({ serviceName, profileTypeId, release, finding }) => ({

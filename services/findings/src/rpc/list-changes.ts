@@ -29,12 +29,12 @@ export async function listChanges(
   const focused = { totals, serviceName, scans: FOCUSED_SCANS };
   const fleet = { totals, serviceName, scans: FLEET_SCANS };
   const isNamed = serviceName !== "";
-  const first = await session.review(isNamed ? focused : fleet);
+  const first = await session.detectChanges(isNamed ? focused : fleet);
   if (request.skipChecks) return first.response;
   const { queryTimeoutMs, checkTimeMs } = findings.settings;
   const { response } =
     first.serviceCount <= MAX_FOCUSED_SERVICES
-      ? await session.complete(focused, isNamed ? first : await session.review(focused), {
+      ? await session.complete(focused, isNamed ? first : await session.detectChanges(focused), {
           timeMs: queryTimeoutMs,
           retriesFailed: true,
         })

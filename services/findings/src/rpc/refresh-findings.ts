@@ -4,17 +4,18 @@ import type {
   CheckCounts,
   FindingsCall,
   RefreshRequest,
-  Review,
+  DetectionResult,
 } from "@hearth/findings/service-contract";
 import { mapAhead } from "@hearth/runtime";
 
 import { CHECKS_PER_TENANT } from "../checks/check-runner.ts";
 import { CheckSession, type Findings, type SessionTask } from "../checks/check-session.ts";
-import { planReviews, RUNNING_MS, withRunningVersions } from "../checks/review-schedule.ts";
+import { dueServices, RUNNING_MS, withRunningVersions } from "../checks/detection-schedule.ts";
 
 /**
- * A review looks at a service's totals to find the regression checks that are due. A scan, which
- * seeks changes within a version, runs at each regular review, or every four hours with versions.
+ * Change detection looks at a service's totals to find the regression checks that are due. A scan,
+ * which seeks changes within a version, runs at each regular detection, or every four hours with
+ * versions.
  */
 const SCAN_INTERVALS = { scanIntervalMs: 25 * 60_000, versionedScanIntervalMs: 210 * 60_000 };
 const MAX_PROFILE_TYPES = 20;
@@ -63,9 +64,9 @@ async function refreshAll(
   const totals = await query.fetchTotals();
   if (totals.isEmpty) return NO_CHECKS;
   const session = await openSession(findings, call);
-  const review = await runChecks(session, { totals, serviceName: "" }, timeMs);
-  await session.save(review.regressions);
-  return countsOf(session, [review]);
+  const detection = await runChecks(session, { totals, serviceName: "" }, timeMs);
+  await session.save(detection.regressions);
+  return countsOf(session, [detection]);
 }
 
 async function refreshScheduled(
@@ -78,37 +79,40 @@ async function refreshScheduled(
   const lastSeen = await query.fetchLastSeen(RUNNING_MS);
   if (!range || lastSeen.size === 0) return NO_CHECKS;
   const session = await openSession(findings, call);
-  const noted = Array.from(lastSeen, ([serviceName, lastSeenMs]) => ({
+  const known = Array.from(lastSeen, ([serviceName, lastSeenMs]) => ({
     serviceName,
     lastSeenMs,
-    note: session.noteOn({ serviceName, profileTypeId }),
+    last: session.lastDetectionOf({ serviceName, profileTypeId }),
   }));
-  const services = await withRunningVersions(query, noted, range.endMs);
-  const due = planReviews(services, { nowMs: range.endMs, maxAgeMs });
+  const services = await withRunningVersions(query, known, range.endMs);
+  const due = dueServices(services, { nowMs: range.endMs, maxAgeMs });
   const endMs = clock.monotonicMs() + timeMs;
-  const reviews: Review[] = [];
-  const reviewing = mapAhead(due, CHECKS_PER_TENANT, async ({ serviceName, versions }) => {
+  const detections: DetectionResult[] = [];
+  const running = mapAhead(due, CHECKS_PER_TENANT, async ({ serviceName, versions }) => {
     if (clock.monotonicMs() >= endMs) return;
     const totals = await query.forService(serviceName).fetchTotals();
-    const review = await runChecks(
+    const detection = await runChecks(
       session,
       { totals, serviceName },
       Math.max(0, endMs - clock.monotonicMs()),
     );
-    reviews.push(review);
+    detections.push(detection);
     // The metadata still lists a service whose profiles were deleted. Its name must not be stored.
-    if (review.dueCount > 0 || review.serviceCount === 0) return;
-    const note = {
+    if (detection.dueCount > 0 || detection.serviceCount === 0) return;
+    const last = {
       reviewedMs: range.endMs,
       versions,
-      releaseMs: review.latestReleaseMs,
-      hasRegression: review.hasRegression,
+      releaseMs: detection.latestReleaseMs,
+      hasRegression: detection.hasRegression,
     };
-    session.addNote({ serviceName, profileTypeId }, range, note);
+    session.recordDetection({ serviceName, profileTypeId }, range, last);
   });
-  await Array.fromAsync(reviewing);
-  await session.save(reviews.flatMap(({ regressions }) => regressions));
-  return addCounts(countsOf(session, reviews), { ...NO_CHECKS, pendingChecks: due.length - reviews.length });
+  await Array.fromAsync(running);
+  await session.save(detections.flatMap(({ regressions }) => regressions));
+  return addCounts(countsOf(session, detections), {
+    ...NO_CHECKS,
+    pendingChecks: due.length - detections.length,
+  });
 }
 
 async function openSession(findings: Findings, call: FindingsCall): Promise<CheckSession> {
@@ -121,14 +125,14 @@ async function runChecks(
   session: CheckSession,
   input: Omit<SessionTask, "scans">,
   timeMs: number,
-): Promise<Review> {
+): Promise<DetectionResult> {
   const task = { ...input, scans: SCAN_INTERVALS };
-  return session.complete(task, await session.review(task), { timeMs, retriesFailed: false });
+  return session.complete(task, await session.detectChanges(task), { timeMs, retriesFailed: false });
 }
 
-function countsOf(session: CheckSession, reviews: readonly Review[]): CheckCounts {
-  const failedChecks = reviews.flatMap(({ due }) => due).filter((due) => session.hasFailed(due)).length;
-  const pendingChecks = reviews.reduce((sum, { dueCount }) => sum + dueCount, 0) - failedChecks;
+function countsOf(session: CheckSession, detections: readonly DetectionResult[]): CheckCounts {
+  const failedChecks = detections.flatMap(({ due }) => due).filter((due) => session.hasFailed(due)).length;
+  const pendingChecks = detections.reduce((sum, { dueCount }) => sum + dueCount, 0) - failedChecks;
   return { completedChecks: session.completedCount, pendingChecks, failedChecks };
 }
 

@@ -10,10 +10,10 @@ import {
   chooseSidesOf,
   hashVersions,
   measurePair,
-  review,
+  detectChanges,
   scanAggregates,
 } from "./findings/findings-responses.ts";
-import type { ReviewTask } from "./findings/findings-task.ts";
+import type { DetectionTask } from "./findings/findings-task.ts";
 import { locatePeakIn } from "./usage/locate-peak.ts";
 
 interface AnalysisCall {
@@ -30,8 +30,8 @@ export const analyze = workerTask(({ task, format, maxBytes }: AnalysisCall) => 
   return transferring(bytes, [bytes.buffer]);
 });
 
-export const reviewChanges = workerTask(({ task, maxBytes }: { task: ReviewTask; maxBytes: number }) => {
-  const result = review(task, new ResponseLimit(maxBytes));
+export const detect = workerTask(({ task, maxBytes }: { task: DetectionTask; maxBytes: number }) => {
+  const result = detectChanges(task, new ResponseLimit(maxBytes));
   return transferring(result, [result.response.buffer]);
 });
 

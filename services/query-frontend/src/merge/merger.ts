@@ -21,8 +21,8 @@ import type { Overlap } from "./overlaps/find-overlaps.ts";
 import { analysisBuffers, type AnalysisTask, functionBuffers } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
 import type { ChosenSides, Finding, LocatedPeak, Scan } from "@hearth/findings";
-import type { Review } from "@hearth/findings/service-contract";
-import type { MeasureTask, ScanTask, SidesTask, ReviewTask } from "./findings/findings-task.ts";
+import type { DetectionResult } from "@hearth/findings/service-contract";
+import type { MeasureTask, ScanTask, SidesTask, DetectionTask } from "./findings/findings-task.ts";
 import type { EncodedLabelSets } from "./labels/label-sets-response.ts";
 import { mergeNeed } from "./merge-need.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
@@ -193,11 +193,13 @@ export class Merger implements AsyncDisposable {
     );
   }
 
-  /** Reviews the totals of services. They are copied, because a call may review them again. */
-  review(task: ReviewTask, call: MergeCall): Promise<Review> {
+  /**
+   * Detects changes in the totals of services. They are copied, because a call may use them again.
+   */
+  detectChanges(task: DetectionTask, call: MergeCall): Promise<DetectionResult> {
     const input = { task, maxBytes: this.#settings.maxResponseBytes };
     return this.#analyze(task.usage.reports, call, (signal, share) =>
-      this.#analysisPool.run("reviewChanges", input, [], signal, share),
+      this.#analysisPool.run("detect", input, [], signal, share),
     );
   }
 

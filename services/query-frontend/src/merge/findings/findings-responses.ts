@@ -16,7 +16,7 @@ import {
   type ServiceAndType,
 } from "@hearth/findings";
 import { encodeRecord, recordId } from "@hearth/findings/encode-record";
-import type { Review } from "@hearth/findings/service-contract";
+import type { DetectionResult } from "@hearth/findings/service-contract";
 import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 
@@ -25,7 +25,7 @@ import { encodeResult } from "../../encode-result.ts";
 import { decodeAggregates } from "../aggregates/decode-aggregates.ts";
 import { decodeComparison } from "../aggregates/decode-comparison.ts";
 import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
-import type { MeasureTask, ReviewTask, ScanTask, SidesTask } from "./findings-task.ts";
+import type { MeasureTask, DetectionTask, ScanTask, SidesTask } from "./findings-task.ts";
 import type { EncodedLabelSets } from "../labels/label-sets-response.ts";
 import { reportedLabelSets } from "../labels/label-sets.ts";
 
@@ -33,7 +33,7 @@ import { reportedLabelSets } from "../labels/label-sets.ts";
 const MAX_DUE_CHECKS = 1000;
 
 /** Reports on services from their totals and known results, and lists the checks that are due. */
-export function review(task: ReviewTask, limit: ResponseLimit): Review {
+export function detectChanges(task: DetectionTask, limit: ResponseLimit): DetectionResult {
   const { usage, options, records: known, ownCode, format } = task;
   const byService = Map.groupBy(known, ({ serviceName }) => serviceName);
   const recordsOf = ({ serviceName, profileTypeId }: ServiceAndType): CheckRecord[] =>
@@ -73,7 +73,7 @@ export function review(task: ReviewTask, limit: ResponseLimit): Review {
   };
 }
 
-function shownLevels({ shown, options }: ReviewTask): ((subject: ServiceAndType) => number) | undefined {
+function shownLevels({ shown, options }: DetectionTask): ((subject: ServiceAndType) => number) | undefined {
   if (!shown) return undefined;
   const parts = Map.groupBy(
     decodeUsage(shown).groups,
@@ -89,7 +89,7 @@ function shownLevels({ shown, options }: ReviewTask): ((subject: ServiceAndType)
 /** Marking the releases that users accepted reorders the services, so we cut the list after it. */
 function responseOf(
   report: ChangeReport,
-  { options, records: known, acceptances }: ReviewTask,
+  { options, records: known, acceptances }: DetectionTask,
 ): ChangeReport {
   const services = markAccepted(report.services, acceptances).slice(0, options.maxServices || Infinity);
   if (options.serviceName === "") return { ...report, services };
@@ -139,7 +139,7 @@ export function scanAggregates({ scan, aggregates, ...options }: ScanTask): Scan
 }
 
 /** A regression is stored for longer than its check, so it supplies the check once that is gone. */
-function withTheirChecks(known: ReviewTask["records"], ownCode: string): CheckRecord[] {
+function withTheirChecks(known: DetectionTask["records"], ownCode: string): CheckRecord[] {
   const records = known.map(({ json }) => JSON.parse(json) as CheckRecord);
   const kept = new Set(records.filter(({ type }) => type !== "regression").map(recordId));
   const checks = records.flatMap((record, i) =>

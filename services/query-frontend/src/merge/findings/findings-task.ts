@@ -9,7 +9,7 @@ import type { ComparisonInputs } from "../aggregates/decode-comparison.ts";
 import type { UsageReports } from "../usage/decode-usage.ts";
 
 /** Plans the regression checks of all services, and reports the results that are known. */
-export interface ReviewTask extends KnownResults {
+export interface DetectionTask extends KnownResults {
   readonly usage: UsageReports;
   /** The totals over time of exactly the requested range, by service and profile type. */
   readonly shown?: UsageReports & { readonly divisorMs: number };

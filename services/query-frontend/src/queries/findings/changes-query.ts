@@ -15,7 +15,7 @@ import type { QueryRange } from "../../request/time-range.ts";
 import { SourcePreference } from "../../source-preference.ts";
 import { fetchSeries } from "../labels/label-queries.ts";
 import { fetchUsage, gridOver, halfOpenRange, type UsageQuery } from "../usage/usage-query.ts";
-import type { ReviewTask } from "../../merge/findings/findings-task.ts";
+import type { DetectionTask } from "../../merge/findings/findings-task.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import { fetchRateDuration, withTimeWeights } from "../usage/weighting.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
@@ -31,7 +31,7 @@ interface Plan {
   readonly query: UsageQuery;
   /** Measures the mean usage of exactly the requested period, as all UI pages do. */
   readonly shownQuery: UsageQuery;
-  readonly options: Omit<ReviewTask["options"], keyof ScanIntervals>;
+  readonly options: Omit<DetectionTask["options"], keyof ScanIntervals>;
 }
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
@@ -134,8 +134,11 @@ class PlannedChanges implements ChangesQuery {
       : { usage: await fetchUsage(frontend, query, call) };
     return {
       isEmpty: totals.usage.reports.length === 0,
-      review: (known, scans) =>
-        frontend.merger.review({ ...totals, ...known, options: { ...options, ...scans }, format }, call),
+      detectChanges: (known, scans) =>
+        frontend.merger.detectChanges(
+          { ...totals, ...known, options: { ...options, ...scans }, format },
+          call,
+        ),
     };
   }
 
@@ -177,7 +180,7 @@ class PlannedChanges implements ChangesQuery {
     return this.#frontend.merger.versions(await fetchSeries(this.#frontend, query, this.#call), this.#call);
   }
 
-  async #fetchForResponse(): Promise<Pick<ReviewTask, "usage" | "shown" | "replaced">> {
+  async #fetchForResponse(): Promise<Pick<DetectionTask, "usage" | "shown" | "replaced">> {
     const [frontend, call, { query, shownQuery, options }] = [this.#frontend, this.#call, this.#plan];
     frontend.merger.warmUpAnalysis();
     const sources = new SourcePreference(options.serviceName, { searchesOnce: true });

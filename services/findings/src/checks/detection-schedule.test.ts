@@ -1,12 +1,12 @@
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
-import { planReviews, type ReviewNote } from "./review-schedule.ts";
+import { dueServices, type LastDetection } from "./detection-schedule.ts";
 
 const START_MS = 1_772_445_600_000;
 
-/** Refreshes every five minutes, and returns the minutes at which the service is reviewed. */
-function reviewMinutes(
+/** Refreshes every five minutes, and returns the minutes at which the service is examined. */
+function detectionMinutes(
   serviceName: string,
   {
     minutes,
@@ -14,23 +14,23 @@ function reviewMinutes(
     releaseMinute = Infinity,
   }: { minutes: number; maxAgeMs: number; releaseMinute?: number },
 ): number[] {
-  const reviewed = [];
-  let note: ReviewNote | undefined;
+  const examined = [];
+  let last: LastDetection | undefined;
   for (let minute = 0; minute <= minutes; minute += 5) {
     const nowMs = START_MS + minute * MINUTE_MS;
     const [versions, releaseMs] =
       minute < releaseMinute ? ["1", 0] : ["2", START_MS + releaseMinute * MINUTE_MS];
-    if (planReviews([{ serviceName, versions, note }], { nowMs, maxAgeMs }).length === 0) continue;
-    note = { reviewedMs: nowMs, versions, releaseMs };
-    reviewed.push(minute);
+    if (dueServices([{ serviceName, versions, last }], { nowMs, maxAgeMs }).length === 0) continue;
+    last = { reviewedMs: nowMs, versions, releaseMs };
+    examined.push(minute);
   }
-  return reviewed;
+  return examined;
 }
 
-describe("planReviews", () => {
-  it("reviews steady services at once, and then once per period, at different times", () => {
+describe("dueServices", () => {
+  it("detections steady services at once, and then once per period, at different times", () => {
     const firstTurns = Array.from({ length: 100 }, (_, i) => {
-      const [first, turn = 0, ...later] = reviewMinutes(`service-${i}`, {
+      const [first, turn = 0, ...later] = detectionMinutes(`service-${i}`, {
         minutes: 180,
         maxAgeMs: 60 * MINUTE_MS,
       });
@@ -40,19 +40,19 @@ describe("planReviews", () => {
     expect(new Set(firstTurns).size).toBe(12);
   });
 
-  it("reviews a release in the next refresh, and whenever its comparison has grown", () => {
-    const minutes = reviewMinutes("shop", { minutes: 600, maxAgeMs: 2 ** 50, releaseMinute: 99 });
+  it("detections a release in the next refresh, and whenever its comparison has grown", () => {
+    const minutes = detectionMinutes("shop", { minutes: 600, maxAgeMs: 2 ** 50, releaseMinute: 99 });
     expect(minutes).toEqual([0, 100, 105, 110, 115, 125, 145, 165, 225, 345]);
   });
 
   it("gives a service with a regression twice as many turns", () => {
-    const note = { reviewedMs: START_MS - 60 * MINUTE_MS, versions: "1", releaseMs: 0 };
+    const last = { reviewedMs: START_MS - 60 * MINUTE_MS, versions: "1", releaseMs: 0 };
     const dueCount = (hasRegression: boolean): number =>
-      planReviews(
+      dueServices(
         Array.from({ length: 100 }, (_, i) => ({
           serviceName: `service-${i}`,
           versions: "1",
-          note: { ...note, hasRegression },
+          last: { ...last, hasRegression },
         })),
         { nowMs: START_MS, maxAgeMs: 120 * MINUTE_MS },
       ).length;
@@ -64,7 +64,7 @@ describe("planReviews", () => {
     const service = (serviceName: string, versions: string, waitedMinutes: number) => ({
       serviceName,
       versions,
-      note: { reviewedMs: START_MS - waitedMinutes * MINUTE_MS, versions: "1", releaseMs: 0 },
+      last: { reviewedMs: START_MS - waitedMinutes * MINUTE_MS, versions: "1", releaseMs: 0 },
     });
     const services = [
       service("short", "1", 61),
@@ -72,7 +72,7 @@ describe("planReviews", () => {
       service("news", "2", 0),
       service("fresh", "1", 0),
     ];
-    const planned = planReviews(services, { nowMs: START_MS, maxAgeMs: 60 * MINUTE_MS });
+    const planned = dueServices(services, { nowMs: START_MS, maxAgeMs: 60 * MINUTE_MS });
     expect(planned.map(({ serviceName }) => serviceName)).toEqual(["news", "long", "short"]);
   });
 });
@@ -80,8 +80,8 @@ describe("planReviews", () => {
 it.each([
   [1_999, 0],
   [2_000, 1],
-])("reviews a service out of turn once its incomplete check is due: at %i", (nowMs, count) => {
-  const note = { reviewedMs: 1_000, versions: "", releaseMs: 0, repeatMs: 2_000 };
-  const services = [{ serviceName: "shop", versions: "", note }];
-  expect(planReviews(services, { nowMs, maxAgeMs: 1e12 })).toHaveLength(count);
+])("detections a service out of turn once its incomplete check is due: at %i", (nowMs, count) => {
+  const last = { reviewedMs: 1_000, versions: "", releaseMs: 0, repeatMs: 2_000 };
+  const services = [{ serviceName: "shop", versions: "", last }];
+  expect(dueServices(services, { nowMs, maxAgeMs: 1e12 })).toHaveLength(count);
 });

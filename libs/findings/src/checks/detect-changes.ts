@@ -31,7 +31,7 @@ import { planRelease, planStep, type Step } from "./plan-comparisons.ts";
 import { planScans, type ScanIntervals } from "./scans.ts";
 import { countIn, levelsIn, type ServiceHistory } from "./service-history.ts";
 
-export interface ServiceReview {
+export interface WorkloadChanges {
   /** The lasting changes, in no particular order. */
   readonly events: readonly ChangeEvent[];
   readonly releases: readonly Release[];
@@ -55,15 +55,15 @@ interface Candidate {
 const SEEN_PRECISION_MS = 15 * MINUTE_MS;
 
 /**
- * Reviews one service, and leaves the checks that are due in `planner`.
+ * Detects the changes of one workload, and adds the checks that are due to `planner`.
  *
  * @param totals - the lasting changes of the totals, oldest first.
  */
-export function reviewService(
+export function detectWorkloadChanges(
   planner: CheckPlanner,
   totals: readonly ChangeEvent[],
   options: ScanIntervals & DriftOptions,
-): ServiceReview {
+): WorkloadChanges {
   const { history } = planner;
   const isScanned = history.betweenReleases !== "nothing";
   const changePoints = isScanned ? planScans(planner, options) : new Map<string, ChangePoint[]>();
@@ -180,15 +180,15 @@ function driftOf(
   const { isGauge, profileTypeId } = planner.history;
   if (isGauge || isWaiting(profileTypeId))
     return { plan: undefined, releaseHistory: undefined, acceptedMs: 0 };
-  const review = planDrift(
+  const detection = planDrift(
     planner,
     released.flatMap(({ check }) => check ?? []),
     options,
   );
-  if ([...released, ...stepped].every(({ finding }) => finding)) return review;
+  if ([...released, ...stepped].every(({ finding }) => finding)) return detection;
   // A change that has yet to be checked may explain the difference.
   return {
-    ...review,
+    ...detection,
     plan: undefined,
     releaseHistory: planner.records.find((record) => record.type === "lineage"),
   };

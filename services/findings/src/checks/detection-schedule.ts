@@ -1,0 +1,99 @@
+/*
+ * Change detection reads six hours of a service's totals, to find the regression checks that are
+ * due. That is too costly to do for all services every few minutes. A refresh therefore reads only
+ * the versions of the latest profiles, and examines a service if these have changed, if a recent
+ * release must be compared again, or if its regular interval has passed. Each service's last
+ * detection is stored with the findings, so that all processes follow one schedule. Whatever
+ * invalidates a service's checks, such as a deletion, removes that record too.
+ */
+import { crc32 } from "node:zlib";
+import type { ChangesQuery } from "@hearth/findings/service-contract";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
+
+export interface LastDetection {
+  /** The end of the time range that was examined. Stored records have it under this name. */
+  readonly reviewedMs: number;
+  /**
+   * A hash of the versions that were running. If the service had no recent profiles, this is the
+   * time of its last one, so that profiles that arrive with a long delay count as a change too.
+   */
+  readonly versions: string;
+  /** When the service's latest release was last rolled out further, or 0. */
+  readonly releaseMs: number;
+  /** The time at which a check that read incomplete data is due again, if there was one. */
+  readonly repeatMs?: number;
+  /** Whether a regression still lasted. Its service is then examined twice as often. */
+  readonly hasRegression?: boolean;
+}
+
+export interface ScheduledService {
+  readonly serviceName: string;
+  /** Like {@link LastDetection.versions}, for the present. */
+  readonly versions: string;
+  readonly last: LastDetection | undefined;
+}
+
+/** By the time that a version has been silent for this long, a detection takes it for stopped. */
+export const RUNNING_MS = 5 * MINUTE_MS;
+/** Most services send several profiles within this time, and it is far cheaper to read. */
+const NEWEST_MS = MINUTE_MS;
+/**
+ * A release is examined when it reaches these ages, at which its comparison is repeated. They allow
+ * for the delay of uploads, and the first verdict gets several tries.
+ */
+const RELEASE_AGES_MS = [5, 10, 12, 15, 22, 42, 62, 122, 242].map((minutes) => minutes * MINUTE_MS);
+
+/**
+ * Returns the services to examine now. Those that have changed come first, and then the longest
+ * overdue.
+ */
+export function dueServices(
+  services: readonly ScheduledService[],
+  { nowMs, maxAgeMs }: { readonly nowMs: number; readonly maxAgeMs: number },
+): ScheduledService[] {
+  const hasChanged = ({ versions, last }: ScheduledService): boolean =>
+    last !== undefined &&
+    (versions !== last.versions ||
+      RELEASE_AGES_MS.some(
+        (ageMs) => last.reviewedMs < last.releaseMs + ageMs && last.releaseMs + ageMs <= nowMs,
+      ));
+  const isRegularlyDue = ({ serviceName, last }: ScheduledService): boolean => {
+    const periodMs = last?.hasRegression ? maxAgeMs / 2 : maxAgeMs;
+    // Each service has its own phase, so that the detections are spread over the refreshes.
+    const periodAt = (timeMs: number): number => Math.floor(timeMs / periodMs + crc32(serviceName) / 2 ** 32);
+    return (
+      last === undefined ||
+      periodAt(nowMs) !== periodAt(last.reviewedMs) ||
+      nowMs >= (last.repeatMs ?? Infinity)
+    );
+  };
+  const reviewedMs = ({ last }: ScheduledService): number => last?.reviewedMs ?? 0;
+  return services
+    .filter((service) => hasChanged(service) || isRegularlyDue(service))
+    .sort((a, b) => Number(hasChanged(b)) - Number(hasChanged(a)) || reviewedMs(a) - reviewedMs(b));
+}
+
+/**
+ * Finds out which versions the services run. If the newest profiles have the versions of a
+ * service's last detection, nothing has happened. Only the other services need a longer look.
+ */
+export async function withRunningVersions(
+  query: ChangesQuery,
+  services: readonly (Omit<ScheduledService, "versions"> & { readonly lastSeenMs: number })[],
+  nowMs: number,
+): Promise<ScheduledService[]> {
+  const running = await query.fetchVersions(NEWEST_MS);
+  const unsure = services
+    .filter(({ lastSeenMs }) => lastSeenMs >= nowMs - RUNNING_MS)
+    .filter(({ serviceName, last }) => !last || running.get(serviceName) !== last.versions)
+    .map(({ serviceName }) => serviceName);
+  if (unsure.length > 0) {
+    const confirmed = await query.fetchVersions(RUNNING_MS, unsure);
+    for (const [serviceName, versions] of confirmed) running.set(serviceName, versions);
+  }
+  return services.map(({ serviceName, last, lastSeenMs }) => ({
+    serviceName,
+    last,
+    versions: running.get(serviceName) ?? String(lastSeenMs),
+  }));
+}

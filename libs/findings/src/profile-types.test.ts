@@ -2,7 +2,7 @@ import { isWaiting } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
 
 import { blamesCollector, withAllocator } from "./allocator.ts";
-import { mergeByCause, type ShownRegression } from "./checks/same-cause.ts";
+import { mergeByCause, type ListedRegression } from "./checks/same-cause.ts";
 import { type Finding, type FindingCause, NO_SAMPLES } from "./index.ts";
 import {
   CPU,
@@ -24,13 +24,13 @@ function slower(functionName: string, change = 0.3): Finding {
   return { ...NO_SAMPLES, ...estimate, verdict: "slower", summary: `${functionName}.`, causes };
 }
 
-function found(profileTypeId: string, functionName: string, change = 0.3, version = "2"): ShownRegression {
+function found(profileTypeId: string, functionName: string, change = 0.3, version = "2"): ListedRegression {
   const release = { label: "version", version, previousVersion: "1", timeMs: 0 };
   const finding = slower(functionName, change);
   return { serviceName: "shop", profileTypeId, timeMs: 0, release, finding, isOver: false };
 }
 
-function withCause(shown: ShownRegression, fields: Partial<FindingCause>): ShownRegression {
+function withCause(shown: ListedRegression, fields: Partial<FindingCause>): ListedRegression {
   const causes = shown.finding.causes.map((cause) => ({ ...cause, ...fields }));
   return { ...shown, finding: { ...shown.finding, causes } };
 }

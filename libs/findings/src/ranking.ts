@@ -2,7 +2,10 @@ import type { ServiceChanges } from "./changes/change-report.ts";
 
 type Ranked = Pick<ServiceChanges, "level" | "activeMs" | "previousLevel">;
 
-/** A host's many small processes come and go. Below this share of all usage, that is not news. */
+/**
+ * A host's many small processes come and go. Below this share of all usage, that is not worth
+ * reporting.
+ */
 const MIN_NOTABLE_SHARE = 0.01;
 
 /** Returns a test of whether a service is large enough for its changes to lead a list. */

@@ -17,8 +17,8 @@ export interface ReleaseSources {
 
 /**
  * Lists the last releases of a service, newest first. The totals show only those of a few hours, so
- * the kept checks supply the earlier ones. A release that leaks is not called unchanged because its
- * CPU time is: a regression in another profile type replaces a harmless verdict.
+ * the stored checks supply the earlier ones. A release that leaks is not called unchanged because
+ * its CPU time is: a regression in another profile type replaces a harmless verdict.
  */
 export function recentReleases(
   service: ServiceChanges,

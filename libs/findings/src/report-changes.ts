@@ -52,7 +52,7 @@ export interface ChangeOptions extends ScanIntervals, DriftOptions {
   /** Whether heaps are listed like CPU time. Otherwise, they are listed only with a regression. */
   readonly listsHeaps?: boolean;
   /** Gives a service's level as other UI pages show it. The default is its mean while it ran. */
-  readonly shownLevelOf?: ((subject: ServiceAndType) => number) | undefined;
+  readonly displayedLevelOf?: ((subject: ServiceAndType) => number) | undefined;
 }
 
 export interface DetectedChanges {
@@ -67,7 +67,7 @@ export interface DetectedChanges {
   readonly latestReleaseMs: number;
 }
 
-/** Returns what is kept about a service. */
+/** Returns what is stored about a service. */
 export type KnownChecks = (subject: ServiceAndType) => readonly CheckRecord[];
 
 interface Service extends Usage, ServiceAndType {
@@ -104,15 +104,15 @@ export function reportChanges(
   const fleets = Array.from(byKind, ([kind, own]) => ({ kind, ...detectInFleet(own, kind, options, known) }));
   const isMain = (kind: CheckedKind | undefined): boolean => kind === undefined || kind === CPU_TIME;
   const ratio = fleets.find(({ kind }) => isMain(kind))?.ratio;
-  const detections = fleets.flatMap((fleet) => fleet.detections);
+  const results = fleets.flatMap((fleet) => fleet.results);
   const orderOf = ({ profileTypeId }: ServiceAndType): number =>
     isMain(kindOf(profileTypeId)) ? -1 : CHECKED_KINDS.indexOf(kindOf(profileTypeId)!);
-  const isNotable = notability(detections.filter(({ kind }) => isMain(kind)).map(({ changes }) => changes));
+  const isNotable = notability(results.filter(({ kind }) => isMain(kind)).map(({ changes }) => changes));
   const leadOf = (service: ServiceChanges): ChangeEvent | undefined =>
     isNotable(service) || isRegression(service.events[0]?.finding) ? service.events[0] : undefined;
-  const services = withOneFindingPerCause(detections.map(({ changes }) => changes))
+  const services = withOneFindingPerCause(results.map(({ changes }) => changes))
     .flatMap((changes, i) => {
-      const { kind } = detections[i]!;
+      const { kind } = results[i]!;
       if (isMain(kind) || (kind === HEAP && options.listsHeaps)) return changes;
       const events = changes.events.filter(({ finding }) => isRegression(finding));
       return events.length > 0 ? { ...changes, events } : [];
@@ -123,8 +123,8 @@ export function reportChanges(
         b.level - a.level ||
         compareText(a.serviceName, b.serviceName),
     );
-  const due = detections
-    .flatMap((detection) => detection.due)
+  const due = results
+    .flatMap((result) => result.due)
     .sort((a, b) => a.priority - b.priority || b.check.timeMs - a.check.timeMs);
   const report = {
     services: services.slice(0, options.maxServices || Infinity),
@@ -134,12 +134,12 @@ export function reportChanges(
     stepMs: grid.stepMs * Math.ceil(periodSteps / MAX_POINTS),
     pendingChecks: due.length,
   };
-  const regressions = detections.map(({ changes: { serviceName, profileTypeId }, regressions: records }) => ({
+  const regressions = results.map(({ changes: { serviceName, profileTypeId }, regressions: records }) => ({
     serviceName,
     profileTypeId,
     records,
   }));
-  const latestReleaseMs = detections.reduce(
+  const latestReleaseMs = results.reduce(
     (latest, { latestRolloutMs }) => Math.max(latest, latestRolloutMs),
     0,
   );
@@ -154,12 +154,12 @@ function withOneFindingPerCause(services: readonly ServiceChanges[]): ServiceCha
       ),
     ),
   );
-  const shown = (event: ChangeEvent): ChangeEvent | [] => {
+  const displayed = (event: ChangeEvent): ChangeEvent | [] => {
     if (!isRegression(event.finding)) return event;
     const finding = merged.get(event.finding!);
     return finding ? { ...event, finding } : [];
   };
-  return services.map((changes) => ({ ...changes, events: changes.events.flatMap(shown) }));
+  return services.map((changes) => ({ ...changes, events: changes.events.flatMap(displayed) }));
 }
 
 function typeOf({ labels }: LabeledUsage, { profileTypeId }: ChangeOptions): string {
@@ -187,7 +187,7 @@ function detectInFleet(
     level > 0 && previousLevel ? level / previousLevel : [],
   );
   const ratio = ratios.length >= MIN_FLEET_SIZE ? median(ratios) : undefined;
-  const detections = fleet
+  const results = fleet
     .filter(({ lastMs }) => lastMs >= periodStartMs(options, 2))
     .filter(({ serviceName }) => options.serviceName === "" || serviceName === options.serviceName)
     .map((service) => {
@@ -200,7 +200,7 @@ function detectInFleet(
       const changes: ServiceChanges = {
         serviceName: service.serviceName,
         profileTypeId: service.profileTypeId,
-        level: options.shownLevelOf?.(service) ?? service.level,
+        level: options.displayedLevelOf?.(service) ?? service.level,
         activeMs: service.activeMs,
         ...periodChanges(service, ratio ?? 1),
         ...history,
@@ -211,7 +211,7 @@ function detectInFleet(
       };
       return { kind, changes, due, regressions, latestRolloutMs };
     });
-  return { detections, ratio };
+  return { results, ratio };
 }
 
 function versionsOf({ usages }: Service): string[] {
@@ -283,23 +283,22 @@ function historyOf(
   records: readonly CheckRecord[],
 ) {
   const workloads = workloadsOf(service.usages);
-  const detections = workloads.map((workload) => {
+  const results = workloads.map((workload) => {
     const own =
       workloads.length > 1 ? { ...service, ...measure(workload.usages, service, options) } : service;
     const known = records.filter((record) => isAbout(workload, record));
     return detectInWorkload({ ...own, workload }, trend, options, known);
   });
-  // A spike has no finding that could name a workload, so it is evaluated against the whole
-  // service.
+  // A spike has no finding that could name a workload, so we look at the whole service.
   const totals =
-    detections.length > 1
+    results.length > 1
       ? trend && movesOfTotals(timelineOf(service, trend, options.grid), [], options)
-      : detections[0]!.totals;
+      : results[0]!.totals;
   // Lasting changes from the previous period are included, because they explain why the two periods
   // differ. Spikes are included only from the current period.
   const events = [
-    ...detections
-      .flatMap((detection) => detection.events)
+    ...results
+      .flatMap((result) => result.events)
       .filter((event) => event.after.startMs > periodStartMs(options, 2) && !isOnlySpike(event, totals)),
     ...(totals?.spikes ?? []).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
   ];
@@ -309,15 +308,15 @@ function historyOf(
     .filter((record) => !workloads.some((workload) => isAbout(workload, record)));
   return {
     events: events.sort((a, b) => byImportance(a, b)),
-    releases: detections
-      .flatMap((detection) => detection.releases)
+    releases: results
+      .flatMap((result) => result.releases)
       .filter(({ timeMs }) => timeMs >= periodStartMs(options, 2))
       .sort((a, b) => a.timeMs - b.timeMs),
     hasRecurringSpikes: totals?.hasRecurringSpikes ?? false,
-    versionLabel: detections.find(({ versionLabel }) => versionLabel)?.versionLabel ?? "",
-    due: detections.flatMap((detection) => detection.due),
-    latestRolloutMs: Math.max(...detections.map((detection) => detection.latestRolloutMs)),
-    regressions: [...detections.flatMap((detection) => detection.regressions), ...ofStopped],
+    versionLabel: results.find(({ versionLabel }) => versionLabel)?.versionLabel ?? "",
+    due: results.flatMap((result) => result.due),
+    latestRolloutMs: Math.max(...results.map((result) => result.latestRolloutMs)),
+    regressions: [...results.flatMap((result) => result.regressions), ...ofStopped],
   };
 }
 
@@ -347,12 +346,12 @@ function detectInWorkload(
     },
     records,
   );
-  const detection = detectWorkloadChanges(planner, totals?.steps ?? [], options);
-  const regressions = detection.regressions.map((each) => ({
+  const result = detectWorkloadChanges(planner, totals?.steps ?? [], options);
+  const regressions = result.regressions.map((each) => ({
     ...each,
     ...(workload.id && { program: workload.id }),
   }));
-  return { ...detection, regressions, totals, versionLabel: versions.label, due: planner.due };
+  return { ...result, regressions, totals, versionLabel: versions.label, due: planner.due };
 }
 
 function movesOfTotals(line: Timeline, rollouts: readonly Rollout[], { grid, periodSteps }: ChangeOptions) {

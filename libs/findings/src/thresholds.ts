@@ -104,16 +104,10 @@ export const MIN_COMMON_BUCKETS = 0.8;
 /** Inside a cost center, a function with less than this share of the change is not worth naming. */
 export const MIN_SHARE_OF_CHANGE = 1 / 10;
 
-/**
- * The functions found inside a cost center are named instead of it if they have this share of its
- * gain.
- */
+/** Functions inside a cost center are named instead of it if they have this share of its gain. */
 export const MIN_EXPLAINED_GAIN = 1 / 3;
 
-/**
- * The search inside a cost center ends once this share of the gain is found. The rest is mostly
- * noise.
- */
+/** The search inside a cost center ends at this share of the gain. The rest is mostly noise. */
 export const ENOUGH_EXPLAINED_GAIN = 2 / 3;
 
 /** A function stands out from its surroundings at this `z`. It is picked from only a few. */
@@ -171,7 +165,7 @@ export const MIN_WHOLE_SHARE = 0.75;
 /** If this share of a side has no names, too little can be matched with the other side. */
 export const MIN_UNNAMED_SHARE = 0.5;
 
-/** The same holds for minified names. Fewer suffice, because they also match by accident. */
+/** A smaller share of minified names prevents a verdict, because they also match by accident. */
 export const MIN_MINIFIED_SHARE = 1 / 3;
 
 /** If this share of the frames is spelled differently, the runtime has changed their names. */
@@ -231,7 +225,9 @@ export const MIN_FULL_TRAFFIC = 0.8;
 
 // Step 3: follow the release.
 
-/** A new stage of a rollout begins once its share of the work has doubled, or gained this much. */
+/**
+ * A further stage of a rollout begins once its share of the work has doubled, or gained this much.
+ */
 export const STAGE_GAIN = 0.15;
 
 /** A stage needs at least this share of the work, because smaller shares double by chance. */

@@ -89,7 +89,7 @@ export class CheckedService {
     this.#profileTypeId = profileTypeId;
   }
 
-  /** Detections the 360 steps before a minute, without running any checks. */
+  /** Examines the 360 steps before a minute, without running any checks. */
   detectChanges(endMinute: number, stepMinutes = 1, options: Partial<ChangeOptions> = {}): DetectedChanges {
     const endMs = START_MS + endMinute * MINUTE_MS;
     const stepMs = stepMinutes * MINUTE_MS;
@@ -112,7 +112,7 @@ export class CheckedService {
     return reportChanges(usages, all, () => this.#records);
   }
 
-  /** Detections and runs checks until none is due, and keeps the regressions. */
+  /** Detects changes and runs checks until none is due, and keeps the regressions. */
   refresh(endMinute: number, stepMinutes = 1): DetectedChanges {
     for (let round = 0; round < 6; round++) {
       const detection = this.detectChanges(endMinute, stepMinutes);

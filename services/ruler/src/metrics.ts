@@ -18,7 +18,7 @@ export function rulerMetrics(registry: MetricRegistry) {
     sentSamples: counter("ruler_sent_samples_total", "Samples that the receiver has accepted."),
     missedWindows: counter(
       "ruler_missed_windows_total",
-      "Windows of recording rules that were given up, by reason: too_old, rejected by the receiver, or invalid, as when a rule exceeds a limit.",
+      "Windows of recording rules that were skipped, by reason: too_old, rejected by the receiver, or invalid, as when a rule exceeds a limit.",
       ["reason"],
     ),
     lateWindows: counter(

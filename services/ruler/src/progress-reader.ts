@@ -26,7 +26,7 @@ const WARNING_MS = 60 * 60_000;
 /** A rule counts as behind if its next evaluation has been due for this many intervals. */
 const BEHIND_INTERVALS = 2;
 
-/** Answers questions about a tenant's rules from the progress that the rulers have stored. */
+/** Reports on a tenant's rules from the progress that the rulers have stored. */
 export class ProgressReader {
   readonly #settings: Settings;
   readonly #deps: ProgressReaderDeps;

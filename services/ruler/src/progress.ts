@@ -34,7 +34,7 @@ const watchedSchema = z.object({
 
 const ruleSchema = z.object({
   id: z.string(),
-  /** Everything before this time has been evaluated or given up. It is the time of `samples`. */
+  /** Everything before this time has been evaluated or skipped. It is the time of `samples`. */
   endMs: z.number(),
   samples: z.array(sampleSchema),
   /** True while the receiver has not acknowledged `samples`. */
@@ -145,11 +145,11 @@ export function oldestEndMs(timing: Timing): number {
 }
 
 /**
- * Makes the progress list exactly the rules in `ids`, and gives up the windows that are too old. A
- * new rule starts with the newest window that is due, and so does one that is far in the future.
+ * Makes the progress list exactly the rules in `ids`, and skips the windows that are too old. A new
+ * rule starts with the newest window that is due, and so does one that is far in the future.
  *
  * @returns the new progress, which is `before` itself if nothing changes, and the number of windows
- *   that were given up.
+ *   that were skipped.
  */
 export function reconcile(
   before: Progress,

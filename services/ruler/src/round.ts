@@ -40,9 +40,9 @@ export interface RoundResult {
   /**
    * - `done`: nothing more can be done until the next window is due.
    * - `paused`: the round has used up its time, and work may be left.
-   * - `overtaken`: another ruler has stored progress in the meantime.
+   * - `conflict`: another ruler has stored progress in the meantime.
    */
-  readonly end: "done" | "paused" | "overtaken";
+  readonly end: "done" | "paused" | "conflict";
 }
 
 interface Step {
@@ -86,7 +86,7 @@ export class Round {
       const step = await this.#step(progress.rules, byId);
       if (!step && progress === stored) return { progress, end: "done" };
       const next = await this.#store({ ...progress, rules: step?.rules ?? progress.rules });
-      if (!next) return { progress: stored, end: "overtaken" };
+      if (!next) return { progress: stored, end: "conflict" };
       stored = next;
       step?.count?.();
       metrics.missedWindows.inc({ reason: "too_old" }, missedCount);

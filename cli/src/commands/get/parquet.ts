@@ -41,8 +41,8 @@ export async function encodeTables(
       ? await fetchParts(source, options, terminal)
       : await partsOfFiles(source as FileSource);
   // All parts get one call tree. Cell `i` has the values of part `i`, by node of that tree.
-  const { tree, cells } = joinRuns(parts.map(({ run }) => run));
-  const samples = cells.flatMap(({ nodes, values }, index) => {
+  const { tree, aggregates } = joinRuns(parts.map(({ run }) => run));
+  const samples = aggregates.flatMap(({ nodes, values }, index) => {
     const byNode = new Map<number, number>();
     for (let i = 0; i < nodes.length; i++)
       if (values[i]! > 0) byNode.set(nodes[i]!, (byNode.get(nodes[i]!) ?? 0) + values[i]!);

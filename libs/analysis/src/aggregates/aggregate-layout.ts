@@ -18,10 +18,7 @@ export const ENDPOINT_LABELS: readonly string[] = [
 
 /** In a query backend's report, this label holds the instance group of an aggregate. */
 export const INSTANCE_GROUP_LABEL = "__slot__";
-/**
- * Marks the aggregate that has the weighted sum of all profiles. See `AggregatesQuery` in
- * `query.proto`.
- */
+/** The group of the extra aggregate that has the weighted sum of all profiles. */
 export const WEIGHTED_GROUP = -1;
 export const INSTANCE_GROUP_COUNT = 8;
 
@@ -41,8 +38,7 @@ export function aggregateStepMs(rangeMs: number, isGauge = false): number {
 }
 
 /**
- * Assigns instances to provisional groups in a query backend, which sees only a part of the
- * profiles.
+ * Assigns instances to provisional groups in a query backend, which sees only some profiles.
  *
  * Up to {@link INSTANCE_GROUP_COUNT} instances should each have a group of their own, and more
  * should share the groups by their hash. The first instances therefore keep their whole hash, which

@@ -27,15 +27,11 @@ export interface Aggregate {
   readonly values: ArrayLike<number>;
   /** The value of one sample, if it is known. Stored profiles don't have it. */
   readonly sampleValue?: number;
-  /**
-   * In an estimate, the most that one sample stands for. All aggregates of a selection share it.
-   */
+  /** In an estimate, the most that one sample stands for. It is the same for a whole selection. */
   readonly samplingInterval?: number;
 }
 
-/**
- * Aggregates that share one tree. No two aggregates have the same labels, instance group and start.
- */
+/** Aggregates that share one tree. No two have the same labels, instance group and start. */
 export interface AggregatedProfile {
   readonly tree: LineTree;
   readonly aggregates: readonly Aggregate[];

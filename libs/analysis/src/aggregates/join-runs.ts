@@ -11,9 +11,7 @@ export interface Run {
   readonly sampleValue: number;
 }
 
-/**
- * Merges the runs' trees. Run `i` keeps its values in `aggregates[i]`, and counts as one instance.
- */
+/** Merges the runs' trees. Run `i` becomes `aggregates[i]`, and counts as one instance. */
 export function joinRuns(runs: readonly Run[]): AggregatedProfile {
   const indexes = new Map([["\0", 0]]);
   const [names, files] = [[""], [""]];

@@ -27,7 +27,7 @@ interface SourceLine {
 type Values = Pick<Aggregate, "labels" | "nodes" | "values">;
 
 /**
- * Splits the cost of a function by line, separately for each aggregate (a sum of profiles).
+ * Splits the cost of a function by line, separately for each aggregate.
  *
  * @param functionName - the function's normalized name (see `functionIdentity`), or its stored
  *   name.

@@ -7,10 +7,7 @@ import { type FunctionIndex, indexFunctions } from "./function-index.ts";
 
 const MAX_REMEMBERED_NAMES = 100_000;
 
-/**
- * Indexes the aggregates (sums of profiles) of each `service_name`. Own code is decided per
- * service.
- */
+/** Indexes the aggregates of each `service_name`. Own code is decided per service. */
 export function* indexServices(
   { tree, aggregates }: AggregatedProfile,
   prefixes: readonly string[],
@@ -75,9 +72,7 @@ function treeSplitter(
   };
 }
 
-/**
- * Lists the nodes of the aggregates and their ancestors, parents first, and flags them in `isUsed`.
- */
+/** Lists the aggregates' nodes and their ancestors, parents first, and flags them in `isUsed`. */
 function withAncestors(
   parent: ArrayLike<number>,
   aggregates: readonly Aggregate[],

@@ -34,13 +34,13 @@ export interface CodeOrigins {
  */
 export interface OwnCodeGuess {
   readonly prefixes: readonly string[];
-  readonly traits: ProfileTraits;
+  readonly program: ProgramTraits;
   readonly rule: OwnCode["rule"];
   /** Own organizations such as `com.acme.` (rule "position"), or framework folders ("files"). */
   readonly organizations: readonly string[];
 }
 
-interface ProfileTraits {
+interface ProgramTraits {
   readonly isManaged: boolean;
   readonly isJava: boolean;
   readonly isGo: boolean;
@@ -89,9 +89,9 @@ export function findOrigins(
   for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
   const sourceAt = sourcesIn(tree, parse);
   const sources = tree.names.map((_, i) => sourceAt(i, used[i] === 1));
-  const traits = traitsOf(tree, totals, sources);
-  const functions = describe(sources, { prefixes, traits });
-  const guess = { prefixes, traits, ...chooseRule(tree, totals, functions, traits) };
+  const program = programTraitsOf(tree, totals, sources);
+  const functions = describe(sources, { prefixes, program });
+  const guess = { prefixes, program, ...chooseRule(tree, totals, functions, program) };
   const guessed = functions.map(guesserOf(guess));
   const inferred = functions.filter(
     ({ isUsed, effect }, i) =>
@@ -122,10 +122,10 @@ export function originsByGuess(
 ): { origin: Origin; parsed: FunctionName }[] {
   const sourceAt = sourcesIn(tree, parse);
   const sources = wanted.map((i) => sourceAt(i, true));
-  const { traits } = guess;
-  const goPackages = [...goPackageOrigins(goPackageSources(sources), traits), ...traits.goPackages];
+  const { program } = guess;
+  const goPackages = [...goPackageOrigins(goPackageSources(sources), program), ...program.goPackages];
   const guessedOrigin = guesserOf(guess);
-  return describe(sources, { ...guess, traits: { ...traits, goPackages } }).map((each) => ({
+  return describe(sources, { ...guess, program: { ...program, goPackages } }).map((each) => ({
     origin: overriddenOrigin(each, guessedOrigin(each)),
     parsed: each.name,
   }));
@@ -135,7 +135,7 @@ function chooseRule(
   tree: WeightedCallTree,
   totals: Float64Array,
   functions: readonly Described[],
-  traits: ProfileTraits,
+  program: ProgramTraits,
 ): Pick<OwnCodeGuess, "rule" | "organizations"> {
   if (functions.some(({ effect }) => effect === "only")) return { rule: "prefixes", organizations: [] };
   const hasOwnFile = functions.some(
@@ -145,21 +145,21 @@ function chooseRule(
     const { own } = rankOrganizations(tree, totals, functions, functions.map(candidateOf));
     return { rule: "position", organizations: [...own] };
   }
-  const folders = functions.map((each) => folderOf(each, traits));
+  const folders = functions.map((each) => folderOf(each, program));
   const frameworks = folders.some(Boolean)
     ? rankOrganizations(tree, totals, functions, folders).frameworks
     : [];
   return { rule: "files", organizations: [...frameworks] };
 }
 
-function guesserOf({ rule, traits, ...guess }: OwnCodeGuess): (described: Described) => Origin {
+function guesserOf({ rule, program, ...guess }: OwnCodeGuess): (described: Described) => Origin {
   // A profile can have as many organizations as functions.
   const organizations = new Set(guess.organizations);
   return (described) => {
     const { name, known } = described;
     if (rule === "prefixes") return name.package === "main" ? "own" : foreign(known);
     if (rule === "files") {
-      const folder = folderOf(described, traits);
+      const folder = folderOf(described, program);
       return folder && (isPopularLibrary(name) || organizations.has(folder))
         ? "library"
         : (known ?? "library");
@@ -179,7 +179,7 @@ function foreign(origin: Origin | undefined): Origin {
 }
 
 /** Returns the folder of a Python function that may be a library's, or else an empty string. */
-function folderOf({ name, known }: Described, { hasShortPaths }: ProfileTraits): string {
+function folderOf({ name, known }: Described, { hasShortPaths }: ProgramTraits): string {
   return hasShortPaths && known === "own" ? (/^\w+\/(?=.*\.py$)/u.exec(name.file)?.[0] ?? "") : "";
 }
 
@@ -232,7 +232,11 @@ function sourcesIn(
   };
 }
 
-function traitsOf(tree: WeightedCallTree, totals: Float64Array, sources: readonly Source[]): ProfileTraits {
+function programTraitsOf(
+  tree: WeightedCallTree,
+  totals: Float64Array,
+  sources: readonly Source[],
+): ProgramTraits {
   const packages = goPackageSources(sources);
   const mainModule = moduleFolderOf(packages.get("main")?.file ?? "");
   const gopathProject = findGopathProject(tree, totals, sources, packages);
@@ -276,10 +280,10 @@ function findGopathProject(
 
 function describe(
   sources: readonly Source[],
-  { prefixes, traits }: Pick<OwnCodeGuess, "prefixes" | "traits">,
+  { prefixes, program }: Pick<OwnCodeGuess, "prefixes" | "program">,
 ): Described[] {
-  const { isManaged, isJava, isGo } = traits;
-  const goPackages = new Map(traits.goPackages);
+  const { isManaged, isJava, isGo } = program;
+  const goPackages = new Map(program.goPackages);
   const originOf = ({ text, name, file, binary, isInKernel }: Source): Origin | undefined => {
     if (text.endsWith("_[k]")) return "runtime";
     // The JVM's profiler puts the binary before a native function: `vdso.clock_gettime`.
@@ -314,7 +318,7 @@ function describe(
 /** Decides for whole packages, because some functions of a package have no real file. */
 function goPackageOrigins(
   packages: ReadonlyMap<string, Source>,
-  { mainModule, gopathProject }: Pick<ProfileTraits, "mainModule" | "gopathProject">,
+  { mainModule, gopathProject }: Pick<ProgramTraits, "mainModule" | "gopathProject">,
 ): Map<string, Origin> {
   return new Map(
     Array.from(packages.values(), ({ name, file }) => {

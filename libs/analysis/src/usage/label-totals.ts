@@ -77,7 +77,7 @@ export function reportLabelTotals(
         const level = isPart ? total && (type.level * total) / all.total : total / profileCount;
         return {
           value,
-          total: shownTotal(total, all, type.isGauge),
+          total: flameGraphTotal(total, all, type.isGauge),
           level,
           firstMs,
           lastMs: Math.max(firstMs, lastMs),
@@ -101,7 +101,7 @@ function typeUsage(profileTypeId: string, given: Usage, terms: LabelTotalsOption
   return {
     profileTypeId,
     isGauge: gauge,
-    total: shownTotal(total, usage, gauge),
+    total: flameGraphTotal(total, usage, gauge),
     level: rangeLevelOf(usage, terms, gauge),
     ...coverage,
     intervalMs,
@@ -109,7 +109,7 @@ function typeUsage(profileTypeId: string, given: Usage, terms: LabelTotalsOption
 }
 
 /** Returns the total that the flame graph has for a part of `all`. */
-function shownTotal(total: number, all: Usage, gauge: boolean): number {
+function flameGraphTotal(total: number, all: Usage, gauge: boolean): number {
   return Math.round(gauge ? (total * GAUGE_UNIT_MS) / gaugeUnitOf(all) : total);
 }
 

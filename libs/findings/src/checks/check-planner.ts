@@ -1,6 +1,6 @@
 /*
  * A check reads samples, usually to compare an older selection (side A) with a newer one (side B).
- * Every request plans its checks anew, but reading samples is expensive. So a kept result is used
+ * Every request plans its checks anew, but reading samples is expensive. So a stored result is used
  * until it is out of date, for example because profiles arrived late, or because side B has reached
  * another of the ages in `REPEAT_AGES_MINUTES`.
  */
@@ -25,7 +25,7 @@ export interface ComparisonPlan extends Comparison {
   readonly stageStartsMs?: readonly number[];
 }
 
-/** A kept check still serves a request that ends this much earlier, since clients round times. */
+/** A stored check still serves a request that ends this much earlier, since clients round times. */
 export const END_TOLERANCE_MS = 5 * MINUTE_MS;
 const TIME_TOLERANCE_MS = 10 * MINUTE_MS;
 
@@ -33,7 +33,7 @@ const PRIORITIES = { release: 0, step: 1, recovery: 1, drift: 1, scan: 4 };
 /** Added to the priority of a check that has a result already. */
 const REPEAT_PRIORITY = 2;
 
-/** Serves planned checks of one service from the kept ones, and collects those that must run. */
+/** Serves planned checks of one service from the stored ones, and collects those that must run. */
 export class CheckPlanner {
   readonly history: ServiceHistory;
   readonly records: readonly CheckRecord[];

@@ -139,7 +139,7 @@ export interface ServiceAndType {
 
 export interface DueCheck extends ServiceAndType {
   readonly check: Check;
-  /** Whether the check looks at an earlier time than a kept one, which it must not replace. */
+  /** Whether the check looks at an earlier time than a stored one, which it must not replace. */
   readonly isRetrospective: boolean;
   /** Checks with a lower number should run first. */
   readonly priority: number;

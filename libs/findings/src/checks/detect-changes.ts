@@ -41,13 +41,13 @@ export interface WorkloadChanges {
   readonly regressions: readonly (Regression | ReleaseHistory)[];
 }
 
-/** A release or a step, and what is known about it. */
+/** A release or a step change that may be a regression, and what is known about it. */
 interface Candidate {
   readonly timeMs: number;
   readonly rollout?: Rollout;
   readonly check?: FinishedComparison | undefined;
   readonly finding?: CheckedFinding | undefined;
-  /** The steps of the totals that belong to it. */
+  /** The step changes of the totals that belong to it. */
   readonly steps: ChangeEvent[];
 }
 
@@ -180,15 +180,15 @@ function driftOf(
   const { isGauge, profileTypeId } = planner.history;
   if (isGauge || isWaiting(profileTypeId))
     return { plan: undefined, releaseHistory: undefined, acceptedMs: 0 };
-  const detection = planDrift(
+  const drift = planDrift(
     planner,
     released.flatMap(({ check }) => check ?? []),
     options,
   );
-  if ([...released, ...stepped].every(({ finding }) => finding)) return detection;
+  if ([...released, ...stepped].every(({ finding }) => finding)) return drift;
   // A change that has yet to be checked may explain the difference.
   return {
-    ...detection,
+    ...drift,
     plan: undefined,
     releaseHistory: planner.records.find((record) => record.type === "lineage"),
   };
@@ -235,7 +235,7 @@ function shareIn(
   return countIn(history, run.usage, span) / countIn(history, history.usage, { start, end }) || 0;
 }
 
-/** Checks the steps. Kept checks come first, so that a step keeps its sides from plan to plan. */
+/** Checks the steps. Stored checks come first, so that a step keeps its sides from plan to plan. */
 function stepCandidates(
   planner: CheckPlanner,
   changePoints: ReadonlyMap<string, readonly ChangePoint[]>,
@@ -348,9 +348,7 @@ function knownRegressions({ records }: CheckPlanner): Regression[] {
   return records.filter((record) => record.type === "regression");
 }
 
-/**
- * Follows the known regressions that no candidate has evaluated, above all those before the grid.
- */
+/** Updates the known regressions that no candidate covers, mainly those from before the grid. */
 function earlierRegressions(
   planner: CheckPlanner,
   candidates: readonly Candidate[],

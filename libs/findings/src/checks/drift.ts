@@ -101,7 +101,7 @@ function standsOut(finding: Finding): boolean {
   return meaningOf(finding).isLocalChange || isUndecided(finding);
 }
 
-/** Extends the kept release history at both ends with the releases that have been compared. */
+/** Extends the stored release history at both ends with the releases that have been compared. */
 function pastReleasesOf(planner: CheckPlanner, released: readonly FinishedComparison[]): PastRelease[] {
   const { records, history, toleranceMs } = planner;
   const kept = records.find((record) => record.type === "lineage")?.links ?? [];
@@ -139,7 +139,7 @@ function pastReleasesOf(planner: CheckPlanner, released: readonly FinishedCompar
 /**
  * Keeps the releases that can become the baseline: one per week, and those around an explained
  * change. The last release's verdict may still be refined, so what precedes it is kept even if it
- * is a break.
+ * has a finding.
  */
 function thinned(
   releases: readonly PastRelease[],

@@ -1,8 +1,6 @@
 import type { CheckRecord, ServiceAndType } from "./check.ts";
 
-/**
- * A record as JSON, with the fields of `FindingEntry` in `@hearth/tenant-store` that describe it.
- */
+/** A record as JSON, with the fields that describe it in the bucket. See `FindingEntry`. */
 export interface EncodedRecord extends ServiceAndType {
   readonly id: string;
   readonly isRegression: boolean;

@@ -160,7 +160,7 @@ function isRecovered(
     isComplete,
   });
   if (result === undefined || lengthOf(result.b) < minMs) return false;
-  // A heap that the profiler sees only partly, such as Java's, is never called "unchanged". There,
+  // A heap that the profiler sees only in part, such as Java's, is never called "unchanged". There,
   // "unclear" means that the growth that we reported has stopped.
   if (result.finding.verdict === "unclear" && blindSpotOf(planner.history.profileTypeId)) return true;
   return !persists(regression.finding, result.finding, own);

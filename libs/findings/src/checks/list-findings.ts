@@ -8,7 +8,7 @@ import { mergeByCause } from "./same-cause.ts";
 /** `lastSeenMs` is up to 15 minutes early, and the monitor renews it about once an hour. */
 const GONE_MS = 100 * MINUTE_MS;
 
-/** Describes kept regressions, newest first. The regressions of a service end when it is gone. */
+/** Describes stored regressions, newest first. The regressions of a service end when it is gone. */
 export function listFindings(
   regressions: readonly (ServiceAndType & {
     readonly record: Regression;

@@ -18,15 +18,10 @@ import type { ChangePoint, Scan } from "./check.ts";
 import { fullLengthMs } from "../sides/times.ts";
 import { levelsIn, sideOf } from "./service-history.ts";
 
-/**
- * A scan needs two 5-minute buckets on each side of a change point, and the bucket of the change
- * point.
- */
+/** A scan needs the 5-minute bucket of a change point, and two more on each side of it. */
 const MIN_SCAN_MS = 25 * MINUTE_MS;
 const MAX_SCAN_MS = 6 * HOUR_MS;
-/**
- * A scan starts this long before the end of the last one, to find the change points near that end.
- */
+/** A scan starts this long before the end of the last one, to find changes near that end. */
 const OVERLAP_MS = 30 * MINUTE_MS;
 /** A heap changes slowly, so its scans overlap more, and are this many times as far apart. */
 const GAUGE_FACTOR = 4;
@@ -75,7 +70,7 @@ export function planScans(planner: CheckPlanner, intervals: ScanIntervals): Map<
   );
 }
 
-/** Runs a scan on the aggregates (profiles summed by time bucket) that `scan.side` selects. */
+/** Runs a scan on the aggregates that `scan.side` selects. */
 export function finishScan(scan: Scan, profile: AggregatedProfile, options: LastingChangeOptions): Scan {
   const changePoints = options.isGauge
     ? findLeakStart(scan, profile, options)
@@ -177,10 +172,7 @@ function hasGrown(levels: readonly number[]): boolean {
   );
 }
 
-/**
- * Sorts change points by time. Of two change points for the same change, the one that came first is
- * kept.
- */
+/** Sorts change points by time. Of two for the same change, the first in the list is kept. */
 function distinct(changePoints: readonly ChangePoint[]): ChangePoint[] {
   const kept: ChangePoint[] = [];
   for (const point of changePoints) {

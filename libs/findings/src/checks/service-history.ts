@@ -8,9 +8,7 @@ import { longestPauseMs } from "../sides/profiled-time.ts";
 import { type TimeSpan, sumOver } from "../sides/time-span.ts";
 import type { Side, ServiceAndType } from "./check.ts";
 
-/**
- * The totals of one workload (a service, or its copy in one namespace, say) in one profile type.
- */
+/** The totals of one workload, such as a service in one namespace, in one profile type. */
 export interface ServiceHistory extends ServiceAndType, Versions {
   readonly usage: Usage;
   /** The usage level (value per second, or a gauge's mean per instance) by time step, or NaN. */

@@ -50,9 +50,7 @@ export interface ComparedProfiles {
   readonly a: ComparedAggregates;
   readonly b: ComparedAggregates;
   readonly isGauge: boolean;
-  /**
-   * If the aggregates are a sample, the starts of all time buckets in which each side has profiles.
-   */
+  /** If only a sample was read, the starts of all time buckets in which each side has profiles. */
   readonly sampledBucketsMs?: Sides<readonly number[]>;
   readonly builds?: Sides<Build>;
   /** See `newVersionOf`. */
@@ -65,7 +63,7 @@ interface ComparedAggregates extends Coverage {
   /** If the time range cuts through profiles, these aggregates have only the amounts within it. */
   readonly weighted?: readonly Aggregate[];
   /** The total and level that the UI shows before any filter by function. Files have none. */
-  readonly shown?: { readonly total: number; readonly level: number };
+  readonly displayed?: { readonly total: number; readonly level: number };
 }
 
 /**
@@ -198,7 +196,7 @@ export function compareStatistics(
   const ratioOf = (levels: Sides<number>): number => (levels.a > 0 && levels.b > 0 ? levels.b / levels.a : 1);
   // The verdict is about the code, so time in which a side didn't run must not count for it.
   const profiled = mapSides({ a, b }, (side) => (isGauge ? side.level : levelOf(side.total, side, false)));
-  const [shownRatio, profiledRatio] = [ratioOf({ a: a.level, b: b.level }), ratioOf(profiled)];
+  const [displayedRatio, profiledRatio] = [ratioOf({ a: a.level, b: b.level }), ratioOf(profiled)];
   const totalChange = profiledRatio - 1;
   const hasAggregates = hasBothSides && [aggregates.a, aggregates.b].every((side) => totalOf(side) > 0);
   const measurement = hasAggregates
@@ -215,17 +213,19 @@ export function compareStatistics(
   const facts = [describeLevels, describeCode]
     .map((tell) => tell(difference, options.profileTypeId))
     .join(" ");
-  const told = options.isSameCode
+  const finalFinding = options.isSameCode
     ? withoutEvaluation(difference, options.profileTypeId)
     : (finding ?? NO_WHOLE_PROFILE);
   const overall = {
     difference,
-    scales: { work: (share * profiledRatio) / loadRatio, rate: share * shownRatio, share },
-    totalChange: shownRatio - 1,
-    loadChange: (loadRatio * shownRatio) / profiledRatio - 1,
+    scales: { work: (share * profiledRatio) / loadRatio, rate: share * displayedRatio, share },
+    totalChange: displayedRatio - 1,
+    loadChange: (loadRatio * displayedRatio) / profiledRatio - 1,
     sameWorkChange: isGauge ? totalChange : (finding?.change ?? 0),
     unchangedShare: measurement?.tests.unchangedShare ?? 0,
-    ...(hasBothSides && { finding: { ...told, facts, ...(sampledBucketsMs && { isSampled: true }) } }),
+    ...(hasBothSides && {
+      finding: { ...finalFinding, facts, ...(sampledBucketsMs && { isSampled: true }) },
+    }),
   };
   const testRows = () => (measurement ? rowChangesOf(measurement, sums, isGauge) : NO_ROW_CHANGES);
   return { overall, testRows, index: attribution.index, sums, totals };
@@ -279,8 +279,10 @@ function sideOf(
   side: ComparedAggregates,
   isGauge: boolean,
 ): Omit<ComparedSide, "selfByOwner"> {
-  const { profileCount, coveredMs, shown } = side;
-  const level = shown?.total ? shown.level * (total / shown.total) : levelOf(total, side, isGauge);
+  const { profileCount, coveredMs, displayed } = side;
+  const level = displayed?.total
+    ? displayed.level * (total / displayed.total)
+    : levelOf(total, side, isGauge);
   return { total, level, profileCount, coveredMs, matched };
 }
 

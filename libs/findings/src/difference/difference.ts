@@ -1,6 +1,6 @@
 /*
  * Every comparison begins with arithmetic: both amounts, and the code that makes up their
- * difference. This holds for any two selections, and claims nothing about load or releases. Amounts
+ * difference. This works for any two selections, and claims nothing about load or releases. Amounts
  * are *levels*: values per second, or a gauge's mean per instance. A *hotspot* is a function under
  * which much of the difference lies.
  */
@@ -114,7 +114,9 @@ function describeHotspot(hotspot: Hotspot, whole: number, profileTypeId: string)
   return `${partText(b - a, whole, profileTypeId)} is ${place}.${entry}`;
 }
 
-/** Many small functions can hold a difference together, while all the others stay as they were. */
+/**
+ * Many small functions can make up a difference together, while all the others stay as they were.
+ */
 function isEven(calls: Difference["calls"], whole: Sides<number>): boolean {
   const ratio = whole.b / whole.a;
   const uneven = calls.reduce(

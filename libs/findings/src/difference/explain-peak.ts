@@ -1,6 +1,6 @@
 /*
  * A peak is explained in three steps: `choosePeriods` finds a baseline, `locatePeak` finds the
- * label values that hold the extra cost, and `explainPeak` finds the code. Side A is the baseline
+ * label values that have the extra cost, and `explainPeak` finds the code. Side A is the baseline
  * and side B the peak. A level is a value per second, or a gauge's mean per instance. See
  * docs/concepts/findings.md.
  */

@@ -1,9 +1,9 @@
 /*
- * Finds the function under which a difference lies. Every caller of that function holds the
- * difference too, but the callers also hold the ordinary work. So we look for the function whose
- * share of the difference most exceeds its usual share, and take the deepest of the near-equals.
+ * Finds the function under which a difference lies. Every caller of that function includes the
+ * difference too, but also the ordinary work. So we look for the function whose share of the
+ * difference most exceeds its usual share, and take the deepest of those that score about as well.
  *
- * Say that `serve` normally has 90% of the CPU time, and `export` below it has 5%. If both hold 95%
+ * Say that `serve` normally has 90% of the CPU time, and `export` below it has 5%. If both have 95%
  * of a spike, `export` exceeds its usual share by 90 points, and `serve` by only 5.
  */
 import {
@@ -34,7 +34,7 @@ export interface ComparedTree {
   readonly isGauge: boolean;
 }
 
-/** A hotspot holds at least this share of the difference. */
+/** A hotspot has at least this share of the difference. */
 const MIN_SHARE = 0.25;
 /**
  * A hotspot must exceed its usual share by this much. An old leak is most of the heap on both
@@ -57,7 +57,7 @@ export function findHotspot(tree: ComparedTree, levels: Sides<number>): Hotspot 
   const byNode = mapSides(self, (values) => selfByFunctionNode(functions, values));
   const sums = mapSides(byNode, (values) => sumFunctions(index, values));
   // A thread that begins to wait leaves the wall time as it was, so a function's rise counts even
-  // if the total has not risen. But if threads have only become idle, the news is the work that
+  // if the total has not risen. But if threads have only become idle, what matters is the work that
   // they no longer do.
   const idle = mapSides(byNode, (values) => sum(values.filter((_, node) => index.idleFrameOf[node] !== 0)));
   const isFreed = idle.b - idle.a > Math.max(NEARLY_ALL * largestGain(sums), 2 * (levels.b - levels.a));

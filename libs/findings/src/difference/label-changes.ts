@@ -1,8 +1,9 @@
 /*
- * Finds the label values that hold a difference. If one pod is hot, its node, zone and version hold
- * all of the extra cost too, but the pod's share has grown by the largest factor. If a whole zone
- * is hot, each of its pods has grown by the same factor, but holds little. The relative entropy of
- * the two shares weighs both (Kullback and Leibler, "On Information and Sufficiency", 1951).
+ * Finds the label values that account for a difference. If one pod is hot, its node, zone and
+ * version have all of the extra cost too, but the pod's share has grown by the largest factor. If a
+ * whole zone is hot, each of its pods has grown by the same factor, but has little of the cost. The
+ * relative entropy of the two shares weighs both (Kullback and Leibler, "On Information and
+ * Sufficiency", 1951).
  */
 import { compareText } from "@hearth/analysis";
 import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
@@ -36,11 +37,11 @@ interface Group extends Sides<number> {
   readonly values: readonly string[];
 }
 
-/** Values stand out if they hold this share of the difference, beyond growing like the others. */
+/** Values stand out if they have this share of the difference, beyond growing like the others. */
 const MIN_SHARE = 0.5;
 /** An endpoint needs less, because the garbage collection that it causes has no label. */
 const MIN_SAMPLE_SHARE = 0.4;
-/** Processes that hold more have mostly taken over the work of others, as in a rollout. */
+/** Processes with a larger share have mostly taken over the work of others, as in a rollout. */
 const MAX_SHARE = 2;
 /** Hundreds of values are tested, so chance is excluded only at this many standard deviations. */
 const MIN_Z = 3.5;

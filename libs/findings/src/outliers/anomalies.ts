@@ -74,8 +74,7 @@ export function findHeapAnomaly({ levels, peers, expected }: InstanceSeries): Ex
 
 /** Fills the steps between snapshots, and removes the garbage that the next step has collected. */
 export function heapFloor(levels: readonly number[], stepMs: number): number[] {
-  // Carried beyond its last snapshot, the heap of a killed process would seem to have stopped
-  // growing.
+  // Filled in after its last snapshot, the heap of a killed process would seem to stop growing.
   const last = levels.findLastIndex((level) => !Number.isNaN(level));
   let known = -Infinity;
   return levels.map((level, step) => {

@@ -31,10 +31,7 @@ export interface Attribution {
   /** The cost item of each node of `lines`. */
   readonly costItemOf: Int32Array;
   readonly centerCount: number;
-  /**
-   * The cost centers that consist of a function with all its callees, and the call that leads to
-   * each.
-   */
+  /** The cost centers that are a function with all its callees, and the call that leads to each. */
   readonly subtrees: ReadonlyMap<number, CallNames>;
 }
 
@@ -52,15 +49,11 @@ export interface CostItem {
   readonly callee: string;
 }
 
-/**
- * The cost center of the runtime, and also its only cost item. It doesn't grow in step with the
- * load.
- */
+/** The runtime's cost center, and its only cost item. It doesn't grow in step with the load. */
 export const RUNTIME = 0;
 
 /**
- * Decides once, for all aggregates (sums of profiles), what the own code is and what each stack
- * counts toward.
+ * Decides once, for all aggregates, what the own code is and what each stack counts toward.
  *
  * @param olderAggregates - those of the aggregates that form the older side, in a comparison.
  */

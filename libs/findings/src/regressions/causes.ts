@@ -10,9 +10,7 @@ import type { Measurement } from "./measure.ts";
 import { testShare } from "./share-test.ts";
 import { referenceFor, type TestedCostCenter } from "./cost-center-tests.ts";
 
-/**
- * Names the functions, libraries and lines in which a cost center (a tested piece of code) changed.
- */
+/** Names the functions, libraries and lines in which a cost center changed. */
 export class Causes {
   readonly #measurement: Measurement;
 

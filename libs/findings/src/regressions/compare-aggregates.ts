@@ -24,7 +24,7 @@ import { findNameProblem } from "./name-problems.ts";
 import { testShare } from "./share-test.ts";
 import { type Details, type SummaryContext, summarize } from "./summary.ts";
 import { type TestedCostCenter, testTogether, type CostCenterTests } from "./cost-center-tests.ts";
-import { doubtWaits, isLockTime, evaluateLocks } from "./waits.ts";
+import { discountWaits, isLockTime, evaluateLocks } from "./waits.ts";
 
 /** Aggregates are grouped by the endpoint labels, and both sides have the same time buckets. */
 export interface ComparedAggregates extends Sides<readonly Aggregate[]> {
@@ -119,7 +119,7 @@ export function leakVerdict(
   return leak
     ? { verdict: "leak", causes: [leak], loadChange: 0, ...estimateOf(leak) }
     : {
-        // A smaller heap is no news, because the processes of a release are still young.
+        // A smaller heap is not reported, because the processes of a release are still young.
         verdict: totalChange < MIN_LEAK_GROWTH ? "unchanged" : "changed",
         causes: [],
         loadChange: 0,
@@ -153,7 +153,7 @@ function describeLocks(measurement: Measurement, { level, totalChange }: Finding
 }
 
 function describeWork(measurement: Measurement, options: FindingOptions): Outcome {
-  const evaluation = doubtWaits(
+  const evaluation = discountWaits(
     measurement,
     evaluate(measurement, options.totalChange),
     options.profileTypeId,

@@ -30,10 +30,7 @@ export interface CostCenterColumn extends Column {
   readonly costCenter: number;
   /** Whether the cost center was formed because it had changed. */
   readonly isSubtree: boolean;
-  /**
-   * Empty if the cost center has only one cost item, since its test would repeat that of the cost
-   * center.
-   */
+  /** Empty if there is only one item, since its test would repeat that of the cost center. */
   readonly costItems: readonly CostItemColumn[];
 }
 
@@ -42,7 +39,7 @@ export interface CostItemColumn extends Column {
 }
 
 /**
- * Builds the table from the aggregates (sums of profiles) of the two sides of a comparison.
+ * Builds the table from the aggregates of the two sides of a comparison.
  *
  * @param periods - the sets of aggregates in which code must reach {@link MIN_TESTED_SHARE} to get
  *   a column. Reaching it in one set is enough.

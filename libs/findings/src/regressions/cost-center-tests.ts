@@ -7,14 +7,11 @@ import { MIN_PICKED_Z, type ShareTest, significantZ, testShare } from "./share-t
 import { findUnchangedCode, type UnchangedCode } from "./unchanged-code.ts";
 import type { CostCenterColumn, CostCenterTable } from "./cost-center-table.ts";
 
-/**
- * A cost center is the code that a stack is charged to, usually an own function. A is the older
- * side.
- */
+/** A cost center is the code that a stack is charged to, usually an own function. */
 export interface CostCenterTests {
   readonly layout: Layout;
   readonly unchanged: UnchangedCode;
-  /** The share of side A, not counting the runtime, that belongs to the unchanged code. */
+  /** The share of the older side, not counting the runtime, that belongs to the unchanged code. */
   readonly unchangedShare: number;
   /** False if too little code stayed the same to measure the load. */
   readonly isLoadKnown: boolean;
@@ -109,10 +106,7 @@ export function totalChangeOf(costCenters: readonly TestedCostCenter[]): number 
   return sum(costCenters.map(({ change }) => change));
 }
 
-/**
- * Returns the cost centers that call one of `costCenters`, or are called by one, with no other cost
- * center between.
- */
+/** Returns the cost centers that directly call one of `costCenters`, or are called by one. */
 export function neighborsOf(
   { lines, costItems, costItemOf }: Attribution,
   costCenters: readonly TestedCostCenter[],

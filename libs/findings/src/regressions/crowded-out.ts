@@ -3,8 +3,7 @@
  * code then falls, but its timers and its profiler don't. If the old code is a single function,
  * `findUnchangedCode` takes those small fixed costs for the unchanged code, and they are too little
  * to measure the load (the work of the newer side B, divided by that of A). The same happens if
- * small cost centers (the pieces of code that are tested) only grow because the new code calls some
- * of them.
+ * small cost centers only grow because the new code calls some of them.
  */
 import { sum } from "@hearth/analysis/statistics";
 

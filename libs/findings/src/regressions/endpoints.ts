@@ -16,8 +16,8 @@ import { addColumns, type Column, largerShare, mapSides, ratioOf, type Sides, to
 import { findUnchangedCode } from "./unchanged-code.ts";
 import { type CostCenterTable, costCenterTableOf } from "./cost-center-table.ts";
 
-export interface EvenMix {
-  /** The aggregates (sums of profiles) of both sides, as if the traffic mix had not changed. */
+export interface NormalizedMix {
+  /** The aggregates of both sides, as if the traffic mix had not changed. */
   readonly aggregates: Sides<readonly Aggregate[]>;
   /** The endpoint whose traffic added the most, beyond the overall change in load. */
   readonly busiestEndpoint: string;
@@ -26,16 +26,16 @@ export interface EvenMix {
 }
 
 /**
- * Evens out the traffic mix. Endpoints that exist on only one side are left out, since there is
+ * Normalizes the traffic mix. Endpoints that exist on only one side are left out, since there is
  * nothing to compare them with. Returns undefined if the labels don't allow a comparison.
  *
  * @param load - the load of the whole service.
  */
-export function evenOutMix(
+export function normalizeMix(
   attribution: Attribution,
   aggregates: Sides<readonly Aggregate[]>,
   load: number,
-): EvenMix | undefined {
+): NormalizedMix | undefined {
   const totals = mapSides(aggregates, totalOf);
   const endpoints = [...groupByEndpoint(aggregates, totals)].map(([name, sides]) => ({
     name,

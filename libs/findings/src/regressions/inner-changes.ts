@@ -25,9 +25,7 @@ import {
   type CostCenterTests,
 } from "./cost-center-tests.ts";
 
-/**
- * Looking inside a cost center takes several passes over the samples, so only this many get one.
- */
+/** Only this many cost centers are inspected, since each takes several passes over the samples. */
 const MAX_INSPECTED_CENTERS = 5;
 
 const MAX_CHANGES = 3;

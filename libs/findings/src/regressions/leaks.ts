@@ -103,10 +103,7 @@ function heapsOf({ rows }: SideRows): number[] {
   return rows.map((row) => totalOf(row) / profileCountOf(row));
 }
 
-/**
- * A function's live memory in each time bucket of one instance group, as a fraction of the old
- * heap.
- */
+/** A function's live memory in one instance group over time, as a fraction of the old heap. */
 type MemorySeries = readonly number[];
 
 /** Instances start at different times, so each is evaluated over its own uptime. */
@@ -187,10 +184,7 @@ function leakingShare(growths: readonly number[]): number {
   return growths.filter((growth) => growth > 0).length / (growths.length || 1);
 }
 
-/**
- * Returns the cost center (tested piece of code) whose mean grew most in the stacks with a
- * function.
- */
+/** Returns the cost center whose mean grew most in the stacks with a function. */
 function grownCostCenterBelow(
   { lines, functions, costItems, costItemOf, centerCount }: Attribution,
   self: Sides<Float64Array>,

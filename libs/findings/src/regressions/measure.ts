@@ -1,5 +1,5 @@
 /*
- * Gathers the evidence for a verdict. It evens out the traffic of the endpoints, groups code that
+ * Collects the evidence for a verdict. It normalizes the traffic of the endpoints, groups code that
  * changed together, tests each cost center (the code that a stack is charged to, usually its
  * deepest own function) against the unchanged code, and looks inside those that moved most.
  * `evaluate.ts` then decides what the numbers mean.
@@ -14,7 +14,7 @@ import { MIN_COMMON_BUCKETS } from "../thresholds.ts";
 import type { Attribution } from "./attribution.ts";
 import { mapSides, profileCountOf, type SideRows, type Sides } from "./row-table.ts";
 import { retestIfCrowdedOut } from "./crowded-out.ts";
-import { evenOutMix } from "./endpoints.ts";
+import { normalizeMix } from "./endpoints.ts";
 import { inspectCostCenters } from "./inner-changes.ts";
 import { addSubtrees } from "./subtrees.ts";
 import { costCenterTableOf } from "./cost-center-table.ts";
@@ -57,7 +57,7 @@ export function measure(
   const table = costCenterTableOf(attribution, aggregates);
   const steadyLoad = table.layout.b.total / table.layout.a.total / (1 + totalChange);
   const plain = testCostCenters(table, steadyLoad);
-  const mix = evenOutMix(attribution, aggregates, plain.unchanged.load);
+  const mix = normalizeMix(attribution, aggregates, plain.unchanged.load);
   const even = mix ? costCenterTableOf(attribution, mix.aggregates) : table;
   const self = mapSides(mix?.aggregates ?? aggregates, (side) => sumAggregates(attribution.lines, side));
   const byFunctionNode = mapSides(self, (values) => selfByFunctionNode(attribution.functions, values));

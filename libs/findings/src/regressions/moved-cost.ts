@@ -12,9 +12,8 @@ import {
 } from "./cost-center-tests.ts";
 
 /**
- * Returns the cost centers (tested pieces of code, usually own functions) that may have given up
- * the cost that `moved` gained, or the reverse. Renaming, extracting and inlining move cost between
- * functions without changing the sum.
+ * Returns the cost centers that may have lost the cost that `moved` gained, or the reverse.
+ * Renaming, extracting and inlining move cost between functions without changing the sum.
  */
 export function findOffsets(
   attribution: Attribution,
@@ -60,9 +59,7 @@ export function findRenamed(measurement: Measurement): Set<TestedCostCenter> {
   return renamed;
 }
 
-/**
- * Adds up how much two cost centers differ in the time that they spend in each foreign function.
- */
+/** Adds up how much two cost centers differ in their time in each function outside own code. */
 function distanceOf(
   { attribution, byFunctionNode, tests }: Measurement,
   a: TestedCostCenter,

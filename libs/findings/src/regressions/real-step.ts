@@ -12,9 +12,7 @@ import type { Measurement } from "./measure.ts";
 import { angleOf } from "./share-test.ts";
 import { referenceFor, type TestedCostCenter } from "./cost-center-tests.ts";
 
-/**
- * Code whose share has changed: a cost center (usually an own function), or the garbage collector.
- */
+/** Code whose share has changed: a cost center, or the garbage collector. */
 export interface MovedShare {
   readonly column: Column;
   /** The code against which the share is measured. */

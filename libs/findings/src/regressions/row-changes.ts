@@ -46,7 +46,7 @@ export const NO_ROW_CHANGES: RowChanges = { ofFunction: () => NO_CHANGE, ofPair:
 /** The value of a listed function or call pair, and how much of it is in two kinds of code. */
 interface Layers<Value> {
   readonly all: Sides<Value>;
-  /** The part that is in a cost center (a tested piece of code) that clearly changed. */
+  /** The part that is in a cost center that clearly changed. */
   readonly changed: Sides<Value>;
   readonly runtime: Sides<Value>;
 }
@@ -68,8 +68,7 @@ const MIN_REPLICATED_Z = 8.3;
  * changed, or if many instances that ran side by side agree on it. The latter shows changes that
  * are too small for a finding. The rows of a gauge are not corrected for load.
  *
- * @param read - the sums of the aggregates (the profiles that were read), before their traffic mix
- *   was evened out.
+ * @param read - the sums of the aggregates, before their traffic mix was normalized.
  */
 export function rowChangesOf(
   measurement: Measurement,

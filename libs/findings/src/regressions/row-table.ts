@@ -30,9 +30,7 @@ export interface SideLayout {
   readonly profilesPerBucket?: number;
 }
 
-/**
- * A side's aggregates (sums of profiles) by row. Aggregates that differ only in labels share a row.
- */
+/** A side's aggregates by row. Aggregates that differ only in labels share a row. */
 export interface SideRows extends SideLayout {
   readonly rows: readonly (readonly Aggregate[])[];
 }

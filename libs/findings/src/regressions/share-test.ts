@@ -1,10 +1,10 @@
 /*
  * Totals cannot separate load from code, but proportions can: more load leaves the proportion
  * between two pieces of code as it was. This test asks whether one piece of code has changed its
- * share against a reference. Shares are compared as angles, 2·asin(√q), because the noise of an
- * angle hardly depends on the size of the share. docs/internals/finding-method.md has the formulas.
- * Side A is the older selection. A column has a value for each row, which is one instance group in
- * one time bucket.
+ * share against a reference. Shares are compared as angles, 2·asin(√q), whose variance hardly
+ * depends on the size of the share. This is the arcsine transformation, and a difference of angles
+ * is Cohen's h. docs/internals/finding-method.md has the formulas. Side A is the older selection. A
+ * column has a value for each row, which is one instance group in one time bucket.
  */
 import { sum } from "@hearth/analysis/statistics";
 

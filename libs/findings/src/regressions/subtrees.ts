@@ -77,8 +77,7 @@ export function addSubtrees(
     const isUnder = nodesUnder(attribution, new Set([found.call.callee]));
     const inside = masked(kept, (node) => isUnder[node] === 1);
     const dominant = dominantCenterOf(attribution, sumByCostCenter(inside, centerOf, centerCount), found);
-    // An own function stays the cost center, unless own code above it has changed much more
-    // clearly.
+    // An own function stays the cost center, unless own code above it changed far more clearly.
     const isDominated =
       dominant !== undefined &&
       byCenter[dominant]!.a <= MAX_COMPARABLE_SHARE * sums.total.a &&

@@ -18,7 +18,7 @@ export function isLockTime(profileTypeId: string): boolean {
 }
 
 /** Withdraws the verdict "slower" for wall time, unless some code has grown steeply. */
-export function doubtWaits(
+export function discountWaits(
   { steadyLoad }: Measurement,
   evaluation: Evaluation,
   profileTypeId: string,
@@ -36,7 +36,7 @@ export function doubtWaits(
 }
 
 export interface LockEvaluation {
-  /** The cost centers (usually own functions) that wait much longer, the largest change first. */
+  /** The cost centers that wait much longer, the largest change first. */
   readonly costCenters: readonly TestedCostCenter[];
   /** Returns what some cost centers add, as a fraction of all the old waiting. */
   readonly estimate: (costCenters: readonly TestedCostCenter[]) => Estimate;

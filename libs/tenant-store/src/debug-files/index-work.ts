@@ -174,14 +174,14 @@ export class IndexClaim {
       if (this.#candidate) await folder.remove([record]);
       return true;
     }
-    const rival = stored && (await folder.indexed(stored));
-    if (!this.#candidate || !rival || !(await folder.has(record.name))) {
+    const current = stored && (await folder.indexed(stored));
+    if (!this.#candidate || !current || !(await folder.has(record.name))) {
       await this.release(signal);
       return false;
     }
-    if (isBetter(outcome, rival)) {
+    if (isBetter(outcome, current)) {
       await this.#store(folder, outcome, id, this.#candidate);
-      await folder.remove([record, ...(await folder.partsOf(rival.uploadId))]);
+      await folder.remove([record, ...(await folder.partsOf(current.uploadId))]);
       return true;
     }
     // A file that ran out of time or memory may be offered again.
@@ -205,12 +205,12 @@ export class IndexClaim {
     winner?: UploadRecord,
   ): Promise<void> {
     const earlier = await folder.entries();
-    const marks = [
+    const markerNames = [
       ...(facts.missingSupplement === undefined ? [] : [WAITS_FOR + facts.missingSupplement]),
       ...(facts.exceededBytes === undefined ? [] : [EXCEEDED + facts.exceededBytes]),
       ...(facts.retry ? [RETRY_AT + facts.retry.atMs] : []),
     ];
-    for (const name of marks) await folder.touch(name);
+    for (const name of markerNames) await folder.touch(name);
     // A result that will be retried never replaces an index that queries already use.
     const { state, coverage, index } =
       facts.retry && this.earlier?.index
@@ -220,7 +220,7 @@ export class IndexClaim {
     // Until the next write, the file counts as new and being indexed, which queries wait for.
     if (winner) await folder.write(FINISHED, { ...winner, finishedUnixMs: ulidTimeMs(id) });
     await folder.write(INDEXED, { ...facts, uploadId: this.content.uploadId, state, coverage, index });
-    const kept = new Set([...marks, indexName(index?.id ?? id)]);
+    const kept = new Set([...markerNames, indexName(index?.id ?? id)]);
     const isLeftover = (entry: { name: string }): boolean =>
       isIndex(entry) ||
       [ATTEMPT, WAITS_FOR, EXCEEDED, RETRY_AT].some((start) => entry.name.startsWith(start));

@@ -55,11 +55,11 @@ export class AdHocFiles {
    * @throws {NotFoundError} if the file does not exist, or was deleted with its tenant.
    */
   async get(tenant: string, id: string, signal: AbortSignal): Promise<AdHocFile & { bytes: Uint8Array }> {
-    const shown = id.slice(0, ULID_LENGTH + 1 + MAX_NAME_LENGTH);
+    const shortId = id.slice(0, ULID_LENGTH + 1 + MAX_NAME_LENGTH);
     if (/[^\w.-]/u.test(id))
-      throw new InvalidArgumentError(`id '${shown}' is invalid: can only contain [a-zA-Z0-9_-.]`);
-    const missing = new NotFoundError(`profile ${shown} not found`);
-    if (shown !== id || !isUlid(id.slice(0, ULID_LENGTH))) throw missing;
+      throw new InvalidArgumentError(`id '${shortId}' is invalid: can only contain [a-zA-Z0-9_-.]`);
+    const missing = new NotFoundError(`profile ${shortId} not found`);
+    if (shortId !== id || !isUlid(id.slice(0, ULID_LENGTH))) throw missing;
     if (ulidTimeMs(id) < (await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal))) throw missing;
     const bucket = await this.#deps.openObjectStore();
     try {

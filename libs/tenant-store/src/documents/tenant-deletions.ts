@@ -25,7 +25,7 @@ export interface TenantDeletionsDeps {
   readonly clock: Clock;
 }
 
-interface Holder {
+interface Listener {
   readonly kind: DeletableKind;
   readonly forget: (deletion: DeletionInForce) => void;
 }
@@ -33,8 +33,8 @@ interface Holder {
 /** Tells the components of a process which data has been deleted. */
 export class TenantDeletions {
   readonly #deps: TenantDeletionsDeps;
-  readonly #holders: Holder[] = [];
-  /** The number of the last deletion that the holders were told about. */
+  readonly #listeners: Listener[] = [];
+  /** The number of the last deletion that the listeners were told about. */
   #appliedNumber = 0;
   /** The earliest time that the clock has shown. It may have been ahead at the start. */
   #startMs: number;
@@ -73,8 +73,8 @@ export class TenantDeletions {
   }
 
   /** Calls `forget` once for each deletion that applies to this kind of data. */
-  register(kind: DeletableKind, forget: Holder["forget"]): void {
-    this.#holders.push({ kind, forget });
+  register(kind: DeletableKind, forget: Listener["forget"]): void {
+    this.#listeners.push({ kind, forget });
   }
 
   /**
@@ -92,7 +92,7 @@ export class TenantDeletions {
     for (const deletion of deletions) {
       if (deletion.number <= this.#appliedNumber) continue;
       this.#appliedNumber = deletion.number;
-      for (const { kind, forget } of this.#holders)
+      for (const { kind, forget } of this.#listeners)
         if (TENANT_DATA[kind].deletedWith === "profiles" || deletesTenant(deletion)) forget(deletion);
       await yieldToEventLoop();
     }

@@ -5,7 +5,7 @@
  * and after the bytes have changed.
  *
  * The announcement comes before the change, so that a crash between the two cannot hide a rule. A
- * ruler therefore keeps listing until the change has certainly been stored or given up.
+ * ruler therefore keeps listing until the change has certainly been stored or abandoned.
  */
 import {
   ObjectNotFoundError,
@@ -19,7 +19,7 @@ import type { TenantStoreDeps } from "../documents/versioned-document.ts";
 
 /** The time limit for announcing and storing a change. */
 export const MAX_CHANGE_MS = 60_000;
-/** This leaves a margin for a write that reaches the bucket after its caller has given up. */
+/** This leaves a margin for a write that reaches the bucket after its caller has timed out. */
 const SETTLE_MS = 2 * MAX_CHANGE_MS;
 
 export async function announceChange(deps: TenantStoreDeps, signal: AbortSignal): Promise<void> {

@@ -53,7 +53,7 @@ export interface Findings extends TenantStoreDeps {
   readonly logger: Logger;
 }
 
-interface Opening {
+interface LoadedResults {
   readonly context: CheckContext;
   /** Undefined unless the call is about whole services of one tenant, and the bucket was read. */
   readonly stored: readonly FindingEntry[] | undefined;
@@ -67,7 +67,7 @@ export class CheckSession {
   completedCount = 0;
   readonly #findings: Findings;
   readonly #call: FindingsCall;
-  readonly #opening: Opening;
+  readonly #loaded: LoadedResults;
   readonly #ownCode: string;
   readonly #known = new Map<string, FindingEntry | CheckResult>();
   readonly #newDetections: FindingEntry[] = [];
@@ -115,13 +115,13 @@ export class CheckSession {
     );
   }
 
-  private constructor(findings: Findings, opening: Opening, call: FindingsCall) {
+  private constructor(findings: Findings, loaded: LoadedResults, call: FindingsCall) {
     this.#findings = findings;
     this.#call = call;
-    this.#opening = opening;
-    this.#ownCode = ownCodeHash(opening.context.prefixes);
-    const recent = opening.recent.filter(({ expiresMs }) => findings.clock.nowMs() < expiresMs);
-    for (const entry of [...(opening.stored ?? []), ...recent]) {
+    this.#loaded = loaded;
+    this.#ownCode = ownCodeHash(loaded.context.prefixes);
+    const recent = loaded.recent.filter(({ expiresMs }) => findings.clock.nowMs() < expiresMs);
+    for (const entry of [...(loaded.stored ?? []), ...recent]) {
       // A regression outlives a change of the own-code prefixes, so that it can be checked again.
       if (entry.ownCode !== this.#ownCode && !entry.isRegression) continue;
       const key = entryKey(entry);
@@ -131,7 +131,7 @@ export class CheckSession {
   }
 
   get isStored(): boolean {
-    return this.#opening.stored !== undefined;
+    return this.#loaded.stored !== undefined;
   }
 
   /** Reports on the services from the known results, and lists the checks that are due. */
@@ -148,36 +148,34 @@ export class CheckSession {
       json: entry.json,
       isOutdated: this.#outdated.has(entry),
     }));
-    const acceptances = this.#opening.acceptances.filter(
+    const acceptances = this.#loaded.acceptances.filter(
       ({ serviceName }) => only === "" || serviceName === only,
     );
     return totals.detectChanges({ records, acceptances, ownCode: this.#ownCode }, scans);
   }
 
-  /**
-   * Runs the due checks and detects changes again, until nothing more can run or the time is up.
-   */
+  /** Alternates between the due checks and change detection, until none can run or time is up. */
   async complete(task: SessionTask, first: DetectionResult, budget: CheckBudget): Promise<DetectionResult> {
     using limit = deadline(budget.timeMs, this.#findings.clock, this.#call.signal);
-    let detection = first;
+    let latest = first;
     for (let round = 0; round < MAX_ROUNDS && !limit.signal.aborted; round++) {
-      const queue = detection.due.filter((due) => budget.retriesFailed || !this.hasFailed(due)).values();
+      const queue = latest.due.filter((due) => budget.retriesFailed || !this.hasFailed(due)).values();
       const counts = await Promise.all(
         Array.from({ length: CHECKS_PER_TENANT }, () => this.#work(queue, limit.signal)),
       );
       throwIfAborted(this.#call.signal);
       if (counts.every((count) => count === 0)) break;
-      detection = await this.detectChanges(task);
+      latest = await this.detectChanges(task);
     }
-    if (detection.due.some((due) => this.hasFailed(due)))
+    if (latest.due.some((due) => this.hasFailed(due)))
       this.#call.warnings.add(
         "some checks for regressions failed, so findings may be missing; try again later",
       );
-    return detection;
+    return latest;
   }
 
   hasFailed(due: DueCheck): boolean {
-    return this.#findings.checks.hasFailedRecently(this.#opening.context, due);
+    return this.#findings.checks.hasFailedRecently(this.#loaded.context, due);
   }
 
   lastDetectionOf(subject: ServiceAndType): LastDetection | undefined {
@@ -185,9 +183,7 @@ export class CheckSession {
     return entry && (JSON.parse(entry.json) as LastDetection);
   }
 
-  /**
-   * Records that the profiles in `range` were examined. The next detection is scheduled from that.
-   */
+  /** Records that the profiles in `range` were examined, which schedules the next detection. */
   recordDetection(
     subject: ServiceAndType,
     range: NonNullable<ChangesQuery["range"]>,
@@ -201,7 +197,7 @@ export class CheckSession {
       ...detectionKeyOf(subject),
       ...range,
       isRegression: false,
-      lastDeletion: this.#opening.context.lastDeletion,
+      lastDeletion: this.#loaded.context.lastDeletion,
       createdMs: this.#findings.clock.nowMs(),
       ownCode: this.#ownCode,
       json: JSON.stringify({ ...last, ...(repeatMs < Infinity && { repeatMs }) }),
@@ -210,7 +206,7 @@ export class CheckSession {
 
   /** Stores the new results and detections, and replaces the regressions of the given services. */
   async save(regressions: DetectionResult["regressions"] = []): Promise<void> {
-    const { context, stored } = this.#opening;
+    const { context, stored } = this.#loaded;
     if (!stored) return;
     const results = [...this.#known.values()]
       .filter((entry) => "isStorable" in entry)
@@ -255,7 +251,7 @@ export class CheckSession {
         this.#outdated.add(entry);
         if (!entry.isRegression) this.#known.delete(entryKey(entry));
       }
-      checks.drop(this.#opening.context, [...this.#outdated]);
+      checks.drop(this.#loaded.context, [...this.#outdated]);
     } catch {
       throwIfAborted(signal);
       warnings.add("findings may show outdated names: the query frontend cannot read the bucket");
@@ -273,7 +269,7 @@ export class CheckSession {
       const key = JSON.stringify([due.serviceName, due.profileTypeId, due.check]);
       if (this.#tried.has(key)) continue;
       this.#tried.add(key);
-      const running = this.#findings.checks.run(this.#opening.context, due, this.#call.queries);
+      const running = this.#findings.checks.run(this.#loaded.context, due, this.#call.queries);
       const result = await untilAborted(running, signal).catch(() => undefined);
       if (!result) continue;
       this.#known.set(entryKey(result), result);

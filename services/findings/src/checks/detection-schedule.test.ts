@@ -28,7 +28,7 @@ function detectionMinutes(
 }
 
 describe("dueServices", () => {
-  it("detections steady services at once, and then once per period, at different times", () => {
+  it("examines steady services at once, and then once per period, at different times", () => {
     const firstTurns = Array.from({ length: 100 }, (_, i) => {
       const [first, turn = 0, ...later] = detectionMinutes(`service-${i}`, {
         minutes: 180,
@@ -40,7 +40,7 @@ describe("dueServices", () => {
     expect(new Set(firstTurns).size).toBe(12);
   });
 
-  it("detections a release in the next refresh, and whenever its comparison has grown", () => {
+  it("examines a release in the next refresh, and whenever its comparison has grown", () => {
     const minutes = detectionMinutes("shop", { minutes: 600, maxAgeMs: 2 ** 50, releaseMinute: 99 });
     expect(minutes).toEqual([0, 100, 105, 110, 115, 125, 145, 165, 225, 345]);
   });
@@ -80,7 +80,7 @@ describe("dueServices", () => {
 it.each([
   [1_999, 0],
   [2_000, 1],
-])("detections a service out of turn once its incomplete check is due: at %i", (nowMs, count) => {
+])("examines a service early once its incomplete check is due: at %i", (nowMs, count) => {
   const last = { reviewedMs: 1_000, versions: "", releaseMs: 0, repeatMs: 2_000 };
   const services = [{ serviceName: "shop", versions: "", last }];
   expect(dueServices(services, { nowMs, maxAgeMs: 1e12 })).toHaveLength(count);

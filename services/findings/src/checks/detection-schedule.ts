@@ -33,7 +33,7 @@ export interface ScheduledService {
   readonly last: LastDetection | undefined;
 }
 
-/** By the time that a version has been silent for this long, a detection takes it for stopped. */
+/** A version that has sent no profiles for this long counts as stopped. */
 export const RUNNING_MS = 5 * MINUTE_MS;
 /** Most services send several profiles within this time, and it is far cheaper to read. */
 const NEWEST_MS = MINUTE_MS;
@@ -43,10 +43,7 @@ const NEWEST_MS = MINUTE_MS;
  */
 const RELEASE_AGES_MS = [5, 10, 12, 15, 22, 42, 62, 122, 242].map((minutes) => minutes * MINUTE_MS);
 
-/**
- * Returns the services to examine now. Those that have changed come first, and then the longest
- * overdue.
- */
+/** Returns the services to examine now: first those that changed, and then the longest overdue. */
 export function dueServices(
   services: readonly ScheduledService[],
   { nowMs, maxAgeMs }: { readonly nowMs: number; readonly maxAgeMs: number },

@@ -20,8 +20,8 @@ export class Checker {
   readonly #intervalMs: number;
   readonly #deps: CheckerDeps;
   readonly #api: MonitorApi;
-  /** When each tenant's last call that left no work undone began, on the monotonic clock. */
-  readonly #settledMs = new Map<string, number>();
+  /** When each tenant's last refresh that left no work undone began, on the monotonic clock. */
+  readonly #upToDateMs = new Map<string, number>();
   /** A tenant that is new to us has work to do if it has sent profiles since this time. */
   readonly #startMs: number;
   /** The key of the last lease that we took on each tenant. */
@@ -45,27 +45,27 @@ export class Checker {
         nextRoundMs = clock.monotonicMs() + this.#intervalMs;
         const tenants = await this.#api.attempt({}, listTenants, stop);
         for (const tenant of tenants ?? []) if (!queue.has(tenant)) queue.add({ fairnessKey: tenant });
-        for (const known of this.#settledMs.keys())
-          if (tenants && !queue.has(known)) this.#settledMs.delete(known);
+        for (const known of this.#upToDateMs.keys())
+          if (tenants && !queue.has(known)) this.#upToDateMs.delete(known);
       }
       const next = queue.take();
       if (next === undefined) continue;
       const startMs = clock.monotonicMs();
-      if (await this.#refreshTenant(next.fairnessKey, stop)) queue.add(next);
+      if (await this.#refreshOnce(next.fairnessKey, stop)) queue.add(next);
       queue.charge(next.fairnessKey, clock.monotonicMs() - startMs);
     }
   }
 
-  /** Returns whether the tenant needs another call in this round. */
-  async #refreshTenant(tenant: string, stop: AbortSignal): Promise<boolean> {
+  /** Returns whether the tenant needs another refresh in this interval. */
+  async #refreshOnce(tenant: string, stop: AbortSignal): Promise<boolean> {
     const { clock, onChecked } = this.#deps;
     const isOurs = await this.#api.attempt({ tenant }, (signal) => this.#isOurs(tenant, signal), stop);
     const startMs = clock.monotonicMs();
-    if (isOurs === false) this.#settledMs.set(tenant, startMs);
+    if (isOurs === false) this.#upToDateMs.set(tenant, startMs);
     if (!isOurs) return false;
     const refresh = (signal: AbortSignal) => this.#api.refreshFindings(tenant, signal);
     const counts = await this.#api.attempt({ tenant }, refresh, stop);
-    if (counts?.pendingChecks === 0 && counts.failedChecks === 0) this.#settledMs.set(tenant, startMs);
+    if (counts?.pendingChecks === 0 && counts.failedChecks === 0) this.#upToDateMs.set(tenant, startMs);
     // Findings can change even if no check was due, as when a rollback ends a regression.
     if (counts) onChecked(tenant);
     await clock.sleep(Math.min(PAUSE_FACTOR * (clock.monotonicMs() - startMs), this.#intervalMs), stop);
@@ -77,7 +77,7 @@ export class Checker {
   async #isOurs(tenant: string, signal: AbortSignal): Promise<boolean> {
     const idleMs = await this.#api.idleMs(tenant, signal);
     const isActive =
-      idleMs <= this.#deps.clock.monotonicMs() - (this.#settledMs.get(tenant) ?? this.#startMs);
+      idleMs <= this.#deps.clock.monotonicMs() - (this.#upToDateMs.get(tenant) ?? this.#startMs);
     if (isActive && (await this.#claim(tenant, signal))) return true;
     this.#leaseKeys.delete(tenant);
     return false;

@@ -13,9 +13,8 @@ import { CheckSession, type Findings, type SessionTask } from "../checks/check-s
 import { dueServices, RUNNING_MS, withRunningVersions } from "../checks/detection-schedule.ts";
 
 /**
- * Change detection looks at a service's totals to find the regression checks that are due. A scan,
- * which seeks changes within a version, runs at each regular detection, or every four hours with
- * versions.
+ * A version's samples are scanned for change points whenever its service is regularly examined, or
+ * every four hours if it has a version label.
  */
 const SCAN_INTERVALS = { scanIntervalMs: 25 * 60_000, versionedScanIntervalMs: 210 * 60_000 };
 const MAX_PROFILE_TYPES = 20;
@@ -64,9 +63,9 @@ async function refreshAll(
   const totals = await query.fetchTotals();
   if (totals.isEmpty) return NO_CHECKS;
   const session = await openSession(findings, call);
-  const detection = await runChecks(session, { totals, serviceName: "" }, timeMs);
-  await session.save(detection.regressions);
-  return countsOf(session, [detection]);
+  const result = await runChecks(session, { totals, serviceName: "" }, timeMs);
+  await session.save(result.regressions);
+  return countsOf(session, [result]);
 }
 
 async function refreshScheduled(
@@ -87,31 +86,31 @@ async function refreshScheduled(
   const services = await withRunningVersions(query, known, range.endMs);
   const due = dueServices(services, { nowMs: range.endMs, maxAgeMs });
   const endMs = clock.monotonicMs() + timeMs;
-  const detections: DetectionResult[] = [];
+  const results: DetectionResult[] = [];
   const running = mapAhead(due, CHECKS_PER_TENANT, async ({ serviceName, versions }) => {
     if (clock.monotonicMs() >= endMs) return;
     const totals = await query.forService(serviceName).fetchTotals();
-    const detection = await runChecks(
+    const result = await runChecks(
       session,
       { totals, serviceName },
       Math.max(0, endMs - clock.monotonicMs()),
     );
-    detections.push(detection);
+    results.push(result);
     // The metadata still lists a service whose profiles were deleted. Its name must not be stored.
-    if (detection.dueCount > 0 || detection.serviceCount === 0) return;
+    if (result.dueCount > 0 || result.serviceCount === 0) return;
     const last = {
       reviewedMs: range.endMs,
       versions,
-      releaseMs: detection.latestReleaseMs,
-      hasRegression: detection.hasRegression,
+      releaseMs: result.latestReleaseMs,
+      hasRegression: result.hasRegression,
     };
     session.recordDetection({ serviceName, profileTypeId }, range, last);
   });
   await Array.fromAsync(running);
-  await session.save(detections.flatMap(({ regressions }) => regressions));
-  return addCounts(countsOf(session, detections), {
+  await session.save(results.flatMap(({ regressions }) => regressions));
+  return addCounts(countsOf(session, results), {
     ...NO_CHECKS,
-    pendingChecks: due.length - detections.length,
+    pendingChecks: due.length - results.length,
   });
 }
 
@@ -130,9 +129,9 @@ async function runChecks(
   return session.complete(task, await session.detectChanges(task), { timeMs, retriesFailed: false });
 }
 
-function countsOf(session: CheckSession, detections: readonly DetectionResult[]): CheckCounts {
-  const failedChecks = detections.flatMap(({ due }) => due).filter((due) => session.hasFailed(due)).length;
-  const pendingChecks = detections.reduce((sum, { dueCount }) => sum + dueCount, 0) - failedChecks;
+function countsOf(session: CheckSession, results: readonly DetectionResult[]): CheckCounts {
+  const failedChecks = results.flatMap(({ due }) => due).filter((due) => session.hasFailed(due)).length;
+  const pendingChecks = results.reduce((sum, { dueCount }) => sum + dueCount, 0) - failedChecks;
   return { completedChecks: session.completedCount, pendingChecks, failedChecks };
 }
 

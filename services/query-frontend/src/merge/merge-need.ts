@@ -21,10 +21,10 @@ export function mergeNeed(task: Task, inputBytes: number): MemoryNeed {
 function memoryPerByte({ name, input }: Task): number {
   if (name === "analyze") return input.task.type === "comparison" ? 5 : 15;
   if (name === "merge" && (input.name === "flameGraph" || input.name === "strings")) return 5;
-  return ["settleRound", "reviewChanges", "check", "scan"].includes(name) ? 5 : 12;
+  return ["settleRound", "detect", "check", "scan"].includes(name) ? 5 : 12;
 }
 
 /** The results of these tasks are mostly arrays of numbers. */
 function isFlat({ name, input }: Task): boolean {
-  return name === "merge" ? input.name === "flameGraph" : name === "reviewChanges";
+  return name === "merge" ? input.name === "flameGraph" : name === "detect";
 }

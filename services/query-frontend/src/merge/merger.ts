@@ -193,9 +193,7 @@ export class Merger implements AsyncDisposable {
     );
   }
 
-  /**
-   * Detects changes in the totals of services. They are copied, because a call may use them again.
-   */
+  /** Detects changes in services' totals. These are copied, because a call may use them again. */
   detectChanges(task: DetectionTask, call: MergeCall): Promise<DetectionResult> {
     const input = { task, maxBytes: this.#settings.maxResponseBytes };
     return this.#analyze(task.usage.reports, call, (signal, share) =>

@@ -87,7 +87,7 @@ class Aggregator {
   readonly #sums = new GroupSums();
   /** The sums of the current dataset, if it has a table of its own. */
   #own: { readonly table: StackPage["table"]; readonly sums: GroupSums } | undefined;
-  #hasCrowdedLabel = false;
+  #hasHighCardinalityLabel = false;
 
   constructor(
     query: AggregatesQuery,
@@ -173,7 +173,7 @@ class Aggregator {
   #isOverLimit(): boolean {
     const { maxAggregates, maxSums } = this.#query;
     const sumCount = Math.max(this.#sums.count, this.#own?.sums.count ?? 0);
-    return this.#hasCrowdedLabel || this.#aggregates.length > maxAggregates || sumCount > maxSums;
+    return this.#hasHighCardinalityLabel || this.#aggregates.length > maxAggregates || sumCount > maxSums;
   }
 
   #bucketOf(timeMs: number): number {
@@ -190,7 +190,7 @@ class Aggregator {
     for (const { name, value } of own) {
       const values = this.#optionalValues.get(name);
       if (!values || values.size > this.#query.maxOptionalValues) continue;
-      if (values.add(value).size > this.#query.maxOptionalValues) this.#hasCrowdedLabel = true;
+      if (values.add(value).size > this.#query.maxOptionalValues) this.#hasHighCardinalityLabel = true;
     }
     if (this.#isOverLimit()) return undefined;
     return this.#groupWith(

@@ -14,10 +14,7 @@ interface PartialAggregate extends Aggregate {
   readonly values: Float64Array;
 }
 
-/**
- * Merges the reports of one selection. Aggregates are sorted by their labels, start and instance
- * group.
- */
+/** Merges one selection's reports. The result is sorted by labels, start and instance group. */
 export function decodeAggregates(reports: EncodedAggregates): AggregatedProfile {
   const { tree, sides } = decodeSides([reports]);
   return { tree, aggregates: sides[0]! };

@@ -7,9 +7,7 @@ import type { ReducedFunctions } from "../functions/function-data.ts";
 import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
 import { decodeSides, type EncodedAggregates } from "./decode-aggregates.ts";
 
-/**
- * One compared selection: its aggregates (stacks summed by labels and time) and totals over time.
- */
+/** One compared selection: its aggregates and totals over time. */
 interface AggregatesAndUsage {
   readonly aggregates: EncodedAggregates;
   readonly usage: UsageReports;
@@ -44,7 +42,7 @@ export function decodeComparison(inputs: ComparisonInputs): ComparedProfiles {
     return {
       ...coverage,
       ...(weighted[i]!.length > 0 && { weighted: weighted[i]! }),
-      shown: {
+      displayed: {
         total: whole.total,
         level: rangeLevelOf(whole, { ...usage, divisorMs }, isGauge(inputs.profileTypeId)),
       },
@@ -67,10 +65,7 @@ export function decodeComparison(inputs: ComparisonInputs): ComparedProfiles {
   };
 }
 
-/**
- * All aggregates get the same factor, so that the smallest values still show what one sample
- * weighs.
- */
+/** All values get the same factor, so that the smallest still show the value of one sample. */
 function scaledTo(total: number, aggregates: readonly Aggregate[]): Aggregate[] {
   const factor = total / (sum(aggregates.map(({ values }) => sum(values))) || 1);
   return aggregates.map((aggregate) => ({

@@ -45,7 +45,13 @@ export function detectChanges(task: DetectionTask, limit: ResponseLimit): Detect
   const acceptedVersions = (name: string) => new Set(accepted.get(name)?.map(({ version }) => version));
   const { report, due, regressions, latestReleaseMs } = reportChanges(
     decodeUsage(usage).groups,
-    { ...options, grid: usage.grid, maxServices: 0, acceptedVersions, shownLevelOf: shownLevels(task) },
+    {
+      ...options,
+      grid: usage.grid,
+      maxServices: 0,
+      acceptedVersions,
+      displayedLevelOf: displayedLevels(task),
+    },
     recordsOf,
   );
   const replacedEbpf = Array.from(task.replaced ?? [], ([serviceName, preferredService]) => ({
@@ -73,16 +79,19 @@ export function detectChanges(task: DetectionTask, limit: ResponseLimit): Detect
   };
 }
 
-function shownLevels({ shown, options }: DetectionTask): ((subject: ServiceAndType) => number) | undefined {
-  if (!shown) return undefined;
+function displayedLevels({
+  displayed,
+  options,
+}: DetectionTask): ((subject: ServiceAndType) => number) | undefined {
+  if (!displayed) return undefined;
   const parts = Map.groupBy(
-    decodeUsage(shown).groups,
+    decodeUsage(displayed).groups,
     ({ labels }) =>
       `${labels["__profile_type__"] ?? options.profileTypeId} ${labels[SERVICE_NAME_LABEL] ?? ""}`,
   );
   return ({ serviceName, profileTypeId }) => {
-    const usage = mergeUsage(parts.get(`${profileTypeId} ${serviceName}`) ?? [], shown.grid);
-    return rangeLevelOf(usage, shown, isGauge(profileTypeId));
+    const usage = mergeUsage(parts.get(`${profileTypeId} ${serviceName}`) ?? [], displayed.grid);
+    return rangeLevelOf(usage, displayed, isGauge(profileTypeId));
   };
 }
 
@@ -104,7 +113,10 @@ function responseOf(
   };
 }
 
-/** Returns a hash of each service's label sets, which holds for any order and any repeats. */
+/**
+ * Returns a hash of each service's label sets, which does not depend on their order or on
+ * duplicates.
+ */
 export function hashVersions(reports: EncodedLabelSets): Map<string, string> {
   const byService = Map.groupBy(
     reportedLabelSets(reports),

@@ -12,7 +12,7 @@ import type { UsageReports } from "../usage/decode-usage.ts";
 export interface DetectionTask extends KnownResults {
   readonly usage: UsageReports;
   /** The totals over time of exactly the requested range, by service and profile type. */
-  readonly shown?: UsageReports & { readonly divisorMs: number };
+  readonly displayed?: UsageReports & { readonly divisorMs: number };
   /** See `SourcePreference.replaced`. */
   readonly replaced?: ReadonlyMap<string, string>;
   readonly options: Omit<ChangeOptions, "grid">;

@@ -9,7 +9,7 @@ import {
   FOLDED_NAME,
   type FunctionIndex,
   type FunctionTotals,
-  goSuccessors,
+  upgradedGoNames,
   type Graphs,
   graphOfTop,
   identifyFunctions,
@@ -86,10 +86,10 @@ export function decodeReduced(
   { maxNodes }: AnalysisOptions,
 ): Graphs & { totals: FunctionTotals[]; ownCode: OwnCode } {
   const stored = data.totals.map((reports) => sumTotals(reports).get("") ?? new TotalsSum());
-  const successors = successorsIn(stored);
-  const totals = successors.size === 0 ? stored : stored.map((side) => renamedTotals(side, successors));
+  const newNames = newNamesIn(stored);
+  const totals = newNames.size === 0 ? stored : stored.map((side) => renamedTotals(side, newNames));
   const graphs = Object.entries(data.graphs).map(([key, reports]) => {
-    const { names: column, parent, name, selves } = alignTrees(reports, successors);
+    const { names: column, parent, name, selves } = alignTrees(reports, newNames);
     const names = Array.from(column.offsets.subarray(1), (_, i) => stringAt(column, i));
     const nodes = {
       names,
@@ -157,19 +157,19 @@ function sumTotals(reports: readonly Uint8Array[]): Map<string, TotalsSum> {
 }
 
 /** A backend sees only one side, so it cannot know that a Go module has a new major version. */
-function successorsIn([a, b]: readonly FunctionTotals[]): Map<string, string> {
+function newNamesIn([a, b]: readonly FunctionTotals[]): Map<string, string> {
   if (!a || !b) return new Map();
   const rows = [...a.functions, ...b.functions];
   const older = rows.map(({ total }, i) => (i < a.functions.length ? total : 0));
   const newer = rows.map(({ total }, i) => total - older[i]!);
-  return goSuccessors(
+  return upgradedGoNames(
     rows.map(({ name }) => name),
     { older, newer },
   );
 }
 
-function renamedTotals(totals: TotalsSum, successors: ReadonlyMap<string, string>): TotalsSum {
-  const renamed = (name: string): string => successors.get(name) ?? name;
+function renamedTotals(totals: TotalsSum, newNames: ReadonlyMap<string, string>): TotalsSum {
+  const renamed = (name: string): string => newNames.get(name) ?? name;
   const sum = new TotalsSum();
   sum.add({
     total: totals.total,
@@ -181,11 +181,11 @@ function renamedTotals(totals: TotalsSum, successors: ReadonlyMap<string, string
   return sum;
 }
 
-function renamedNodes(nodes: TreeNodes, successors: ReadonlyMap<string, string>): TreeNodes {
+function renamedNodes(nodes: TreeNodes, newNames: ReadonlyMap<string, string>): TreeNodes {
   const strings = new StringInterner();
   const indexes = nodes.names.offsets.subarray(1).map((_, i) => {
     const text = stringAt(nodes.names, i);
-    return strings.internString(successors.get(text) ?? text);
+    return strings.internString(newNames.get(text) ?? text);
   });
   return { ...nodes, names: strings.view(), name: nodes.name.map((each) => indexes[each] ?? FOLDED) };
 }
@@ -193,13 +193,13 @@ function renamedNodes(nodes: TreeNodes, successors: ReadonlyMap<string, string>)
 /** Merges the trees of all sides, and keeps the values of each side apart. */
 function alignTrees(
   reports: Reports,
-  successors?: ReadonlyMap<string, string>,
+  newNames?: ReadonlyMap<string, string>,
 ): TreeNodes & { selves: Float64Array[] } {
   const builder = new TreeBuilder();
   const sides = reports.map((side) =>
     side.map((bytes) => {
       const tree = decodeTree(bytes);
-      const { names, parent, name } = successors?.size ? renamedNodes(tree, successors) : tree;
+      const { names, parent, name } = newNames?.size ? renamedNodes(tree, newNames) : tree;
       return { nodes: builder.mergeNodes(names, parent, name), values: roughValues(tree.self) };
     }),
   );

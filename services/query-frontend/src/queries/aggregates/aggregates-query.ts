@@ -111,13 +111,13 @@ export async function fetchAggregates(
     const sides = await Promise.all(
       selections.map((selection) => fetchReports(frontend, { ...selection, layout, maxSums }, call)),
     );
-    const crowded = new Set(sides.flatMap(crowdedLabels));
+    const dropped = new Set(sides.flatMap(highCardinalityLabels));
     const next =
-      crowded.size > 0
-        ? { ...layout, optionalGroupBy: layout.optionalGroupBy.filter((name) => !crowded.has(name)) }
+      dropped.size > 0
+        ? { ...layout, optionalGroupBy: layout.optionalGroupBy.filter((name) => !dropped.has(name)) }
         : sides.some((reports) => isTooLarge(reports, maxSums)) && coarser(layout);
     if (next) layout = next;
-    else if (sides.flat().some(hasGivenUp)) throw tooManyStacks(maxSums);
+    else if (sides.flat().some(exceededLimit)) throw tooManyStacks(maxSums);
     else return sides.map((side) => side.map(({ columns }) => columns).filter(({ length }) => length > 0));
   }
 }
@@ -130,7 +130,7 @@ async function fetchReports(
   const { selector = {}, sample, plan, layout, maxSums } = query;
   const scope = aggregateScopeOf(query, call);
   if (!scope) return [];
-  // If a coarser layout is possible, the backends give up before their reports pile up here.
+  // If a coarser layout is possible, the backends stop before their reports pile up here.
   const shareOf = (leafCount: number): number => (coarser(layout) ? Math.min(1, 3 / leafCount) : 1);
   const aggregates = {
     selector,
@@ -173,7 +173,7 @@ function tooManyStacks(maxSums: number): Error {
   );
 }
 
-function crowdedLabels(reports: readonly AggregatesReport[]): string[] {
+function highCardinalityLabels(reports: readonly AggregatesReport[]): string[] {
   const byName = Map.groupBy(
     reports.flatMap(({ optionalValues }) => optionalValues),
     ({ name }) => name,
@@ -185,17 +185,17 @@ function crowdedLabels(reports: readonly AggregatesReport[]): string[] {
 
 function isTooLarge(reports: readonly AggregatesReport[], maxSums: number): boolean {
   return (
-    reports.some(hasGivenUp) ||
+    reports.some(exceededLimit) ||
     reports.reduce((sum, { aggregateCount }) => sum + aggregateCount, 0) > MAX_AGGREGATES ||
     reports.reduce((sum, { sumCount }) => sum + sumCount, 0) > maxSums
   );
 }
 
-function hasGivenUp({ aggregateCount, columns }: AggregatesReport): boolean {
+function exceededLimit({ aggregateCount, columns }: AggregatesReport): boolean {
   return aggregateCount > 0 && columns.length === 0;
 }
 
-/** Gives up detail: first in time, then the optional labels, and then the instance groups. */
+/** Drops detail: first in time, then the optional labels, and then the instance groups. */
 function coarser(layout: AggregateLayout): AggregateLayout | undefined {
   const { stepMs, maxStepMs, optionalGroupBy, byInstanceGroup } = layout;
   if (4 * stepMs <= maxStepMs) return { ...layout, stepMs: 4 * stepMs };

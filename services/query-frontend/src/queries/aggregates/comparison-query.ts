@@ -93,8 +93,8 @@ export async function fetchComparison(
 
 /**
  * If a side exceeds the time budget, both are read from stored subsets of their samples. These are
- * small enough for the aggregates (stacks summed by labels and time bucket) to give the lists and
- * graphs too. Returns undefined if both sides can be exact.
+ * small enough for the aggregates to give the lists and graphs too. Returns undefined if both sides
+ * can be exact.
  */
 function fetchEstimates(
   frontend: QueryFrontend,

@@ -16,9 +16,8 @@ import { SourcePreference } from "../../source-preference.ts";
 import { fetchSeries } from "../labels/label-queries.ts";
 import { fetchUsage, gridOver, halfOpenRange, type UsageQuery } from "../usage/usage-query.ts";
 import type { DetectionTask } from "../../merge/findings/findings-task.ts";
-import type { MergeCall } from "../../merge/merger.ts";
 import { fetchRateDuration, withTimeWeights } from "../usage/weighting.ts";
-import type { QueryFrontend } from "../../query-frontend.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import {
   labelMatchers,
   type Matcher,
@@ -30,7 +29,7 @@ import {
 interface Plan {
   readonly query: UsageQuery;
   /** Measures the mean usage of exactly the requested period, as all UI pages do. */
-  readonly shownQuery: UsageQuery;
+  readonly displayedQuery: UsageQuery;
   readonly options: Omit<DetectionTask["options"], keyof ScanIntervals>;
 }
 
@@ -54,7 +53,7 @@ const OPERATORS: Readonly<Partial<Record<MatchType, string>>> = {
  * fetch as much data as for the default period, so that zooming in does not alter the reported
  * changes.
  */
-export function planChanges(frontend: QueryFrontend, request: ChangesRequest, call: MergeCall): ChangesQuery {
+export function planChanges(frontend: QueryFrontend, request: ChangesRequest, call: QueryCall): ChangesQuery {
   const { maxQueryLengthMs, maxQueryLookbackMs } = frontend.limitsFor(call.tenants);
   const nowMs = Math.floor(frontend.clock.nowMs());
   const chosenType = request.profileTypeId && formatProfileType(parseProfileType(request.profileTypeId));
@@ -75,7 +74,7 @@ export function planChanges(frontend: QueryFrontend, request: ChangesRequest, ca
   const matchers = [...selected, { name: PROFILE_TYPE_LABEL, ...types }];
   const typeLabels = chosenType ? [] : [PROFILE_TYPE_LABEL];
   return new PlannedChanges(frontend, call, {
-    shownQuery: withTimeWeights(frontend, {
+    displayedQuery: withTimeWeights(frontend, {
       range: request.skipLevels ? undefined : period,
       matchers,
       // A gauge's mean is taken over the steps of a chart. A rate needs only one total.
@@ -106,10 +105,10 @@ class PlannedChanges implements ChangesQuery {
   readonly range: QueryRange | undefined;
   readonly matchers: readonly string[];
   readonly #frontend: QueryFrontend;
-  readonly #call: MergeCall;
+  readonly #call: QueryCall;
   readonly #plan: Plan;
 
-  constructor(frontend: QueryFrontend, call: MergeCall, plan: Plan) {
+  constructor(frontend: QueryFrontend, call: QueryCall, plan: Plan) {
     this.range = plan.query.range;
     this.matchers = plan.options.matchers;
     this.#frontend = frontend;
@@ -180,16 +179,16 @@ class PlannedChanges implements ChangesQuery {
     return this.#frontend.merger.versions(await fetchSeries(this.#frontend, query, this.#call), this.#call);
   }
 
-  async #fetchForResponse(): Promise<Pick<DetectionTask, "usage" | "shown" | "replaced">> {
-    const [frontend, call, { query, shownQuery, options }] = [this.#frontend, this.#call, this.#plan];
+  async #fetchForResponse(): Promise<Pick<DetectionTask, "usage" | "displayed" | "replaced">> {
+    const [frontend, call, { query, displayedQuery, options }] = [this.#frontend, this.#call, this.#plan];
     frontend.merger.warmUpAnalysis();
     const sources = new SourcePreference(options.serviceName, { searchesOnce: true });
     const [usage, { divisorMs }] = await Promise.all([
       fetchUsage(frontend, query, { ...call, sources }),
-      fetchRateDuration(frontend, shownQuery.range, call),
+      fetchRateDuration(frontend, displayedQuery.range, call),
     ]);
-    const shown = { ...(await fetchUsage(frontend, shownQuery, { ...call, sources })), divisorMs };
-    return { usage, shown, replaced: sources.replaced };
+    const displayed = { ...(await fetchUsage(frontend, displayedQuery, { ...call, sources })), divisorMs };
+    return { usage, displayed, replaced: sources.replaced };
   }
 }
 

@@ -49,7 +49,7 @@ export async function runCheck(
   return { result, usedIndexes, warning: call.warnings.header };
 }
 
-/** Searches one version for changes, in aggregates (profiles summed by labels and time bucket). */
+/** Searches one version for changes, in aggregates. */
 async function runScan(reader: Reader, scan: Scan): Promise<Scan> {
   const { frontend, profileTypeId, prefixes, call } = reader;
   const { side } = scan;

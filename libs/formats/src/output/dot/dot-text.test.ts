@@ -136,6 +136,7 @@ describe("valueText, percentText", () => {
   it.each([
     { value: 1_360_000_000, unit: "nanoseconds", want: "1.36s" },
     { value: 2_000, unit: "ms", want: "2s" },
+    { value: 2, unit: "hrs", want: "7200s" },
     { value: 43_220_440, unit: "bytes", want: "43220440B" },
     { value: 3, unit: "kilobytes", want: "3072B" },
     { value: 170, unit: "count", want: "170" },

@@ -25,7 +25,7 @@ const SECONDS: Scale = {
     ...["us", "μs", "microsecond"].map((unit) => [unit, 1e-6] as const),
     ...["ms", "millisecond"].map((unit) => [unit, 1e-3] as const),
     ...["s", "sec", "second"].map((unit) => [unit, 1] as const),
-    ...["hrs", "hour"].map((unit) => [unit, 3600] as const),
+    ...["hr", "hour"].map((unit) => [unit, 3600] as const),
   ]),
 };
 

@@ -174,3 +174,9 @@ function attempt(read: () => unknown): string {
     return (error as Error).name;
   }
 }
+
+it("a merge keeps the time of the first profile in a row that was summed over time", () => {
+  const part = buildProfileColumns([{ labels: {}, timeMs: 2000, id: 1, samples: [["f", 1n]] }]);
+  const summed = { ...part, rows: { ...part.rows, firstTimeMs: Float64Array.of(1000) } };
+  expect(ProfileMerger.merge([summed]).rows.firstTimeMs).toEqual(Float64Array.of(1000));
+});

@@ -18,8 +18,8 @@ export class SignedSums {
   }
 
   /**
-   * Adds the value `high · 2^52 + low` to the sum at `index`. `high` and `low` must not have
-   * opposite signs.
+   * Adds the value `high · 2^52 + low` to the sum at `index`. `low` must have the sign of the value,
+   * as in a decoded pprof profile: -2^52 has `low = -2^52` and `high = 0`.
    */
   add(index: number, low: number, high: number): void {
     if (low >= 0) this.#positive.add(index, low, high);

@@ -62,6 +62,17 @@ describe("negative values", () => {
       negativeValues: 0,
     },
     {
+      name: "are recognized if their lowest 52 bits are 0",
+      sampleTypes: [["space", "bytes"]],
+      samples: [
+        { stack: ["parse"], values: [2n ** 53n + 5n] },
+        { stack: ["parse"], values: [-(2n ** 53n)] },
+        { stack: ["free"], values: [-(2n ** 52n)] },
+      ],
+      want: { space: { parse: 5n } },
+      negativeValues: 1,
+    },
+    {
       name: "do not reduce values with other labels",
       sampleTypes: [["space", "bytes"]],
       samples: [

@@ -20,7 +20,7 @@ export class UsageGroupLimiter {
   }
 
   /**
-   * Returns the usage group rules and the random seed that a worker thread needs for this push, or
+   * Returns the usage group rules and the random seed that a worker thread needs for one task, or
    * undefined if the tenant has no usage groups.
    */
   taskOf({ tenant, limits }: Push): MeteringTask | undefined {

@@ -100,6 +100,18 @@ describe("sampling", () => {
     expect(await bench.metric(total)).toBe(1);
   });
 
+  it("decides independently in each task of a large push", async () => {
+    const bench = testBench({ limits: { ...sampling(0.5), usageGroups: { web: "{}" } } });
+    const services = Array.from({ length: 128 }, (_, index) => `svc-${index}`);
+    await push(
+      bench,
+      services.map((service) => pushedCpu(service)),
+    );
+    const isKept = services.map((service) => bench.writer.services.includes(service));
+    // A task has 64 profiles.
+    expect(isKept.slice(64)).not.toEqual(isKept.slice(0, 64));
+  });
+
   it("still returns an error for a body that is not a profile", async () => {
     const broken = { ...pushedCpu("api"), body: Buffer.from("no profile") };
     await expect(push(testBench({ limits: sampling(0) }), [broken])).rejects.toMatchObject({

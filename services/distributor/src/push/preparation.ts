@@ -73,7 +73,6 @@ export class Preparation {
     const push = group[0]!;
     const { tenant, limits } = this.#prepareRulesOf(push);
     const relabel = relabelConfigOf(push.limits);
-    const metering = this.#deps.metering.taskOf(push);
     const budget = new ExpansionBudget();
     const received = group.flatMap(({ profiles, receivedNanos: nowNanos }) =>
       profiles.map((profile): PrepareInput => ({ ...profile, tenant, limits, nowNanos })),
@@ -81,6 +80,8 @@ export class Preparation {
     using stop = childController(signal);
     const prepareTask = async (task: readonly PrepareInput[]): Promise<Prepared[]> => {
       const inputs = task.map(truncateOversized);
+      // Each task needs its own random seed, or all would make the same sampling decisions.
+      const metering = this.#deps.metering.taskOf(push);
       const startMs = clock.monotonicMs();
       const outcomes = await preparer.prepareProfiles({ inputs, relabel, metering }, stop.signal);
       const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / task.length;

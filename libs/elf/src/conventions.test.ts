@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, it } from "@jest/globals";
+import { buildSymbols } from "@hearth/testing";
 
 import { fixtureFile, indexOf } from "../test/fixtures.ts";
 import type { Layout } from "../test/make-layouts.ts";
@@ -66,6 +67,31 @@ describe.each(LAYOUTS)("$name", ({ files, image, code, addresses, functions }) =
     ])("gives no wrong name, given %s", async (_name, shift, mapping) => {
       const names = await namesOf(shift, mapping);
       expect(names.map((name, i) => name ?? functions[i])).toEqual(functions);
+    });
+
+    describe("if all stacks end in jemalloc", () => {
+      // These functions lie so late that their file offsets could be addresses of other functions.
+      const [callers, leaf] = [addresses.slice(6, 8), addresses[10]!];
+
+      async function namesInHeapProfile(shift: number) {
+        const stacks = callers.map((caller) =>
+          [caller, leaf].map((address) => `0x${(address + shift).toString(16)}`).join(";"),
+        );
+        const { symbols } = buildSymbols(stacks);
+        const profile = { ...symbols, mappings: profileAt([], NO_RANGE).mappings };
+        const rename = (name: string) => (name === "work10" ? "prof_backtrace_impl" : name);
+        const frames = await framesIn(index, profile, rename);
+        return frames.map((each) => each[0]?.name);
+      }
+
+      it("names ELF addresses without a range, as from pprof_util 0.8.1", async () => {
+        expect(await namesInHeapProfile(0)).toEqual(["work6", "prof_backtrace_impl", "work7"]);
+      });
+
+      it("gives no wrong name to file offsets, as from pprof_util 0.8.0", async () => {
+        const want = toOffset === 0 ? ["work6", "prof_backtrace_impl", "work7"] : Array(3).fill(undefined);
+        expect(await namesInHeapProfile(toOffset)).toEqual(want);
+      });
     });
 
     it.each([0, 0x10, 0x7f_00_00_00])("names the others beside the stray address %d", async (stray) => {

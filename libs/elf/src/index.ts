@@ -2,6 +2,6 @@ export { checkElf } from "./elf/check-elf.ts";
 export { Detail, detailOf } from "./elf/detail.ts";
 export { checkElfStart, readBuildIds, readElf } from "./elf/elf-file.ts";
 export { INDEX_VERSION, readIndexHeader } from "./format/index-header.ts";
-export { readIndexPage } from "./format/index-page.ts";
+export { readIndexPage, type SymbolIndex } from "./format/index-page.ts";
 export type { RangeSource } from "./range-source.ts";
-export { symbolize, type SymbolIndex } from "./symbolize.ts";
+export { symbolize } from "./symbolize.ts";

@@ -10,15 +10,10 @@ import {
   type Symbols,
 } from "@hearth/symbols";
 import { addressOf } from "./addresses.ts";
-import type { IndexHeader } from "./format/index-header.ts";
-import { Call, Row, type IndexPage } from "./format/index-page.ts";
+import { Call, Row, type IndexPage, type SymbolIndex } from "./format/index-page.ts";
+import { mappingsWithFileOffsets } from "./jemalloc-offsets.ts";
 import { lastAtMost, Table } from "./table.ts";
 import { translationOf, type MappedRange } from "./translate-addresses.ts";
-
-export interface SymbolIndex {
-  readonly header: IndexHeader;
-  page(page: number): Promise<IndexPage>;
-}
 
 const PAGES_AHEAD = 16;
 /** Inlined calls multiply the size of a profile, so there is a limit on the frames that we add. */
@@ -37,9 +32,11 @@ export async function symbolize(
   symbols: Symbols,
   indexes: ReadonlyMap<number, SymbolIndex>,
 ): Promise<Symbols> {
+  const usable = new Map(indexes);
+  for (const mapping of await mappingsWithFileOffsets(symbols, indexes)) usable.delete(mapping);
   const found = new FoundFrames(symbols);
   const read = async (wanted: WantedPage) => ({ wanted, page: await wanted.index.page(wanted.page) });
-  for await (const { wanted, page } of mapAhead(wantedPages(symbols, indexes), PAGES_AHEAD, read))
+  for await (const { wanted, page } of mapAhead(wantedPages(symbols, usable), PAGES_AHEAD, read))
     found.addPage(page, wanted.places);
   return found.isEmpty ? symbols : found.build();
 }

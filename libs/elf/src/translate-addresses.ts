@@ -59,6 +59,16 @@ export function translationOf(
   };
 }
 
+/**
+ * Returns the distances by which a segment's addresses may exceed its file offsets. If a debug file
+ * has lost the offset, these are the usual ones: lld leaves a page between them, and a program
+ * that is not position-independent starts at 2 MiB with lld, or at 4 MiB with GNU ld.
+ */
+export function offsetGaps(segment: CodeSegment): number[] {
+  if (hasOffset(segment)) return [segment.address - segment.offset];
+  return [...PAGE_SIZES, ...PAGE_SIZES.map((page) => (2 << 20) + page), 4 << 20];
+}
+
 function candidatesFor(mapped: MappedRange, segments: readonly CodeSegment[]) {
   for (const rule of RULES) {
     const all = segments.flatMap((segment) => rule(mapped, segment).map((bias) => ({ segment, bias })));

@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import { checkSymbols, stringAt, type Symbols } from "@hearth/symbols";
 import { buildSymbols } from "@hearth/testing";
 
-import { symbolize } from "../src/index.ts";
+import { symbolize, type SymbolIndex } from "../src/index.ts";
 import { openBytes, type Frame } from "./fixtures.ts";
 
 export type Mapping = Readonly<Record<"start" | "limit" | "offset", number | bigint>>;
@@ -28,9 +28,18 @@ export function profileAt(addresses: readonly number[], { start, limit, offset }
   };
 }
 
-/** Names the first mapping of a profile with an index, and returns the frames of each location. */
-export async function framesIn(index: Buffer, profile: Symbols): Promise<Frame[][]> {
-  const named = await symbolize(profile, new Map([[1, await openBytes(index)]]));
+/**
+ * Names the first mapping of a profile with an index, and returns the frames of each location.
+ *
+ * @param rename - changes the names in the index.
+ */
+export async function framesIn(
+  index: Buffer,
+  profile: Symbols,
+  rename?: (name: string) => string,
+): Promise<Frame[][]> {
+  const opened = await openBytes(index);
+  const named = await symbolize(profile, new Map([[1, rename ? renamed(opened, rename) : opened]]));
   checkSymbols(named);
   const { locations, lines, functions, strings } = named;
   return Array.from(locations.firstLine.subarray(1, -1), (first, location) =>
@@ -40,4 +49,19 @@ export async function framesIn(index: Buffer, profile: Symbols): Promise<Frame[]
       line: lines.line[first + depth]!,
     })),
   );
+}
+
+function renamed(index: SymbolIndex, rename: (name: string) => string): SymbolIndex {
+  return {
+    header: index.header,
+    async page(number) {
+      const page = await index.page(number);
+      const texts = Array.from(page.strings.offsets.subarray(1), (_, id) =>
+        Buffer.from(rename(stringAt(page.strings, id))),
+      );
+      let end = 0;
+      const offsets = Uint32Array.of(0, ...texts.map(({ length }) => (end += length)));
+      return { ...page, strings: { bytes: Buffer.concat(texts), offsets } };
+    },
+  };
 }

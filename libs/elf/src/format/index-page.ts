@@ -18,6 +18,12 @@ export interface IndexPage {
   readonly rows: Uint32Array;
 }
 
+/** An opened index, whose pages are read on demand. */
+export interface SymbolIndex {
+  readonly header: IndexHeader;
+  page(page: number): Promise<IndexPage>;
+}
+
 /** Collects one page at a time. */
 export class PageWriter {
   rowCount = 0;

@@ -49,7 +49,7 @@ export function register(): void {
   );
 }
 
-const flushSettings = { segmentDurationMs: 500, lingerMs: 10, maxSegmentBytes: 8 << 20 };
+const flushSettings = { segmentDurationMs: 500, maxSegmentBytes: 8 << 20 };
 const busyShard = {
   openedAtMs: 10_000,
   bufferedBytes: 1,
@@ -74,7 +74,7 @@ function request(columns: Uint8Array) {
  * ms, so that the benchmark does not spend its time waiting for the next flush.
  */
 function startWriter(): Client<typeof SegmentWriterRpc> {
-  const settings = { ...defaultsOf(segmentWriterSettings), segmentDurationMs: 1, lingerMs: 1 };
+  const settings = { ...defaultsOf(segmentWriterSettings), segmentDurationMs: 1 };
   const service = new SegmentWriterService(settings, {
     objectStore: new MemoryObjectStore({ clock: systemClock }),
     index: { addBlocks: async () => create(AddBlocksResponseSchema) },

@@ -30,12 +30,6 @@ export const distributorSettings = defineSettings(
       max: 1024,
       doc: "Number of threads that decode profiles. 0: derived from the processors and -memory-limit. If the segment writer runs in the same process, both share their threads, and the larger of the two numbers applies.",
     }),
-    maxQueuedProfiles: setting.int({
-      flag: "distributor.max-queued-profiles",
-      default: 4096,
-      min: 1,
-      doc: "Maximum number of decoding tasks that wait for a thread. When it is exceeded, requests are rejected and clients retry.",
-    }),
     placementIntervalMs: setting.durationMs({
       flag: "adaptive-placement.placement-rules-update-interval",
       default: "15s",

@@ -51,6 +51,8 @@ export interface DistributorServiceDeps {
 
 /** How long a worker thread may stay idle before it is shut down. */
 const IDLE_TIMEOUT_MS = 60_000;
+/** If more tasks wait for a worker thread, pushes are rejected and clients retry. */
+const MAX_QUEUED_TASKS = 4096;
 
 /**
  * The service that runs the distributor inside a Hearth process. When it is closed, it waits until
@@ -90,7 +92,7 @@ export class DistributorService implements AsyncDisposable {
         memory: deps.memory,
         idleTimeoutMs: IDLE_TIMEOUT_MS,
       }));
-    const preparer = new PoolPreparer({ maxQueued: settings.maxQueuedProfiles }, threads);
+    const preparer = new PoolPreparer({ maxQueued: MAX_QUEUED_TASKS }, threads);
     const sender = new BatchSender({ router, clock, logger, metrics, timeLimitMs: settings.pushTimeoutMs });
     const aggregator = new Aggregator({ preparer, sender, clock, logger, metrics });
     const parts = { preparer, sender, aggregator, limits, clock, random, metrics };

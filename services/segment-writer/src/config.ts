@@ -22,11 +22,6 @@ export const segmentWriterSettings = defineSettings(
       category: "basic",
       doc: "A writer flushes segments early, which shortens the wait of pushes, as long as it stores fewer segments per hour than this. Each segment is one PUT request. With the filesystem backend, where requests are free, the default is 14400. 0: never flush early.",
     }),
-    lingerMs: setting.durationMs({
-      flag: "segment-writer.linger",
-      default: "10ms",
-      doc: "How long a segment stays open at least, unless it is full, so that pushes that arrive together share it.",
-    }),
     maxSegmentBytes: setting.sizeBytes({
       flag: "segment-writer.max-segment-bytes",
       default: 8 << 20,
@@ -53,12 +48,6 @@ export const segmentWriterSettings = defineSettings(
       min: 0,
       max: 1024,
       doc: "Number of threads that build segments. 0: derived from the processors and -memory-limit. If the distributor runs in the same process, both share their threads, and the larger of the two numbers applies.",
-    }),
-    buildThreadIdleMs: setting.durationMs({
-      flag: "segment-writer.build-thread-idle",
-      default: "1m",
-      category: "experimental",
-      doc: "Time after which an idle worker thread ends.",
     }),
     uploadTimeoutMs: setting.durationMs({
       flag: "segment-writer.upload-timeout",
@@ -130,9 +119,6 @@ export const segmentWriterSettings = defineSettings(
     }),
   },
   (values) => [
-    ...(values.lingerMs <= values.segmentDurationMs
-      ? []
-      : ["-segment-writer.linger must not be longer than -segment-writer.segment-duration"]),
     ...(values.uploadRetryMinPeriodMs <= values.uploadRetryMaxPeriodMs
       ? []
       : [

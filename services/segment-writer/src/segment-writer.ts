@@ -26,7 +26,7 @@ import { withSpan, type Logger } from "@hearth/telemetry";
 
 import { flushConcurrency, type SegmentWriterSettings } from "./config.ts";
 import { FlushBudget } from "./flush/flush-budget.ts";
-import { nextFlushMs, planFlush, type FlushReason, type ShardState } from "./flush/plan-flush.ts";
+import { LINGER_MS, nextFlushMs, planFlush, type FlushReason, type ShardState } from "./flush/plan-flush.ts";
 import { Shard } from "./flush/shard.ts";
 import type { SegmentWriterMetrics } from "./metrics.ts";
 import {
@@ -96,7 +96,7 @@ export class SegmentWriter implements AsyncDisposable {
     let atMs = this.#shards.size === 0 ? -Infinity : Infinity;
     for (const shard of this.#shards.values())
       atMs = Math.min(atMs, nextFlushMs(this.#stateOf(shard), this.#settings));
-    return Math.max(0, atMs - this.#settings.lingerMs - this.#deps.clock.monotonicMs());
+    return Math.max(0, atMs - LINGER_MS - this.#deps.clock.monotonicMs());
   }
 
   /**

@@ -34,6 +34,8 @@ export interface SegmentWriterServiceDeps {
  * all of a shard's profiles in a single RPC.
  */
 const MAX_REQUEST_BYTES = 100 << 20;
+/** How long a worker thread may stay idle before it is shut down. */
+const IDLE_TIMEOUT_MS = 60_000;
 
 /**
  * The segment writer service, which wires together the writer, its build threads and its RPC
@@ -56,7 +58,7 @@ export class SegmentWriterService implements AsyncDisposable {
         maxThreads: settings.buildThreads || 1,
         reservesLastThread: true,
         memory: deps.memory,
-        idleTimeoutMs: settings.buildThreadIdleMs,
+        idleTimeoutMs: IDLE_TIMEOUT_MS,
       }));
     this.#builder = new WorkerSegmentBuilder({ maxQueued: flushConcurrency(settings) }, threads);
     this.#writer = makeWriter(settings, deps, this.#builder, segmentWriterMetrics(deps.registry));

@@ -3,7 +3,7 @@ import fc from "fast-check";
 
 import { planFlush, type ShardState } from "./plan-flush.ts";
 
-const settings = { segmentDurationMs: 500, lingerMs: 10, maxSegmentBytes: 1000 };
+const settings = { segmentDurationMs: 500, maxSegmentBytes: 1000 };
 const open: ShardState = {
   openedAtMs: 10_000,
   bufferedBytes: 1,

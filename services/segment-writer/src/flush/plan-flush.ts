@@ -27,13 +27,11 @@ const MAX_BUILD_WAITS = 4;
  */
 const LARGE_PUSH_SHARE = 1 / 4;
 
+/** How long a previously idle shard waits for more pushes before it flushes. */
+export const LINGER_MS = 10;
+
 export interface FlushSettings {
   readonly segmentDurationMs: number;
-  /**
-   * How long a previously idle shard waits for more pushes before it flushes. Must not exceed
-   * `segmentDurationMs`.
-   */
-  readonly lingerMs: number;
   readonly maxSegmentBytes: number;
 }
 
@@ -80,7 +78,7 @@ export function planFlush(shard: ShardState, nowMs: number, settings: FlushSetti
   if (shard.bufferedBytes >= settings.maxSegmentBytes) return { type: "flush", reason: "full" };
   const buildWaitEndMs = shard.openedAtMs + MAX_BUILD_WAITS * settings.segmentDurationMs;
   if (shard.isBuilding && nowMs < buildWaitEndMs) return { type: "awaitTime", atMs: buildWaitEndMs };
-  const lingerEndMs = shard.openedAtMs + settings.lingerMs;
+  const lingerEndMs = shard.openedAtMs + LINGER_MS;
   const hasLargePush = shard.largestPushBytes >= LARGE_PUSH_SHARE * settings.maxSegmentBytes;
   const dueMs = hasLargePush ? -Infinity : nextFlushMs(shard, settings);
   const latestMs = shard.openedAtMs + settings.segmentDurationMs;

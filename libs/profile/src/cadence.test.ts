@@ -26,7 +26,9 @@ function timesOf({ intervalMs, phasesMs, jitterMs = 0, lostShare = 0 }: Uploads)
   return Float64Array.from(timesMs).sort();
 }
 
-/** Returns the mean number of profiles that hold in each step, apart from the first and last. */
+/**
+ * Returns the mean number of profiles that are current in each step, apart from the first and last.
+ */
 function holding(timesMs: Float64Array, stepMs: number): number[] {
   const dueMs = dueTimes(timesMs)!;
   return Array.from({ length: HOUR_MS / stepMs - 2 }, (_, step) => {
@@ -55,7 +57,7 @@ it.each<[string, Uploads]>([
   ["five replicas that lose uploads", { intervalMs: 15_000, phasesMs: anywhere(5), lostShare: 0.02 }],
   ["twenty replicas", { intervalMs: 15_000, phasesMs: anywhere(20), jitterMs: 200 }],
   ["a hundred replicas", { intervalMs: 15_000, phasesMs: anywhere(100), jitterMs: 50 }],
-])("as many profiles hold as there are senders: %s", (_, uploads) => {
+])("as many profiles are current as there are senders: %s", (_, uploads) => {
   const counts = holding(timesOf(uploads), uploads.lostShare ? 600_000 : 15_000);
   expect(Math.min(...counts) / uploads.phasesMs.length).toBeGreaterThan(0.95);
   expect(Math.max(...counts) / uploads.phasesMs.length).toBeLessThan(1.05);

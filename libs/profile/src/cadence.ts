@@ -14,9 +14,9 @@ export const DEFAULT_INTERVAL_MS = 15_000;
 /** No process uploads faster. Profiles that are closer together form a burst of several workers. */
 const MIN_INTERVAL_MS = 500;
 /** No profile covers more time, so a query need not look further beyond its range. */
-export const MAX_HOLD_MS = 60 * 60_000;
+export const MAX_EFFECTIVE_DURATION_MS = 60 * 60_000;
 /** A longer gap means that the sender was away, and does not count as an upload interval. */
-const MAX_INTERVAL_MS = MAX_HOLD_MS + 5 * 60_000;
+const MAX_INTERVAL_MS = MAX_EFFECTIVE_DURATION_MS + 5 * 60_000;
 
 /** Profiles should span at least this much time to reveal their cadence (upload interval). */
 export const MIN_CADENCE_MS = 10 * 60_000;
@@ -27,15 +27,15 @@ const SEARCH = { workers: 128, intervalMs: 125_000, profiles: 512 };
 /** By default, no SDK uploads more often than every 10 seconds. */
 const USUAL_MIN_INTERVAL_MS = 9000;
 
-/** A misfit is the mean error of predicted times, as a share of the distance between profiles. */
-const MISFIT = { exact: 0.01, good: 0.05, poor: 0.25, most: 0.5 };
+/** Thresholds for the mean error of predicted times, relative to the distance between profiles. */
+const FIT_ERROR = { exact: 0.01, good: 0.05, poor: 0.25, most: 0.5 };
 
 interface Cadence {
   /** The time between two profiles of one process. */
   readonly intervalMs: number;
   /** Whether workers upload at different moments. Otherwise, each burst replaces the one before. */
   readonly isStaggered: boolean;
-  readonly misfit: number;
+  readonly fitError: number;
 }
 
 /** Returns the interval of the latest profiles, or undefined if they are too few to tell. */
@@ -102,7 +102,7 @@ function windowsOf(timesMs: Float64Array): Window[] {
 /** Tells whether every profile comes one interval after the one that is `workers` before it. */
 function repeats(timesMs: Float64Array, [start, end]: Window, workers: number, intervalMs: number): boolean {
   if (!(workers >= 1 && workers < end - start)) return false;
-  const toleranceMs = (MISFIT.good * intervalMs) / workers;
+  const toleranceMs = (FIT_ERROR.good * intervalMs) / workers;
   for (let i = start + workers; i < end; i++)
     if (Math.abs(timesMs[i]! - timesMs[i - workers]! - intervalMs) > toleranceMs) return false;
   return true;
@@ -110,7 +110,8 @@ function repeats(timesMs: Float64Array, [start, end]: Window, workers: number, i
 
 function cadenceOf(timesMs: Float64Array): Cadence | undefined {
   const bursts = burstCadence(timesMs);
-  if (bursts && bursts.misfit < (isUsual(bursts.intervalMs) ? MISFIT.good : MISFIT.exact)) return bursts;
+  if (bursts && bursts.fitError < (isUsual(bursts.intervalMs) ? FIT_ERROR.good : FIT_ERROR.exact))
+    return bursts;
   return staggeredCadence(timesMs.subarray(0, SEARCH.profiles), bursts) ?? bursts;
 }
 
@@ -126,13 +127,13 @@ function burstCadence(timesMs: Float64Array): Cadence | undefined {
   // Very many workers leave hardly any pauses, and those say nothing about their interval.
   if (gapsMs.length === 0 || silentMs < (timesMs.at(-1)! - timesMs[0]!) / 2) return undefined;
   const intervalMs = typicalOf(gapsMs);
-  let misfit = 0;
+  let fitError = 0;
   for (const gapMs of gapsMs) {
     // Gaps of 15, 15 and 30 seconds suggest a lost upload, but 2, 2 and 6 suggest three workers.
     const expected = isUsual(intervalMs) ? Math.max(1, Math.round(gapMs / intervalMs)) : 1;
-    misfit += Math.min(MISFIT.most, Math.abs(gapMs / intervalMs - expected));
+    fitError += Math.min(FIT_ERROR.most, Math.abs(gapMs / intervalMs - expected));
   }
-  return { intervalMs, isStaggered: false, misfit: misfit / gapsMs.length };
+  return { intervalMs, isStaggered: false, fitError: fitError / gapsMs.length };
 }
 
 /**
@@ -141,25 +142,25 @@ function burstCadence(timesMs: Float64Array): Cadence | undefined {
  */
 function staggeredCadence(timesMs: Float64Array, bursts: Cadence | undefined): Cadence | undefined {
   let best: Cadence | undefined;
-  let neededMisfit = (bursts?.misfit ?? MISFIT.most) / 2;
+  let maxFitError = (bursts?.fitError ?? FIT_ERROR.most) / 2;
   const maxWorkers = Math.min(SEARCH.workers, timesMs.length / 2);
-  for (let workers = 2; workers <= maxWorkers && neededMisfit > MISFIT.exact / 2; workers++) {
+  for (let workers = 2; workers <= maxWorkers && maxFitError > FIT_ERROR.exact / 2; workers++) {
     const gapsMs: number[] = [];
     for (let i = workers; i < timesMs.length; i++) gapsMs.push(timesMs[i]! - timesMs[i - workers]!);
     const intervalMs = typicalOf(gapsMs);
     if (intervalMs > SEARCH.intervalMs) break;
     if (intervalMs < MIN_INTERVAL_MS) continue;
     // The sum starts above 0, because a few profiles can fit by chance.
-    let sum = MISFIT.poor;
-    for (const gapMs of gapsMs) sum += Math.min(MISFIT.most, workers * Math.abs(gapMs / intervalMs - 1));
-    if (sum / gapsMs.length >= neededMisfit) continue;
-    best = { intervalMs, isStaggered: true, misfit: sum / gapsMs.length };
-    neededMisfit = best.misfit / 2;
+    let sum = FIT_ERROR.poor;
+    for (const gapMs of gapsMs) sum += Math.min(FIT_ERROR.most, workers * Math.abs(gapMs / intervalMs - 1));
+    if (sum / gapsMs.length >= maxFitError) continue;
+    best = { intervalMs, isStaggered: true, fitError: sum / gapsMs.length };
+    maxFitError = best.fitError / 2;
   }
   return best;
 }
 
-/** Lets each burst hold until the next one, unless that is more than half an interval late. */
+/** Makes each burst last until the next one, unless that is more than half an interval late. */
 function matchBursts(
   timesMs: Float64Array,
   [first, last]: Window,
@@ -170,12 +171,12 @@ function matchBursts(
     end = burstEnd(timesMs, start, last);
     const gapMs = end < timesMs.length ? timesMs[end]! - timesMs[start]! : Infinity;
     // A window in which the interval changed has two intervals, so a repeated gap counts as well.
-    const holdMs = gapMs <= 1.5 * intervalMs || isRepeated(timesMs, start, end) ? gapMs : intervalMs;
-    for (let i = start; i < end; i++) dueMs[i] = timesMs[i]! + holdMs;
+    const durationMs = gapMs <= 1.5 * intervalMs || isRepeated(timesMs, start, end) ? gapMs : intervalMs;
+    for (let i = start; i < end; i++) dueMs[i] = timesMs[i]! + durationMs;
   }
 }
 
-/** Lets each profile hold until the one that comes closest to an interval later. */
+/** Makes each profile last until the one that comes closest to an interval later. */
 function matchWorkers(
   timesMs: Float64Array,
   [start, end]: Window,
@@ -198,7 +199,7 @@ function matchWorkers(
 function isRepeated(timesMs: Float64Array, start: number, end: number): boolean {
   const gapAt = (next: number): number => (timesMs[next] ?? NaN) - (timesMs[next - 1] ?? NaN);
   const neighborsMs = [gapAt(start), gapAt(burstEnd(timesMs, end))];
-  return gapAt(end) <= WINDOW.lengthMs && countNear(neighborsMs, gapAt(end), MISFIT.good) > 0;
+  return gapAt(end) <= WINDOW.lengthMs && countNear(neighborsMs, gapAt(end), FIT_ERROR.good) > 0;
 }
 
 function burstEnd(timesMs: Float64Array, start: number, limit = timesMs.length): number {
@@ -224,5 +225,5 @@ function isUsual(intervalMs: number): boolean {
 }
 
 function isClear(cadence: Cadence | undefined): boolean {
-  return cadence !== undefined && (cadence.misfit < MISFIT.poor || isUsual(cadence.intervalMs));
+  return cadence !== undefined && (cadence.fitError < FIT_ERROR.poor || isUsual(cadence.intervalMs));
 }

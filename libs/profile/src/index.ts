@@ -24,5 +24,5 @@ export { sumRows } from "./sum-rows.ts";
 export { excessiveTypeText, MAX_PROFILE_TYPES_BYTES } from "./type-text.ts";
 export { xxHash64 } from "./xx-hash.ts";
 export { plainBuildId, withSourceVersion } from "./source-version.ts";
-export { Holds } from "./holds.ts";
+export { DurationInferrer } from "./duration-inferrer.ts";
 export { Intervals, meanDurationMs, type TypedRows, withFirstTimes } from "./intervals.ts";

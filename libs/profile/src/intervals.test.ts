@@ -1,6 +1,6 @@
 import { buildProfileColumns } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
-import { Holds } from "./holds.ts";
+import { DurationInferrer } from "./duration-inferrer.ts";
 import { Intervals, withFirstTimes } from "./intervals.ts";
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
@@ -27,20 +27,23 @@ it.each([
   ["a lone gauge beside another series", HEAP, "5@1 0 60", "5-65 0-60 60-120"],
   ["a gauge that states its age", HEAP, "0+900 10+910", "0-10 10-20"],
 ])("the intervals of %s", (_, type, profiles, want) => {
-  const holds = new Holds();
+  const inferrer = new DurationInferrer();
   // Each profile is in a dataset of its own, as in fresh segments.
   const datasets = profiles.split(" ").map((text, id) => {
     const [times, series = 0] = text.split("@");
     const [time, duration = 0] = times!.split("+").map(Number);
     const dataset = { rows: rowsOf(time!, duration, id), types: [type], fingerprints: [BigInt(series)] };
-    return { dataset, inferred: holds.add(dataset, new Intervals(dataset).unstated(Uint32Array.of(0))) };
+    return {
+      dataset,
+      inferred: inferrer.add(dataset, new Intervals(dataset).rowsWithoutDuration(Uint32Array.of(0))),
+    };
   });
   const intervals = datasets.map(({ dataset, inferred }) => new Intervals(dataset, inferred()).at(0));
   expect(intervals.map(textOf).join(" ")).toBe(want);
 });
 
 it.each<[string, string, number | undefined, number, number, number, string]>([
-  // These are the type, the first and last time, the number of profiles, and their hold.
+  // These are the type, the first and last time, the number of profiles, and their duration.
   ["one process", CPU, 5, 290, 20, 15, "5-305"],
   ["an interval that doesn't divide the bucket", CPU, 10, 280, 7, 45, "10-325"],
   ["workers that started late", HEAP, 200, 290, 40, 10, "200-300"],
@@ -48,10 +51,10 @@ it.each<[string, string, number | undefined, number, number, number, string]>([
   ["a rate with pauses", CPU, 0, 240, 5, 10, "0-250"],
   ["an old rate", CPU, undefined, 290, 3, 15, "5-305"],
   ["an old gauge", HEAP, undefined, 290, 3, 15, "260-305"],
-  ["an old gauge without holds", HEAP, undefined, 290, 20, 0, "5-305"],
-])("the interval of five summed minutes of %s", (_, type, ...[first, last, count, hold, want]) => {
+  ["an old gauge without durations", HEAP, undefined, 290, 20, 0, "5-305"],
+])("the interval of five summed minutes of %s", (_, type, ...[first, last, count, duration, want]) => {
   const rows = {
-    ...rowsOf(last, count * hold),
+    ...rowsOf(last, count * duration),
     summed: { rowProfiles: Uint32Array.of(count), setProfiles: Uint32Array.of(count) },
     ...(first !== undefined && { firstTimeMs: Float64Array.of(1000 * first) }),
   };

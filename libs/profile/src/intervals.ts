@@ -2,11 +2,11 @@
  * Every profile covers an interval of time. Charts, ranges, rules and downsampling all take it from
  * this file, which is why they agree. See docs/concepts/charts.md.
  *
- * The length of a profile's interval is its hold. It is the duration that the profile states, or
- * else what `Holds` infers from the profiles around it.
+ * The length of a profile's interval is its effective duration. It is the duration that the profile
+ * states, or else what `DurationInferrer` infers from the profiles around it.
  */
 import { isGauge } from "@hearth/labels/known-types";
-import { MAX_HOLD_MS } from "./cadence.ts";
+import { MAX_EFFECTIVE_DURATION_MS } from "./cadence.ts";
 import type { RowColumns } from "./profile-columns.ts";
 import { ProfileCounter, profilesInRow } from "./profile-counter.ts";
 
@@ -24,7 +24,7 @@ const MAX_GAUGE_DURATION_MS = 10 * 60_000;
 /** Returns the mean duration of the profiles in a row, in whole milliseconds up to the cap. */
 export function meanDurationMs(rows: RowColumns, row: number): number {
   const durationMs = rows.durationNanos[row]! / (1e6 * profilesInRow(rows, row));
-  return durationMs < MAX_HOLD_MS ? (durationMs + 0.5) | 0 : MAX_HOLD_MS;
+  return durationMs < MAX_EFFECTIVE_DURATION_MS ? (durationMs + 0.5) | 0 : MAX_EFFECTIVE_DURATION_MS;
 }
 
 /** Reads the intervals of a dataset's rows. It is a cursor, so that a row costs no allocation. */
@@ -34,22 +34,24 @@ export class Intervals {
   endMs = NaN;
   /** The time of the row's first profile. For a sum of profiles, `startMs` may be later. */
   firstMs = NaN;
-  /** The mean hold of the row's profiles. With 0, a profile counts whole at its timestamp. */
-  holdMs = 0;
+  /** The mean over the row's profiles. If it is 0, a profile counts in full at its timestamp. */
+  effectiveDurationMs = 0;
   isGauge = false;
   readonly #dataset: TypedRows;
   readonly #inferredMs: Uint32Array | undefined;
   #type = "";
   #setTimes: SetTimes | undefined;
 
-  /** @param inferredMs - the result of `Holds` for the {@link unstated} rows. */
+  /**
+   * @param inferredMs - the result of `DurationInferrer` for the {@link rowsWithoutDuration} rows.
+   */
   constructor(dataset: TypedRows, inferredMs?: Uint32Array) {
     this.#dataset = dataset;
     this.#inferredMs = inferredMs;
   }
 
-  /** Returns the rows whose hold must be inferred. Rows summed over time already store theirs. */
-  unstated(selected: Uint32Array): Uint32Array {
+  /** Returns the rows whose duration must be inferred. Rows summed over time store theirs. */
+  rowsWithoutDuration(selected: Uint32Array): Uint32Array {
     const { rows, resolutionMs } = this.#dataset;
     if (resolutionMs) return new Uint32Array(0);
     const found: number[] = [];
@@ -66,49 +68,49 @@ export class Intervals {
     const { rows, types } = this.#dataset;
     const type = types[rows.series[row]!]!;
     if (type !== this.#type) this.isGauge = isGauge((this.#type = type));
-    this.holdMs = this.#inferredMs?.[row] || meanDurationMs(rows, row);
+    this.effectiveDurationMs = this.#inferredMs?.[row] || meanDurationMs(rows, row);
     this.startMs = this.firstMs = rows.timeMs[row]!;
-    this.endMs = this.startMs + (this.holdMs || 1);
+    this.endMs = this.startMs + (this.effectiveDurationMs || 1);
     if (rows.firstTimeMs && rows.summed) this.#placeSum(row);
     return this;
   }
 
-  /** A sum covers the time from its first profile until one hold after its last. */
+  /** A sum covers the time from its first profile until the end of its last. */
   #placeSum(row: number): void {
     const { rows, resolutionMs = Infinity } = this.#dataset;
-    const holdMs = this.holdMs || 1;
+    const durationMs = this.effectiveDurationMs || 1;
     const count = rows.summed!.setProfiles[row]!;
     const times = this.#timesOf(row);
     this.startMs = this.firstMs = times.firstTimeMs![row]!;
-    this.endMs = times.timeMs[row]! + holdMs;
-    if (count * holdMs <= this.endMs - this.startMs) {
+    this.endMs = times.timeMs[row]! + durationMs;
+    if (count * durationMs <= this.endMs - this.startMs) {
       // Spreading a gauge over the pauses between its profiles would lower its charted value.
-      if (this.isGauge) this.#keepMiddle(count * holdMs);
-    } else if (holdMs <= (1 + JITTER) * resolutionMs) {
+      if (this.isGauge) this.#shrinkToMiddle(count * durationMs);
+    } else if (durationMs <= (1 + JITTER) * resolutionMs) {
       // Uploads every 15 s from many pods span up to 75 s of each minute, and thin out toward both
       // ends. Overlapping sums would make a chart zigzag, so neighbors meet halfway. Where the
       // neighbor is in another dataset, keeping the middle 60 s comes to about the same.
-      if (count > Math.ceil(resolutionMs / holdMs))
-        this.#keepMiddle(holdMs * Math.ceil(resolutionMs / holdMs - JITTER));
-      this.startMs = this.#seamBefore(row) ?? this.startMs;
-      this.endMs = Math.max(this.startMs + 1, this.#seamBefore(row + 1) ?? this.endMs);
+      if (count > Math.ceil(resolutionMs / durationMs))
+        this.#shrinkToMiddle(durationMs * Math.ceil(resolutionMs / durationMs - JITTER));
+      this.startMs = this.#boundaryBefore(row) ?? this.startMs;
+      this.endMs = Math.max(this.startMs + 1, this.#boundaryBefore(row + 1) ?? this.endMs);
     }
   }
 
-  #keepMiddle(lengthMs: number): void {
+  #shrinkToMiddle(lengthMs: number): void {
     this.startMs += Math.max(0, Math.floor((this.endMs - this.startMs - lengthMs) / 2));
     this.endMs = Math.min(this.endMs, this.startMs + lengthMs);
   }
 
   /** If a sum continues the one in the row before, returns the middle of their common time. */
-  #seamBefore(row: number): number | undefined {
+  #boundaryBefore(row: number): number | undefined {
     const { rows } = this.#dataset;
     if (row === 0 || row === rows.count || rows.series[row] !== rows.series[row - 1]) return undefined;
-    const holdMs = meanDurationMs(rows, row - 1);
+    const durationMs = meanDurationMs(rows, row - 1);
     const firstMs = this.#timesOf(row).firstTimeMs![row]!;
-    const commonMs = this.#timesOf(row - 1).timeMs[row - 1]! + holdMs - firstMs;
-    const isAlike = Math.abs(meanDurationMs(rows, row) - holdMs) <= JITTER * holdMs;
-    return isAlike && commonMs >= 0 && commonMs < holdMs ? firstMs + Math.floor(commonMs / 2) : undefined;
+    const commonMs = this.#timesOf(row - 1).timeMs[row - 1]! + durationMs - firstMs;
+    const isAlike = Math.abs(meanDurationMs(rows, row) - durationMs) <= JITTER * durationMs;
+    return isAlike && commonMs >= 0 && commonMs < durationMs ? firstMs + Math.floor(commonMs / 2) : undefined;
   }
 
   /** A sample label that only some profiles of a sum have is spread over the whole sum. */
@@ -119,7 +121,7 @@ export class Intervals {
   }
 }
 
-/** Times that differ by up to this share of a hold count as equal. */
+/** Times that differ by up to this share of a profile's duration count as equal. */
 const JITTER = 0.1;
 
 /** For each row, the times of the first and last profile among the rows with its profile ID. */
@@ -143,8 +145,8 @@ function setTimesOf({ rows, types }: TypedRows): SetTimes {
 
 /**
  * Completes rows that compaction summed by time before Hearth 0.1.0. They lack the time of their
- * first profile, and may lack holds. We assume that they fill their bucket. Other rows stay as they
- * are.
+ * first profile, and may lack durations. We assume that they fill their bucket. Other rows stay as
+ * they are.
  */
 export function withFirstTimes({ rows, types, resolutionMs }: TypedRows): RowColumns {
   if (!resolutionMs || rows.firstTimeMs) return rows;
@@ -153,11 +155,11 @@ export function withFirstTimes({ rows, types, resolutionMs }: TypedRows): RowCol
   for (let row = 0; row < rows.count; row++) {
     const count = rows.summed?.setProfiles[row] ?? 1;
     completed.durationNanos[row] ||= Math.round((1e6 * resolutionMs * profilesInRow(rows, row)) / count);
-    const holdMs = meanDurationMs(completed, row) || 1;
-    const earlierCount = Math.floor((rows.timeMs[row]! % resolutionMs) / holdMs);
-    // The holds of a gauge had no pauses between them, so they tell when it began.
+    const durationMs = meanDurationMs(completed, row) || 1;
+    const earlierCount = Math.floor((rows.timeMs[row]! % resolutionMs) / durationMs);
+    // A gauge's profiles follow each other without pauses, so their count tells when the sum began.
     const mostCount = count === 1 || gauges[rows.series[row]!] ? count - 1 : Infinity;
-    completed.firstTimeMs[row]! -= holdMs * Math.min(earlierCount, mostCount);
+    completed.firstTimeMs[row]! -= durationMs * Math.min(earlierCount, mostCount);
   }
   return completed;
 }

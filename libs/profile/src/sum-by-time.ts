@@ -1,7 +1,7 @@
 import { grown, heap, type Memory, ExactSums } from "@hearth/columns";
 import { labelValue } from "@hearth/labels";
-import { MAX_HOLD_MS } from "./cadence.ts";
-import { Holds } from "./holds.ts";
+import { MAX_EFFECTIVE_DURATION_MS } from "./cadence.ts";
+import { DurationInferrer } from "./duration-inferrer.ts";
 import { Intervals } from "./intervals.ts";
 import type { ProfileRows, RowColumns, SampleColumns } from "./profile-columns.ts";
 import { profilesInRow } from "./profile-counter.ts";
@@ -11,7 +11,7 @@ import { compareProfiles, type SamplePage } from "./sample-page.ts";
 export interface TimeSumSettings {
   readonly resolutionMs: number;
   readonly stacktraceCount: number;
-  /** The number of input values that may be held at a time. */
+  /** The number of input values that may be buffered at a time. */
   readonly batchValues: number;
 }
 
@@ -21,10 +21,10 @@ export interface TimeSumSettings {
  * are added up, and span and trace IDs are always dropped.
  *
  * Each output row takes the first and the latest timestamp of its input rows, their largest period,
- * and the sum of their holds (the time that each covers) as its duration. It records how many
+ * and the sum of the times that they cover as its duration. It records how many
  * profiles it stands for. Its profile ID is derived from the input IDs; see `sumRowColumns`.
  *
- * A busy service has too many values in a bucket to hold them all. So the caller goes through the
+ * A busy service has too many values in a bucket to buffer them all. So the caller goes through the
  * {@link batches}: it adds the samples of a batch's rows in any order, and then takes their sums.
  *
  * @remarks The operation is idempotent. It can also be done in stages, as long as each resolution
@@ -42,9 +42,9 @@ export class TimeSums {
   readonly #target: Uint32Array;
   /** The first output row of a batch is summed at once, so its input can have any size. */
   readonly #sums: StacktraceSums;
-  /** The other output rows of the batch, and the range of `#held` that has their input. */
+  /** The other output rows of the batch, and the range of `#buffer` that has their input. */
   readonly #waiting = new Map<number, { readonly first: number; end: number }>();
-  readonly #held: { stacktrace: Uint32Array; value: { low: Float64Array; high: Float64Array | undefined } };
+  readonly #buffer: { stacktrace: Uint32Array; value: { low: Float64Array; high: Float64Array | undefined } };
   #firstOfBatch = 0;
 
   /** @param input - its rows must be unique, and sorted by series, time and profile ID. */
@@ -65,13 +65,19 @@ export class TimeSums {
         (rows.firstTimeMs ?? rows.timeMs)[row]!,
       );
     const periodOf = (row: number): number => Math.floor(rows.timeMs[row]! / resolutionMs);
-    const held = { series: input.series, rows: { ...rows, durationNanos: withHolds(input, memory) } };
-    const sums = sumRowColumns(held, { target, timeFrom, periodOf }, memory);
+    const withDurations = {
+      series: input.series,
+      rows: { ...rows, durationNanos: effectiveDurations(input, memory) },
+    };
+    const sums = sumRowColumns(withDurations, { target, timeFrom, periodOf }, memory);
     const series = timeFrom.map((row) => rows.series[row]!);
     this.rows = { ...sums, series, firstTimeMs, firstSample: memory.uint32(firstRow.length) };
     this.#sums = new StacktraceSums(stacktraceCount, memory);
     const count = (this.#batchValues = Math.min(batchValues, rows.firstSample[rows.count]!));
-    this.#held = { stacktrace: memory.uint32(count), value: { low: memory.float64(count), high: undefined } };
+    this.#buffer = {
+      stacktrace: memory.uint32(count),
+      value: { low: memory.float64(count), high: undefined },
+    };
   }
 
   /** Yields the input rows of one batch after another, in order of time. */
@@ -81,16 +87,16 @@ export class TimeSums {
       .map((_, row) => row)
       .sort((a, b) => compareProfiles(this.rows, a, b) || a - b);
     let inputs: number[] = [];
-    let heldCount = 0;
+    let bufferedCount = 0;
     for (const output of order) {
       const [first, end] = [this.#firstRow[output]!, this.#firstRow[output + 1]!];
       const count = firstSample[end]! - firstSample[first]!;
-      if (inputs.length > 0 && heldCount + count <= this.#batchValues) {
-        this.#waiting.set(output, { first: heldCount, end: heldCount });
-        heldCount += count;
+      if (inputs.length > 0 && bufferedCount + count <= this.#batchValues) {
+        this.#waiting.set(output, { first: bufferedCount, end: bufferedCount });
+        bufferedCount += count;
       } else {
         if (inputs.length > 0) yield inputs;
-        [inputs, heldCount, this.#firstOfBatch] = [[], 0, output];
+        [inputs, bufferedCount, this.#firstOfBatch] = [[], 0, output];
       }
       for (let row = first; row < end; row++) inputs.push(row);
     }
@@ -102,7 +108,7 @@ export class TimeSums {
     const end = first + this.#input.firstSample[row + 1]! - this.#input.firstSample[row]!;
     const range = this.#waiting.get(this.#target[row]!);
     if (!range) return this.#sums.add(samples, { first, end });
-    const { stacktrace, value } = this.#held;
+    const { stacktrace, value } = this.#buffer;
     const { low, high } = samples.value;
     stacktrace.set(samples.stacktrace.subarray(first, end), range.end);
     value.low.set(low.subarray(first, end), range.end);
@@ -114,11 +120,11 @@ export class TimeSums {
   *take(): Generator<SamplePage> {
     yield this.#pageOf(this.#firstOfBatch);
     for (const [output, range] of this.#waiting) {
-      this.#sums.add(this.#held, range);
+      this.#sums.add(this.#buffer, range);
       yield this.#pageOf(output);
     }
     this.#waiting.clear();
-    this.#held.value.high = undefined;
+    this.#buffer.value.high = undefined;
   }
 
   #pageOf(output: number): SamplePage {
@@ -129,19 +135,19 @@ export class TimeSums {
 }
 
 /**
- * Returns the holds of the rows as durations. We must infer them now: without the individual
- * timestamps, four workers look like one that uploads four times as often.
+ * Returns the time that each row covers, in nanoseconds. We must infer it now: without the
+ * individual timestamps, four workers look like one that uploads four times as often.
  */
-function withHolds({ series, rows }: ProfileRows, memory: Memory): Float64Array {
+function effectiveDurations({ series, rows }: ProfileRows, memory: Memory): Float64Array {
   const types = series.map(({ labels }) => labelValue(labels, "__profile_type__"));
   const dataset = { rows, types, fingerprints: series.map(({ fingerprint }) => fingerprint) };
-  const unstated = new Intervals(dataset).unstated(rows.series.map((_, row) => row));
-  const inferredMs = new Holds().add(dataset, unstated)();
+  const rowsWithoutDuration = new Intervals(dataset).rowsWithoutDuration(rows.series.map((_, row) => row));
+  const inferredMs = new DurationInferrer().add(dataset, rowsWithoutDuration)();
   const durationNanos = memory.float64(rows.count);
   for (let row = 0; row < rows.count; row++) {
     const factor = 1e6 * profilesInRow(rows, row);
     durationNanos[row] =
-      factor * inferredMs[row]! || Math.min(rows.durationNanos[row]!, factor * MAX_HOLD_MS);
+      factor * inferredMs[row]! || Math.min(rows.durationNanos[row]!, factor * MAX_EFFECTIVE_DURATION_MS);
   }
   return durationNanos;
 }
@@ -179,7 +185,7 @@ class StacktraceSums {
   readonly #touched: Uint32Array;
   #touchedCount = 0;
   readonly #isTouched: Uint8Array;
-  #taken: Float64Array = new Float64Array();
+  #output: Float64Array = new Float64Array();
 
   constructor(stacktraceCount: number, memory: Memory) {
     this.#sums = new ExactSums(stacktraceCount, memory);
@@ -203,7 +209,7 @@ class StacktraceSums {
   take(): SampleColumns {
     const count = this.#touchedCount;
     const stacktrace = this.#touched.subarray(0, count).sort();
-    const low = (this.#taken = grown(this.#taken, count)).subarray(0, count);
+    const low = (this.#output = grown(this.#output, count)).subarray(0, count);
     const high = this.#sums.high && new Float64Array(count);
     for (let i = 0; i < count; i++) {
       const at = stacktrace[i]!;

@@ -1,6 +1,6 @@
 import { heap, WORD } from "@hearth/columns";
 import { labelValue } from "@hearth/labels";
-import { Holds, Intervals } from "@hearth/profile";
+import { DurationInferrer, Intervals } from "@hearth/profile";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { SymbolsBuilder } from "@hearth/symbols";
 import { INDEXED_LABELS, PROFILE_TYPE_LABEL } from "../block-meta.ts";
@@ -66,7 +66,7 @@ export class ServiceRollup {
   /** The counts of the source profiles, from which planners predict the cost of an exact query. */
   readonly #counts = { seriesCount: 0, profileCount: 0, sampleCount: 0, stacktraceCount: 0, symbolBytes: 0 };
   readonly #times = { minTimeMs: Infinity, maxTimeMs: 0 };
-  readonly #holds = new Holds();
+  readonly #holds = new DurationInferrer();
   readonly #inferred = new Map<RollupSource, () => Uint32Array>();
   #unstatedCount = 0;
 
@@ -100,7 +100,7 @@ export class ServiceRollup {
    */
   #collectUnstated(source: RollupSource, part: SourceRows): void {
     const typed = typedRows(part);
-    const unstated = new Intervals(typed).unstated(sequence(part.rows.count));
+    const unstated = new Intervals(typed).rowsWithoutDuration(sequence(part.rows.count));
     this.#unstatedCount += unstated.length;
     if (this.#unstatedCount * UNSTATED_ROW_BYTES <= ROWS_SHARE * this.#job.memoryBytes)
       this.#inferred.set(source, this.#holds.add(typed, unstated));

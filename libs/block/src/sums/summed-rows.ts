@@ -7,7 +7,7 @@ import { ExactSums, WORD } from "@hearth/columns";
 import { fingerprint, labelsOf, type SeriesIndex } from "@hearth/labels";
 import { WORKLOAD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import {
-  Holds,
+  DurationInferrer,
   Intervals,
   ProfileCounter,
   type ProfileRows,
@@ -18,7 +18,7 @@ import {
   SharedProfiles,
   type TypedRows,
 } from "@hearth/profile";
-import { MAX_HOLD_MS } from "@hearth/profile/cadence";
+import { MAX_EFFECTIVE_DURATION_MS } from "@hearth/profile/cadence";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { PairInterner } from "@hearth/symbols";
 import { PROFILE_TYPE_LABEL } from "../block-meta.ts";
@@ -72,11 +72,12 @@ export function isProgramLabel(name: string): boolean {
  * to a multiple of it, so jitter doesn't split sums.
  */
 export const HOLD_CLASS_MS = 22_000;
-const HOLD_CLASS_COUNT = Math.ceil(MAX_HOLD_MS / HOLD_CLASS_MS);
+const HOLD_CLASS_COUNT = Math.ceil(MAX_EFFECTIVE_DURATION_MS / HOLD_CLASS_MS);
 
 /**
  * @param dataset.resolutionMs - the interval that compaction has summed the rows over, if any.
- * @param inferredMs - each row's inferred hold. By default, `Holds` uses these rows alone.
+ * @param inferredMs - each row's inferred hold. By default, `DurationInferrer` uses these rows
+ *   alone.
  */
 export function measureRows(
   dataset: Pick<MeasuredRows, "index" | "rows" | "selected"> & Pick<TypedRows, "resolutionMs">,
@@ -85,7 +86,7 @@ export function measureRows(
   const { index, selected } = dataset;
   const typed = typedRows(dataset);
   const { rows } = typed;
-  inferredMs ??= new Holds().add(typed, new Intervals(typed).unstated(selected))();
+  inferredMs ??= new DurationInferrer().add(typed, new Intervals(typed).rowsWithoutDuration(selected))();
   const typeOf = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL)?.valueOf;
   const [sets, profiles] = [new Uint32Array(rows.count), new ProfileCounter()];
   for (const row of selected) sets[row] = profiles.add(rows, row, typeOf?.[rows.series[row]!] ?? 0);
@@ -118,8 +119,8 @@ export class RowSummer {
     const [keys, firstKeys] = [new Uint32Array(rows.count), new Int32Array(rows.count).fill(-1)];
     for (const row of selected) {
       const series = seriesOf(rows.series[row]!);
-      const { holdMs, isGauge } = intervals.at(row);
-      const kind = series * HOLD_CLASS_COUNT + Math.floor(holdMs / HOLD_CLASS_MS);
+      const { effectiveDurationMs, isGauge } = intervals.at(row);
+      const kind = series * HOLD_CLASS_COUNT + Math.floor(effectiveDurationMs / HOLD_CLASS_MS);
       const key = (keys[row] = this.#keys.intern(kind, (rows.timeMs[row]! / this.#intervalMs) >>> 0));
       const sum = (this.#sums[key] ??= emptySum(series));
       sum.firstMs = Math.min(sum.firstMs, (rows.firstTimeMs ?? rows.timeMs)[row]!);
@@ -128,8 +129,8 @@ export class RowSummer {
       sum.low = low < WORD ? low : low - WORD;
       sum.high += (rows.total.high?.[row] ?? 0) + Number(low >= WORD);
       sum.rowProfiles += profilesInRow(rows, row);
-      sum.heldMs += profilesInRow(rows, row) * holdMs;
-      if (isGauge) sum.area += holdMs * rows.total.low[row]!;
+      sum.heldMs += profilesInRow(rows, row) * effectiveDurationMs;
+      if (isGauge) sum.area += effectiveDurationMs * rows.total.low[row]!;
       const set = sets[row]!;
       if (firstKeys[set]! < 0) {
         firstKeys[set] = key;

@@ -82,7 +82,8 @@ export function encodeMinutes({ series, rows }: ProfileRows, kind: BlockKind): E
   const minTimeMs = rows.timeMs.reduce((a, b) => Math.min(a, b));
   const isShort = rows.timeMs.every((timeMs) => timeMs < minTimeMs + MIN_CADENCE_MS);
   // Sums store durations, and this time span is too short to infer those that profiles omit.
-  if (isShort && new Intervals(typedRows(dataset)).unstated(dataset.selected).length > 0) return [];
+  if (isShort && new Intervals(typedRows(dataset)).rowsWithoutDuration(dataset.selected).length > 0)
+    return [];
   const varying = index.columns.filter(({ values, valueOf }) => values.length > 1 || valueOf.includes(0));
   const summer = new RowSummer(
     MINUTE_MS,

@@ -1,5 +1,5 @@
 import { type TimeSpan, DOWNSAMPLED_KINDS, kindOfLevel } from "@hearth/block";
-import { MAX_HOLD_MS, MIN_CADENCE_MS } from "@hearth/profile/cadence";
+import { MAX_EFFECTIVE_DURATION_MS, MIN_CADENCE_MS } from "@hearth/profile/cadence";
 import type { SectionKind } from "@hearth/proto/hearth/block/v1";
 
 import type { PlanBounds, QueryLeaf } from "./plan-query.ts";
@@ -118,7 +118,10 @@ export function outerRange(
  * Returns the timestamps that matter for a weighted range. Earlier profiles can reach into it. So
  * can later sums, which have the time of their last profile.
  */
-export function withMargins({ startMs, endMs }: QueryRange, marginMs = MAX_HOLD_MS): QueryRange {
+export function withMargins(
+  { startMs, endMs }: QueryRange,
+  marginMs = MAX_EFFECTIVE_DURATION_MS,
+): QueryRange {
   return { startMs: startMs - marginMs, endMs: endMs + marginMs };
 }
 

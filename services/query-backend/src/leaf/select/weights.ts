@@ -28,16 +28,16 @@ export class CountedTime implements TimeSpan {
   }
 
   at(row: number): this {
-    const { startMs, endMs, holdMs, isGauge } = this.intervals.at(row);
+    const { startMs, endMs, effectiveDurationMs, isGauge } = this.intervals.at(row);
     const weighting = this.#weighting;
     const range = weighting ?? this.intervals;
-    const shiftMs = holdMs === 0 && weighting?.includesEnd ? 1 : 0;
+    const shiftMs = effectiveDurationMs === 0 && weighting?.includesEnd ? 1 : 0;
     const isUnfinished = !isGauge && startMs < range.endMs && endMs > (weighting?.nowMs ?? Infinity);
     this.startMs = Math.max(startMs - shiftMs, range.startMs);
     this.endMs = isUnfinished ? endMs : Math.min(endMs - shiftMs, range.endMs);
     this.firstMs = Math.max(this.intervals.firstMs, weighting?.startMs ?? -Infinity);
     const share = Math.max(0, this.endMs - this.startMs) / (endMs - startMs);
-    this.weight = weighting && isGauge ? (share * holdMs) / weighting.gaugeUnitMs : share;
+    this.weight = weighting && isGauge ? (share * effectiveDurationMs) / weighting.gaugeUnitMs : share;
     return this;
   }
 }

@@ -42,7 +42,9 @@ export interface SelectedRows {
 export interface Postponed {
   /** The selected rows, without duplicate profiles. */
   readonly selected: Uint32Array;
-  /** Returns the inferred durations, once all datasets have been seen. See `Holds.add`. */
+  /**
+   * Returns the inferred durations, once all datasets have been seen. See `DurationInferrer.add`.
+   */
   readonly inferredMs: () => Uint32Array;
 }
 
@@ -79,7 +81,7 @@ export async function readRows(
   let selected = known?.selected ?? needs.chooseRows?.(rows, all.selected) ?? all.selected;
   if (summed) selected = selected.filter((row) => summed.cut.has(minuteOf(rows.timeMs[row]!)));
   if (request.weighting && !known) {
-    const unstated = new Intervals(typedRows({ ...all, rows })).unstated(all.selected);
+    const unstated = new Intervals(typedRows({ ...all, rows })).rowsWithoutDuration(all.selected);
     if (unstated.length > 0) return { selection: { ...all, selected }, unstated };
   }
   const selection = weighed({ ...all, selected }, plan, known?.inferredMs());

@@ -1,4 +1,4 @@
-import { Holds } from "@hearth/profile";
+import { DurationInferrer } from "@hearth/profile";
 import type { Usage } from "@hearth/proto/hearth/query/v1";
 import { throwIfAborted } from "@hearth/runtime";
 import { type DatasetMeta, DuplicateFilter, typedRows } from "@hearth/block";
@@ -23,7 +23,7 @@ export class LeafSums {
   readonly #accumulators: readonly Accumulator[];
   readonly #plan: ReadPlan;
   readonly #duplicates: DuplicateFilter;
-  readonly #holdsByService = new Map<string, Holds>();
+  readonly #holdsByService = new Map<string, DurationInferrer>();
 
   constructor(accumulators: readonly Accumulator[], sources: readonly DatasetSource[], plan: ReadPlan) {
     this.#accumulators = accumulators;
@@ -79,9 +79,9 @@ export class LeafSums {
     if (result && slot?.namingKey === source.namingKey) results!.keep(slot, selection, result);
   }
 
-  #holdsOf({ tenant, service }: DatasetMeta): Holds {
+  #holdsOf({ tenant, service }: DatasetMeta): DurationInferrer {
     const key = `${tenant}/${service}`;
-    return this.#holdsByService.get(key) ?? this.#holdsByService.set(key, new Holds()).get(key)!;
+    return this.#holdsByService.get(key) ?? this.#holdsByService.set(key, new DurationInferrer()).get(key)!;
   }
 
   #count(

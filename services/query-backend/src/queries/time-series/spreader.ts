@@ -68,7 +68,7 @@ export class Spreader {
       const count = profiles ? newProfiles(profiles, rows, row, group) : 0;
       const { startMs, endMs } = counted.at(row);
       const [wholeWeight, lengthMs] = [
-        isGauge ? intervals!.holdMs : 1,
+        isGauge ? intervals!.effectiveDurationMs : 1,
         intervals!.endMs - intervals!.startMs,
       ];
       for (let fromMs = startMs; fromMs < endMs; fromMs = latest.endMs) {

@@ -52,7 +52,7 @@ export class MinuteUsage {
       group.lastMs = Math.max(group.lastMs, rows.timeMs[row]!);
       group.endMs = Math.max(group.endMs, endMs);
       group.wholeCount += profilesInRow(rows, row);
-      group.heldMs += profilesInRow(rows, row) * counted.intervals.holdMs;
+      group.heldMs += profilesInRow(rows, row) * counted.intervals.effectiveDurationMs;
     }
   }
 

@@ -121,14 +121,16 @@ export class UsageSum {
       if (position !== series.firstRow) this.#nextRows[series.lastRow] = position;
       series.lastRow = position;
       const { firstMs, startMs, endMs, weight } = counted.at(row);
-      series.longestHoldMs = Math.max(series.longestHoldMs, intervals.holdMs);
+      series.longestHoldMs = Math.max(series.longestHoldMs, intervals.effectiveDurationMs);
       this.#rows.timesMs.push(rows.timeMs[row]!);
       this.#rows.totals.push(weight * total);
       this.#rows.firstsMs.push(firstMs);
       this.#rows.startsMs.push(startMs);
       this.#rows.endsMs.push(endMs);
       // A rollup's profiles still exist in other blocks, but downsampled data has only its sums.
-      this.#rows.sumIntervalsMs.push(isRollup ? intervals.holdMs || DEFAULT_INTERVAL_MS : resolutionMs);
+      this.#rows.sumIntervalsMs.push(
+        isRollup ? intervals.effectiveDurationMs || DEFAULT_INTERVAL_MS : resolutionMs,
+      );
       this.#rows.weights.push(weight);
       this.#rows.sets.push(set);
       this.#rows.inRows.push(profilesInRow(rows, row));

@@ -8,7 +8,7 @@ import {
   type Usage,
 } from "@hearth/analysis/usage";
 import { kindOfLevel } from "@hearth/block";
-import { MAX_HOLD_MS } from "@hearth/profile/cadence";
+import { MAX_EFFECTIVE_DURATION_MS } from "@hearth/profile/cadence";
 
 import { QueryWarnings } from "../../query-warnings.ts";
 import type { MergeCall } from "../../merge/merger.ts";
@@ -75,7 +75,7 @@ export async function fetchRateDuration(
   const nowMs = frontend.clock.nowMs();
   let [startMs, endMs] = [range.startMs, Math.min(range.endMs + 1, nowMs)];
   const oldestMs = await fetchOldestMs(frontend, call);
-  if (oldestMs >= startMs && oldestMs <= range.endMs + MAX_HOLD_MS) {
+  if (oldestMs >= startMs && oldestMs <= range.endMs + MAX_EFFECTIVE_DURATION_MS) {
     const first = await fetchFirstProfiles(frontend, oldestMs, call);
     startMs = Math.max(startMs, Math.min(oldestMs, first?.firstMs ?? Infinity));
     // A file of 30 s that was uploaded a second ago counts whole, and has not used 30 cores.
@@ -122,7 +122,7 @@ async function fetchFirstProfiles(
   const query = { range: { startMs: oldestMs, endMs: oldestMs }, matchers: [], wholeSums: true };
   // These rows may be those of any service, so warnings about them don't concern the caller.
   const quiet = { ...call, sources: undefined, warnings: new QueryWarnings() };
-  if (oldestMs < frontend.clock.nowMs() - MAX_HOLD_MS) {
+  if (oldestMs < frontend.clock.nowMs() - MAX_EFFECTIVE_DURATION_MS) {
     const { leaves } = await frontend.executor.plan(
       { ...query, tenants: call.tenants, sections: TIME_SERIES_SECTIONS },
       quiet,

@@ -1,14 +1,14 @@
 /*
- * A profile's "hold" is the time that it covers. If it states no duration, its hold lasts until its
- * sender's next profile is due.
+ * A profile's effective duration is the time that it covers. If the profile states no duration, it
+ * lasts until its sender's next profile is due.
  *
  * Sample labels split the profiles of one sender into several series, some of which appear only
- * now and then. So holds are inferred for each source: the series that have profiles in common.
+ * now and then. So durations are inferred for each source: the series that have profiles in common.
  */
 import { grown } from "@hearth/columns";
 import { isGauge } from "@hearth/labels/known-types";
 import { finish, mix, PairInterner, SlotTable } from "@hearth/symbols";
-import { DEFAULT_INTERVAL_MS, dueTimes, hasCadence, MAX_HOLD_MS } from "./cadence.ts";
+import { DEFAULT_INTERVAL_MS, dueTimes, hasCadence, MAX_EFFECTIVE_DURATION_MS } from "./cadence.ts";
 import { meanDurationMs, type TypedRows } from "./intervals.ts";
 import { SharedProfiles } from "./profile-counter.ts";
 
@@ -20,40 +20,41 @@ interface Run {
   readonly end: number;
 }
 
-/** Collects rows of one service from any number of datasets, and then infers their holds. */
-export class Holds {
+/** Collects rows of one service from any number of datasets, and then infers their durations. */
+export class DurationInferrer {
   readonly #runs: Run[] = [];
   readonly #seriesNumbers = new Map<bigint, number>();
   #count = 0;
   #timesMs = new Float64Array(0);
   /** A hash of the profile ID. Together with the time, it identifies a profile well enough. */
   #idHashes = new Int32Array(0);
-  /** Each row's hold. Until that is inferred, it is the duration that the profile states. */
-  #holdsMs = new Uint32Array(0);
+  /** Each row's duration: at first the one that its profile states, and later the inferred one. */
+  #durationsMs = new Uint32Array(0);
 
   /**
-   * @param unstated - the rows without a usable duration, from `Intervals.unstated`.
-   * @returns a function that gives the holds by row in milliseconds. They are 0 for all other rows,
-   *   and for non-gauge profiles, such as CPU, that reveal no upload interval. Call it only after
-   *   the last dataset has been added.
+   * @param rowsWithoutDuration - the rows without a usable duration, from
+   *   `Intervals.rowsWithoutDuration`.
+   * @returns a function that gives the durations by row in milliseconds. They are 0 for all other
+   *   rows, and for non-gauge profiles, such as CPU, that reveal no upload interval. Call it only
+   *   after the last dataset has been added.
    */
   add(
     { rows, types, fingerprints }: TypedRows & { readonly fingerprints: ArrayLike<bigint> },
-    unstated: Uint32Array,
+    rowsWithoutDuration: Uint32Array,
   ): () => Uint32Array {
     const first = this.#count;
-    this.#count += unstated.length;
+    this.#count += rowsWithoutDuration.length;
     const timesMs = (this.#timesMs = grown(this.#timesMs, this.#count));
     const idHashes = (this.#idHashes = grown(this.#idHashes, this.#count));
-    const holdsMs = (this.#holdsMs = grown(this.#holdsMs, this.#count));
+    const durationsMs = (this.#durationsMs = grown(this.#durationsMs, this.#count));
     const { profileId, timeMs, series, count } = rows;
     const ids = new DataView(profileId.buffer, profileId.byteOffset, profileId.length);
-    for (let i = 0; i < unstated.length;) {
-      const [own, start] = [series[unstated[i]!]!, first + i];
-      for (; i < unstated.length && series[unstated[i]!] === own; i++) {
-        const row = unstated[i]!;
+    for (let i = 0; i < rowsWithoutDuration.length;) {
+      const [own, start] = [series[rowsWithoutDuration[i]!]!, first + i];
+      for (; i < rowsWithoutDuration.length && series[rowsWithoutDuration[i]!] === own; i++) {
+        const row = rowsWithoutDuration[i]!;
         timesMs[first + i] = timeMs[row]!;
-        holdsMs[first + i] = meanDurationMs(rows, row);
+        durationsMs[first + i] = meanDurationMs(rows, row);
         idHashes[first + i] = finish(mix(timeMs[row]! | 0, ids.getInt32(16 * row + 12)));
       }
       this.#runs.push({
@@ -67,12 +68,13 @@ export class Holds {
       for (const runs of Map.groupBy(this.#runs.splice(0), ({ type }) => type).values())
         this.#inferType(runs);
       const byRow = new Uint32Array(count);
-      for (let i = 0; i < unstated.length; i++) byRow[unstated[i]!] = this.#holdsMs[first + i]!;
+      for (let i = 0; i < rowsWithoutDuration.length; i++)
+        byRow[rowsWithoutDuration[i]!] = this.#durationsMs[first + i]!;
       return byRow;
     };
   }
 
-  /** A gauge's source with too few profiles, such as a new pod, gets the median source's hold. */
+  /** For gauges, a source with too few profiles, such as a new pod, gets the median duration. */
   #inferType(runs: readonly Run[]): void {
     const isRate = !isGauge(runs[0]!.type);
     const found = this.#sourcesOf(runs).flatMap((source) => this.#inferSource(source, isRate) ?? []);
@@ -81,7 +83,8 @@ export class Holds {
     let left = found.reduce((sum, { count }) => sum + count, 0) / 2;
     const usual = found.sort((a, b) => a.meanMs - b.meanMs).find(({ count }) => (left -= count) < 0);
     const usualMs = usual?.meanMs ?? DEFAULT_INTERVAL_MS;
-    for (const { start, end } of runs) for (let row = start; row < end; row++) this.#holdsMs[row] ||= usualMs;
+    for (const { start, end } of runs)
+      for (let row = start; row < end; row++) this.#durationsMs[row] ||= usualMs;
   }
 
   /** To save time, series are only linked through the profiles that some run starts with. */
@@ -105,7 +108,9 @@ export class Holds {
     return [...Map.groupBy(runs, ({ series }) => shared.rootOf(series)).values()];
   }
 
-  /** Returns the mean hold and the number of a source's profiles, if they reveal an interval. */
+  /**
+   * Returns the mean duration and the number of a source's profiles, if they reveal an interval.
+   */
   #inferSource(runs: readonly Run[], isRate: boolean): Record<"meanMs" | "count", number> | undefined {
     const rows = new Uint32Array(runs.reduce((count, { start, end }) => count + end - start, 0));
     let at = 0;
@@ -122,8 +127,11 @@ export class Holds {
     const dueMs = isRate && !hasCadence(timesMs) ? undefined : dueTimes(timesMs);
     if (!dueMs) return undefined;
     for (let i = 0; i < rows.length; i++)
-      this.#holdsMs[rows[i]!] = Math.min(MAX_HOLD_MS, dueMs[profileOf[i]!]! - timesMs[profileOf[i]!]!);
-    const sumMs = rows.reduce((sum, row) => sum + this.#holdsMs[row]!, 0);
+      this.#durationsMs[rows[i]!] = Math.min(
+        MAX_EFFECTIVE_DURATION_MS,
+        dueMs[profileOf[i]!]! - timesMs[profileOf[i]!]!,
+      );
+    const sumMs = rows.reduce((sum, row) => sum + this.#durationsMs[row]!, 0);
     return { meanMs: Math.round(sumMs / rows.length), count: timesMs.length };
   }
 

@@ -17,7 +17,7 @@ import {
   INTERVAL_MS,
   LINES_PER_FUNCTION,
   PERIOD_NANOS,
-  type ProfileHead,
+  type ProfileHeader,
   STACK_COUNT,
 } from "./aging-service.ts";
 
@@ -32,7 +32,7 @@ const TYPES = [
 const HAS_FUNCTIONS = 1;
 
 /** @param profiles - in order of time, and all of one release. */
-export function agedColumns(service: AgingService, profiles: readonly ProfileHead[]): ProfileColumns {
+export function agedColumns(service: AgingService, profiles: readonly ProfileHeader[]): ProfileColumns {
   const pods = [...Map.groupBy(profiles, ({ pod }) => pod)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([, own]) => own);
@@ -65,13 +65,19 @@ class UsedStacks {
   }
 }
 
-function seriesOfPod({ pod, region, release }: ProfileHead, { sampleType }: (typeof TYPES)[number]): Series {
+function seriesOfPod(
+  { pod, region, release }: ProfileHeader,
+  { sampleType }: (typeof TYPES)[number],
+): Series {
   const labels = { __name__: "process_cpu", service_name: SERVICE, pod, version: `1.${release}`, region };
   const list = Object.entries(labels).map(([name, value]) => ({ name, value }));
   return seriesOf(list, { sampleType, periodType: CPU }, { renameWallCpu: false });
 }
 
-function rowsOf(pods: readonly ProfileHead[][], samplesPerProfile: number): Omit<RowColumns, "firstSample"> {
+function rowsOf(
+  pods: readonly ProfileHeader[][],
+  samplesPerProfile: number,
+): Omit<RowColumns, "firstSample"> {
   const rows = TYPES.flatMap(({ unit }, type) =>
     pods.flatMap((heads, pod) =>
       heads.map(({ timeMs }) => ({ series: type * pods.length + pod, timeMs, unit })),
@@ -92,7 +98,7 @@ function rowsOf(pods: readonly ProfileHead[][], samplesPerProfile: number): Omit
 
 function samplesOf(
   service: AgingService,
-  heads: readonly ProfileHead[],
+  heads: readonly ProfileHeader[],
   stacks: UsedStacks,
 ): { samples: SampleColumns; firstSample: Uint32Array } {
   const drawn = heads.map(({ number }) =>

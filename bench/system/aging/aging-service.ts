@@ -27,7 +27,7 @@ export interface ServiceShape {
   readonly startMs: number;
 }
 
-export interface ProfileHead {
+export interface ProfileHeader {
   readonly number: number;
   readonly timeMs: number;
   readonly release: number;
@@ -55,7 +55,7 @@ export class AgingService {
   }
 
   /** Profiles are numbered in order of time, and the pods take turns. */
-  headOf(number: number): ProfileHead {
+  headOf(number: number): ProfileHeader {
     const { pods, releaseHours, startMs } = this.#shape;
     const ageMs = Math.floor((number * INTERVAL_MS) / pods);
     const slot = number % pods;

@@ -28,7 +28,7 @@ export type NameMatcher = Pick<Matcher, "name" | "matches"> & Partial<Pick<Match
  *
  * @param profileType - the stored profile type of a series that may have been renamed.
  */
-export function asksForFormerName(matchers: readonly NameMatcher[], profileType: string): boolean {
+export function selectsFormerName(matchers: readonly NameMatcher[], profileType: string): boolean {
   if (formerValue("__profile_type__", profileType) === profileType) return false;
   return matchers.some((matcher) => {
     const { name, operator } = matcher;

@@ -40,7 +40,7 @@ export { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "./l
 export { limitLabelValues, type LimitedSets } from "./limit-values.ts";
 export { LabelSetKeys } from "./label-set-keys.ts";
 export {
-  asksForFormerName,
+  selectsFormerName,
   FORMER_CPU_NAME,
   formerValue,
   REPLACED_NAME_LABEL,
@@ -55,4 +55,4 @@ export {
   selectSeries,
   type LabelMatcher,
 } from "./series-index/select-series.ts";
-export { namedAsAsked } from "./series-index/named-as-asked.ts";
+export { withQueriedProfileNames } from "./series-index/queried-names.ts";

@@ -46,7 +46,7 @@ it("is the table that the manual shows", () => {
   const shown = section.split("\n").filter((line) => line.startsWith("| `"));
   expect(shown.map((line) => line.match(/[\w:*]+/gu)!.join(" "))).toEqual(
     Object.values(KNOWN_TYPES).map(
-      ({ spellings, nature, unit, scaling }) => `${spellings} ${nature} ${unit} ${scaling}`,
+      ({ spellings, metricType, unit, scaling }) => `${spellings} ${metricType} ${unit} ${scaling}`,
     ),
   );
 });

@@ -14,7 +14,7 @@ export interface KnownType {
    * - `gauge`: the value exists at one moment, so its sum over time has no meaning.
    * - `total`: it is stored as a rate, but Go's runtime reports the total since its start.
    */
-  readonly nature: "rate" | "gauge" | "total";
+  readonly metricType: "rate" | "gauge" | "total";
   /** The usual unit. A profile may state another one, such as microseconds. */
   readonly unit: "nanoseconds" | "bytes" | "count";
   /**
@@ -105,7 +105,7 @@ export function knownSampleType(sampleType: string): KnownType | undefined {
 
 /** Tells whether a type is a gauge, such as the live heap. Gauges are averaged over time. */
 export function isGauge(profileTypeId: string): boolean {
-  return knownType(profileTypeId)?.nature === "gauge";
+  return knownType(profileTypeId)?.metricType === "gauge";
 }
 
 /** Tells whether a type is a heap of which the profiler reports only a part, as Java's do. */
@@ -134,7 +134,7 @@ export function idPattern(types: readonly KnownType[]): string {
   return `(?:${starts.join("|")}):.*`;
 }
 
-type Traits = [KnownType["nature"], KnownType["unit"], KnownType["scaling"]];
+type Traits = [KnownType["metricType"], KnownType["unit"], KnownType["scaling"]];
 
 function row(
   spellings: string,
@@ -142,6 +142,6 @@ function row(
   profileName?: string,
   title?: string,
 ): KnownType {
-  const [nature, unit, scaling] = traits.split(" ") as Traits;
-  return { spellings, nature, unit, scaling, profileName, title };
+  const [metricType, unit, scaling] = traits.split(" ") as Traits;
+  return { spellings, metricType, unit, scaling, profileName, title };
 }

@@ -4,7 +4,7 @@ export {
   encodeProfileColumns,
   encodeProfileRows,
 } from "./encode-profile-columns.ts";
-export { profileIdsIn, readColumnsHead } from "./columns-head.ts";
+export { profileIdsIn, readColumnsHeader } from "./columns-header.ts";
 export { maxFrameCount, tooManyFrames } from "./frame-limit.ts";
 export { joinRows, joinSamples } from "./join-batches.ts";
 export type { ProfileColumns, ProfileRows, RowColumns, SampleColumns, Series } from "./profile-columns.ts";
@@ -15,13 +15,13 @@ export { RowMerger } from "./row-merger.ts";
 export { SampleOrder } from "./sample-order.ts";
 export { compareProfiles, type SamplePage } from "./sample-page.ts";
 export { seriesKey } from "./series-key.ts";
-export { isPreciseTime, numberProfileIds, profileIdOf, SLOT_ID_PREFIX } from "./profile-id.ts";
-export { excessiveTotal } from "./profile-total.ts";
-export { RowBuilder, type ProfileHead, type SampleGroup } from "./row-builder.ts";
+export { isPreciseTime, saltProfileIds, profileIdOf, SCRAPE_ID_PREFIX } from "./profile-id.ts";
+export { validateProfileTotal } from "./profile-total.ts";
+export { RowBuilder, type ProfileHeader, type SampleGroup } from "./row-builder.ts";
 export { seriesOf, withoutReplacedLabels, type SeriesLabelRules, type TypeAndUnit } from "./series-labels.ts";
 export { TimeSums } from "./sum-by-time.ts";
 export { sumRows } from "./sum-rows.ts";
-export { excessiveTypeText, MAX_PROFILE_TYPES_BYTES } from "./type-text.ts";
+export { validateTypeLength, MAX_PROFILE_TYPES_BYTES } from "./type-text.ts";
 export { xxHash64 } from "./xx-hash.ts";
 export { plainBuildId, withSourceVersion } from "./source-version.ts";
 export { DurationInferrer } from "./duration-inferrer.ts";

@@ -18,9 +18,10 @@ export interface ProfileContent {
 
 /**
  * An upload ID with this prefix says that the labels, the time and the ID alone identify a profile.
- * Two scrapers that fetch the same time slot get slightly different bytes, but only one may count.
+ * Two scrapers that fetch the same target for the same interval get slightly different bytes, but
+ * only one may count.
  */
-export const SLOT_ID_PREFIX = "slot:";
+export const SCRAPE_ID_PREFIX = "slot:";
 
 /**
  * A profile ID consists of two 64-bit hashes. We XOR the first hash's seed with this constant to
@@ -42,10 +43,10 @@ const scratchView = new DataView(scratch.buffer);
  */
 export function profileIdOf(content: ProfileContent): Uint8Array {
   const { tenant, labels, timeNanos, uploadId } = content;
-  const payload = uploadId?.startsWith(SLOT_ID_PREFIX) ? new Uint8Array() : content.payload;
-  const head = [{ name: tenant, value: timeNanos.toString() }];
-  if (uploadId !== undefined) head.push({ name: "", value: uploadId });
-  const seed = fingerprint([...head, ...labels]);
+  const payload = uploadId?.startsWith(SCRAPE_ID_PREFIX) ? new Uint8Array() : content.payload;
+  const header = [{ name: tenant, value: timeNanos.toString() }];
+  if (uploadId !== undefined) header.push({ name: "", value: uploadId });
+  const seed = fingerprint([...header, ...labels]);
   scratchView.setBigUint64(0, xxHash64(payload, seed));
   scratchView.setBigUint64(8, xxHash64(payload, seed ^ OTHER_SEED));
   scratch[6] = (scratch[6]! & 0x0f) | 0x80;
@@ -54,17 +55,17 @@ export function profileIdOf(content: ProfileContent): Uint8Array {
 }
 
 /**
- * Mixes a number into the profile ID of each row, so that identical profiles get different IDs.
+ * Mixes a salt into the profile ID of each row, so that identical profiles get different IDs.
  *
  * @param profileIds - the IDs to modify in place, 16 bytes per row.
- * @param number - an integer, of which the lowest 32 bits count. 0 leaves the IDs unchanged.
+ * @param salt - an integer, of which the lowest 32 bits count. 0 leaves the IDs unchanged.
  */
-export function numberProfileIds(profileIds: Uint8Array, number: number): void {
-  if (number === 0) return;
+export function saltProfileIds(profileIds: Uint8Array, salt: number): void {
+  if (salt === 0) return;
   const view = new DataView(profileIds.buffer, profileIds.byteOffset, profileIds.length);
-  // Multiplying by an odd constant is one-to-one on 32-bit integers, so different numbers
+  // Multiplying by an odd constant is one-to-one on 32-bit integers, so different salts
   // always produce different IDs.
-  const difference = Math.imul(number, 0x9e37_79b1);
+  const difference = Math.imul(salt, 0x9e37_79b1);
   // Change only bytes 10 to 13: the first bytes choose the shard, and the last seeds downsampling.
   for (let at = 10; at < profileIds.length; at += 16) view.setInt32(at, view.getInt32(at) ^ difference);
 }

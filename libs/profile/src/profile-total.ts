@@ -25,7 +25,7 @@ const SHOWN_LENGTH = 64;
  *   sufficient.
  * @returns the reason and message for rejecting a total that is too large, otherwise undefined.
  */
-export function excessiveTotal({ type, unit }: TypeAndUnit, total: number): RejectionFacts | undefined {
+export function validateProfileTotal({ type, unit }: TypeAndUnit, total: number): RejectionFacts | undefined {
   if (total < MAX_PROFILE_TOTAL) return undefined;
   const name = type.length > SHOWN_LENGTH ? `${type.slice(0, SHOWN_LENGTH)}…` : type;
   return {

@@ -1,12 +1,12 @@
 import { exactColumnFromBigInts, exactToBigInt } from "@hearth/columns";
-import { RowBuilder, type ProfileHead, type SampleGroup } from "./row-builder.ts";
+import { RowBuilder, type ProfileHeader, type SampleGroup } from "./row-builder.ts";
 import type { ProfileColumns } from "./profile-columns.ts";
 import type { Symbols } from "@hearth/symbols";
 import { describe, expect, it } from "@jest/globals";
 
 // A stub is enough, because rows refer to symbols only by number.
 const symbols = {} as Symbols;
-const head: ProfileHead = {
+const header: ProfileHeader = {
   sampleTypes: [
     { type: "objects", unit: "count" },
     { type: "space", unit: "bytes" },
@@ -42,7 +42,7 @@ function group(
 
 function build(groups: readonly SampleGroup[]): ProfileColumns {
   const builder = new RowBuilder({ renameWallCpu: true });
-  for (const each of groups) builder.add(head, each);
+  for (const each of groups) builder.add(header, each);
   return builder.build(symbols);
 }
 
@@ -102,7 +102,7 @@ describe("RowBuilder", () => {
     expect([...rows.timeRestNanos]).toEqual([456_789, 456_789]);
     expect([...rows.period]).toEqual([524_288, 524_288]);
     expect([...rows.durationNanos]).toEqual([15e9, 15e9]);
-    expect([...rows.profileId]).toEqual([...head.profileId, ...head.profileId]);
+    expect([...rows.profileId]).toEqual([...header.profileId, ...header.profileId]);
   });
 
   it("treats equal label sets as one series", () => {

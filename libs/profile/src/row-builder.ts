@@ -8,7 +8,7 @@ import { seriesKey } from "./series-key.ts";
 import { seriesOf, type SeriesLabelRules, type SeriesType, type TypeAndUnit } from "./series-labels.ts";
 
 /** Properties that all samples of a pushed profile share. */
-export interface ProfileHead {
+export interface ProfileHeader {
   /** The profile's sample types. Each sample has one value per type. */
   readonly sampleTypes: readonly TypeAndUnit[];
   readonly periodType: TypeAndUnit | undefined;
@@ -55,7 +55,7 @@ export interface SampleGroup {
  * `sampleCount` counts only the samples with a positive value.
  */
 interface PlannedRow {
-  readonly head: ProfileHead;
+  readonly header: ProfileHeader;
   readonly group: SampleGroup;
   readonly values: ExactColumn;
   readonly seriesIndex: number;
@@ -92,17 +92,17 @@ export class RowBuilder {
    * Adds a row for each sample type that has positive values in `group`. The group is not copied,
    * so it must not be modified before {@link build} is called.
    */
-  add(head: ProfileHead, group: SampleGroup): void {
+  add(header: ProfileHeader, group: SampleGroup): void {
     invariant(
-      group.values.length === head.sampleTypes.length,
+      group.values.length === header.sampleTypes.length,
       "row builder: a group must have one column of values per sample type",
     );
     for (const [index, values] of group.values.entries()) {
       const sampleCount = countPositive(values, group.count);
       if (sampleCount === 0) continue;
-      const sampleType = head.sampleTypes[index]!;
-      const seriesIndex = this.#seriesIndex(group.labels, { sampleType, periodType: head.periodType });
-      this.#rows.push({ head, group, values, seriesIndex, sampleCount });
+      const sampleType = header.sampleTypes[index]!;
+      const seriesIndex = this.#seriesIndex(group.labels, { sampleType, periodType: header.periodType });
+      this.#rows.push({ header, group, values, seriesIndex, sampleCount });
     }
   }
 
@@ -156,13 +156,13 @@ export class RowBuilder {
       period: this.#memory.float64(count),
       durationNanos: this.#memory.float64(count),
     };
-    for (const [index, { head, seriesIndex }] of this.#rows.entries()) {
+    for (const [index, { header, seriesIndex }] of this.#rows.entries()) {
       columns.series[index] = seriesIndex;
-      columns.timeMs[index] = Number(head.timeNanos / NANOS_PER_MS);
-      columns.timeRestNanos[index] = Number(head.timeNanos % NANOS_PER_MS);
-      columns.profileId.set(head.profileId, 16 * index);
-      columns.period[index] = head.period;
-      columns.durationNanos[index] = head.durationNanos;
+      columns.timeMs[index] = Number(header.timeNanos / NANOS_PER_MS);
+      columns.timeRestNanos[index] = Number(header.timeNanos % NANOS_PER_MS);
+      columns.profileId.set(header.profileId, 16 * index);
+      columns.period[index] = header.period;
+      columns.durationNanos[index] = header.durationNanos;
     }
     return columns;
   }

@@ -23,7 +23,7 @@ export const MAX_PROFILE_TYPES_BYTES = 65_536;
  * @param what - how to refer to the name or unit in the error message.
  * @returns the reason and message for a rejection, or undefined if the length is within the limit.
  */
-export function excessiveTypeText(what: string, sizeBytes: number): RejectionFacts | undefined {
+export function validateTypeLength(what: string, sizeBytes: number): RejectionFacts | undefined {
   if (sizeBytes <= MAX_TYPE_TEXT_BYTES) return undefined;
   return {
     reason: "malformed_profile",

@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import { exactToBigInt } from "@hearth/columns";
 import { buildProfileColumns, sketchRows, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
-import { readColumnsHead } from "../src/columns-head.ts";
+import { readColumnsHeader } from "../src/columns-header.ts";
 import { decodeProfileColumns, encodeProfileColumns } from "../src/encode-profile-columns.ts";
 import type { ProfileColumns } from "../src/profile-columns.ts";
 import { ProfileCounter } from "../src/profile-counter.ts";
@@ -145,7 +145,7 @@ describe("sumRows", () => {
   });
 });
 
-describe("readColumnsHead", () => {
+describe("readColumnsHeader", () => {
   it("returns the same values as decoding the columns", () => {
     fc.assert(
       fc.property(fc.array(anyRow), fc.integer({ min: 0, max: 8 }), (rows, shift) => {
@@ -153,10 +153,10 @@ describe("readColumnsHead", () => {
         const encoded = encodeProfileColumns(columns);
         const bytes = new Uint8Array(encoded.length + shift);
         bytes.set(encoded, shift);
-        const head = readColumnsHead(bytes.subarray(shift));
-        expect(head.fingerprints).toEqual(columns.series.map(({ fingerprint }) => fingerprint));
-        expect(head.timeMs).toBe(rows[0]?.timeMs);
-        expect([...head.profileId]).toEqual([...columns.rows.profileId.subarray(0, 16)]);
+        const header = readColumnsHeader(bytes.subarray(shift));
+        expect(header.fingerprints).toEqual(columns.series.map(({ fingerprint }) => fingerprint));
+        expect(header.timeMs).toBe(rows[0]?.timeMs);
+        expect([...header.profileId]).toEqual([...columns.rows.profileId.subarray(0, 16)]);
       }),
     );
   });

@@ -12,7 +12,7 @@ import {
   INTERVAL_MS,
   LINES_PER_FUNCTION,
   PERIOD_NANOS,
-  type ProfileHead,
+  type ProfileHeader,
 } from "../../../bench/system/aging/aging-service.ts";
 import type { Caller } from "./caller.ts";
 import { type Day, type Span } from "./day.ts";
@@ -106,7 +106,7 @@ export class AgingLoad {
       );
   }
 
-  async #push(head: ProfileHead): Promise<void> {
+  async #push(head: ProfileHeader): Promise<void> {
     const { number, pod, region, release } = head;
     this.#acknowledgedMs[number] = Infinity;
     const values = { __name__: "process_cpu", service_name: SERVICE, version: `1.${release}`, pod, region };
@@ -121,7 +121,7 @@ export class AgingLoad {
     this.#acknowledgedMs[number] = systemClock.nowMs();
   }
 
-  #profileOf({ number, timeMs, release }: ProfileHead): Uint8Array {
+  #profileOf({ number, timeMs, release }: ProfileHeader): Uint8Array {
     const { parent, location } = this.#service;
     const frames = new Map<number, FrameSketch>();
     const stackOf = (leaf: number): FrameSketch[] => {

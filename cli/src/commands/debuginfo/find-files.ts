@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fileProblem } from "@hearth/config";
-import { detailOf, readBuildIds, readElf, type Detail, type RangeSource } from "@hearth/elf";
+import { debugInfoLevelOf, readBuildIds, readElf, type DebugInfoLevel, type RangeSource } from "@hearth/elf";
 import { InvalidArgumentError } from "@hearth/errors";
 import { UsageError } from "../../command.ts";
 
@@ -13,7 +13,7 @@ export interface DebugFile {
   readonly buildId: string;
   readonly hash: string;
   readonly hasCode: boolean;
-  readonly detail: Detail;
+  readonly detail: DebugInfoLevel;
 }
 
 const HASHED_BYTES = 4096;
@@ -73,7 +73,7 @@ async function describe(path: string): Promise<DebugFile[]> {
   const hash = await hashOf(source);
   const [buildId = hash] = await readBuildIds(elf);
   const hasCode = elf.sections.some(({ name, fileBytes }) => name === ".text" && fileBytes > 0);
-  return [{ path, sizeBytes, buildId, hash, hasCode, detail: detailOf(elf) }];
+  return [{ path, sizeBytes, buildId, hash, hasCode, detail: debugInfoLevelOf(elf) }];
 }
 
 /** Computes OpenTelemetry's `htlhash`, from the head, the tail and the length of a file. */

@@ -1,6 +1,6 @@
 import { openAsBlob } from "node:fs";
 import { basename } from "node:path";
-import { Detail } from "@hearth/elf";
+import { DebugInfoLevel } from "@hearth/elf";
 import { failureText } from "@hearth/errors";
 import { DebuginfoService, FileMetadata_Type } from "@hearth/proto/debuginfo/v1alpha1";
 import { DEBUG_UPLOAD_REASONS } from "@hearth/reports/text/api";
@@ -49,7 +49,9 @@ export async function uploadFiles(
       await withRetries(() => api.call(uploadFinished, { gnuBuildId }, signal));
       counts.uploaded++;
       out.write(
-        detail >= Detail.goTable ? "uploaded\n" : "uploaded, but it has no DWARF; build with -g for lines\n",
+        detail >= DebugInfoLevel.goTable
+          ? "uploaded\n"
+          : "uploaded, but it has no DWARF; build with -g for lines\n",
       );
     } catch (error) {
       out.write(`failed: ${failureText(error)}\n`);

@@ -6,7 +6,7 @@ import { CodeMap } from "../code-map.ts";
 import { DwarfFile, loadDwarfSections } from "../dwarf/dwarf-file.ts";
 import { readUnits } from "../dwarf/read-units.ts";
 import { supplementIdOf } from "../dwarf/supplement.ts";
-import { Detail, detailOf, hasData } from "../elf/detail.ts";
+import { DebugInfoLevel, debugInfoLevelOf, hasData } from "../elf/debug-info-level.ts";
 import {
   readElf,
   SectionFlag,
@@ -120,7 +120,7 @@ class IndexBuild {
   }
 
   async #readLines(): Promise<GoCode | undefined> {
-    const hasDwarf = detailOf(this.#elf) === Detail.dwarf;
+    const hasDwarf = debugInfoLevelOf(this.#elf) === DebugInfoLevel.dwarf;
     // Without the program's data, Go's tables lack the inlined calls that DWARF has.
     const go =
       hasDwarf && !hasData(this.#elf)

@@ -7,9 +7,9 @@ import type { ConvertedExport, ConvertedProfile } from "../../src/otlp/index.ts"
  * Formats a profile's type as `name:sample_type:sample_unit:period_type:period_unit`. The name
  * comes from the `__name__` label of the first sample group.
  */
-export function typeOf({ head, groups }: ConvertedProfile): string {
-  const [sampleType] = head.sampleTypes;
-  const { type = "", unit = "" } = head.periodType ?? {};
+export function typeOf({ header, groups }: ConvertedProfile): string {
+  const [sampleType] = header.sampleTypes;
+  const { type = "", unit = "" } = header.periodType ?? {};
   const name = groups[0]?.labels.find((label) => label.name === "__name__")?.value;
   return `${name}:${sampleType?.type}:${sampleType?.unit}:${type}:${unit}`;
 }

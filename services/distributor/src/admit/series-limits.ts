@@ -1,6 +1,6 @@
 import { ThrottledError } from "@hearth/errors";
 import type { TenantLimits } from "@hearth/limits";
-import { readColumnsHead } from "@hearth/profile";
+import { readColumnsHeader } from "@hearth/profile";
 import type { Clock } from "@hearth/runtime";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import { ActiveItems, type TooMany } from "./active-items.ts";
@@ -36,7 +36,7 @@ export class SeriesLimits {
     const profileTypes = (): string[] => batches.flatMap((batch) => batch.profileTypes);
     const fingerprints = (): string[] =>
       batches.flatMap(({ columns }) =>
-        Array.from(readColumnsHead(columns).fingerprints, (fingerprint) => fingerprint.toString(36)),
+        Array.from(readColumnsHeader(columns).fingerprints, (fingerprint) => fingerprint.toString(36)),
       );
     return this.#labelNames.admit(tenant, limits.maxLabelNamesPerTenant, labelNames, () =>
       this.#profileTypes.admit(tenant, limits.maxProfileTypesPerTenant, profileTypes, () =>

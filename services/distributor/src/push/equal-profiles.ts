@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { numberProfileIds, profileIdsIn } from "@hearth/profile";
+import { saltProfileIds, profileIdsIn } from "@hearth/profile";
 import { scaledLimit, RecentMap, type Clock, type Random } from "@hearth/runtime";
 import { uploadIdOf, type PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
@@ -191,7 +191,7 @@ function numberingOf(salt: number): NumberProfiles {
       const key = `${Buffer.from(ids.buffer, ids.byteOffset, 16).toString("latin1")}${serviceName}`;
       const position = counts.get(key) ?? 0;
       counts.set(key, position + 1);
-      numberProfileIds(ids, isUnique ? position : salt + position);
+      saltProfileIds(ids, isUnique ? position : salt + position);
     }
   };
 }

@@ -1,4 +1,4 @@
-import { asksForFormerName, formerValue, type Labels, type NameMatcher } from "@hearth/labels";
+import { selectsFormerName, formerValue, type Labels, type NameMatcher } from "@hearth/labels";
 import { EBPF } from "@hearth/labels/identity";
 import { type BlockMeta, fillTemplate, rollupPeriodOf, type BlockKind } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
@@ -328,7 +328,7 @@ class DescriptorMatcher {
   #matches(labels: TypeLabels, service: string): boolean {
     if (this.#matchesAll(labels, service)) return true;
     const type = valueIn(labels, service, "__profile_type__") ?? "";
-    return asksForFormerName(this.#predicates, type) && this.#matchesAll(labels, service, formerValue);
+    return selectsFormerName(this.#predicates, type) && this.#matchesAll(labels, service, formerValue);
   }
 
   #matchesAll(labels: TypeLabels, service: string, rename?: typeof formerValue): boolean {

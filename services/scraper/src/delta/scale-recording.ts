@@ -67,7 +67,7 @@ function recordedMsOf({ durationNanos }: PprofProfile): number {
 }
 
 function checkNotGauge(type: string): void {
-  if (knownSampleType(type)?.nature !== "gauge") return;
+  if (knownSampleType(type)?.metricType !== "gauge") return;
   throw new ScrapeError({
     reason: "configuration",
     message: `the profile was requested with seconds, so it has only the change of ${shorten(type)}`,

@@ -44,7 +44,7 @@ export function subtract(profile: PprofProfile, previous: Baseline | undefined):
   const { samples } = profile;
   const types = profile.sampleTypes.map(({ type }) => textOf(profile, type));
   const all = [...types.keys()];
-  const cumulative = all.filter((column) => knownSampleType(types[column]!)?.nature === "total");
+  const cumulative = all.filter((column) => knownSampleType(types[column]!)?.metricType === "total");
   if (cumulative.length === 0) return undefined;
 
   const { baseline, firstSamples } = baselineOf(profile, cumulative, types);

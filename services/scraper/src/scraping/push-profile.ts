@@ -1,7 +1,7 @@
 import { createClient, type Transport } from "@connectrpc/connect";
 import { DeadlineExceededError, DomainError, isRetryable, problemOf, rejectionOf } from "@hearth/errors";
 import { fingerprint } from "@hearth/labels";
-import { SLOT_ID_PREFIX } from "@hearth/profile";
+import { SCRAPE_ID_PREFIX } from "@hearth/profile";
 import { PusherService } from "@hearth/proto/push/v1";
 import { retry, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
 
@@ -28,7 +28,7 @@ export async function pushProfile(
   deps: { readonly distributor: Transport; readonly clock: Clock; readonly random: Random },
   signal: AbortSignal,
 ): Promise<void> {
-  const ID = SLOT_ID_PREFIX + fingerprint([{ name: "url", value: url }]).toString(16);
+  const ID = SCRAPE_ID_PREFIX + fingerprint([{ name: "url", value: url }]).toString(16);
   const request = { series: [{ labels: [...labels], samples: [{ rawProfile, ID }] }] };
   const pusher = createClient(PusherService, deps.distributor);
   try {

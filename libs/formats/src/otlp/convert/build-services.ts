@@ -28,16 +28,16 @@ export function buildServices(
 }
 
 function addProfile(
-  { head, payload, groups, uploadId }: ConvertedProfile,
+  { header, payload, groups, uploadId }: ConvertedProfile,
   tenant: string,
   builderOfService: (service: string) => RowBuilder,
 ): void {
   // We can leave the labels out of the profile ID, because the payload already includes a hash of
   // the resource and scope attributes.
-  const profileId = profileIdOf({ tenant, labels: [], timeNanos: head.timeNanos, payload, uploadId });
+  const profileId = profileIdOf({ tenant, labels: [], timeNanos: header.timeNanos, payload, uploadId });
   for (const group of groups) {
     const service = group.labels.find(({ name }) => name === "service_name")?.value ?? "";
-    builderOfService(service).add({ ...head, profileId }, group);
+    builderOfService(service).add({ ...header, profileId }, group);
   }
 }
 

@@ -1,6 +1,6 @@
 import { shorten } from "@hearth/errors";
 import type { Label, Labels } from "@hearth/labels";
-import { excessiveTotal } from "@hearth/profile";
+import { validateProfileTotal } from "@hearth/profile";
 import type { Demangle } from "../../normalize/mangled-names.ts";
 import { withoutNumbers } from "../../reading/thread-names.ts";
 import { hasOnlyPayload } from "../export/layout-error.ts";
@@ -79,8 +79,8 @@ const INT64_LIMIT = 2n ** 63n;
 /**
  * Converts a decoded OTLP export to an intermediate form, from which `buildServices` later builds
  * the rows. The export's dictionary becomes a symbol table that all profiles share. Each profile is
- * split into its metadata (the head) and one group of samples per label set. An invalid profile is
- * rejected without affecting the rest of the export.
+ * split into its metadata (the header) and one group of samples per label set. An invalid profile
+ * is rejected without affecting the rest of the export.
  */
 export function convertOtlpExport(exported: OtlpExport, options: ConvertOptions): ConvertedExport {
   return new ExportConverter(exported, options).convert();
@@ -211,7 +211,7 @@ class ExportConverter {
     const { durationNanos, period } = profile;
     return {
       index,
-      head: {
+      header: {
         sampleTypes: [kind.sampleType],
         periodType: kind.periodType,
         period: kind.periodType === undefined ? 0 : Math.max(0, Number(period)),
@@ -361,8 +361,8 @@ function checkTotal(groups: readonly GroupBuilder[], { sampleType }: ProfileKind
     (sum, { values }) => values.reduce((all: number, each) => all + Number(each), sum),
     0,
   );
-  const excess = excessiveTotal(sampleType, total);
-  if (excess !== undefined) throw new RejectedProfile(excess);
+  const violation = validateProfileTotal(sampleType, total);
+  if (violation !== undefined) throw new RejectedProfile(violation);
 }
 
 function unreadPayload({ originalPayloadBytes, originalPayloadFormat }: OtlpProfile): RejectedProfile {

@@ -95,7 +95,7 @@ describe("values", () => {
     const stringTable = STRINGS.with(stringIndex("custom"), "cpu-time");
     const profile = { sampleType: typeSketch("custom", "nanoseconds") };
     const { profiles } = convertOne([{ values: [1] }], profile, { stringTable });
-    expect(profiles[0]!.head.sampleTypes).toEqual([{ type: "cpu_time", unit: "nanoseconds" }]);
+    expect(profiles[0]!.header.sampleTypes).toEqual([{ type: "cpu_time", unit: "nanoseconds" }]);
   });
 
   it.each([
@@ -159,7 +159,7 @@ describe("values", () => {
   });
 });
 
-describe("the head of a profile", () => {
+describe("the header of a profile", () => {
   it.each<{ name: string; profile: JsonObject; want: object }>([
     {
       name: "time, duration and period as received",
@@ -188,7 +188,7 @@ describe("the head of a profile", () => {
       want: { period: 0, periodType: undefined },
     },
   ])("has $name", ({ profile, want }) => {
-    expect(convertOne([{ values: [1] }], profile).profiles[0]!.head).toMatchObject(want);
+    expect(convertOne([{ values: [1] }], profile).profiles[0]!.header).toMatchObject(want);
   });
 });
 

@@ -1,6 +1,6 @@
 import { rejection, type Rejection, type RejectionFacts } from "@hearth/errors";
 import type { Labels } from "@hearth/labels";
-import type { ProfileHead, SampleGroup } from "@hearth/profile";
+import type { ProfileHeader, SampleGroup } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 import { OUT_OF_RANGE } from "../export/otlp-export.ts";
 
@@ -62,7 +62,7 @@ export const MAX_REJECTIONS = 1000;
 export interface ConvertedProfile {
   /** The position of this profile in the export. */
   readonly index: number;
-  readonly head: Omit<ProfileHead, "profileId">;
+  readonly header: Omit<ProfileHeader, "profileId">;
   /**
    * The `profile_id` that the sender chose, if any. It distinguishes profiles that are otherwise
    * identical.

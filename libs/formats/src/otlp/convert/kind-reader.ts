@@ -1,5 +1,5 @@
 import { storedTypeName } from "@hearth/labels";
-import { excessiveTypeText, MAX_PROFILE_TYPES_BYTES, type TypeAndUnit } from "@hearth/profile";
+import { validateTypeLength, MAX_PROFILE_TYPES_BYTES, type TypeAndUnit } from "@hearth/profile";
 import type { OtlpProfile, OtlpStrings, OtlpValueType } from "../export/otlp-export.ts";
 import type { AttributeReader } from "./attribute-reader.ts";
 import { indexOutOfRange, malformed, RejectedProfile } from "./converted-export.ts";
@@ -53,10 +53,10 @@ export class KindReader {
   #typeOf(field: string, { type, unit }: OtlpValueType): TypeAndUnit {
     const { count, offsets } = this.#strings;
     const sizeOf = (index: number): number => (offsets[index + 1] ?? 0) - (offsets[index] ?? 0);
-    const excess =
-      excessiveTypeText(`the name of ${field}`, sizeOf(type)) ??
-      excessiveTypeText(`the unit of ${field}`, sizeOf(unit));
-    if (excess !== undefined) throw new RejectedProfile(excess);
+    const violation =
+      validateTypeLength(`the name of ${field}`, sizeOf(type)) ??
+      validateTypeLength(`the unit of ${field}`, sizeOf(unit));
+    if (violation !== undefined) throw new RejectedProfile(violation);
     const texts = { type: this.#reader.text(type), unit: this.#reader.text(unit) };
     const table = { table: "string_table", count };
     if (texts.type === undefined) throw indexOutOfRange("type_strindex: string", type, table);

@@ -69,15 +69,15 @@ export class TranslatedPprof {
     // Use the type as it was sent. We give async-profiler's types Go's names, but their values are
     // not totals since the program started.
     const type = this.#reader.text(profile.sampleType!.type)!;
-    const nature = knownSampleType(type)?.nature;
+    const metricType = knownSampleType(type)?.metricType;
     const isFromGo = GO_PERIOD_TYPES.has(this.#periodType(profile));
-    if (nature === "total" && isFromGo && durationNanos === 0n && timestampCount[firstSample] === 0)
+    if (metricType === "total" && isFromGo && durationNanos === 0n && timestampCount[firstSample] === 0)
       throw ambiguous(
         `${type} has no duration, so it counts as a total since the program started, which cannot be added up`,
         "add ?seconds= to the endpoint of the pprof receiver, set duration_nano",
       );
     if (
-      nature === "gauge" &&
+      metricType === "gauge" &&
       durationNanos > 0n &&
       (scope.name.includes(SCRAPER_SCOPE) || value.subarray(firstSample, endSample).some((each) => each < 0))
     )

@@ -1,6 +1,6 @@
 import { SESSION_LABEL, sortLabels, type Label } from "@hearth/labels";
 import type { TenantLimits } from "@hearth/limits";
-import { readColumnsHead, seriesKey } from "@hearth/profile";
+import { readColumnsHeader, seriesKey } from "@hearth/profile";
 import type { Batch } from "../../prepare/batch.ts";
 import type { EncodedProfile } from "../../prepare/prepare-profiles.ts";
 
@@ -38,7 +38,7 @@ export function keyedBatches(
   const windowMs = Math.max(aggregationWindowMs, aggregationPeriodMs);
   const sorted = sortLabels(labels.filter(({ name }) => name !== SESSION_LABEL));
   return batches.map(({ serviceName, fingerprint, columns }) => {
-    const { timeMs = 0, profileId } = readColumnsHead(columns);
+    const { timeMs = 0, profileId } = readColumnsHeader(columns);
     const window = Math.floor(timeMs / windowMs);
     return {
       serviceName,

@@ -143,13 +143,13 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
     decompressedSizeBytes: payload.length,
     evaluated: evaluator.evaluated.filter(({ index }) => !tally.rejected.has(index)),
     hasUploadIds: profiles.every(({ uploadId }) => uploadId !== undefined),
-    isUnique: profiles.every(({ head }) => isPreciseTime(head.timeNanos)),
+    isUnique: profiles.every(({ header }) => isPreciseTime(header.timeNanos)),
   };
 }
 
 function checkSeries(profiles: readonly ConvertedProfile[], budget: ExpansionBudget): void {
-  for (const { groups, head } of profiles)
-    for (const { labels } of groups) budget.addSeries(labels, head.sampleTypes.length);
+  for (const { groups, header } of profiles)
+    for (const { labels } of groups) budget.addSeries(labels, header.sampleTypes.length);
 }
 
 /**
@@ -230,7 +230,7 @@ function withinWindow(
   const outside: ProfileRejection[] = [];
   for (const profile of profiles) {
     const time = rejectionOr(() =>
-      checkTime(profile.head.timeNanos, profile.labels, {
+      checkTime(profile.header.timeNanos, profile.labels, {
         nowNanos,
         rejectOlderThanMs: limits.rejectOlderThanMs,
         rejectNewerThanMs: limits.rejectNewerThanMs,

@@ -1,5 +1,5 @@
 import { canonicalLocations, countsSamples, type WorkingProfile } from "@hearth/formats/normalize";
-import { maxFrameCount, RowBuilder, tooManyFrames, type ProfileHead } from "@hearth/profile";
+import { maxFrameCount, RowBuilder, tooManyFrames, type ProfileHeader } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 
 import { buildSymbols } from "./build-symbols.ts";
@@ -22,7 +22,7 @@ export interface ServicesInput {
   readonly samples: Uint32Array;
   readonly sampleLabels: SampleLabels;
   readonly groups: readonly LabelGroup[];
-  readonly head: ProfileHead;
+  readonly header: ProfileHeader;
   readonly rowRules: { readonly renameWallCpu: boolean };
 }
 
@@ -42,12 +42,12 @@ export function buildServices({
   samples,
   sampleLabels,
   groups,
-  head,
+  header,
   rowRules,
 }: ServicesInput): BuiltServices {
   if (groups.every(({ positions }) => positions.length === 0)) return { services: [], negativeValues: 0 };
   const budget = new ExpansionBudget();
-  for (const { labels } of groups) budget.addSeries(labels, head.sampleTypes.length);
+  for (const { labels } of groups) budget.addSeries(labels, header.sampleTypes.length);
   const { symbols, stacktrace } = buildStacks(profile, samples);
   const { value } = profile.pprof.samples;
   const summer = new SampleSummer({
@@ -65,7 +65,7 @@ export function buildServices({
   const services: ServiceProfile[] = [];
   for (const [serviceName, own] of groupByService(groups)) {
     const builder = new RowBuilder(rowRules, profile.memory);
-    for (const { labels, positions } of own) builder.add(head, { labels, ...summer.sum(positions) });
+    for (const { labels, positions } of own) builder.add(header, { labels, ...summer.sum(positions) });
     if (builder.rowCount > 0) services.push({ serviceName, profile: builder.build(symbols) });
   }
   const { negativeSums: negativeValues } = summer;

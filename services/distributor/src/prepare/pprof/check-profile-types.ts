@@ -1,5 +1,5 @@
 import { labelValue } from "@hearth/labels";
-import { MAX_PROFILE_TYPES_BYTES, type ProfileHead } from "@hearth/profile";
+import { MAX_PROFILE_TYPES_BYTES, type ProfileHeader } from "@hearth/profile";
 
 import type { LabelGroup } from "./split-samples.ts";
 import { malformed } from "./validate-profile.ts";
@@ -11,7 +11,7 @@ import { malformed } from "./validate-profile.ts";
  */
 export function checkProfileTypes(
   groups: readonly LabelGroup[],
-  { sampleTypes, periodType }: Pick<ProfileHead, "sampleTypes" | "periodType">,
+  { sampleTypes, periodType }: Pick<ProfileHeader, "sampleTypes" | "periodType">,
 ): void {
   const names = new Set(groups.map(({ labels }) => labelValue(labels, "__name__")));
   const periodBytes = bytesOf(periodType?.type ?? "", periodType?.unit ?? "");

@@ -1,6 +1,6 @@
 import { WORD, type ExactColumn } from "@hearth/columns";
 import type { WorkingProfile } from "@hearth/formats/normalize";
-import { excessiveTotal } from "@hearth/profile";
+import { validateProfileTotal } from "@hearth/profile";
 
 import { ProfileRejectedError } from "./rejection.ts";
 import type { StoredType } from "./sample-types.ts";
@@ -16,8 +16,8 @@ export function checkTotals({ pprof }: WorkingProfile, types: readonly StoredTyp
   for (const type of types) {
     let total = 0;
     for (const column of type.columns) total += sumOfPositive(samples.value, column, sampleTypes.length);
-    const excess = excessiveTotal(type, total);
-    if (excess !== undefined) throw new ProfileRejectedError(excess);
+    const violation = validateProfileTotal(type, total);
+    if (violation !== undefined) throw new ProfileRejectedError(violation);
   }
 }
 

@@ -33,7 +33,7 @@ export function coveredTime(profile: WorkingProfile, { ingest, limits }: Prepare
   if (limits.keepsStatedTimes || fromNanos === 0n || windowNanos <= 0n) return stated;
   // A snapshot, such as the live heap, belongs to the moment at which it was taken. It stays valid
   // for the length of the window, which is its sender's upload interval.
-  if (sampleTypeNames(profile).every((type) => knownSampleType(type)?.nature === "gauge"))
+  if (sampleTypeNames(profile).every((type) => knownSampleType(type)?.metricType === "gauge"))
     return { ...stated, durationNanos: durationNanos || windowNanos };
 
   const isNearEnd = Math.abs(Number(stated.timeNanos - untilNanos)) < Number(windowNanos) / 2;

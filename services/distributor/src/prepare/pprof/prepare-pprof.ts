@@ -9,7 +9,7 @@ import {
   type WorkingProfile,
 } from "@hearth/formats/normalize";
 import { gunzipBounded, gunzipOnce, isGzip, ProfileTooLargeError } from "@hearth/formats/pprof";
-import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
+import { isPreciseTime, profileIdOf, type ProfileHeader, type TypeAndUnit } from "@hearth/profile";
 import { scaledLimit, releaseBytes } from "@hearth/runtime";
 import { askForMemory } from "@hearth/worker-pool";
 
@@ -158,7 +158,7 @@ function prepare(
   );
   const weigh = (): Float64Array => weighLabelSets(profile, selected.samples, sampleLabels, types);
   const split = splitSamples({ ...sampleLabels, labels: seriesLabels, weigh, relabeling, limits });
-  const head = headOf(profile, types, {
+  const header = headerOf(profile, types, {
     timeNanos,
     durationNanos: Math.max(0, Number(durationNanos)),
     profileId: profileIdOf({
@@ -169,14 +169,14 @@ function prepare(
       uploadId: uploadIdOf(input),
     }),
   });
-  checkProfileTypes(split.groups, head);
+  checkProfileTypes(split.groups, header);
   const { services, negativeValues } = buildServices({
     profile,
     types,
     samples: selected.samples,
     sampleLabels,
     groups: split.groups,
-    head,
+    header,
     rowRules: { renameWallCpu: limits.renameWallCpu },
   });
   return {
@@ -234,11 +234,11 @@ function checkAndNormalize(
   return { timeNanos, durationNanos, truncatedStacks, ...normalized };
 }
 
-function headOf(
+function headerOf(
   profile: WorkingProfile,
   sampleTypes: readonly TypeAndUnit[],
-  identity: Pick<ProfileHead, "timeNanos" | "durationNanos" | "profileId">,
-): ProfileHead {
+  identity: Pick<ProfileHeader, "timeNanos" | "durationNanos" | "profileId">,
+): ProfileHeader {
   const { periodType, period } = profile.pprof;
   return {
     ...identity,

@@ -3,7 +3,7 @@ import type { WorkingProfile } from "@hearth/formats/normalize";
 import { formatLabels, type Labels } from "@hearth/labels";
 
 import type { PprofProfile } from "@hearth/formats/pprof";
-import { excessiveTypeText } from "@hearth/profile";
+import { validateTypeLength } from "@hearth/profile";
 
 import type { PrepareLimits } from "./prepare-input.ts";
 import { ProfileRejectedError } from "./rejection.ts";
@@ -127,10 +127,10 @@ function checkTypeTexts(
   { type, unit }: PprofProfile["sampleTypes"][number],
 ): void {
   const sizeOf = (string: number): number => (stringEnd[string] ?? 0) - (stringStart[string] ?? 0);
-  const excess =
-    excessiveTypeText(`the name of ${subject}`, sizeOf(type)) ??
-    excessiveTypeText(`the unit of ${subject}`, sizeOf(unit));
-  if (excess !== undefined) throw new ProfileRejectedError(excess);
+  const violation =
+    validateTypeLength(`the name of ${subject}`, sizeOf(type)) ??
+    validateTypeLength(`the unit of ${subject}`, sizeOf(unit));
+  if (violation !== undefined) throw new ProfileRejectedError(violation);
 }
 
 function greatestLength(ends: Uint32Array): number {

@@ -5,7 +5,7 @@ import {
   SUMMED_INTERVALS_MS,
   type SummedKind,
 } from "@hearth/block";
-import { namedAsAsked, selectSeries } from "@hearth/labels";
+import { withQueriedProfileNames, selectSeries } from "@hearth/labels";
 import { meanDurationMs } from "@hearth/profile";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
@@ -90,7 +90,7 @@ export class SumSelector {
     const sums = await source.sums(kind, signal);
     const { index: stored, rows, droppedLabels } = sums;
     if (droppedLabels.some(this.#needsLabel)) return undefined;
-    const index = namedAsAsked(stored, matchers);
+    const index = withQueriedProfileNames(stored, matchers);
     const series = selectSeries(index, matchers);
     const selected = rowsServedBy(rows, selectRows(rows, series, index.count, range), source, this.#request);
     const visible = await visibleSums({ ...sums, selected }, touching, source, signal);

@@ -1,6 +1,6 @@
 import { type DatasetMeta, hasSection, downsamplePage, typedRows } from "@hearth/block";
 import { Arena } from "@hearth/columns";
-import { namedAsAsked, selectSeries } from "@hearth/labels";
+import { withQueriedProfileNames, selectSeries } from "@hearth/labels";
 import { Intervals, type RowColumns, type SamplePage } from "@hearth/profile";
 import type { Pages } from "../fetch/sample-pages.ts";
 import { weighRows } from "../select/weights.ts";
@@ -126,7 +126,7 @@ async function selectSingleRows(
 ): Promise<Selection | undefined> {
   const { meta, blockPosition: block } = source;
   const stored = await source.series(signal);
-  const index = namedAsAsked(stored, request.matchers);
+  const index = withQueriedProfileNames(stored, request.matchers);
   const matching = selectSeries(index, request.matchers);
   const spans = deletedSpansOf(stored, meta, request.deletions.get(block) ?? []);
   // Sums and subsamples need only the totals of rows. The other columns tell where all samples are.

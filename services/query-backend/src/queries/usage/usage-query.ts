@@ -9,7 +9,7 @@ import {
   tallyOf,
 } from "@hearth/analysis/usage";
 import { PROFILE_TYPE_LABEL, typedRows } from "@hearth/block";
-import { checkLabelListSize, labelListEntrySize, type Labels, namedAsAsked } from "@hearth/labels";
+import { checkLabelListSize, labelListEntrySize, type Labels, withQueriedProfileNames } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { Intervals, ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
@@ -161,7 +161,9 @@ export class UsageSum {
   #seriesIn({ index: stored, rows }: ObservedDataset): (row: number) => Series {
     // Like a matcher, the tallied type may use the former name of a renamed profile type.
     const isTallied = (type: string | undefined): boolean => type === this.#query.talliedType;
-    const index = namedAsAsked(stored, [{ name: PROFILE_TYPE_LABEL, operator: "=", matches: isTallied }]);
+    const index = withQueriedProfileNames(stored, [
+      { name: PROFILE_TYPE_LABEL, operator: "=", matches: isTallied },
+    ]);
     const types = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL);
     const table = this.#labelSets;
     const groupOf = table.numberer(index, this.#query.groupBy);

@@ -1,5 +1,5 @@
 import {
-  asksForFormerName,
+  selectsFormerName,
   FORMER_CPU_NAME,
   formerValue,
   type NameMatcher,
@@ -10,14 +10,14 @@ import type { LabelColumn, SeriesIndex } from "./series-index.ts";
 /**
  * Returns the index in which a query should look. Node.js CPU profiles are sent as `wall` but
  * stored as `process_cpu`. If the matchers ask for the former name, these series get it back. See
- * `asksForFormerName`. Series keep their numbers and fingerprints.
+ * `selectsFormerName`. Series keep their numbers and fingerprints.
  */
-export function namedAsAsked(index: SeriesIndex, matchers: readonly NameMatcher[]): SeriesIndex {
+export function withQueriedProfileNames(index: SeriesIndex, matchers: readonly NameMatcher[]): SeriesIndex {
   const replaced = index.columns.find(({ name }) => name === REPLACED_NAME_LABEL);
   const types = index.columns.find(({ name }) => name === "__profile_type__");
   const marker = (replaced?.values.indexOf(FORMER_CPU_NAME) ?? -1) + 1;
   if (!replaced || !types || marker === 0) return index;
-  const isAsked = types.values.map((type) => asksForFormerName(matchers, type));
+  const isAsked = types.values.map((type) => selectsFormerName(matchers, type));
   if (!isAsked.includes(true)) return index;
   const isRenamed = (series: number): boolean =>
     replaced.valueOf[series] === marker && isAsked[types.valueOf[series]! - 1] === true;

@@ -6,7 +6,7 @@ import { readFingerprints } from "./encode-series.ts";
  * The metadata at the start of encoded profile columns. This header can be read without decoding
  * the samples or symbols.
  */
-export interface ColumnsHead {
+export interface ColumnsHeader {
   /** Fingerprint of each series. */
   readonly fingerprints: readonly bigint[];
   /** Time of the first row in Unix milliseconds; undefined if there are no rows. */
@@ -23,7 +23,7 @@ export interface ColumnsHead {
  *
  * @throws {DataLossError} if the encoding is invalid.
  */
-export function readColumnsHead(bytes: Uint8Array): ColumnsHead {
+export function readColumnsHeader(bytes: Uint8Array): ColumnsHeader {
   const reader = new ColumnReader(bytes);
   const fingerprints = readFingerprints(reader.bytes());
   reader.uint32();

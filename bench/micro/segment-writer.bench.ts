@@ -55,7 +55,7 @@ const busyShard = {
   bufferedBytes: 1,
   largestPushBytes: 1,
   lastClosedAtMs: 9_999,
-  spareAtMs: 10_249,
+  earlyFlushAtMs: 10_249,
   isBuilding: false,
   isDraining: false,
 };

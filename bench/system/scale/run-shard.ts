@@ -47,8 +47,8 @@ export function segmentDurationMs(
   settings: FlushSettings & { readonly uploadsPerHour: number },
 ): number {
   const bytesPerMs = (sum(streams.map((stream) => stream.profilesPerSecond)) * WIRE_BYTES_PER_PROFILE) / 1000;
-  const spareAtMs = HOUR_MS / settings.uploadsPerHour;
-  const shard = { openedAtMs: 0, lastClosedAtMs: 0, spareAtMs, isBuilding: false, isDraining: false };
+  const earlyFlushAtMs = HOUR_MS / settings.uploadsPerHour;
+  const shard = { openedAtMs: 0, lastClosedAtMs: 0, earlyFlushAtMs, isBuilding: false, isDraining: false };
   let nowMs = 1;
   while (
     planFlush({ ...shard, bufferedBytes: nowMs * bytesPerMs, largestPushBytes: 0 }, nowMs, settings).type !==

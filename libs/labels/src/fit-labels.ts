@@ -51,20 +51,20 @@ function fitEach(labels: Labels, options: FitOptions): FittedLabels {
   const { fixed, limits, isSanitized } = options;
   const storedName = (name: string): string => (isSanitized ? name.replaceAll(".", "_") : name);
   const fitted = labels.filter(({ name }) => fixed.has(name));
-  const taken = new Set(fitted.map(({ name }) => storedName(name)));
+  const usedNames = new Set(fitted.map(({ name }) => storedName(name)));
   let truncatedCount = 0;
   let droppedCount = 0;
   for (const label of sortLabels(labels)) {
     if (fixed.has(label.name)) continue;
     const name = storedName(label.name);
     const isFull = fitted.length >= limits.maxLabelNamesPerSeries;
-    if (isFull || taken.has(name) || !isValidName(label.name, options)) {
+    if (isFull || usedNames.has(name) || !isValidName(label.name, options)) {
       droppedCount++;
       continue;
     }
     const value = truncate(label.value, limits.maxLabelValueLengthBytes);
     if (value.length < label.value.length) truncatedCount++;
-    taken.add(name);
+    usedNames.add(name);
     fitted.push({ name: label.name, value });
   }
   return { labels: sortLabels(fitted), truncatedCount, droppedCount };

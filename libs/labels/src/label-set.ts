@@ -49,24 +49,24 @@ export function withLabels(labels: Labels, changes: Readonly<Record<string, stri
 }
 
 /**
- * Limits on how much of a label set is shown in a message. Formatting stops after `SHOWN_LABELS`
- * labels, or once the output is longer than `SHOWN_CHARACTERS`.
+ * Limits on how much of a label set is shown in a message. Formatting stops after
+ * `MAX_FORMATTED_LABELS` labels, or once the output is longer than `MAX_FORMATTED_CHARACTERS`.
  */
-const SHOWN_LABELS = 40;
-const SHOWN_CHARACTERS = 1000;
+const MAX_FORMATTED_LABELS = 40;
+const MAX_FORMATTED_CHARACTERS = 1000;
 
 /** Formats labels as `{a="b", c="d"}` for messages. Long names, values and sets are shortened. */
 export function formatLabels(labels: readonly Label[]): string {
-  const shown: string[] = [];
+  const parts: string[] = [];
   let length = 0;
-  for (const { name, value } of labels.slice(0, SHOWN_LABELS)) {
-    if (length > SHOWN_CHARACTERS) break;
+  for (const { name, value } of labels.slice(0, MAX_FORMATTED_LABELS)) {
+    if (length > MAX_FORMATTED_CHARACTERS) break;
     const text = `${shorten(name)}=${goQuote(shorten(value))}`;
     length += text.length;
-    shown.push(text);
+    parts.push(text);
   }
-  if (shown.length < labels.length) shown.push(`… and ${labels.length - shown.length} more`);
-  return `{${shown.join(", ")}}`;
+  if (parts.length < labels.length) parts.push(`… and ${labels.length - parts.length} more`);
+  return `{${parts.join(", ")}}`;
 }
 
 /**

@@ -183,7 +183,7 @@ export class PatternMachine {
   }
 
   /**
-   * Reserves `sizeBytes` in the state cache. If there is not enough room, the cache is cleared
+   * Reserves `sizeBytes` in the state cache. If there is not enough space, the cache is cleared
    * first.
    */
   #reserve(sizeBytes: number): void {

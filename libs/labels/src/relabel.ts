@@ -128,7 +128,7 @@ interface CompiledRule {
 }
 
 /** The outcome of applying a rule: true to keep the series, false to drop it. */
-type Verdict = boolean;
+type KeepsSeries = boolean;
 
 function compileRule(rule: RelabelRule, index: number): CompiledRule {
   const action = rule.action ?? "replace";
@@ -168,7 +168,7 @@ function relabel(labels: Labels, rules: readonly CompiledRule[]): Labels | undef
   return labelSet(Array.from(values, ([name, value]): Label => ({ name, value })));
 }
 
-function applyRule(values: Map<string, string>, rule: CompiledRule): Verdict {
+function applyRule(values: Map<string, string>, rule: CompiledRule): KeepsSeries {
   const source = rule.sourceLabels.map((name) => values.get(name) ?? "").join(rule.separator);
   switch (rule.action) {
     case "keep":
@@ -198,7 +198,7 @@ function applyRule(values: Map<string, string>, rule: CompiledRule): Verdict {
   }
 }
 
-function replace(values: Map<string, string>, rule: CompiledRule, source: string): Verdict {
+function replace(values: Map<string, string>, rule: CompiledRule, source: string): KeepsSeries {
   const groups = groupsOf(rule, source);
   if (!groups) return true;
   const target = expand(rule.targetLabel, groups);
@@ -206,7 +206,7 @@ function replace(values: Map<string, string>, rule: CompiledRule, source: string
   return set(values, target, expand(rule.replacement, groups));
 }
 
-function mapNames(values: Map<string, string>, rule: CompiledRule): Verdict {
+function mapNames(values: Map<string, string>, rule: CompiledRule): KeepsSeries {
   // Iterate over a copy, so that newly added names are not mapped again.
   const before = [...values];
   for (const [name, value] of before) {
@@ -216,13 +216,13 @@ function mapNames(values: Map<string, string>, rule: CompiledRule): Verdict {
   return true;
 }
 
-function dropNames(values: Map<string, string>, isDropped: (name: string) => boolean): Verdict {
+function dropNames(values: Map<string, string>, isDropped: (name: string) => boolean): KeepsSeries {
   for (const name of values.keys()) if (isDropped(name)) values.delete(name);
   return true;
 }
 
 /** Sets a label, or removes it if the value is empty. */
-function set(values: Map<string, string>, name: string, value: string): Verdict {
+function set(values: Map<string, string>, name: string, value: string): KeepsSeries {
   if (value === "") values.delete(name);
   else values.set(name, value);
   return true;

@@ -16,7 +16,7 @@ import type { TypeAndUnit } from "./series-labels.ts";
 export const MAX_PROFILE_TOTAL = 2 ** 60;
 
 /** Maximum length of a type name in an error message. */
-const SHOWN_LENGTH = 64;
+const MAX_QUOTED_LENGTH = 64;
 
 /**
  * Checks a profile's total against `MAX_PROFILE_TOTAL`.
@@ -27,11 +27,11 @@ const SHOWN_LENGTH = 64;
  */
 export function validateProfileTotal({ type, unit }: TypeAndUnit, total: number): RejectionFacts | undefined {
   if (total < MAX_PROFILE_TOTAL) return undefined;
-  const name = type.length > SHOWN_LENGTH ? `${type.slice(0, SHOWN_LENGTH)}…` : type;
+  const name = type.length > MAX_QUOTED_LENGTH ? `${type.slice(0, MAX_QUOTED_LENGTH)}…` : type;
   return {
     reason: "malformed_profile",
     problem:
-      `values of sample type '${name}' add up to ${total.toPrecision(3)} ${unit.slice(0, SHOWN_LENGTH)}; ` +
+      `values of sample type '${name}' add up to ${total.toPrecision(3)} ${unit.slice(0, MAX_QUOTED_LENGTH)}; ` +
       `a profile must stay below 2^60 (${MAX_PROFILE_TOTAL.toPrecision(3)})`,
     separator: ". ",
     remedy:

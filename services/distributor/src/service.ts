@@ -20,7 +20,7 @@ import { PoolPreparer } from "./prepare/worker/preparer.ts";
 import { Distributor } from "./push/distributor.ts";
 import { ArtificialDelay } from "./receive/artificial-delay.ts";
 import { chargeProfileMemory } from "./receive/profile-memory.ts";
-import { throwExplained } from "./receive/explain-error.ts";
+import { throwWithReason } from "./receive/explain-error.ts";
 import { registerIngestRoutes } from "./receive/ingest/ingest-route.ts";
 import { Mirror, MIRRORED_HEADER } from "./receive/mirror/mirror.ts";
 import { pushCopy } from "./receive/mirror/request-copy.ts";
@@ -74,7 +74,7 @@ export class DistributorService implements AsyncDisposable {
   readonly #mirror: Mirror | undefined;
   readonly #stopping = new AbortController();
   /**
-   * A promise that resolves when the aggregator has sent all the batches it was holding. It is
+   * A promise that resolves when the aggregator has sent all the batches it was buffering. It is
    * undefined until shutdown begins.
    */
   #aggregatorClosed: Promise<void> | undefined;
@@ -121,7 +121,7 @@ export class DistributorService implements AsyncDisposable {
           request.series.flatMap(({ samples }) => samples.map(({ rawProfile }) => rawProfile)),
         );
         const deliver = (report: ArrivalReport): Promise<unknown> =>
-          push(request, tenant, this.#distributor, signal, report).catch(throwExplained);
+          push(request, tenant, this.#distributor, signal, report).catch(throwWithReason);
         await (incoming ? deliver(reportOf(incoming)) : this.arrivals.recordInternal(tenant, deliver));
         if (!requestHeader.has(MIRRORED_HEADER)) this.#mirror?.send(tenant, pushCopy(request));
         const setHeader = (name: string, value: string): void => responseHeader.set(name, value);
@@ -148,7 +148,7 @@ export class DistributorService implements AsyncDisposable {
   }
 
   /**
-   * Cuts short any artificial delays, and immediately sends the batches that are being held for
+   * Cuts short any artificial delays, and immediately sends the batches that are being buffered for
    * aggregation.
    */
   beginShutdown(): void {

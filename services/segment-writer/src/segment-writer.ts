@@ -54,13 +54,13 @@ export class SegmentWriter implements AsyncDisposable {
   readonly #settings: SegmentWriterSettings;
   readonly #deps: SegmentWriterDeps;
   readonly #shards = new Map<number, Shard>();
-  readonly #flushSlots: Semaphore;
+  readonly #flushSemaphore: Semaphore;
   readonly #budget: FlushBudget;
   /**
    * The timers that wake each shard to check whether it should flush. They are safe to cancel at
    * any time.
    */
-  readonly #alarms: TaskGroup;
+  readonly #timers: TaskGroup;
   /** The flushes that are in progress. Shutdown waits for all of them to finish. */
   readonly #flushes: TaskGroup;
   /**
@@ -75,11 +75,11 @@ export class SegmentWriter implements AsyncDisposable {
   constructor(settings: SegmentWriterSettings, deps: SegmentWriterDeps) {
     this.#settings = settings;
     this.#deps = deps;
-    this.#flushSlots = new Semaphore(flushConcurrency(settings));
+    this.#flushSemaphore = new Semaphore(flushConcurrency(settings));
     this.#budget = new FlushBudget(settings.uploadsPerHour);
     const onFailure = (task: string, error: unknown): void =>
       deps.logger.error("task failed", { task, error });
-    this.#alarms = new TaskGroup(onFailure);
+    this.#timers = new TaskGroup(onFailure);
     this.#flushes = new TaskGroup(onFailure);
   }
 
@@ -90,7 +90,7 @@ export class SegmentWriter implements AsyncDisposable {
 
   /**
    * Returns how much later a small push could arrive without being stored any later. A distributor
-   * in the same process uses this time to gather pushes.
+   * in the same process uses this time to batch pushes.
    */
   untilFlushMs(): number {
     let atMs = this.#shards.size === 0 ? -Infinity : Infinity;
@@ -134,7 +134,7 @@ export class SegmentWriter implements AsyncDisposable {
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isDraining = true;
-    await this.#alarms.stop();
+    await this.#timers.stop();
     for (const shard of this.#shards.values()) this.#decideFlush(shard);
     await this.#flushes.stop();
   }
@@ -203,7 +203,7 @@ export class SegmentWriter implements AsyncDisposable {
         this.#close(shard, plan.reason);
         break;
       case "awaitTime":
-        this.#setAlarm(shard, plan.atMs);
+        this.#setTimer(shard, plan.atMs);
         break;
       case "idle":
         break;
@@ -213,15 +213,15 @@ export class SegmentWriter implements AsyncDisposable {
   }
 
   #stateOf(shard: Shard): ShardState {
-    return shard.state({ isDraining: this.#isDraining, spareAtMs: this.#budget.spareAtMs });
+    return shard.state({ isDraining: this.#isDraining, earlyFlushAtMs: this.#budget.earlyFlushAtMs });
   }
 
-  #setAlarm(shard: Shard, atMs: number): void {
-    if (shard.alarmAtMs === atMs) return;
-    shard.alarmAtMs = atMs;
-    this.#alarms.spawn("alarm", async (stop) => {
+  #setTimer(shard: Shard, atMs: number): void {
+    if (shard.timerAtMs === atMs) return;
+    shard.timerAtMs = atMs;
+    this.#timers.spawn("timer", async (stop) => {
       await this.#deps.clock.sleep(Math.max(0, atMs - this.#deps.clock.monotonicMs()), stop);
-      if (shard.alarmAtMs === atMs) shard.alarmAtMs = undefined;
+      if (shard.timerAtMs === atMs) shard.timerAtMs = undefined;
       this.#decideFlush(shard);
     });
   }
@@ -245,7 +245,7 @@ export class SegmentWriter implements AsyncDisposable {
     const { clock, logger, metrics } = this.#deps;
     const startedMs = clock.monotonicMs();
     try {
-      const failed = await this.#flushSlots.run(() => this.#store(shard, segment));
+      const failed = await this.#flushSemaphore.run(() => this.#store(shard, segment));
       this.#storageFailure = undefined;
       respondToAll(segment, failed);
       for (const { tenant } of failedDatasets(segment, failed)) metrics.failedDatasets.inc({ tenant });

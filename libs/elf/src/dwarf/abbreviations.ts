@@ -9,7 +9,7 @@ import type { Table } from "../table.ts";
 import { Form, readForm, sizeOfForm, VARIABLE, type Encoding } from "./forms.ts";
 
 /** The index in `Attributes` of each attribute that we use. All other attributes share index 0. */
-export const Slot = {
+export const Attr = {
   name: 1,
   linkageName: 2,
   abstractOrigin: 3,
@@ -28,25 +28,25 @@ export const Slot = {
   splitFile: 16,
 } as const;
 
-const SLOTS = new Map<number, number>([
-  [0x03, Slot.name],
-  [0x6e, Slot.linkageName],
-  [0x2007, Slot.linkageName],
-  [0x31, Slot.abstractOrigin],
-  [0x47, Slot.specification],
-  [0x11, Slot.lowPc],
-  [0x12, Slot.highPc],
-  [0x55, Slot.ranges],
-  [0x58, Slot.callFile],
-  [0x59, Slot.callLine],
-  [0x10, Slot.lineProgram],
-  [0x1b, Slot.directory],
-  [0x13, Slot.language],
-  [0x72, Slot.stringOffsetsBase],
-  [0x73, Slot.addressesBase],
-  [0x74, Slot.rangeListsBase],
-  [0x76, Slot.splitFile],
-  [0x2130, Slot.splitFile],
+const ATTR_BY_CODE = new Map<number, number>([
+  [0x03, Attr.name],
+  [0x6e, Attr.linkageName],
+  [0x2007, Attr.linkageName],
+  [0x31, Attr.abstractOrigin],
+  [0x47, Attr.specification],
+  [0x11, Attr.lowPc],
+  [0x12, Attr.highPc],
+  [0x55, Attr.ranges],
+  [0x58, Attr.callFile],
+  [0x59, Attr.callLine],
+  [0x10, Attr.lineProgram],
+  [0x1b, Attr.directory],
+  [0x13, Attr.language],
+  [0x72, Attr.stringOffsetsBase],
+  [0x73, Attr.addressesBase],
+  [0x74, Attr.rangeListsBase],
+  [0x76, Attr.splitFile],
+  [0x2130, Attr.splitFile],
 ]);
 
 /** Classifies an entry. A `declaration` is a function without code. */
@@ -62,17 +62,17 @@ const TABLE_BYTES = 512;
 
 /** The attributes of one entry. The object is reused for many entries. */
 export class Attributes {
-  /** The form of each slot's value, or 0 if the entry has no such attribute. */
-  readonly forms = new Uint16Array(Slot.splitFile + 1);
-  readonly values = new Float64Array(Slot.splitFile + 1);
+  /** The form of each attribute's value, or 0 if the entry has no such attribute. */
+  readonly forms = new Uint16Array(Attr.splitFile + 1);
+  readonly values = new Float64Array(Attr.splitFile + 1);
 
-  has(slot: number): boolean {
-    return this.forms[slot] !== 0;
+  has(attr: number): boolean {
+    return this.forms[attr] !== 0;
   }
 
   /** Returns 0 if the attribute is missing. */
-  get(slot: number): number {
-    return this.forms[slot] === 0 ? 0 : this.values[slot]!;
+  get(attr: number): number {
+    return this.forms[attr] === 0 ? 0 : this.values[attr]!;
   }
 }
 
@@ -80,8 +80,8 @@ export class Attributes {
 export class Abbreviations {
   /**
    * Pairs of bit-packed numbers. An abbreviation starts with (kind and attribute count, total
-   * size). One pair per attribute follows: (form, slot and size, implicit value). Sizes are in
-   * bytes plus 1, so that `VARIABLE` is stored as 0.
+   * size). One pair per attribute follows: (form, `Attr` index and size, implicit value). Sizes are
+   * in bytes plus 1, so that `VARIABLE` is stored as 0.
    */
   readonly #data: Uint32Array;
   readonly #byCode: Uint32Array;
@@ -137,14 +137,14 @@ export class Abbreviations {
   read(input: Cursor, abbreviation: number, { forms, values }: Attributes): void {
     const data = this.#data;
     const end = abbreviation + 2 + 2 * (data[abbreviation]! >>> 8);
-    for (let slot = 0; slot < forms.length; slot++) forms[slot] = 0;
+    for (let attr = 0; attr < forms.length; attr++) forms[attr] = 0;
     for (let at = abbreviation + 2; at < end; at += 2) {
       let form = data[at]! & 0xffff;
-      const slot = (data[at]! >>> 16) & 0xff;
-      if (form === Form.implicitConst) values[slot] = data[at + 1]!;
-      else if (form === Form.indirect) values[slot] = this.#readIndirect(input, (form = input.unsigned()));
-      else values[slot] = readForm(input, form, (data[at]! >>> 24) - 1);
-      forms[slot] = form;
+      const attr = (data[at]! >>> 16) & 0xff;
+      if (form === Form.implicitConst) values[attr] = data[at + 1]!;
+      else if (form === Form.indirect) values[attr] = this.#readIndirect(input, (form = input.unsigned()));
+      else values[attr] = readForm(input, form, (data[at]! >>> 24) - 1);
+      forms[attr] = form;
     }
   }
 
@@ -160,15 +160,15 @@ function addAbbreviation(input: Cursor, encoding: Encoding, table: Table): void 
   let totalBytes = 0;
   let hasCode = false;
   for (;;) {
-    const slot = SLOTS.get(input.unsigned()) ?? 0;
+    const attr = ATTR_BY_CODE.get(input.unsigned()) ?? 0;
     const form = input.unsigned();
     if (form === 0) break;
     if (form > 0xffff || table.count - head > MAX_ATTRIBUTES)
       throw input.corrupt("an abbreviation is invalid");
     const size = sizeOfForm(form, encoding);
-    table.add(form | (slot << 16) | ((size + 1) << 24), form === Form.implicitConst ? input.signed() : 0);
+    table.add(form | (attr << 16) | ((size + 1) << 24), form === Form.implicitConst ? input.signed() : 0);
     totalBytes = totalBytes === VARIABLE || size === VARIABLE ? VARIABLE : totalBytes + size;
-    hasCode ||= slot === Slot.lowPc || slot === Slot.ranges;
+    hasCode ||= attr === Attr.lowPc || attr === Attr.ranges;
   }
   table.data[2 * head] = kindOf(tag, hasCode) | children | ((table.count - head - 1) << 8);
   table.data[2 * head + 1] = totalBytes + 1;

@@ -1,6 +1,6 @@
 /** Reads which code a DWARF entry covers. Source: DWARF 5, section 2.17, and DWARF 4, 2.17.3. */
 import { addressOf } from "../addresses.ts";
-import { Slot, type Attributes } from "./abbreviations.ts";
+import { Attr, type Attributes } from "./abbreviations.ts";
 import type { Unit } from "./dwarf-file.ts";
 import { Form } from "./forms.ts";
 
@@ -22,17 +22,17 @@ const BASE_ADDRESS_MARKER = addressOf(0xffffffff, 0xffffffff);
 
 /** Visits the ranges of an entry, including empty ones. Returns the size of its list in bytes. */
 export function forEachRange(unit: Unit, entry: Attributes, visit: RangeVisitor): number {
-  if (entry.has(Slot.ranges)) {
-    const base = unit.addressOf(unit.root, Slot.lowPc) ?? 0;
+  if (entry.has(Attr.ranges)) {
+    const base = unit.addressOf(unit.root, Attr.lowPc) ?? 0;
     return (unit.version < 5 ? visitPairs : visitList)(unit, entry, base, visit);
   }
-  const start = unit.addressOf(entry, Slot.lowPc) ?? 0;
-  visit(start, unit.addressOf(entry, Slot.highPc) ?? start + entry.get(Slot.highPc));
+  const start = unit.addressOf(entry, Attr.lowPc) ?? 0;
+  visit(start, unit.addressOf(entry, Attr.highPc) ?? start + entry.get(Attr.highPc));
   return 0;
 }
 
 function visitPairs(unit: Unit, entry: Attributes, unitBase: number, visit: RangeVisitor): number {
-  const first = entry.get(Slot.ranges);
+  const first = entry.get(Attr.ranges);
   const input = unit.file.sections.ranges.seek(first);
   for (let base = unitBase; ;) {
     const start = input.address();
@@ -45,9 +45,9 @@ function visitPairs(unit: Unit, entry: Attributes, unitBase: number, visit: Rang
 
 function visitList(unit: Unit, entry: Attributes, unitBase: number, visit: RangeVisitor): number {
   const input = unit.file.sections.rnglists;
-  let first = entry.get(Slot.ranges);
-  if (entry.forms[Slot.ranges] === Form.rnglistx) {
-    const table = unit.root.get(Slot.rangeListsBase);
+  let first = entry.get(Attr.ranges);
+  if (entry.forms[Attr.ranges] === Form.rnglistx) {
+    const table = unit.root.get(Attr.rangeListsBase);
     first = table + input.seek(table + first * unit.offsetBytes).uint(unit.offsetBytes);
   }
   input.seek(first);

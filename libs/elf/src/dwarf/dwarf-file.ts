@@ -4,7 +4,7 @@ import { Cursor } from "../cursor.ts";
 import { findSection, type ElfFile } from "../elf/elf-file.ts";
 import { loadSection, memoryFor } from "../elf/sections.ts";
 import { lastAtMost, Table } from "../table.ts";
-import { Abbreviations, Attributes, Slot } from "./abbreviations.ts";
+import { Abbreviations, Attributes, Attr } from "./abbreviations.ts";
 import { ADDRESS_BYTES, Form, readExtent, type Encoding } from "./forms.ts";
 
 const SECTIONS = [
@@ -130,8 +130,8 @@ export class Unit implements Encoding {
   }
 
   /** Returns a string attribute, or undefined if it is missing. */
-  textOf({ forms, values }: Attributes, slot: number): Uint8Array | undefined {
-    return this.text(forms[slot]!, values[slot]!, this.file.sections.info);
+  textOf({ forms, values }: Attributes, attr: number): Uint8Array | undefined {
+    return this.text(forms[attr]!, values[attr]!, this.file.sections.info);
   }
 
   /** @param own - the section that has the value, and the string itself if it is stored inline. */
@@ -142,19 +142,19 @@ export class Unit implements Encoding {
     if (form === Form.lineStrp) return sections.line_str.textAt(value);
     if (form === Form.gnuStrpAlt || form === Form.strpSup) return supplement?.sections.str.textAt(value);
     if (form !== Form.strx && (form < Form.strx1 || form > Form.strx4)) return undefined;
-    const position = this.root.get(Slot.stringOffsetsBase) + value * this.offsetBytes;
+    const position = this.root.get(Attr.stringOffsetsBase) + value * this.offsetBytes;
     return sections.str.textAt(sections.str_offsets.seek(position).uint(this.offsetBytes));
   }
 
   /** Returns an address attribute, or undefined if it is missing or has another kind of value. */
-  addressOf({ forms, values }: Attributes, slot: number): number | undefined {
-    const form = forms[slot]!;
-    if (form === Form.addr) return values[slot]!;
+  addressOf({ forms, values }: Attributes, attr: number): number | undefined {
+    const form = forms[attr]!;
+    if (form === Form.addr) return values[attr]!;
     const isIndexed = form === Form.addrx || (form >= Form.addrx1 && form <= Form.addrx4);
-    return isIndexed ? this.indexedAddress(values[slot]!) : undefined;
+    return isIndexed ? this.indexedAddress(values[attr]!) : undefined;
   }
 
   indexedAddress(index: number): number {
-    return this.file.sections.addr.seek(this.root.get(Slot.addressesBase) + index * ADDRESS_BYTES).address();
+    return this.file.sections.addr.seek(this.root.get(Attr.addressesBase) + index * ADDRESS_BYTES).address();
   }
 }

@@ -1,7 +1,7 @@
 import { grown } from "@hearth/columns";
 import { PairInterner } from "@hearth/symbols";
 import type { CodeMap } from "../code-map.ts";
-import { Attributes, Slot } from "./abbreviations.ts";
+import { Attributes, Attr } from "./abbreviations.ts";
 import type { DwarfFile, Unit } from "./dwarf-file.ts";
 import { Form } from "./forms.ts";
 
@@ -32,7 +32,7 @@ export class FunctionNames {
    * `CodeMap.strings`. This moves the cursor of `.debug_info`.
    */
   of(unit: Unit, entry: Attributes): number {
-    const isNamed = entry.has(Slot.linkageName) || entry.has(Slot.name);
+    const isNamed = entry.has(Attr.linkageName) || entry.has(Attr.name);
     const link = isNamed ? undefined : linkOf(unit, entry);
     if (!link) return this.#follow(unit, entry);
     const id = this.#entries.intern(link.file === this.#main ? 0 : 1, link.offset >>> 0);
@@ -44,9 +44,9 @@ export class FunctionNames {
     let [unit, entry] = [firstUnit, first];
     let plain: Uint8Array | undefined;
     for (let links = 0; links < MAX_LINKS; links++) {
-      const linkageName = unit.textOf(entry, Slot.linkageName);
+      const linkageName = unit.textOf(entry, Attr.linkageName);
       if (linkageName) return this.#map.intern(linkageName);
-      plain ??= unit.textOf(entry, Slot.name);
+      plain ??= unit.textOf(entry, Attr.name);
       const link = linkOf(unit, entry);
       if (!link) break;
       const isNear = link.file === unit.file && link.offset >= unit.start && link.offset < unit.end;
@@ -60,9 +60,9 @@ export class FunctionNames {
 }
 
 function linkOf(unit: Unit, entry: Attributes): { file: DwarfFile; offset: number } | undefined {
-  const slot = entry.has(Slot.abstractOrigin) ? Slot.abstractOrigin : Slot.specification;
-  const form = entry.forms[slot]!;
-  const value = entry.get(slot);
+  const attr = entry.has(Attr.abstractOrigin) ? Attr.abstractOrigin : Attr.specification;
+  const form = entry.forms[attr]!;
+  const value = entry.get(attr);
   const { file } = unit;
   if (form >= Form.ref1 && form <= Form.refUdata) return { file, offset: unit.start + value };
   if (form === Form.refAddr) return { file, offset: value };

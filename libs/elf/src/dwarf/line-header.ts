@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import type { CodeMap } from "../code-map.ts";
 import type { Cursor } from "../cursor.ts";
-import { Slot } from "./abbreviations.ts";
+import { Attr } from "./abbreviations.ts";
 import type { Unit } from "./dwarf-file.ts";
 import { Form, readExtent, readForm, sizeOfForm, type Encoding } from "./forms.ts";
 
@@ -40,7 +40,7 @@ export class LineHeader implements Encoding {
   readonly #paths: Uint32Array;
 
   constructor(unit: Unit, map: CodeMap) {
-    const first = unit.root.get(Slot.lineProgram);
+    const first = unit.root.get(Attr.lineProgram);
     const input = unit.file.sections.line.seek(first);
     this.#unit = unit;
     this.#map = map;
@@ -74,7 +74,7 @@ export class LineHeader implements Encoding {
     if (!path.startsWith("/")) path = posix.join(this.#text(this.#folders[file.folder] ?? NO_PATH), path);
     // In DWARF 5, the folder 0 already is that of the unit.
     if (!path.startsWith("/") && (this.version < 5 || file.folder !== 0))
-      path = posix.join(decoder.decode(this.#unit.textOf(this.#unit.root, Slot.directory)), path);
+      path = posix.join(decoder.decode(this.#unit.textOf(this.#unit.root, Attr.directory)), path);
     return this.#map.intern(Buffer.from(path));
   }
 

@@ -3,7 +3,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { MAX_FRAMES, type CodeMap } from "../code-map.ts";
 import { NestedRanges } from "../nested-ranges.ts";
 import type { Table } from "../table.ts";
-import { Attributes, Kind, Slot } from "./abbreviations.ts";
+import { Attributes, Kind, Attr } from "./abbreviations.ts";
 import { forEachRange } from "./address-ranges.ts";
 import type { DwarfFile, Unit } from "./dwarf-file.ts";
 import { FunctionNames } from "./function-names.ts";
@@ -34,9 +34,9 @@ export function readUnits(
     try {
       const unit = file.unit(index);
       // The inlined calls are in the .dwo file. Without them, lines would get the wrong functions.
-      if (unit.root.has(Slot.splitFile))
+      if (unit.root.has(Attr.splitFile))
         problem ??= "its DWARF is split into .dwo files, which cannot be uploaded";
-      else if (!skipsGo || unit.root.get(Slot.language) !== LANGUAGE_GO) reader.read(unit);
+      else if (!skipsGo || unit.root.get(Attr.language) !== LANGUAGE_GO) reader.read(unit);
     } catch (error) {
       if (!(error instanceof InvalidArgumentError)) throw error;
       map.dropRun();
@@ -67,7 +67,7 @@ class UnitReader {
   read(unit: Unit): void {
     const { root } = unit;
     // Units that only hold types or shared declarations may name the line program of another.
-    if (!root.has(Slot.lineProgram) || !(root.has(Slot.lowPc) || root.has(Slot.ranges))) return;
+    if (!root.has(Attr.lineProgram) || !(root.has(Attr.lowPc) || root.has(Attr.ranges))) return;
     const header = new LineHeader(unit, this.#map);
     this.#lines.run(unit.file.sections.line, header);
     if (this.#lines.sequences.count === 0) return;
@@ -113,8 +113,8 @@ class UnitReader {
     this.#hasRanges = false;
     this.#map.budget.step(forEachRange(unit, entry, this.#addRange));
     if (!this.#hasRanges && caller === 0) return 0;
-    const file = entry.has(Slot.callFile) ? header.path(entry.get(Slot.callFile)) : 0;
-    return this.#map.calls.add(caller, this.#names.of(unit, entry), file, entry.get(Slot.callLine));
+    const file = entry.has(Attr.callFile) ? header.path(entry.get(Attr.callFile)) : 0;
+    return this.#map.calls.add(caller, this.#names.of(unit, entry), file, entry.get(Attr.callLine));
   }
 
   /** Adds a range of the call that will be added next. */

@@ -23,7 +23,7 @@ export interface FormatHints {
 }
 
 const SUPPORTED = `send ${listDetectedFormats()}`;
-const SHOWN_BYTES = 8;
+const MAX_QUOTED_BYTES = 8;
 
 /** Says how to choose a format. An upload can name one, but a file has only its extension. */
 type HowToSelect = (format: RecordingFormat) => string;
@@ -130,7 +130,7 @@ function describe(bytes: Uint8Array, choose: HowToSelect): ForeignFormat {
     (format) => FORMATS[format].isDetected === "never" && parserOf(format).isLineBased !== true,
   );
   return {
-    name: `binary data that starts with 0x${toHex(bytes.subarray(0, SHOWN_BYTES))}`,
+    name: `binary data that starts with 0x${toHex(bytes.subarray(0, MAX_QUOTED_BYTES))}`,
     remedy: `check that it is complete, and ${SUPPORTED}; for the formats ${undetectable.join(" and ")}, ${undetectable.map(choose).join(" or ")}`,
   };
 }

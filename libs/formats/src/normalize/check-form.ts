@@ -80,11 +80,11 @@ function checkBelow(field: string, indexes: ArrayLike<number>, count: number): v
   for (let i = 0; i < indexes.length; i++) {
     if (indexes[i]! >= count)
       throw new InvalidPprofError(
-        `${field} string index out of range: index=${shownIndex(indexes[i]!)} strings=${count}`,
+        `${field} string index out of range: index=${formatIndex(indexes[i]!)} strings=${count}`,
       );
   }
 }
 
-function shownIndex(index: number): string {
+function formatIndex(index: number): string {
   return index === UNKNOWN ? "negative or above 32 bits" : String(index);
 }

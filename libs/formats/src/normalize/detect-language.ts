@@ -13,22 +13,24 @@ const LANGUAGE_OF_SPY = new Map([
 ]);
 
 /**
- * Marks are the string prefixes and suffixes that are characteristic of each language. The
+ * The string prefixes and suffixes that are characteristic of each language. The
  * languages are checked in the order listed.
  */
-const MARKS = [
-  { language: "go", marks: [".go", "/usr/local/go/"] },
-  { language: "java", marks: ["java/", "sun/"] },
-  { language: "ruby", marks: [".rb", "gems/"] },
-  { language: "nodejs", marks: ["./node_modules/", ".js"] },
-  { language: "dotnet", marks: ["System.", "Microsoft."] },
-  { language: "python", marks: [".py"] },
-  { language: "rust", marks: ["main.rs", "core.rs"] },
-].flatMap(({ language, marks }) => marks.map((mark) => ({ language, mark: new TextEncoder().encode(mark) })));
+const AFFIXES = [
+  { language: "go", affixes: [".go", "/usr/local/go/"] },
+  { language: "java", affixes: ["java/", "sun/"] },
+  { language: "ruby", affixes: [".rb", "gems/"] },
+  { language: "nodejs", affixes: ["./node_modules/", ".js"] },
+  { language: "dotnet", affixes: ["System.", "Microsoft."] },
+  { language: "python", affixes: [".py"] },
+  { language: "rust", affixes: ["main.rs", "core.rs"] },
+].flatMap(({ language, affixes }) =>
+  affixes.map((affix) => ({ language, affix: new TextEncoder().encode(affix) })),
+);
 
-/** The bytes with which a mark starts and ends. They rule out most strings at a glance. */
-const IS_FIRST_BYTE = flagsOf(MARKS.map(({ mark }) => mark[0]!));
-const IS_LAST_BYTE = flagsOf(MARKS.map(({ mark }) => mark.at(-1)!));
+/** The bytes with which an affix starts and ends. They rule out most strings at a glance. */
+const IS_FIRST_BYTE = flagsOf(AFFIXES.map(({ affix }) => affix[0]!));
+const IS_LAST_BYTE = flagsOf(AFFIXES.map(({ affix }) => affix.at(-1)!));
 
 /**
  * Detects the language of the profiled program from the agent's name. If that name is not
@@ -47,9 +49,9 @@ function languageOfStrings({ bytes, stringStart, stringEnd, stringCount }: Worki
     const start = stringStart[index]!;
     const end = stringEnd[index]!;
     if (IS_FIRST_BYTE[bytes[start]!] !== 1 && IS_LAST_BYTE[bytes[end - 1]!] !== 1) continue;
-    for (const { language, mark } of MARKS) {
-      if (end - start < mark.length) continue;
-      if (matchesAt(bytes, start, mark) || matchesAt(bytes, end - mark.length, mark)) return language;
+    for (const { language, affix } of AFFIXES) {
+      if (end - start < affix.length) continue;
+      if (matchesAt(bytes, start, affix) || matchesAt(bytes, end - affix.length, affix)) return language;
     }
   }
   return "unknown";
@@ -61,9 +63,9 @@ function flagsOf(bytes: readonly number[]): Uint8Array {
   return flags;
 }
 
-function matchesAt(bytes: Uint8Array, position: number, mark: Uint8Array): boolean {
-  for (let i = 0; i < mark.length; i++) {
-    if (bytes[position + i] !== mark[i]) return false;
+function matchesAt(bytes: Uint8Array, position: number, affix: Uint8Array): boolean {
+  for (let i = 0; i < affix.length; i++) {
+    if (bytes[position + i] !== affix[i]) return false;
   }
   return true;
 }

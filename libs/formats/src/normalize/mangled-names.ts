@@ -8,8 +8,8 @@ const [UNDERSCORE, CPP, RUST] = new TextEncoder().encode("_ZR");
 /** Tells whether a name starts with `_Z` or `_R`, possibly after another underscore. */
 export function mayBeMangled(bytes: Uint8Array, start: number): boolean {
   if (bytes[start] !== UNDERSCORE) return false;
-  const mark = bytes[start + (bytes[start + 1] === UNDERSCORE ? 2 : 1)];
-  return mark === CPP || mark === RUST;
+  const letter = bytes[start + (bytes[start + 1] === UNDERSCORE ? 2 : 1)];
+  return letter === CPP || letter === RUST;
 }
 
 /**

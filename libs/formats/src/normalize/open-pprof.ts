@@ -8,7 +8,7 @@ import { toHex } from "../reading/text.ts";
 import { WorkingProfile } from "./working-profile.ts";
 
 /** The number of leading bytes to include in an error message. */
-const SHOWN_BYTES = 8;
+const MAX_QUOTED_BYTES = 8;
 
 /**
  * Decodes an uncompressed pprof profile. Its content is unchecked until `normalizePprof` has run.
@@ -34,7 +34,7 @@ function decode(bytes: Uint8Array, options: DecodePprofOptions): PprofProfile {
       foreignFormatError(bytes, { cause }) ??
       new FormatError(
         `${cause.message}; expected a pprof profile, optionally compressed with gzip, but received ${bytes.length} bytes ` +
-          `that start with 0x${toHex(bytes.subarray(0, SHOWN_BYTES))}; they may be truncated or in another format`,
+          `that start with 0x${toHex(bytes.subarray(0, MAX_QUOTED_BYTES))}; they may be truncated or in another format`,
         undefined,
         { cause },
       )

@@ -4,7 +4,7 @@ import { InvalidPprofError } from "./check-form.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /** An error message quotes at most this many bytes of an invalid name. */
-const SHOWN_BYTES = 32;
+const MAX_QUOTED_BYTES = 32;
 
 /**
  * Replaces invalid UTF-8 sequences with U+FFFD. Such sequences turn up in labels that hold binary
@@ -56,9 +56,9 @@ function checkNames(
   for (const name of names) {
     if (!broken.has(name)) continue;
     const text = bytes.subarray(stringStart[name], stringEnd[name]);
-    const shown = toHex(text.subarray(0, SHOWN_BYTES)) + (text.length > SHOWN_BYTES ? "…" : "");
+    const hex = toHex(text.subarray(0, MAX_QUOTED_BYTES)) + (text.length > MAX_QUOTED_BYTES ? "…" : "");
     throw new InvalidPprofError(
-      `${field} is not valid UTF-8: '${decodeText(text, 0, SHOWN_BYTES)}' (hex ${shown})`,
+      `${field} is not valid UTF-8: '${decodeText(text, 0, MAX_QUOTED_BYTES)}' (hex ${hex})`,
     );
   }
 }

@@ -2,7 +2,7 @@ export { decodeOtlpExport } from "./binary/decode-export.ts";
 export { decodeOtlpExportJson } from "./json/decode-json.ts";
 export { convertOtlpExport, DEFAULT_CONVERT_LIMITS, type ConvertOptions } from "./convert/convert-export.ts";
 export { type AttributePolicy } from "./convert/attribute-policy.ts";
-export type { PartFate, ProfilePart } from "./convert/part-fates.ts";
+export type { PartAction, ProfilePart } from "./convert/part-actions.ts";
 export { isUnknownService } from "./convert/service-name.ts";
 export { buildServices, type ServiceColumns } from "./convert/build-services.ts";
 export {

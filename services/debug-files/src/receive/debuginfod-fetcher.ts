@@ -7,8 +7,8 @@ import { DebuginfodServer } from "./debuginfod-server.ts";
 import { uploadTimeoutMs } from "./uploads.ts";
 
 /** How long we remember that a file is stored or missing, and how soon we look again otherwise. */
-const SETTLED_MS = 3_600_000;
-const UNSETTLED_MS = 30_000;
+const RECHECK_MS = 3_600_000;
+const RETRY_MS = 30_000;
 const PAUSE_MS = 250;
 /**
  * The store remembers the `otelFileId` of a file that it declined for naming no more functions or
@@ -38,14 +38,14 @@ export class DebuginfodFetcher extends BinaryQueue {
   }
 
   protected cooldownMs(): number {
-    return SETTLED_MS;
+    return RECHECK_MS;
   }
 
   protected async handle(build: BuildLocation, stop: AbortSignal): Promise<number> {
-    const isSettled = await this.#provide(build, stop).catch((error: unknown) =>
+    const isFinal = await this.#provide(build, stop).catch((error: unknown) =>
       this.#report(build, error, stop),
     );
-    if (!isSettled) this.retryAfter(build, UNSETTLED_MS);
+    if (!isFinal) this.retryAfter(build, RETRY_MS);
     return PAUSE_MS;
   }
 
@@ -58,18 +58,18 @@ export class DebuginfodFetcher extends BinaryQueue {
       this.enqueue(build.tenant, [supplement]);
       return false;
     }
-    let isSettled = true;
+    let isFinal = true;
     for (const server of this.#servers) {
       try {
-        if (!server.admit()) isSettled = false;
+        if (!server.admit()) isFinal = false;
         // Once a new file is indexed, it may turn out to need a supplement (a file of shared
         // DWARF).
         else if (await this.#fetch(server, build, stop)) return found.state !== "missing";
       } catch (error) {
-        isSettled = this.#report({ ...build, server: server.host }, error, stop) && isSettled;
+        isFinal = this.#report({ ...build, server: server.host }, error, stop) && isFinal;
       }
     }
-    return isSettled;
+    return isFinal;
   }
 
   async #fetch(server: DebuginfodServer, build: BuildLocation, stop: AbortSignal): Promise<boolean> {

@@ -11,8 +11,7 @@ function limitError(problem: string): ThrottledError {
 }
 
 function activeItems(clock = new ManualClock(NOW_MS)): ActiveItems {
-  const tooMany = (counts: object) => limitError(JSON.stringify(counts));
-  return new ActiveItems({ clock, tooMany });
+  return new ActiveItems({ clock, limitError: (counts) => limitError(JSON.stringify(counts)) });
 }
 
 describe("ActiveItems", () => {
@@ -20,7 +19,7 @@ describe("ActiveItems", () => {
     const active = activeItems();
     expect(active.admit("acme", 2, () => ["1", "2", "1"])).toBeUndefined();
     const rejection = active.admit("acme", 2, () => ["3"]);
-    expect(rejection?.message).toBe('{"tenant":"acme","limit":2,"active":2,"fresh":1}');
+    expect(rejection?.message).toBe('{"tenant":"acme","limit":2,"active":2,"newCount":1}');
     expect(active.admit("acme", 2, () => ["2", "1"])).toBeUndefined();
     expect(active.admit("other", 2, () => ["3"])).toBeUndefined();
   });

@@ -11,11 +11,11 @@ const TENANTS_BYTES = 64 * 2 ** 20;
 const TENANT_BYTES = 500;
 
 /** Creates the error to return when new items would put a tenant over its limit. */
-export type TooMany = (counts: {
+export type LimitErrorFactory = (counts: {
   readonly tenant: string;
   readonly limit: number;
   readonly active: number;
-  readonly fresh: number;
+  readonly newCount: number;
 }) => ThrottledError;
 
 /**
@@ -25,12 +25,12 @@ export type TooMany = (counts: {
  */
 export class ActiveItems {
   readonly #clock: Clock;
-  readonly #tooMany: TooMany;
+  readonly #limitError: LimitErrorFactory;
   readonly #tenants = new RecentMap<string, RecentMap<string, true>>(scaledLimit(TENANTS_BYTES));
 
-  constructor(deps: { clock: Clock; tooMany: TooMany }) {
+  constructor(deps: { clock: Clock; limitError: LimitErrorFactory }) {
     this.#clock = deps.clock;
-    this.#tooMany = deps.tooMany;
+    this.#limitError = deps.limitError;
   }
 
   /**
@@ -60,10 +60,10 @@ export class ActiveItems {
     const active = this.#tenants.peek(tenant) ?? new RecentMap<string, true>(Infinity);
     active.expire(nowMs, ACTIVE_MS);
     const distinct = new Set(items());
-    let fresh = 0;
-    for (const item of distinct) if (active.peek(item) === undefined) fresh++;
-    if (fresh > 0 && active.size + fresh > limit)
-      return this.#tooMany({ tenant, limit, active: active.size, fresh });
+    let newCount = 0;
+    for (const item of distinct) if (active.peek(item) === undefined) newCount++;
+    if (newCount > 0 && active.size + newCount > limit)
+      return this.#limitError({ tenant, limit, active: active.size, newCount });
     const rejection = admitRest?.();
     if (rejection) return rejection;
     for (const item of distinct) active.set(item, true, 0);

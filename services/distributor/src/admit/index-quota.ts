@@ -71,7 +71,7 @@ export class IndexQuota {
   }
 
   /**
-   * Prepares {@link admit} by asking the metastore, if that is necessary. It never rejects.
+   * Prepares {@link admit} by lookup the metastore, if that is necessary. It never rejects.
    *
    * @returns undefined if there is nothing to wait for, which is the usual case.
    */
@@ -83,8 +83,8 @@ export class IndexQuota {
     const hasNew = batches.some((batch) => this.#names.get(keyOf(sender.tenant, batch)) !== "admitted");
     if (!hasNew && nowMs < usage.freshUntilMs) return undefined;
     usage.freshUntilMs = nowMs + FRESH_MS;
-    const asking = this.#ask(this.#fetch, sender, batches);
-    return hasNew ? asking : undefined;
+    const lookup = this.#fetchUsage(this.#fetch, sender, batches);
+    return hasNew ? lookup : undefined;
   }
 
   /**
@@ -97,32 +97,36 @@ export class IndexQuota {
     batches: readonly Names[],
     admitRest: () => ThrottledError | undefined,
   ): ThrottledError | undefined {
-    const fresh = new Map<string, number>();
+    const newNames = new Map<string, number>();
     let isOvergrown = false;
     for (const batch of batches) {
       const key = keyOf(tenant, batch);
       const state = this.#names.get(key);
-      if (state !== "admitted") fresh.set(key, bytesOf(batch));
+      if (state !== "admitted") newNames.set(key, bytesOf(batch));
       isOvergrown ||= state === "overgrown";
     }
-    if (fresh.size === 0) return admitRest();
+    if (newNames.size === 0) return admitRest();
     const usage = this.#usageOf(tenant);
     const quotaBytes = limits.maxIndexBytesPerTenant || (usage.quotaBytes ?? defaultIndexQuotaBytes());
-    const newBytes = [...fresh.values()].reduce((sum, bytes) => sum + bytes, 0);
+    const newBytes = [...newNames.values()].reduce((sum, bytes) => sum + bytes, 0);
     if (usage.usedBytes + newBytes > quotaBytes)
       return quotaError({ tenant, usedBytes: usage.usedBytes, newBytes, quotaBytes, isOvergrown });
     const rejection = admitRest();
     if (rejection) return rejection;
     usage.usedBytes += newBytes;
-    for (const key of fresh.keys()) this.#names.set(key, "admitted", 0);
+    for (const key of newNames.keys()) this.#names.set(key, "admitted", 0);
     return undefined;
   }
 
-  async #ask(fetch: FetchIndexUsage, { tenant, limits }: Sender, batches: readonly Names[]): Promise<void> {
+  async #fetchUsage(
+    fetch: FetchIndexUsage,
+    { tenant, limits }: Sender,
+    batches: readonly Names[],
+  ): Promise<void> {
     const distinct = new Map(batches.map((batch) => [keyOf(tenant, batch), batch]));
     let sizeBytes = 0;
-    const asked = [...distinct].filter(([, batch]) => (sizeBytes += bytesOf(batch)) <= MAX_LOOKUP_BYTES);
-    const names = asked.map(([, { serviceName, profileTypes }]) => ({
+    const requested = [...distinct].filter(([, batch]) => (sizeBytes += bytesOf(batch)) <= MAX_LOOKUP_BYTES);
+    const names = requested.map(([, { serviceName, profileTypes }]) => ({
       serviceName,
       profileTypes: [...profileTypes],
     }));
@@ -141,7 +145,7 @@ export class IndexQuota {
     usage.quotaBytes = Number(response.quotaBytes);
     // Over the quota, even a known service may be overgrown, so the next push asks again.
     if (usedBytes > usage.quotaBytes) usage.freshUntilMs = nowMs;
-    for (const [position, [key]] of asked.entries()) {
+    for (const [position, [key]] of requested.entries()) {
       const state = response.states[position];
       if (state === NamesState.KNOWN) this.#names.set(key, "admitted", 0);
       else if (state === NamesState.OVERGROWN) this.#names.set(key, "overgrown", 0);

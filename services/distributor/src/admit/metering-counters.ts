@@ -1,5 +1,5 @@
 import type { DistributorMetrics } from "../metrics.ts";
-import { TenantNames } from "./tenant-names.ts";
+import { TenantLabelLimiter } from "./tenant-names.ts";
 
 /**
  * The maximum number of distinct usage groups that the metrics track per tenant. A tenant can
@@ -16,7 +16,7 @@ const NO_GROUP = "other";
 /** Maintains the byte counters for each usage group: a set of series that is metered together. */
 export class MeteringCounters {
   readonly #metrics: DistributorMetrics;
-  readonly #names = new TenantNames(MAX_GROUPS, NO_GROUP);
+  readonly #names = new TenantLabelLimiter(MAX_GROUPS, NO_GROUP);
 
   constructor(metrics: DistributorMetrics) {
     this.#metrics = metrics;

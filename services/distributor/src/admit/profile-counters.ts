@@ -3,14 +3,14 @@ import { labelValue, type Label } from "@hearth/labels";
 import { BoundedLabel } from "@hearth/telemetry";
 import type { DropReason } from "../arrivals/explanations.ts";
 import type { DistributorMetrics } from "../metrics.ts";
-import type { MeteringVerdict } from "../prepare/metering/evaluate-series.ts";
+import type { MeteringDecision } from "../prepare/metering/evaluate-series.ts";
 import type { EvaluatedProfile } from "../prepare/otlp/evaluate-export.ts";
 import type { EncodedExport } from "../prepare/otlp/prepare-export.ts";
 import type { PrepareCounts } from "../prepare/pprof/index.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import { MeteringCounters } from "./metering-counters.ts";
-import { TenantNames } from "./tenant-names.ts";
+import { TenantLabelLimiter } from "./tenant-names.ts";
 
 /**
  * The cardinality limit for metric labels that hold client-supplied values. Each distinct value
@@ -47,11 +47,11 @@ type DefectCounts = Partial<Pick<PrepareCounts, (typeof DEFECTS)[number][1]>>;
 export class ProfileCounters {
   readonly #metrics: DistributorMetrics;
   readonly #metering: MeteringCounters;
-  readonly #types = new ClientNames();
+  readonly #types = new LabelValueLimiter();
   /**
    * Limits the number of distinct OpenTelemetry scopes (name and version) used in metric labels.
    */
-  readonly #scopes = new ClientNames();
+  readonly #scopes = new LabelValueLimiter();
 
   constructor(metrics: DistributorMetrics) {
     this.#metrics = metrics;
@@ -77,7 +77,7 @@ export class ProfileCounters {
     reason: DiscardReason,
     tenant: string,
     sizeBytes: number,
-    metering: MeteringVerdict | undefined,
+    metering: MeteringDecision | undefined,
   ): void {
     this.discarded(reason, tenant, { profileCount: 1, sizeBytes });
     this.#metering.discarded(metering?.groups ?? [], { reason, tenant }, sizeBytes);
@@ -100,9 +100,9 @@ export class ProfileCounters {
     metrics.receivedDecompressedBytes.observe(type, counts.decompressedSizeBytes);
     this.#byStage(tenant, counts.decompressedSizeBytes, batches);
     this.#metering.received(metering?.groups ?? [], type, counts.decompressedSizeBytes);
-    if (metering === undefined || metering.fate === "keep")
+    if (metering === undefined || metering.action === "keep")
       metrics.decompressedBytesByStage.observe({ tenant, stage: "sampled" }, counts.decompressedSizeBytes);
-    if (metering?.fate === "drop" || metering?.fate === "strip")
+    if (metering?.action === "drop" || metering?.action === "strip")
       this.discardedProfile("dropped_by_sampling_rules", tenant, counts.decompressedSizeBytes, metering);
     metrics.receivedSamples.observe(type, counts.receivedSamples);
     metrics.parseSeconds.observe(type, pushed.elapsedSeconds);
@@ -143,17 +143,17 @@ export class ProfileCounters {
   evaluated(tenant: string, evaluated: readonly EvaluatedProfile[], decompressedSizeBytes: number): void {
     if (evaluated.length === 0) this.#metering.received([], { type: "otlp", tenant }, decompressedSizeBytes);
     const samples = evaluated.reduce((sum, { sampleCount }) => sum + sampleCount, 0);
-    for (const { profileName, sampleCount, verdict } of evaluated) {
+    for (const { profileName, sampleCount, decision } of evaluated) {
       const sizeBytes = samples === 0 ? 0 : Math.round((decompressedSizeBytes * sampleCount) / samples);
       this.#metering.received(
-        verdict.groups,
+        decision.groups,
         { type: this.#types.of(tenant, profileName), tenant },
         sizeBytes,
       );
-      if (verdict.fate === "drop" || verdict.fate === "strip")
-        this.discardedProfile("dropped_by_sampling_rules", tenant, sizeBytes, verdict);
-      if (verdict.fate === "reject")
-        this.discardedProfile("ingest_limit_reached", tenant, sizeBytes, verdict);
+      if (decision.action === "drop" || decision.action === "strip")
+        this.discardedProfile("dropped_by_sampling_rules", tenant, sizeBytes, decision);
+      if (decision.action === "reject")
+        this.discardedProfile("ingest_limit_reached", tenant, sizeBytes, decision);
     }
   }
 
@@ -194,8 +194,8 @@ export class ProfileCounters {
  * Limits the number of distinct client-supplied names in a metric label, both per tenant and
  * overall. Names beyond the limit are reported as `other`.
  */
-class ClientNames {
-  readonly #ofTenants = new TenantNames(MAX_VALUES_PER_TENANT, OTHER);
+class LabelValueLimiter {
+  readonly #ofTenants = new TenantLabelLimiter(MAX_VALUES_PER_TENANT, OTHER);
   readonly #all = new BoundedLabel(MAX_VALUES, OTHER);
 
   of(tenant: string, name: string): string {

@@ -3,7 +3,7 @@ import type { TenantLimits } from "@hearth/limits";
 import { readColumnsHeader } from "@hearth/profile";
 import type { Clock } from "@hearth/runtime";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
-import { ActiveItems, type TooMany } from "./active-items.ts";
+import { ActiveItems, type LimitErrorFactory } from "./active-items.ts";
 
 /** How long a client should wait before retrying a push that {@link SeriesLimits} rejected. */
 const RETRY_AFTER_MS = 60_000;
@@ -15,9 +15,9 @@ export class SeriesLimits {
   readonly #profileTypes: ActiveItems;
 
   constructor(deps: { clock: Clock }) {
-    this.#series = new ActiveItems({ ...deps, tooMany: tooManySeries });
-    this.#labelNames = new ActiveItems({ ...deps, tooMany: tooManyLabelNames });
-    this.#profileTypes = new ActiveItems({ ...deps, tooMany: tooManyProfileTypes });
+    this.#series = new ActiveItems({ ...deps, limitError: tooManySeries });
+    this.#labelNames = new ActiveItems({ ...deps, limitError: tooManyLabelNames });
+    this.#profileTypes = new ActiveItems({ ...deps, limitError: tooManyProfileTypes });
   }
 
   /**
@@ -46,11 +46,11 @@ export class SeriesLimits {
   }
 }
 
-const tooManySeries: TooMany = ({ tenant, limit, active, fresh }) =>
+const tooManySeries: LimitErrorFactory = ({ tenant, limit, active, newCount }) =>
   new ThrottledError(
     {
       reason: "series_limit",
-      problem: `too many active series, rejecting new ones: active=${active} new=${fresh} max_active_series_per_tenant=${limit} tenant=${tenant}`,
+      problem: `too many active series, rejecting new ones: active=${active} new=${newCount} max_active_series_per_tenant=${limit} tenant=${tenant}`,
       setting: "-distributor.max-active-series-per-tenant",
       remedy:
         "send labels with fewer distinct values, or raise -distributor.max-active-series-per-tenant globally or in the overrides of this tenant",
@@ -58,11 +58,11 @@ const tooManySeries: TooMany = ({ tenant, limit, active, fresh }) =>
     { retryAfterMs: RETRY_AFTER_MS },
   );
 
-const tooManyLabelNames: TooMany = ({ tenant, limit, active, fresh }) =>
+const tooManyLabelNames: LimitErrorFactory = ({ tenant, limit, active, newCount }) =>
   new ThrottledError(
     {
       reason: "series_limit",
-      problem: `too many distinct label names, rejecting new ones: active=${active} new=${fresh} max_label_names_per_tenant=${limit} tenant=${tenant}`,
+      problem: `too many distinct label names, rejecting new ones: active=${active} new=${newCount} max_label_names_per_tenant=${limit} tenant=${tenant}`,
       setting: "-validation.max-label-names-per-tenant",
       remedy:
         "move variable parts of names into label values, or raise -validation.max-label-names-per-tenant globally or in the overrides of this tenant",
@@ -70,11 +70,11 @@ const tooManyLabelNames: TooMany = ({ tenant, limit, active, fresh }) =>
     { retryAfterMs: RETRY_AFTER_MS },
   );
 
-const tooManyProfileTypes: TooMany = ({ tenant, limit, active, fresh }) =>
+const tooManyProfileTypes: LimitErrorFactory = ({ tenant, limit, active, newCount }) =>
   new ThrottledError(
     {
       reason: "series_limit",
-      problem: `too many distinct profile types, rejecting new ones: active=${active} new=${fresh} max_profile_types_per_tenant=${limit} tenant=${tenant}`,
+      problem: `too many distinct profile types, rejecting new ones: active=${active} new=${newCount} max_profile_types_per_tenant=${limit} tenant=${tenant}`,
       setting: "-validation.max-profile-types-per-tenant",
       remedy:
         "move variable parts of names into labels, or raise -validation.max-profile-types-per-tenant globally or in the overrides of this tenant",

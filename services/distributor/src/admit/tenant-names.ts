@@ -8,7 +8,7 @@ const MAX_TENANTS = 10_000;
  * values are kept, and any further values are replaced with `overflow`. One tenant cannot use up
  * another tenant's quota.
  */
-export class TenantNames {
+export class TenantLabelLimiter {
   readonly #capacity: number;
   readonly #overflow: string;
   readonly #names = new Map<string, BoundedLabel>();

@@ -1,6 +1,6 @@
 import type { ThrottledError } from "@hearth/errors";
 import type { Random } from "@hearth/runtime";
-import type { MeteringVerdict } from "../prepare/metering/evaluate-series.ts";
+import type { MeteringDecision } from "../prepare/metering/evaluate-series.ts";
 import type { MeteringTask } from "../prepare/metering/metering-task.ts";
 import type { EvaluatedProfile } from "../prepare/otlp/evaluate-export.ts";
 import type { Push } from "./admission.ts";
@@ -46,7 +46,7 @@ export class UsageGroupLimiter {
   quotaCheckOf({
     tenant,
     limits,
-  }: Push): (verdict: MeteringVerdict | undefined) => ThrottledError | undefined {
+  }: Push): (decision: MeteringDecision | undefined) => ThrottledError | undefined {
     const { ingestionLimit } = limits;
     const rejections = new Map<string, ThrottledError | undefined>();
     const quotaErrorOf = (group: string): ThrottledError | undefined => {
@@ -54,7 +54,7 @@ export class UsageGroupLimiter {
         rejections.set(group, this.#quota.admitGroup(tenant, ingestionLimit, group));
       return rejections.get(group);
     };
-    return (verdict) => verdict?.throttledBy.map(quotaErrorOf).find((rejection) => rejection !== undefined);
+    return (decision) => decision?.throttledBy.map(quotaErrorOf).find((rejection) => rejection !== undefined);
   }
 
   /**
@@ -66,20 +66,20 @@ export class UsageGroupLimiter {
   chargeExport(push: Push, evaluated: readonly EvaluatedProfile[]): Map<number, ThrottledError> {
     const checkQuota = this.quotaCheckOf(push);
     const rejected = new Map<number, ThrottledError>();
-    for (const { index, verdict } of evaluated) {
-      if (verdict.fate !== "reject") {
+    for (const { index, decision } of evaluated) {
+      if (decision.action !== "reject") {
         // Count the push against the quota, but ignore the result of the check. This profile's rows
         // have already been built and cannot be removed, so we admit the profile even if another
         // push has used up the quota in the meantime.
-        checkQuota(verdict);
+        checkQuota(decision);
         continue;
       }
       const { ingestionLimit } = push.limits;
-      const [group] = verdict.throttledBy;
+      const [group] = decision.throttledBy;
       if (ingestionLimit && group !== undefined)
         rejected.set(index, this.#quota.groupError(ingestionLimit, group));
     }
-    for (const { index, verdict } of evaluated) if (verdict.fate !== "reject") rejected.delete(index);
+    for (const { index, decision } of evaluated) if (decision.action !== "reject") rejected.delete(index);
     return rejected;
   }
 }

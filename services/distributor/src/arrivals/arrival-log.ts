@@ -5,11 +5,11 @@ import type { Arrival } from "@hearth/proto/hearth/v1";
 import { arrivalBytes, buildArrival, clip, stringBytes, type Origin } from "./build-arrival.ts";
 import {
   isDeletedArrival,
-  spanOf,
-  unlistedBytes,
-  unlistedOf,
-  type Span,
-  type Unlisted,
+  timeRangeOf,
+  deletionFieldsBytes,
+  deletionFieldsOf,
+  type TimeRange,
+  type DeletionFields,
 } from "./deleted-arrivals.ts";
 import { ACCEPTED, outcomeOf } from "./explanations.ts";
 import type { ProfileGroup } from "./group-profiles.ts";
@@ -27,11 +27,11 @@ interface Entry {
   readonly sequence: number;
   readonly arrival: Arrival;
   /** The profiles' times and further label names, which only serve to match deletions. */
-  readonly unlisted: Unlisted;
+  readonly deletionFields: DeletionFields;
   readonly sizeBytes: number;
 }
 
-interface LastArrival extends Span {
+interface LastArrival extends TimeRange {
   readonly timeMs: number;
   readonly reason: string;
   readonly acceptedTimeMs: number;
@@ -86,16 +86,16 @@ export class ArrivalLog {
       if (seenCount === MAX_LISTED_PER_REQUEST) continue;
       seen.set(reason, seenCount + 1);
       const arrival = buildArrival(group, origin, nowMs);
-      if (reason === ACCEPTED) this.#addAccepted(arrival, unlistedOf(group, arrival));
-      else this.#addProblem(arrival, unlistedOf(group, arrival));
+      if (reason === ACCEPTED) this.#addAccepted(arrival, deletionFieldsOf(group, arrival));
+      else this.#addProblem(arrival, deletionFieldsOf(group, arrival));
     }
     this.#trimServices();
   }
 
   /** Removes what the log says about deleted profiles. Later arrivals are kept. */
   forget(deletion: DeletionInForce): void {
-    const isDeleted = ({ arrival, unlisted }: Entry): boolean =>
-      isDeletedArrival(deletion, arrival, unlisted);
+    const isDeleted = ({ arrival, deletionFields }: Entry): boolean =>
+      isDeletedArrival(deletion, arrival, deletionFields);
     const deleted = new Set([...this.#accepted, ...this.#problems.values()].filter(isDeleted));
     this.#accepted = this.#accepted.filter((entry) => !deleted.has(entry));
     for (const { arrival, sizeBytes } of deleted) {
@@ -103,11 +103,11 @@ export class ArrivalLog {
       this.#listedBytes -= sizeBytes;
     }
     const affected = new Set(Array.from(deleted, ({ arrival }) => arrival.serviceName));
-    const spared = new Set(
+    const stillListed = new Set(
       [...this.#accepted, ...this.#problems.values()].map(({ arrival }) => arrival.serviceName),
     );
     for (const [serviceName, { timeMs, startMs, endMs }] of this.#services) {
-      if (spared.has(serviceName)) continue;
+      if (stillListed.has(serviceName)) continue;
       // If a service's arrivals are no longer listed, its name is the only label that we know.
       const last = { timeMs: BigInt(timeMs), serviceName, labels: [], profileTypes: [] };
       if (affected.has(serviceName) || isDeletedArrival(deletion, last, { startMs, endMs, labelNames: [] }))
@@ -148,18 +148,18 @@ export class ArrivalLog {
     });
   }
 
-  #addAccepted(arrival: Arrival, unlisted: Unlisted): void {
+  #addAccepted(arrival: Arrival, deletionFields: DeletionFields): void {
     arrival.id = `${this.#id}-${this.#sequence + 1}`;
-    this.#accepted.push(this.#newEntry(arrival, unlisted));
+    this.#accepted.push(this.#newEntry(arrival, deletionFields));
     if (this.#accepted.length > MAX_ACCEPTED) this.#listedBytes -= this.#accepted.shift()?.sizeBytes ?? 0;
   }
 
-  #addProblem(arrival: Arrival, unlisted: Unlisted): void {
+  #addProblem(arrival: Arrival, deletionFields: DeletionFields): void {
     arrival.id = problemId(arrival);
     const earlier = this.#problems.get(arrival.id);
     if (earlier) this.#removeProblem(earlier);
     const combined = earlier ? combineRepeats({ newer: arrival, older: earlier.arrival }) : arrival;
-    this.#problems.set(arrival.id, this.#newEntry(combined, unlisted));
+    this.#problems.set(arrival.id, this.#newEntry(combined, deletionFields));
     if (this.#problems.size <= MAX_PROBLEMS + SPARE_PROBLEMS) return;
     const kept = chooseProblems(Array.from(this.#problems.values(), (entry) => entry.arrival).reverse());
     for (const entry of this.#problems.values()) if (!kept.has(entry.arrival)) this.#removeProblem(entry);
@@ -170,10 +170,10 @@ export class ArrivalLog {
     this.#listedBytes -= sizeBytes;
   }
 
-  #newEntry(arrival: Arrival, unlisted: Unlisted): Entry {
-    const sizeBytes = arrivalBytes(arrival) + unlistedBytes(unlisted);
+  #newEntry(arrival: Arrival, deletionFields: DeletionFields): Entry {
+    const sizeBytes = arrivalBytes(arrival) + deletionFieldsBytes(deletionFields);
     this.#listedBytes += sizeBytes;
-    return { sequence: ++this.#sequence, arrival, unlisted, sizeBytes };
+    return { sequence: ++this.#sequence, arrival, deletionFields, sizeBytes };
   }
 
   #updateService(group: ProfileGroup, timeMs: number): void {
@@ -181,7 +181,7 @@ export class ArrivalLog {
     const name = clip(serviceName);
     const acceptedTimeMs = reason === ACCEPTED ? timeMs : (this.#services.get(name)?.acceptedTimeMs ?? 0);
     if (!this.#services.delete(name)) this.#listedBytes += SERVICE_BYTES + stringBytes(name);
-    this.#services.set(name, { timeMs, reason, acceptedTimeMs, ...spanOf(group, timeMs) });
+    this.#services.set(name, { timeMs, reason, acceptedTimeMs, ...timeRangeOf(group, timeMs) });
   }
 
   #trimServices(): void {

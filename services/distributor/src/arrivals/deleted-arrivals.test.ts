@@ -21,10 +21,10 @@ function logAfter(deletion: Partial<DataDeletion>): ArrivalLog {
       value,
     }));
     const times = { minTimeMs: NOW_MS, maxTimeMs: NOW_MS };
-    const fate = batch
+    const action = batch
       ? { batches: [{ serviceName, profileTypes: ["cpu"], ...times, ...batch }] }
       : { reason: "invalid_labels" };
-    log.add(groupProfiles({ profiles: [{ labels, ...fate }] }, undefined), origin, nowMs);
+    log.add(groupProfiles({ profiles: [{ labels, ...action }] }, undefined), origin, nowMs);
   };
   add("plain", {});
   add("old", { minTimeMs: 5, maxTimeMs: 5 });

@@ -4,7 +4,7 @@ import { clip, stringBytes } from "./build-arrival.ts";
 import type { ProfileGroup } from "./group-profiles.ts";
 
 /** The times of some profiles, in Unix milliseconds. Both ends are inclusive. */
-export interface Span {
+export interface TimeRange {
   readonly startMs: number;
   readonly endMs: number;
 }
@@ -13,7 +13,7 @@ export interface Span {
  * The details of an arrival (a record of pushed profiles) that users don't see. They tell whether a
  * request to delete profiles also applies to the arrival.
  */
-export interface Unlisted extends Span {
+export interface DeletionFields extends TimeRange {
   /** The stored labels that the arrival lacks, such as sample labels. */
   readonly labelNames: readonly string[];
 }
@@ -21,18 +21,18 @@ export interface Unlisted extends Span {
 const MAX_LABEL_NAMES = 32;
 
 /** Profiles that were never decoded count as taken when they arrived. */
-export function spanOf({ minTimeMs, maxTimeMs }: ProfileGroup, nowMs: number): Span {
+export function timeRangeOf({ minTimeMs, maxTimeMs }: ProfileGroup, nowMs: number): TimeRange {
   return minTimeMs <= maxTimeMs ? { startMs: minTimeMs, endMs: maxTimeMs } : { startMs: nowMs, endMs: nowMs };
 }
 
-export function unlistedOf(group: ProfileGroup, { labels, timeMs }: Arrival): Unlisted {
+export function deletionFieldsOf(group: ProfileGroup, { labels, timeMs }: Arrival): DeletionFields {
   const isListed = (name: string): boolean =>
     name.startsWith("__") || name === "service_name" || labels.some((label) => label.name === name);
   const labelNames = group.labelNames.filter((name) => !isListed(name)).slice(0, MAX_LABEL_NAMES);
-  return { ...spanOf(group, Number(timeMs)), labelNames: labelNames.map((name) => clip(name)) };
+  return { ...timeRangeOf(group, Number(timeMs)), labelNames: labelNames.map((name) => clip(name)) };
 }
 
-export function unlistedBytes({ labelNames }: Unlisted): number {
+export function deletionFieldsBytes({ labelNames }: DeletionFields): number {
   return labelNames.reduce((sum, name) => sum + stringBytes(name), 100);
 }
 
@@ -45,7 +45,7 @@ export function isDeletedArrival(
     labels,
     profileTypes,
   }: Pick<Arrival, "timeMs" | "serviceName" | "labels" | "profileTypes">,
-  { labelNames, ...span }: Unlisted,
+  { labelNames, ...timeRange }: DeletionFields,
 ): boolean {
   const valuesOf = (name: string): readonly string[] | undefined => {
     if (name === "__profile_type__" && profileTypes.length > 0) return profileTypes;
@@ -54,5 +54,5 @@ export function isDeletedArrival(
     // A shortened value cannot be compared.
     return value?.includes("…") ? undefined : [value ?? ""];
   };
-  return timeMs <= deletion.requestedMs && mayCover(deletion, { ...span, valuesOf });
+  return timeMs <= deletion.requestedMs && mayCover(deletion, { ...timeRange, valuesOf });
 }

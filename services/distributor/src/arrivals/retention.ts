@@ -9,13 +9,13 @@ export const MAX_ACCEPTED = 50;
 export const MAX_PROBLEMS = 100;
 export const MAX_SERVICES = 1000;
 
-type Trait = (arrival: Arrival) => string | undefined;
+type GroupingKey = (arrival: Arrival) => string | undefined;
 
 /**
  * The properties by which {@link chooseProblems} groups problems, from general to specific: the
  * reason, the first words of the message, the user agent, the sender's address and the service.
  */
-const TRAITS: readonly Trait[] = [
+const GROUPING_KEYS: readonly GroupingKey[] = [
   ({ reason }) => reason,
   ({ problem }) => /^(?:[a-z:_-]+ ){0,3}/u.exec(problem)?.[0],
   ({ sender }) => sender?.userAgent,
@@ -43,17 +43,20 @@ export function combineRepeats({ newer, older }: { newer: Arrival; older: Arriva
 
 /**
  * Chooses up to `MAX_PROBLEMS` problems to keep. We group the problems by reason and pick from the
- * groups in turn. Within each group, we do the same for the next of the `TRAITS`. A flood of
+ * groups in turn. Within each group, we do the same for the next of the `GROUPING_KEYS`. A flood of
  * similar problems therefore displaces only the problems that resemble it most.
  */
 export function chooseProblems(newestFirst: readonly Arrival[]): Set<Arrival> {
-  return new Set(interleave(newestFirst, TRAITS));
+  return new Set(interleave(newestFirst, GROUPING_KEYS));
 }
 
-function interleave(arrivals: readonly Arrival[], [trait, ...others]: readonly Trait[]): readonly Arrival[] {
-  if (trait === undefined || arrivals.length === 1) return arrivals;
+function interleave(
+  arrivals: readonly Arrival[],
+  [keyOf, ...others]: readonly GroupingKey[],
+): readonly Arrival[] {
+  if (keyOf === undefined || arrivals.length === 1) return arrivals;
   const rounds: Arrival[][] = [];
-  for (const group of Map.groupBy(arrivals, trait).values())
+  for (const group of Map.groupBy(arrivals, keyOf).values())
     for (const [round, arrival] of interleave(group, others).entries()) (rounds[round] ??= []).push(arrival);
   return rounds.flat().slice(0, MAX_PROBLEMS);
 }

@@ -13,7 +13,7 @@ import type { StoreOutcome } from "../prepare/batch.ts";
 import { uploadIdOf } from "../prepare/pprof/prepare-input.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
-import type { NumberProfiles } from "./equal-profiles.ts";
+import type { AssignProfileIds } from "./retry-detector.ts";
 import { batchesOf, type Prepared } from "./prepared.ts";
 import type { PushOutcomes } from "./push-outcome.ts";
 import { reportBatches } from "./reported-profile.ts";
@@ -40,7 +40,7 @@ interface Accepted {
 
 /**
  * The outcome of storing a profile. It is a promise if one of the profile's batches is still being
- * held for aggregation.
+ * buffered for aggregation.
  */
 export type PendingOutcome = StoreOutcome | Promise<StoreOutcome>;
 
@@ -73,13 +73,13 @@ export class Delivery {
   }
 
   /** Selects the profiles that are within the tenant's limits, and gives them their final IDs. */
-  check(push: Push, prepared: readonly Prepared[], numberProfiles: NumberProfiles): Checked {
+  check(push: Push, prepared: readonly Prepared[], assignProfileIds: AssignProfileIds): Checked {
     const errors = this.#applyLimits(push, prepared);
     const accepted = prepared.flatMap(({ profile, outcome }, index): Accepted[] =>
       outcome.type === "rejected" || errors[index] ? [] : [{ index, profile, encoded: outcome }],
     );
     for (const { profile, encoded } of accepted)
-      if (uploadIdOf(profile) === undefined) numberProfiles(encoded.batches, encoded.isUnique === true);
+      if (uploadIdOf(profile) === undefined) assignProfileIds(encoded.batches, encoded.isUnique === true);
     return { accepted, errors };
   }
 
@@ -178,7 +178,7 @@ function firstError(a: PendingOutcome, b: PendingOutcome): PendingOutcome {
   return a instanceof Promise ? a.then(async (error) => error ?? (await b)) : a;
 }
 
-/** Waits for batches that are held for aggregation. The push timeout does not apply to them. */
+/** Waits for batches that are buffered for aggregation. The push timeout does not apply to them. */
 export function settled(
   outcomes: readonly PendingOutcome[],
   signal: AbortSignal,

@@ -21,9 +21,9 @@ import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import { seriesLabels, type PushedRecording } from "../prepare/recording/pushed-recording.ts";
 import type { Preparer } from "../prepare/worker/preparer.ts";
 import { Delivery, settled, type Checked, type DeliveryDeps, type PendingOutcome } from "./delivery.ts";
-import { copyEnds, EqualProfiles, type NumberProfiles, type TrackedPush } from "./equal-profiles.ts";
+import { copyEnds, RetryDetector, type AssignProfileIds, type TrackedPush } from "./retry-detector.ts";
 import { Preparation, type ProfilesPush } from "./preparation.ts";
-import { pushSizeOf, sizesOf, splitIntoRounds, sum, type Prepared } from "./prepared.ts";
+import { pushSizeOf, sizesOf, splitIntoChunks, sum, type Prepared } from "./prepared.ts";
 import { PushGroups, type Groupable } from "./push-groups.ts";
 import type { ExportOutcome, PushOutcomes, RecordingOutcome } from "./push-outcome.ts";
 import { defectWarnings, reportedProfile, reportRecording } from "./reported-profile.ts";
@@ -40,7 +40,7 @@ export interface DistributorDeps extends DeliveryDeps {
 
 /** A push of pprof profiles that waits for its group: a tenant's pushes, processed together. */
 interface WaitingPush extends ProfilesPush, Groupable {
-  readonly numberProfiles: NumberProfiles;
+  readonly assignProfileIds: AssignProfileIds;
   readonly report: ArrivalReport;
   /** Aborts when the client leaves. */
   readonly signal: AbortSignal;
@@ -65,7 +65,7 @@ export class Distributor {
   readonly #preparation: Preparation;
   readonly #delivery: Delivery;
   readonly #groups: PushGroups<WaitingPush>;
-  readonly #equalProfiles: EqualProfiles;
+  readonly #retryDetector: RetryDetector;
 
   constructor(
     settings: Pick<DistributorSettings, "pushTimeoutMs" | "maxProfilesPerPush" | "maxGroupWaitMs">,
@@ -77,7 +77,7 @@ export class Distributor {
     this.#counters = new ProfileCounters(deps.metrics);
     const quota = new IngestionQuota(deps);
     this.#admission = new Admission({ clock: deps.clock, counters: this.#counters, quota });
-    this.#equalProfiles = new EqualProfiles(deps);
+    this.#retryDetector = new RetryDetector(deps);
     this.#metering = new UsageGroupLimiter({ quota, random: deps.random });
     this.#preparation = new Preparation({
       ...deps,
@@ -117,7 +117,7 @@ export class Distributor {
   ): Promise<PushOutcomes> {
     checkProfileCount(profiles.length, this.#maxProfiles);
     report.profiles = profiles;
-    report.outcomes = await this.#equalProfiles.track({ tenant, profiles }, signal, {
+    report.outcomes = await this.#retryDetector.track({ tenant, profiles }, signal, {
       store: (tracked) => this.#store(tenant, profiles, tracked, report, signal),
       isStored: (outcomes) => outcomes.every((error) => error === undefined),
     });
@@ -127,7 +127,7 @@ export class Distributor {
   async #store(
     tenant: string,
     profiles: readonly PushedProfile[],
-    { numberProfiles, receivedNanos }: TrackedPush,
+    { assignProfileIds, receivedNanos }: TrackedPush,
     report: ArrivalReport,
     signal: AbortSignal,
   ): Promise<PushOutcomes> {
@@ -138,7 +138,7 @@ export class Distributor {
     });
     const completion = Promise.withResolvers<PendingOutcome[]>();
     const workBytes = sum(profiles, workBytesOf);
-    const waiting = { ...push, profiles, workBytes, numberProfiles, report, signal, completion };
+    const waiting = { ...push, profiles, workBytes, assignProfileIds, report, signal, completion };
     // With `async_ingest`, the client does not wait for a flush, so a group would delay it.
     if (push.limits.asyncIngest) void this.#storeGroup([waiting]);
     else this.#groups.add(waiting);
@@ -173,13 +173,13 @@ export class Distributor {
     push: WaitingPush,
     result: PromiseSettledResult<Prepared[]>,
   ): (Checked & Pick<WaitingPush, "completion">)[] {
-    const { report, signal, numberProfiles, completion } = push;
+    const { report, signal, assignProfileIds, completion } = push;
     try {
       signal.throwIfAborted();
       if (result.status === "rejected") throw result.reason;
       report.profiles = result.value.map(reportedProfile);
       this.#admission.charge(push, pushSizeOf(result.value));
-      return [{ ...this.#delivery.check(push, result.value, numberProfiles), completion }];
+      return [{ ...this.#delivery.check(push, result.value, assignProfileIds), completion }];
     } catch (error) {
       completion.reject(error);
       return [];
@@ -207,7 +207,7 @@ export class Distributor {
       profiles: [{ labels: seriesLabels(description), body: copyEnds(body), ingest: { spyName, fromNanos } }],
       isRecording: true,
     };
-    return this.#equalProfiles.track(content, signal, {
+    return this.#retryDetector.track(content, signal, {
       store: (tracked) => this.#storeRecording(tenant, pushed, tracked, report, signal),
       isStored: ({ outcomes }) => outcomes.every((error) => error === undefined),
     });
@@ -216,7 +216,7 @@ export class Distributor {
   async #storeRecording(
     tenant: string,
     pushed: PushedRecording,
-    { numberProfiles, receivedNanos }: TrackedPush,
+    { assignProfileIds, receivedNanos }: TrackedPush,
     report: ArrivalReport,
     signal: AbortSignal,
   ): Promise<RecordingOutcome> {
@@ -237,9 +237,9 @@ export class Distributor {
     reportRecording(report, { prepared, format, warnings });
     this.#admission.chargeRecording(push, sizeBytes, pushSizeOf(prepared));
     const outcomes: PendingOutcome[] = [];
-    for (const round of splitIntoRounds(prepared)) {
-      await this.#delivery.lookUp(push, round);
-      const checked = [this.#delivery.check(push, round, numberProfiles)];
+    for (const chunk of splitIntoChunks(prepared)) {
+      await this.#delivery.lookUp(push, chunk);
+      const checked = [this.#delivery.check(push, chunk, assignProfileIds)];
       const sent = await this.#withTimeLimit(signal, (limited) =>
         this.#delivery.send(push, checked, limited),
       );
@@ -265,7 +265,7 @@ export class Distributor {
     report: ArrivalReport = {},
   ): Promise<ExportOutcome> {
     const content = { tenant, profiles: [{ labels: pushed.defaultAttributes ?? [], body: pushed.body }] };
-    return this.#equalProfiles.track(content, signal, {
+    return this.#retryDetector.track(content, signal, {
       store: (tracked) => this.#storeExport(tenant, pushed, tracked, report, signal),
       isStored: () => true,
     });
@@ -274,7 +274,7 @@ export class Distributor {
   async #storeExport(
     tenant: string,
     pushed: PushedExport,
-    { numberProfiles, receivedNanos }: TrackedPush,
+    { assignProfileIds, receivedNanos }: TrackedPush,
     report: ArrivalReport,
     signal: AbortSignal,
   ): Promise<ExportOutcome> {
@@ -291,7 +291,7 @@ export class Distributor {
         ...sizesOf(prepared.batches),
       });
       const rejected = this.#metering.chargeExport(push, prepared.evaluated);
-      if (!prepared.hasUploadIds) numberProfiles(prepared.batches, prepared.isUnique);
+      if (!prepared.hasUploadIds) assignProfileIds(prepared.batches, prepared.isUnique);
       await this.#delivery.sendExport(push, prepared.batches, report, limited);
       return exportOutcome(prepared, rejected);
     });

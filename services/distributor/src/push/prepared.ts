@@ -7,10 +7,10 @@ import type { EncodedRecording } from "../prepare/recording/prepare-recording.ts
 import { UnreadableProfileError } from "./unreadable-profile-error.ts";
 
 /**
- * The size at which a round (see `splitIntoRounds`) is complete. With default settings, this much
- * data fills a segment, so the segment writer flushes the round without waiting.
+ * The size at which a chunk (see `splitIntoChunks`) is complete. With default settings, this much
+ * data fills a segment, so the segment writer flushes the chunk without waiting.
  */
-const ROUND_BYTES = 8 << 20;
+const CHUNK_BYTES = 8 << 20;
 
 /** A profile that has come back from a worker thread. */
 export interface Prepared {
@@ -36,21 +36,21 @@ export function pushSizeOf(prepared: readonly Prepared[]): PushSize {
 }
 
 /**
- * Splits an uploaded file's profiles into groups, called rounds, that are sent one after another.
+ * Splits an uploaded file's profiles into chunks that are sent one after another.
  * Sending all profiles at once might exceed the size limit for a request to a segment writer.
  */
-export function splitIntoRounds(prepared: readonly Prepared[]): Prepared[][] {
-  const rounds: Prepared[][] = [];
-  let roundBytes = Infinity;
+export function splitIntoChunks(prepared: readonly Prepared[]): Prepared[][] {
+  const chunks: Prepared[][] = [];
+  let chunkBytes = Infinity;
   for (const profile of prepared) {
-    if (roundBytes >= ROUND_BYTES) {
-      rounds.push([]);
-      roundBytes = 0;
+    if (chunkBytes >= CHUNK_BYTES) {
+      chunks.push([]);
+      chunkBytes = 0;
     }
-    rounds.at(-1)!.push(profile);
-    roundBytes += sum(batchesOf(profile), ({ columns }) => columns.length);
+    chunks.at(-1)!.push(profile);
+    chunkBytes += sum(batchesOf(profile), ({ columns }) => columns.length);
   }
-  return rounds;
+  return chunks;
 }
 
 export function batchesOf({ outcome }: Prepared): readonly PreparedBatch[] {

@@ -19,7 +19,7 @@ describe("PushGroups", () => {
   it.each<Case>([
     { name: "lone pushes do not wait", pushes: { 0: {}, 100: {} }, want: ["0 at 0", "100 at 100"] },
     {
-      name: "pushes gather for a moment after a release",
+      name: "pushes accumulate for a moment after a release",
       pushes: { 0: {}, 5: {}, 15: {} },
       want: ["0 at 0", "5,15 at 20"],
     },

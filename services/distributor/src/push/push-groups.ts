@@ -4,8 +4,8 @@
  *
  * A push waits for its segment's flush anyway, and may as well spend that time in a group. We
  * release all groups when there is just enough time left to prepare them before the next flush.
- * Pushes that arrive right after a release gather for a moment. That is also how groups form if the
- * time of the flush is unknown. A push to an idle server never waits.
+ * Pushes that arrive right after a release accumulate for a moment. That is also how groups form if
+ * the time of the flush is unknown. A push to an idle server never waits.
  */
 import type { Clock } from "@hearth/runtime";
 import { fitsOneTask } from "./split-tasks.ts";
@@ -42,7 +42,7 @@ interface OpenGroup<T> {
   workBytes: number;
 }
 
-/** Gathers pushes in groups. A group has one tenant, and fits into one task of a worker thread. */
+/** Collects pushes in groups. A group has one tenant, and fits into one task of a worker thread. */
 export class PushGroups<T extends Groupable> {
   readonly #maxWaitMs: number;
   readonly #deps: PushGroupsDeps<T>;

@@ -17,7 +17,7 @@ const DEFECT_WARNINGS = [
 export function reportedProfile({ profile: { labels }, outcome }: Prepared): ReportedProfile {
   if (outcome.type === "rejected") return { labels, explanation: outcome };
   const warnings = [...(outcome.warnings ?? []), ...defectWarnings(outcome.counts)];
-  if (outcome.metering?.fate === "strip") warnings.push(STRIPPED_WARNING);
+  if (outcome.metering?.action === "strip") warnings.push(STRIPPED_WARNING);
   const dropped = dropReason(outcome);
   return { labels, batches: outcome.batches, explanation: dropped && explainDrop(dropped), warnings };
 }
@@ -56,7 +56,7 @@ export function defectWarnings(counts: Partial<PrepareCounts>): string[] {
 
 function dropReason({ batches, counts, metering }: EncodedProfile): DropReason | undefined {
   if (batches.length > 0) return undefined;
-  if (metering?.fate === "drop") return "dropped_by_sampling_rules";
+  if (metering?.action === "drop") return "dropped_by_sampling_rules";
   if (counts.relabelDroppedSamples > 0) return "dropped_by_relabel_rules";
   return counts.droppedSampleTypes > 0 ? "dropped_by_sample_type_rules" : undefined;
 }

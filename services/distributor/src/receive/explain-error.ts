@@ -6,7 +6,7 @@ import { HttpRejection } from "@hearth/server";
  * Rethrows the error of a push with a reason, so that the client always receives error details.
  * Errors from general code, such as that for timeouts, threads and connections, have no reason yet.
  */
-export function throwExplained(error: unknown): never {
+export function throwWithReason(error: unknown): never {
   if (error instanceof DomainError) throw withRejection(error);
   if (isExpected(error) || error instanceof HttpRejection || isAbort(error)) throw error;
   throw new InternalError({ reason: "internal_error", problem: "internal error" }, { cause: error });

@@ -9,7 +9,7 @@ const open: ShardState = {
   bufferedBytes: 1,
   largestPushBytes: 1,
   lastClosedAtMs: undefined,
-  spareAtMs: Infinity,
+  earlyFlushAtMs: Infinity,
   isBuilding: false,
   isDraining: false,
 };
@@ -44,25 +44,25 @@ describe("planFlush", () => {
     },
     {
       name: "a busy shard waits for the budget",
-      shard: { lastClosedAtMs: 9_999, spareAtMs: 10_249 },
+      shard: { lastClosedAtMs: 9_999, earlyFlushAtMs: 10_249 },
       nowMs: 10_100,
       want: { type: "awaitTime", atMs: 10_249 },
     },
     {
       name: "a busy shard flushes early when the budget allows it",
-      shard: { lastClosedAtMs: 9_999, spareAtMs: 10_249 },
+      shard: { lastClosedAtMs: 9_999, earlyFlushAtMs: 10_249 },
       nowMs: 10_249,
       want: { type: "flush", reason: "early" },
     },
     {
       name: "an early flush waits for the linger",
-      shard: { lastClosedAtMs: 9_999, spareAtMs: 0 },
+      shard: { lastClosedAtMs: 9_999, earlyFlushAtMs: 0 },
       nowMs: 10_000,
       want: { type: "awaitTime", atMs: 10_010 },
     },
     {
       name: "an overdrawn budget does not delay a flush",
-      shard: { lastClosedAtMs: 9_999, spareAtMs: 13_000 },
+      shard: { lastClosedAtMs: 9_999, earlyFlushAtMs: 13_000 },
       nowMs: 10_499,
       want: { type: "flush", reason: "duration" },
     },

@@ -48,7 +48,7 @@ export interface ShardState {
   /** When the previous segment was closed, or undefined if there was no previous segment. */
   readonly lastClosedAtMs: number | undefined;
   /** When the writer's budget allows an early flush. */
-  readonly spareAtMs: number;
+  readonly earlyFlushAtMs: number;
   /** Whether a closed segment is still being built. */
   readonly isBuilding: boolean;
   /** Whether the writer is shutting down. */
@@ -91,7 +91,7 @@ export function planFlush(shard: ShardState, nowMs: number, settings: FlushSetti
 
 /** Returns the time before which the shard flushes only for the sake of a full or large segment. */
 export function nextFlushMs(shard: ShardState, settings: FlushSettings): number {
-  return Math.min(regularFlushMs(shard, settings), shard.spareAtMs);
+  return Math.min(regularFlushMs(shard, settings), shard.earlyFlushAtMs);
 }
 
 function regularFlushMs({ lastClosedAtMs = -Infinity }: ShardState, settings: FlushSettings): number {

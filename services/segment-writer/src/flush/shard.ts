@@ -14,7 +14,7 @@ export class Shard {
    * The time at which the pending flush timer will fire. We track it to avoid setting a duplicate
    * timer.
    */
-  alarmAtMs: number | undefined;
+  timerAtMs: number | undefined;
 
   constructor(id: number) {
     this.id = id;
@@ -42,7 +42,7 @@ export class Shard {
     this.#buildingCount--;
   }
 
-  state(writer: Pick<ShardState, "isDraining" | "spareAtMs">): ShardState {
+  state(writer: Pick<ShardState, "isDraining" | "earlyFlushAtMs">): ShardState {
     return {
       openedAtMs: this.#open?.openedAtMs,
       bufferedBytes: this.#open?.sizeBytes ?? 0,

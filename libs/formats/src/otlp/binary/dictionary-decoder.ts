@@ -1,5 +1,5 @@
 import { bytesTag, numberTag, type WireReader } from "@hearth/columns/protobuf";
-import { ZERO, type DictionaryBuilder, type Wide } from "../export/dictionary-builder.ts";
+import { ZERO, type DictionaryBuilder, type Uint64Parts } from "../export/dictionary-builder.ts";
 import { readKeyValueAndUnit } from "./attribute-decoder.ts";
 
 const NO_BYTES = new Uint8Array(0);
@@ -49,9 +49,9 @@ function readMapping(reader: WireReader, end: number, { mappings }: DictionaryBu
   const add = (index: number): void => mappings.addAttribute(index);
   while (reader.position < end) {
     const tag = reader.uint32();
-    if (tag === numberTag(1)) start = readWide(reader);
-    else if (tag === numberTag(2)) limit = readWide(reader);
-    else if (tag === numberTag(3)) offset = readWide(reader);
+    if (tag === numberTag(1)) start = readUint64Parts(reader);
+    else if (tag === numberTag(2)) limit = readUint64Parts(reader);
+    else if (tag === numberTag(3)) offset = readUint64Parts(reader);
     else if (tag === numberTag(4)) filename = reader.uint32();
     else readIndexes(reader, tag, 5, end, add);
   }
@@ -59,7 +59,7 @@ function readMapping(reader: WireReader, end: number, { mappings }: DictionaryBu
   mappings.add({ start, limit, offset, filename });
 }
 
-function readWide(reader: WireReader): Wide {
+function readUint64Parts(reader: WireReader): Uint64Parts {
   reader.varint();
   return { low: reader.low, high: reader.high };
 }

@@ -24,7 +24,7 @@ import { GroupBuilder } from "./group-builder.ts";
 import { KindReader } from "./kind-reader.ts";
 import { limitSeries } from "./limit-series.ts";
 import { LinkConverter } from "./link-converter.ts";
-import { PartFates, type EvaluatePart } from "./part-fates.ts";
+import { PartActions, type EvaluatePart } from "./part-actions.ts";
 import type { ProfileKind } from "./profile-kind.ts";
 import { PayloadNumbering, profilePayload } from "./profile-payload.ts";
 import { SampleAttributes, type SampleSeries } from "./sample-attributes.ts";
@@ -32,7 +32,7 @@ import { sampleValue, type ValueRules } from "./sample-value.ts";
 import { ScopeLabels } from "./scope-labels.ts";
 import { countLongStrings } from "./string-converter.ts";
 import { SymbolsConverter } from "./symbols-converter.ts";
-import { TranslatedPprof, type ProfileOrigin } from "./translated-pprof.ts";
+import { PprofReceiverRules, type ProfileOrigin } from "./pprof-receiver.ts";
 
 export interface ConvertOptions {
   /** The default timestamp, used for profiles that do not specify a time. */
@@ -93,7 +93,7 @@ class ExportConverter {
   readonly #filter: AttributeFilter;
   readonly #defaultAttributes: readonly TextAttribute[];
   readonly #kinds: KindReader;
-  readonly #translated: TranslatedPprof;
+  readonly #pprofReceiver: PprofReceiverRules;
   readonly #symbols: SymbolsConverter;
   readonly #links: LinkConverter;
   /** Only eBPF thread names have their digits masked. Other senders keep them, as in Pyroscope. */
@@ -121,7 +121,7 @@ class ExportConverter {
       value,
     }));
     this.#kinds = new KindReader(dictionary.strings, this.#reader);
-    this.#translated = new TranslatedPprof(exported, this.#reader);
+    this.#pprofReceiver = new PprofReceiverRules(exported, this.#reader);
     this.#symbols = new SymbolsConverter(dictionary, this.#reader, options.limits, options.demangle);
     this.#links = new LinkConverter(dictionary.links);
     this.#sampleAttributes = {
@@ -200,12 +200,12 @@ class ExportConverter {
     // senders leave the name and unit empty.
     const isEmpty = profile.firstSample === profile.endSample;
     if (isEmpty && profile.sampleType !== undefined) return undefined;
-    const kind = this.#translated.refine(this.#kinds.read(profile), profile, origin);
+    const kind = this.#pprofReceiver.refine(this.#kinds.read(profile), profile, origin);
     const timeNanos = this.#timeOf(profile);
-    const fates = this.#evaluate(profile, { index, kind, labels });
-    if (fates?.skipsAll) return "skipped";
-    this.#translated.check(kind, profile, origin);
-    const { groups, limitedLabels } = this.#groupSamples(profile, kind, labels, fates);
+    const actions = this.#evaluate(profile, { index, kind, labels });
+    if (actions?.skipsAll) return "skipped";
+    this.#pprofReceiver.check(kind, profile, origin);
+    const { groups, limitedLabels } = this.#groupSamples(profile, kind, labels, actions);
     const [firstGroup] = groups;
     if (firstGroup === undefined) return undefined;
     const { durationNanos, period } = profile;
@@ -249,27 +249,27 @@ class ExportConverter {
   #evaluate(
     { firstSample, endSample }: OtlpProfile,
     profile: { index: number; kind: ProfileKind; labels: ScopeLabels },
-  ): PartFates | undefined {
+  ): PartActions | undefined {
     const { evaluate } = this.#options;
     if (evaluate === undefined) return undefined;
     const series: SampleSeries[] = [];
     for (let i = firstSample; i < endSample; i++) series.push(this.#seriesOf(i, profile.labels));
-    return new PartFates({ ...profile, series }, evaluate);
+    return new PartActions({ ...profile, series }, evaluate);
   }
 
   #groupSamples(
     profile: OtlpProfile,
     kind: ProfileKind,
     scopeLabels: ScopeLabels,
-    fates: PartFates | undefined,
+    actions: PartActions | undefined,
   ): { groups: readonly GroupBuilder[]; limitedLabels: readonly string[] } {
     const { samples } = this.#exported;
-    this.#checkSampleCount(fates?.keptSampleCount ?? profile.endSample - profile.firstSample);
+    this.#checkSampleCount(actions?.keptSampleCount ?? profile.endSample - profile.firstSample);
     const rules: ValueRules = {
       scale: kind.isScaledByPeriod ? profile.period : 1n,
       hasManyValues: kind.hasManyValues,
     };
-    const { series, weights } = this.#weighSeries(profile, scopeLabels, fates, rules);
+    const { series, weights } = this.#weighSeries(profile, scopeLabels, actions, rules);
     const limited = limitSeries(weights, {
       scope: scopeLabels,
       profileName: kind.name,
@@ -279,15 +279,17 @@ class ExportConverter {
     const groups = new Map<Labels, GroupBuilder>();
     for (let i = profile.firstSample; i < profile.endSample; i++) {
       const position = i - profile.firstSample;
-      const fate = fates?.of(position) ?? "keep";
-      if (fate === "skip") continue;
-      const isKept = fate === "keep";
+      const action = actions?.of(position) ?? "keep";
+      if (action === "skip") continue;
+      const isKept = action === "keep";
       const stacktrace = isKept ? this.#symbols.stacktrace(samples.stack[i]!) : 0;
       const link = isKept ? this.#links.number(samples.link[i]!) : 0;
       const value = sampleValue(samples, i, rules);
       // Only this part's total is stored. Leave out negative values, as `dropNegative` would.
       if (!isKept && value < 0) continue;
-      const labels = isKept ? limited.labels.get(series[position]!) : scopeLabels.prepared(fate.totalLabels);
+      const labels = isKept
+        ? limited.labels.get(series[position]!)
+        : scopeLabels.prepared(action.totalLabels);
       if (value === 0 || labels === undefined) {
         if (value === 0) this.#counts.zeroSamples++;
         else this.#counts.relabelDroppedSamples++;
@@ -307,17 +309,17 @@ class ExportConverter {
   #weighSeries(
     { firstSample, endSample }: OtlpProfile,
     scopeLabels: ScopeLabels,
-    fates: PartFates | undefined,
+    actions: PartActions | undefined,
     rules: ValueRules,
   ): { series: SampleSeries[]; weights: Map<SampleSeries, number> } {
     const series: SampleSeries[] = [];
     const weights = new Map<SampleSeries, number>();
     for (let i = firstSample; i < endSample; i++) {
       const position = i - firstSample;
-      if (fates && fates.of(position) !== "keep") continue;
+      if (actions && actions.of(position) !== "keep") continue;
       const value = Number(sampleValue(this.#exported.samples, i, rules));
       this.#checkAttributeCount(i);
-      const own = (series[position] = fates?.series[position] ?? this.#seriesOf(i, scopeLabels));
+      const own = (series[position] = actions?.series[position] ?? this.#seriesOf(i, scopeLabels));
       weights.set(own, (weights.get(own) ?? 0) + value);
     }
     return { series, weights };

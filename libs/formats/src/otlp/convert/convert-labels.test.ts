@@ -9,7 +9,7 @@ import {
   DEFAULT_CONVERT_LIMITS,
   type ConvertedExport,
   type ConvertOptions,
-  type PartFate,
+  type PartAction,
 } from "../index.ts";
 import { labelsOf, linesOf } from "../../../test/otlp/readable.ts";
 import {
@@ -272,11 +272,11 @@ describe("the evaluate option", () => {
     { values: [-4] },
   ];
 
-  it.each<{ fate: PartFate; maxSamples: number; want: string[] }>([
-    { fate: "keep", maxSamples: 4, want: ["own 10", "unknown_service 20"] },
-    { fate: "skip", maxSamples: 1, want: ["own 10"] },
-    { fate: { totalLabels }, maxSamples: 1, want: ["own 10", "total 50"] },
-  ])("decides separately for each service of a profile: $fate", ({ fate, maxSamples, want }) => {
+  it.each<{ action: PartAction; maxSamples: number; want: string[] }>([
+    { action: "keep", maxSamples: 4, want: ["own 10", "unknown_service 20"] },
+    { action: "skip", maxSamples: 1, want: ["own 10"] },
+    { action: { totalLabels }, maxSamples: 1, want: ["own 10", "total 50"] },
+  ])("decides separately for each service of a profile: $action", ({ action, maxSamples, want }) => {
     const counts: number[] = [];
     const converted = convert(
       { profiles: [profileSketch(samples)] },
@@ -284,7 +284,7 @@ describe("the evaluate option", () => {
         limits: { ...DEFAULT_CONVERT_LIMITS, maxSamplesPerProfile: maxSamples },
         evaluate({ labels, sampleCount }) {
           counts.push(sampleCount);
-          return labelValue(labels, "service_name") === "own" ? "keep" : fate;
+          return labelValue(labels, "service_name") === "own" ? "keep" : action;
         },
       },
     );

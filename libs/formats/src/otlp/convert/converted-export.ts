@@ -149,8 +149,8 @@ export function indexOutOfRange(
   index: number,
   { table, count }: { readonly table: string; readonly count: number },
 ): RejectedProfile {
-  const shown = index === OUT_OF_RANGE ? "negative or larger than 32 bits" : String(index);
+  const text = index === OUT_OF_RANGE ? "negative or larger than 32 bits" : String(index);
   return malformed(
-    `${from} index is out of range: it is ${shown}, but ${table} has ${count} entries (counted from 0, which means "none")`,
+    `${from} index is out of range: it is ${text}, but ${table} has ${count} entries (counted from 0, which means "none")`,
   );
 }

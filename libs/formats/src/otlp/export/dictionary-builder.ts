@@ -11,19 +11,19 @@ import type {
 import { Uint32List } from "./uint32-list.ts";
 
 /** A 64-bit number, split into two halves. */
-export interface Wide {
+export interface Uint64Parts {
   readonly low: number;
   readonly high: number;
 }
 
 export interface MappingEntry {
-  readonly start: Wide;
-  readonly limit: Wide;
-  readonly offset: Wide;
+  readonly start: Uint64Parts;
+  readonly limit: Uint64Parts;
+  readonly offset: Uint64Parts;
   readonly filename: number;
 }
 
-export const ZERO: Wide = { low: 0, high: 0 };
+export const ZERO: Uint64Parts = { low: 0, high: 0 };
 
 /**
  * Builds the tables of an OTLP dictionary in columnar form. Both the binary and the JSON decoder
@@ -92,9 +92,9 @@ function repaired({ count, bytes, offsets }: OtlpStrings): OtlpStrings {
 }
 
 class MappingTable {
-  readonly #start = new WideColumn();
-  readonly #limit = new WideColumn();
-  readonly #offset = new WideColumn();
+  readonly #start = new Uint64Column();
+  readonly #limit = new Uint64Column();
+  readonly #offset = new Uint64Column();
   readonly #filename = new Uint32List();
   readonly #firstAttribute = new Uint32List();
   readonly #attribute = new Uint32List();
@@ -134,11 +134,11 @@ class MappingTable {
   }
 }
 
-class WideColumn {
+class Uint64Column {
   readonly low = new Uint32List();
   readonly high = new Uint32List();
 
-  append(value: Wide): void {
+  append(value: Uint64Parts): void {
     this.low.append(value.low);
     this.high.append(value.high);
   }

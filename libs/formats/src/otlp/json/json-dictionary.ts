@@ -1,4 +1,4 @@
-import type { DictionaryBuilder, Wide } from "../export/dictionary-builder.ts";
+import type { DictionaryBuilder, Uint64Parts } from "../export/dictionary-builder.ts";
 import type { EntryCounter } from "./entry-counter.ts";
 import { readJsonAttribute } from "./json-attribute.ts";
 import {
@@ -65,9 +65,9 @@ class JsonDictionaryReader {
       this.#tables.mappings.addAttribute(index),
     );
     this.#tables.mappings.add({
-      start: wideOf(fieldOf(mapping, "memoryStart", "memory_start"), "memoryStart"),
-      limit: wideOf(fieldOf(mapping, "memoryLimit", "memory_limit"), "memoryLimit"),
-      offset: wideOf(fieldOf(mapping, "fileOffset", "file_offset"), "fileOffset"),
+      start: uint64PartsOf(fieldOf(mapping, "memoryStart", "memory_start"), "memoryStart"),
+      limit: uint64PartsOf(fieldOf(mapping, "memoryLimit", "memory_limit"), "memoryLimit"),
+      offset: uint64PartsOf(fieldOf(mapping, "fileOffset", "file_offset"), "fileOffset"),
       filename: indexOf(fieldOf(mapping, "filenameStrindex", "filename_strindex"), "filenameStrindex"),
     });
   }
@@ -81,7 +81,7 @@ class JsonDictionaryReader {
       );
     }
     const mapping = indexOf(fieldOf(location, "mappingIndex", "mapping_index"), "mappingIndex");
-    const address = wideOf(fieldOf(location, "address"), "address");
+    const address = uint64PartsOf(fieldOf(location, "address"), "address");
     this.#tables.locations.add(mapping, address.low, address.high);
   }
 
@@ -116,7 +116,7 @@ class JsonDictionaryReader {
   }
 }
 
-function wideOf(value: unknown, name: string): Wide {
+function uint64PartsOf(value: unknown, name: string): Uint64Parts {
   const number = BigInt.asUintN(64, integerOf(value, name));
   return { low: Number(number & 0xff_ff_ff_ffn), high: Number(number >> 32n) };
 }

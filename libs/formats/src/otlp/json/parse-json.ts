@@ -15,7 +15,7 @@ const LONG_NUMBER = /[:,[]\s*-?\d{16}/;
  * @throws {InvalidArgumentError} if the input is not JSON.
  */
 export function parseJson(input: string | Uint8Array): unknown {
-  if (typeof input !== "string") requireLittleMemory(input);
+  if (typeof input !== "string") checkMemory(input);
   const text = typeof input === "string" ? input : new TextDecoder().decode(input);
   try {
     return LONG_NUMBER.test(text) ? JSON.parse(text, keepDigits) : JSON.parse(text);
@@ -31,7 +31,7 @@ export function parseJson(input: string | Uint8Array): unknown {
 const MAX_VALUES = scaledLimit(4_000_000);
 const [COMMA, BRACKET, BRACE] = Buffer.from(",[{");
 
-function requireLittleMemory(bytes: Uint8Array): void {
+function checkMemory(bytes: Uint8Array): void {
   let count = 0;
   for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i]!;

@@ -90,7 +90,7 @@ class CallGraphBuilder {
 
   constructor(profile: Profile, kept: ReadonlySet<string> | undefined) {
     this.#strings = profile.stringTable.map(clipped);
-    this.#functions = new Map(profile.function.map((of) => [of.id, of]));
+    this.#functions = new Map(profile.function.map((fn) => [fn.id, fn]));
     this.#mappings = new Map(profile.mapping.map((mapping) => [mapping.id, mapping]));
     this.#kept = kept;
     this.#steps = new Map(profile.location.map((location) => [location.id, this.#stepsOf(location)]));
@@ -131,9 +131,9 @@ class CallGraphBuilder {
       return [{ node: this.#node({ address, name: "", file: "", line: 0n, binary }), isInlined: false }];
     }
     const innermostFirst = lines.map(({ functionId, line }, index): Step => {
-      const of = this.#functions.get(functionId);
-      const name = this.#text(of?.name);
-      const file = this.#text(of?.filename);
+      const fn = this.#functions.get(functionId);
+      const name = this.#text(fn?.name);
+      const file = this.#text(fn?.filename);
       const frame = {
         address,
         name,

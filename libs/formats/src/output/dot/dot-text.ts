@@ -79,13 +79,13 @@ class Drawing {
   #legend(): string {
     const { binary, buildId, sampleType, timeMs, maxNodes } = this.#metadata;
     const { nodes, total, nodeCount } = this.#graph;
-    const shown = nodes.reduce((sum, { flat }) => sum + flat, 0);
+    const drawnTotal = nodes.reduce((sum, { flat }) => sum + flat, 0);
     const labels = [
       ...(binary === "" ? [] : [`File: ${binary}`]),
       ...(buildId === "" ? [] : [`Build ID: ${buildId}`]),
       ...(sampleType === "" ? [] : [`Type: ${sampleType}`]),
       ...(timeMs === 0 ? [] : [`Time: ${timeText(timeMs)}`]),
-      `Showing nodes accounting for ${this.#value(shown)}, ${percentText(shown, total)} of ${this.#value(total)} total`,
+      `Showing nodes accounting for ${this.#value(drawnTotal)}, ${percentText(drawnTotal, total)} of ${this.#value(total)} total`,
       ...(maxNodes < nodeCount ? [`Showing top ${maxNodes} nodes out of ${nodeCount}`] : []),
       "\nSee https://git.io/JfYMW for how to read the graph",
     ];

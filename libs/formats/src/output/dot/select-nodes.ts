@@ -11,16 +11,16 @@ export interface DrawnGraph extends CallGraph {
 
 /**
  * Builds the call graph, trims it to the `maxNodes` highest-ranked nodes and removes redundant
- * edges. The nodes are returned in the order defined by {@link byInterest}.
+ * edges. The nodes are returned in the order defined by {@link byEntropyScore}.
  */
 export function selectGraph(profile: Profile, maxNodes: number): DrawnGraph {
   const whole = buildCallGraph(profile);
-  const ranked = byInterest(whole.nodes);
+  const ranked = byEntropyScore(whole.nodes);
   const kept = ranked.slice(0, maxNodes);
   const isWhole = kept.length === ranked.length;
   const nodes = isWhole
     ? ranked
-    : byInterest(buildCallGraph(profile, new Set(kept.map(({ key }) => key))).nodes);
+    : byEntropyScore(buildCallGraph(profile, new Set(kept.map(({ key }) => key))).nodes);
   removeRedundantEdges(nodes);
   return { nodes, total: whole.total, nodeCount: whole.nodes.length };
 }
@@ -31,14 +31,14 @@ export function selectGraph(profile: Profile, maxNodes: number): DrawnGraph {
  * node that only passes calls from one caller to one callee scores low, however large its
  * cumulative value is.
  */
-function byInterest(nodes: readonly CallNode[]): CallNode[] {
-  const scored = nodes.map((node) => ({ node, score: interest(node) }));
+function byEntropyScore(nodes: readonly CallNode[]): CallNode[] {
+  const scored = nodes.map((node) => ({ node, score: entropyScore(node) }));
   return scored
     .sort((a, b) => b.score - a.score || compareBytes(a.node.key, b.node.key))
     .map(({ node }) => node);
 }
 
-function interest({ callers, callees, flat, cumulative }: CallNode): number {
+function entropyScore({ callers, callees, flat, cumulative }: CallNode): number {
   const spread = branching([...callers.values()], 0) + branching([...callees.values()], flat);
   return Math.trunc(spread * cumulative) + flat;
 }

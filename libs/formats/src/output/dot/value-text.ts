@@ -1,13 +1,13 @@
 /** A unit in which values are displayed, along with the conversion factors from other units. */
 interface Scale {
-  readonly shown: string;
+  readonly suffix: string;
   readonly factors: ReadonlyMap<string, number>;
 }
 
 const KIB = 1024;
 
 const BYTES: Scale = {
-  shown: "B",
+  suffix: "B",
   factors: new Map([
     ...["b", "byte"].map((unit) => [unit, 1] as const),
     ...["kb", "kbyte", "kilobyte"].map((unit) => [unit, KIB] as const),
@@ -19,7 +19,7 @@ const BYTES: Scale = {
 };
 
 const SECONDS: Scale = {
-  shown: "s",
+  suffix: "s",
   factors: new Map([
     ...["ns", "nanosecond"].map((unit) => [unit, 1e-9] as const),
     ...["us", "μs", "microsecond"].map((unit) => [unit, 1e-6] as const),
@@ -35,9 +35,9 @@ const SECONDS: Scale = {
  */
 export function valueText(value: number, unit: string): string {
   const scale = [BYTES, SECONDS].find(({ factors }) => factors.has(singular(unit)));
-  const shown = value * (scale?.factors.get(singular(unit)) ?? 1);
-  const text = shown.toFixed(2).replace(/\.00$/u, "");
-  return text === "0" ? "0" : text + (scale?.shown ?? "");
+  const scaled = value * (scale?.factors.get(singular(unit)) ?? 1);
+  const text = scaled.toFixed(2).replace(/\.00$/u, "");
+  return text === "0" ? "0" : text + (scale?.suffix ?? "");
 }
 
 function singular(unit: string): string {

@@ -13,8 +13,8 @@ import { CONFIGURED_TYPES, Settings } from "./settings.ts";
 import { stackDecoder } from "./stack-traces.ts";
 import { Struct } from "./struct.ts";
 
-/** The number of fields (slots) in the buffer for events of one type. It fits in the L1 cache. */
-const BATCH_SLOTS = 1024;
+/** The number of fields (columns) in the buffer for events of one type. It fits in the L1 cache. */
+const BATCH_VALUES = 1024;
 
 /** The state that all chunks of a recording share. */
 export interface RecordingContext {
@@ -60,7 +60,7 @@ export class ChunkEvents {
     this.#scan((type) => {
       this.typeNames.add(type.name);
       if (type.name === THREAD_START || type.name === ALLOCATION_SAMPLE) {
-        const event = new Struct(type, BATCH_SLOTS);
+        const event = new Struct(type, BATCH_VALUES);
         const observer =
           type.name === THREAD_START
             ? firstAllocations.startObserver(event)
@@ -71,7 +71,7 @@ export class ChunkEvents {
       if (type.name !== "jdk.ActiveSetting") return undefined;
       const settings = (found ??= new Settings());
       const event = new Struct(type);
-      const id = event.slot("id");
+      const id = event.column("id");
       const name = this.#pools.textGetter(event, "name", AS_STRING);
       const value = this.#pools.textGetter(event, "value", AS_STRING);
       // The buffer has a single row, so that settings are applied in the order of their events.
@@ -92,7 +92,7 @@ export class ChunkEvents {
     this.#scan((type) => {
       const rules = rulesFor(type.name, settings, this.#recording.statedIntervalNanos);
       if (rules.length === 0) return undefined;
-      const event = new Struct(type, BATCH_SLOTS);
+      const event = new Struct(type, BATCH_VALUES);
       const consumers = rules.map(
         (rule) =>
           new SampleCollector(event, rule, {
@@ -112,8 +112,8 @@ export class ChunkEvents {
   }
 
   #lossCounter(event: Struct): Handler {
-    const slot = event.slot("lostSamples");
-    return { event, consumers: [{ consume: () => void (this.lostSampleCount += event.long(slot)) }] };
+    const column = event.column("lostSamples");
+    return { event, consumers: [{ consume: () => void (this.lostSampleCount += event.long(column)) }] };
   }
 
   #scan(handlerOf: (type: JfrType) => Handler | undefined): void {
@@ -128,7 +128,7 @@ export class ChunkEvents {
   }
 
   #stackLookup(event: Struct, { tree }: ChunkProfiles): StackLookup {
-    const field = event.fields[event.slot("stackTrace")];
+    const field = event.fields[event.column("stackTrace")];
     if (field === undefined || !field.isConstant) return () => NO_STACK;
     const context = {
       pools: this.#pools,

@@ -87,17 +87,17 @@ export class ConstantPools {
    * @param decoderOf - creates the decoder for the field's type.
    */
   getter<T>(struct: Struct, name: string, missing: T, decoderOf: (type: JfrType) => Decode<T>): Getter<T> {
-    const slot = struct.slot(name);
-    const field = struct.fields[slot];
+    const column = struct.column(name);
+    const field = struct.fields[column];
     if (field === undefined || field.isArray || field.type.widthBytes > 0) return () => missing;
     const decode = decoderOf(field.type);
     if (field.isConstant) {
       const lookUp = this.lookup(field.type, missing, decode);
-      return (row) => lookUp(struct.low[row + slot]!, struct.high[row + slot]!);
+      return (row) => lookUp(struct.low[row + column]!, struct.high[row + column]!);
     }
     const reader = new ChunkReader(this.#chunk);
     return (row) => {
-      reader.position = struct.low[row + slot]!;
+      reader.position = struct.low[row + column]!;
       return decode(reader);
     };
   }

@@ -52,7 +52,7 @@ export class EventLabels {
     let setOf = this.#agentGetter(event);
     if (this.#maxLabels <= 0) return setOf;
     for (const { fields, getter, add } of this.#sources) {
-      const field = fields.find((name) => event.slot(name) < event.fields.length);
+      const field = fields.find((name) => event.column(name) < event.fields.length);
       if (field === undefined) continue;
       const valueOf = getter(event, field, pools);
       setOf = extendedByField(event, field, setOf, (set, row) => add(set, valueOf(row)));
@@ -78,14 +78,14 @@ export class EventLabels {
   }
 
   #agentGetter(event: Struct): Getter<number> | undefined {
-    const slots = FIELDS.map((name) => event.slot(name));
-    const present = slots.filter((slot) => slot < event.fields.length);
+    const columns = FIELDS.map((name) => event.column(name));
+    const present = columns.filter((column) => column < event.fields.length);
     if (present.length === 0) return undefined;
     return (row) => {
       if (areZero(event, row, present)) return 0;
       let key = 0;
-      for (const slot of slots)
-        key = this.#extend(this.#extend(key, event.high[row + slot]!), event.low[row + slot]!);
+      for (const column of columns)
+        key = this.#extend(this.#extend(key, event.high[row + column]!), event.low[row + column]!);
       return this.#setOfKey.get(key) ?? this.#add(key, event, row);
     };
   }
@@ -96,10 +96,10 @@ export class EventLabels {
 
   #add(key: number, event: Struct, row: number): number {
     const text = (id: number): string => this.#agent.strings.get(id) ?? "";
-    const context = this.#agent.contexts.get(event.long(row + event.slot("contextId"))) ?? [];
+    const context = this.#agent.contexts.get(event.long(row + event.column("contextId"))) ?? [];
     const labels = [
       ...context.map(([name, value]) => ({ name: text(name), value: text(value) })),
-      { name: "span_name", value: text(event.long(row + event.slot("spanName"))) },
+      { name: "span_name", value: text(event.long(row + event.column("spanName"))) },
       { name: "span_id", value: hexId(event, row, ["spanId"]) },
       { name: "trace_id", value: hexId(event, row, ["traceIdHi", "traceIdLo"]) },
     ].filter(({ name, value }) => name !== "" && value !== "");
@@ -119,27 +119,27 @@ function extendedByField(
   setOf: Getter<number> | undefined,
   extend: (set: number, row: number) => number,
 ): Getter<number> {
-  const slot = event.slot(field);
+  const column = event.column(field);
   let currentRow = 0;
   const recent = new RecentIds(CACHED_IDS, (_low, _high, set) => extend(set, currentRow));
   return (row) => {
     currentRow = row;
-    return recent.get(event.low[row + slot]!, event.high[row + slot]!, setOf?.(row) ?? 0);
+    return recent.get(event.low[row + column]!, event.high[row + column]!, setOf?.(row) ?? 0);
   };
 }
 
-function areZero({ low, high }: Struct, row: number, slots: readonly number[]): boolean {
+function areZero({ low, high }: Struct, row: number, columns: readonly number[]): boolean {
   let bits = 0;
-  for (let index = 0; index < slots.length; index++)
-    bits |= low[row + slots[index]!]! | high[row + slots[index]!]!;
+  for (let index = 0; index < columns.length; index++)
+    bits |= low[row + columns[index]!]! | high[row + columns[index]!]!;
   return bits === 0;
 }
 
 /** Formats 64-bit fields as one hexadecimal ID. Returns an empty string if they are all 0. */
 function hexId(event: Struct, row: number, names: readonly string[]): string {
   const words = names
-    .map((name) => row + event.slot(name))
-    .flatMap((slot) => [event.high[slot]!, event.low[slot]!]);
+    .map((name) => row + event.column(name))
+    .flatMap((column) => [event.high[column]!, event.low[column]!]);
   if (words.every((word) => word === 0)) return "";
   return words.map((word) => (word >>> 0).toString(16).padStart(8, "0")).join("");
 }

@@ -49,13 +49,13 @@ export class FirstAllocations {
 
   /** Returns the consumer of `jdk.ThreadStart` events for the first pass. */
   startObserver(event: Struct): Consumer {
-    const thread = event.slot("thread");
+    const thread = event.column("thread");
     return forEachRow(event, (row) => this.#know(event.long(row + thread)));
   }
 
   /** Returns the consumer of allocation samples for the first pass. */
   sampleObserver(event: Struct): Consumer {
-    const { thread, time, weight } = slotsOf(event);
+    const { thread, time, weight } = columnsOf(event);
     return forEachRow(event, (row) =>
       this.#observe(event.long(row + thread), event.long(row + time), event.long(row + weight)),
     );
@@ -63,7 +63,7 @@ export class FirstAllocations {
 
   /** Returns a consumer for the second pass, which sets the inflated weights to 0 in place. */
   remover(event: Struct): Consumer {
-    const { thread, time, weight } = slotsOf(event);
+    const { thread, time, weight } = columnsOf(event);
     const inflated = new Map([...this.#weights].filter((entry) => this.#isInflated(...entry)));
     return forEachRow(event, (row) => {
       const id = event.long(row + thread);
@@ -108,8 +108,12 @@ export class FirstAllocations {
   }
 }
 
-function slotsOf(event: Struct): Record<"thread" | "time" | "weight", number> {
-  return { thread: event.slot("eventThread"), time: event.slot("startTime"), weight: event.slot("weight") };
+function columnsOf(event: Struct): Record<"thread" | "time" | "weight", number> {
+  return {
+    thread: event.column("eventThread"),
+    time: event.column("startTime"),
+    weight: event.column("weight"),
+  };
 }
 
 function forEachRow({ width }: Struct, visit: (row: number) => void): Consumer {

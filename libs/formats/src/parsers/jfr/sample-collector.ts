@@ -35,9 +35,11 @@ export interface SampleContext {
   readonly labelSet: Getter<number> | undefined;
 }
 
-/** A numeric field that contributes to a sample's value. `slot` is its index in the event's row. */
+/**
+ * A numeric field that contributes to a sample's value. `column` is its index in the event's row.
+ */
 interface Factor {
-  readonly slot: number;
+  readonly column: number;
   readonly isFloat: boolean;
   /** For a duration, the number of its units in a nanosecond. Otherwise 1. */
   readonly divisor: number;
@@ -50,8 +52,8 @@ export class SampleCollector {
   /** The same memory as the low halves of the event's fields, read as floats. */
   readonly #floats: Float32Array;
   readonly #context: SampleContext;
-  readonly #stackSlot: number;
-  readonly #timeSlot: number;
+  readonly #stackColumn: number;
+  readonly #timeColumn: number;
   readonly #lastSlice: number;
   readonly #scale: number;
   readonly #intervalBytes: number | undefined;
@@ -71,8 +73,8 @@ export class SampleCollector {
     this.#event = event;
     this.#floats = new Float32Array(event.low.buffer);
     this.#context = context;
-    this.#stackSlot = event.slot("stackTrace");
-    this.#timeSlot = event.slot("startTime");
+    this.#stackColumn = event.column("stackTrace");
+    this.#timeColumn = event.column("startTime");
     this.#lastSlice = rule.isSnapshot === true ? 0 : slices.count - 1;
     this.#scale = rule.intervalNanos ?? 1;
     this.#intervalBytes = rule.intervalBytes;
@@ -108,8 +110,8 @@ export class SampleCollector {
     const { count: sliceCount, originTicks, slicesPerTick } = slices;
     const recent = this.#recent;
     const sampleOf = this.#sampleOf;
-    const time = this.#timeSlot;
-    const stack = this.#stackSlot;
+    const time = this.#timeColumn;
+    const stack = this.#stackColumn;
     const lastSlice = this.#lastSlice;
     for (let row = 0, index = 0; row < end; row += width, index++) {
       let sample = NO_STACK;
@@ -124,11 +126,11 @@ export class SampleCollector {
     }
   }
 
-  #multiplyBy({ slot, isFloat, divisor }: Factor, count: number): void {
+  #multiplyBy({ column, isFloat, divisor }: Factor, count: number): void {
     const { low, high, width } = this.#event;
     const floats = this.#floats;
     const values = this.#values;
-    for (let index = 0, at = slot; index < count; index++, at += width) {
+    for (let index = 0, at = column; index < count; index++, at += width) {
       const value = isFloat ? floats[at]! : joinHalves(low[at]!, high[at]!);
       values[index]! *= isFloat || divisor === 1 ? value : Math.floor(value / divisor);
     }
@@ -141,7 +143,7 @@ export class SampleCollector {
   #scaleToInterval(intervalBytes: number, count: number): void {
     const { low, high, width } = this.#event;
     const values = this.#values;
-    for (let index = 0, at = this.#event.slot("allocationSize"); index < count; index++, at += width) {
+    for (let index = 0, at = this.#event.column("allocationSize"); index < count; index++, at += width) {
       const size = joinHalves(low[at]!, high[at]!);
       if (size > 0 && size < intervalBytes) values[index] = (values[index]! * intervalBytes) / size;
     }
@@ -161,9 +163,9 @@ export class SampleCollector {
 }
 
 function factorOf(event: Struct, name: string, { ticksPerNano }: Chunk): Factor | undefined {
-  const slot = event.slot(name);
-  const field = event.fields[slot];
+  const column = event.column(name);
+  const field = event.fields[column];
   if (field === undefined && OPTIONAL_FIELDS.has(name)) return undefined;
   const unit = field?.timespanUnit ?? (name === "duration" ? "TICKS" : "NANOSECONDS");
-  return { slot, isFloat: field?.type.name === "float", divisor: UNITS_PER_NANO.get(unit) ?? ticksPerNano };
+  return { column, isFloat: field?.type.name === "float", divisor: UNITS_PER_NANO.get(unit) ?? ticksPerNano };
 }

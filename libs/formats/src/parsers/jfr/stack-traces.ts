@@ -32,11 +32,11 @@ export function stackDecoder(type: JfrType, context: StackContext): (reader: Chu
     return () => ROOT;
   const head = new Struct({ ...type, fields: type.fields.slice(0, framesAt) });
   const frames = new FrameReader(field.type, context);
-  const truncatedSlot = head.slot("truncated");
+  const truncatedColumn = head.column("truncated");
   const { tree, onTruncated } = context;
   return (reader) => {
     head.read(reader);
-    if (head.low[truncatedSlot] === 0) return frames.readStack(reader, ROOT);
+    if (head.low[truncatedColumn] === 0) return frames.readStack(reader, ROOT);
     onTruncated();
     return frames.readStack(reader, tree.child(ROOT, tree.frame(tree.strings.internString(TRUNCATED_FRAME))));
   };
@@ -47,9 +47,9 @@ class FrameReader {
   readonly #tree: ParsedCallTree;
   readonly #frame: Struct;
   readonly #hasOnlyIntegers: boolean;
-  /** A slot is the index of a field within a frame. */
-  readonly #methodSlot: number;
-  readonly #lineSlot: number;
+  /** A column is the index of a field within a frame. */
+  readonly #methodColumn: number;
+  readonly #lineColumn: number;
   /** Maps the two halves of a method's ID and a line number to a frame of the call tree. */
   readonly #known: RecentIds;
   /** The fields of all frames in the current stack, one frame after another. */
@@ -63,11 +63,11 @@ class FrameReader {
     this.#tree = tree;
     this.#frame = frame;
     this.#hasOnlyIntegers = type.hasOnlyIntegers;
-    this.#methodSlot = frame.slot("method");
-    this.#lineSlot = frame.slot("lineNumber");
+    this.#methodColumn = frame.column("method");
+    this.#lineColumn = frame.column("lineNumber");
     this.#known = new RecentIds(chunkBytes / BYTES_PER_DISTINCT_FRAME, (low, high, line) => {
-      frame.low[this.#methodSlot] = low;
-      frame.high[this.#methodSlot] = high;
+      frame.low[this.#methodColumn] = low;
+      frame.high[this.#methodColumn] = high;
       const name = nameOf(0);
       return name === NO_NAME ? NO_FRAME : tree.frame(name, 0, line >>> 0);
     });
@@ -76,16 +76,16 @@ class FrameReader {
   /** Returns the node for the list of frames at the reader's position, below `root`. */
   readStack(reader: ChunkReader, root: number): number {
     const width = this.#frame.fields.length;
-    const slotCount = reader.count() * width;
-    if (slotCount > MAX_TABLE_ENTRIES) throw tooMany("frame fields in one stack");
-    this.#readFields(reader, slotCount);
+    const valueCount = reader.count() * width;
+    if (valueCount > MAX_TABLE_ENTRIES) throw tooMany("frame fields in one stack");
+    this.#readFields(reader, valueCount);
     const lows = this.#lows;
     const highs = this.#highs;
-    const method = this.#methodSlot;
-    const line = this.#lineSlot;
+    const method = this.#methodColumn;
+    const line = this.#lineColumn;
     let node = root;
     // The recording lists the leaf first.
-    for (let at = slotCount - width; at >= 0; at -= width) {
+    for (let at = valueCount - width; at >= 0; at -= width) {
       const frame = this.#known.get(
         lows[at + method]!,
         highs[at + method]!,
@@ -96,15 +96,15 @@ class FrameReader {
     return node;
   }
 
-  #readFields(reader: ChunkReader, slotCount: number): void {
-    if (slotCount >= this.#lows.length) {
-      this.#lows = grown(this.#lows, slotCount + 1);
-      this.#highs = grown(this.#highs, slotCount + 1);
+  #readFields(reader: ChunkReader, valueCount: number): void {
+    if (valueCount >= this.#lows.length) {
+      this.#lows = grown(this.#lows, valueCount + 1);
+      this.#highs = grown(this.#highs, valueCount + 1);
     }
     if (this.#hasOnlyIntegers && reader.isCompressed)
-      return reader.compressedIntegers(0, slotCount, this.#lows, this.#highs);
+      return reader.compressedIntegers(0, valueCount, this.#lows, this.#highs);
     const frame = this.#frame;
-    for (let at = 0; at < slotCount; at += frame.fields.length) {
+    for (let at = 0; at < valueCount; at += frame.fields.length) {
       frame.read(reader);
       this.#lows.set(frame.low, at);
       this.#highs.set(frame.high, at);

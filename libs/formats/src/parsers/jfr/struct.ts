@@ -4,48 +4,48 @@ import { Encoding, integerWidth, type Field, type JfrType } from "./metadata.ts"
 const MAX_NESTING = 8;
 
 /**
- * A reusable buffer for the fields of events or constants of one type. Each field has a slot that
+ * A reusable buffer for the fields of events or constants of one type. Each field has a column that
  * holds its value if it is a number or constant ID, and its offset in the chunk otherwise.
  *
  * The buffer may have several rows, one per event. A row is identified by the index of its first
- * slot, so a field's value is at index `row + slot`.
+ * value, so a field's value is at index `row + column`.
  */
 export class Struct {
   readonly fields: readonly Field[];
-  /** The number of slots in a row. */
+  /** The number of columns in a row. */
   readonly width: number;
   readonly low: Int32Array;
   readonly high: Int32Array;
-  /** The slots of the fields that are not single integers. */
-  readonly #otherSlots: number[] = [];
+  /** The columns of the fields that are not single integers. */
+  readonly #otherColumns: number[] = [];
 
-  /** Creates a buffer with as many rows as fit in `maxSlots`, but at least one. */
-  constructor(type: JfrType, maxSlots = 0) {
+  /** Creates a buffer with as many rows as fit in `maxValues`, but at least one. */
+  constructor(type: JfrType, maxValues = 0) {
     this.fields = type.fields;
     this.width = this.fields.length + 1;
-    this.low = new Int32Array(Math.max(this.width, maxSlots - (maxSlots % this.width)));
+    this.low = new Int32Array(Math.max(this.width, maxValues - (maxValues % this.width)));
     this.high = new Int32Array(this.low.length);
-    for (const [slot, field] of this.fields.entries())
-      if (integerWidth(field) === 0) this.#otherSlots.push(slot);
+    for (const [column, field] of this.fields.entries())
+      if (integerWidth(field) === 0) this.#otherColumns.push(column);
   }
 
-  /** Returns a field's slot. Missing fields share an extra slot whose value is always 0. */
-  slot(name: string): number {
+  /** Returns a field's column. Missing fields share an extra column whose value is always 0. */
+  column(name: string): number {
     const index = this.fields.findIndex((field) => field.name === name);
     return index < 0 ? this.fields.length : index;
   }
 
   /** Fills a row with the struct at the reader's position. */
   read(reader: ChunkReader, row = 0): void {
-    const others = this.#otherSlots;
+    const others = this.#otherColumns;
     let start = 0;
     for (let index = 0; index < others.length; index++) {
-      const slot = others[index]!;
-      this.#readIntegers(reader, row, start, slot);
-      readOther(reader, this.fields[slot]!);
-      this.low[row + slot] = reader.low;
-      this.high[row + slot] = reader.high;
-      start = slot + 1;
+      const column = others[index]!;
+      this.#readIntegers(reader, row, start, column);
+      readOther(reader, this.fields[column]!);
+      this.low[row + column] = reader.low;
+      this.high[row + column] = reader.high;
+      start = column + 1;
     }
     this.#readIntegers(reader, row, start, this.width - 1);
   }
@@ -56,10 +56,10 @@ export class Struct {
 
   #readIntegers(reader: ChunkReader, row: number, start: number, end: number): void {
     if (reader.isCompressed) return reader.compressedIntegers(row + start, row + end, this.low, this.high);
-    for (let slot = start; slot < end; slot++) {
-      reader.fixed(integerWidth(this.fields[slot]!));
-      this.low[row + slot] = reader.low;
-      this.high[row + slot] = reader.high;
+    for (let column = start; column < end; column++) {
+      reader.fixed(integerWidth(this.fields[column]!));
+      this.low[row + column] = reader.low;
+      this.high[row + column] = reader.high;
     }
   }
 }

@@ -55,7 +55,7 @@ function threadGetter(event: Struct, field: string, pools: ConstantPools): Gette
     const thread = new Struct(type);
     const javaName = pools.textGetter(thread, "javaName", THREAD_FORM);
     const osName = pools.textGetter(thread, "osName", THREAD_FORM);
-    const virtual = thread.slot("virtual");
+    const virtual = thread.column("virtual");
     return (reader) => {
       thread.read(reader);
       return javaName(0) || (thread.low[virtual] === 0 ? osName(0) : VIRTUAL_THREAD);

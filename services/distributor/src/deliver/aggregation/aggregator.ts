@@ -19,26 +19,26 @@ export interface AggregatorDeps {
 }
 
 /**
- * A set of batches that are held until the aggregation period ends, and are then summed into a
+ * A set of batches that are buffered until the aggregation period ends, and are then summed into a
  * single batch.
  */
-interface HeldBatches {
+interface BufferedBatches {
   readonly batches: KeyedBatch[];
   readonly outcome: PromiseWithResolvers<StoreOutcome>;
   sizeBytes: number;
 }
 
 /**
- * The maximum total size of the batches held back for aggregation, across all tenants. Once this
+ * The maximum total size of the batches buffered for aggregation, across all tenants. Once this
  * limit is reached, further profiles are sent without aggregation.
  */
-const MAX_HELD_BYTES = 64 * 2 ** 20;
+const MAX_BUFFERED_BYTES = 64 * 2 ** 20;
 
 /**
  * Sums the batches of frequently pushed series, and sends the sums to the segment writers. When two
- * batches for the same series arrive within one aggregation period, we start holding that series'
- * batches. One period later, we send the sum of the held batches. Batches that are not held are
- * sent immediately.
+ * batches for the same series arrive within one aggregation period, we start buffering that series'
+ * batches. One period later, we send the sum of the buffered batches. Batches that are not buffered
+ * are sent immediately.
  *
  * Either way, the client gets its response only once its profiles are stored, unless the tenant has
  * `async_ingest` enabled.
@@ -47,9 +47,9 @@ export class Aggregator implements AsyncDisposable {
   readonly #deps: AggregatorDeps;
   readonly #frequency = new SeriesFrequency();
   readonly #recent = new RecentProfiles();
-  readonly #held = new Map<string, HeldBatches>();
+  readonly #buffered = new Map<string, BufferedBatches>();
   readonly #tasks: TaskGroup;
-  #heldBytes = 0;
+  #bufferedBytes = 0;
 
   constructor(deps: AggregatorDeps) {
     this.#deps = deps;
@@ -57,12 +57,12 @@ export class Aggregator implements AsyncDisposable {
   }
 
   /**
-   * Handles the batches of a push. Each batch is either sent immediately or held for aggregation.
-   * The returned promise never rejects.
+   * Handles the batches of a push. Each batch is either sent immediately or buffered for
+   * aggregation. The returned promise never rejects.
    *
-   * @param signal - aborts the immediate sends. It has no effect on held batches.
-   * @returns the outcome of each batch, in order. For a held batch, the entry is a promise of its
-   *   outcome.
+   * @param signal - aborts the immediate sends. It has no effect on buffered batches.
+   * @returns the outcome of each batch, in order. For a buffered batch, the entry is a promise of
+   *   its outcome.
    */
   async send(
     tenant: string,
@@ -80,10 +80,10 @@ export class Aggregator implements AsyncDisposable {
         continue;
       }
       const isFrequent = this.#frequency.isFrequent(batch.key, nowMs, limits.aggregationPeriodMs);
-      const held = isFrequent && previous !== "retry" ? this.#hold(tenant, batch, limits) : undefined;
-      if (held) {
-        outcomes[index] = held;
-        this.#recent.add(batch.id, { type: "aggregated", outcome: held });
+      const buffered = isFrequent && previous !== "retry" ? this.#buffer(tenant, batch, limits) : undefined;
+      if (buffered) {
+        outcomes[index] = buffered;
+        this.#recent.add(batch.id, { type: "aggregated", outcome: buffered });
         continue;
       }
       const outcome = Promise.withResolvers<StoreOutcome>();
@@ -100,37 +100,37 @@ export class Aggregator implements AsyncDisposable {
     return outcomes.map((outcome) => (outcome instanceof Promise ? undefined : outcome));
   }
 
-  /** Sends all held batches now and waits until they are stored. */
+  /** Sends all buffered batches now and waits until they are stored. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#tasks.stop();
   }
 
   /**
-   * Holds a batch for aggregation and returns a promise of its outcome. Returns undefined without
-   * holding the batch if the total held would exceed `MAX_HELD_BYTES`.
+   * Buffers a batch for aggregation and returns a promise of its outcome. Returns undefined without
+   * buffering the batch if the total buffered would exceed `MAX_BUFFERED_BYTES`.
    */
-  #hold(tenant: string, batch: KeyedBatch, limits: TenantLimits): Promise<StoreOutcome> | undefined {
+  #buffer(tenant: string, batch: KeyedBatch, limits: TenantLimits): Promise<StoreOutcome> | undefined {
     const sizeBytes = batch.columns.length;
-    if (this.#heldBytes + sizeBytes > scaledLimit(MAX_HELD_BYTES)) return undefined;
-    this.#heldBytes += sizeBytes;
-    const held = this.#held.get(batch.key) ?? this.#startHolding(tenant, batch.key, limits);
-    held.batches.push(batch);
-    held.sizeBytes += sizeBytes;
-    return held.outcome.promise;
+    if (this.#bufferedBytes + sizeBytes > scaledLimit(MAX_BUFFERED_BYTES)) return undefined;
+    this.#bufferedBytes += sizeBytes;
+    const buffered = this.#buffered.get(batch.key) ?? this.#startBuffering(tenant, batch.key, limits);
+    buffered.batches.push(batch);
+    buffered.sizeBytes += sizeBytes;
+    return buffered.outcome.promise;
   }
 
-  #startHolding(tenant: string, key: string, limits: TenantLimits): HeldBatches {
-    const held: HeldBatches = { batches: [], outcome: Promise.withResolvers(), sizeBytes: 0 };
-    this.#held.set(key, held);
+  #startBuffering(tenant: string, key: string, limits: TenantLimits): BufferedBatches {
+    const buffered: BufferedBatches = { batches: [], outcome: Promise.withResolvers(), sizeBytes: 0 };
+    this.#buffered.set(key, buffered);
     this.#tasks.spawn("aggregate", async (stop) => {
       await this.#waitForPeriod(limits.aggregationPeriodMs, stop);
-      this.#held.delete(key);
-      const outcome = await this.#sendSum(tenant, held.batches, limits);
-      this.#heldBytes -= held.sizeBytes;
-      held.outcome.resolve(outcome);
-      if (outcome) this.#reportFailure(tenant, held.batches.length, limits, outcome);
+      this.#buffered.delete(key);
+      const outcome = await this.#sendSum(tenant, buffered.batches, limits);
+      this.#bufferedBytes -= buffered.sizeBytes;
+      buffered.outcome.resolve(outcome);
+      if (outcome) this.#reportFailure(tenant, buffered.batches.length, limits, outcome);
     });
-    return held;
+    return buffered;
   }
 
   /** Waits until the aggregation period has elapsed, or until the process starts shutting down. */
@@ -143,8 +143,8 @@ export class Aggregator implements AsyncDisposable {
   }
 
   /**
-   * Sums the held batches and sends the result. The timeout starts now, so it does not include the
-   * time that the batches spent waiting.
+   * Sums the buffered batches and sends the result. The timeout starts now, so it does not include
+   * the time that the batches spent waiting.
    */
   async #sendSum(
     tenant: string,

@@ -17,11 +17,11 @@ const evaluate = (rules: Partial<MeteringRules>, draw = 0.5) =>
 
 describe("MeteringEvaluator", () => {
   it("keeps all profiles if there are no groups", () => {
-    expect(evaluate({})).toEqual({ fate: "keep", groups: [], throttledBy: [] });
+    expect(evaluate({})).toEqual({ action: "keep", groups: [], throttledBy: [] });
   });
 
   it("returns the groups with labels filled in", () => {
-    expect(evaluate({ groups })).toMatchObject({ fate: "keep", groups: ["web", "n/shop"] });
+    expect(evaluate({ groups })).toMatchObject({ action: "keep", groups: ["web", "n/shop"] });
   });
 
   it.each([
@@ -48,7 +48,7 @@ describe("MeteringEvaluator", () => {
     { name: "in no sampled group", draw: 0.99, rules: { probabilities: { db: 0 } }, want: "keep" },
   ])("samples profiles: $name", ({ draw, rules, want }) => {
     const sampled = { groups, probabilities: { web: 0.25 }, ...rules };
-    expect(evaluate(sampled, draw).fate).toBe(want);
+    expect(evaluate(sampled, draw).action).toBe(want);
   });
 
   it.each([
@@ -66,12 +66,12 @@ describe("MeteringEvaluator", () => {
     },
     { name: "none if other groups are throttled", throttled: ["n/bank", "db"], want: [] },
   ])("returns the groups above their quota: $name", ({ throttled, want }) => {
-    expect(evaluate({ groups, throttled })).toMatchObject({ fate: "keep", throttledBy: want });
+    expect(evaluate({ groups, throttled })).toMatchObject({ action: "keep", throttledBy: want });
   });
 
   it("rejects profiles of an exhausted group, whether they are in the sample or not", () => {
     const rules = { groups, throttled: ["web"], exhausted: ["web"], probabilities: { web: 0 } };
-    expect(evaluate(rules, 0)).toMatchObject({ fate: "reject", throttledBy: ["web"] });
+    expect(evaluate(rules, 0)).toMatchObject({ action: "reject", throttledBy: ["web"] });
   });
 });
 

@@ -37,12 +37,12 @@ export interface MeteringRules {
  */
 const SAMPLED_LABEL: Readonly<Record<string, string>> = { __sampled__: "true" };
 
-export interface MeteringVerdict {
+export interface MeteringDecision {
   /**
    * Determines what happens to the profile: `strip` keeps only its totals, `drop` discards it
    * silently, `reject` returns an error to the client.
    */
-  readonly fate: "keep" | "strip" | "drop" | "reject";
+  readonly action: "keep" | "strip" | "drop" | "reject";
   /** The names of the usage groups that the series belongs to, with any placeholders filled in. */
   readonly groups: readonly string[];
   /**
@@ -53,12 +53,14 @@ export interface MeteringVerdict {
 }
 
 /** Decides what happens to a profile with these labels. */
-export type SeriesEvaluator = (labels: readonly Label[]) => MeteringVerdict;
+export type SeriesEvaluator = (labels: readonly Label[]) => MeteringDecision;
 
-/** Returns the labels with which a profile is stored after a verdict, or undefined if it is not. */
-export function labelsToStore(labels: Labels, verdict: MeteringVerdict | undefined): Labels | undefined {
-  if (verdict === undefined || verdict.fate === "keep") return labels;
-  return verdict.fate === "strip" ? withLabels(labels, SAMPLED_LABEL) : undefined;
+/**
+ * Returns the labels with which a profile is stored after a decision, or undefined if it is not.
+ */
+export function labelsToStore(labels: Labels, decision: MeteringDecision | undefined): Labels | undefined {
+  if (decision === undefined || decision.action === "keep") return labels;
+  return decision.action === "strip" ? withLabels(labels, SAMPLED_LABEL) : undefined;
 }
 
 /** Returns whether sampling has reduced the profiles of a series to their totals. */
@@ -81,18 +83,18 @@ export class MeteringEvaluator {
    *
    * @param randomUnit - a uniform random number in `[0, 1)`, used for the sampling decision.
    */
-  evaluate(labels: readonly Label[], randomUnit: number): MeteringVerdict {
+  evaluate(labels: readonly Label[], randomUnit: number): MeteringDecision {
     const { throttled, exhausted, keepStripped } = this.#rules;
     const groups = this.#groups.of(labels);
     const throttledBy = groups.flatMap(({ name, configuredName }) => {
       const found = [name, configuredName].find((each) => throttled.includes(each));
       return found === undefined ? [] : [found];
     });
-    const verdict = { groups: groups.map(({ name }) => name), throttledBy };
-    if (throttledBy.some((name) => exhausted.includes(name))) return { ...verdict, fate: "reject" };
+    const decision = { groups: groups.map(({ name }) => name), throttledBy };
+    if (throttledBy.some((name) => exhausted.includes(name))) return { ...decision, action: "reject" };
     const probability = probabilityOf(groups, this.#rules.probabilities);
-    if (randomUnit < probability) return { ...verdict, fate: "keep" };
-    return { ...verdict, fate: keepStripped ? "strip" : "drop" };
+    if (randomUnit < probability) return { ...decision, action: "keep" };
+    return { ...decision, action: keepStripped ? "strip" : "drop" };
   }
 }
 

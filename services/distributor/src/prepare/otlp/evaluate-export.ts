@@ -1,13 +1,13 @@
-import type { PartFate, ProfilePart } from "@hearth/formats/otlp";
+import type { PartAction, ProfilePart } from "@hearth/formats/otlp";
 import { labelValue } from "@hearth/labels";
-import { labelsToStore, type MeteringVerdict, type SeriesEvaluator } from "../metering/evaluate-series.ts";
+import { labelsToStore, type MeteringDecision, type SeriesEvaluator } from "../metering/evaluate-series.ts";
 import type { Relabel } from "../pprof/index.ts";
 import { keepsSampleType } from "../pprof/sample-types.ts";
 import type { ExportTally } from "./export-tally.ts";
 
 /**
- * The verdict of quotas and sampling on a profile in an OTLP export: keep it, strip it to its
- * totals, drop it or reject it. A profile that covers several services gets a separate verdict for
+ * The decision of quotas and sampling on a profile in an OTLP export: keep it, strip it to its
+ * totals, drop it or reject it. A profile that covers several services gets a separate decision for
  * each service.
  */
 export interface EvaluatedProfile {
@@ -16,7 +16,7 @@ export interface EvaluatedProfile {
   /** Value of the label `__name__`. */
   readonly profileName: string;
   readonly sampleCount: number;
-  readonly verdict: MeteringVerdict;
+  readonly decision: MeteringDecision;
 }
 
 /** The tenant's rules that look at a whole profile. Each is undefined if the tenant has none. */
@@ -44,21 +44,21 @@ export class ExportEvaluator {
     return this.#rules.metering !== undefined || this.#rules.sampleType !== undefined;
   }
 
-  evaluate({ index, labels, sampleType, sampleCount }: ProfilePart): PartFate {
-    const verdict = this.#rules.metering?.(labels);
-    if (verdict)
-      this.evaluated.push({ index, profileName: labelValue(labels, "__name__"), sampleCount, verdict });
-    const stored = labelsToStore(labels, verdict);
+  evaluate({ index, labels, sampleType, sampleCount }: ProfilePart): PartAction {
+    const decision = this.#rules.metering?.(labels);
+    if (decision)
+      this.evaluated.push({ index, profileName: labelValue(labels, "__name__"), sampleCount, decision });
+    const stored = labelsToStore(labels, decision);
     if (stored === undefined) {
-      if (verdict?.fate === "reject") this.#tally.addOverQuota(labels);
+      if (decision?.action === "reject") this.#tally.addOverQuota(labels);
       else this.#tally.addDropped(index, labels, "dropped_by_sampling_rules");
       return "skip";
     }
-    if (verdict?.fate === "strip") this.#tally.stripped.add(index);
+    if (decision?.action === "strip") this.#tally.stripped.add(index);
     if (!keepsSampleType(this.#rules.sampleType, stored, sampleType)) {
       this.#tally.addDropped(index, labels, "dropped_by_sample_type_rules");
       return "skip";
     }
-    return verdict?.fate === "strip" ? { totalLabels: stored } : "keep";
+    return decision?.action === "strip" ? { totalLabels: stored } : "keep";
   }
 }

@@ -9,7 +9,7 @@ import { isStripped } from "../metering/evaluate-series.ts";
 import { groupByService } from "../pprof/split-samples.ts";
 import type { PreparedBatch } from "../prepared-batch.ts";
 
-type Fate = Pick<ReportedProfile, "explanation" | "warnings">;
+type Outcome = Pick<ReportedProfile, "explanation" | "warnings">;
 
 /** This text lacks the quota's size and reset time, because only the main thread knows them. */
 const OVER_QUOTA = rejection({
@@ -86,13 +86,13 @@ export class ExportTally {
     });
   }
 
-  #add(ownLabels: Labels, fate: Fate): void {
-    const labels = fate.explanation !== undefined && this.#entries.size >= MAX_ENTRIES ? [] : ownLabels;
-    const key = `${fate.explanation?.reason ?? ""} ${labelValue(labels, "service_name")}`;
+  #add(ownLabels: Labels, action: Outcome): void {
+    const labels = action.explanation !== undefined && this.#entries.size >= MAX_ENTRIES ? [] : ownLabels;
+    const key = `${action.explanation?.reason ?? ""} ${labelValue(labels, "service_name")}`;
     const entry = this.#entries.get(key);
-    if (entry === undefined) return void this.#entries.set(key, { ...fate, labels, profileCount: 1 });
+    if (entry === undefined) return void this.#entries.set(key, { ...action, labels, profileCount: 1 });
     entry.profileCount++;
-    if (fate.warnings?.length && !entry.warnings?.length) this.#entries.set(key, { ...entry, ...fate });
+    if (action.warnings?.length && !entry.warnings?.length) this.#entries.set(key, { ...entry, ...action });
   }
 }
 

@@ -74,7 +74,7 @@ export interface EncodedExport {
   >;
   readonly decompressedSizeBytes: number;
   /**
-   * The verdicts of quotas and sampling on the profiles that were not rejected. The list is empty
+   * The decisions of quotas and sampling on the profiles that were not rejected. The list is empty
    * if the tenant has no usage groups.
    */
   readonly evaluated: readonly EvaluatedProfile[];

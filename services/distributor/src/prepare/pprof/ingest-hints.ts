@@ -145,12 +145,12 @@ export function profileName(
   if (types.includes("wall")) return "wall";
   const displayNames = sampleTypeConfig ? configuredNames(sampleTypeConfig) : DEFAULT_DISPLAY_NAMES;
   const displayName = (type: string): string => displayNames.get(type) ?? type;
-  const shown = types.map(displayName);
-  for (const type of shown) {
+  const names = types.map(displayName);
+  for (const type of names) {
     const known = PROFILE_NAMES.find(({ matches }) => matches(type));
     if (known !== undefined) return known.name;
   }
-  return shown.at(-1) ?? "";
+  return names.at(-1) ?? "";
 }
 
 function configuredNames(

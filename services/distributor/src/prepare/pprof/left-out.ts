@@ -1,11 +1,11 @@
 import { labelValue, type Labels } from "@hearth/labels";
 import type { PprofProfile } from "@hearth/formats/pprof";
-import type { MeteringVerdict } from "../metering/evaluate-series.ts";
+import type { MeteringDecision } from "../metering/evaluate-series.ts";
 import type { PreparedProfile } from "./prepared-profile.ts";
 
 /** Creates an empty result for a profile that sampling has dropped, or a quota has rejected. */
-export function leftOut(
-  metering: MeteringVerdict | undefined,
+export function emptyResult(
+  metering: MeteringDecision | undefined,
   profile: { readonly labels: Labels; readonly pprof: PprofProfile; readonly payload: Uint8Array },
 ): PreparedProfile {
   const counts = {

@@ -13,14 +13,14 @@ import { isPreciseTime, profileIdOf, type ProfileHeader, type TypeAndUnit } from
 import { scaledLimit, releaseBytes } from "@hearth/runtime";
 import { askForMemory } from "@hearth/worker-pool";
 
-import { labelsToStore, type SeriesEvaluator, type MeteringVerdict } from "../metering/evaluate-series.ts";
+import { labelsToStore, type SeriesEvaluator, type MeteringDecision } from "../metering/evaluate-series.ts";
 import { limitWarnings } from "./limit-warnings.ts";
 import { buildServices } from "./build-services.ts";
 import { checkProfileTypes } from "./check-profile-types.ts";
 import { checkTotals } from "./check-totals.ts";
 import { coveredTime, type CoveredTime } from "./covered-time.ts";
 import { applyIngestHints, isDotnet, withProfileName } from "./ingest-hints.ts";
-import { leftOut } from "./left-out.ts";
+import { emptyResult } from "./left-out.ts";
 import { uploadIdOf, type PrepareInput, type Relabel, type Relabeling } from "./prepare-input.ts";
 import type { PrepareOutcome, PreparedProfile } from "./prepared-profile.ts";
 import { profileRejection } from "./profile-rejection.ts";
@@ -71,7 +71,7 @@ export function preparePprof(
   { memory = heap, evaluate, demangle }: PrepareOptions = {},
 ): PrepareOutcome {
   let decompressedSizeBytes = 0;
-  let metering: MeteringVerdict | undefined;
+  let metering: MeteringDecision | undefined;
   let payload = input.body;
   try {
     const labels = initialLabels(input, relabeling.series);
@@ -128,7 +128,7 @@ interface Decompressed {
   readonly payload: Uint8Array;
   readonly memory: Memory;
   readonly demangle: Demangle | undefined;
-  readonly evaluate: (labels: Labels) => MeteringVerdict | undefined;
+  readonly evaluate: (labels: Labels) => MeteringDecision | undefined;
 }
 
 function prepare(
@@ -144,8 +144,8 @@ function prepare(
   const receivedLabels = nameProfile(profile, labels, input);
   const metering = evaluate(receivedLabels);
   const named = labelsToStore(receivedLabels, metering);
-  if (named === undefined) return leftOut(metering, { labels: receivedLabels, pprof, payload });
-  if (metering?.fate === "strip") stripSamples(profile);
+  if (named === undefined) return emptyResult(metering, { labels: receivedLabels, pprof, payload });
+  if (metering?.action === "strip") stripSamples(profile);
   const { timeNanos, durationNanos, ...normalized } = checkAndNormalize(profile, named, input, demangle);
 
   const types = storedTypes(profile, named, relabeling.sampleType);

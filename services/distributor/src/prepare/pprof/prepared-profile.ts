@@ -1,6 +1,6 @@
 import type { Rejection } from "@hearth/errors";
 import type { ProfileColumns } from "@hearth/profile";
-import type { MeteringVerdict } from "../metering/evaluate-series.ts";
+import type { MeteringDecision } from "../metering/evaluate-series.ts";
 
 /** Result of preparing a pushed profile. */
 export type PrepareOutcome = PreparedProfile | RejectedProfile;
@@ -23,7 +23,7 @@ export interface PreparedProfile {
    * The result of applying the tenant's quotas and sampling, or undefined if the tenant has no
    * usage groups (the sets of series to which those apply).
    */
-  readonly metering?: MeteringVerdict | undefined;
+  readonly metering?: MeteringDecision | undefined;
 }
 
 export interface ServiceProfile {
@@ -49,7 +49,7 @@ export interface RejectedProfile extends Rejection {
    * The result of applying the tenant's usage group rules. It is undefined if the tenant has no
    * usage groups, or if the profile was rejected before its labels were known.
    */
-  readonly metering?: MeteringVerdict | undefined;
+  readonly metering?: MeteringDecision | undefined;
 }
 
 /** Statistics collected while preparing a profile, for use in metrics and logs. */

@@ -97,8 +97,8 @@ function labelAndLimit(
   const limit = (all: readonly Labels[]): LimitedSets =>
     limitLabelValues(all, limits.maxSampleLabelValues, weigh);
   if (!relabeling.isBuiltIn) return limit(sets.map((set) => labeler.labelsOf(set)));
-  const taken = new Set(labels.map(({ name }) => name));
-  const limited = limit(sets.map((set) => set.filter(({ name }) => !taken.has(name))));
+  const usedNames = new Set(labels.map(({ name }) => name));
+  const limited = limit(sets.map((set) => set.filter(({ name }) => !usedNames.has(name))));
   return { ...limited, sets: mapDistinct(limited.sets, (set) => labeler.labelsOf(set)) };
 }
 

@@ -50,14 +50,14 @@ export class SampleSummer {
   readonly #samples: SummableSamples;
   #negativeSums = 0;
   /**
-   * Maps each stack trace to its 1-based output slot in the current group, or to 0 if the stack
-   * trace has no slot yet. This table is used only when the profile has no span or trace IDs.
+   * Maps each stack trace to its 1-based output index in the current group, or to 0 if the stack
+   * trace has none yet. This table is used only when the profile has no span or trace IDs.
    */
-  readonly #slotOfStacktrace: Uint32Array;
+  readonly #outputOfStacktrace: Uint32Array;
 
   constructor(samples: SummableSamples) {
     this.#samples = samples;
-    this.#slotOfStacktrace = samples.memory.uint32(samples.stacktraceCount);
+    this.#outputOfStacktrace = samples.memory.uint32(samples.stacktraceCount);
   }
 
   /** The number of sums that came out negative, across all groups processed so far. */
@@ -73,13 +73,13 @@ export class SampleSummer {
   sum(positions: Uint32Array): SummedSamples {
     const { spanId, traceId } = this.#samples;
     const hasSpans = spanId !== undefined || traceId !== undefined;
-    const slots = hasSpans ? this.#slotsBySpan(positions) : this.#slotsByStacktrace(positions);
+    const outputs = hasSpans ? this.#groupBySpan(positions) : this.#groupByStacktrace(positions);
     return {
-      count: slots.first.length,
-      stacktrace: this.#stacktracesOf(slots.first),
-      values: this.#sumValues(positions, slots),
-      spanId: pick(spanId, 8, slots.first),
-      traceId: pick(traceId, 16, slots.first),
+      count: outputs.first.length,
+      stacktrace: this.#stacktracesOf(outputs.first),
+      values: this.#sumValues(positions, outputs),
+      spanId: pick(spanId, 8, outputs.first),
+      traceId: pick(traceId, 16, outputs.first),
     };
   }
 
@@ -89,38 +89,38 @@ export class SampleSummer {
     return stacktraces;
   }
 
-  #slotsByStacktrace(positions: Uint32Array): Slots {
+  #groupByStacktrace(positions: Uint32Array): OutputIndexes {
     const { stacktrace } = this.#samples;
-    const slotOf = this.#samples.memory.uint32(positions.length);
+    const outputOf = this.#samples.memory.uint32(positions.length);
     const first = this.#samples.memory.uint32(positions.length);
     let count = 0;
     for (let index = 0; index < positions.length; index++) {
       const node = stacktrace[positions[index]!]!;
-      if (this.#slotOfStacktrace[node] === 0) {
+      if (this.#outputOfStacktrace[node] === 0) {
         first[count++] = positions[index]!;
-        this.#slotOfStacktrace[node] = count;
+        this.#outputOfStacktrace[node] = count;
       }
-      slotOf[index] = this.#slotOfStacktrace[node]! - 1;
+      outputOf[index] = this.#outputOfStacktrace[node]! - 1;
     }
-    // Clear the slots for the next group.
-    for (let slot = 0; slot < count; slot++) this.#slotOfStacktrace[stacktrace[first[slot]!]!] = 0;
-    return { slotOf, first: first.subarray(0, count) };
+    // Clear the table for the next group.
+    for (let output = 0; output < count; output++) this.#outputOfStacktrace[stacktrace[first[output]!]!] = 0;
+    return { outputOf, first: first.subarray(0, count) };
   }
 
-  #slotsBySpan(positions: Uint32Array): Slots {
-    const slotOf = this.#samples.memory.uint32(positions.length);
+  #groupBySpan(positions: Uint32Array): OutputIndexes {
+    const outputOf = this.#samples.memory.uint32(positions.length);
     const first = this.#samples.memory.uint32(positions.length);
     const table = new SlotTable(positions.length, this.#samples.memory);
     let current = 0;
-    const equalsCurrent = (slot: number): boolean => this.#areEqual(first[slot]!, current);
+    const equalsCurrent = (output: number): boolean => this.#areEqual(first[output]!, current);
     for (let index = 0; index < positions.length; index++) {
       current = positions[index]!;
       const hash = this.#hashOf(current);
       const known = table.find(hash, equalsCurrent);
-      slotOf[index] = known >= 0 ? known : table.add(hash);
-      if (known < 0) first[slotOf[index]!] = current;
+      outputOf[index] = known >= 0 ? known : table.add(hash);
+      if (known < 0) first[outputOf[index]!] = current;
     }
-    return { slotOf, first: first.subarray(0, table.count) };
+    return { outputOf, first: first.subarray(0, table.count) };
   }
 
   #hashOf(position: number): number {
@@ -136,22 +136,23 @@ export class SampleSummer {
     return stacktrace[a] === stacktrace[b] && areEqualAt(spanId, 8, a, b) && areEqualAt(traceId, 16, a, b);
   }
 
-  #sumValues(positions: Uint32Array, slots: Slots): ExactColumn[] {
-    const sums = this.#samples.types.map((type) => this.#sumType(type, positions, slots));
+  #sumValues(positions: Uint32Array, outputs: OutputIndexes): ExactColumn[] {
+    const sums = this.#samples.types.map((type) => this.#sumType(type, positions, outputs));
     const belowZero = sums.flatMap((each) => each.removeNegative());
     this.#negativeSums += belowZero.length;
-    if (this.#samples.isAllOrNothing) for (const slot of belowZero) for (const each of sums) each.clear(slot);
+    if (this.#samples.isAllOrNothing)
+      for (const output of belowZero) for (const each of sums) each.clear(output);
     return sums.map((each) => each.positive);
   }
 
-  #sumType({ columns }: StoredType, positions: Uint32Array, { slotOf, first }: Slots): SignedSums {
+  #sumType({ columns }: StoredType, positions: Uint32Array, { outputOf, first }: OutputIndexes): SignedSums {
     const { sample, value, typeCount, memory } = this.#samples;
     const { low, high } = value;
     const sums = new SignedSums(first.length, memory);
     for (const column of columns) {
       for (let index = 0; index < positions.length; index++) {
         const at = sample[positions[index]!]! * typeCount + column;
-        sums.add(slotOf[index]!, low[at]!, high === undefined ? 0 : high[at]!);
+        sums.add(outputOf[index]!, low[at]!, high === undefined ? 0 : high[at]!);
       }
     }
     return sums;
@@ -159,13 +160,13 @@ export class SampleSummer {
 }
 
 /**
- * An assignment of samples to output slots. Samples with the same stack trace, span ID and trace ID
- * share a slot.
+ * An assignment of samples to the summed samples in the output. Samples with the same stack trace,
+ * span ID and trace ID share an output.
  */
-interface Slots {
-  /** For each sample in the group, the slot that it is summed into. */
-  readonly slotOf: Uint32Array;
-  /** For each slot, the position of the first sample assigned to it. */
+interface OutputIndexes {
+  /** For each sample in the group, the output that it is summed into. */
+  readonly outputOf: Uint32Array;
+  /** For each output, the position of the first sample assigned to it. */
   readonly first: Uint32Array;
 }
 

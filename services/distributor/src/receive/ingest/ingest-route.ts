@@ -7,7 +7,7 @@ import { seriesLabels } from "../../prepare/recording/pushed-recording.ts";
 import { requestError } from "../../push/push-outcome.ts";
 import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
 import { delayResponses } from "../delay-responses.ts";
-import { throwExplained } from "../explain-error.ts";
+import { throwWithReason } from "../explain-error.ts";
 import {
   mirrorFor,
   readBodiesAsBytes,
@@ -37,7 +37,7 @@ export async function registerIngestRoutes(app: FastifyInstance, deps: IngestRou
           const warnings = await ingest(request, reply, deps);
           return reply.code(200).send(warnings.length > 0 ? { warnings } : undefined);
         } catch (error) {
-          if (!(error instanceof UnreadableProfileError)) throwExplained(error);
+          if (!(error instanceof UnreadableProfileError)) throwWithReason(error);
           const { message, rejection } = error;
           return sendPlainError(reply, { status: 422, code: Code.Unknown, message, rejection });
         }
@@ -86,7 +86,7 @@ async function ingest(
   if (error) throw error;
   mirror?.send(tenant, upload.copyTo(`/ingest${search}`));
   if (parameters.description.untilNanos === undefined) return [...warnings, ...assumptions];
-  // We take a request with `until` to be from an agent. Like Pyroscope, we answer its flawless
+  // We take a request with `until` to be from an agent. Like Pyroscope, we respond to its valid
   // uploads with an empty body, so the notes on which units we assumed go into a header.
   if (assumptions.length > 0) void reply.header("x-hearth-warning", assumptions.join("; "));
   return warnings;

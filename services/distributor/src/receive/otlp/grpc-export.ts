@@ -11,7 +11,7 @@ import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import type { Distributor } from "../../push/distributor.ts";
 import type { ArtificialDelay } from "../artificial-delay.ts";
 import { chargeProfileMemory } from "../profile-memory.ts";
-import { throwExplained } from "../explain-error.ts";
+import { throwWithReason } from "../explain-error.ts";
 import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
 import { partialSuccessOf } from "./partial-success.ts";
@@ -45,7 +45,7 @@ export function exportService(
     chargeProfileMemory(incoming, [body]);
     const report = reportOf(incoming);
     const partialSuccess = partialSuccessOf(
-      await distributor.pushExport(tenant, pushed, context.signal, report).catch(throwExplained),
+      await distributor.pushExport(tenant, pushed, context.signal, report).catch(throwWithReason),
     );
     if (!context.requestHeader.has(MIRRORED_HEADER))
       mirror?.send(

@@ -6,7 +6,7 @@ import { clientSignal, HttpRejection, needs, noteFailure } from "@hearth/server"
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import { delayResponses } from "../delay-responses.ts";
-import { throwExplained, withRejection } from "../explain-error.ts";
+import { throwWithReason, withRejection } from "../explain-error.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
 import {
   bodyOf,
@@ -85,7 +85,7 @@ async function exportProfiles(
   } catch (error) {
     // Rethrow unexpected errors to the server's error handler, which logs them and hides the
     // details from the client.
-    if (!(error instanceof DomainError)) throwExplained(error);
+    if (!(error instanceof DomainError)) throwWithReason(error);
     return sendStatus(reply, encoding, withRejection(error));
   }
 }

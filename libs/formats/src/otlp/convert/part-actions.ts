@@ -18,16 +18,16 @@ export interface ProfilePart {
 }
 
 /** A part is converted, left out, or reduced to one total with these labels. */
-export type PartFate = "keep" | "skip" | { readonly totalLabels: Labels };
+export type PartAction = "keep" | "skip" | { readonly totalLabels: Labels };
 
-export type EvaluatePart = (part: ProfilePart) => PartFate;
+export type EvaluatePart = (part: ProfilePart) => PartAction;
 
-/** Holds the fate of each part of one profile. */
-export class PartFates {
+/** Records what to do with each part of one profile. */
+export class PartActions {
   /** The series of each sample. Finding it is costly, so the conversion reuses it. */
   readonly series: readonly SampleSeries[];
   readonly #services: readonly string[];
-  readonly #fates = new Map<string, PartFate>();
+  readonly #actions = new Map<string, PartAction>();
   /** The number of samples in the parts that are kept as they are. */
   readonly keptSampleCount: number = 0;
 
@@ -42,18 +42,18 @@ export class PartFates {
     for (const service of this.#services) counts.set(service, (counts.get(service) ?? 0) + 1);
     for (const [service, sampleCount] of counts) {
       const received = labels.receivedLabels(kind.name, service);
-      const fate = evaluate({ index, labels: received, sampleType: kind.sampleType, sampleCount });
-      this.#fates.set(service, fate);
-      if (fate === "keep") this.keptSampleCount += sampleCount;
+      const action = evaluate({ index, labels: received, sampleType: kind.sampleType, sampleCount });
+      this.#actions.set(service, action);
+      if (action === "keep") this.keptSampleCount += sampleCount;
     }
   }
 
   get skipsAll(): boolean {
-    return [...this.#fates.values()].every((fate) => fate === "skip");
+    return [...this.#actions.values()].every((action) => action === "skip");
   }
 
-  /** Returns the fate of the sample at `position` in the profile. */
-  of(position: number): PartFate {
-    return this.#fates.get(this.#services[position]!)!;
+  /** Returns the action for the sample at `position` in the profile. */
+  of(position: number): PartAction {
+    return this.#actions.get(this.#services[position]!)!;
   }
 }

@@ -27,7 +27,7 @@ const RELEASES = /^(?:(?:internal\/)?sync\.\(\*\w{1,20}\)\.R?Unlock|runtime\.(?:
 const WAITS = /^(?:(?:internal\/)?sync\.\(\*\w{1,20}\)\.(?:R?Lock|Wait)|runtime\.(?:chan|select|block))/u;
 const MAX_LEAF_LINES = 8;
 
-export class TranslatedPprof {
+export class PprofReceiverRules {
   readonly #exported: OtlpExport;
   readonly #reader: AttributeReader;
   readonly #resourceKeys = new Map<OtlpResource, string>();

@@ -64,11 +64,11 @@ interface Attempt {
  *
  * @param isUnique - whether an identical profile in another request is certain to be a retry.
  */
-export type NumberProfiles = (batches: readonly PreparedBatch[], isUnique: boolean) => void;
+export type AssignProfileIds = (batches: readonly PreparedBatch[], isUnique: boolean) => void;
 
-/** The context for storing a push. `EqualProfiles.track` passes it to the `store` callback. */
+/** The context for storing a push. `RetryDetector.track` passes it to the `store` callback. */
 export interface TrackedPush {
-  readonly numberProfiles: NumberProfiles;
+  readonly assignProfileIds: AssignProfileIds;
   /**
    * The time at which the request was first received. A retry keeps the time of the original
    * attempt.
@@ -85,7 +85,7 @@ export interface PushWork<T> {
 /**
  * Decides whether identical profiles came from different senders or are retries of the same push.
  */
-export class EqualProfiles {
+export class RetryDetector {
   readonly #clock: Pick<Clock, "monotonicMs" | "nowNanos">;
   readonly #random: Random;
   /** The failed requests that have not been retried yet, keyed by content hash. */
@@ -119,7 +119,7 @@ export class EqualProfiles {
     };
     client.addEventListener("abort", fail, { once: true });
     try {
-      const result = await work.store({ numberProfiles: numberingOf(salt), receivedNanos });
+      const result = await work.store({ assignProfileIds: profileIdAssigner(salt), receivedNanos });
       isOver ||= work.isStored(result);
       return result;
     } finally {
@@ -182,8 +182,11 @@ export class EqualProfiles {
   }
 }
 
-/** Returns the numbering for one request. Equal profiles within a request count separately. */
-function numberingOf(salt: number): NumberProfiles {
+/**
+ * Returns the function that assigns IDs in one request. Equal profiles within a request count
+ * separately.
+ */
+function profileIdAssigner(salt: number): AssignProfileIds {
   const counts = new Map<string, number>();
   return (batches, isUnique) => {
     for (const { serviceName, columns } of batches) {

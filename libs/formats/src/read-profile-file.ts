@@ -48,9 +48,7 @@ export interface ProfileFile {
 
 /** One profile of a file, or a part of a large one. */
 export interface ProfilePart {
-  /**
-   * The profile as uncompressed pprof, which `openPprof` and `normalizePprof` have yet to check.
-   */
+  /** Uncompressed pprof, which `openPprof` and `normalizePprof` have yet to check. */
   readonly pprof: Uint8Array;
   /** The kind of profile, such as `mutex`. It is empty for a pprof file, which states none. */
   readonly kind: string;

@@ -20,10 +20,7 @@ export interface FittedLabels {
   readonly labels: Labels;
   /** The number of labels whose values were truncated to the length limit. */
   readonly truncatedCount: number;
-  /**
-   * The number of labels that were dropped, either because the name was unusable or because there
-   * were too many labels.
-   */
+  /** The number of labels that were dropped for an unusable name, or for being too many. */
   readonly droppedCount: number;
 }
 

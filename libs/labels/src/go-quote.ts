@@ -24,10 +24,7 @@ export function goQuote(text: string): string {
 /** Strings longer than this are truncated when they are quoted in a message. */
 const MAX_QUOTED_LENGTH = 200;
 
-/**
- * Like {@link goQuote}, but if the string is too long, truncates it and appends its original
- * length.
- */
+/** Like {@link goQuote}, but truncates a long string and appends its original length. */
 export function briefQuote(text: string): string {
   if (text.length <= MAX_QUOTED_LENGTH) return goQuote(text);
   return `${goQuote(text.slice(0, MAX_QUOTED_LENGTH))}… (${text.length} characters)`;

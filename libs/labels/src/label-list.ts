@@ -7,10 +7,7 @@ import { InvalidArgumentError } from "@hearth/errors";
  */
 export const MAX_LABEL_LIST_SIZE = 8 * 2 ** 20;
 
-/**
- * The number of extra characters charged for each list entry, to account for the fixed cost of
- * handling a string.
- */
+/** The fixed cost of handling a string, in characters, which is charged for each list entry. */
 const ENTRY_OVERHEAD = 32;
 
 /** Returns how much a label name or value counts towards {@link MAX_LABEL_LIST_SIZE}. */

@@ -93,10 +93,7 @@ function storedRank(name: string): number {
   return index < 0 ? FIRST_STORED_NAMES.length : index;
 }
 
-/**
- * Removes duplicate label names, keeping the first occurrence of each. The input must be sorted so
- * that duplicates are adjacent.
- */
+/** Keeps the first label of each name. Labels with the same name must be adjacent. */
 function keepFirst(sorted: readonly Label[]): Labels {
   return sorted.filter((label, index) => label.name !== sorted[index - 1]?.name);
 }

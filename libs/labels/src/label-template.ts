@@ -6,10 +6,7 @@ import { labelValue } from "./label-set.ts";
 export interface LabelTemplate {
   /** True if the text has no placeholders. */
   readonly isStatic: boolean;
-  /**
-   * Replaces the placeholders with the values from `labels`. Returns `undefined` if a referenced
-   * label is missing.
-   */
+  /** Fills in the placeholders from `labels`. Returns `undefined` if a label is missing. */
   expand(labels: readonly Label[]): string | undefined;
 }
 

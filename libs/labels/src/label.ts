@@ -3,7 +3,5 @@ export interface Label {
   readonly value: string;
 }
 
-/**
- * A set of labels, sorted by name in UTF-8 byte order. Names are unique and values are never empty.
- */
+/** Labels sorted by name in UTF-8 byte order. Names are unique and values are never empty. */
 export type Labels = readonly Label[];

@@ -6,10 +6,7 @@ import type { MatchWork } from "./pattern-machine.ts";
  * still cheap enough to evaluate against every series.
  */
 const MAX_MATCHERS = 100;
-/**
- * Extra headroom for matchers that the server adds to a user's request, such as the matcher for the
- * profile type.
- */
+/** Headroom for matchers that the server adds to a request, such as one for the profile type. */
 const ADDED_MATCHERS = 10;
 /**
  * The maximum total number of instructions that a request's regular expressions may compile to.
@@ -22,10 +19,7 @@ const MAX_INSTRUCTIONS = 10_000;
  * that lists tens of thousands of names. Parsing such a pattern takes 50 ms.
  */
 const MAX_CHARACTERS = 256 * 2 ** 10;
-/**
- * The maximum number of escape sequences in a request's selectors. Each sequence takes up to 1 µs
- * to parse.
- */
+/** The maximum number of escape sequences in a request. Each takes up to 1 µs to parse. */
 const MAX_ESCAPES = 30_000;
 
 /**
@@ -34,10 +28,7 @@ const MAX_ESCAPES = 30_000;
  * five steps per value.
  */
 export const MAX_MATCHING_STEPS = {
-  /**
-   * The limit for matching on the main thread. It is low because slow matching would delay all
-   * clients.
-   */
+  /** This limit is low, because slow matching on the main thread delays all clients. */
   mainThread: 400_000,
   /**
    * The limit for matching in worker threads. It is higher than `mainThread`, because slow matching

@@ -8,10 +8,7 @@ export type MatchOperator = "=" | "!=" | "=~" | "!~";
 export interface Matcher {
   readonly name: string;
   readonly operator: MatchOperator;
-  /**
-   * The value to match against. It is literal text for `=` and `!=`, and a regular expression for
-   * `=~` and `!~`.
-   */
+  /** Literal text for `=` and `!=`, and a regular expression for `=~` and `!~`. */
   readonly value: string;
   matches(value: string): boolean;
 }
@@ -49,10 +46,7 @@ export function createMatchers(conditions: readonly MatcherCondition[], maxSteps
   return conditions.map((condition) => createMatcher(condition, budget));
 }
 
-/**
- * Returns whether a label name matches `[a-zA-Z_][a-zA-Z0-9_]*`. Older clients only support names
- * of this form.
- */
+/** Returns whether a label name matches `[a-zA-Z_][a-zA-Z0-9_]*`, as older clients require. */
 export function isClassicLabelName(name: string): boolean {
   return CLASSIC_NAME.test(name);
 }

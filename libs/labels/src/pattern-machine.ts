@@ -58,10 +58,7 @@ interface Instruction {
   matchRune(character: number): boolean;
 }
 
-/**
- * A DFA state, which is the set of program positions that are reachable after the input read so
- * far.
- */
+/** A DFA state: the set of program positions that are reachable after the input so far. */
 interface State {
   readonly positions: readonly number[];
   /**
@@ -84,10 +81,7 @@ const NEWLINE = 10;
 /** The estimated memory usage of a cached state and of a cached transition. */
 const STATE_BYTES = 400;
 const TRANSITION_BYTES = 50;
-/**
- * Following a cached transition is cheap, so this many input characters count as a single step of
- * work.
- */
+/** Cached transitions are cheap, so this many input characters count as one step of work. */
 const CACHED_CHARACTERS_PER_STEP = 8;
 /**
  * The fixed cost, in steps, of computing a transition that is not cached. There is an additional
@@ -182,10 +176,7 @@ export class PatternMachine {
     return state;
   }
 
-  /**
-   * Reserves `sizeBytes` in the state cache. If there is not enough space, the cache is cleared
-   * first.
-   */
+  /** Reserves `sizeBytes` in the state cache, clearing the cache first if it is too full. */
   #reserve(sizeBytes: number): void {
     if (this.#stateBytes + sizeBytes > this.#maxStateBytes) {
       this.#states.clear();

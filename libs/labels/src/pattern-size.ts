@@ -32,17 +32,11 @@ const TOKEN = new RegExp(
   "gsu",
 );
 
-/**
- * The running size estimate, in instructions, for a group whose closing parenthesis has not been
- * reached yet.
- */
+/** The estimated number of instructions in a group that has not been closed yet. */
 interface Group {
   /** The total size of the regex group so far, excluding its last element. */
   before: number;
-  /**
-   * The size of the group's last element. It is tracked separately because a repetition operator
-   * may follow and multiply it.
-   */
+  /** The size of the group's last element, which a repetition operator may still multiply. */
   last: number;
 }
 
@@ -83,10 +77,7 @@ function foldingSize(pattern: string): number {
   return Math.ceil(characters / FOLDED_PER_INSTRUCTION);
 }
 
-/**
- * Handles a closing parenthesis by popping the innermost group and making it the last element of
- * the enclosing group.
- */
+/** Closes the innermost group, and makes it the last element of the enclosing group. */
 function close(open: Group[]): void {
   if (open.length === 1) return; // Unbalanced parenthesis: not a valid regular expression.
   const closed = open.pop()!;
@@ -103,10 +94,7 @@ function append(group: Group, { quoted = "", unicode, set = "" }: TokenGroups): 
   group.last = 1 + unicodeClasses * UNICODE_CLASS_SIZE;
 }
 
-/**
- * Returns how many copies of an element the compiler generates for a counted repetition such as
- * `{3}`, `{3,}` or `{3,5}`.
- */
+/** Returns how many copies of an element the compiler makes for `{3}`, `{3,}` or `{3,5}`. */
 function repetitions({ least, comma, most }: TokenGroups): number {
   return Math.max(1, Number(least) + (comma === undefined ? 0 : 1), Number(most ?? 0));
 }

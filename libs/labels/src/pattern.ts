@@ -19,10 +19,7 @@ const MAX_PATTERN_BYTES = 4096;
  * relabeling configuration can contain many more.
  */
 const CACHE_BYTES = 32 * 2 ** 20;
-/**
- * The estimated memory usage of a cached pattern, made up of a fixed overhead and a cost per
- * instruction.
- */
+/** The estimated memory of a cached pattern: a fixed overhead, and a cost per instruction. */
 const ENTRY_BYTES = 500;
 const INSTRUCTION_BYTES = 500;
 /**
@@ -37,10 +34,7 @@ export type TextPredicate = (text: string) => boolean;
 
 interface CompiledPattern {
   readonly matches: PatternPredicate;
-  /**
-   * The estimated number of instructions in the compiled pattern, or 0 if the pattern is simple
-   * enough not to need RE2JS.
-   */
+  /** The estimated number of instructions, or 0 for a pattern that does not need RE2JS. */
   readonly instructionCount: number;
   /** The estimated memory usage of the compiled pattern, not counting its source text. */
   readonly sizeBytes: number;

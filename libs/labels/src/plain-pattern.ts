@@ -23,10 +23,7 @@ const MAX_TRIED = 20;
 /** The number of input characters that a substring search can scan per step of its work budget. */
 const SEARCHED_CHARACTERS_PER_STEP = 10;
 
-/**
- * Returns a fast predicate for a simple pattern, or `undefined` if the pattern needs the full regex
- * engine.
- */
+/** Returns a fast predicate for a simple pattern, or `undefined` if it needs the regex engine. */
 export function plainPredicate(pattern: string): PatternPredicate | undefined {
   if (pattern === ".*") return () => true;
   if (pattern === ".+") return (text) => text !== "";
@@ -86,10 +83,7 @@ function containment({ before, text: wanted, after }: PlainText): PatternPredica
   return (text) => text.length >= minLength && text.endsWith(wanted);
 }
 
-/**
- * Returns a function that uses binary search to test whether a string starts with any of the given
- * prefixes.
- */
+/** Returns a function that tests by binary search whether a string has any of the prefixes. */
 function anyPrefix(prefixes: readonly string[]): (text: string) => boolean {
   // Drop redundant prefixes, such as "ab" when "a" is also present. After that, only one prefix can
   // match a given string: the last prefix that sorts at or before the string.
@@ -118,10 +112,7 @@ function withoutGroup(pattern: string): string {
 const OPERATOR = /[\\.+*?()|[\]{}^$]/;
 const ESCAPED = /\\([\\.+*?()|[\]{}^$/-])/g;
 
-/**
- * Returns the literal string that a pattern matches, with escapes removed, or `undefined` if the
- * pattern contains regex operators.
- */
+/** Returns the unescaped text of a pattern, or `undefined` if it contains regex operators. */
 function literalOf(pattern: string): string | undefined {
   if (!pattern.isWellFormed() || OPERATOR.test(pattern.replace(ESCAPED, ""))) return undefined;
   return pattern.replace(ESCAPED, "$1");

@@ -22,10 +22,7 @@ export type RelabelAction =
 export interface RelabelRule {
   readonly action?: RelabelAction;
   readonly sourceLabels?: readonly string[];
-  /**
-   * The string placed between the values of the source labels when they are concatenated. Defaults
-   * to `;`.
-   */
+  /** Joins the values of the source labels. Defaults to `;`. */
   readonly separator?: string;
   readonly targetLabel?: string;
   /**
@@ -33,16 +30,12 @@ export interface RelabelRule {
    * matches newlines. Defaults to `(.*)`.
    */
   readonly regex?: string;
-  /**
-   * The replacement text, which may refer to capture groups as `$1` or `${name}`. Defaults to `$1`.
-   */
+  /** May refer to capture groups as `$1` or `${name}`. Defaults to `$1`. */
   readonly replacement?: string;
   readonly modulus?: number;
 }
 
-/**
- * Whether the built-in relabeling rules run before the tenant's rules, after them, or not at all.
- */
+/** Whether the built-in relabeling rules run before the tenant's, after them, or not at all. */
 export type DefaultRulesPosition = "first" | "last" | "disabled";
 
 /**
@@ -97,10 +90,7 @@ export function withDefaultRules(
 
 /** A compiled list of relabeling rules that can be applied to label sets. */
 export interface Relabeler {
-  /**
-   * Applies all rules in order. Returns the resulting label set, or `undefined` if a rule drops the
-   * series.
-   */
+  /** Applies all rules in order. Returns `undefined` if a rule drops the series. */
   relabel(labels: Labels): Labels | undefined;
 }
 

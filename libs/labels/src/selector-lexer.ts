@@ -1,10 +1,7 @@
 import { briefQuote, goQuote } from "./go-quote.ts";
 import type { MatcherBudget } from "./matcher-budget.ts";
 
-/**
- * A token in a label selector. For a string literal, `text` is the unquoted value. For all other
- * tokens, it is the source text.
- */
+/** A token in a selector. `text` is its source text, or the unquoted value of a string. */
 export interface Token {
   readonly type: "identifier" | "string" | "operator" | "{" | "}" | "," | "end" | "other";
   readonly text: string;
@@ -42,10 +39,7 @@ const OUTER_NAME = /[a-zA-Z_:][a-zA-Z0-9_:]*/y;
 const INNER_NAME = /[a-zA-Z_][a-zA-Z0-9_.]*/y;
 const OPERATOR = /=~|!~|!=|=/y;
 
-/**
- * These patterns match the contents of a string literal up to the next backslash, newline or
- * closing quote.
- */
+/** These match the contents of a string up to the next backslash, newline or closing quote. */
 const PLAIN_IN_DOUBLE_QUOTES = /[^"\\\n]*/y;
 const PLAIN_IN_SINGLE_QUOTES = /[^'\\\n]*/y;
 
@@ -171,18 +165,13 @@ export class SelectorLexer {
     throw new SelectorProblem(`unknown escape sequence ${unicodeName(character)}`, start);
   }
 
-  /**
-   * Returns the current character without consuming it, or an empty string at the end of the input.
-   */
+  /** Returns the current character without consuming it, or "" at the end of the input. */
   #character(): string {
     const code = this.#source.codePointAt(this.#position);
     return code === undefined ? "" : String.fromCodePoint(code);
   }
 
-  /**
-   * Consumes and returns the text that `pattern` matches at the current position. The pattern must
-   * be sticky (`/y`).
-   */
+  /** Consumes and returns what a sticky (`/y`) pattern matches at the current position. */
   #take(pattern: RegExp): string {
     pattern.lastIndex = this.#position;
     const taken = pattern.exec(this.#source)?.[0] ?? "";

@@ -100,10 +100,7 @@ function unexpected(token: Token, context: string): SelectorProblem {
   return new SelectorProblem(`unexpected ${token.description}${context}`, token.start);
 }
 
-/**
- * Formats a position as `line:column`. Both numbers start at 1, and the column is measured in
- * bytes.
- */
+/** Formats a position as `line:column`. Both start at 1, and the column counts bytes. */
 function place(selector: string, position: number): string {
   if (selector === "") return "unknown position";
   const before = selector.slice(0, position);

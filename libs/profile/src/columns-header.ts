@@ -2,19 +2,13 @@ import { invariant } from "@hearth/errors";
 import { ColumnReader } from "./encode-profile-columns.ts";
 import { readFingerprints } from "./encode-series.ts";
 
-/**
- * The metadata at the start of encoded profile columns. This header can be read without decoding
- * the samples or symbols.
- */
+/** The start of encoded profile columns, which can be read without samples or symbols. */
 export interface ColumnsHeader {
   /** Fingerprint of each series. */
   readonly fingerprints: readonly bigint[];
   /** Time of the first row in Unix milliseconds; undefined if there are no rows. */
   readonly timeMs: number | undefined;
-  /**
-   * The 16-byte profile ID of the first row. The array is a view into the encoded bytes, not a
-   * copy.
-   */
+  /** The 16-byte profile ID of the first row, as a view into the encoded bytes. */
   readonly profileId: Uint8Array;
 }
 

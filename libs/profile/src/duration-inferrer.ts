@@ -108,9 +108,7 @@ export class DurationInferrer {
     return [...Map.groupBy(runs, ({ series }) => shared.rootOf(series)).values()];
   }
 
-  /**
-   * Returns the mean duration and the number of a source's profiles, if they reveal an interval.
-   */
+  /** Returns the mean duration and count of a source's profiles, if they have an interval. */
   #inferSource(runs: readonly Run[], isRate: boolean): Record<"meanMs" | "count", number> | undefined {
     const rows = new Uint32Array(runs.reduce((count, { start, end }) => count + end - start, 0));
     let at = 0;

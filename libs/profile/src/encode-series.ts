@@ -44,10 +44,7 @@ export function encodeSeries(series: readonly Series[]): Uint8Array {
   return bytes.subarray(0, at);
 }
 
-/**
- * Returns an upper bound on the encoded size of the labels. Each UTF-16 code unit takes at most
- * three bytes in UTF-8.
- */
+/** Returns an upper bound on the labels' encoded size, at three bytes per UTF-16 code unit. */
 function maxSizeBytes(labels: Labels): number {
   return labels.reduce((sum, { name, value }) => sum + 8 + 3 * (name.length + value.length), 0);
 }

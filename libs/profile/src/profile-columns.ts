@@ -23,10 +23,7 @@ export interface ProfileRows {
 
 /** A series, identified by its full set of labels, including the profile type. */
 export interface Series {
-  /**
-   * All labels in storage order, including `__profile_type__` and the labels for its components,
-   * such as `__type__` and `__unit__`.
-   */
+  /** All labels in storage order, including `__profile_type__`, `__type__` and the like. */
   readonly labels: Labels;
   /** Unsigned 64-bit xxHash64 of the labels. */
   readonly fingerprint: bigint;
@@ -40,10 +37,7 @@ export interface RowColumns {
   readonly count: number;
   /** Each row's series, as an index into `ProfileColumns.series`. */
   readonly series: Uint32Array;
-  /**
-   * The profile's timestamp in whole Unix milliseconds. `timeRestNanos` holds the remaining
-   * nanoseconds, from 0 to 999,999.
-   */
+  /** The time in whole Unix milliseconds. `timeRestNanos` has the rest, from 0 to 999,999. */
   readonly timeMs: Float64Array;
   readonly timeRestNanos: Uint32Array;
   /** Each row's 16-byte profile ID, which is derived from the profile's content. */
@@ -77,9 +71,7 @@ export interface SummedCounts {
 
 export interface SampleColumns {
   readonly count: number;
-  /**
-   * Each sample's stack trace, as an index into `symbols.stacktraces`, or 0 if its stack is empty.
-   */
+  /** Each sample's index into `symbols.stacktraces`, or 0 if its stack is empty. */
   readonly stacktrace: Uint32Array;
   /** Each sample's value, which is always greater than 0. */
   readonly value: ExactColumn;
@@ -88,9 +80,6 @@ export interface SampleColumns {
    * a span have an all-zero ID. The column is undefined if no sample has a span.
    */
   readonly spanId: Uint8Array | undefined;
-  /**
-   * Each sample's 16-byte trace ID, or all zeros if it has none. The column is undefined if no
-   * sample has a trace ID.
-   */
+  /** Each sample's 16-byte trace ID, or zeros. Undefined if no sample has a trace ID. */
   readonly traceId: Uint8Array | undefined;
 }

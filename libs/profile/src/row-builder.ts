@@ -27,26 +27,15 @@ export interface SampleGroup {
    * labels. Names must be unique. The labels that describe the profile type are added later.
    */
   readonly labels: Labels;
-  /**
-   * The number of samples. Each sample has a unique combination of stack trace, span ID and trace
-   * ID.
-   */
+  /** The number of samples. No two have the same stack trace, span ID and trace ID. */
   readonly count: number;
   /** Index of each sample's stack trace. */
   readonly stacktrace: Uint32Array;
-  /**
-   * The sample values, with one column per sample type. Only positive values are copied into rows.
-   */
+  /** One column of values per sample type. Only positive values are copied into rows. */
   readonly values: readonly ExactColumn[];
-  /**
-   * Each sample's 8-byte span ID, or all zeros for a sample that has no span. The column is
-   * undefined if no sample has a span ID.
-   */
+  /** Each sample's 8-byte span ID, or zeros. Undefined if no sample has a span ID. */
   readonly spanId: Uint8Array | undefined;
-  /**
-   * Each sample's 16-byte trace ID, or all zeros if it has none. The column is undefined if no
-   * sample has a trace ID.
-   */
+  /** Each sample's 16-byte trace ID, or zeros. Undefined if no sample has a trace ID. */
   readonly traceId: Uint8Array | undefined;
 }
 
@@ -195,10 +184,7 @@ function countPositive({ low, high }: ExactColumn, count: number): number {
   return positive;
 }
 
-/**
- * Copies a row's samples into the output columns starting at index `start`, skipping samples whose
- * value is 0.
- */
+/** Copies a row's nonzero samples into the output columns, starting at index `start`. */
 function copySamples({ group, values }: PlannedRow, to: SampleColumns, start: number): void {
   const { low, high } = values;
   let position = start;

@@ -5,16 +5,10 @@ import { ProfileCounter, profilesInRow, SharedProfiles } from "./profile-counter
 import { xxHash64 } from "./xx-hash.ts";
 
 const ID_BYTES = 16;
-/**
- * The cap on summed durations. Clients read durations as signed 64-bit integers, so we use the
- * largest double below 2^63.
- */
+/** Summed durations stop at the largest double below 2^63, since clients read them as int64. */
 const MAX_NANOS = 2 ** 63 - 2 ** 10;
 
-/**
- * The row columns that `sumRowColumns` computes. The caller adds `series` and `firstSample` to get
- * a complete `RowColumns`.
- */
+/** The row columns that `sumRowColumns` computes. The caller adds the other two. */
 export type SummedColumns = Omit<RowColumns, "series" | "firstSample">;
 
 /** Describes which input rows are summed into which output row. */

@@ -25,10 +25,7 @@ export class SampleOrder {
     this.#spare = memory.uint32(0);
   }
 
-  /**
-   * Returns the indexes of `numbers`, ordered by their values. The sort is stable. The result is
-   * valid until the next call.
-   */
+  /** Returns the indexes of `numbers`, stably sorted by value, valid until the next call. */
   of(numbers: Uint32Array): Uint32Array {
     const count = numbers.length;
     // The rows of a profile often have the same stack traces, and so the same order.

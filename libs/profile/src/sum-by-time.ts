@@ -175,10 +175,7 @@ interface Range {
   readonly end: number;
 }
 
-/**
- * Sums values by stack trace. Stack trace indexes are dense, so we can use a plain array instead of
- * a hash table.
- */
+/** Sums values by stack trace. Their indexes are dense, so an array replaces a hash table. */
 class StacktraceSums {
   readonly #sums: ExactSums;
   /** The stack traces that have received a value since the last call to `take`. */

@@ -109,9 +109,7 @@ class SampleSums {
     }
   }
 
-  /**
-   * Finishes the current output row, and returns the index at which the next row's samples start.
-   */
+  /** Finishes the current output row, and returns where the next row's samples start. */
   endRow(): number {
     this.#table = new SlotTable();
     return (this.#firstOfRow = this.#count);

@@ -42,10 +42,7 @@ export interface DistributorServiceDeps {
   readonly random: Random;
   readonly registry: MetricRegistry;
   readonly logger?: Logger;
-  /**
-   * The worker threads used to prepare profiles. If this is omitted, the distributor starts its own
-   * threads.
-   */
+  /** The worker threads that prepare profiles. By default, the distributor starts its own. */
   readonly threads?: Threads;
 }
 
@@ -73,10 +70,7 @@ export class DistributorService implements AsyncDisposable {
   readonly #delay: ArtificialDelay;
   readonly #mirror: Mirror | undefined;
   readonly #stopping = new AbortController();
-  /**
-   * A promise that resolves when the aggregator has sent all the batches it was buffering. It is
-   * undefined until shutdown begins.
-   */
+  /** Set when shutdown begins. It resolves once the aggregator has sent all its batches. */
   #aggregatorClosed: Promise<void> | undefined;
 
   constructor(settings: DistributorSettings, deps: DistributorServiceDeps) {
@@ -147,10 +141,7 @@ export class DistributorService implements AsyncDisposable {
     app.addHook("preClose", async () => this.beginShutdown());
   }
 
-  /**
-   * Cuts short any artificial delays, and immediately sends the batches that are being buffered for
-   * aggregation.
-   */
+  /** Cuts artificial delays short, and sends the batches that wait for aggregation at once. */
   beginShutdown(): void {
     this.#stopping.abort();
     this.#aggregatorClosed ??= this.#aggregator[Symbol.asyncDispose]();

@@ -130,10 +130,7 @@ export const segmentWriterSettings = defineSettings(
   ],
 );
 
-/**
- * Returns how many segments may be flushed concurrently. The default is the number of CPUs, but at
- * least 8.
- */
+/** Returns how many segments may be flushed at once: by default one per CPU, but at least 8. */
 export function flushConcurrency(settings: SegmentWriterSettings): number {
   return settings.flushConcurrency || Math.max(availableParallelism(), 8);
 }

@@ -56,17 +56,11 @@ export class SegmentWriter implements AsyncDisposable {
   readonly #shards = new Map<number, Shard>();
   readonly #flushSemaphore: Semaphore;
   readonly #budget: FlushBudget;
-  /**
-   * The timers that wake each shard to check whether it should flush. They are safe to cancel at
-   * any time.
-   */
+  /** The timers that wake each shard to check whether to flush. They are safe to cancel. */
   readonly #timers: TaskGroup;
   /** The flushes that are in progress. Shutdown waits for all of them to finish. */
   readonly #flushes: TaskGroup;
-  /**
-   * The total size of the accepted pushes that are not yet stored. It is always between 0 and
-   * `maxInFlightBytes`.
-   */
+  /** The size of the accepted pushes that are not stored yet, at most `maxInFlightBytes`. */
   #inFlightBytes = 0;
   #isDraining = false;
   /** The error of the last flush, if the bucket caused it. */
@@ -128,10 +122,7 @@ export class SegmentWriter implements AsyncDisposable {
     }
   }
 
-  /**
-   * Stops accepting pushes, then flushes the open segments and waits until every accepted push has
-   * a response.
-   */
+  /** Stops accepting pushes, flushes the open segments and waits for all pushes' responses. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isDraining = true;
     await this.#timers.stop();
@@ -139,10 +130,7 @@ export class SegmentWriter implements AsyncDisposable {
     await this.#flushes.stop();
   }
 
-  /**
-   * Counts the push against the in-flight byte limit. Throws if the push would exceed the limit or
-   * the writer is shutting down.
-   */
+  /** Counts the push as in flight. Throws if that exceeds the limit, or during shutdown. */
   #admit(push: Push): void {
     const { metrics } = this.#deps;
     const { maxInFlightBytes, segmentDurationMs } = this.#settings;

@@ -37,10 +37,7 @@ const MAX_REQUEST_BYTES = 100 << 20;
 /** How long a worker thread may stay idle before it is shut down. */
 const IDLE_TIMEOUT_MS = 60_000;
 
-/**
- * The segment writer service, which wires together the writer, its build threads and its RPC
- * handler.
- */
+/** Wires together the segment writer, its build threads and its RPC handler. */
 export class SegmentWriterService implements AsyncDisposable {
   readonly #settings: SegmentWriterSettings;
   readonly #deps: SegmentWriterServiceDeps;
@@ -72,10 +69,7 @@ export class SegmentWriterService implements AsyncDisposable {
     return [implement(SegmentWriterRpc, rpcs, { readMaxBytes: MAX_REQUEST_BYTES })];
   }
 
-  /**
-   * Checks access to object storage. A failure is only logged, since the storage may become
-   * available later.
-   */
+  /** Checks access to object storage. A failure is only logged, since it may be temporary. */
   async start(): Promise<void> {
     if (!this.#settings.bucketHealthCheckEnabled) return;
     const { clock, logger, objectStore } = this.#deps;

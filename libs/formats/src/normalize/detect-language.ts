@@ -12,10 +12,7 @@ const LANGUAGE_OF_SPY = new Map([
   ["pyroscope-rs", "rust"],
 ]);
 
-/**
- * The string prefixes and suffixes that are characteristic of each language. The
- * languages are checked in the order listed.
- */
+/** The string prefixes and suffixes that are typical of each language. The first match wins. */
 const AFFIXES = [
   { language: "go", affixes: [".go", "/usr/local/go/"] },
   { language: "java", affixes: ["java/", "sun/"] },

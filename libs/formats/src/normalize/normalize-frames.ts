@@ -76,10 +76,7 @@ function countBrokenFrames({ stackLocations, pprof }: WorkingProfile): number {
   return broken;
 }
 
-/**
- * Returns whether an index refers to an existing location. Index 0 is reserved to mean "no
- * location".
- */
+/** Returns whether an index refers to an existing location. Index 0 means "no location". */
 function isLocation(location: number, count: number): boolean {
   return location !== 0 && location < count;
 }

@@ -20,10 +20,7 @@ export function truncateStrings(profile: WorkingProfile, maxLengthBytes: number)
   return truncated;
 }
 
-/**
- * Returns the first UTF-8 character boundary at or after `start`. Falls back to `start` if there is
- * no boundary within 4 bytes.
- */
+/** Returns the first UTF-8 character boundary in the 4 bytes from `start`, or else `start`. */
 function characterStart(bytes: Uint8Array, start: number, end: number): number {
   for (let position = start; position < Math.min(start + 4, end); position++) {
     if ((bytes[position]! & 0xc0) !== 0x80) return position;

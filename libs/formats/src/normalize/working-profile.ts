@@ -25,9 +25,7 @@ export class WorkingProfile {
   #stringStart: Uint32Array;
   #stringEnd: Uint32Array;
   #stringCount: number;
-  /**
-   * True if functions have been renamed, which may have created duplicates that need to be merged.
-   */
+  /** Whether functions were renamed, which may have created duplicates that need merging. */
   mayHaveEqualFunctions = false;
   /** The indexes of the strings that were replaced or added. */
   readonly changedStrings: number[] = [];

@@ -12,10 +12,7 @@ export function encodePprofJson(input: EncodePprofInput): Uint8Array<ArrayBuffer
 /** The JSON field name for each mapping flag, starting with the lowest bit. */
 const MAPPING_FLAGS = ["hasFunctions", "hasFilenames", "hasLineNumbers", "hasInlineFrames"];
 
-/**
- * Writes a profile as JSON. Fields appear in the order of their protobuf field numbers, and empty
- * lists are omitted.
- */
+/** Writes a profile as JSON, with fields in the order of their numbers and no empty lists. */
 class PprofJsonEncoder {
   readonly #tables: PprofTables;
   readonly #symbols: Symbols;
@@ -128,10 +125,7 @@ class PprofJsonEncoder {
     out.number("startLine", functions.startLine[index]!);
   }
 
-  /**
-   * Writes the type and unit into an object that the caller has opened, and then closes that
-   * object.
-   */
+  /** Writes the type and unit into an object that the caller has opened, and closes it. */
   #writeType({ type, unit }: TypeAndUnit): void {
     this.#out.number("type", this.#tables.textNumber(type));
     this.#out.number("unit", this.#tables.textNumber(unit));

@@ -10,9 +10,7 @@ import { unmarkedCompression } from "../platform/node.ts";
 export interface ForeignFormat {
   /** A description of the format, worded to follow "it looks like" in an error message. */
   readonly name: string;
-  /**
-   * An instruction that tells the user how to fix the problem, such as "convert it to pprof first".
-   */
+  /** Tells the user how to fix the problem, as in "convert it to pprof first". */
   readonly remedy: string;
   /** The values of `format` with which `/ingest` may read the input, if there are any. */
   readonly readableAs?: readonly string[];
@@ -23,10 +21,7 @@ export interface ForeignFormat {
 type Advice = Pick<ForeignFormat, "remedy" | "readableAs">;
 type Rule = readonly [pattern: RegExp, name: string, advice: string | Advice];
 
-/**
- * How many bytes to examine at the start of the input. This must be enough to cover the tar
- * signature at offset 257.
- */
+/** How many leading bytes to examine. They must include the tar signature at offset 257. */
 const HEAD_BYTES = 1024;
 /** The maximum number of characters of unrecognized text that we quote in an error message. */
 const QUOTED_CHARACTERS = 60;

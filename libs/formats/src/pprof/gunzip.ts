@@ -7,10 +7,7 @@ import { InvalidArgumentError, MalformedProfileError } from "@hearth/errors";
  * higher ratio, that size must be wrong.
  */
 const MAX_DEFLATE_RATIO = 1032;
-/**
- * Extra space at the end of the output buffer. zlib needs some room after the last byte to detect
- * the end of the stream.
- */
+/** Extra space after the output, which zlib needs in order to detect the end of the stream. */
 const SLACK_BYTES = 64;
 const MIN_MEMBER_BYTES = 18;
 

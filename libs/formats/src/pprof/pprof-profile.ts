@@ -73,10 +73,7 @@ export interface PprofSamples {
   readonly labelEnd: Uint32Array;
 }
 
-/**
- * The labels of all samples. A label has a string value if its `text` is nonzero, and a numeric
- * value otherwise.
- */
+/** The labels of all samples. A label's value is a string if `text` is nonzero, else a number. */
 export interface PprofLabels {
   readonly count: number;
   /** Each label's name, as an index into the string table. */
@@ -106,10 +103,7 @@ export interface PprofMappings {
    * has_inline_frames.
    */
   readonly flags: Uint32Array;
-  /**
-   * The first duplicate mapping ID, or `undefined` if all IDs are unique. References to a duplicate
-   * ID are ambiguous.
-   */
+  /** The first ID that several mappings have, if any. References to it are ambiguous. */
   readonly repeatedId: bigint | undefined;
 }
 
@@ -128,10 +122,7 @@ export interface PprofLocations {
   readonly isFolded: Uint32Array;
   /** Whether any location has a missing or zero ID. Samples cannot refer to such a location. */
   readonly hasZeroId: boolean;
-  /**
-   * The first duplicate location ID, or `undefined` if all IDs are unique. References to a
-   * duplicate ID are ambiguous.
-   */
+  /** The first ID that several locations have, if any. References to it are ambiguous. */
   readonly repeatedId: bigint | undefined;
 }
 
@@ -160,9 +151,6 @@ export interface PprofFunctions {
   readonly startLine: Uint32Array;
   /** Whether any function has a missing or zero ID. Locations cannot refer to such a function. */
   readonly hasZeroId: boolean;
-  /**
-   * The first duplicate function ID, or `undefined` if all IDs are unique. References to a
-   * duplicate ID are ambiguous.
-   */
+  /** The first ID that several functions have, if any. References to it are ambiguous. */
   readonly repeatedId: bigint | undefined;
 }

@@ -31,19 +31,13 @@ class Numbering {
   readonly entries: number[] = [];
   readonly #first: number;
 
-  /**
-   * Creates a numbering for a table with `count` entries. Numbers start at `first`, which must be
-   * at least 1.
-   */
+  /** Numbers a table of `count` entries, starting at `first`, which must be at least 1. */
   constructor(count: number, first: number) {
     this.#numbers = new Uint32Array(count);
     this.#first = first;
   }
 
-  /**
-   * Returns the entry's number in the output table. An entry that has not been seen before gets the
-   * next free number.
-   */
+  /** Returns the entry's number in the output table, assigning the next one if it is new. */
   numberOf(index: number): number {
     return this.#numbers[index]! || this.#add(index);
   }
@@ -98,10 +92,7 @@ export class PprofTables {
     return index === 0 ? 0 : this.#strings.numberOf(index);
   }
 
-  /**
-   * Translates a function index in the input symbols to its ID in the output. Index 0 means "no
-   * function" and stays 0.
-   */
+  /** Translates an input function's index to its output ID. 0 ("no function") stays 0. */
   functionNumber(index: number): number {
     return index === 0 ? 0 : this.functions.numberOf(index);
   }

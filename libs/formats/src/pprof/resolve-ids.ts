@@ -2,9 +2,7 @@ import { finish, mix } from "@hearth/symbols";
 
 import { UNKNOWN } from "./pprof-profile.ts";
 
-/**
- * A column of 64-bit IDs, split into 32-bit halves. `high` is undefined if all IDs fit in 32 bits.
- */
+/** A column of 64-bit IDs in 32-bit halves. `high` is undefined if all IDs fit in 32 bits. */
 export interface IdColumn {
   readonly low: Uint32Array;
   readonly high: Uint32Array | undefined;

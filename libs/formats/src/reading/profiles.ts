@@ -22,10 +22,7 @@ export function cpuTime(nanosPerValue: number): ProfileKind {
   };
 }
 
-/**
- * Returns a kind with the same two sample types as a Go CPU profile: the number of samples, then
- * their CPU time.
- */
+/** Returns a kind with the sample types of a Go CPU profile: the sample count, then CPU time. */
 export function sampledCpuTime(nanosPerValue: number): ProfileKind {
   const kind = cpuTime(nanosPerValue);
   return { ...kind, sampleTypes: [SAMPLE_COUNT, ...kind.sampleTypes] };

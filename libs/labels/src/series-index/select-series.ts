@@ -2,10 +2,7 @@ import type { Label, Labels } from "../label.ts";
 import { storedLabels } from "../label-set.ts";
 import type { LabelColumn, SeriesIndex } from "./series-index.ts";
 
-/**
- * A condition on one label. If a series lacks the label, the condition is tested against the empty
- * string.
- */
+/** A condition on one label. A missing label is tested as the empty string. */
 export interface LabelMatcher {
   readonly name: string;
   matches(value: string): boolean;
@@ -50,10 +47,7 @@ export function labelValues(index: SeriesIndex, name: string, series: Uint32Arra
   return column.values.filter((_, position) => isUsed[position + 1] === 1);
 }
 
-/**
- * Returns the labels of one series in stored order. If `names` is given, returns only these labels,
- * in the order of `names`.
- */
+/** Returns a series' labels in stored order, or only those in `names`, in that order. */
 export function labelsOf(index: SeriesIndex, series: number, names?: readonly string[]): Labels {
   // The order of the columns depends on the other series, and so differs between blocks.
   if (!names) return storedLabels(index.columns.flatMap((column) => labelOf(column, series)));

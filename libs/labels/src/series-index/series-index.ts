@@ -6,10 +6,7 @@ import type { Labels } from "../label.ts";
  */
 export interface SeriesIndex {
   readonly count: number;
-  /**
-   * One column per label name. The columns are not sorted, but appear in the order in which their
-   * names were first seen.
-   */
+  /** One column per label name, in the order in which the names were first seen. */
   readonly columns: readonly LabelColumn[];
   /** The fingerprint of each series, which is the xxHash64 of its labels. */
   readonly fingerprints: BigUint64Array;
@@ -20,10 +17,7 @@ export interface LabelColumn {
   readonly name: string;
   /** The label's distinct values, in order of first occurrence. */
   readonly values: readonly string[];
-  /**
-   * For each series, the 1-based index of its value in `values`, or 0 if the series does not have
-   * this label.
-   */
+  /** For each series, the 1-based index of its value in `values`, or 0 if it has none. */
   readonly valueOf: Uint32Array;
 }
 

@@ -104,10 +104,7 @@ export class IngestionQuota {
   }
 }
 
-/**
- * Returns the map key for a tenant's usage group. The zero byte is a safe separator, because tenant
- * IDs cannot contain it.
- */
+/** Returns the map key for a tenant's usage group. Tenant IDs cannot contain a zero byte. */
 function keyOf(tenant: string, group: string): string {
   return `${tenant}\0${group}`;
 }

@@ -48,9 +48,7 @@ export class ProfileCounters {
   readonly #metrics: DistributorMetrics;
   readonly #metering: MeteringCounters;
   readonly #types = new LabelValueLimiter();
-  /**
-   * Limits the number of distinct OpenTelemetry scopes (name and version) used in metric labels.
-   */
+  /** Limits the distinct OpenTelemetry scopes (name and version) in metric labels. */
   readonly #scopes = new LabelValueLimiter();
 
   constructor(metrics: DistributorMetrics) {

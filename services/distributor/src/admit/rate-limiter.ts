@@ -21,10 +21,7 @@ const MAX_DEBT_BYTES = INDEX_COST * MAX_PROFILE_TYPES_BYTES;
 export interface Rate {
   /** The sustained rate in MiB per second, or 0 for no limit. */
   readonly ingestionRateMb: number;
-  /**
-   * The burst size in MiB. If it is smaller than the maximum profile size, the maximum profile size
-   * is used instead.
-   */
+  /** The burst size in MiB. The maximum profile size replaces it if that is larger. */
   readonly ingestionBurstSizeMb: number;
   readonly maxProfileSizeBytes: number;
 }

@@ -39,10 +39,7 @@ interface LastArrival extends TimeRange {
 
 /** The list of problems may exceed `MAX_PROBLEMS` by this much, so that it is trimmed rarely. */
 const SPARE_PROBLEMS = 25;
-/**
- * The maximum number of arrivals that one request may add to the log for each reason. Further
- * arrivals are counted but not listed.
- */
+/** One request may add this many arrivals per reason to the log. Others are only counted. */
 const MAX_LISTED_PER_REQUEST = 50;
 const EMPTY_LOG_BYTES = 1500;
 const SERVICE_BYTES = 200;
@@ -54,10 +51,7 @@ const SERVICE_BYTES = 200;
 export class ArrivalLog {
   readonly #id: string;
   #accepted: Entry[] = [];
-  /**
-   * The problems (rejected and dropped arrivals) by ID. They are stored separately so that accepted
-   * arrivals cannot displace them.
-   */
+  /** Rejected and dropped arrivals by ID, kept apart so accepted ones cannot displace them. */
   readonly #problems = new Map<string, Entry>();
   readonly #services = new Map<string, LastArrival>();
   readonly #acceptedBySecond = new RecentCounts(1000);

@@ -26,10 +26,7 @@ const OUTCOME_LABELS = new Map<ArrivalOutcome, string>([
 
 const reports = new WeakMap<IncomingMessage, ArrivalReport>();
 
-/**
- * Returns the report that a handler should fill in for a request. A call without an observed
- * request gets a throwaway report.
- */
+/** Returns the report that a request's handler fills in, or a throwaway one if unobserved. */
 export function reportOf(request: IncomingMessage | undefined): ArrivalReport {
   return (request && reports.get(request)) ?? {};
 }

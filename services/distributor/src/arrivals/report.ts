@@ -18,10 +18,7 @@ export interface ReportedProfile {
   readonly labels: readonly Label[];
   /** The number of profiles that this entry stands for. Defaults to 1. */
   readonly profileCount?: number;
-  /**
-   * The data to store. If the request succeeds and there are no batches, the profile is listed as
-   * empty.
-   */
+  /** The data to store. If there is none and the request succeeds, the profile is "empty". */
   readonly batches?: readonly ReportedBatch[];
   /** Why the profile was rejected or dropped during preparation. */
   readonly explanation?: Explanation | undefined;

@@ -12,9 +12,7 @@ export interface BatchSenderDeps {
   readonly clock: Clock;
   readonly metrics: DistributorMetrics;
   readonly logger: Logger;
-  /**
-   * The time limit for a synchronous push, where the client waits until its profiles are stored.
-   */
+  /** The time limit for a push whose client waits until its profiles are stored. */
   readonly timeLimitMs: number;
 }
 

@@ -39,10 +39,7 @@ export class PlacementRouter implements Router {
     this.#limits = deps.limits;
   }
 
-  /**
-   * Replaces the placement rules, which spread a busy dataset (a tenant's service) over several
-   * shards.
-   */
+  /** Replaces the placement rules, which spread a busy service over several shards. */
   setRules(rules: readonly PlacementRule[]): void {
     this.#rules = new Map(rules.map((rule) => [`${rule.tenant}/${rule.service}`, rule]));
   }

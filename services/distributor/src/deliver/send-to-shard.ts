@@ -114,10 +114,7 @@ function isTransferred(batches: readonly Batch[]): boolean {
   return batches.some(({ columns }) => columns.length === 0);
 }
 
-/**
- * The error codes for which we do not fail over, because any other segment writer would return the
- * same error.
- */
+/** We do not fail over for these codes, because any other writer would return the same error. */
 const FINAL_CODES: ReadonlySet<Code> = new Set([
   Code.InvalidArgument,
   Code.Canceled,
@@ -129,10 +126,7 @@ function failsOnAnyWriter(error: unknown): boolean {
   return error instanceof DomainError && FINAL_CODES.has(error.code);
 }
 
-/**
- * Expands a writer's list of failed batches into one outcome per batch. Any batch that is not
- * listed in `failures` was stored.
- */
+/** Returns one outcome per batch. Any batch that is not listed in `failures` was stored. */
 function outcomesOf(count: number, failures: PushResponse["failures"]): StoreOutcome[] {
   const outcomes: StoreOutcome[] = Array.from({ length: count });
   for (const { batch, code, message } of failures) {
@@ -145,10 +139,7 @@ function outcomesOf(count: number, failures: PushResponse["failures"]): StoreOut
   return outcomes;
 }
 
-/**
- * Converts a segment writer failure into a retryable error, since such a failure is never the
- * client's fault.
- */
+/** Converts a segment writer's failure, which is never the client's fault, to a retryable error. */
 function writerFailure(cause: unknown): DomainError {
   if (cause instanceof DomainError && cause.code === Code.ResourceExhausted) return cause;
   if (isStorageFailure(cause)) return cause;

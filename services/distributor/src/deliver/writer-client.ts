@@ -4,10 +4,7 @@ import type { Batch } from "../prepare/batch.ts";
 
 /** An RPC client for a single segment writer. */
 export interface SegmentWriterClient {
-  /**
-   * Stores the batches in `request`. The call may take ownership of their buffers, so do not read
-   * the batches' columns afterwards.
-   */
+  /** Stores the batches. The call may take over their buffers, so do not read them again. */
   push(request: MessageInitShape<typeof PushRequestSchema>, signal: AbortSignal): Promise<PushResponse>;
 }
 
@@ -16,10 +13,7 @@ export interface KnownWriter {
   readonly id: string;
   readonly address: string;
   readonly client: SegmentWriterClient;
-  /**
-   * Returns false if the writer is currently believed to be unavailable. Such writers are tried
-   * last.
-   */
+  /** Returns false if the writer seems to be unavailable. Such writers are tried last. */
   readonly isAvailable?: () => boolean;
 }
 

@@ -11,10 +11,7 @@ export interface PreparedBatch extends Batch {
   readonly rowCount: number;
   /** The distinct label names across all series in the batch. */
   readonly labelNames: readonly string[];
-  /**
-   * The distinct profile types across all series in the batch. Their combined length is limited by
-   * `MAX_PROFILE_TYPES_BYTES`.
-   */
+  /** The distinct profile types of all series, at most `MAX_PROFILE_TYPES_BYTES` in total. */
   readonly profileTypes: readonly string[];
   /** The times of the first and the last row, in Unix milliseconds. */
   readonly minTimeMs: number;
@@ -65,10 +62,7 @@ function unsymbolizedBuildIds(symbols: Symbols): string[] {
   return [...buildIds];
 }
 
-/**
- * Returns the batches' underlying buffers, so that they can be transferred to the main thread
- * rather than copied.
- */
+/** Returns the batches' buffers, to transfer them to the main thread without copying. */
 export function buffersOf(batches: readonly PreparedBatch[]): ArrayBuffer[] {
   return batches.map(({ columns }) => columns.buffer);
 }

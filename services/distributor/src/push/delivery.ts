@@ -23,9 +23,7 @@ export interface DeliveryDeps {
   readonly aggregator: Aggregator;
   /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
   readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
-  /**
-   * Asks how much of the metastore's index a tenant fills. Without it, we count only our pushes.
-   */
+  /** Asks how much of the metastore's index a tenant uses. Without it, only our pushes count. */
   readonly fetchIndexUsage?: FetchIndexUsage | undefined;
   readonly clock: Clock;
 }
@@ -38,10 +36,7 @@ interface Accepted {
   readonly encoded: EncodedProfile;
 }
 
-/**
- * The outcome of storing a profile. It is a promise if one of the profile's batches is still being
- * buffered for aggregation.
- */
+/** The outcome of storing a profile, or a promise of it while a batch waits for aggregation. */
 export type PendingOutcome = StoreOutcome | Promise<StoreOutcome>;
 
 /** The profiles of one push, after the limits have been applied. */

@@ -51,10 +51,7 @@ const MIB = 2 ** 20;
 /** The time that is added to the push timeout for each MiB of a decompressed recording. */
 const PARSING_MS_PER_MIB = 250;
 
-/**
- * Admits pushed profiles, prepares them in worker threads and sends their batches to segment
- * writers.
- */
+/** Admits pushed profiles, prepares them in worker threads and sends them to segment writers. */
 export class Distributor {
   readonly #deps: DistributorDeps;
   readonly #timeoutMs: number;
@@ -166,9 +163,7 @@ export class Distributor {
     }
   }
 
-  /**
-   * Charges and checks a prepared push. If it fails as a whole, responds to it and returns nothing.
-   */
+  /** Charges and checks a prepared push. If it fails, responds to it and returns nothing. */
   #admit(
     push: WaitingPush,
     result: PromiseSettledResult<Prepared[]>,
@@ -297,10 +292,7 @@ export class Distributor {
     });
   }
 
-  /**
-   * Runs `work` under the push timeout. A timeout is reported as `unavailable`, so that the client
-   * retries.
-   */
+  /** Runs `work` under the push timeout, which is reported as `unavailable` to invite a retry. */
   async #withTimeLimit<T>(
     signal: AbortSignal,
     work: (signal: AbortSignal) => Promise<T>,

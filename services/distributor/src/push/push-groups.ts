@@ -28,9 +28,7 @@ export interface Groupable {
 
 export interface PushGroupsDeps<T> {
   readonly clock: Pick<Clock, "monotonicMs" | "sleep">;
-  /**
-   * Returns how long profiles can wait and still be in time for the segment writer's next flush.
-   */
+  /** Returns how long profiles can wait and still make the segment writer's next flush. */
   readonly untilFlushMs: () => number;
   /** Starts storing a group. It must not throw. */
   readonly release: (group: readonly T[]) => void;

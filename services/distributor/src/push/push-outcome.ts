@@ -20,10 +20,7 @@ export interface ExportOutcome {
   readonly warnings: readonly string[];
 }
 
-/**
- * The outcome of each profile in a push, in order. A profile that has no data to store counts as a
- * success.
- */
+/** The outcome of each profile in a push, in order. A profile without data is a success. */
 export type PushOutcomes = readonly StoreOutcome[];
 
 export interface RecordingOutcome {

@@ -21,10 +21,7 @@ import type { PreparedBatch } from "../prepare/prepared-batch.ts";
  * above, must get the same time, because rows with different times count as different.
  */
 
-/**
- * The minimum time for which a request is remembered. Client retries are expected to arrive within
- * this window.
- */
+/** Requests are remembered for at least this long. Client retries should arrive sooner. */
 const REMEMBERED_MS = 5 * 60_000;
 /** This holds up to 50,000 requests. */
 const UPLOADS_BYTES = 12 * 2 ** 20;
@@ -33,15 +30,9 @@ const FAILED_BYTES = 3 * 2 ** 20;
 /** The approximate memory of a timestamp and of an `Attempt`. */
 const VALUE_BYTES = { nanos: 24, attempt: 80 };
 
-/**
- * The number of bytes that we hash at each end of a body in order to recognize retries. The rest of
- * the body is not hashed.
- */
+/** To recognize retries, we hash only this many bytes at each end of a body. */
 const END_BYTES = 4096;
-/**
- * The maximum number of profiles to hash per request. This bounds the cost for requests that
- * contain thousands of profiles.
- */
+/** The maximum number of profiles to hash per request, which may contain thousands. */
 const HASHED_PROFILES = 500;
 
 /** The parts of a request that we compare in order to recognize a retry. */
@@ -69,10 +60,7 @@ export type AssignProfileIds = (batches: readonly PreparedBatch[], isUnique: boo
 /** The context for storing a push. `RetryDetector.track` passes it to the `store` callback. */
 export interface TrackedPush {
   readonly assignProfileIds: AssignProfileIds;
-  /**
-   * The time at which the request was first received. A retry keeps the time of the original
-   * attempt.
-   */
+  /** The time at which the request was received, or for a retry, its first attempt. */
   readonly receivedNanos: bigint;
 }
 
@@ -82,9 +70,7 @@ export interface PushWork<T> {
   readonly isStored: (result: T) => boolean;
 }
 
-/**
- * Decides whether identical profiles came from different senders or are retries of the same push.
- */
+/** Decides whether identical profiles come from different senders or are retries of one push. */
 export class RetryDetector {
   readonly #clock: Pick<Clock, "monotonicMs" | "nowNanos">;
   readonly #random: Random;
@@ -182,10 +168,7 @@ export class RetryDetector {
   }
 }
 
-/**
- * Returns the function that assigns IDs in one request. Equal profiles within a request count
- * separately.
- */
+/** Returns the function that assigns a request's IDs. Equal profiles in it count separately. */
 function profileIdAssigner(salt: number): AssignProfileIds {
   const counts = new Map<string, number>();
   return (batches, isUnique) => {

@@ -11,10 +11,7 @@ const TASK_PROFILES = 64;
 /** The cost of a label besides its text. */
 const LABEL_BYTES = 256;
 
-/**
- * Returns the maximum number of tasks that a single push may run concurrently on the worker
- * threads.
- */
+/** Returns how many tasks of a single push may run concurrently on the worker threads. */
 export function concurrencyOf({ pushMaxConcurrency }: TenantLimits): number {
   return pushMaxConcurrency > 0 ? pushMaxConcurrency : Infinity;
 }

@@ -1,7 +1,4 @@
 import { RejectedError } from "@hearth/errors";
 
-/**
- * Thrown when a request body cannot be parsed as a profile. `/ingest` responds to this error with
- * status 422 rather than 400.
- */
+/** Thrown when a body cannot be parsed as a profile. `/ingest` responds with 422, not 400. */
 export class UnreadableProfileError extends RejectedError {}

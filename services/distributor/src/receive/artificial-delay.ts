@@ -19,10 +19,7 @@ export interface DelayedResponse {
   readonly setHeader: (name: string, value: string) => void;
 }
 
-/**
- * Delays responses by the amount configured for each tenant. This slows down clients that send one
- * request at a time.
- */
+/** Delays responses per tenant, which slows down clients that send one request at a time. */
 export class ArtificialDelay {
   readonly #deps: ArtificialDelayDeps;
 
@@ -30,10 +27,7 @@ export class ArtificialDelay {
     this.#deps = deps;
   }
 
-  /**
-   * Returns the value to use for {@link DelayedResponse.startMs}. Call this when the request
-   * arrives.
-   */
+  /** Returns the value for {@link DelayedResponse.startMs}. Call it when the request arrives. */
   start(): number {
     return this.#deps.clock.monotonicMs();
   }

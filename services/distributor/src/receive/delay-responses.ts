@@ -3,10 +3,7 @@ import { clientSignal } from "@hearth/server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { tenantOf, type WriteRouteDeps } from "./write-request.ts";
 
-/**
- * Delays the successful responses of all routes in `scope` by the tenant's configured artificial
- * delay.
- */
+/** Delays the successful responses of all routes in `scope` by the tenant's artificial delay. */
 export function delayResponses(scope: FastifyInstance, deps: WriteRouteDeps): void {
   const startsMs = new WeakMap<FastifyRequest, number>();
   scope.addHook("onRequest", async (request) => {

@@ -14,10 +14,7 @@
  *   large, slow-to-build profiles cannot hold up other tenants for long.
  */
 
-/**
- * The maximum time that a flush waits for the previous segment to be built, expressed as a multiple
- * of the segment duration.
- */
+/** A flush waits at most this many segment durations for the previous segment to be built. */
 const MAX_BUILD_WAITS = 4;
 
 /**
@@ -35,10 +32,7 @@ export interface FlushSettings {
   readonly maxSegmentBytes: number;
 }
 
-/**
- * The shard state that {@link planFlush} uses to make its decision. All times come from the
- * monotonic clock.
- */
+/** The shard state from which {@link planFlush} decides. Times are from the monotonic clock. */
 export interface ShardState {
   /** When the open segment received its first push, or undefined if there is no open segment. */
   readonly openedAtMs: number | undefined;

@@ -1,19 +1,13 @@
 import { OpenSegment, type ClosedSegment } from "../segment/open-segment.ts";
 import type { ShardState } from "./plan-flush.ts";
 
-/**
- * Holds a shard's open segment, and tracks enough about its earlier segments to decide when to
- * flush.
- */
+/** A shard's open segment, and enough about its earlier segments to decide when to flush. */
 export class Shard {
   readonly id: number;
   #open: OpenSegment | undefined;
   #lastClosedAtMs: number | undefined;
   #buildingCount = 0;
-  /**
-   * The time at which the pending flush timer will fire. We track it to avoid setting a duplicate
-   * timer.
-   */
+  /** The time at which the pending flush timer will fire, so that we don't set it twice. */
   timerAtMs: number | undefined;
 
   constructor(id: number) {

@@ -101,10 +101,7 @@ export class BlockRegistrar {
     }
   }
 
-  /**
-   * Removes the next batch of blocks from the queue, oldest first. Blocks whose registration has
-   * already timed out are discarded.
-   */
+  /** Dequeues the next batch of blocks, oldest first, and discards those that timed out. */
   #takeGroup(): PendingBlock[] {
     const pending = this.#pending.filter(({ signal }) => !signal.aborted);
     let sizeBytes = 0;

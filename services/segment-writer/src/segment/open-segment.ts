@@ -29,10 +29,7 @@ export interface BatchFailure {
   readonly message: string;
 }
 
-/**
- * A push that is waiting for its segment to be stored. The profile data itself is kept in the
- * segment's datasets.
- */
+/** A push that waits for its segment to be stored. Its profiles are in the segment's datasets. */
 export interface WaitingPush {
   readonly tenant: string;
   readonly sizeBytes: number;
@@ -54,9 +51,7 @@ export interface ClosedSegment {
  */
 const BATCH_OVERHEAD_BYTES = 256;
 
-/**
- * Returns the size of a push, as counted against the segment size limit and the in-flight limit.
- */
+/** Returns the size of a push, as the limits on segment size and in-flight bytes count it. */
 export function pushSizeBytes(push: Push): number {
   return push.batches.reduce((sum, { columns }) => sum + columns.length + BATCH_OVERHEAD_BYTES, 0);
 }

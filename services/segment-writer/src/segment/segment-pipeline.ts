@@ -37,16 +37,11 @@ export interface UnstoredSegment extends BuiltSegment {
   readonly location: BlockLocation;
 }
 
-/**
- * Builds segments, uploads them to the bucket and registers them with the metastore. See the top of
- * this file for details.
- */
+/** Builds segments, uploads them to the bucket and registers them with the metastore. */
 export class SegmentPipeline {
   readonly #settings: { readonly metadataDlqEnabled: boolean };
   readonly #deps: SegmentPipelineDeps;
-  /**
-   * The segments of a shard get consecutive IDs, so that a merged block can list them as ranges.
-   */
+  /** A shard's segments get consecutive IDs, so that a merged block can list them as ranges. */
   readonly #ulids = new Map<number, UlidFactory>();
 
   constructor(settings: { readonly metadataDlqEnabled: boolean }, deps: SegmentPipelineDeps) {

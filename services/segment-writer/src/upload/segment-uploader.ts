@@ -33,10 +33,7 @@ export interface SegmentUploaderDeps {
 /** Stores an object, and reports each failed attempt. */
 type Put = (key: string, bytes: Uint8Array, signal: AbortSignal) => Promise<void>;
 
-/**
- * Uploads objects with a timeout and retries. A slow segment upload is hedged by starting a second
- * upload in parallel.
- */
+/** Uploads objects with a timeout and retries. A slow segment upload is hedged with a second. */
 export class SegmentUploader {
   readonly #settings: SegmentWriterSettings;
   readonly #deps: SegmentUploaderDeps;

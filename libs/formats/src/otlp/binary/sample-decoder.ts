@@ -4,9 +4,7 @@ import type { SampleLayout } from "./sample-layout.ts";
 
 const TIMESTAMP_BYTES = 8;
 
-/**
- * Decodes one `Sample` message using the given field layout. The message ends at byte offset `end`.
- */
+/** Decodes the `Sample` message that ends at byte offset `end`, using the given field layout. */
 export function readSample(
   reader: WireReader,
   end: number,

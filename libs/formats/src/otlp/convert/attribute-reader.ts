@@ -66,10 +66,7 @@ export class AttributeReader {
     return (this.#resolved[index] ??= this.resolve(attribute));
   }
 
-  /**
-   * Resolves an attribute's key and value to text. Returns `undefined` if either refers to a string
-   * that doesn't exist.
-   */
+  /** Resolves an attribute's key and value, or returns `undefined` if a string is missing. */
   resolve({ key, keyIndex, value }: OtlpAttribute): TextAttribute | undefined {
     const keyText = key === "" ? this.text(keyIndex) : key;
     const valueText = typeof value === "number" ? this.text(value) : (value ?? "");

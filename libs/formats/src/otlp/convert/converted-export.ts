@@ -53,20 +53,14 @@ export interface ConvertCounts {
  */
 export type PrepareLabels = (labels: Labels) => Labels | undefined | Rejection;
 
-/**
- * The maximum number of rejected profiles that are reported individually. Any further rejections
- * are only counted.
- */
+/** The maximum number of rejected profiles to report individually. Others are only counted. */
 export const MAX_REJECTIONS = 1000;
 
 export interface ConvertedProfile {
   /** The position of this profile in the export. */
   readonly index: number;
   readonly header: Omit<ProfileHeader, "profileId">;
-  /**
-   * The `profile_id` that the sender chose, if any. It distinguishes profiles that are otherwise
-   * identical.
-   */
+  /** The sender's `profile_id`, if any, which distinguishes otherwise identical profiles. */
   readonly uploadId: string | undefined;
   /** The labels of the first sample group, used to identify the profile in error messages. */
   readonly labels: Labels;
@@ -76,9 +70,7 @@ export interface ConvertedProfile {
    * entries. Even identical profiles within one export get different payloads.
    */
   readonly payload: Uint8Array;
-  /**
-   * The profile's samples, grouped by label set. Different groups may belong to different services.
-   */
+  /** The profile's samples by label set. Groups may belong to different services. */
   readonly groups: readonly SampleGroup[];
   /** The names of the labels that had too many values. */
   readonly limitedLabels: readonly string[];
@@ -103,15 +95,9 @@ export interface ConvertLimits {
   readonly maxAttributesPerSample: number;
   /** The maximum number of values of a sample attribute in one profile of one service. */
   readonly maxSampleLabelValues: number;
-  /**
-   * The maximum number of frames in a stack trace. Deeper stacks keep only the frames nearest the
-   * root.
-   */
+  /** The maximum number of frames in a stack trace. Those nearest the root are kept. */
   readonly maxStacktraceDepth: number;
-  /**
-   * The maximum length of a symbol string, such as a function name. Longer strings are shortened by
-   * cutting off their beginning.
-   */
+  /** The maximum length of a symbol, such as a function name. Longer ones lose their start. */
   readonly maxSymbolValueLengthBytes: number;
   /**
    * The maximum number of labels in a series. Attributes that don't fit are dropped and counted in

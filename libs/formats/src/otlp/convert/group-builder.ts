@@ -3,10 +3,7 @@ import type { Labels } from "@hearth/labels";
 import type { SampleGroup } from "@hearth/profile";
 import { SPAN_ID_BYTES, TRACE_ID_BYTES, type LinkConverter } from "./link-converter.ts";
 
-/**
- * Collects a profile's samples for one label set. Samples with the same stack trace and link are
- * summed.
- */
+/** Collects the samples of one label set, summing those with the same stack trace and link. */
 export class GroupBuilder {
   readonly labels: Labels;
   readonly #links: LinkConverter;
@@ -21,10 +18,7 @@ export class GroupBuilder {
     this.#links = links;
   }
 
-  /**
-   * Adds a sample to the group. The value may be negative, because a profile can be a diff of two
-   * other profiles.
-   */
+  /** Adds a sample. Its value may be negative, because a profile can be a diff of two others. */
   add(stacktrace: number, link: number, value: number | bigint): void {
     const key = stacktrace * this.#links.count + link;
     const known = this.#positions.get(key);

@@ -31,9 +31,7 @@ export class LinkConverter {
     if (this.#numbers.length > 0) this.#numbers[0] = 0;
   }
 
-  /**
-   * The number of distinct span links, including the placeholder at index 0 that means "no link".
-   */
+  /** The number of distinct span links, including link 0, which means "no link". */
   get count(): number {
     return this.#spanIds.length;
   }

@@ -19,10 +19,7 @@ export const NO_LOCATION = 0;
 export interface ConvertedLocations {
   readonly locations: LocationColumns;
   readonly lines: LineColumns;
-  /**
-   * Maps each location index in the dictionary to its index in `locations`, or to {@link
-   * NO_LOCATION}.
-   */
+  /** Maps each of the dictionary's locations to an index in `locations`, or `NO_LOCATION`. */
   readonly numbers: Uint32Array;
   /** The flags for each mapping in the dictionary, in the same format as `MappingColumns.flags`. */
   readonly mappingFlags: Uint8Array;
@@ -149,9 +146,7 @@ class LocationTable {
     return this.#line.count > this.#lastLine();
   }
 
-  /**
-   * Adds a line to the location that is being built. Call {@link intern} to finish the location.
-   */
+  /** Adds a line to the location that is being built, which {@link intern} finishes. */
   addLine(functionIndex: number, line: number): void {
     this.#lineFunction.append(functionIndex);
     this.#line.append(line);
@@ -192,10 +187,7 @@ class LocationTable {
     return finish(hash);
   }
 
-  /**
-   * Returns whether location `id` equals the location that is being built, comparing the mapping,
-   * address and lines.
-   */
+  /** Returns whether location `id` equals the location that is being built. */
   #equals(id: number, mapping: number, addressLow: number, addressHigh: number): boolean {
     const first = this.#firstLine.at(id);
     const added = this.#lastLine();

@@ -31,10 +31,7 @@ export class PprofReceiverRules {
   readonly #exported: OtlpExport;
   readonly #reader: AttributeReader;
   readonly #resourceKeys = new Map<OtlpResource, string>();
-  /**
-   * The recordings (original pprof profiles) for which the export has CPU time, and not just sample
-   * counts.
-   */
+  /** The original pprof profiles for which the export has CPU time, and not just counts. */
   readonly #timedRecordings = new Set<string>();
 
   constructor(exported: OtlpExport, reader: AttributeReader) {

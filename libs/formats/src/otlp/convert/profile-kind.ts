@@ -11,10 +11,7 @@ export interface ProfileKind {
   readonly periodType: TypeAndUnit | undefined;
   /** Whether the sample values are event counts that must be multiplied by the sampling period. */
   readonly isScaledByPeriod: boolean;
-  /**
-   * Whether a sample may have several values without providing one timestamp per value. Only
-   * off-CPU profiles allow this.
-   */
+  /** Whether a sample may have several values without a timestamp for each, as in off-CPU. */
   readonly hasManyValues: boolean;
 }
 
@@ -29,10 +26,7 @@ const NAMES: ReadonlySet<string> = new Set([
   "wall",
 ]);
 
-/**
- * Maps a period type to a profile name. This is the fallback for profiles whose sample type does
- * not imply a name.
- */
+/** Maps a period type to the name of a profile whose sample type does not imply one. */
 const NAME_OF_PERIOD_TYPE: ReadonlyMap<string, string> = new Map([
   ["cpu", "process_cpu"],
   ["space", "memory"],

@@ -3,10 +3,7 @@ import type { GroupBuilder } from "./group-builder.ts";
 import type { LinkConverter } from "./link-converter.ts";
 
 export interface PayloadParts {
-  /**
-   * A hash of all resource and scope attributes. The hash distinguishes resources even if they end
-   * up with the same labels.
-   */
+  /** A hash of all resource and scope attributes, including those that don't become labels. */
   readonly scopeIdentity: Uint8Array;
   readonly groups: readonly GroupBuilder[];
   readonly links: LinkConverter;

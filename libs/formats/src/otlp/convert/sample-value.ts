@@ -7,10 +7,7 @@ export interface ValueRules {
    * are converted to CPU time, and 1 otherwise.
    */
   readonly scale: bigint;
-  /**
-   * Whether a sample may have several values without having one timestamp per value. Off-CPU
-   * profiles contain such samples.
-   */
+  /** Whether a sample may have several values without a timestamp for each, as in off-CPU. */
   readonly hasManyValues: boolean;
 }
 

@@ -26,10 +26,7 @@ type Outcome =
   | { readonly type: "dropped" }
   | { readonly type: "rejected"; readonly rejection: Rejection };
 
-/**
- * The maximum number of attributes that become labels. This cap applies even if the tenant has no
- * label limit.
- */
+/** The maximum number of attributes that become labels, even if the tenant has no limit. */
 const MAX_ATTRIBUTES = 1024;
 
 /** The profiler names its scope after its Go module, or after the Collector that contains it. */
@@ -41,15 +38,9 @@ const EBPF_SCOPE = "ebpf-profiler";
  * then the sample.
  */
 export class ScopeLabels {
-  /**
-   * The resource and scope attributes that become labels. Attributes beyond the limit on labels per
-   * series are left out.
-   */
+  /** The resource and scope attributes that become labels, up to the limit per series. */
   readonly #attributes: ReadonlyMap<string, string>;
-  /**
-   * The number of resource and scope attributes that were left out of `#attributes` because there
-   * were too many.
-   */
+  /** The number of resource and scope attributes that did not fit into `#attributes`. */
   readonly #leftOutCount: number;
   readonly #service: ServiceCandidate;
   readonly #maxCount: number;

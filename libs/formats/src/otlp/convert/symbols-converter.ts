@@ -54,10 +54,7 @@ export class SymbolsConverter {
    */
   readonly #numbers: Uint32Array;
   #truncatedCount = 0;
-  /**
-   * The number of frames converted so far. A prefix that several stack traces share is counted
-   * once.
-   */
+  /** The number of frames converted so far. A prefix of several stack traces counts once. */
   #frameCount = 0;
   readonly #locationHashes: Uint32Array;
   /** Content hash of each stack trace. */
@@ -107,10 +104,7 @@ export class SymbolsConverter {
     return this.#truncatedCount;
   }
 
-  /**
-   * Returns a hash of a stack trace's content. The hash doesn't depend on the order of entries in
-   * the dictionary.
-   */
+  /** Returns a hash of a stack trace's content, independent of the dictionary's order. */
   stacktraceHash(stacktrace: number): number {
     return this.#stacktraceHashes.at(stacktrace);
   }

@@ -25,10 +25,7 @@ export interface MappingEntry {
 
 export const ZERO: Uint64Parts = { low: 0, high: 0 };
 
-/**
- * Builds the tables of an OTLP dictionary in columnar form. Both the binary and the JSON decoder
- * use it.
- */
+/** Builds the columns of an OTLP dictionary, for both the binary and the JSON decoder. */
 export class DictionaryBuilder {
   readonly strings: StringTable = new StringTable();
   readonly mappings: MappingTable = new MappingTable();
@@ -103,9 +100,7 @@ class MappingTable {
     this.#firstAttribute.append(0);
   }
 
-  /**
-   * Adds an attribute to the mapping that is being built. Call {@link add} to finish the mapping.
-   */
+  /** Adds an attribute to the mapping that is being built, which {@link add} finishes. */
   addAttribute(index: number): void {
     this.#attribute.append(index);
   }

@@ -35,10 +35,7 @@ export function requireDictionary(resources: readonly OtlpResource[], dictionary
   });
 }
 
-/**
- * Returns whether a profile has no samples, only an `original_payload` in some other format. We
- * don't decode such payloads.
- */
+/** Returns whether a profile has no samples, only an `original_payload`, which we don't decode. */
 export function hasOnlyPayload({ originalPayloadBytes, firstSample, endSample }: OtlpProfile): boolean {
   return originalPayloadBytes > 0 && firstSample === endSample;
 }

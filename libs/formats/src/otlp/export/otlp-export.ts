@@ -19,16 +19,11 @@ export interface OtlpExport {
  */
 export const OUT_OF_RANGE = SATURATED;
 
-/**
- * Limits on the content of an export. They apply in addition to the limit on the request body size.
- */
+/** Limits on the content of an export, in addition to the limit on the request's size. */
 export interface OtlpLimits {
   /** Limit on the total number of table entries, profiles and samples. */
   readonly maxEntryCount: number;
-  /**
-   * The maximum total number of elements in all index lists, such as each stack's locations and
-   * each sample's attributes.
-   */
+  /** Limit on the elements of all index lists, such as the locations of each stack. */
   readonly maxListedCount: number;
 }
 
@@ -61,17 +56,11 @@ export interface OtlpProfile {
   readonly durationNanos: bigint;
   /** The `profile_id` in hex, or undefined if the sender did not set a valid ID. */
   readonly id: string | undefined;
-  /**
-   * The size of the profile's `original_payload` field, or 0 if there is none. We don't decode the
-   * payload itself.
-   */
+  /** The size of the profile's `original_payload`, which we don't decode, or 0 without one. */
   readonly originalPayloadBytes: number;
   /** The `original_payload_format`, such as `jfr`, or an empty string if there is none. */
   readonly originalPayloadFormat: string;
-  /**
-   * The start of this profile's samples. They occupy the range `[firstSample, endSample)` of the
-   * export's `samples`.
-   */
+  /** This profile has the range `[firstSample, endSample)` of the export's `samples`. */
   readonly firstSample: number;
   readonly endSample: number;
 }
@@ -130,10 +119,7 @@ export interface OtlpDictionary {
   readonly stacks: OtlpStacks;
 }
 
-/**
- * An export's string table. String `i` is stored as UTF-8 in `bytes`, in the range `[offsets[i],
- * offsets[i + 1])`.
- */
+/** An export's string table. String `i` is the UTF-8 in `bytes[offsets[i], offsets[i + 1])`. */
 export interface OtlpStrings {
   readonly count: number;
   readonly bytes: Uint8Array;

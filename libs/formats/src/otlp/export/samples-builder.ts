@@ -36,10 +36,7 @@ export class SamplesBuilder {
     this.#attribute.append(index);
   }
 
-  /**
-   * Adds a value to the current sample's sum. Values above 2^53 must be passed as bigints to stay
-   * exact.
-   */
+  /** Adds a value to the current sample's sum. Pass a bigint for a value above 2^53. */
   addValue(value: number | bigint): void {
     this.#valuesSeen++;
     if (this.#wideSum === undefined && typeof value === "number") {

@@ -56,10 +56,7 @@ export function textOf(value: unknown, name: string): string {
   return value;
 }
 
-/**
- * Parses a 64-bit integer field, which may be a JSON number or a string. Returns 0 if the field is
- * absent.
- */
+/** Parses a 64-bit integer from a JSON number or a string. An absent field counts as 0. */
 export function integerOf(value: unknown, name: string): bigint {
   if (value === undefined) return 0n;
   if (typeof value === "number" && Number.isInteger(value)) return BigInt(value);

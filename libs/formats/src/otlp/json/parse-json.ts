@@ -2,10 +2,7 @@ import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import { jsonMemoryProblem } from "../../reading/json.ts";
 import { malformedJson } from "./json-values.ts";
 
-/**
- * Matches a JSON number with 16 or more digits, which a double may not be able to represent
- * exactly.
- */
+/** Matches a JSON number with 16 or more digits, which a double may not represent exactly. */
 const LONG_NUMBER = /[:,[]\s*-?\d{16}/;
 
 /**

@@ -5,15 +5,10 @@ import type { Location, Profile } from "@hearth/proto/google/v1";
 
 const MAX_TEXT_LENGTH = 500;
 
-/**
- * A graph of the function calls in a profile. Each node represents one source line in a function.
- */
+/** A graph of the calls in a profile. Each node is one source line in a function. */
 export interface CallGraph {
   readonly nodes: readonly CallNode[];
-  /**
-   * The sum of all samples in the profile, including samples whose nodes were left out of the
-   * graph.
-   */
+  /** The sum of all samples, including those whose nodes were left out of the graph. */
   readonly total: number;
 }
 
@@ -70,10 +65,7 @@ export function buildCallGraph(profile: Profile, kept?: ReadonlySet<string>): Ca
   return { nodes: builder.nodes(), total };
 }
 
-/**
- * One frame in a stack, resolved to its graph node. `node` is undefined if the frame was left out
- * of the graph.
- */
+/** One frame in a stack, with its graph node unless the frame was left out of the graph. */
 interface Step {
   readonly node: CallNode | undefined;
   readonly isInlined: boolean;
@@ -162,10 +154,7 @@ class CallGraphBuilder {
   }
 }
 
-/**
- * Adds a call's weight to the edge from `caller` to `callee`. Each sample is counted at most once
- * per edge.
- */
+/** Adds a call's weight to the edge from `caller` to `callee`, at most once per sample. */
 function addCall(
   { caller, callee }: Pick<CallEdge, "caller" | "callee">,
   call: Pick<CallEdge, "weight" | "isResidual" | "isInlined">,

@@ -12,20 +12,14 @@ import type { BarRows } from "@hearth/tree";
 const NAMES = 1;
 const LEVELS = 2;
 const LEVEL_VALUES = 1;
-/**
- * The protobuf field number of the first entry in {@link Sums}. The remaining entries use the field
- * numbers that follow.
- */
+/** The protobuf field number of the first entry in {@link Sums}. The others follow it. */
 const FIRST_SUM = 3;
 
 const TWO_32 = 2 ** 32;
 /** The factor that converts a value's `high` part from units of 2^52 to units of 2^32. */
 const HIGH_SHIFT = 2 ** 20;
 
-/**
- * The message's int64 fields, such as `total` and `maxSelf`, as name-value pairs ordered by field
- * number.
- */
+/** The message's int64 fields, such as `total` and `maxSelf`, ordered by field number. */
 export type Sums = readonly (readonly [name: string, value: bigint])[];
 
 /** Encodes a `FlameGraph` or `FlameGraphDiff` message as JSON or binary protobuf. */

@@ -40,9 +40,7 @@ export interface Timeline {
 
 export interface Timelines {
   readonly timeline: Timeline | null;
-  /**
-   * One timeline for each value of the first group-by label, or null if the query is not grouped.
-   */
+  /** One timeline per value of the first group-by label, or null without grouping. */
   readonly groups: Readonly<Record<string, Timeline>> | null;
 }
 

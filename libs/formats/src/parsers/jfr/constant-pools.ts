@@ -58,10 +58,7 @@ export class ConstantPools {
   readonly #pools = new Map<string, Pool>();
   #constantCount = 0;
 
-  /**
-   * Records where each constant is stored. If a checkpoint is corrupt, its remaining constants are
-   * skipped.
-   */
+  /** Records where each constant is stored. The rest of a corrupt checkpoint is skipped. */
   constructor(chunk: Chunk, types: ReadonlyMap<number, JfrType>, corruption: CorruptionLog) {
     this.#chunk = chunk;
     this.#types = types;

@@ -35,9 +35,7 @@ export interface SampleContext {
   readonly labelSet: Getter<number> | undefined;
 }
 
-/**
- * A numeric field that contributes to a sample's value. `column` is its index in the event's row.
- */
+/** A numeric field that contributes to a sample's value. `column` is its index in a row. */
 interface Factor {
   readonly column: number;
   readonly isFloat: boolean;

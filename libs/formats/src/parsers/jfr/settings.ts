@@ -36,10 +36,7 @@ export class Settings {
   /** The JDK's sampling interval for each event type. */
   readonly #periodNanos = new Map<string, number>();
 
-  /**
-   * Applies one setting. `read` decodes the setting's value, and is called only for the settings
-   * that we use.
-   */
+  /** Applies one setting. `read` decodes its value, and is called only if we use it. */
   set({ eventType, name }: { eventType: string; name: string }, read: () => string): void {
     const value = (): string => read().slice(0, MAX_VALUE_LENGTH);
     if (name === "event") this.event = value();

@@ -9,10 +9,7 @@ import {
 } from "../../reading/profiles.ts";
 
 export type SpeedscopeOptions = OptionsWithKind & {
-  /**
-   * Whether the sender chose `kind` with a suffix such as `.wall`. If not, `kind` is only a
-   * default.
-   */
+  /** Whether the sender chose `kind` with a suffix such as `.wall`, or it is just a default. */
   readonly hasKindSuffix?: boolean | undefined;
 };
 

@@ -18,10 +18,7 @@ export interface AggregatorDeps {
   readonly metrics: DistributorMetrics;
 }
 
-/**
- * A set of batches that are buffered until the aggregation period ends, and are then summed into a
- * single batch.
- */
+/** Batches that are buffered until the aggregation period ends, and are then summed into one. */
 interface BufferedBatches {
   readonly batches: KeyedBatch[];
   readonly outcome: PromiseWithResolvers<StoreOutcome>;

@@ -12,10 +12,7 @@ const ENTRY_BYTES = 200;
 
 /** An attempt to store a profile. */
 export interface Attempt {
-  /**
-   * Whether the profile was sent on its own (`direct`) or summed with other profiles
-   * (`aggregated`).
-   */
+  /** Whether the profile was sent on its own, or summed with other profiles. */
   readonly type: "direct" | "aggregated";
   /** The eventual outcome of the attempt. The promise never rejects. */
   readonly outcome: Promise<StoreOutcome>;

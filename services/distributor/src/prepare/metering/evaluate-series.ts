@@ -22,10 +22,7 @@ export interface MeteringRules {
    * configured or with its label placeholders expanded.
    */
   readonly throttled: readonly string[];
-  /**
-   * The throttled usage groups that have no allowance left, so that all of their profiles are
-   * currently rejected.
-   */
+  /** The throttled groups that have no allowance left, so all their profiles are rejected. */
   readonly exhausted: readonly string[];
   /** Whether to keep a profile's totals when sampling drops the rest of the profile. */
   readonly keepStripped: boolean;
@@ -45,19 +42,14 @@ export interface MeteringDecision {
   readonly action: "keep" | "strip" | "drop" | "reject";
   /** The names of the usage groups that the series belongs to, with any placeholders filled in. */
   readonly groups: readonly string[];
-  /**
-   * The usage groups of this series that have reached their quota. The names match those in {@link
-   * MeteringRules.throttled}.
-   */
+  /** The series' groups that have reached their quota, named as in `throttled` of the rules. */
   readonly throttledBy: readonly string[];
 }
 
 /** Decides what happens to a profile with these labels. */
 export type SeriesEvaluator = (labels: readonly Label[]) => MeteringDecision;
 
-/**
- * Returns the labels with which a profile is stored after a decision, or undefined if it is not.
- */
+/** Returns the labels with which a profile is stored, or undefined if it is not stored. */
 export function labelsToStore(labels: Labels, decision: MeteringDecision | undefined): Labels | undefined {
   if (decision === undefined || decision.action === "keep") return labels;
   return decision.action === "strip" ? withLabels(labels, SAMPLED_LABEL) : undefined;

@@ -7,10 +7,7 @@ import { MeteringEvaluator, type SeriesEvaluator, type MeteringRules } from "./e
  */
 export interface MeteringTask {
   readonly rules: MeteringRules;
-  /**
-   * The seed for the random number generator that makes sampling decisions. We draw one number for
-   * each profile that we evaluate.
-   */
+  /** The seed for sampling decisions. We draw one random number for each profile. */
   readonly seed: number;
 }
 

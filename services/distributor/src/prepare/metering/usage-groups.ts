@@ -8,10 +8,7 @@ import {
 
 /** A set of a tenant's series whose bytes are counted, limited and sampled together. */
 export interface UsageGroup {
-  /**
-   * The group's name with its label placeholders expanded. For example, `team/${labels.team}`
-   * becomes `team/shop`.
-   */
+  /** The name with its placeholders expanded, such as `team/shop` for `team/${labels.team}`. */
   readonly name: string;
   /** The group's name as configured, before any placeholders are expanded. */
   readonly configuredName: string;

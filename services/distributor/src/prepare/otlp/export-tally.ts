@@ -18,10 +18,7 @@ const OVER_QUOTA = rejection({
   setting: "ingestion_limit",
 });
 
-/**
- * Once the tally has this many entries, rejected and dropped profiles are counted only by reason,
- * and no longer by service.
- */
+/** Beyond this many entries, rejected and dropped profiles are no longer counted by service. */
 const MAX_ENTRIES = 1000;
 
 /**

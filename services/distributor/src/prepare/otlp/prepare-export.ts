@@ -39,10 +39,7 @@ export interface PushedExport {
   readonly defaultAttributes?: readonly Label[];
 }
 
-/**
- * A pushed export together with the tenant's limits and rules, as plain data that can be sent to a
- * worker thread.
- */
+/** A pushed export with the tenant's limits and rules, as plain data for a worker thread. */
 export interface ExportTask extends PushedExport {
   readonly tenant: string;
   /** Maximum size of the decompressed body; 0 means no limit. */
@@ -192,10 +189,7 @@ const OWN_LABELS: ReadonlySet<string> = new Set([
   EBPF.name,
 ]);
 
-/**
- * Applies a tenant's relabeling rules to a label set, trims the result to fit the tenant's limits,
- * and validates it.
- */
+/** Relabels a label set, trims the result to fit the tenant's limits, and validates it. */
 class LabelRules {
   readonly #limits: PrepareLimits;
   readonly #relabel: Relabel | undefined;
@@ -243,10 +237,7 @@ function withinWindow(
   return { profiles: kept, rejections: all };
 }
 
-/**
- * Runs `check` and returns its result. If `check` throws a `ProfileRejectedError`, returns the
- * error's rejection instead.
- */
+/** Returns the result of `check`, or the rejection if it throws a `ProfileRejectedError`. */
 function rejectionOr<T>(check: () => T): T | Rejection {
   try {
     return check();

@@ -14,10 +14,7 @@ import {
 
 /** Specifies which of a profile's symbols to copy. */
 export interface UsedSymbols {
-  /**
-   * Maps each renumbered location to its index in the original profile. Entry 0 is the empty
-   * location.
-   */
+  /** Maps each renumbered location to its index in the profile. Entry 0 is the empty one. */
   readonly locations: Uint32Array;
   /** One flag per location in the profile, set to 1 if the location's address should be dropped. */
   readonly dropsAddress: Uint8Array;
@@ -52,10 +49,7 @@ export function buildSymbols(profile: WorkingProfile, used: UsedSymbols): Symbol
   };
 }
 
-/**
- * Assigns consecutive numbers to the entries of a table, in order of first use. Entry 0 always
- * keeps number 0.
- */
+/** Numbers the entries of a table in order of first use. Entry 0 always keeps number 0. */
 class Numbering {
   readonly #numbers: Uint32Array;
   readonly #entries: Uint32Array;
@@ -79,10 +73,7 @@ class Numbering {
     return number;
   }
 
-  /**
-   * Maps each assigned number back to the entry's original index. The returned view is only valid
-   * until another entry is numbered.
-   */
+  /** Maps each number back to the entry's index. It is valid until another one is numbered. */
   get entries(): Uint32Array {
     return this.#entries.subarray(0, this.#count);
   }

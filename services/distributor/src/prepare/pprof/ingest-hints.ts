@@ -48,10 +48,7 @@ export function isDotnet(hints: IngestHints): boolean {
   return hints.spyName === "unknown" && hints.sampleTypeConfig?.has("inuse-space") === true;
 }
 
-/**
- * Returns the profile's own timestamp, falling back to the request's `from` parameter if the agent
- * did not set a valid timestamp.
- */
+/** Returns the profile's own timestamp if it is valid, or else the request's `from` parameter. */
 export function timeOrFrom(timeNanos: bigint, hints: IngestHints): bigint {
   return timeNanos >= 0n && timeNanos < NANOS_OF_1970 ? hints.fromNanos : timeNanos;
 }
@@ -114,16 +111,10 @@ function isInRange(profile: WorkingProfile, ...indexes: readonly number[]): bool
   return indexes.every((index) => index < profile.stringCount);
 }
 
-/**
- * The fallback name for a profile whose sample types are unnamed. We still store such a profile,
- * because its values are valid.
- */
+/** The name of a profile whose sample types are unnamed. Its values are valid, so we store it. */
 const UNKNOWN_NAME = "unknown";
 
-/**
- * Adds a `__name__` label derived from the sample types, unless the client has already set that
- * label.
- */
+/** Adds a `__name__` label derived from the sample types, unless the client has set one. */
 export function withProfileName(
   labels: readonly Label[],
   profile: WorkingProfile,
@@ -134,10 +125,7 @@ export function withProfileName(
   return [...labels, { name: "__name__", value: name }];
 }
 
-/**
- * Derives a profile name from the sample types. Returns an empty string if there are no sample
- * types.
- */
+/** Derives a profile name from the sample types, or returns "" if there are none. */
 export function profileName(
   types: readonly string[],
   { sampleTypeConfig }: Pick<IngestHints, "sampleTypeConfig">,

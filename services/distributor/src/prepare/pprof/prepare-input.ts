@@ -19,10 +19,7 @@ export interface PushedProfile {
   readonly ingest?: IngestHints;
 }
 
-/**
- * A pushed profile together with its tenant's limits. It contains only plain data, so that it can
- * be sent to a worker thread.
- */
+/** A pushed profile with its tenant's limits, as plain data for a worker thread. */
 export interface PrepareInput extends PushedProfile {
   readonly tenant: string;
   readonly nowNanos: bigint;
@@ -36,10 +33,7 @@ export interface PrepareInput extends PushedProfile {
 export interface PrepareLimits {
   readonly labels: LabelLimits;
   readonly disableLabelSanitization: boolean;
-  /**
-   * The maximum number of distinct session IDs per series. If it is 0, session IDs are removed
-   * altogether.
-   */
+  /** The maximum number of distinct session IDs per series. 0 removes session IDs. */
   readonly maxSessionsPerSeries: number;
   readonly maxProfileSizeBytes: number;
   readonly maxProfileStacktraceSamples: number;
@@ -49,10 +43,7 @@ export interface PrepareLimits {
   readonly maxProfileSymbolValueLengthBytes: number;
   readonly rejectOlderThanMs: number;
   readonly rejectNewerThanMs: number;
-  /**
-   * Whether to apply the default relabeling rule that renames the CPU samples of `wall` profiles.
-   * See `SeriesLabelRules`.
-   */
+  /** Whether to rename the CPU samples of `wall` profiles. See `SeriesLabelRules`. */
   readonly renameWallCpu: boolean;
   /** Whether to store a profile's time and duration uncorrected, as Pyroscope does. */
   readonly keepsStatedTimes?: boolean;
@@ -71,16 +62,10 @@ export interface IngestHints {
   readonly sampleTypeConfig?: ReadonlyMap<string, { readonly displayName?: string }>;
 }
 
-/**
- * Applies relabeling rules to a label set. Returns the new labels, or undefined if the rules drop
- * the label set.
- */
+/** Applies relabeling rules to a label set. Returns undefined if the rules drop it. */
 export type Relabel = (labels: Labels) => Labels | undefined;
 
-/**
- * A tenant's compiled relabeling rules. A field is undefined if the tenant has no rules of that
- * kind.
- */
+/** A tenant's compiled relabeling rules. A field is undefined if there are none of its kind. */
 export interface Relabeling {
   readonly series?: Relabel | undefined;
   /** Whether `series` has only the built-in rules, which ignore the labels of samples. */

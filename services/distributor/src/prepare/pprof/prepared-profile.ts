@@ -7,16 +7,11 @@ export type PrepareOutcome = PreparedProfile | RejectedProfile;
 
 export interface PreparedProfile {
   readonly type: "prepared";
-  /**
-   * The rows to store for each service. The list is empty if no samples remain, which is not an
-   * error.
-   */
+  /** The rows to store for each service. It is no error if no samples remain. */
   readonly services: readonly ServiceProfile[];
   /** Whether an identical profile in another request must be a retry, and not from a replica. */
   readonly isUnique?: boolean;
-  /**
-   * Warnings for the tenant's list of its latest pushes, besides those that follow from `counts`.
-   */
+  /** Warnings for the tenant's list of its latest pushes, besides those from `counts`. */
   readonly warnings?: readonly string[];
   readonly counts: PrepareCounts;
   /**
@@ -32,16 +27,10 @@ export interface ServiceProfile {
   readonly profile: ProfileColumns;
 }
 
-/**
- * A profile that was rejected and will not be stored. The client receives an `invalid_argument`
- * error.
- */
+/** A profile that will not be stored. The client receives an `invalid_argument` error. */
 export interface RejectedProfile extends Rejection {
   readonly type: "rejected";
-  /**
-   * True if the body could not be read as a profile at all. False if the profile was rejected for
-   * violating a rule.
-   */
+  /** Whether the body could not be read as a profile at all, rather than violating a rule. */
   readonly isUnreadable: boolean;
   /** The size of the body after decompression, or 0 if it was not successfully decompressed. */
   readonly decompressedSizeBytes: number;
@@ -61,10 +50,7 @@ export interface PrepareCounts {
   readonly receivedSamples: number;
   /** The number of values that were dropped because the sum for their stack trace was negative. */
   readonly negativeValues: number;
-  /**
-   * The number of samples that were dropped because their value was zero for every stored sample
-   * type.
-   */
+  /** The number of samples that were dropped for being zero in every stored sample type. */
   readonly zeroSamples: number;
   /** The number of references to mappings, functions or locations that are missing or unnamed. */
   readonly danglingReferences: number;
@@ -74,10 +60,7 @@ export interface PrepareCounts {
   readonly droppedSampleTypes: number;
   /** The number of sample labels that were ignored because their value is numeric. */
   readonly numericLabels: number;
-  /**
-   * The number of sample labels whose value was truncated. A label counts once for each distinct
-   * label set that contains it.
-   */
+  /** The number of sample labels whose value was truncated, counted once per label set. */
   readonly truncatedLabels: number;
   /**
    * The number of sample labels that were removed for having an invalid name or exceeding the label

@@ -107,10 +107,7 @@ class SampleLabelReader {
    */
   readonly #pairs: number[] = [];
   readonly #setEnd: number[] = [];
-  /**
-   * The current sample's labels, flattened into (key, value) pairs of string indexes and sorted by
-   * key.
-   */
+  /** The current sample's labels, as flat (key, value) string indexes, sorted by key. */
   #current: number[] = [];
   readonly #equalsCurrent = (set: number): boolean => this.#isCurrent(set);
   #spanId: Uint8Array | undefined;

@@ -1,14 +1,9 @@
 import { type Memory, ExactSums, WORD, type ExactColumn } from "@hearth/columns";
 
-/**
- * Exact sums of values that may be negative. Positive and negative values are summed separately.
- */
+/** Exact sums of values that may be negative. Each sign is summed separately. */
 export class SignedSums {
   readonly #positive: ExactSums;
-  /**
-   * The summed magnitudes of the negative values. This is allocated when the first negative value
-   * is added.
-   */
+  /** The summed magnitudes of the negative values, allocated when the first one is added. */
   #negative: ExactSums | undefined;
   readonly #memory: Memory;
 
@@ -18,8 +13,8 @@ export class SignedSums {
   }
 
   /**
-   * Adds the value `high · 2^52 + low` to the sum at `index`. `low` must have the sign of the value,
-   * as in a decoded pprof profile: -2^52 has `low = -2^52` and `high = 0`.
+   * Adds the value `high · 2^52 + low` to the sum at `index`. `low` must have the sign of the
+   * value, as in a decoded pprof profile: -2^52 has `low = -2^52` and `high = 0`.
    */
   add(index: number, low: number, high: number): void {
     if (low >= 0) this.#positive.add(index, low, high);

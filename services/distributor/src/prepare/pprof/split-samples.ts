@@ -220,10 +220,7 @@ export function checkDistinctNames(labels: readonly Label[]): void {
   });
 }
 
-/**
- * Partitions label groups by their `service_name` label. Services are listed in order of first
- * appearance.
- */
+/** Partitions label groups by their `service_name` label, in order of first appearance. */
 export function groupByService<G extends { readonly labels: Labels }>(
   groups: readonly G[],
 ): Map<string, G[]> {

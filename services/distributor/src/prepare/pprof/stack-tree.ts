@@ -12,10 +12,7 @@ export class StackTree {
    * not been used yet. Equal locations share a number.
    */
   readonly #locationNumber: Uint32Array;
-  /**
-   * Maps each location number in the tree back to its index in the profile. Entry 0 is the empty
-   * location.
-   */
+  /** Maps each location number in the tree to its index in the profile. Entry 0 is empty. */
   readonly #used: Uint32Array;
   #usedCount = 1;
   /**
@@ -66,10 +63,7 @@ export class StackTree {
     return node;
   }
 
-  /**
-   * Maps each location number in the tree back to its index in the profile. Entry 0 is the empty
-   * location.
-   */
+  /** Maps each location number in the tree to its index in the profile. Entry 0 is empty. */
   get usedLocations(): Uint32Array {
     return this.#used.subarray(0, this.#usedCount);
   }

@@ -16,10 +16,7 @@ export interface SummableSamples {
   readonly value: ExactColumn;
   readonly typeCount: number;
   readonly types: readonly StoredType[];
-  /**
-   * Whether to discard all of a stack trace's sums if the sum for any one sample type is negative.
-   * See `countsSamples`.
-   */
+  /** Whether one negative sum discards all sums of its stack trace. See `countsSamples`. */
   readonly isAllOrNothing: boolean;
   readonly spanId: Uint8Array | undefined;
   readonly traceId: Uint8Array | undefined;

@@ -4,10 +4,7 @@ import { parseSelector, type Label } from "@hearth/labels";
 /** The parsed `name` parameter of `/ingest`, which has the form `service{key=value,key=value}`. */
 export interface ApplicationName {
   readonly service: string;
-  /**
-   * The key-value pairs between the braces. If a key appears more than once, only its last value is
-   * kept.
-   */
+  /** The key-value pairs between the braces. Of a repeated key, the last value is kept. */
   readonly tags: readonly Label[];
 }
 

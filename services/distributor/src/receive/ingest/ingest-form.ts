@@ -17,10 +17,7 @@ export type SampleTypeConfig = ReadonlyMap<string, { readonly displayName?: stri
 
 const MAX_PARTS = 16;
 
-/**
- * The number of bytes that we feed to the parser at a time. Parsing one slice takes at most a few
- * milliseconds.
- */
+/** We feed this many bytes to the parser at a time, which takes at most a few milliseconds. */
 const SLICE_BYTES = 16 * 1024;
 
 /**
@@ -72,10 +69,7 @@ async function* slicesOf(body: Uint8Array, slicer: TimeSlicer): AsyncIterable<Ui
   }
 }
 
-/**
- * Collects the files in a multipart form. Resolves to a map from each part's name to its chunks of
- * data.
- */
+/** Collects the files in a multipart form, as a map from each part's name to its chunks. */
 function collectFiles(source: Readable, parser: BusboyInstance): Promise<Map<string, Buffer[]>> {
   return new Promise((resolve, reject) => {
     const files = new Map<string, Buffer[]>();

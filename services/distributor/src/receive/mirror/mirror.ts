@@ -49,10 +49,7 @@ export class Mirror implements AsyncDisposable {
     this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
   }
 
-  /**
-   * Sends a copy of a request to the mirror in the background. The copy is dropped if it would
-   * exceed the limit on in-flight bytes.
-   */
+  /** Sends a copy of a request in the background, unless too many bytes are in flight. */
   send(tenant: string, copy: RequestCopy): void {
     const sizeBytes = Math.max(MIN_COPY_BYTES, copy.sizeBytes);
     const limitBytes = this.#settings.mirrorMaxInFlightBytes;

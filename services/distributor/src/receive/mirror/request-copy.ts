@@ -14,17 +14,11 @@ export interface RequestCopy {
   readonly headers: Readonly<Record<string, string | undefined>>;
   /** Approximate size of the body. */
   readonly sizeBytes: number;
-  /**
-   * Returns the encoded body. Encoding is deferred so that no work is wasted if the copy is
-   * dropped.
-   */
+  /** Encodes the body. This is deferred so that no work is wasted if the copy is dropped. */
   readonly body: () => Uint8Array | FormData;
 }
 
-/**
- * Creates a copy of a Push request. The copy always uses the Connect protocol, regardless of the
- * protocol that the client used.
- */
+/** Creates a copy of a Push request. It uses the Connect protocol, whatever the client used. */
 export function pushCopy(request: PushRequest): RequestCopy {
   const sizes = request.series.flatMap(({ labels, samples }) => [
     ...labels.map(({ name, value }) => name.length + value.length),

@@ -21,10 +21,7 @@ import { rawExportSchema, rawProfilesService } from "./raw-export.ts";
 /** Size limit of a gRPC or Connect message. */
 const READ_MAX_BYTES = 100 * 2 ** 20;
 
-/**
- * Creates the handler for OpenTelemetry's `ProfilesService/Export` RPC, served over gRPC and
- * Connect.
- */
+/** Creates the handler for OpenTelemetry's `ProfilesService/Export`, over gRPC and Connect. */
 export function exportService(
   distributor: Distributor,
   delay: ArtificialDelay,

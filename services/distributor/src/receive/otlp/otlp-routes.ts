@@ -35,9 +35,7 @@ import { checkProtocolVersion, VERSION_HEADER } from "./protocol-version.ts";
 const RPC_PATH = methodPath(ProfilesService.method.export);
 const ENCODING = "otlpEncoding";
 
-/**
- * Registers the OTLP/HTTP handler for `POST /v1development/profiles` and for the Export RPC's path.
- */
+/** Registers the OTLP/HTTP handler for `/v1development/profiles` and the Export RPC's path. */
 export async function registerOtlpRoutes(app: FastifyInstance, deps: WriteRouteDeps): Promise<void> {
   addEncodingConstraint(app);
   await app.register(async (scope) => {
@@ -110,10 +108,7 @@ async function store(
   return partialSuccess;
 }
 
-/**
- * Sends an error response in the form that OTLP requires: a `google.rpc.Status` in the same
- * encoding as the request.
- */
+/** Sends an error as OTLP requires: as a `google.rpc.Status` in the encoding of the request. */
 function sendStatus(reply: FastifyReply, encoding: ExportEncoding, error: DomainError): FastifyReply {
   noteFailure(reply.request.raw, error);
   if (error.retryAfterMs !== undefined) reply.header("Retry-After", retryAfterSeconds(error.retryAfterMs));

@@ -3,8 +3,8 @@ import { gzipSync } from "node:zlib";
 import { Arena } from "@hearth/columns";
 import { goCpuProfile } from "@hearth/testing";
 import { bench, group } from "mitata";
-
-import { preparePprof, type PrepareInput } from "../../services/distributor/src/prepare/pprof/index.ts";
+import type { PrepareInput } from "../../services/distributor/src/prepare/pprof/prepare-input.ts";
+import { preparePprof } from "../../services/distributor/src/prepare/pprof/prepare-pprof.ts";
 
 const timeNanos = 1_795_405_220_000_000_000n;
 

@@ -4,8 +4,7 @@ import type { ExactColumn } from "@hearth/columns";
 import { encodeProfileColumns, type ProfileColumns, ProfileMerger } from "@hearth/profile";
 import { seededRandom, type Random } from "@hearth/runtime";
 import { goCpuProfile } from "@hearth/testing";
-
-import { preparePprof } from "../../services/distributor/src/prepare/pprof/index.ts";
+import { preparePprof } from "../../services/distributor/src/prepare/pprof/prepare-pprof.ts";
 
 export interface ProgramOptions {
   readonly service: string;

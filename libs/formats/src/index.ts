@@ -7,7 +7,7 @@ export { splitKindSuffix } from "./parsed/stated-kind.ts";
 export { toPprof } from "./parsed/to-pprof.ts";
 export { parseRecording, RECORDING_FORMATS } from "./parsers/parsers.ts";
 export { readProfileFile, type ProfileFile, type ProfilePart } from "./read-profile-file.ts";
-export { jsonMemoryProblem } from "./reading/json.ts";
+export { countJsonValues, jsonMemoryProblem } from "./reading/json.ts";
 export { cpuTime, memoryBytes } from "./reading/profiles.ts";
 export { type TypedCallTree } from "./stacks/call-trees.ts";
 export { measurementsOf, type Measurement } from "./stacks/measurements.ts";

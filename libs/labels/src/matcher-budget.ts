@@ -37,13 +37,15 @@ export const MAX_MATCHING_STEPS = {
   workerThread: 20_000_000,
 } as const;
 
-interface Limits {
-  readonly matchers: number;
-  readonly characters: number;
-  readonly escapes: number;
-  readonly instructions: number;
-  readonly matchingSteps: number;
-}
+const USER_LIMITS = {
+  matchers: MAX_MATCHERS,
+  characters: MAX_CHARACTERS,
+  escapes: MAX_ESCAPES,
+  instructions: MAX_INSTRUCTIONS,
+  matchingSteps: Infinity,
+};
+
+type Limits = Readonly<typeof USER_LIMITS>;
 
 /**
  * Limits the total cost of the label matchers in one request. Matchers need their own budget
@@ -63,13 +65,7 @@ export class MatcherBudget implements MatchWork {
 
   /** Creates a budget for code that parses a user's matchers but does not evaluate them. */
   static ofUser(): MatcherBudget {
-    return new MatcherBudget({
-      matchers: MAX_MATCHERS,
-      escapes: MAX_ESCAPES,
-      characters: MAX_CHARACTERS,
-      instructions: MAX_INSTRUCTIONS,
-      matchingSteps: Infinity,
-    });
+    return new MatcherBudget(USER_LIMITS);
   }
 
   /**
@@ -78,13 +74,7 @@ export class MatcherBudget implements MatchWork {
    * @param matchingSteps - the limit on matching work, taken from {@link MAX_MATCHING_STEPS}.
    */
   static ofServer(matchingSteps: number): MatcherBudget {
-    return new MatcherBudget({
-      matchers: MAX_MATCHERS + ADDED_MATCHERS,
-      escapes: MAX_ESCAPES,
-      characters: MAX_CHARACTERS,
-      instructions: MAX_INSTRUCTIONS,
-      matchingSteps,
-    });
+    return new MatcherBudget({ ...USER_LIMITS, matchers: MAX_MATCHERS + ADDED_MATCHERS, matchingSteps });
   }
 
   /** Creates a budget without limits, for matchers that have already been checked. */

@@ -7,7 +7,15 @@ export {
 export { profileIdsIn, readColumnsHeader } from "./columns-header.ts";
 export { maxFrameCount, tooManyFrames } from "./frame-limit.ts";
 export { joinRows, joinSamples } from "./join-batches.ts";
-export type { ProfileColumns, ProfileRows, RowColumns, SampleColumns, Series } from "./profile-columns.ts";
+export {
+  areIdsEqual,
+  selectIds,
+  type ProfileColumns,
+  type ProfileRows,
+  type RowColumns,
+  type SampleColumns,
+  type Series,
+} from "./profile-columns.ts";
 export { ProfileCounter, profilesInRow, SharedProfiles } from "./profile-counter.ts";
 export { copyOfRows, ProfileMerger, type ExcludedRows } from "./profile-merger.ts";
 export type { RowOrder } from "./copy-rows.ts";

@@ -83,3 +83,23 @@ export interface SampleColumns {
   /** Each sample's 16-byte trace ID, or zeros. Undefined if no sample has a trace ID. */
   readonly traceId: Uint8Array | undefined;
 }
+
+/** Compares the span or trace IDs of samples `a` and `b`. Each ID has `width` bytes. */
+export function areIdsEqual(bytes: Uint8Array | undefined, width: number, a: number, b: number): boolean {
+  if (bytes === undefined) return true;
+  for (let i = 0; i < width; i++) if (bytes[width * a + i] !== bytes[width * b + i]) return false;
+  return true;
+}
+
+/** Copies the span or trace IDs of some samples into a new column. Each ID has `width` bytes. */
+export function selectIds(
+  bytes: Uint8Array | undefined,
+  width: number,
+  samples: Uint32Array,
+): Uint8Array | undefined {
+  if (bytes === undefined) return undefined;
+  const picked = new Uint8Array(width * samples.length);
+  for (const [index, sample] of samples.entries())
+    picked.set(bytes.subarray(width * sample, width * (sample + 1)), width * index);
+  return picked;
+}

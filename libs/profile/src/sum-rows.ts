@@ -1,7 +1,14 @@
 import { ExactSums } from "@hearth/columns";
 import { fingerprint } from "@hearth/labels";
 import { finish, mix, SlotTable } from "@hearth/symbols";
-import type { ProfileColumns, RowColumns, SampleColumns, Series } from "./profile-columns.ts";
+import {
+  areIdsEqual,
+  selectIds,
+  type ProfileColumns,
+  type RowColumns,
+  type SampleColumns,
+  type Series,
+} from "./profile-columns.ts";
 import { ProfileMerger } from "./profile-merger.ts";
 import { sumRowColumns, type SummedColumns } from "./row-sums.ts";
 import { seriesKey } from "./series-key.ts";
@@ -123,14 +130,14 @@ class SampleSums {
       count,
       stacktrace: chosen.map((sample) => this.#from.stacktrace[sample]!),
       value: { low: low.slice(0, count), high: high?.slice(0, count) },
-      spanId: pick(this.#from.spanId, 8, chosen),
-      traceId: pick(this.#from.traceId, 16, chosen),
+      spanId: selectIds(this.#from.spanId, 8, chosen),
+      traceId: selectIds(this.#from.traceId, 16, chosen),
     };
   }
 
   #isEqual(a: number, b: number): boolean {
     const { stacktrace, spanId, traceId } = this.#from;
-    return stacktrace[a] === stacktrace[b] && areEqual(spanId, 8, a, b) && areEqual(traceId, 16, a, b);
+    return stacktrace[a] === stacktrace[b] && areIdsEqual(spanId, 8, a, b) && areIdsEqual(traceId, 16, a, b);
   }
 }
 
@@ -138,18 +145,4 @@ function hashOf({ stacktrace, spanId }: SampleColumns, sample: number): number {
   let hash = mix(0, stacktrace[sample]!);
   if (spanId) for (let i = 0; i < 8; i++) hash = mix(hash, spanId[8 * sample + i]!);
   return finish(hash);
-}
-
-function areEqual(bytes: Uint8Array | undefined, width: number, a: number, b: number): boolean {
-  if (bytes === undefined) return true;
-  for (let i = 0; i < width; i++) if (bytes[width * a + i] !== bytes[width * b + i]) return false;
-  return true;
-}
-
-function pick(bytes: Uint8Array | undefined, width: number, samples: Uint32Array): Uint8Array | undefined {
-  if (bytes === undefined) return undefined;
-  const picked = new Uint8Array(width * samples.length);
-  for (const [index, sample] of samples.entries())
-    picked.set(bytes.subarray(width * sample, width * (sample + 1)), width * index);
-  return picked;
 }

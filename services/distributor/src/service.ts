@@ -1,14 +1,11 @@
 import type { ServiceImpl } from "@connectrpc/connect";
-import type { LimitsSource } from "@hearth/limits";
 import { PusherService } from "@hearth/proto/push/v1";
 import { implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
-import type { Clock, Random } from "@hearth/runtime";
 import { incomingRequestKey } from "@hearth/server";
 import { noopLogger, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import { tenantOfPush } from "@hearth/tenancy";
 import { type MemoryPool, Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
-import type { FetchIndexUsage } from "./admit/index-quota.ts";
 import { ArrivalRecorder, reportOf } from "./arrivals/arrival-recorder.ts";
 import type { ArrivalReport } from "./arrivals/report.ts";
 import type { DistributorSettings } from "./config.ts";
@@ -17,7 +14,7 @@ import { BatchSender } from "./deliver/batch-sender.ts";
 import type { Router } from "./deliver/writer-client.ts";
 import { distributorMetrics } from "./metrics.ts";
 import { PoolPreparer } from "./prepare/worker/preparer.ts";
-import { Distributor } from "./push/distributor.ts";
+import { Distributor, type DistributorDeps } from "./push/distributor.ts";
 import { ArtificialDelay } from "./receive/artificial-delay.ts";
 import { chargeProfileMemory } from "./receive/profile-memory.ts";
 import { throwWithReason } from "./receive/explain-error.ts";
@@ -28,18 +25,12 @@ import { exportService } from "./receive/otlp/grpc-export.ts";
 import { registerOtlpRoutes } from "./receive/otlp/otlp-routes.ts";
 import { push } from "./receive/push-rpc.ts";
 
-export interface DistributorServiceDeps {
+export interface DistributorServiceDeps extends Omit<
+  DistributorDeps,
+  "preparer" | "sender" | "aggregator" | "metrics"
+> {
   readonly memory?: MemoryPool | undefined;
   readonly router: Router;
-  /** How long a push can wait and still make the next segment flush. Absent for remote writers. */
-  readonly untilFlushMs?: (() => number) | undefined;
-  /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
-  readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
-  /** Asks the metastore how much of its quota for the index a tenant uses. */
-  readonly fetchIndexUsage?: FetchIndexUsage | undefined;
-  readonly limits: LimitsSource;
-  readonly clock: Clock;
-  readonly random: Random;
   readonly registry: MetricRegistry;
   readonly logger?: Logger;
   /** The worker threads that prepare profiles. By default, the distributor starts its own. */
@@ -90,11 +81,7 @@ export class DistributorService implements AsyncDisposable {
     const sender = new BatchSender({ router, clock, logger, metrics, timeLimitMs: settings.pushTimeoutMs });
     const aggregator = new Aggregator({ preparer, sender, clock, logger, metrics });
     const parts = { preparer, sender, aggregator, limits, clock, random, metrics };
-    this.arrivals = new ArrivalRecorder(settings.arrivalsMemoryBytes, {
-      clock,
-      random,
-      metrics,
-    });
+    this.arrivals = new ArrivalRecorder(settings.arrivalsMemoryBytes, { clock, random, metrics });
     this.#preparer = preparer;
     this.#sender = sender;
     this.#aggregator = aggregator;

@@ -5,11 +5,11 @@
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "@jest/globals";
 import { Code } from "@hearth/errors";
+import { estimateDecompressedBytes } from "@hearth/formats/pprof";
 import { MAX_PROFILE_TYPES_BYTES } from "@hearth/profile";
 import { buildPprof, ManualClock } from "@hearth/testing";
 
 import { RateLimiter } from "../src/admit/rate-limiter.ts";
-import { estimateDecompressedBytes } from "../src/prepare/estimate-size.ts";
 import { cpuSketch, NOW_MS, pushedCpu, signal, testBench } from "./support/fakes.ts";
 
 const MIB = 2 ** 20;

@@ -10,7 +10,7 @@ import { exactToBigInt } from "@hearth/columns";
 import { PushResponseSchema } from "@hearth/proto/hearth/segmentwriter/v1";
 import type { PprofSketch } from "@hearth/testing";
 
-import type { PushedProfile } from "../src/prepare/pprof/index.ts";
+import type { PushedProfile } from "../src/prepare/pprof/prepare-input.ts";
 import type { PushOutcomes } from "../src/push/push-outcome.ts";
 import {
   NOW_NANOS,

@@ -8,7 +8,7 @@ import { ArrivalOutcome, type Arrival } from "@hearth/proto/hearth/v1";
 import { ExportProfilesServiceRequestSchema } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { TENANT_HEADER } from "@hearth/tenancy";
 
-import type { PushedProfile } from "../src/prepare/pprof/index.ts";
+import type { PushedProfile } from "../src/prepare/pprof/prepare-input.ts";
 import { NOW_MS, NOW_NANOS, pushedCpu, pushedNameless } from "./support/fakes.ts";
 import { pushOf } from "./support/protocols.ts";
 import { EXPORT, PUSH, testServer, type Sent as Request } from "./support/server.ts";

@@ -137,9 +137,7 @@ export class SegmentWriter implements AsyncDisposable {
     if (this.#isDraining) {
       throw new UnavailableError(
         { reason: "unavailable", problem: "segment writer is shutting down", remedy: RETRY },
-        {
-          retryAfterMs: segmentDurationMs,
-        },
+        { retryAfterMs: segmentDurationMs },
       );
     }
     const sizeBytes = pushSizeBytes(push);

@@ -26,9 +26,13 @@ export interface NormalizeOptions {
 /** The language that {@link normalizePprof} detected, and the number of its repairs by kind. */
 export interface NormalizeResult {
   readonly language: string;
+  /** The number of strings that were truncated because they were too long. */
   readonly truncatedStrings: number;
+  /** The number of strings in which invalid UTF-8 was replaced. */
   readonly repairedStrings: number;
+  /** The number of references to mappings, functions or locations that are missing or unnamed. */
   readonly danglingReferences: number;
+  /** The number of stacks that we restored after the Go runtime had truncated them. */
   readonly repairedStacks: number;
 }
 

@@ -1,8 +1,9 @@
 import { exactToBigInt } from "@hearth/columns";
 import { JsonWriter } from "@hearth/columns/protobuf";
+import type { TypeAndUnit } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 
-import { type EncodePprofInput, PprofTables, type TypeAndUnit } from "./pprof-tables.ts";
+import { type EncodePprofInput, PprofTables } from "./pprof-tables.ts";
 
 /** Like `encodePprof`, but produces protobuf's JSON format, encoded as UTF-8. */
 export function encodePprofJson(input: EncodePprofInput): Uint8Array<ArrayBuffer> {

@@ -1,8 +1,9 @@
 import { WORD } from "@hearth/columns";
 import { WireWriter } from "@hearth/columns/protobuf";
+import type { TypeAndUnit } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 
-import { type EncodePprofInput, PprofTables, type TypeAndUnit } from "./pprof-tables.ts";
+import { type EncodePprofInput, PprofTables } from "./pprof-tables.ts";
 
 /**
  * Encodes samples of a single type as an uncompressed profile (`google.v1.Profile`). The output

@@ -75,13 +75,27 @@ export function gunzipOnce(
 ): Uint8Array {
   if (bytes.length > maxSizeBytes + MAX_GZIP_OVERHEAD_BYTES) throw sizeLimitExceeded(maxSizeBytes);
   try {
-    const chunkSize = expectedSizeBytes(bytes, maxSizeBytes) + SLACK_BYTES;
+    const chunkSize = Math.min(trailerSizeBytes(bytes), maxSizeBytes) + SLACK_BYTES;
     const content = gunzipSync(bytes, { chunkSize, maxOutputLength: maxSizeBytes });
     return new Uint8Array(content.buffer, content.byteOffset, content.byteLength);
   } catch (cause) {
     if (errorCode(cause) === "ERR_BUFFER_TOO_LARGE") throw sizeLimitExceeded(maxSizeBytes, { cause });
     throw corrupt(bytes, cause);
   }
+}
+
+/**
+ * Estimates a body's decompressed size from the trailer of its last gzip member. The trailer may be
+ * wrong, so we cap the estimate at deflate's maximum compression ratio. Use the estimate only for
+ * early checks that are later repeated with the actual size.
+ */
+export function estimateDecompressedBytes(body: Uint8Array): number {
+  return isGzip(body) ? trailerSizeBytes(body) : body.length;
+}
+
+function trailerSizeBytes(body: Uint8Array): number {
+  const view = new DataView(body.buffer, body.byteOffset, body.byteLength);
+  return Math.min(view.getUint32(body.length - 4, true), body.length * MAX_DEFLATE_RATIO);
 }
 
 function corrupt(bytes: Uint8Array, cause: unknown): GzipError {
@@ -92,17 +106,6 @@ function corrupt(bytes: Uint8Array, cause: unknown): GzipError {
   return new GzipError(`profile is not valid gzip: ${problem}`, "send the complete file, as bytes", {
     cause,
   });
-}
-
-/**
- * Estimates the uncompressed size from the gzip trailer, which records the size of the last gzip
- * member. The sender can put any value there, so we cap it and use it only to size the output
- * buffer.
- */
-function expectedSizeBytes(bytes: Uint8Array, maxSizeBytes: number): number {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const claimed = view.getUint32(bytes.length - 4, true);
-  return Math.min(claimed, maxSizeBytes, bytes.length * MAX_DEFLATE_RATIO);
 }
 
 function sizeLimitExceeded(maxSizeBytes: number, options?: ErrorOptions): ProfileTooLargeError {

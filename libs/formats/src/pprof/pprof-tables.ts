@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 
 import type { ExactColumn } from "@hearth/columns";
+import type { TypeAndUnit } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 
 export interface EncodePprofInput {
@@ -17,11 +18,6 @@ export interface EncodePprofInput {
   readonly durationNanos: bigint;
   /** Gets the size of the output as it grows, and throws if that is too large. */
   readonly checkSize?: (sizeBytes: number) => void;
-}
-
-export interface TypeAndUnit {
-  readonly type: string;
-  readonly unit: string;
 }
 
 /** Assigns consecutive numbers to a table's entries in the order they are first used. */

@@ -98,6 +98,16 @@ export function jsonMemoryProblem(utf8: Uint8Array): string | undefined {
   return `the JSON would need too much memory: limit=${limitBytes} bytes (follows -memory-limit)`;
 }
 
+/** Estimates the number of values in a JSON document by its commas, brackets and braces. */
+export function countJsonValues(utf8: Uint8Array): number {
+  let count = 0;
+  for (let i = 0; i < utf8.length; i++) {
+    const byte = utf8[i]!;
+    if (byte === COMMA || byte === OPEN_BRACKET || byte === OPEN_BRACE) count++;
+  }
+  return count;
+}
+
 export function isObject(value: unknown): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,7 +1,8 @@
 import { RejectedError, ThrottledError } from "@hearth/errors";
+import { estimateDecompressedBytes } from "@hearth/formats/pprof";
 import type { TenantLimits } from "@hearth/limits";
 import type { Clock } from "@hearth/runtime";
-import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
+import { invalidRequest } from "../errors.ts";
 import type { IngestionQuota } from "./ingestion-quota.ts";
 import type { ProfileCounters } from "./profile-counters.ts";
 import { burstBytes, RateLimiter } from "./rate-limiter.ts";
@@ -50,7 +51,7 @@ export function estimateChargedBytes(body: Uint8Array, { maxProfileSizeBytes }: 
 
 /** @throws {RejectedError} if a push has no profiles, or more than `limit`. */
 export function checkProfileCount(count: number, limit: number): void {
-  if (count === 0) throw new RejectedError({ reason: "invalid_request", problem: "no profiles received" });
+  if (count === 0) throw invalidRequest("no profiles received");
   if (count <= limit) return;
   throw new RejectedError({
     reason: "invalid_request",

@@ -6,7 +6,7 @@ import type { DistributorMetrics } from "../metrics.ts";
 import type { MeteringDecision } from "../prepare/metering/evaluate-series.ts";
 import type { EvaluatedProfile } from "../prepare/otlp/evaluate-export.ts";
 import type { EncodedExport } from "../prepare/otlp/prepare-export.ts";
-import type { PrepareCounts } from "../prepare/pprof/index.ts";
+import type { PrepareCounts } from "../prepare/pprof/prepared-profile.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import { MeteringCounters } from "./metering-counters.ts";

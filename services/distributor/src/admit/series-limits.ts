@@ -46,38 +46,36 @@ export class SeriesLimits {
   }
 }
 
-const tooManySeries: LimitErrorFactory = ({ tenant, limit, active, newCount }) =>
-  new ThrottledError(
-    {
-      reason: "series_limit",
-      problem: `too many active series, rejecting new ones: active=${active} new=${newCount} max_active_series_per_tenant=${limit} tenant=${tenant}`,
-      setting: "-distributor.max-active-series-per-tenant",
-      remedy:
-        "send labels with fewer distinct values, or raise -distributor.max-active-series-per-tenant globally or in the overrides of this tenant",
-    },
-    { retryAfterMs: RETRY_AFTER_MS },
-  );
+/** @param limited - the items in the plural, and their limit's flag and YAML key. */
+function tooMany(limited: Record<"items" | "setting" | "key" | "advice", string>): LimitErrorFactory {
+  const { items, setting, key, advice } = limited;
+  return ({ tenant, limit, active, newCount }) =>
+    new ThrottledError(
+      {
+        reason: "series_limit",
+        problem: `too many ${items}, rejecting new ones: active=${active} new=${newCount} ${key}=${limit} tenant=${tenant}`,
+        setting,
+        remedy: `${advice}, or raise ${setting} globally or in the overrides of this tenant`,
+      },
+      { retryAfterMs: RETRY_AFTER_MS },
+    );
+}
 
-const tooManyLabelNames: LimitErrorFactory = ({ tenant, limit, active, newCount }) =>
-  new ThrottledError(
-    {
-      reason: "series_limit",
-      problem: `too many distinct label names, rejecting new ones: active=${active} new=${newCount} max_label_names_per_tenant=${limit} tenant=${tenant}`,
-      setting: "-validation.max-label-names-per-tenant",
-      remedy:
-        "move variable parts of names into label values, or raise -validation.max-label-names-per-tenant globally or in the overrides of this tenant",
-    },
-    { retryAfterMs: RETRY_AFTER_MS },
-  );
-
-const tooManyProfileTypes: LimitErrorFactory = ({ tenant, limit, active, newCount }) =>
-  new ThrottledError(
-    {
-      reason: "series_limit",
-      problem: `too many distinct profile types, rejecting new ones: active=${active} new=${newCount} max_profile_types_per_tenant=${limit} tenant=${tenant}`,
-      setting: "-validation.max-profile-types-per-tenant",
-      remedy:
-        "move variable parts of names into labels, or raise -validation.max-profile-types-per-tenant globally or in the overrides of this tenant",
-    },
-    { retryAfterMs: RETRY_AFTER_MS },
-  );
+const tooManySeries = tooMany({
+  items: "active series",
+  setting: "-distributor.max-active-series-per-tenant",
+  key: "max_active_series_per_tenant",
+  advice: "send labels with fewer distinct values",
+});
+const tooManyLabelNames = tooMany({
+  items: "distinct label names",
+  setting: "-validation.max-label-names-per-tenant",
+  key: "max_label_names_per_tenant",
+  advice: "move variable parts of names into label values",
+});
+const tooManyProfileTypes = tooMany({
+  items: "distinct profile types",
+  setting: "-validation.max-profile-types-per-tenant",
+  key: "max_profile_types_per_tenant",
+  advice: "move variable parts of names into labels",
+});

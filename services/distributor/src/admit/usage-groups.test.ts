@@ -10,7 +10,7 @@ import { labelValue } from "@hearth/labels";
 import type { IngestionLimit, TenantLimits } from "@hearth/limits";
 import { buildPprof } from "@hearth/testing";
 
-import type { PushedProfile } from "../prepare/pprof/index.ts";
+import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import { prepareProfiles } from "../prepare/prepare-profiles.ts";
 import { prepareLimitsOf, relabelConfigOf } from "../prepare/tenant-rules.ts";
 import { requestError } from "../push/push-outcome.ts";

@@ -1,13 +1,12 @@
 import {
   Code,
   DeadlineExceededError,
-  RejectedError,
   ResourceExhaustedError,
-  RETRY,
   RETRY_AFTER_MS,
   UnavailableError,
   type DomainError,
 } from "@hearth/errors";
+import { invalidRequest, unavailable } from "../errors.ts";
 
 /**
  * Converts a batch failure reported by a segment writer into an error for the client.
@@ -18,7 +17,7 @@ import {
 export function batchError(code: number, message: string): DomainError {
   switch (code) {
     case Code.InvalidArgument:
-      return new RejectedError({ reason: "invalid_request", problem: message });
+      return invalidRequest(message);
     case Code.ResourceExhausted:
       return new ResourceExhaustedError(message, { retryAfterMs: RETRY_AFTER_MS });
     case Code.Unavailable:
@@ -28,12 +27,6 @@ export function batchError(code: number, message: string): DomainError {
     default:
       // Any other code indicates a problem in the segment writer. Tell the client to retry, without
       // exposing the internal details.
-      return new UnavailableError(
-        { reason: "unavailable", problem: "a segment writer could not store the profiles", remedy: RETRY },
-        {
-          cause: new Error(message),
-          retryAfterMs: RETRY_AFTER_MS,
-        },
-      );
+      return unavailable("a segment writer could not store the profiles", { cause: new Error(message) });
   }
 }

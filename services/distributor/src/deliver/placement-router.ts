@@ -1,4 +1,3 @@
-import { RETRY, RETRY_AFTER_MS, UnavailableError } from "@hearth/errors";
 import type { LimitsSource, TenantLimits } from "@hearth/limits";
 import {
   hashKey,
@@ -10,6 +9,7 @@ import {
   type SlotTable,
 } from "@hearth/placement";
 import { profileIdsIn } from "@hearth/profile";
+import { unavailable } from "../errors.ts";
 import type { Batch } from "../prepare/batch.ts";
 import type { KnownWriter, Router, ShardWriters } from "./writer-client.ts";
 
@@ -47,10 +47,7 @@ export class PlacementRouter implements Router {
   route(tenant: string, { serviceName, fingerprint, columns }: Batch): ShardWriters {
     this.#updateSlots(this.#knownWriters());
     if (this.#slots.slotCount === 0) {
-      throw new UnavailableError(
-        { reason: "unavailable", problem: "no segment writer is known", remedy: RETRY },
-        { retryAfterMs: RETRY_AFTER_MS },
-      );
+      throw unavailable("no segment writer is known");
     }
     const policy = policyOf(this.#limits.limitsFor(tenant), this.#rules.get(`${tenant}/${serviceName}`));
     const randomUnit = policy.balancing === "round-robin" ? profileIdFraction(columns) : 0;

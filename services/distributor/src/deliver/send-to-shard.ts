@@ -5,12 +5,11 @@ import {
   isStorageFailure,
   problemOf,
   rejectionOf,
-  RETRY,
-  RETRY_AFTER_MS,
   UnavailableError,
 } from "@hearth/errors";
 import type { PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
 import { deadline, runningMs, type Clock } from "@hearth/runtime";
+import { unavailable } from "../errors.ts";
 import type { Batch, StoreOutcome } from "../prepare/batch.ts";
 import { attemptTimeoutMs } from "./attempt-timeout.ts";
 import { batchError } from "./batch-error.ts";
@@ -63,13 +62,7 @@ export async function sendToShard(
  */
 export function storeError(error: unknown): Error {
   if (error instanceof DomainError && error.code === Code.DeadlineExceeded)
-    return new UnavailableError(
-      { reason: "unavailable", problem: "timed out storing the profiles", remedy: RETRY },
-      {
-        cause: error,
-        retryAfterMs: RETRY_AFTER_MS,
-      },
-    );
+    return unavailable("timed out storing the profiles", { cause: error });
   return error instanceof Error ? error : new Error(String(error));
 }
 
@@ -146,11 +139,5 @@ function writerFailure(cause: unknown): DomainError {
   // A writer logs its own errors, but only we know why it was unreachable, so we state that.
   const isOutage = cause instanceof UnavailableError || cause instanceof DeadlineExceededError;
   const why = isOutage ? `: ${problemOf(rejectionOf(cause))}` : "";
-  return new UnavailableError(
-    { reason: "unavailable", problem: `no segment writer could store the profiles${why}`, remedy: RETRY },
-    {
-      cause,
-      retryAfterMs: RETRY_AFTER_MS,
-    },
-  );
+  return unavailable(`no segment writer could store the profiles${why}`, { cause });
 }

@@ -1,12 +1,9 @@
 import { Arena } from "@hearth/columns";
 import { evaluatorOf, type MeteringTask } from "./metering/metering-task.ts";
 import { ExpansionBudget } from "./pprof/expansion-budget.ts";
-import {
-  preparePprof,
-  type PreparedProfile,
-  type PrepareInput,
-  type RejectedProfile,
-} from "./pprof/index.ts";
+import type { PrepareInput } from "./pprof/prepare-input.ts";
+import { preparePprof } from "./pprof/prepare-pprof.ts";
+import type { PreparedProfile, RejectedProfile } from "./pprof/prepared-profile.ts";
 import { encodeBatches, type PreparedBatch } from "./prepared-batch.ts";
 import { profileNames } from "./profile-names.ts";
 import { relabelingOf, type RelabelConfig } from "./relabeling.ts";

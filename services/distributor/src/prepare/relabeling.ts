@@ -4,7 +4,7 @@ import {
   type DefaultRulesPosition,
   type RelabelRule,
 } from "@hearth/labels";
-import type { Relabeling } from "./pprof/index.ts";
+import type { Relabeling } from "./pprof/prepare-input.ts";
 
 /** A tenant's relabeling rules, as plain data that can be sent to a worker thread. */
 export interface RelabelConfig {

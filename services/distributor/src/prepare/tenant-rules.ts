@@ -1,5 +1,5 @@
 import { toRelabelRule, type TenantLimits } from "@hearth/limits";
-import type { PrepareLimits } from "./pprof/index.ts";
+import type { PrepareLimits } from "./pprof/prepare-input.ts";
 import type { RelabelConfig } from "./relabeling.ts";
 
 /** Extracts the limits that worker threads need. */

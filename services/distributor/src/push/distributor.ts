@@ -5,6 +5,7 @@ import {
   UnavailableError,
   type ThrottledError,
 } from "@hearth/errors";
+import { estimateDecompressedBytes } from "@hearth/formats/pprof";
 import type { LimitsSource } from "@hearth/limits";
 import { deadline, type Random } from "@hearth/runtime";
 import { Admission, checkProfileCount, estimateChargedBytes, type Push } from "../admit/admission.ts";
@@ -15,7 +16,6 @@ import { ProfileCounters } from "../admit/profile-counters.ts";
 import type { ArrivalReport } from "../arrivals/report.ts";
 import type { DistributorSettings } from "../config.ts";
 import type { DistributorMetrics } from "../metrics.ts";
-import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
 import type { EncodedExport, PushedExport } from "../prepare/otlp/prepare-export.ts";
 import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import { seriesLabels, type PushedRecording } from "../prepare/recording/pushed-recording.ts";

@@ -1,7 +1,7 @@
 import { CanceledError, Code, RejectedError, UnavailableError } from "@hearth/errors";
 import { describe, expect, it } from "@jest/globals";
 
-import type { PushedProfile } from "../prepare/pprof/index.ts";
+import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import { prepareProfiles } from "../prepare/prepare-profiles.ts";
 import {
   NOW_MS,

@@ -7,7 +7,7 @@ import type { UsageGroupLimiter } from "../admit/usage-group-limiter.ts";
 import type { ProfileCounters } from "../admit/profile-counters.ts";
 import type { EncodedExport, PushedExport } from "../prepare/otlp/prepare-export.ts";
 import { ExpansionBudget } from "../prepare/pprof/expansion-budget.ts";
-import type { PrepareInput, PushedProfile } from "../prepare/pprof/index.ts";
+import type { PrepareInput, PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import type { EncodedOutcome } from "../prepare/prepare-profiles.ts";
 import type { PushedRecording } from "../prepare/recording/pushed-recording.ts";
 import { prepareLimitsOf, relabelConfigOf } from "../prepare/tenant-rules.ts";

@@ -1,10 +1,11 @@
 import { RejectedError } from "@hearth/errors";
 import type { PushSize } from "../admit/admission.ts";
-import type { PushedProfile, RejectedProfile } from "../prepare/pprof/index.ts";
+import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
+import type { RejectedProfile } from "../prepare/pprof/prepared-profile.ts";
 import type { EncodedOutcome } from "../prepare/prepare-profiles.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import type { EncodedRecording } from "../prepare/recording/prepare-recording.ts";
-import { UnreadableProfileError } from "./unreadable-profile-error.ts";
+import { UnreadableProfileError } from "../errors.ts";
 
 /**
  * The size at which a chunk (see `splitIntoChunks`) is complete. With default settings, this much

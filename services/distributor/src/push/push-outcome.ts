@@ -1,6 +1,6 @@
 import { Code, DomainError, inContext, InternalError, rejectionOf, RestatedError } from "@hearth/errors";
-import type { ProfileRejection } from "@hearth/formats/otlp";
 import type { StoreOutcome } from "../prepare/batch.ts";
+import type { EncodedExport } from "../prepare/otlp/prepare-export.ts";
 
 /** The codes of errors that may affect only some of the profiles in a push. */
 const COUNTED_CODES: ReadonlySet<Code> = new Set([
@@ -9,16 +9,11 @@ const COUNTED_CODES: ReadonlySet<Code> = new Set([
   Code.Unavailable,
 ]);
 
-/** The result of an OpenTelemetry export request. */
-export interface ExportOutcome {
-  readonly receivedProfiles: number;
-  /** The rejected profiles, in the order in which they appear in the export. */
-  readonly rejections: readonly ProfileRejection[];
-  /** The number of rejected profiles that did not fit into `rejections`. */
-  readonly unlistedRejections: number;
-  /** Advice for the sender about profiles that were stored, such as how to name their service. */
-  readonly warnings: readonly string[];
-}
+/** The result of an OpenTelemetry export request. Rejections are in the order of the export. */
+export type ExportOutcome = Pick<
+  EncodedExport,
+  "receivedProfiles" | "rejections" | "unlistedRejections" | "warnings"
+>;
 
 /** The outcome of each profile in a push, in order. A profile without data is a success. */
 export type PushOutcomes = readonly StoreOutcome[];

@@ -17,7 +17,7 @@ import { PushResponseSchema } from "@hearth/proto/hearth/segmentwriter/v1";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
 import { buildPprof } from "@hearth/testing";
 
-import type { PushedProfile } from "../prepare/pprof/index.ts";
+import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import { push } from "../receive/push-rpc.ts";
 import {
   cpuSketch,

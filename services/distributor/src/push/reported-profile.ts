@@ -1,7 +1,7 @@
 import { explainDrop, type DropReason } from "../arrivals/explanations.ts";
 import { STRIPPED_WARNING, type ArrivalReport, type ReportedProfile } from "../arrivals/report.ts";
 import type { Batch, StoreOutcome } from "../prepare/batch.ts";
-import type { PrepareCounts } from "../prepare/pprof/index.ts";
+import type { PrepareCounts } from "../prepare/pprof/prepared-profile.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
 import type { Prepared, PreparedRecording } from "./prepared.ts";
 

@@ -4,8 +4,8 @@ import { describe, expect, it } from "@jest/globals";
 import { CanceledError, UnavailableError } from "@hearth/errors";
 import { PushResponseSchema, type PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
 
-import type { PushedProfile } from "../prepare/pprof/index.ts";
 import { NOW_MS, pushedCpu, testBench, type Setup, type TestBench } from "../../test/support/fakes.ts";
+import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
 
 interface Sent {
   readonly client: AbortController;

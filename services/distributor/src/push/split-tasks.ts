@@ -1,6 +1,6 @@
+import { estimateDecompressedBytes } from "@hearth/formats/pprof";
 import type { TenantLimits } from "@hearth/limits";
-import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
-import type { PushedProfile } from "../prepare/pprof/index.ts";
+import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
 
 /**
  * The largest decompressed size of a task with several profiles. Such a task takes about 20 ms,

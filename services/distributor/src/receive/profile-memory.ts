@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
+import { estimateDecompressedBytes } from "@hearth/formats/pprof";
 import { countWork } from "@hearth/server";
-import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
 
 /**
  * Real profiles compress far less than this. A body that claims a higher ratio most likely exceeds

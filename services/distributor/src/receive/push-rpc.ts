@@ -1,7 +1,8 @@
-import { RejectedError, shorten } from "@hearth/errors";
+import { shorten } from "@hearth/errors";
 import type { PushRequest } from "@hearth/proto/push/v1";
 import type { ArrivalReport } from "../arrivals/report.ts";
-import type { PushedProfile } from "../prepare/pprof/index.ts";
+import { invalidRequest } from "../errors.ts";
+import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import type { Distributor } from "../push/distributor.ts";
 import { requestError } from "../push/push-outcome.ts";
 
@@ -40,11 +41,10 @@ function checkLabelSize({ series }: PushRequest): void {
     for (const { ID } of samples) characters += ID.length;
   }
   if (characters <= MAX_LABEL_CHARACTERS) return;
-  throw new RejectedError({
-    reason: "invalid_request",
-    problem: `the labels and IDs of all profiles count as ${characters} characters, and the limit is ${MAX_LABEL_CHARACTERS} per request`,
-    remedy: "send fewer or shorter labels, or fewer profiles per request",
-  });
+  throw invalidRequest(
+    `the labels and IDs of all profiles count as ${characters} characters, and the limit is ${MAX_LABEL_CHARACTERS} per request`,
+    "send fewer or shorter labels, or fewer profiles per request",
+  );
 }
 
 function profilesOf({ series }: PushRequest): PushedProfile[] {

@@ -1,7 +1,8 @@
 import type { Random } from "@hearth/runtime";
 import { checkSymbols } from "@hearth/symbols";
 
-import { preparePprof, type Relabeling } from "../../src/prepare/pprof/index.ts";
+import type { Relabeling } from "../../src/prepare/pprof/prepare-input.ts";
+import { preparePprof } from "../../src/prepare/pprof/prepare-pprof.ts";
 import { inputOf } from "./prepared-view.ts";
 
 /**

@@ -2,14 +2,9 @@ import { exactToBigInt } from "@hearth/columns";
 import type { Label } from "@hearth/labels";
 import type { ProfileColumns } from "@hearth/profile";
 import { checkSymbols, stringAt, type Symbols } from "@hearth/symbols";
-
-import {
-  preparePprof,
-  type PrepareInput,
-  type PreparedProfile,
-  type PrepareLimits,
-  type Relabeling,
-} from "../../src/prepare/pprof/index.ts";
+import type { PrepareInput, PrepareLimits, Relabeling } from "../../src/prepare/pprof/prepare-input.ts";
+import { preparePprof } from "../../src/prepare/pprof/prepare-pprof.ts";
+import type { PreparedProfile } from "../../src/prepare/pprof/prepared-profile.ts";
 
 /**
  * Helpers for the tests in this folder. They build inputs with default values and convert prepared

@@ -18,7 +18,7 @@ import { BatchSender } from "../../src/deliver/batch-sender.ts";
 import type { Router, SegmentWriterClient, ShardWriters } from "../../src/deliver/writer-client.ts";
 import { distributorMetrics } from "../../src/metrics.ts";
 import { prepareExport } from "../../src/prepare/otlp/prepare-export.ts";
-import type { PushedProfile } from "../../src/prepare/pprof/index.ts";
+import type { PushedProfile } from "../../src/prepare/pprof/prepare-input.ts";
 import { prepareProfiles } from "../../src/prepare/prepare-profiles.ts";
 import { prepareRecording } from "../../src/prepare/recording/prepare-recording.ts";
 import type { Preparer } from "../../src/prepare/worker/preparer.ts";

@@ -26,7 +26,7 @@ import {
 import { PushRequestSchema } from "@hearth/proto/push/v1";
 import { buildPprof } from "@hearth/testing";
 
-import type { PushedProfile } from "../../src/prepare/pprof/index.ts";
+import type { PushedProfile } from "../../src/prepare/pprof/prepare-input.ts";
 import { NOW_NANOS } from "./fakes.ts";
 import { EXPORT, PUSH, type RawResponse, type Sent } from "./server.ts";
 

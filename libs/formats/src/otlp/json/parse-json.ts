@@ -1,5 +1,5 @@
 import { scaledLimit } from "@hearth/runtime/scaled-limit";
-import { jsonMemoryProblem } from "../../reading/json.ts";
+import { countJsonValues, jsonMemoryProblem } from "../../reading/json.ts";
 import { malformedJson } from "./json-values.ts";
 
 /** Matches a JSON number with 16 or more digits, which a double may not represent exactly. */
@@ -26,15 +26,9 @@ export function parseJson(input: string | Uint8Array): unknown {
  * parsed value can take far more memory than its few bytes of JSON text.
  */
 const MAX_VALUES = scaledLimit(4_000_000);
-const [COMMA, BRACKET, BRACE] = Buffer.from(",[{");
 
 function checkMemory(bytes: Uint8Array): void {
-  let count = 0;
-  for (let i = 0; i < bytes.length; i++) {
-    const byte = bytes[i]!;
-    if (byte === COMMA || byte === BRACKET || byte === BRACE) count++;
-  }
-  if (count > MAX_VALUES)
+  if (countJsonValues(bytes) > MAX_VALUES)
     throw malformedJson(`it has too many values: limit=${MAX_VALUES} (follows -memory-limit)`);
   const problem = jsonMemoryProblem(bytes);
   if (problem) throw malformedJson(problem);

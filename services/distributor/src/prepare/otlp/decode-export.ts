@@ -1,6 +1,7 @@
 import { InvalidArgumentError, RejectedError } from "@hearth/errors";
 import { decodeOtlpExport, decodeOtlpExportJson, type OtlpExport } from "@hearth/formats/otlp";
 import { isGzip, OTLP_EXPORT, recognizeForeignFormat } from "@hearth/formats/pprof";
+import { invalidRequest } from "../../errors.ts";
 
 /** Encoding of an OTLP message. */
 export type ExportEncoding = "protobuf" | "json";
@@ -61,12 +62,9 @@ function notAnExport(
   { name, remedy }: WrongFormat,
   options?: ErrorOptions,
 ): RejectedError {
-  return new RejectedError(
-    {
-      reason: "invalid_request",
-      problem: `expected an export of OpenTelemetry profiles (${CONTENT_TYPES[encoding]}), but the body looks like ${name}`,
-      remedy,
-    },
+  return invalidRequest(
+    `expected an export of OpenTelemetry profiles (${CONTENT_TYPES[encoding]}), but the body looks like ${name}`,
+    remedy,
     options,
   );
 }

@@ -1,7 +1,7 @@
 import type { PartAction, ProfilePart } from "@hearth/formats/otlp";
 import { labelValue } from "@hearth/labels";
 import { labelsToStore, type MeteringDecision, type SeriesEvaluator } from "../metering/evaluate-series.ts";
-import type { Relabel } from "../pprof/index.ts";
+import type { Relabel } from "../pprof/prepare-input.ts";
 import { keepsSampleType } from "../pprof/sample-types.ts";
 import type { ExportTally } from "./export-tally.ts";
 

@@ -1,4 +1,5 @@
 import { canonicalLocations, countsSamples, type WorkingProfile } from "@hearth/formats/normalize";
+import type { ServiceColumns } from "@hearth/formats/otlp";
 import { maxFrameCount, RowBuilder, tooManyFrames, type ProfileHeader } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 
@@ -6,7 +7,6 @@ import { buildSymbols } from "./build-symbols.ts";
 import { ExpansionBudget } from "./expansion-budget.ts";
 import { mergeEqualFunctions } from "./merge-equal-functions.ts";
 import { withOwnSymbols } from "./own-symbols.ts";
-import type { ServiceProfile } from "./prepared-profile.ts";
 import type { SampleLabels } from "./sample-labels.ts";
 import type { StoredType } from "./sample-types.ts";
 import { groupByService, type LabelGroup } from "./split-samples.ts";
@@ -27,7 +27,7 @@ export interface ServicesInput {
 }
 
 export interface BuiltServices {
-  readonly services: readonly ServiceProfile[];
+  readonly services: readonly ServiceColumns[];
   /** The number of values that were dropped because the sum for their stack trace was negative. */
   readonly negativeValues: number;
 }
@@ -62,7 +62,7 @@ export function buildServices({
     traceId: sampleLabels.traceId,
     memory: profile.memory,
   });
-  const services: ServiceProfile[] = [];
+  const services: ServiceColumns[] = [];
   for (const [serviceName, own] of groupByService(groups)) {
     const builder = new RowBuilder(rowRules, profile.memory);
     for (const { labels, positions } of own) builder.add(header, { labels, ...summer.sum(positions) });

@@ -3,7 +3,7 @@ import { gzipSync } from "node:zlib";
 import { buildPprof, ProtoWriter, type PprofSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import type { Relabel } from "./index.ts";
+import type { Relabel } from "./prepare-input.ts";
 import {
   labelsOf,
   nowNanos,

@@ -1,7 +1,7 @@
 import { buildPprof, ProtoWriter, type PprofSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import type { IngestHints } from "./index.ts";
+import type { IngestHints } from "./prepare-input.ts";
 import { profileName } from "./ingest-hints.ts";
 import { nowNanos, prepared, rejection, rowsOf } from "../../../test/prepare/prepared-view.ts";
 

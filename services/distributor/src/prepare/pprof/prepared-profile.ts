@@ -1,5 +1,6 @@
 import type { Rejection } from "@hearth/errors";
-import type { ProfileColumns } from "@hearth/profile";
+import type { NormalizeResult } from "@hearth/formats/normalize";
+import type { ServiceColumns } from "@hearth/formats/otlp";
 import type { MeteringDecision } from "../metering/evaluate-series.ts";
 
 /** Result of preparing a pushed profile. */
@@ -8,7 +9,7 @@ export type PrepareOutcome = PreparedProfile | RejectedProfile;
 export interface PreparedProfile {
   readonly type: "prepared";
   /** The rows to store for each service. It is no error if no samples remain. */
-  readonly services: readonly ServiceProfile[];
+  readonly services: readonly ServiceColumns[];
   /** Whether an identical profile in another request must be a retry, and not from a replica. */
   readonly isUnique?: boolean;
   /** Warnings for the tenant's list of its latest pushes, besides those from `counts`. */
@@ -19,12 +20,6 @@ export interface PreparedProfile {
    * usage groups (the sets of series to which those apply).
    */
   readonly metering?: MeteringDecision | undefined;
-}
-
-export interface ServiceProfile {
-  /** The value of the `service_name` label, which is the same for all series in `profile`. */
-  readonly serviceName: string;
-  readonly profile: ProfileColumns;
 }
 
 /** A profile that will not be stored. The client receives an `invalid_argument` error. */
@@ -42,18 +37,15 @@ export interface RejectedProfile extends Rejection {
 }
 
 /** Statistics collected while preparing a profile, for use in metrics and logs. */
-export interface PrepareCounts {
+export interface PrepareCounts extends NormalizeResult {
   readonly decompressedSizeBytes: number;
   /** The profile's `__name__` label, before relabeling. */
   readonly profileName: string;
-  readonly language: string;
   readonly receivedSamples: number;
   /** The number of values that were dropped because the sum for their stack trace was negative. */
   readonly negativeValues: number;
   /** The number of samples that were dropped for being zero in every stored sample type. */
   readonly zeroSamples: number;
-  /** The number of references to mappings, functions or locations that are missing or unnamed. */
-  readonly danglingReferences: number;
   /** The number of samples dropped by the tenant's relabeling rules. */
   readonly relabelDroppedSamples: number;
   /** The number of sample types dropped by the tenant's relabeling rules. */
@@ -74,10 +66,4 @@ export interface PrepareCounts {
   readonly badSpanIds: number;
   /** The number of stacks that were truncated because they were too deep. */
   readonly truncatedStacks: number;
-  /** The number of strings that were truncated because they were too long. */
-  readonly truncatedStrings: number;
-  /** The number of strings in which invalid UTF-8 was replaced. */
-  readonly repairedStrings: number;
-  /** The number of stacks that we restored after the Go runtime had truncated them. */
-  readonly repairedStacks: number;
 }

@@ -3,7 +3,7 @@ import { buildPprof, type PprofSketch, type SampleSketch } from "@hearth/testing
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import type { Relabeling } from "./index.ts";
+import type { Relabeling } from "./prepare-input.ts";
 import { prepared, rowsOf, type RowView } from "../../../test/prepare/prepared-view.ts";
 
 /**

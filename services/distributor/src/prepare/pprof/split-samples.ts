@@ -224,12 +224,5 @@ export function checkDistinctNames(labels: readonly Label[]): void {
 export function groupByService<G extends { readonly labels: Labels }>(
   groups: readonly G[],
 ): Map<string, G[]> {
-  const services = new Map<string, G[]>();
-  for (const group of groups) {
-    const service = labelValue(group.labels, "service_name");
-    const known = services.get(service);
-    if (known === undefined) services.set(service, [group]);
-    else known.push(group);
-  }
-  return services;
+  return Map.groupBy(groups, ({ labels }) => labelValue(labels, "service_name"));
 }

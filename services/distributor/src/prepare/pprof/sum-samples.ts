@@ -1,4 +1,5 @@
 import type { Memory, ExactColumn } from "@hearth/columns";
+import { areIdsEqual, selectIds, type SampleGroup } from "@hearth/profile";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 
 import type { StoredType } from "./sample-types.ts";
@@ -22,19 +23,6 @@ export interface SummableSamples {
   readonly traceId: Uint8Array | undefined;
   /** The allocator to use for the sums. */
   readonly memory: Memory;
-}
-
-/**
- * The summed samples for one distinct label set. There is one sample for each combination of stack
- * trace, span ID and trace ID.
- */
-export interface SummedSamples {
-  readonly count: number;
-  readonly stacktrace: Uint32Array;
-  /** The summed values, with one column for each stored sample type. */
-  readonly values: readonly ExactColumn[];
-  readonly spanId: Uint8Array | undefined;
-  readonly traceId: Uint8Array | undefined;
 }
 
 /**
@@ -67,7 +55,7 @@ export class SampleSummer {
    *
    * @param positions - the positions of the group's samples in the list of selected samples.
    */
-  sum(positions: Uint32Array): SummedSamples {
+  sum(positions: Uint32Array): Omit<SampleGroup, "labels"> {
     const { spanId, traceId } = this.#samples;
     const hasSpans = spanId !== undefined || traceId !== undefined;
     const outputs = hasSpans ? this.#groupBySpan(positions) : this.#groupByStacktrace(positions);
@@ -75,8 +63,8 @@ export class SampleSummer {
       count: outputs.first.length,
       stacktrace: this.#stacktracesOf(outputs.first),
       values: this.#sumValues(positions, outputs),
-      spanId: pick(spanId, 8, outputs.first),
-      traceId: pick(traceId, 16, outputs.first),
+      spanId: selectIds(spanId, 8, outputs.first),
+      traceId: selectIds(traceId, 16, outputs.first),
     };
   }
 
@@ -130,7 +118,7 @@ export class SampleSummer {
 
   #areEqual(a: number, b: number): boolean {
     const { stacktrace, spanId, traceId } = this.#samples;
-    return stacktrace[a] === stacktrace[b] && areEqualAt(spanId, 8, a, b) && areEqualAt(traceId, 16, a, b);
+    return stacktrace[a] === stacktrace[b] && areIdsEqual(spanId, 8, a, b) && areIdsEqual(traceId, 16, a, b);
   }
 
   #sumValues(positions: Uint32Array, outputs: OutputIndexes): ExactColumn[] {
@@ -173,21 +161,4 @@ function mixBytes(hash: number, bytes: Uint8Array, start: number, length: number
     mixed = mix(mixed, bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24));
   }
   return mixed;
-}
-
-function areEqualAt(bytes: Uint8Array | undefined, size: number, a: number, b: number): boolean {
-  if (bytes === undefined) return true;
-  for (let i = 0; i < size; i++) {
-    if (bytes[a * size + i] !== bytes[b * size + i]) return false;
-  }
-  return true;
-}
-
-function pick(bytes: Uint8Array | undefined, size: number, positions: Uint32Array): Uint8Array | undefined {
-  if (bytes === undefined) return undefined;
-  const picked = new Uint8Array(size * positions.length);
-  for (const [index, position] of positions.entries()) {
-    picked.set(bytes.subarray(size * position, size * (position + 1)), size * index);
-  }
-  return picked;
 }

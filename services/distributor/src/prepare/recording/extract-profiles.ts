@@ -2,7 +2,7 @@ import { readProfileFile, splitKindSuffix, type ProfileFile, type ProfilePart } 
 import { FORMATS, type FileFormat } from "@hearth/formats/table";
 import { labelValue, type Label } from "@hearth/labels";
 import { scaledLimit } from "@hearth/runtime";
-import type { PrepareLimits, PushedProfile } from "../pprof/index.ts";
+import type { PrepareLimits, PushedProfile } from "../pprof/prepare-input.ts";
 import { ProfileRejectedError } from "../pprof/rejection.ts";
 import { seriesLabels, type PushedRecording, type UploadDescription } from "./pushed-recording.ts";
 import { timelineOf } from "./timeline.ts";

@@ -2,7 +2,7 @@ import { labelValue } from "@hearth/labels";
 import { constantPool, STACK_FIELD, writeJfr } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
-import type { PrepareLimits } from "../pprof/index.ts";
+import type { PrepareLimits } from "../pprof/prepare-input.ts";
 import { extractProfiles } from "./extract-profiles.ts";
 import { defaultLimits, labelsOf, nowNanos, prepared } from "../../../test/prepare/prepared-view.ts";
 

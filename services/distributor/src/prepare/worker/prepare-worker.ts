@@ -1,8 +1,8 @@
 /** Entry point of the worker threads that prepare pushed profiles. */
 import { Arena } from "@hearth/columns";
+import { estimateDecompressedBytes } from "@hearth/formats/pprof";
 import { releaseTransferred } from "@hearth/runtime";
 import { askForMemory, reportProgress, transferring, workerTask } from "@hearth/worker-pool";
-import { estimateDecompressedBytes } from "../estimate-size.ts";
 import { prepareExport, type ExportTask } from "../otlp/prepare-export.ts";
 import { prepareProfiles, type PrepareTask } from "../prepare-profiles.ts";
 import { buffersOf } from "../prepared-batch.ts";

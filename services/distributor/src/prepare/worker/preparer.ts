@@ -1,6 +1,6 @@
+import { estimateDecompressedBytes } from "@hearth/formats/pprof";
 import { joinBytes } from "@hearth/runtime";
 import { type MemoryNeed, type PoolTask, type Threads, WorkerPool } from "@hearth/worker-pool";
-import { estimateDecompressedBytes } from "../estimate-size.ts";
 import type { EncodedExport, ExportTask } from "../otlp/prepare-export.ts";
 import type { EncodedOutcome, PrepareTask } from "../prepare-profiles.ts";
 import type { EncodedRecording, RecordingTask } from "../recording/prepare-recording.ts";

@@ -1,15 +1,14 @@
 import { fromJson, type JsonValue, toBinary } from "@bufbuild/protobuf";
-import { RejectedError } from "@hearth/errors";
-import { jsonMemoryProblem } from "@hearth/formats";
+import { countJsonValues, jsonMemoryProblem } from "@hearth/formats";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
 import { scaledLimit } from "@hearth/runtime";
+import { invalidRequest } from "../../errors.ts";
 
 /**
  * The maximum number of JSON values in a request. A size limit alone is not enough, because the
  * parser allocates an object for each value even if the value is only a few bytes long.
  */
 const MAX_VALUES = 1_000_000;
-const [COMMA, BRACKET, BRACE] = Buffer.from(",[{");
 
 /**
  * Converts a `PushRequest` from JSON to protobuf.
@@ -22,29 +21,17 @@ export function pushRequestToBinary(json: Uint8Array): Uint8Array<ArrayBuffer> {
     const parsed = JSON.parse(new TextDecoder().decode(json)) as JsonValue;
     return toBinary(PushRequestSchema, fromJson(PushRequestSchema, parsed, { ignoreUnknownFields: true }));
   } catch (error) {
-    throw new RejectedError(
-      {
-        reason: "invalid_request",
-        problem: `parse JSON: ${error instanceof Error ? error.message : String(error)}`,
-      },
-      {
-        cause: error,
-      },
-    );
+    throw invalidRequest(`parse JSON: ${error instanceof Error ? error.message : String(error)}`, undefined, {
+      cause: error,
+    });
   }
 }
 
 function checkMemory(json: Uint8Array): void {
-  let count = 0;
-  for (let i = 0; i < json.length; i++) {
-    const byte = json[i]!;
-    if (byte === COMMA || byte === BRACKET || byte === BRACE) count++;
-  }
   const limit = scaledLimit(MAX_VALUES);
   const problem =
-    count > limit
+    countJsonValues(json) > limit
       ? `JSON request has too many values: limit=${limit} (follows -memory-limit)`
       : jsonMemoryProblem(json);
-  if (problem)
-    throw new RejectedError({ reason: "invalid_request", problem, remedy: "split it into several requests" });
+  if (problem) throw invalidRequest(problem, "split it into several requests");
 }

@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import { Busboy, type BusboyInstance } from "@fastify/busboy";
 import { DomainError, RejectedError, shorten } from "@hearth/errors";
 import { type Clock, joinBytes, TimeSlicer } from "@hearth/runtime";
-import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
+import { invalidRequest, UnreadableProfileError } from "../../errors.ts";
 
 /** The form parts that `/ingest` uses. */
 export interface IngestForm {
@@ -53,10 +53,7 @@ export async function parseForm(
     };
   } catch (error) {
     if (error instanceof DomainError) throw error;
-    throw new RejectedError(
-      { reason: "invalid_request", problem: `invalid form: ${(error as Error).message}` },
-      { cause: error },
-    );
+    throw invalidRequest(`invalid form: ${(error as Error).message}`, undefined, { cause: error });
   } finally {
     source.destroy();
   }
@@ -82,11 +79,7 @@ function collectFiles(source: Readable, parser: BusboyInstance): Promise<Map<str
     });
     parser.on("partsLimit", () =>
       reject(
-        new RejectedError({
-          reason: "invalid_request",
-          problem: `invalid form: it has more than ${MAX_PARTS} parts`,
-          remedy: "send one profile per request",
-        }),
+        invalidRequest(`invalid form: it has more than ${MAX_PARTS} parts`, "send one profile per request"),
       ),
     );
     parser.on("error", reject).on("finish", () => {
@@ -119,11 +112,7 @@ async function contentOf(chunks: readonly Buffer[] | undefined): Promise<Uint8Ar
  * otherwise keep only one of the duplicates and silently lose the rest.
  */
 function repeatedPart(name: string): RejectedError {
-  return new RejectedError({
-    reason: "invalid_request",
-    problem: `form has several parts named ${shorten(name)}`,
-    remedy: "send one request for each",
-  });
+  return invalidRequest(`form has several parts named ${shorten(name)}`, "send one request for each");
 }
 
 /**
@@ -134,17 +123,11 @@ function repeatedPart(name: string): RejectedError {
  */
 export function parseSampleTypeConfig(bytes: Uint8Array): SampleTypeConfig {
   if (bytes.length > MAX_CONFIG_BYTES) {
-    throw new UnreadableProfileError({
-      reason: "invalid_request",
-      problem: `sample_type_config: too large: size_bytes=${bytes.length} limit_bytes=${MAX_CONFIG_BYTES}`,
-    });
+    throw invalidConfig(`too large: size_bytes=${bytes.length} limit_bytes=${MAX_CONFIG_BYTES}`);
   }
   const parsed = parseJson(bytes);
   if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {
-    throw new UnreadableProfileError({
-      reason: "invalid_request",
-      problem: "sample_type_config: expected a JSON object with sample types as keys",
-    });
+    throw invalidConfig("expected a JSON object with sample types as keys");
   }
   return new Map(Object.entries(parsed).map(([type, config]) => [type, displayNameOf(type, config)]));
 }
@@ -153,22 +136,19 @@ function parseJson(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder().decode(bytes));
   } catch (error) {
-    throw new UnreadableProfileError(
-      { reason: "invalid_request", problem: `sample_type_config: not JSON: ${(error as Error).message}` },
-      {
-        cause: error,
-      },
-    );
+    throw invalidConfig(`not JSON: ${(error as Error).message}`, { cause: error });
   }
 }
 
 function displayNameOf(type: string, config: unknown): { displayName?: string } {
   if (typeof config !== "object" || config === null) {
-    throw new UnreadableProfileError({
-      reason: "invalid_request",
-      problem: `sample_type_config: expected an object: sample_type=${type}`,
-    });
+    throw invalidConfig(`expected an object: sample_type=${type}`);
   }
   const name: unknown = new Map(Object.entries(config)).get("display-name");
   return typeof name === "string" && name !== "" ? { displayName: name } : {};
+}
+
+function invalidConfig(text: string, options?: ErrorOptions): UnreadableProfileError {
+  const problem = `sample_type_config: ${text}`;
+  return new UnreadableProfileError({ reason: "invalid_request", problem }, options);
 }

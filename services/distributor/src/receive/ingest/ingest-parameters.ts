@@ -1,6 +1,7 @@
-import { RejectedError, shorten } from "@hearth/errors";
+import { shorten } from "@hearth/errors";
 import { formatNamed, type FileFormat } from "@hearth/formats/table";
 import { parseTimeNanos, TIME_EXAMPLES } from "@hearth/runtime/parse-time";
+import { invalidRequest } from "../../errors.ts";
 import type { UploadDescription } from "../../prepare/recording/pushed-recording.ts";
 import { parseApplicationName } from "./application-name.ts";
 
@@ -65,10 +66,7 @@ function statedFormat(parameter: string, contentType: string): FileFormat | unde
 function parseTimeParameter(name: string, text: string, nowNanos: bigint): bigint {
   const nanos = parseTimeNanos(text, nowNanos);
   if (nanos !== undefined && nanos >= 0n && nanos <= MAX_NANOS) return nanos;
-  throw new RejectedError({
-    reason: "invalid_request",
-    problem: `${name}: not a time: ${shorten(text)}; expected ${TIME_EXAMPLES}`,
-  });
+  throw invalidRequest(`${name}: not a time: ${shorten(text)}; expected ${TIME_EXAMPLES}`);
 }
 
 function parseRate(text: string): number | undefined {

@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import { seriesLabels } from "../../prepare/recording/pushed-recording.ts";
 import { requestError } from "../../push/push-outcome.ts";
-import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
+import { UnreadableProfileError } from "../../errors.ts";
 import { delayResponses } from "../delay-responses.ts";
 import { throwWithReason } from "../explain-error.ts";
 import {

@@ -2,13 +2,13 @@ import { RejectedError, shorten } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { FastifyRequest } from "fastify";
 import type { BodyLimit } from "../../admit/body-limit.ts";
-import type { PushedProfile } from "../../prepare/pprof/index.ts";
+import { invalidRequest, UnreadableProfileError } from "../../errors.ts";
+import type { PushedProfile } from "../../prepare/pprof/prepare-input.ts";
 import {
   seriesLabels,
   type PushedRecording,
   type UploadDescription,
 } from "../../prepare/recording/pushed-recording.ts";
-import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
 import { bodyCopy, formCopy, type RequestCopy } from "../mirror/request-copy.ts";
 import { bodyOf } from "../write-request.ts";
 import { type IngestForm, parseForm, parseSampleTypeConfig } from "./ingest-form.ts";
@@ -43,10 +43,7 @@ export async function readUpload(
   const file = { body, hasGzipEncoding: hasGzipEncoding(request.headers["content-encoding"]) };
   if (body.length === 0) {
     if (format !== "pprof" && format !== "jfr") return undefined;
-    throw new RejectedError({
-      reason: "invalid_request",
-      problem: `profile: body is empty, but format=${format} requires a profile`,
-    });
+    throw invalidRequest(`profile: body is empty, but format=${format} requires a profile`);
   }
   const copyTo = (path: string): RequestCopy => bodyCopy(path, request.headers, body);
   return format === "pprof"
@@ -78,18 +75,13 @@ function fileOf({ profile, jfr, prevProfile }: IngestForm, expectedPart: string)
     });
   }
   if (profile && jfr)
-    throw new RejectedError({
-      reason: "invalid_request",
-      problem: "form has both a profile part and a jfr part",
-      remedy: "send one request for each",
-    });
+    throw invalidRequest("form has both a profile part and a jfr part", "send one request for each");
   const file = profile ?? jfr;
   if (file && file.length > 0) return file;
-  throw new RejectedError({
-    reason: "invalid_request",
-    problem: `${expectedPart}: part is missing or empty`,
-    remedy: `send the file in a part with name="${expectedPart}" and a filename`,
-  });
+  throw invalidRequest(
+    `${expectedPart}: part is missing or empty`,
+    `send the file in a part with name="${expectedPart}" and a filename`,
+  );
 }
 
 function pprofMetadata(

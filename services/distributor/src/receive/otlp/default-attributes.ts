@@ -1,5 +1,5 @@
-import { RejectedError } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
+import { invalidRequest } from "../../errors.ts";
 import { parseApplicationName } from "../ingest/application-name.ts";
 
 /** The limit on labels in `name`. Each label is added to every resource of an export. */
@@ -16,11 +16,10 @@ export function defaultAttributesOf(name: string | undefined): readonly Label[] 
   if (name === undefined) return [];
   const { service, tags } = parseApplicationName(name);
   if (tags.length > MAX_LABELS)
-    throw new RejectedError({
-      reason: "invalid_request",
-      problem: `name has ${tags.length} labels, and the limit is ${MAX_LABELS}`,
-      remedy: "send fewer labels",
-    });
+    throw invalidRequest(
+      `name has ${tags.length} labels, and the limit is ${MAX_LABELS}`,
+      "send fewer labels",
+    );
   const tagged = tags.find((tag) => tag.name === "service_name" && tag.value !== "");
   return [{ name: "service.name", value: tagged?.value ?? service }, ...tags];
 }

@@ -1,16 +1,16 @@
 import { create, createRegistry, toBinary, toJsonString } from "@bufbuild/protobuf";
 import { RejectedError, shorten, type DomainError } from "@hearth/errors";
 import { ErrorInfoSchema, RetryInfoSchema, StatusSchema } from "@hearth/proto/google/rpc";
-import { ExportProfilesServiceResponseSchema } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
+import {
+  ExportProfilesServiceResponseSchema,
+  type ExportProfilesServiceResponse,
+} from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { statusOf, toConnectError } from "@hearth/rpc";
+import type { ExportEncoding } from "../../prepare/otlp/decode-export.ts";
 import type { ExportCompression } from "../../prepare/otlp/decompress-export.ts";
-import type { ExportTask } from "../../prepare/otlp/prepare-export.ts";
 import type { PartialSuccess } from "./partial-success.ts";
 
 const DETAIL_TYPES = createRegistry(ErrorInfoSchema, RetryInfoSchema);
-
-/** The encoding of an OTLP/HTTP message. A response uses the same encoding as its request. */
-export type ExportEncoding = ExportTask["encoding"];
 
 /**
  * Returns the OTLP encoding for a content type, or undefined if OTLP does not support that type.
@@ -57,17 +57,14 @@ export function mediaTypeOf(encoding: ExportEncoding): string {
   return encoding === "json" ? "application/json" : "application/x-protobuf";
 }
 
+export function exportResponse(partial: PartialSuccess | undefined): ExportProfilesServiceResponse {
+  const partialSuccess = partial && { ...partial, rejectedProfiles: BigInt(partial.rejectedProfiles) };
+  return create(ExportProfilesServiceResponseSchema, partialSuccess && { partialSuccess });
+}
+
 /** Encodes an `ExportProfilesServiceResponse`. */
 export function encodeResponse(encoding: ExportEncoding, partialSuccess: PartialSuccess | undefined): Buffer {
-  const response = create(
-    ExportProfilesServiceResponseSchema,
-    partialSuccess && {
-      partialSuccess: {
-        rejectedProfiles: BigInt(partialSuccess.rejectedProfiles),
-        errorMessage: partialSuccess.errorMessage,
-      },
-    },
-  );
+  const response = exportResponse(partialSuccess);
   return encoding === "json"
     ? Buffer.from(toJsonString(ExportProfilesServiceResponseSchema, response))
     : Buffer.from(toBinary(ExportProfilesServiceResponseSchema, response));

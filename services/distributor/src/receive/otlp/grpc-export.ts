@@ -1,9 +1,6 @@
-import { create, toBinary, type MessageShape } from "@bufbuild/protobuf";
+import { toBinary, type MessageShape } from "@bufbuild/protobuf";
 import type { HandlerContext } from "@connectrpc/connect";
-import {
-  ExportProfilesServiceResponseSchema,
-  type ExportProfilesServiceResponse,
-} from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
+import type { ExportProfilesServiceResponse } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { implement, receivedMessageKey, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import { incomingRequestKey } from "@hearth/server";
 import { tenantOfPush } from "@hearth/tenancy";
@@ -14,6 +11,7 @@ import { chargeProfileMemory } from "../profile-memory.ts";
 import { throwWithReason } from "../explain-error.ts";
 import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
+import { exportResponse } from "./export-encoding.ts";
 import { partialSuccessOf } from "./partial-success.ts";
 import { checkProtocolVersion, VERSION_HEADER } from "./protocol-version.ts";
 import { rawExportSchema, rawProfilesService } from "./raw-export.ts";
@@ -58,11 +56,7 @@ export function exportService(
       signal: context.signal,
       setHeader: (name, value) => context.responseHeader.set(name, value),
     });
-    if (!partialSuccess) return create(ExportProfilesServiceResponseSchema);
-    const { rejectedProfiles, errorMessage } = partialSuccess;
-    return create(ExportProfilesServiceResponseSchema, {
-      partialSuccess: { rejectedProfiles: BigInt(rejectedProfiles), errorMessage },
-    });
+    return exportResponse(partialSuccess);
   };
   // The service descriptor is built at run time, so the compiler does not know its types.
   const implementation = { export: exportProfiles } as unknown as Parameters<typeof implement>[1];

@@ -5,6 +5,7 @@ import { httpStatusOf, methodPath, retryAfterSeconds } from "@hearth/rpc";
 import { clientSignal, HttpRejection, needs, noteFailure } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
+import type { ExportEncoding } from "../../prepare/otlp/decode-export.ts";
 import { delayResponses } from "../delay-responses.ts";
 import { throwWithReason, withRejection } from "../explain-error.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
@@ -17,14 +18,7 @@ import {
   type WriteRouteDeps,
 } from "../write-request.ts";
 import { defaultAttributesOf } from "./default-attributes.ts";
-import {
-  compressionOf,
-  encodeResponse,
-  encodeStatus,
-  encodingOf,
-  mediaTypeOf,
-  type ExportEncoding,
-} from "./export-encoding.ts";
+import { compressionOf, encodeResponse, encodeStatus, encodingOf, mediaTypeOf } from "./export-encoding.ts";
 import { partialSuccessOf, type PartialSuccess } from "./partial-success.ts";
 import { checkProtocolVersion, VERSION_HEADER } from "./protocol-version.ts";
 

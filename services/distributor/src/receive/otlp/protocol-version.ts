@@ -1,4 +1,5 @@
-import { RejectedError, shorten } from "@hearth/errors";
+import { shorten } from "@hearth/errors";
+import { invalidRequest } from "../../errors.ts";
 
 /** Senders raise this version when they change the messages in a way that old servers misread. */
 export const VERSION_HEADER = "otlp-profiles-development-version";
@@ -12,9 +13,8 @@ export const VERSION_HEADER = "otlp-profiles-development-version";
  */
 export function checkProtocolVersion(version: string | string[] | null | undefined): void {
   if ((version ?? "1") === "1") return;
-  throw new RejectedError({
-    reason: "invalid_request",
-    problem: `the header OTLP-Profiles-Development-Version must be 1, and given once: got "${shorten(String(version))}"`,
-    remedy: "update Hearth, or use an exporter that sends version 1",
-  });
+  throw invalidRequest(
+    `the header OTLP-Profiles-Development-Version must be 1, and given once: got "${shorten(String(version))}"`,
+    "update Hearth, or use an exporter that sends version 1",
+  );
 }

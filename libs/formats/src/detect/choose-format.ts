@@ -115,14 +115,14 @@ function rejectOtherFormats(bytes: Uint8Array, format: "folded" | "lines"): void
 /** Describes JSON and binary data, which cannot be stacks whatever the user says. */
 function unreadable(text: Uint8Array, shape: TextShape): ForeignFormat | undefined {
   const format = describe(text, BY_PARAMETER);
-  return shape === "binary" || format.name === "JSON" ? format : undefined;
+  return shape === "binary" || format.kind === "json" ? format : undefined;
 }
 
 function describe(bytes: Uint8Array, choose: HowToSelect): ForeignFormat {
   const text = toUtf8(bytes);
   const foreign = recognizeForeignFormat(text);
   const shape = shapeOf(text);
-  if (foreign?.name === "JSON") return { name: "JSON", remedy: SUPPORTED };
+  if (foreign?.kind === "json") return { ...foreign, remedy: SUPPORTED };
   const known = otherToolsFormat(text) ?? describeShape(shape, choose);
   if (known !== undefined) return known;
   if (foreign !== undefined) return foreign.isGeneric === true ? { ...foreign, remedy: SUPPORTED } : foreign;

@@ -16,9 +16,11 @@ export interface ForeignFormat {
   readonly readableAs?: readonly string[];
   /** True if the input is text or JSON of a kind that we cannot identify. */
   readonly isGeneric?: boolean;
+  /** Set for unidentified JSON and for OTLP in protobuf, which some callers treat specially. */
+  readonly kind?: "json" | "otlp";
 }
 
-type Advice = Pick<ForeignFormat, "remedy" | "readableAs">;
+type Advice = Pick<ForeignFormat, "remedy" | "readableAs" | "kind">;
 type Rule = readonly [pattern: RegExp, name: string, advice: string | Advice];
 
 /** How many leading bytes to examine. They must include the tar signature at offset 257. */
@@ -27,9 +29,6 @@ const HEAD_BYTES = 1024;
 const QUOTED_CHARACTERS = 60;
 
 const SPACE = 0x20;
-
-/** The format name that is reported for a protobuf-encoded OpenTelemetry export. */
-export const OTLP_EXPORT = "an OpenTelemetry export";
 
 const RECOMPRESS = "send the profile uncompressed, or compressed with gzip";
 const UNPACK = "unpack it and send the profile inside";
@@ -100,7 +99,11 @@ const BINARY: readonly Rule[] = [
     "a Push request",
     "send it to /push.v1.PusherService/Push",
   ],
-  [/^\n[\x80-\xff]{0,4}[\0-\x7f]\n[^]*service\.name/, OTLP_EXPORT, "send it to /v1development/profiles"],
+  [
+    /^\n[\x80-\xff]{0,4}[\0-\x7f]\n[^]*service\.name/,
+    "an OpenTelemetry export",
+    { remedy: "send it to /v1development/profiles", kind: "otlp" },
+  ],
   [
     /^(?:\xff\xfe|\xfe\xff)/,
     "UTF-16 text, such as PowerShell's '>' writes",
@@ -138,11 +141,7 @@ const JSON_TEXT: readonly Rule[] = [
   [/^\{\s*"(?:error|errors|message|code|status)"/, "an error message in JSON", CHECK_SOURCE],
 ];
 
-const OTHER_JSON: ForeignFormat = {
-  name: "JSON",
-  remedy: NO_PROFILE,
-  isGeneric: true,
-};
+const OTHER_JSON: ForeignFormat = { name: "JSON", remedy: NO_PROFILE, isGeneric: true, kind: "json" };
 
 const TEXT: readonly Rule[] = [
   [/^heap profile: .*@ (?:heapprofile|heap_v2|growth)/, "a heap profile from gperftools", LEGACY],

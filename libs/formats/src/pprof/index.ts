@@ -1,7 +1,7 @@
 export { decodePprof } from "./decode-pprof.ts";
 export { encodePprofJson } from "./encode-pprof-json.ts";
 export { encodePprof } from "./encode-pprof.ts";
-export { OTLP_EXPORT, recognizeForeignFormat } from "./foreign-format.ts";
+export { recognizeForeignFormat } from "./foreign-format.ts";
 export {
   MAX_GZIP_OVERHEAD_BYTES,
   estimateDecompressedBytes,

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, RejectedError } from "@hearth/errors";
 import { decodeOtlpExport, decodeOtlpExportJson, type OtlpExport } from "@hearth/formats/otlp";
-import { isGzip, OTLP_EXPORT, recognizeForeignFormat } from "@hearth/formats/pprof";
+import { isGzip, recognizeForeignFormat } from "@hearth/formats/pprof";
 import { invalidRequest } from "../../errors.ts";
 
 /** Encoding of an OTLP message. */
@@ -53,7 +53,7 @@ function describe(body: Uint8Array, encoding: ExportEncoding): WrongFormat | und
       ? undefined
       : { name: "JSON", remedy: `send it with the content type ${CONTENT_TYPES.json}` };
   const format = recognizeForeignFormat(body);
-  if (format?.name === OTLP_EXPORT && encoding === "protobuf") return undefined;
+  if (format?.kind === "otlp" && encoding === "protobuf") return undefined;
   return format && { name: format.name, remedy: "send an ExportProfilesServiceRequest" };
 }
 

@@ -95,7 +95,7 @@ export interface Relabeler {
 }
 
 /**
- * Validates and compiles a list of relabeling rules.
+ * Validates and compiles relabeling rules, which work like Prometheus's `relabel_config`.
  *
  * @throws {InvalidArgumentError} if a rule is invalid. For a missing `target_label` or `modulus`,
  *   the message includes the index of the rule.

@@ -38,7 +38,7 @@ interface Cadence {
   readonly fitError: number;
 }
 
-/** Returns the interval of the latest profiles, or undefined if they are too few to tell. */
+/** Returns the upload interval in milliseconds, or undefined if there are too few profiles. */
 export function latestInterval(timesMs: Float64Array): number | undefined {
   const [start] = windowsOf(timesMs).at(-1) ?? [];
   return cadenceOf(timesMs.subarray(start))?.intervalMs;

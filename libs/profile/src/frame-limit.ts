@@ -17,7 +17,7 @@ export function maxFrameCount(references: number): number {
   return Math.max(SMALL_FRAME_COUNT, MAX_FRAMES_PER_LOCATION * references);
 }
 
-/** Error message for an upload with more than {@link maxFrameCount} frames. */
+/** Returns the error message for an upload with more than {@link maxFrameCount} frames. */
 export function tooManyFrames(limit: number): string {
   return `the stack traces have more than ${limit} frames: their locations contain too many inlined calls (lines)`;
 }

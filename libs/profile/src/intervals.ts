@@ -21,7 +21,7 @@ export interface TypedRows {
 /** If a gauge, such as a heap, states a longer duration, that is probably its process's age. */
 const MAX_GAUGE_DURATION_MS = 10 * 60_000;
 
-/** Returns the mean duration of the profiles in a row, in whole milliseconds up to the cap. */
+/** Returns the mean duration of the profiles in a row, in whole milliseconds, at most one hour. */
 export function meanDurationMs(rows: RowColumns, row: number): number {
   const durationMs = rows.durationNanos[row]! / (1e6 * profilesInRow(rows, row));
   return durationMs < MAX_EFFECTIVE_DURATION_MS ? (durationMs + 0.5) | 0 : MAX_EFFECTIVE_DURATION_MS;

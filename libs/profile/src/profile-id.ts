@@ -71,9 +71,9 @@ export function saltProfileIds(profileIds: Uint8Array, salt: number): void {
 }
 
 /**
- * Tells whether a time is so precise that two processes will not both state it. Times that are
- * within a microsecond of a whole millisecond do not count, because JavaScript clients convert
- * milliseconds to nanoseconds with a rounding error.
+ * Tells whether a time in Unix nanoseconds is so precise that two processes will not both state it.
+ * Times that are within a microsecond of a whole millisecond do not count, because JavaScript
+ * clients convert milliseconds to nanoseconds with a rounding error.
  */
 export function isPreciseTime(timeNanos: bigint): boolean {
   return (timeNanos + 1000n) % 1_000_000n > 2000n;

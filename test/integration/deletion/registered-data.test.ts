@@ -54,7 +54,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   counters: [
     "active-items.ts",
     "binary-queue.ts",
-    "equal-profiles.ts",
+    "retry-detector.ts",
     "index-quota.ts",
     "ingestion-quota.ts",
     "partial-results.ts",

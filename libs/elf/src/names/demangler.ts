@@ -53,6 +53,7 @@ const COUNT_CALL = Uint8Array.from(
 
 const decoder = new TextDecoder();
 
+/** Compiles the demangler from the contents of {@link DEMANGLER_FILE}, with limits added. */
 export function createDemangler(wasm: Uint8Array): Demangler {
   const module = new WebAssembly.Module(withLimits(wasm));
   const imports = { "./index_bg.js": { __wbindgen_init_externref_table() {} } };

@@ -10,6 +10,9 @@ import { type EncodePprofInput, PprofTables } from "./pprof-tables.ts";
  * contains only the symbols that the samples use, numbered from 1 in order of first use. Readers of
  * pprof files expect every location to have a mapping, so locations without one are given an empty
  * mapping.
+ *
+ * @throws what `input.checkSize` throws.
+
  */
 export function encodePprof(input: EncodePprofInput): Uint8Array<ArrayBuffer> {
   return new PprofEncoder(new PprofTables(input)).encode();

@@ -8,9 +8,9 @@ import {
 import type { LabelColumn, SeriesIndex } from "./series-index.ts";
 
 /**
- * Returns the index in which a query should look. Node.js CPU profiles are sent as `wall` but
- * stored as `process_cpu`. If the matchers ask for the former name, these series get it back. See
- * `selectsFormerName`. Series keep their numbers and fingerprints.
+ * Returns the index with the profile names that a query uses. Node.js CPU profiles are sent as
+ * `wall` but stored as `process_cpu`. If the matchers ask for the former name, these series get it
+ * back. See `selectsFormerName`. Series keep their numbers and fingerprints.
  */
 export function withQueriedProfileNames(index: SeriesIndex, matchers: readonly NameMatcher[]): SeriesIndex {
   const replaced = index.columns.find(({ name }) => name === REPLACED_NAME_LABEL);

@@ -36,7 +36,7 @@ export function drawFlameGraph(
   return drawTree(sumTrees(trees), maxNodes, format, limit);
 }
 
-/** Like {@link drawFlameGraph}, for a single tree that is not encoded. */
+/** Like {@link drawFlameGraph}, for one decoded tree. It throws only if it exceeds `limit`. */
 export function drawTree(
   whole: Tree,
   maxNodes: number,

@@ -99,7 +99,7 @@ export const SCENARIOS: readonly (readonly [name: string, events: string, Servic
   ["one very noisy instance", "", { podCount: 1, noise: 0.4 }],
   ["a profile every 7 minutes", "", { intervalMs: 7 * MINUTE_MS }],
   ["the evening", "", { level: daily }],
-  ["stages", "", { level: (minute) => 1 + 0.3 * Math.sin(minute / 18) }],
+  ["waves", "", { level: (minute) => 1 + 0.3 * Math.sin(minute / 18) }],
   ["an outage", "", { level: during(200, 260, 0) }],
   ["rolling restarts", "", { level: (minute, pod) => during(240 + 3 * pod, 243 + 3 * pod, 0)(minute) }],
   [

@@ -65,7 +65,7 @@ describe("the facts of a comparison", () => {
     },
     {
       name: "work that gave way to idle time",
-      b: { ...USUAL, "serve;price": 0, "ThreadCohortExecutor.getTask": 0.3 },
+      b: { ...USUAL, "serve;price": 0, "ThreadPoolExecutor.getTask": 0.3 },
       want: "A change of -0.3 cores is under `main.price`.",
     },
     {

@@ -9,8 +9,22 @@ export { joinRuns, withPathsOf, type Run } from "./aggregates/join-runs.ts";
 export { LineTreeBuilder } from "./aggregates/line-tree-builder.ts";
 export { isSampled, planSample, type ProfileSample } from "./aggregates/profile-sample.ts";
 export { compareText } from "./compare-text.ts";
-export { analyzeProfile, analyzeTotals, type ProfileAnalysis } from "./functions/analyze-profile.ts";
-export { buildGraphs, FOLDED_NAME, graphOfTop } from "./functions/build-graphs.ts";
+export {
+  analyzeProfile,
+  analyzeTotals,
+  byCallPair,
+  byName,
+  type ProfileAnalysis,
+  topRows,
+} from "./functions/analyze-profile.ts";
+export {
+  buildGraphs,
+  FOLDED_NAME,
+  type Graph,
+  graphOfTop,
+  type Graphs,
+  OTHER_NAME,
+} from "./functions/build-graphs.ts";
 export {
   reportHistory,
   type HistoryReport,
@@ -19,38 +33,42 @@ export {
   type StepSums,
 } from "./functions/function-history.ts";
 export {
+  type AnalysisOptions,
   type CallPair,
   type FunctionIndex,
+  type FunctionSums,
   indexFunctions,
   searchIn,
-  type FunctionSums,
   sumFunctions,
 } from "./functions/function-index.ts";
 export {
   type CallPairTotal,
   type FunctionTotal,
   type FunctionTotals,
+  type LibraryTotal,
   ownValues,
   type PairRules,
   selfByOrigin,
   totalsOf,
   TotalsSum,
 } from "./functions/function-totals.ts";
-export { OTHER_NAME, type Graph, type Graphs } from "./functions/graph.ts";
-export type { LibraryTotal } from "./functions/library-totals.ts";
-export { reportLineCosts, type LineCosts, type VersionLines } from "./functions/line-costs.ts";
-export { addLineSums, type LineCost, type LineSums, sumLines } from "./functions/line-sums.ts";
-export type { AnalysisOptions } from "./functions/options.ts";
+export {
+  addLineSums,
+  type LineCost,
+  type LineCosts,
+  type LineSums,
+  reportLineCosts,
+  sumLines,
+  type VersionLines,
+} from "./functions/line-costs.ts";
 export { OwnFunctionMarks } from "./functions/own-function-marks.ts";
-export { byCallPair, byName, topRows } from "./functions/rows.ts";
-export { ServiceSums } from "./functions/service-sums.ts";
+export { decodeTotals, encodeTotals, ServiceSums, type ServiceTotals } from "./functions/service-sums.ts";
 export { indexServices } from "./functions/split-tree.ts";
 export {
   reportTopFunctions,
   type TopFunctions,
   type TopFunctionsOptions,
 } from "./functions/top-functions.ts";
-export { decodeTotals, encodeTotals, type ServiceTotals } from "./functions/totals-codec.ts";
 export { codePrefixesOf } from "./names/code-prefixes.ts";
 export { functionIdentity, isUnnamed, sourceFileOf } from "./names/function-identity.ts";
 export { parseFunctionName, type FunctionName } from "./names/function-name.ts";
@@ -67,8 +85,8 @@ export {
 export { idleFrames, isIdleFrame } from "./names/idle-frames.ts";
 export type { Origin } from "./names/known-code.ts";
 export type { OwnCode } from "./names/own-code.ts";
-export { stepFor } from "./usage/chart-step.ts";
-export { coverageOf, levelsOf } from "./usage/coverage.ts";
+export { stepFor } from "./usage/range-level.ts";
+export { coverageOf, levelsOf, NO_PROFILES } from "./usage/coverage.ts";
 export { isGauge } from "@hearth/labels/known-types";
 export { isWaiting } from "./usage/waiting.ts";
 export {
@@ -78,7 +96,6 @@ export {
   type LabelValueTotal,
   type ProfileTypeUsage,
 } from "./usage/label-totals.ts";
-export { NO_PROFILES } from "./usage/no-profiles.ts";
 export {
   type TimeGrid,
   type LabeledUsage,

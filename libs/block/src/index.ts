@@ -1,12 +1,15 @@
-export type {
-  BlockMeta,
-  BlockOrigin,
-  DatasetMeta,
-  Section,
-  SectionCodec,
-  SectionKind,
+export {
+  type BlockMeta,
+  type BlockOrigin,
+  type DatasetMeta,
+  hasSection,
+  INDEXED_LABELS,
+  isLog,
+  PROFILE_TYPE_LABEL,
+  type Section,
+  type SectionCodec,
+  type SectionKind,
 } from "./block-meta.ts";
-export { hasSection, INDEXED_LABELS, isLog, PROFILE_TYPE_LABEL } from "./block-meta.ts";
 export { BlockWriter, type BlockIdentity } from "./block-writer.ts";
 export { buildSegment, type BuiltSegment, type SegmentDataset, type SegmentInput } from "./build-segment.ts";
 export {

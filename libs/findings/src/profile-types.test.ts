@@ -1,8 +1,8 @@
 import { isWaiting } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
 
-import { blamesCollector, withAllocator } from "./allocator.ts";
-import { mergeByCause, type ListedRegression } from "./checks/same-cause.ts";
+import { blamesCollector, withAllocator } from "./checks/conclude.ts";
+import { mergeByCause, type ListedRegression } from "./checks/list-findings.ts";
 import { type Finding, type FindingCause, NO_SAMPLES } from "./index.ts";
 import {
   CPU,

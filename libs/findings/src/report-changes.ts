@@ -14,7 +14,7 @@ import { between, mean, median, present, sum } from "@hearth/analysis/statistics
 import { VERSION_LABELS } from "@hearth/labels/identity";
 
 import { type ChangeEvent, type ChangeReport, type ServiceChanges } from "./changes/change-report.ts";
-import { fleetTrend, MIN_FLEET_SIZE } from "./changes/fleet-trend.ts";
+import { fleetTrend, MIN_FLEET_SIZE, type Timeline, timelineOf, without } from "./changes/timeline.ts";
 import { findLastingChanges } from "./changes/lasting-changes.ts";
 import { isAbout, matchersOf, type Workload, workloadsOf } from "./changes/workloads.ts";
 import { findVersions, type Rollout } from "./changes/releases.ts";
@@ -23,10 +23,9 @@ import { CheckPlanner } from "./checks/check-planner.ts";
 import type { CheckRecord, DueCheck, ReleaseHistory, Regression, ServiceAndType } from "./checks/check.ts";
 import type { DriftOptions } from "./checks/drift.ts";
 import { detectWorkloadChanges } from "./checks/detect-changes.ts";
-import { mergeByCause } from "./checks/same-cause.ts";
+import { mergeByCause } from "./checks/list-findings.ts";
 import type { ScanIntervals } from "./checks/scans.ts";
 import { classifySpikes, findSpikes, spikeEvents } from "./changes/spikes.ts";
-import { type Timeline, timelineOf, without } from "./changes/timeline.ts";
 import { notability } from "./ranking.ts";
 import { MIN_SIDE_MS } from "./thresholds.ts";
 import { isRegression } from "./verdicts.ts";

@@ -9,9 +9,14 @@ import { Caller } from "@hearth/tenancy";
 import type { RecordingRule } from "@hearth/tenant-store/rules";
 
 import type { RulerLimits, RulerSettings } from "./config.ts";
-import { definitionOf } from "./definition.ts";
+import {
+  definitionOf,
+  type Evaluation,
+  type RuleProgress,
+  type WatchedWindow,
+  type Window,
+} from "./progress.ts";
 import type { RulerMetrics } from "./metrics.ts";
-import type { Evaluation, RuleProgress, WatchedWindow, Window } from "./progress.ts";
 import { MAX_SAMPLE_BYTES, samplesOf, type Group } from "./samples.ts";
 
 export interface EvaluatorSettings extends Pick<RulerSettings, "intervalMs" | "tenantLabel"> {

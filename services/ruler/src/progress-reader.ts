@@ -3,10 +3,8 @@ import type { ListRuleStatusesResponseSchema } from "@hearth/proto/hearth/v1";
 import { ruleMessage, TenantRules, type TenantRulesDeps } from "@hearth/tenant-store/rules";
 
 import type { RulerLimits, RulerSettings } from "./config.ts";
-import { definitionOf } from "./definition.ts";
-import { formatExposition } from "./exposition.ts";
-import { ProgressStore } from "./progress-store.ts";
 import {
+  definitionOf,
   dueSinceMs,
   isPaused,
   NO_PROGRESS,
@@ -14,6 +12,7 @@ import {
   type RuleProgress,
   type Timing,
 } from "./progress.ts";
+import { ProgressStore } from "./progress-store.ts";
 
 export interface ProgressReaderDeps extends TenantRulesDeps {
   readonly limitsFor: (tenant: string) => RulerLimits;
@@ -90,4 +89,30 @@ function stateOf(rule: RuleProgress | undefined, definition: string, timing: Tim
   if (rule?.failure) return "failing";
   if (rule && timing.nowMs - dueSinceMs(rule, timing) > BEHIND_INTERVALS * timing.intervalMs) return "behind";
   return rule?.success ? "ok" : "waiting";
+}
+
+const ESCAPES: Readonly<Record<string, string>> = { "\\": "\\\\", '"': '\\"', "\n": "\\n" };
+
+/**
+ * Formats samples in Prometheus's text format. Each has the end of the time range that it measures
+ * as its timestamp, so that Prometheus stores it once, however often it asks.
+ */
+function formatExposition(rules: readonly Pick<RuleProgress, "endMs" | "samples">[]): string {
+  // Several rules may share a metric, whose lines have to be adjacent.
+  const byMetric = new Map<string, string[]>();
+  for (const { endMs, samples } of rules) {
+    for (const { labels, value } of samples) {
+      let metric = "";
+      const pairs: string[] = [];
+      for (let index = 0; index < labels.length; index += 2) {
+        const [name, text] = [labels[index]!, labels[index + 1]!];
+        if (name === "__name__") metric = text;
+        else pairs.push(`${name}="${text.replaceAll(/[\\"\n]/gu, (found) => ESCAPES[found]!)}"`);
+      }
+      const lines = byMetric.get(metric) ?? [`# TYPE ${metric} gauge\n`];
+      byMetric.set(metric, lines);
+      lines.push(`${metric}{${pairs.join(",")}} ${value} ${endMs}\n`);
+    }
+  }
+  return [...byMetric.values()].map((lines) => lines.join("")).join("");
 }

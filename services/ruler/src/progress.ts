@@ -12,6 +12,8 @@
  * Each rule has its own position, so that one whose query fails does not hold up the others. The
  * series of two rules always differ in their rule ID, so they may travel in one request.
  */
+import { hash } from "node:crypto";
+import type { RecordingRule } from "@hearth/tenant-store/rules";
 import * as z from "zod";
 
 const sampleSchema = z.object({
@@ -265,4 +267,9 @@ function skipOldWindows(rule: RuleProgress, timing: Timing): { rule: RuleProgres
 
 function alignDown(timeMs: number, intervalMs: number): number {
   return Math.floor(timeMs / intervalMs) * intervalMs;
+}
+
+/** Returns a text that changes whenever the query of a rule does. */
+export function definitionOf({ matchers, functionName, groupBy }: RecordingRule): string {
+  return hash("sha256", JSON.stringify([matchers, functionName, groupBy]), "hex").slice(0, 16);
 }

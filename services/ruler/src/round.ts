@@ -2,21 +2,21 @@ import { deadline, yieldToEventLoop, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { RecordingRule, TenantRules } from "@hearth/tenant-store/rules";
 
-import { definitionOf } from "./definition.ts";
-import type { Evaluator } from "./evaluator.ts";
-import type { RulerMetrics } from "./metrics.ts";
-import type { ProgressStore } from "./progress-store.ts";
 import {
   afterDelivery,
   afterEvaluation,
+  definitionOf,
   dueEndMs,
   isPaused,
   nextWindow,
-  reconcile,
   type Progress,
+  reconcile,
   type RuleProgress,
   type Timing,
 } from "./progress.ts";
+import type { Evaluator } from "./evaluator.ts";
+import type { RulerMetrics } from "./metrics.ts";
+import type { ProgressStore } from "./progress-store.ts";
 import type { Receiver } from "./remote-write.ts";
 import { MAX_SAMPLE_BYTES, sizeOfSamples } from "./samples.ts";
 

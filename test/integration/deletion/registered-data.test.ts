@@ -45,7 +45,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   settings: ["/settings.v1.SettingsService", "tenant-settings.ts"],
   recordingRules: ["/settings.v1.RecordingRulesService"],
   // In memory, rulers keep only the names of the tenants that have rules.
-  ruleSamples: ["/hearth.v1.RulerService", "/api/v1/rules", "rule-watch.ts", "scheduler.ts"],
+  ruleSamples: ["/hearth.v1.RulerService", "/api/v1/rules", "tenant-rules.ts", "scheduler.ts"],
   adHocFiles: ["/adhocprofiles.v1.AdHocProfileService"],
   // Both files remember only build IDs, until a query ends or a file has been indexed.
   debugInfo: ["/debuginfo.v1alpha1.DebuginfoService", "indexer.ts", "leaf-namer.ts"],

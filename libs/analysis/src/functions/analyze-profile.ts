@@ -1,20 +1,24 @@
+import { compareText } from "../compare-text.ts";
 import type { Estimate } from "../estimate.ts";
-import type { WeightedCallTree } from "../weighted-call-tree.ts";
 import type { Origin } from "../names/known-code.ts";
 import type { OwnCode } from "../names/own-code.ts";
-import { buildGraphs } from "./build-graphs.ts";
-import { indexFunctions, searchIn, sumFunctions } from "./function-index.ts";
+import type { WeightedCallTree } from "../weighted-call-tree.ts";
+import { buildGraphs, type Graphs } from "./build-graphs.ts";
+import {
+  type AnalysisOptions,
+  type CallPair,
+  indexFunctions,
+  searchIn,
+  sumFunctions,
+} from "./function-index.ts";
 import {
   type CallPairTotal,
   type FunctionTotal,
   type FunctionTotals,
+  type LibraryTotal,
   selfByOrigin,
   totalsOf,
 } from "./function-totals.ts";
-import type { Graphs } from "./graph.ts";
-import type { LibraryTotal } from "./library-totals.ts";
-import type { AnalysisOptions } from "./options.ts";
-import { byCallPair, byName, topRows } from "./rows.ts";
 
 /** The JSON form of `hearth.v1.AnalyzeProfileResponse`, which documents the fields. */
 export interface ProfileAnalysis extends Graphs {
@@ -70,4 +74,29 @@ export function analyzeTotals(
     libraries: topRows(libraries, options.maxRows, (row) => row.value),
     libraryCount: libraries.length,
   };
+}
+
+/**
+ * Sorts rows by `primary`, largest first, and limits their number. Half of a limited list is chosen
+ * by `secondary`, so that a client can also sort by that column. Ties keep the order of `rows`.
+ */
+export function topRows<Row>(
+  rows: readonly Row[],
+  maxRows: number | undefined,
+  primary: (row: Row) => number,
+  secondary: (row: Row) => number = primary,
+): Row[] {
+  const sorted = rows.toSorted((a, b) => primary(b) - primary(a));
+  if (!maxRows || maxRows < 0 || rows.length <= maxRows) return sorted;
+  const half = Math.ceil(maxRows / 2);
+  const rest = sorted.slice(half).sort((a, b) => secondary(b) - secondary(a));
+  return [...sorted.slice(0, half), ...topRows(rest.slice(0, maxRows - half), 0, primary)];
+}
+
+export function byName(a: { readonly name: string }, b: { readonly name: string }): number {
+  return compareText(a.name, b.name);
+}
+
+export function byCallPair(a: CallPair, b: CallPair): number {
+  return compareText(a.caller, b.caller) || compareText(a.callee, b.callee);
 }

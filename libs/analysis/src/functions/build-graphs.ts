@@ -3,14 +3,43 @@
  * node limit is reached. We never build the complete graph and then prune it, because a graph such
  * as the callers of `malloc` can be far larger than the call tree.
  */
+
 import { compareText } from "../compare-text.ts";
 import type { Origin } from "../names/known-code.ts";
 import { type CallNodes, childLinks, nodeTotals } from "../weighted-call-tree.ts";
-import type { FunctionIndex, FunctionSums } from "./function-index.ts";
+import type { AnalysisOptions, FunctionIndex, FunctionSums } from "./function-index.ts";
 import type { FunctionTotals } from "./function-totals.ts";
-import { type Graph, type Graphs, OTHER_NAME, ROOT_NAME } from "./graph.ts";
-import { MaxHeap } from "./max-heap.ts";
-import type { AnalysisOptions } from "./options.ts";
+
+/** A call tree for display: in depth-first order, with siblings sorted by name. */
+export interface Graph {
+  /** The function names. Indexes {@link ROOT_NAME} and {@link OTHER_NAME} are reserved. */
+  readonly names: readonly string[];
+  /** Whose code each name is: own code, a library, the standard library or the runtime. */
+  readonly owners: readonly Origin[];
+  readonly parent: readonly number[];
+  readonly name: readonly number[];
+  /** In a comparison, `self` holds the older profile, side A. */
+  readonly self: readonly number[];
+  /** Side B of a comparison, before scaling. The column is empty in other graphs. */
+  readonly selfB: readonly number[];
+}
+
+export interface Graphs {
+  /** Absent only if `omitGraph` was set. */
+  readonly graph?: Graph;
+  /**
+   * `callers` and `callees` are present if `functionName` was set. In both graphs, that function is
+   * the root's only child.
+   */
+  readonly callers?: Graph;
+  readonly callees?: Graph;
+}
+
+/** The name index of the root, "total". */
+export const ROOT_NAME = 0;
+
+/** The name index of "other", which stands for the siblings beyond the node limit. */
+export const OTHER_NAME = 1;
 
 /** The values of one profile, or of both sides of a comparison. */
 interface Sides {
@@ -227,4 +256,49 @@ function combined(name: number, frames: readonly Frame[]): Frame {
   const a = frames.reduce((sum, frame) => sum + frame.a, 0);
   const b = frames.reduce((sum, frame) => sum + frame.b, 0);
   return { name, a, b, weight: 0, members: [] };
+}
+
+interface Entry<Item> {
+  readonly item: Item;
+  readonly weight: number;
+  readonly arrival: number;
+}
+
+/**
+ * A binary heap that returns the item with the largest weight first. Ties leave in the order in
+ * which they came, so lighter items have no effect on that order.
+ */
+class MaxHeap<Item extends { readonly weight: number }> {
+  readonly #entries: Entry<Item>[] = [];
+  #arrivals = 0;
+
+  push(item: Item): void {
+    const entries = this.#entries;
+    const entry = { item, weight: item.weight, arrival: this.#arrivals++ };
+    let at = entries.length;
+    for (; at > 0 && isBefore(entry, entries[(at - 1) >> 1]!); at = (at - 1) >> 1) {
+      entries[at] = entries[(at - 1) >> 1]!;
+    }
+    entries[at] = entry;
+  }
+
+  pop(): Item | undefined {
+    const entries = this.#entries;
+    const largest = entries[0]?.item;
+    const last = entries.pop();
+    if (last === undefined || entries.length === 0) return largest;
+    let at = 0;
+    for (let child = 1; child < entries.length; child = 2 * at + 1) {
+      if (child + 1 < entries.length && isBefore(entries[child + 1]!, entries[child]!)) child++;
+      if (isBefore(last, entries[child]!)) break;
+      entries[at] = entries[child]!;
+      at = child;
+    }
+    entries[at] = last;
+    return largest;
+  }
+}
+
+function isBefore(a: Entry<unknown>, b: Entry<unknown>): boolean {
+  return a.weight > b.weight || (a.weight === b.weight && a.arrival < b.arrival);
 }

@@ -1,4 +1,4 @@
-import { NO_PROFILES } from "../usage/no-profiles.ts";
+import { NO_PROFILES } from "../usage/coverage.ts";
 import type { TimeGrid } from "../usage/usage.ts";
 import { errorOf } from "../estimate.ts";
 

@@ -1,6 +1,10 @@
 import { heap, type Memory } from "@hearth/columns";
 import { PairInterner } from "@hearth/symbols";
 
+import { parseFunctionName } from "../names/function-name.ts";
+import { idleFrames } from "../names/idle-frames.ts";
+import type { Origin } from "../names/known-code.ts";
+import { findOrigins, type CodeOrigins } from "../names/own-code.ts";
 import {
   type WeightedCallTree,
   childLinks,
@@ -8,13 +12,23 @@ import {
   nodeTotals,
   outermostCalls,
 } from "../weighted-call-tree.ts";
-import { parseFunctionName } from "../names/function-name.ts";
-import { idleFrames } from "../names/idle-frames.ts";
-import type { Origin } from "../names/known-code.ts";
-import { findOrigins, type CodeOrigins } from "../names/own-code.ts";
-import { FunctionRoles } from "./function-roles.ts";
-import type { AnalysisOptions } from "./options.ts";
-import { ownCallers } from "./own-callers.ts";
+import { FunctionRoles, ownCallers } from "./function-roles.ts";
+
+export interface AnalysisOptions {
+  /** The node limit of each graph. By default, or with 0, all nodes are kept. */
+  readonly maxNodes?: number | undefined;
+  /** The row limit of each list. By default, or with 0, all rows are kept. */
+  readonly maxRows?: number | undefined;
+  /** Restricts the lists to function names that contain this text, ignoring case. */
+  readonly search?: string | undefined;
+  /** Restricts the graph to the stacks that start with these names. */
+  readonly focus?: readonly string[] | undefined;
+  /** The function whose callers and callees are wanted. */
+  readonly functionName?: string | undefined;
+  readonly omitGraph?: boolean | undefined;
+  /** The name or path prefixes with which the tenant has marked functions as its own code. */
+  readonly prefixes?: readonly string[] | undefined;
+}
 
 /** The last function of the application's own code on a stack, and the function that it called. */
 export interface CallPair {

@@ -1,7 +1,10 @@
-import { isDispatcher } from "../names/dispatchers.ts";
+import type { Memory } from "@hearth/columns";
+
+import { isDispatcher, wrapsApplication } from "../names/dispatchers.ts";
 import type { FunctionName } from "../names/function-name.ts";
 import { type IdleKind, idleKindOf } from "../names/idle-frames.ts";
 import type { Origin } from "../names/known-code.ts";
+import type { CallNodes } from "../weighted-call-tree.ts";
 
 /** All stacks of a runtime begin with these, so a stack is listed under the frame that follows. */
 const THREAD_STARTS: ReadonlySet<string> = new Set([
@@ -59,4 +62,70 @@ function container(
   }
   const method = text.replace(/\.(?:lambda|\$anonfun)\$/u, ".").replace(/\$lambda$/u, "");
   return method === text ? undefined : (caller) => caller === method;
+}
+
+/** The search for an anonymous function's container ends after this many own functions. */
+const MAX_HOPS = 16;
+/** A chain of middleware repeats its functions within this many frames. */
+const MAX_CHAIN_PERIOD = 5;
+
+/**
+ * Returns, for each node, the node of the own function that its self value counts toward, or 0 if
+ * its stack has no own code. That is the deepest own frame, unless it is anonymous. An anonymous
+ * function counts toward the nearest named own caller that can contain it: one in the same file,
+ * or for a Java lambda the method in its name. Without such a caller, it counts as itself.
+ *
+ * Own frames that have passed a request on to a framework are ignored from there on. Only the stack
+ * itself decides, so the parts of a profile add up, and a spike cannot change the result.
+ */
+export function ownCallers(
+  { names, parent, name }: CallNodes,
+  { parsedNames, isOwn, dispatches, libraryOf, containerOf }: FunctionRoles,
+  memory: Memory,
+): Uint32Array {
+  const callers = memory.uint32(parent.length);
+  // The nearest named own frame, and the library frame that called the stack's first own frame.
+  const named = memory.uint32(parent.length);
+  const framework = memory.uint32(parent.length);
+  // An unknown framework is recognized by the frames that have led to the middleware. Usually, the
+  // middleware calls one of their functions again.
+  const passesOn = (node: number): boolean => {
+    if (libraryOf[name[node]!] === 0 || !isOwn[name[parent[node]!]!]) return false;
+    const entry = framework[node]!;
+    for (let hops = 0, at = entry; hops < MAX_CHAIN_PERIOD && at !== 0; hops++, at = parent[at]!)
+      if (name[at] === name[node]) return true;
+    return (
+      entry !== 0 &&
+      wrapsApplication({ library: parsedNames[name[entry]!]!.package, callee: names[name[node]!]! })
+    );
+  };
+  for (let node = 1, count = parent.length; node < count; node++) {
+    const above = parent[node]!;
+    const current = name[node]!;
+    callers[node] = callers[above]!;
+    named[node] = named[above]!;
+    framework[node] = framework[above]!;
+    if (dispatches[current] || passesOn(node)) callers[node] = named[node] = 0;
+    if (libraryOf[current] !== 0) {
+      if (callers[node] === 0) framework[node] = node;
+      // A middleware has handed the request back, so it doesn't contain the handler that follows.
+      else if (framework[node] !== 0 && libraryOf[name[framework[node]!]!] === libraryOf[current])
+        named[node] = 0;
+    }
+    if (!isOwn[current]) continue;
+    const contains = containerOf[current];
+    callers[node] = node;
+    if (!contains) {
+      named[node] = node;
+      continue;
+    }
+    for (let hops = 0, caller = named[above]!; hops < MAX_HOPS && caller !== 0; hops++) {
+      if (contains(names[name[caller]!]!, parsedNames[name[caller]!]!)) {
+        callers[node] = caller;
+        break;
+      }
+      caller = named[parent[caller]!]!;
+    }
+  }
+  return callers;
 }

@@ -4,7 +4,7 @@ import { compareText } from "../compare-text.ts";
 import type { Origin } from "../names/known-code.ts";
 import { GAUGE_UNIT_MS } from "../usage/range-level.ts";
 import { type FunctionTotals, ownValues } from "./function-totals.ts";
-import type { ServiceTotals } from "./totals-codec.ts";
+import type { ServiceTotals } from "./service-sums.ts";
 
 /** The JSON form of `hearth.v1.ListTopFunctionsResponse`, which documents the fields. */
 export interface TopFunctions {

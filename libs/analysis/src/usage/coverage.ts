@@ -1,5 +1,8 @@
 import type { Coverage, TimeGrid, Usage } from "./usage.ts";
 
+/** Marks a point without profiles, because JSON has no NaN. */
+export const NO_PROFILES = -1;
+
 /**
  * A pause between profiles is a gap if it lasts at least this long, and at least
  * `MIN_GAP_INTERVALS` profile intervals. A shorter pause counts as idle time, because an idle

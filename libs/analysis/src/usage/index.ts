@@ -1,23 +1,24 @@
 export { joinRuns, limitGaps, PAUSE_MS, recordedMs, type Recording, type Run } from "./runs.ts";
 export {
   addTally,
+  type Coverage,
   emptyTally,
+  instanceKey,
+  joinInstances,
+  type LabeledUsage,
+  type LabelTally,
   levelOf,
   measureUsage,
   mergeUsage,
-  spreadOverSteps,
-  tallyOf,
-  type Coverage,
-  type LabeledUsage,
-  type LabelTally,
+  sampleInstances,
   type SeriesProfiles,
+  spreadOverSteps,
   type Tally,
+  tallyOf,
   type TimeGrid,
   type Usage,
 } from "./usage.ts";
-export { GAUGE_UNIT_MS, gaugeUnitOf, rangeLevelOf } from "./range-level.ts";
-export { MAX_CHART_STEPS, stepFor } from "./chart-step.ts";
+export { GAUGE_UNIT_MS, gaugeUnitOf, MAX_CHART_STEPS, rangeLevelOf, stepFor } from "./range-level.ts";
 export { isGauge } from "@hearth/labels/known-types";
 export { isWaiting } from "./waiting.ts";
-export { instanceKey, joinInstances, sampleInstances } from "./instances.ts";
 export { levelsOf } from "./coverage.ts";

@@ -3,7 +3,8 @@
  * how long it holds, which is until the next one is due. The *unit* is the time with the weight 1.
  */
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
-import { MAX_CHART_STEPS } from "./chart-step.ts";
+import { DAY_MS } from "@hearth/runtime/time-units";
+
 import type { TimeGrid, Usage } from "./usage.ts";
 
 /** Unless a query names another unit, a gauge's profile that holds this long has the weight 1. */
@@ -50,4 +51,20 @@ export function rangeLevelOf(
 export function gaugeUnitOf({ profileCount, wholeCount }: Usage): number {
   const meanMs = (GAUGE_UNIT_MS * profileCount) / wholeCount || GAUGE_UNIT_MS;
   return Number(meanMs.toPrecision(wholeCount < MANY_PROFILES ? 12 : 3));
+}
+
+export const MAX_CHART_STEPS = 100;
+const STEPS_MS = [0.25, 0.5, 1, 2, 4, 5, 10, 15, 30, 60, 120, 240, 480, 1440].map(
+  (minutes) => minutes * 60_000,
+);
+
+/**
+ * Picks a chart's step. The step is a multiple of the interval between profiles. Otherwise, steps
+ * would hold different numbers of profiles, and the line of a steady service would zigzag.
+ */
+export function stepFor(lengthMs: number, intervalMs: number): number {
+  const leastMs = lengthMs / MAX_CHART_STEPS;
+  const roundMs = STEPS_MS.find((stepMs) => stepMs >= leastMs) ?? Math.ceil(leastMs / DAY_MS) * DAY_MS;
+  const unitMs = Math.max(1, Math.round(Math.min(intervalMs, lengthMs / 2) / 1000)) * 1000;
+  return roundMs % unitMs === 0 ? roundMs : Math.ceil(leastMs / unitMs) * unitMs;
 }

@@ -5,19 +5,18 @@
  * another of the ages in `REPEAT_AGES_MINUTES`.
  */
 import { MINUTE_MS } from "@hearth/runtime/time-units";
-import { advance } from "../sides/profiled-time.ts";
-import { lengthOf } from "../sides/time-span.ts";
+import { advance, lengthOf } from "../sides/profiled-time.ts";
 import { LATE_SHARE, MIN_SIDE_MS, REPEAT_AGES_MINUTES } from "../thresholds.ts";
-import type {
-  Check,
-  CheckRecord,
-  Comparison,
-  DueCheck,
-  FinishedComparison,
-  Side,
-  RecordKey,
+import {
+  type Check,
+  type CheckRecord,
+  type Comparison,
+  type DueCheck,
+  type FinishedComparison,
+  plannedSides,
+  type RecordKey,
+  type Side,
 } from "./check.ts";
-import { plannedSides } from "./check.ts";
 import { leastCountIn, levelsIn, type ServiceHistory, sideOf, usageOf } from "./service-history.ts";
 
 export interface ComparisonPlan extends Comparison {

@@ -6,13 +6,14 @@
  */
 import type { TimeGrid } from "@hearth/analysis";
 import { largest } from "@hearth/analysis/statistics";
+import { idPattern, KNOWN_TYPES, withEquivalents } from "@hearth/labels/known-types";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { Finding } from "../regressions/finding.ts";
 import type { ChosenSides } from "../sides/choose-sides.ts";
-import { inBackticks, isRegression, isUndecided } from "../verdicts.ts";
-import { lengthOf } from "../sides/time-span.ts";
+import { lengthOf } from "../sides/profiled-time.ts";
 import { MIN_EARLY_CHANGE, MIN_LONE_CHANGE, MIN_SIDE_MS } from "../thresholds.ts";
+import { inBackticks, isRegression, isUndecided } from "../verdicts.ts";
 import type { Comparison, FinishedComparison, Result } from "./check.ts";
 
 const MAX_STEPS = 480;
@@ -106,4 +107,26 @@ function doubtAbout(
   return isLone && (finding.changeLow < MIN_LONE_CHANGE || finding.mayBeTraffic)
     ? { verdict: "unclear", summary: `Cannot tell: ${seen}, but so far only in one group of instances.` }
     : undefined;
+}
+
+/*
+ * The garbage collector is rarely to blame for its own work. If it is a cause of a finding, the
+ * allocations of the two compared selections show which function produces the garbage.
+ */
+
+/** Matches the IDs of the profile types that measure allocated bytes. */
+export const ALLOCATION_TYPES = idPattern(withEquivalents(KNOWN_TYPES.alloc));
+
+export function blamesCollector({ verdict, causes }: Finding): boolean {
+  return verdict === "slower" && causes.some(({ isCollector }) => isCollector);
+}
+
+/** Adds the function that allocates more to a finding, if one stands out in `allocations`. */
+export function withAllocator(finding: Finding, allocations: Finding): Finding {
+  const [allocator] = allocations.causes;
+  if (allocations.verdict !== "slower" || !allocator) return finding;
+  const sentence =
+    `${inBackticks(allocator.functionName)} allocates more, which adds about ` +
+    `${Math.round(100 * allocator.change)}% to the bytes that the same work allocates.`;
+  return { ...finding, allocator, summary: `${finding.summary} ${sentence}` };
 }

@@ -11,10 +11,9 @@ import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { type TooEarly, tooEarly } from "../regressions/compare-aggregates.ts";
 import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
 import { MAX_ROLLOUT_MS, type Rollout, type VersionRun } from "../changes/releases.ts";
-import { longestPauseMs } from "../sides/profiled-time.ts";
-import { type TimeSpan, lengthOf } from "../sides/time-span.ts";
+import { lengthOf, longestPauseMs, type TimeSpan } from "../sides/profiled-time.ts";
 import { MIN_SHARE_SHIFT, MIN_SIDE_MS } from "../thresholds.ts";
-import { rolloutStagesOf } from "./rollout-stages.ts";
+import { planRelease, planStep, rolloutStagesOf, type Step } from "./plan-comparisons.ts";
 import { isCodeChange, isRegression, isUndecided } from "../verdicts.ts";
 import type { CheckPlanner, ComparisonPlan } from "./check-planner.ts";
 import {
@@ -27,7 +26,6 @@ import {
 } from "./check.ts";
 import { type DriftOptions, type DriftPlan, planDrift } from "./drift.ts";
 import { endOfRegression } from "./follow-regression.ts";
-import { planRelease, planStep, type Step } from "./plan-comparisons.ts";
 import { planScans, type ScanIntervals } from "./scans.ts";
 import { countIn, levelsIn, type ServiceHistory } from "./service-history.ts";
 

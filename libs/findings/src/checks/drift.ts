@@ -10,7 +10,7 @@ import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import type { Finding } from "../regressions/finding.ts";
 import { isRegression, isUndecided, meaningOf } from "../verdicts.ts";
-import { lengthOf } from "../sides/time-span.ts";
+import { lengthOf } from "../sides/profiled-time.ts";
 import { MIN_SIDE_MS } from "../thresholds.ts";
 import { type CheckPlanner, type ComparisonPlan, END_TOLERANCE_MS } from "./check-planner.ts";
 import {

@@ -7,7 +7,7 @@ import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { Finding } from "../regressions/finding.ts";
 import type { VersionRun } from "../changes/releases.ts";
 import { blindSpotOf } from "../blind-spot.ts";
-import { lengthOf, sumOver } from "../sides/time-span.ts";
+import { lengthOf, sumOver } from "../sides/profiled-time.ts";
 import { CLEAR_LEAK_GROWTH, MAX_STANDBY_WORK, MIN_SIDE_MS } from "../thresholds.ts";
 import { persists } from "./conclude.ts";
 import { isRegression } from "../verdicts.ts";

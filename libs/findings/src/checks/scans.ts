@@ -11,7 +11,7 @@ import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { findLastingChange, type LastingChangeOptions } from "../regressions/lasting-change.ts";
 import type { VersionRun } from "../changes/releases.ts";
 import { isRegression } from "../verdicts.ts";
-import { lengthOf } from "../sides/time-span.ts";
+import { lengthOf } from "../sides/profiled-time.ts";
 import { MIN_GOROUTINE_GROWTH, MIN_SIDE_MS } from "../thresholds.ts";
 import { type CheckPlanner, END_TOLERANCE_MS } from "./check-planner.ts";
 import type { ChangePoint, Scan } from "./check.ts";

@@ -4,8 +4,7 @@ import { between, present } from "@hearth/analysis/statistics";
 import { matcher, type WorkloadId } from "../changes/workloads.ts";
 import type { VersionRun, Versions } from "../changes/releases.ts";
 import type { CheckedKind } from "../checked-types.ts";
-import { longestPauseMs } from "../sides/profiled-time.ts";
-import { type TimeSpan, sumOver } from "../sides/time-span.ts";
+import { longestPauseMs, sumOver, type TimeSpan } from "../sides/profiled-time.ts";
 import type { Side, ServiceAndType } from "./check.ts";
 
 /** The totals of one workload, such as a service in one namespace, in one profile type. */

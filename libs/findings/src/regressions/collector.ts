@@ -12,7 +12,7 @@ import { mapSides, NO_COLUMN, sumColumns } from "./row-table.ts";
 import { estimateOf, type FindingCause } from "./finding.ts";
 import type { Measurement } from "./measure.ts";
 import { fixedCostLoad, followsTrend, isWarmUp } from "./real-step.ts";
-import { testShare } from "./share-test.ts";
+import { testShare } from "./shares.ts";
 
 /** The outermost frames of the collectors of Go, the JVM, V8, .NET, Python and Ruby. */
 const COLLECTOR = new RegExp(

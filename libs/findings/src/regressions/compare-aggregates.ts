@@ -21,9 +21,9 @@ import { evaluate, type Evaluation } from "./evaluate.ts";
 import { findLeak, findOldLeak } from "./leaks.ts";
 import { measure, type Measurement } from "./measure.ts";
 import { findNameProblem } from "./name-problems.ts";
-import { testShare } from "./share-test.ts";
+import { testShare } from "./shares.ts";
 import { type Details, type SummaryContext, summarize } from "./summary.ts";
-import { type TestedCostCenter, testTogether, type CostCenterTests } from "./cost-center-tests.ts";
+import { type TestedCostCenter, testTogether, type CostCenterTests } from "./significance.ts";
 import { discountWaits, isLockTime, evaluateLocks } from "./waits.ts";
 
 /** Aggregates are grouped by the endpoint labels, and both sides have the same time buckets. */

@@ -1,18 +1,22 @@
 import type { Aggregate } from "@hearth/analysis";
-import { sum } from "@hearth/analysis/statistics";
+import { largest, sum } from "@hearth/analysis/statistics";
 
-import { MIN_TESTED_SHARE } from "../thresholds.ts";
+import { MAX_UNCHANGED_Z, MIN_TESTED_SHARE } from "../thresholds.ts";
 import { type Attribution, RUNTIME, sumCostItems, sumCostCenters } from "./attribution.ts";
 import {
+  addColumns,
   type Column,
   type Layout,
   mapSides,
   NO_COLUMN,
+  ratioOf,
   rowsOf,
   type SideRows,
   type Sides,
+  subtractColumn,
   sumColumns,
 } from "./row-table.ts";
+import { testShare } from "./shares.ts";
 
 /**
  * The cost centers and cost items that are large enough to be tested, without the runtime. A cost
@@ -90,4 +94,47 @@ export function costCenterTableOf(
 
 function positionsOf(ids: readonly number[]): Map<number, number> {
   return new Map(ids.map((id, position) => [id, position]));
+}
+
+/*
+ * Profiles don't count requests, so we measure the load by the code that a release left alone. One
+ * slower cost center (the code that a stack is charged to, usually its deepest own function) lowers
+ * the shares of all others, so that they seem to have changed too. That is why cost centers are
+ * removed one at a time, and the rest is tested again after each.
+ */
+
+/** The code that kept its proportions. Its growth is the load. */
+export interface UnchangedCode extends Column {
+  /** The large cost centers that belong to it. The small ones always do. */
+  readonly costCenters: ReadonlySet<CostCenterColumn>;
+  /** The work that the newer side (B) did, divided by the work that the older side (A) did. */
+  readonly load: number;
+}
+
+/**
+ * Starts with the cost centers that exist on both sides, and removes the one that moved most until
+ * the others agree.
+ *
+ * @param expectedLoad - the load if nothing else is known. It only breaks ties: of the last two
+ *   cost centers, each has moved as far as the other.
+ */
+export function findUnchangedCode(
+  { layout, costCenters, rest }: CostCenterTable,
+  expectedLoad: number,
+): UnchangedCode {
+  const kept = new Set(costCenters.filter(({ a, b }) => sum(a) > 0 && sum(b) > 0));
+  for (;;) {
+    const all = addColumns(layout, [rest, ...kept]);
+    const moves = Array.from(kept, (costCenter) => {
+      const { z } = testShare(layout, costCenter, subtractColumn(all, costCenter));
+      return { costCenter, z: Math.abs(z), surprise: Math.abs(Math.log(ratioOf(costCenter) / expectedLoad)) };
+    });
+    const maxZ = Math.max(...moves.map(({ z }) => z));
+    if (maxZ <= MAX_UNCHANGED_Z) {
+      const load = ratioOf(all);
+      return { ...all, costCenters: kept, load: load > 0 && load < Infinity ? load : expectedLoad };
+    }
+    const candidates = moves.filter(({ z }) => z >= 0.9 * maxZ);
+    kept.delete(largest(candidates, ({ surprise }) => surprise)!.costCenter);
+  }
 }

@@ -13,8 +13,7 @@ import { largest, sum } from "@hearth/analysis/statistics";
 import { MIN_DOMINANT_SHARE, MIN_ENDPOINT_SHARE, MIN_REFERENCE_SHARE } from "../thresholds.ts";
 import { type Attribution, RUNTIME } from "./attribution.ts";
 import { addColumns, type Column, largerShare, mapSides, ratioOf, type Sides, totalOf } from "./row-table.ts";
-import { findUnchangedCode } from "./unchanged-code.ts";
-import { type CostCenterTable, costCenterTableOf } from "./cost-center-table.ts";
+import { type CostCenterTable, costCenterTableOf, findUnchangedCode } from "./cost-center-table.ts";
 
 export interface NormalizedMix {
   /** The aggregates of both sides, as if the traffic mix had not changed. */

@@ -2,30 +2,37 @@
  * A cost center (the code that a stack is charged to, usually its deepest own function) that
  * clearly gained share has not necessarily become slower. Before we blame the code, we try the
  * harmless explanations: more requests of one kind (`traffic-mix.ts`), cost that came from another
- * function (`moved-cost.ts`), and a fixed cost, trend or warm-up (`real-step.ts`). Falls are
+ * function (`findOffsets`), and a fixed cost, trend or warm-up (`real-step.ts`). Falls are
  * considered only afterwards, and have to pass tests of their own.
  */
 
-import type { Verdict } from "../verdicts.ts";
+import { largest, sum } from "@hearth/analysis/statistics";
+
 import {
   MAX_GROWTH_PER_FALL,
   MAX_STEADY_GROWTH,
+  MAX_UNCHANGED_Z,
   MIN_CHANGE,
   MIN_FULL_TRAFFIC,
+  MIN_NEIGHBOR_Z,
+  MIN_REFACTORED_NEIGHBOR_Z,
   MIN_UNIFORM_CHANGE,
 } from "../thresholds.ts";
-import { addColumns, ratioOf } from "./row-table.ts";
-import type { Measurement } from "./measure.ts";
-import { followsTrend, hasOtherCode, isFixedCost, isWarmUp, movedShareOf } from "./real-step.ts";
-import { findOffsets, findRenamed } from "./moved-cost.ts";
-import { TrafficMix } from "./traffic-mix.ts";
+import type { Verdict } from "../verdicts.ts";
+import { type Attribution, costCentersByNode } from "./attribution.ts";
 import {
+  type CostCenterTests,
   type Direction,
   movedCostCenters,
   neighborsOf,
   type TestedCostCenter,
   totalChangeOf,
-} from "./cost-center-tests.ts";
+} from "./significance.ts";
+import type { Measurement } from "./measure.ts";
+import { followsTrend, hasOtherCode, isFixedCost, isWarmUp, movedShareOf } from "./real-step.ts";
+import { addColumns, ratioOf } from "./row-table.ts";
+import { testShare } from "./shares.ts";
+import { TrafficMix } from "./traffic-mix.ts";
 
 export interface Evaluation {
   /** A finding calls a shift in the traffic `mix` "changed", and cost that `moved` "unchanged". */
@@ -189,4 +196,73 @@ function explain(
     causes,
     counted: [...causes, ...offsets, ...followers],
   };
+}
+
+/**
+ * Returns the cost centers that may have lost the cost that `moved` gained, or the reverse.
+ * Renaming, extracting and inlining move cost between functions without changing the sum.
+ */
+function findOffsets(
+  attribution: Attribution,
+  { costCenters }: CostCenterTests,
+  moved: readonly TestedCostCenter[],
+  direction: Direction,
+): TestedCostCenter[] {
+  const neighbors = neighborsOf(attribution, moved);
+  const refactored = neighborsOf(attribution, moved.filter(isOneSided));
+  return costCenters.filter((other) => {
+    const z = -direction * other.z;
+    return (
+      other.direction === -direction ||
+      (z > 0 && isOneSided(other)) ||
+      (z >= MIN_NEIGHBOR_Z && neighbors.has(other.column.costCenter)) ||
+      (z >= MIN_REFACTORED_NEIGHBOR_Z && refactored.has(other.column.costCenter))
+    );
+  });
+}
+
+/**
+ * Returns the cost centers that were only renamed or moved, under both of their names. Such a cost
+ * center has vanished, and a new one costs about the same. Of several new cost centers, we take the
+ * one whose callees are most similar.
+ */
+function findRenamed(measurement: Measurement): Set<TestedCostCenter> {
+  const { layout, costCenters, unchanged } = measurement.tests;
+  const renamed = new Set<TestedCostCenter>();
+  for (const gone of costCenters
+    .filter(({ column }) => sum(column.b) === 0)
+    .sort((x, y) => x.change - y.change)) {
+    const candidates = costCenters
+      .filter((costCenter) => sum(costCenter.column.a) === 0 && !renamed.has(costCenter))
+      .filter(
+        ({ column }) =>
+          Math.abs(testShare(layout, { a: gone.column.a, b: column.b }, unchanged).z) <= MAX_UNCHANGED_Z,
+      );
+    const newName = largest(candidates, (costCenter) =>
+      candidates.length > 1 ? -distanceOf(measurement, gone, costCenter) : 0,
+    );
+    if (newName) renamed.add(gone).add(newName);
+  }
+  return renamed;
+}
+
+/** Adds up how much two cost centers differ in their time in each function outside own code. */
+function distanceOf(
+  { attribution, byFunctionNode, tests }: Measurement,
+  a: TestedCostCenter,
+  b: TestedCostCenter,
+): number {
+  const { functions, index } = attribution;
+  const differences = new Float64Array(functions.names.length);
+  for (const [node, costCenter] of costCentersByNode(attribution).entries()) {
+    const name = index.origins[functions.name[node]!] === "own" ? 0 : functions.name[node]!;
+    if (costCenter === a.column.costCenter) differences[name]! += byFunctionNode.a[node]!;
+    if (costCenter === b.column.costCenter)
+      differences[name]! -= byFunctionNode.b[node]! / tests.unchanged.load;
+  }
+  return sum(differences.map(Math.abs));
+}
+
+function isOneSided({ column }: TestedCostCenter): boolean {
+  return sum(column.a) === 0 || sum(column.b) === 0;
 }

@@ -9,7 +9,7 @@ import { mean, sum } from "@hearth/analysis/statistics";
 
 import { mapSides, type Sides } from "./row-table.ts";
 import { type Estimate, estimateOf, type Finding } from "./finding.ts";
-import { significantZ } from "./share-test.ts";
+import { significantZ } from "./shares.ts";
 
 export interface FixedWork {
   /** The cost of one unit of work in each run, above 0. Undefined if the work is unknown. */

@@ -17,13 +17,13 @@ import {
 import { type Attribution, costCentersByNode } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
 import { addColumns, type Column, NO_COLUMN, type SideRows, type Sides, sumColumns } from "./row-table.ts";
-import { angleChange, MIN_PICKED_Z, testShare } from "./share-test.ts";
+import { angleChange, MIN_PICKED_Z, testShare } from "./shares.ts";
 import {
   type InnerChange,
   referenceFor,
   type TestedCostCenter,
   type CostCenterTests,
-} from "./cost-center-tests.ts";
+} from "./significance.ts";
 
 /** Only this many cost centers are inspected, since each takes several passes over the samples. */
 const MAX_INSPECTED_CENTERS = 5;

@@ -15,7 +15,7 @@ import type { Finding } from "./finding.ts";
 import { findLeak } from "./leaks.ts";
 import { summarize } from "./summary.ts";
 import { type CostCenterTable, costCenterTableOf } from "./cost-center-table.ts";
-import { movedCostCenters, testCostCenters } from "./cost-center-tests.ts";
+import { movedCostCenters, testCostCenters } from "./significance.ts";
 
 /** A change that was found without a version label to point at it. */
 export interface LastingChange {

@@ -10,15 +10,20 @@
 import { type Aggregate, selfByFunctionNode, sumAggregates } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 
-import { MIN_COMMON_BUCKETS } from "../thresholds.ts";
-import type { Attribution } from "./attribution.ts";
-import { mapSides, profileCountOf, type SideRows, type Sides } from "./row-table.ts";
-import { retestIfCrowdedOut } from "./crowded-out.ts";
+import { MIN_COMMON_BUCKETS, MIN_UNCHANGED_SHARE, MIN_UNIFORM_CHANGE } from "../thresholds.ts";
+import { type Attribution, costCentersByNode, RUNTIME } from "./attribution.ts";
+import { costCenterTableOf } from "./cost-center-table.ts";
+import {
+  type CostCenterTests,
+  movedCostCenters,
+  neighborsOf,
+  testCostCenters,
+  type TestedCostCenter,
+} from "./significance.ts";
 import { normalizeMix } from "./endpoints.ts";
 import { inspectCostCenters } from "./inner-changes.ts";
+import { addColumns, mapSides, profileCountOf, ratioOf, type SideRows, type Sides } from "./row-table.ts";
 import { addSubtrees } from "./subtrees.ts";
-import { costCenterTableOf } from "./cost-center-table.ts";
-import { movedCostCenters, testCostCenters, type CostCenterTests } from "./cost-center-tests.ts";
 
 /** The tests of two sides, from which the verdict and the rows of a comparison follow. */
 export interface Measurement {
@@ -85,4 +90,59 @@ function isSideBySide(bucketsMs: Sides<readonly number[]>): boolean {
   const { a, b } = mapSides(bucketsMs, (side) => new Set(side));
   const commonCount = [...a].filter((startMs) => b.has(startMs)).length;
   return commonCount >= 2 && commonCount >= MIN_COMMON_BUCKETS * Math.max(a.size, b.size);
+}
+
+/*
+ * New code can be so slow that a program gets through only a fraction of its former work. Its old
+ * code then falls, but its timers and its profiler don't. If the old code is a single function,
+ * `findUnchangedCode` takes those small fixed costs for the unchanged code, and they are too little
+ * to measure the load (the work of the newer side B, divided by that of A). The same happens if
+ * small cost centers only grow because the new code calls some of them.
+ */
+
+/**
+ * Tests new code against the old code that it has crowded out. Returns `tests` if these already
+ * know the load, or if the cost may only have moved from the old code to the new.
+ *
+ * @param self - the self value of each node of the function tree.
+ * @param steadyLoad - the load that B would have if it had done as much work per second as A.
+ */
+function retestIfCrowdedOut(
+  attribution: Attribution,
+  self: Sides<Float64Array>,
+  tests: CostCenterTests,
+  steadyLoad: number,
+): CostCenterTests {
+  const { layout, costCenters, unchanged, isLoadKnown } = tests;
+  if (isLoadKnown) return tests;
+  const added = costCenters.filter(({ column }) => sum(column.a) === 0);
+  const fallen = costCenters.filter(
+    ({ column }) => !unchanged.costCenters.has(column) && ratioOf(column) < unchanged.load,
+  );
+  if (added.length === 0 || totalOf(fallen, "a") <= MIN_UNCHANGED_SHARE * layout.a.total) return tests;
+
+  // A function also falls if most of it is extracted, but then it calls the new code.
+  const neighbors = neighborsOf(attribution, added);
+  if (fallen.some(({ column }) => neighbors.has(column.costCenter))) return tests;
+
+  // Moved cost would keep its sum, or grow with the traffic as unrelated code does.
+  const both = [...fallen, ...added];
+  const growth = totalOf(both, "b") / totalOf(both, "a");
+  const related = new Set([RUNTIME, ...neighbors, ...both.map(({ column }) => column.costCenter)]);
+  const centerOf = costCentersByNode(attribution);
+  const oldCostCenters = new Set(
+    centerOf.filter((costCenter, node) => self.a[node]! > 0 && !related.has(costCenter)),
+  );
+  const unrelated = mapSides(self, (values) =>
+    values.filter((_, node) => oldCostCenters.has(centerOf[node]!)),
+  );
+  if (growth < (1 + MIN_UNIFORM_CHANGE) * Math.max(steadyLoad, ratioOf(unrelated) || 0)) return tests;
+
+  const table = { layout, costCenters: both.map(({ column }) => column), rest: addColumns(layout, []) };
+  const retested = testCostCenters(table, steadyLoad);
+  return retested.isLoadKnown ? retested : tests;
+}
+
+function totalOf(costCenters: readonly TestedCostCenter[], side: "a" | "b"): number {
+  return sum(costCenters.map(({ column }) => sum(column[side])));
 }

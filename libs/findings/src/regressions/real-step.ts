@@ -9,8 +9,8 @@ import { MAX_TREND_MS, MIN_LASTING_SHARE, MIN_TREND_SHARE, MIN_SIDE_MS, MIN_TREN
 import { gainOf } from "./call-sums.ts";
 import { type Column, mapSides, ratioOf, type Sides } from "./row-table.ts";
 import type { Measurement } from "./measure.ts";
-import { angleOf } from "./share-test.ts";
-import { referenceFor, type TestedCostCenter } from "./cost-center-tests.ts";
+import { angleOf } from "./shares.ts";
+import { referenceFor, type TestedCostCenter } from "./significance.ts";
 
 /** Code whose share has changed: a cost center, or the garbage collector. */
 export interface MovedShare {

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { compareAggregates, compareProfiles, type Finding, findLastingChange, tooEarly } from "../index.ts";
 import { totalOf } from "./row-table.ts";
-import { significantZ } from "./share-test.ts";
+import { significantZ } from "./shares.ts";
 import { AggregateBuilder } from "../../test/aggregate-builder.ts";
 import {
   BUCKET_MS,

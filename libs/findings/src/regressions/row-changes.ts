@@ -14,7 +14,7 @@ import {
 } from "./row-table.ts";
 import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import type { Measurement } from "./measure.ts";
-import { testShare } from "./share-test.ts";
+import { testShare } from "./shares.ts";
 
 /** A listed row's change for the same work, as a fraction of the old total, with a 95% interval. */
 export interface RowChange {

@@ -21,7 +21,7 @@ import {
 } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
 import type { Layout, Sides } from "./row-table.ts";
-import { angleChange } from "./share-test.ts";
+import { angleChange } from "./shares.ts";
 
 /** Each round takes a few passes over the tree, and sets aside one cost center or subtree. */
 const MAX_ROUNDS = 12;

@@ -11,7 +11,7 @@ import { RUNTIME, costCentersByNode } from "./attribution.ts";
 import { CallSums, gainOf, masked } from "./call-sums.ts";
 import { mapSides, type Sides } from "./row-table.ts";
 import type { Measurement } from "./measure.ts";
-import type { TestedCostCenter } from "./cost-center-tests.ts";
+import type { TestedCostCenter } from "./significance.ts";
 
 export class TrafficMix {
   readonly #measurement: Measurement;

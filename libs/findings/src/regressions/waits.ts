@@ -11,7 +11,7 @@ import { addColumns, type Column, ratioOf } from "./row-table.ts";
 import type { Estimate } from "./finding.ts";
 import type { Evaluation } from "./evaluate.ts";
 import type { Measurement } from "./measure.ts";
-import type { TestedCostCenter } from "./cost-center-tests.ts";
+import type { TestedCostCenter } from "./significance.ts";
 
 export function isLockTime(profileTypeId: string): boolean {
   return /^(?:mutex|block):[^:]*:nanoseconds:/u.test(profileTypeId);

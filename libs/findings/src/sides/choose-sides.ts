@@ -19,8 +19,7 @@ import { NOTHING_MEASURED, type TooEarly, tooEarly } from "../regressions/compar
 import type { Finding } from "../regressions/finding.ts";
 import { asWord, isRegression } from "../verdicts.ts";
 import { MAX_COHORTS, REPLACEMENT } from "../thresholds.ts";
-import type { Recorded } from "./profiled-time.ts";
-import { type TimeSpan, lengthOf, sumOver } from "./time-span.ts";
+import { lengthOf, type Recorded, sumOver, type TimeSpan } from "./profiled-time.ts";
 import { type Cohort, placesOf, unevenLabel } from "./cohorts.ts";
 import { type Bounds, chooseTimes } from "./times.ts";
 

@@ -19,8 +19,7 @@ import {
   MIN_SIDE_MS,
   SIDE_MS,
 } from "../thresholds.ts";
-import { advance, profiledMs, type Recorded } from "./profiled-time.ts";
-import { type TimeSpan, lengthOf, sumOver } from "./time-span.ts";
+import { advance, lengthOf, profiledMs, type Recorded, sumOver, type TimeSpan } from "./profiled-time.ts";
 
 export interface Bounds extends Sides<TimeSpan> {
   /** The times of other changes, which a side should not span. */

@@ -8,8 +8,13 @@ import type {
   PlannedComparison,
   Scan,
 } from "@hearth/findings";
-import { conclude, instanceGrid } from "@hearth/findings/conclude";
-import { ALLOCATION_TYPES, blamesCollector, withAllocator } from "@hearth/findings/allocator";
+import {
+  ALLOCATION_TYPES,
+  blamesCollector,
+  conclude,
+  instanceGrid,
+  withAllocator,
+} from "@hearth/findings/conclude";
 import type { CheckOutcome } from "@hearth/findings/service-contract";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 

@@ -3,9 +3,13 @@ import { sum } from "@hearth/analysis/statistics";
 import { MIN_CHANGE, MIN_TESTED_SHARE, MIN_UNCHANGED_SHARE } from "../thresholds.ts";
 import type { Attribution, CallNames } from "./attribution.ts";
 import { addColumns, type Column, largerShare, type Layout, subtractColumn } from "./row-table.ts";
-import { MIN_PICKED_Z, type ShareTest, significantZ, testShare } from "./share-test.ts";
-import { findUnchangedCode, type UnchangedCode } from "./unchanged-code.ts";
-import type { CostCenterColumn, CostCenterTable } from "./cost-center-table.ts";
+import { MIN_PICKED_Z, type ShareTest, significantZ, testShare } from "./shares.ts";
+import {
+  type CostCenterColumn,
+  type CostCenterTable,
+  findUnchangedCode,
+  type UnchangedCode,
+} from "./cost-center-table.ts";
 
 /** A cost center is the code that a stack is charged to, usually an own function. */
 export interface CostCenterTests {

@@ -1,7 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { instanceKey, joinInstances, sampleInstances } from "./instances.ts";
-import { type LabeledUsage, measureUsage } from "./usage.ts";
+import { instanceKey, joinInstances, type LabeledUsage, measureUsage, sampleInstances } from "./usage.ts";
 
 const GRID = { startMs: 0, stepMs: 60_000, stepCount: 1 };
 

@@ -58,17 +58,14 @@ export {
   type LineCosts,
   type LineSums,
   reportLineCosts,
+  versionLabelOf,
   sumLines,
   type VersionLines,
 } from "./functions/line-costs.ts";
 export { OwnFunctionMarks } from "./functions/own-function-marks.ts";
 export { decodeTotals, encodeTotals, ServiceSums, type ServiceTotals } from "./functions/service-sums.ts";
 export { indexServices } from "./functions/split-tree.ts";
-export {
-  reportTopFunctions,
-  type TopFunctions,
-  type TopFunctionsOptions,
-} from "./functions/top-functions.ts";
+export { reportTopFunctions, type TopFunctionsOptions } from "./functions/top-functions.ts";
 export { codePrefixesOf } from "./names/code-prefixes.ts";
 export { functionIdentity, isUnnamed, sourceFileOf } from "./names/function-identity.ts";
 export { parseFunctionName, type FunctionName } from "./names/function-name.ts";

@@ -15,7 +15,6 @@ export type {
   FinishedComparison,
   Regression,
   Scan,
-  Side,
   ServiceAndType,
 } from "./checks/check.ts";
 export { findOutliers, type Outlier, type OutlierReport } from "./outliers/find-outliers.ts";
@@ -32,7 +31,7 @@ export {
   type Normalization,
 } from "./difference/compare-profiles.ts";
 export { buildOf, newVersionOf } from "./regressions/builds.ts";
-export type { Acceptance, Estimate, Finding, FindingCause } from "./regressions/finding.ts";
+export type { Acceptance, Finding, FindingCause } from "./regressions/finding.ts";
 export {
   compareAggregates,
   NO_SAMPLES,

@@ -45,8 +45,11 @@ export function reportLineCosts(parts: readonly LineSums[], times: readonly Vers
   return { versionLabel, versions: builds.slice(0, MAX_VERSIONS), versionCount: builds.length };
 }
 
-/** Prefers a label whose value changes, because some services never update their `version`. */
-function versionLabelOf(parts: readonly LineSums[]): string {
+/**
+ * Returns the name of the label that has the version, or "". It prefers a label whose value changes,
+ * because some services never update their `version`.
+ */
+export function versionLabelOf(parts: readonly Pick<LineSums, "labels">[]): string {
   const counts = VERSION_LABELS.map(
     (name) => new Set(parts.flatMap(({ labels }) => labels[name] ?? [])).size,
   );

@@ -1,13 +1,11 @@
 export { joinRuns, limitGaps, PAUSE_MS, recordedMs, type Recording, type Run } from "./runs.ts";
 export {
   addTally,
-  type Coverage,
   emptyTally,
   instanceKey,
   joinInstances,
   type LabeledUsage,
   type LabelTally,
-  levelOf,
   measureUsage,
   mergeUsage,
   sampleInstances,

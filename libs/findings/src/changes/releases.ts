@@ -1,5 +1,4 @@
-import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage } from "@hearth/analysis";
-import { VERSION_LABELS } from "@hearth/labels/identity";
+import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage, versionLabelOf } from "@hearth/analysis";
 import { between, largest, mean } from "@hearth/analysis/statistics";
 
 import { MIN_ABSENCE_MS, MIN_ESTABLISHED_SHARE, MIN_SIDE_MS, MIN_SILENCE_MS } from "../thresholds.ts";
@@ -52,12 +51,7 @@ export function findVersions(
   service: Usage & { readonly isGauge?: boolean },
   grid: TimeGrid,
 ): Versions {
-  const valueCount = (name: string): number =>
-    new Set(parts.flatMap(({ labels }) => labels[name] ?? [])).size;
-  const label =
-    VERSION_LABELS.find((name) => valueCount(name) > 1) ??
-    VERSION_LABELS.find((name) => valueCount(name) > 0) ??
-    "";
+  const label = versionLabelOf(parts);
   const byVersion = Map.groupBy(parts, ({ labels }) => labels[label] ?? "");
   const runs = [...byVersion]
     .flatMap(([version, usages]) =>

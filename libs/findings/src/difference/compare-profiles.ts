@@ -37,7 +37,7 @@ import {
   NO_SAMPLES,
   NOTHING_MEASURED,
 } from "../regressions/compare-aggregates.ts";
-import type { Finding } from "../regressions/finding.ts";
+import { type Finding, pointEstimate } from "../regressions/finding.ts";
 import { measure } from "../regressions/measure.ts";
 import { NO_ROW_CHANGES, type RowChange, type RowChanges, rowChangesOf } from "../regressions/row-changes.ts";
 
@@ -267,9 +267,7 @@ function withoutEvaluation({ a, b, hotspot }: Difference, profileTypeId: string)
     ...NOTHING_MEASURED,
     verdict: hotspot || Math.abs(change) >= MIN_CHANGE ? "changed" : "unchanged",
     summary: "",
-    change,
-    changeLow: change,
-    changeHigh: change,
+    ...pointEstimate(change),
     ...(blindSpot && { verdict: "unclear", summary: `Cannot tell whether memory leaks. ${blindSpot}` }),
   };
 }

@@ -16,7 +16,7 @@ import { mapSides, type Sides, totalOf } from "./row-table.ts";
 import { commitsUrlOf, runtimeChangeOf } from "./builds.ts";
 import { Causes } from "./causes.ts";
 import { testCollector } from "./collector.ts";
-import { type Estimate, estimateOf, type Finding, type FindingCause } from "./finding.ts";
+import { type Estimate, estimateOf, type Finding, type FindingCause, pointEstimate } from "./finding.ts";
 import { evaluate, type Evaluation } from "./evaluate.ts";
 import { findLeak, findOldLeak } from "./leaks.ts";
 import { measure, type Measurement } from "./measure.ts";
@@ -48,9 +48,7 @@ const MAX_CAUSES = 5;
 
 /** The finding of a comparison that measured nothing, apart from its verdict. */
 export const NOTHING_MEASURED: Omit<Finding, "verdict" | "summary"> = {
-  change: 0,
-  changeLow: 0,
-  changeHigh: 0,
+  ...pointEstimate(0),
   loadChange: 0,
   causes: [],
   relatedName: "",
@@ -116,17 +114,10 @@ export function leakVerdict(
   leak: FindingCause | undefined,
   totalChange: number,
 ): Pick<Finding, "verdict" | "causes" | "loadChange"> & Estimate {
-  return leak
-    ? { verdict: "leak", causes: [leak], loadChange: 0, ...estimateOf(leak) }
-    : {
-        // A smaller heap is not reported, because the processes of a release are still young.
-        verdict: totalChange < MIN_LEAK_GROWTH ? "unchanged" : "changed",
-        causes: [],
-        loadChange: 0,
-        change: totalChange,
-        changeLow: totalChange,
-        changeHigh: totalChange,
-      };
+  if (leak) return { verdict: "leak", causes: [leak], loadChange: 0, ...estimateOf(leak) };
+  // A smaller heap is not reported, because the processes of a release are still young.
+  const verdict = totalChange < MIN_LEAK_GROWTH ? "unchanged" : "changed";
+  return { verdict, causes: [], loadChange: 0, ...pointEstimate(totalChange) };
 }
 
 function describeGauge(
@@ -143,8 +134,8 @@ function describeGauge(
 /** Waiting for locks is not corrected for load, because it doesn't grow in proportion to it. */
 function describeLocks(measurement: Measurement, { level, totalChange }: FindingOptions): Outcome {
   const { costCenters, estimate } = evaluateLocks(measurement, level);
-  const none = { change: totalChange, changeLow: totalChange, changeHigh: totalChange };
-  if (costCenters.length === 0) return { verdict: "unchanged", ...none, loadChange: 0, details: {} };
+  if (costCenters.length === 0)
+    return { verdict: "unchanged", ...pointEstimate(totalChange), loadChange: 0, details: {} };
   const named = new Causes(measurement);
   const causes = costCenters
     .slice(0, MAX_CAUSES)

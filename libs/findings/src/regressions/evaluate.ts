@@ -30,7 +30,7 @@ import {
 } from "./significance.ts";
 import type { Measurement } from "./measure.ts";
 import { followsTrend, hasOtherCode, isFixedCost, isWarmUp, movedShareOf } from "./real-step.ts";
-import { addColumns, ratioOf } from "./row-table.ts";
+import { columnOfAll, ratioOf } from "./row-table.ts";
 import { testShare } from "./shares.ts";
 import { TrafficMix } from "./traffic-mix.ts";
 
@@ -129,10 +129,7 @@ function isRealFall(
   costCenters: readonly TestedCostCenter[],
 ): boolean {
   if (isSideBySide || costCenters[0]!.inner.length > 0) return true;
-  const fallen = addColumns(
-    tests.layout,
-    costCenters.map(({ column }) => column),
-  );
+  const fallen = columnOfAll(tests.layout, costCenters);
   const fall = -Math.log(ratioOf(fallen) / steadyLoad);
   const growth = Math.log(tests.unchanged.load / steadyLoad);
   return growth <= Math.max(MAX_STEADY_GROWTH, MAX_GROWTH_PER_FALL * fall);

@@ -67,3 +67,8 @@ export interface Library {
 export function estimateOf({ change, changeLow, changeHigh }: Estimate): Estimate {
   return { change, changeLow, changeHigh };
 }
+
+/** Returns a change whose interval has no width, because no statistical test is behind it. */
+export function pointEstimate(change: number): Estimate {
+  return { change, changeLow: change, changeHigh: change };
+}

@@ -8,7 +8,7 @@
 import { mean, sum } from "@hearth/analysis/statistics";
 
 import { mapSides, type Sides } from "./row-table.ts";
-import { type Estimate, estimateOf, type Finding } from "./finding.ts";
+import { type Estimate, estimateOf, type Finding, pointEstimate } from "./finding.ts";
 import { significantZ } from "./shares.ts";
 
 export interface FixedWork {
@@ -67,10 +67,8 @@ function testTotal(
   { costs, samplingVariance }: FixedWork,
   { maxIncrease, noise, testCount, isPaired }: FixedWorkOptions,
 ): FixedWorkVerdict {
-  if (!costs) {
-    const none = { change: 0, changeLow: 0, changeHigh: 0 };
-    return { ...none, verdict: "unchanged", basis: "functions", smallestVisibleChange: Infinity };
-  }
+  if (!costs)
+    return { ...pointEstimate(0), verdict: "unchanged", basis: "functions", smallestVisibleChange: Infinity };
   const { a, b } = mapSides(costs, (side) => side.map(Math.log));
   // The speed of the machine differs from pair to pair, but cancels out within each.
   const groups =

@@ -16,7 +16,7 @@ import {
 } from "../thresholds.ts";
 import { type Attribution, costCentersByNode } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
-import { addColumns, type Column, NO_COLUMN, type SideRows, type Sides, sumColumns } from "./row-table.ts";
+import { type Column, columnOfAll, NO_COLUMN, type SideRows, type Sides, sumColumns } from "./row-table.ts";
 import { angleChange, MIN_PICKED_Z, testShare } from "./shares.ts";
 import {
   type InnerChange,
@@ -53,10 +53,7 @@ export function inspectCostCenters(
     const isInside = Uint8Array.from(centerOf, (each) => Number(each === costCenter.column.costCenter));
     const load = tests.unchanged.load ** direction;
     const inner = findChanges({ attribution, rows, self, isInside, direction, load });
-    const together = addColumns(
-      rows,
-      inner.map(({ column }) => column),
-    );
+    const together = columnOfAll(rows, inner);
     const { z, change } = testShare(rows, together, referenceFor(tests.unchanged, costCenter.column));
     const isClear = direction * z >= MIN_PICKED_Z && direction * change >= MIN_CHANGE;
     if (costCenter.direction !== 0 || !isClear || costCenter.change / change < 0.5)

@@ -122,6 +122,12 @@ export function addColumns(layout: Layout, columns: readonly Column[]): Column {
   });
 }
 
+/** Adds up the columns of some pieces of code. */
+export function columnOfAll(layout: Layout, pieces: readonly { readonly column: Column }[]): Column {
+  const columns = pieces.map(({ column }) => column);
+  return addColumns(layout, columns);
+}
+
 export function subtractColumn(whole: Column, part: Column): Column {
   return mapSides(whole, (values, side) => values.map((value, row) => value - part[side][row]!));
 }

@@ -7,7 +7,7 @@ import { isWaiting } from "@hearth/analysis";
 import { mean, median, sum } from "@hearth/analysis/statistics";
 
 import { LOCK_NOISE_FLOOR, MIN_LOCK_FACTOR, MIN_LOCK_LEVEL, MIN_WALL_FACTOR } from "../thresholds.ts";
-import { addColumns, type Column, ratioOf } from "./row-table.ts";
+import { type Column, columnOfAll, ratioOf } from "./row-table.ts";
 import type { Estimate } from "./finding.ts";
 import type { Evaluation } from "./evaluate.ts";
 import type { Measurement } from "./measure.ts";
@@ -51,15 +51,10 @@ export interface LockEvaluation {
  */
 export function evaluateLocks({ tests, steadyLoad }: Measurement, level = Infinity): LockEvaluation {
   const { layout } = tests;
-  const together = (costCenters: readonly TestedCostCenter[]): Column =>
-    addColumns(
-      layout,
-      costCenters.map(({ column }) => column),
-    );
   const changeOf = (column: Column): number => gainOf(column, steadyLoad) / layout.a.total;
   const estimate = (costCenters: readonly TestedCostCenter[]): Estimate => {
-    const change = changeOf(together(costCenters));
-    const { a, b } = together(tests.costCenters);
+    const change = changeOf(columnOfAll(layout, costCenters));
+    const { a, b } = columnOfAll(layout, tests.costCenters);
     const margin = Math.exp(1.96 * Math.hypot(relativeError(a), relativeError(b), LOCK_NOISE_FLOOR));
     return { change, changeLow: (1 + change) / margin - 1, changeHigh: (1 + change) * margin - 1 };
   };
@@ -68,7 +63,10 @@ export function evaluateLocks({ tests, steadyLoad }: Measurement, level = Infini
     .filter(({ column }) => median([...column.b]) >= mean([...column.b]) / 4)
     .sort((x, y) => changeOf(y.column) - changeOf(x.column));
   // If a function was renamed, the total has not grown.
-  const change = Math.min(changeOf(together(costCenters)), layout.b.total / steadyLoad / layout.a.total - 1);
+  const change = Math.min(
+    changeOf(columnOfAll(layout, costCenters)),
+    layout.b.total / steadyLoad / layout.a.total - 1,
+  );
   return { costCenters: change >= 1 && change * level >= MIN_LOCK_LEVEL ? costCenters : [], estimate };
 }
 

@@ -52,11 +52,15 @@ function partitionAt(values: number[], rank: number): void {
   }
 }
 
+/** Leaves out NaN, which stands for a missing value. */
 export function present(values: readonly number[]): number[] {
   return values.filter((value) => !Number.isNaN(value));
 }
 
-/** Estimates the standard deviation from the median absolute deviation, which ignores outliers. */
+/**
+ * Estimates the standard deviation from the median absolute deviation, which ignores outliers. The
+ * factor makes the two equal for normally distributed values.
+ */
 export function deviation(values: readonly number[]): number {
   const center = median(values);
   return 1.4826 * median(values.map((value) => Math.abs(value - center)));

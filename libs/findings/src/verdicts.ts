@@ -47,6 +47,7 @@ export function meaningOf(finding: Evaluated): Meaning {
   return VERDICTS[isKnown ? (finding.verdict as Verdict) : "unclear"];
 }
 
+/** Returns whether the code got worse, even if a user has accepted that. */
 export function isRegression(finding: Evaluated): boolean {
   return meaningOf(finding).code === "worse";
 }

@@ -90,7 +90,11 @@ export const NO_NAME = -1;
  */
 const MIN_OWN_SHARE = 0.05;
 
-/** @param parse - lets a caller with many trees remember the names that it has parsed. */
+/**
+ * Decides whose code each function is, and which call pair each node's self value counts toward.
+ *
+ * @param parse - lets a caller with many trees remember the names that it has parsed.
+ */
 export function indexFunctions(
   tree: WeightedCallTree,
   options: AnalysisOptions,

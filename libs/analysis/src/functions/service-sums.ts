@@ -87,6 +87,7 @@ interface Encoded {
   }[];
 }
 
+/** Returns UTF-8 JSON for {@link decodeTotals}. */
 export function encodeTotals(all: readonly ServiceTotals[]): Uint8Array {
   const indexes = new Map<string, number>();
   const of = (text: string): number => indexes.get(text) ?? indexes.set(text, indexes.size).size - 1;

@@ -78,6 +78,7 @@ export function emptyTally(): Tally {
   return { total: 0, profileCount: 0, firstMs: Infinity, lastMs: -Infinity };
 }
 
+/** Adds `part` to `sum` in place, and returns `sum`. */
 export function addTally(sum: Tally, part: Readonly<Tally>): Tally {
   sum.total += part.total;
   sum.profileCount += part.profileCount;

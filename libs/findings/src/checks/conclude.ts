@@ -26,7 +26,12 @@ export function instanceGrid({ type, a, b }: Comparison): TimeGrid {
   return { startMs, stepMs, stepCount: Math.ceil(lengthMs / stepMs) };
 }
 
-/** @param findings - one for each of the chosen pairs. */
+/**
+ * Picks a comparison's result: the most certain regression of any cohort, or else an earlier result
+ * that still stands, or else the first clear verdict.
+ *
+ * @param findings - one for each of the chosen pairs.
+ */
 export function conclude(
   comparison: Comparison,
   chosen: ChosenSides,

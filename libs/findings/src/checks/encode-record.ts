@@ -29,6 +29,9 @@ export function encodeRecord(
   };
 }
 
+/**
+ * Is unique among the checks of one service and profile type. It is stored, so it must not change.
+ */
 export function recordId({ key, timeMs, program }: CheckRecord): string {
   return `${key} ${timeMs}${program ? ` ${JSON.stringify(program.labels)}` : ""}`;
 }

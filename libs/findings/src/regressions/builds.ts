@@ -17,7 +17,11 @@ const MIN_BUILD_SHARE = 0.75;
 /** The sides differ in their versions if this share of the profiles has changed its version. */
 const MIN_REPLACED_SHARE = 1 / 3;
 
-/** @param usages - those of one side, grouped by all of the {@link BUILD_LABELS}. */
+/**
+ * Returns the label values that three quarters of the profiles share. Other fields are empty.
+ *
+ * @param usages - those of one side, grouped by all of the {@link BUILD_LABELS}.
+ */
 export function buildOf(usages: readonly LabeledUsage[]): Build {
   const valueOf = (names: readonly string[]): string => {
     const byValue = Map.groupBy(

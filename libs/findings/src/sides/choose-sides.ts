@@ -50,7 +50,11 @@ export interface ChosenSides {
 
 type Outcome = (Pair & { readonly work: number }) | TooEarly | { readonly obstacle: string };
 
-/** @param instances - those of each side, on a grid that covers both. */
+/**
+ * Narrows two selections down to at most `MAX_COHORTS` pairs that did the same kind of work.
+ *
+ * @param instances - those of each side, on a grid that covers both.
+ */
 export function chooseSides(request: SidesRequest, instances: Instances, grid: TimeGrid): ChosenSides {
   const context = { ...request, grid, isGauge: isGauge(request.profileTypeId) };
   const replaced = request.isSoleVersion && !context.isGauge ? replacedCohort(request, instances) : undefined;

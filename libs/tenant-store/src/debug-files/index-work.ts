@@ -54,6 +54,7 @@ const RETRY_AT = "retry-at-";
 /** The limit is per tenant, so that one with many requests cannot hide those of the others. */
 const MAX_LISTED_REQUESTS = 1000;
 
+/** Lists the uploads that wait for an index, at most 1,000 for each tenant. */
 export async function listIndexRequests(bucket: ObjectStore, signal: AbortSignal): Promise<IndexRequest[]> {
   const requests: IndexRequest[] = [];
   for await (const tenant of bucket.list(INDEX_REQUESTS_PREFIX, { delimiter: "/" }, signal)) {
@@ -192,7 +193,7 @@ export class IndexClaim {
     return false;
   }
 
-  /** Gives the file back without counting the attempt. */
+  /** Releases the lease without counting the attempt. */
   release(signal: AbortSignal): Promise<void> {
     return this.#lease.release(signal);
   }

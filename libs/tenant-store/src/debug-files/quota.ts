@@ -84,7 +84,7 @@ export class UploadQuotaCounter {
     }
   }
 
-  /** Gives the bytes of a failed upload back to the concurrent uploads. */
+  /** Frees the bytes of a failed upload for the concurrent uploads. */
   release(): void {
     this.#own.sizeBytes = 0;
   }

@@ -64,7 +64,11 @@ export class StoredFindings {
     this.#document = new VersionedDocument("findings", entrySchema, deps, limits);
   }
 
-  /** Returns the entries that have neither expired nor been deleted. */
+  /**
+   * Returns the entries that have neither expired nor been deleted.
+   *
+   * @throws {DataLossError} if the stored document is corrupt.
+   */
   async read(tenant: string, signal: AbortSignal): Promise<readonly FindingEntry[]> {
     const nowMs = this.#deps.clock.nowMs();
     const entries = await this.#document.read(tenant, signal);

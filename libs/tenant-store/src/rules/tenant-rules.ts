@@ -75,6 +75,7 @@ export async function announceChange(deps: TenantStoreDeps, signal: AbortSignal)
   await bucket.put(RULES_CHANGED_KEY, deps.random.fill(new Uint8Array(16)), {}, signal);
 }
 
+/** Finds the tenants whose stored rules have changed, usually with one request to the bucket. */
 export class RuleWatch {
   readonly #deps: Pick<TenantStoreDeps, "openObjectStore" | "clock">;
   #announcement: string | undefined;

@@ -83,7 +83,7 @@ export class Checker {
     return false;
   }
 
-  /** Takes or extends the lease on a tenant. It lasts for one interval, and is never given back. */
+  /** Takes or extends the lease on a tenant. It lasts for one interval, and is never released. */
   async #claim(tenant: string, signal: AbortSignal): Promise<boolean> {
     const bucket = await this.#deps.openObjectStore();
     const prefix = tenantFolderPrefix(tenant, "check-claims");

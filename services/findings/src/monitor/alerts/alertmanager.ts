@@ -3,7 +3,7 @@
  * sends every alert, because Alertmanager merges alerts with equal labels.
  *
  * An alert is resolved when it is missing from a tenant's current findings. To notice that, we
- * remember what we sent. A new process asks the Alertmanager what its predecessors sent, so no
+ * remember what we sent. A new process asks the Alertmanager what earlier processes sent, so no
  * names of services or functions have to be stored, where a deletion of the tenant's data would
  * have to remove them too.
  */

@@ -5692,9 +5692,9 @@ components:
           $ref: "#/components/schemas/hearth.v1.Cause"
           description: If the garbage collector is a cause, the function that allocates more, if one stands
             out. Its `change` is a fraction of the bytes that were allocated before.
-        program:
+        workload:
           type: string
-          description: If the service's name covers several programs, this says which one is meant, for
+          description: If the service's name covers several workloads, this says which one is meant, for
             example "namespace staging".
         mayBeTraffic:
           type: boolean
@@ -6864,9 +6864,9 @@ components:
         maxAgeMs:
           type: integer
           minimum: 0
-          description: Makes the call much cheaper by skipping services. A service is then reviewed once in
+          description: Makes the call much cheaper by skipping services. A service is then examined once in
             this many milliseconds, or twice while it has a regression, and whenever its versions
-            change or the verdict on its release is due. 0 reviews all services.
+            change or the verdict on its release is due. 0 examines all services.
     hearth.v1.RefreshFindingsResponse:
       type: object
       properties:
@@ -6876,8 +6876,8 @@ components:
         pendingChecks:
           type: integer
           minimum: 0
-          description: The number of checks and reviews that are due but did not fit into this call. Call
-            again to run them.
+          description: The number of due checks and services that did not fit into this call. Call again to
+            run them.
         failedChecks:
           type: integer
           minimum: 0

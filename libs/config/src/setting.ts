@@ -124,7 +124,7 @@ function make<T>(kind: Kind<T>, options: Options<T>): Setting<T> {
 
 function readYamlText(text: string): unknown {
   try {
-    return parseYaml(text);
+    return parseYaml(text, { stringKeys: true });
   } catch (error) {
     throw new BadValue(`must be YAML: ${(error as Error).message.split("\n", 1)[0]}`);
   }

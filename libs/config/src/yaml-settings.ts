@@ -39,7 +39,8 @@ export class YamlFile {
 
   constructor(name: string, text: string) {
     this.#name = name;
-    this.#document = parseDocument(text, { lineCounter: this.#lines, prettyErrors: false });
+    // Keys can be names, such as the tenant 007, which must not be read as the number 7.
+    this.#document = parseDocument(text, { lineCounter: this.#lines, prettyErrors: false, stringKeys: true });
     for (const { code, message, pos } of this.#document.errors)
       this.#report(
         pos[0],

@@ -63,6 +63,11 @@ describe("parseOverrides", () => {
       want: { acme: {} },
     },
     { name: "a tenant whose name is a number", text: "overrides: { 1218: {} }", want: { 1218: {} } },
+    {
+      name: "tenants and groups whose names only look like numbers",
+      text: "overrides: { 007: {}, 12345678901234567890: { distributor_usage_groups: { 1.10: '{}' } } }",
+      want: { "007": {}, "12345678901234567890": { usageGroups: { "1.10": "{}" } } },
+    },
   ])("reads $name", ({ text, want }) => {
     expect(Object.fromEntries(parseOverrides("o.yaml", text))).toEqual(want);
   });

@@ -182,6 +182,22 @@ describe("jobs", () => {
     expect(() => parseJobs("", defaults)).toThrow("needs -auth.multitenancy-enabled");
   });
 
+  it.each(["1.10", "007", "1e3", "0x1F", "12345678901234567890", "True"])(
+    "keep the unquoted label or parameter %s as it is written",
+    (text) => {
+      const yaml = `scrape_configs:
+        - job_name: shop
+          params: { v: [${text}] }
+          static_configs: [{ targets: [a:1], labels: { version: ${text} } }]
+          dns_sd_configs: [{ names: [a], type: A, port: 80 }]`;
+      expect(parseJobs(yaml, DEFAULTS)[0]!.entry).toMatchObject({
+        params: { v: [text] },
+        static_configs: [{ labels: { version: text } }],
+        dns_sd_configs: [{ port: 80 }],
+      });
+    },
+  );
+
   it("relabel each profile, and subtract only those that are cumulative", () => {
     const [job] = jobsOf({
       job_name: "shop",

@@ -199,6 +199,22 @@ describe("discovery", () => {
     ]);
   });
 
+  it("keeps an unquoted label in a file as it is written", async () => {
+    const dir = mkdtempSync(join(tmpdir(), "targets-"));
+    writeFileSync(join(dir, "a.yaml"), "- { targets: [a:1], labels: { version: 1.10 } }");
+    const versions: unknown[] = [];
+    const sink: Sink = {
+      set: async (_, found) => void versions.push(...Array.from(found, ({ labels }) => labels["version"])),
+      keepOnly: async () => {},
+      report() {},
+    };
+    const clock = { sleep: () => Promise.reject(new Error("end")) };
+    const discovery = fileDiscovery({ files: ["*.yaml"], refresh_interval: 1 }, dir, clock);
+    await expect(discovery(sink, new AbortController().signal)).rejects.toThrow("end");
+    rmSync(dir, { recursive: true });
+    expect(versions).toEqual(["1.10"]);
+  });
+
   it("lists pods in pages, follows changes, and lists again when the watch has expired", async () => {
     const world = new World();
     const pod = (name: string) => ({

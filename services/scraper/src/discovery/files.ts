@@ -2,9 +2,9 @@ import { glob, readFile, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
-import { parse as parseYaml } from "yaml";
+import { parseDocument } from "yaml";
 
-import { issuesOf, targetGroup, type FileConfig, type TargetGroup } from "../jobs/job-schema.ts";
+import { issuesOf, plainDataOf, targetGroup, type FileConfig, type TargetGroup } from "../jobs/job-schema.ts";
 import { messageOf } from "../problem.ts";
 import type { Candidate } from "../targets/target.ts";
 import { polling, type Discovery, type Sink } from "./discovery.ts";
@@ -56,7 +56,10 @@ export function fileDiscovery(config: FileConfig, baseDir: string, clock: Pick<C
 /** Tenants see the error, so it leaves out the parser's message, which quotes the file. */
 function parse(text: string, isJson: boolean): unknown {
   try {
-    return isJson ? JSON.parse(text) : parseYaml(text, { prettyErrors: false });
+    if (isJson) return JSON.parse(text);
+    const document = parseDocument(text, { prettyErrors: false });
+    if (document.errors.length > 0) throw document.errors[0];
+    return plainDataOf(document);
   } catch (cause) {
     throw new InvalidArgumentError(`it is not valid ${isJson ? "JSON" : "YAML"}`, { cause });
   }

@@ -7,7 +7,7 @@ import { LineCounter, parseDocument } from "yaml";
 
 import { parseNamedTarget, type ScrapeSettings } from "../config.ts";
 import { messageOf } from "../problem.ts";
-import { issuesOf, jobEntry, scrapeFile, type JobEntry } from "./job-schema.ts";
+import { issuesOf, jobEntry, plainDataOf, scrapeFile, type JobEntry } from "./job-schema.ts";
 import { profileKindsOf, type ProfileKind } from "./profile-kinds.ts";
 
 /** A job that has been checked, with all defaults filled in. */
@@ -75,7 +75,7 @@ function fileEntries(text: string, problems: string[]): JobEntry[] {
   for (const { pos, message } of document.errors)
     problems.push(`line ${lineCounter.linePos(pos[0]).line}: ${message}`);
   if (document.errors.length > 0) return [];
-  const result = scrapeFile.safeParse(document.toJS() ?? {});
+  const result = scrapeFile.safeParse(plainDataOf(document) ?? {});
   if (!result.success) problems.push(...issuesOf(result.error));
   return result.data?.scrape_configs ?? [];
 }

@@ -1,6 +1,7 @@
 /** The keys of a scrape job. They are those of Prometheus and Parca, as far as we support them. */
 import { parseDuration } from "@hearth/config";
 import { relabelRules } from "@hearth/limits";
+import { type Document, isPair, isScalar, visit } from "yaml";
 import * as z from "zod";
 
 export type JobEntry = z.infer<typeof jobEntry>;
@@ -11,7 +12,7 @@ export type DnsConfig = z.infer<typeof dnsConfig>;
 export type KubernetesConfig = z.infer<typeof kubernetesConfig>;
 
 const text = z.string().min(1, "must not be empty");
-/** YAML reads `version: 2` as a number, which is fine for a label or a parameter. */
+/** A label or a parameter. In JSON, it may be a number or a boolean. */
 const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
 
 function durationMs(min: string, max: string) {
@@ -122,4 +123,20 @@ export const scrapeFile = z.strictObject({ scrape_configs: z.array(jobEntry).max
 /** Describes an invalid value by its path. The text never quotes the value, which may be secret. */
 export function issuesOf(error: z.ZodError): string[] {
   return error.issues.map(({ path, message }) => `${path.map(String).join(".") || "the file"}: ${message}`);
+}
+
+/**
+ * Converts a YAML document to plain data. Labels and parameters keep the text with which they were
+ * written, as in Prometheus, since YAML would read `version: 1.10` as the number 1.1.
+ */
+export function plainDataOf(document: Document): unknown {
+  const takesText = (node: unknown): boolean =>
+    isPair(node) && isScalar(node.key) && (node.key.value === "labels" || node.key.value === "params");
+  visit(document, {
+    Scalar(_, node, ancestors) {
+      const isConverted = typeof node.value === "number" || typeof node.value === "boolean";
+      if (isConverted && ancestors.some(takesText)) node.value = node.source;
+    },
+  });
+  return document.toJS();
 }
